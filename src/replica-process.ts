@@ -21,7 +21,7 @@ import { type Log, openLog } from './process/log.ts';
 import { etcdAddressOf } from './config/etcd-settings.ts';
 import { mostConnectionsOf } from './config/connection-limit.ts';
 import { closePorts, exitInTime, killLater } from './process/forced-exit.ts';
-import { allowHeapGrowth } from './process/heap-growth.ts';
+import { tuneGarbageCollection } from './process/garbage-collection.ts';
 import { openServer, type Server, type ServerOptions } from './server.ts';
 
 /** The longest time that an exit at once takes, even if the disk hangs. */
@@ -89,7 +89,7 @@ async function run(loaded: RunnableConfig, sources: ConfigSources): Promise<void
   const credentials = new Credentials({ loaded, variables, tls: opened.tls, logger });
   process.on('SIGHUP', () => reload(sources, { started: loaded, logger, credentials }));
   logWarnings(logger);
-  allowHeapGrowth();
+  tuneGarbageCollection();
   const version = versionOfThis();
   const { client, peer } = config.listen;
   logger.info({ version, dataDir: config.dataDir, node: process.version }, 'starting');

@@ -1,0 +1,36 @@
+/** Settings of V8's garbage collector that make a write cheaper. */
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+
+const GROWTH_BYTES = 96 * 1024 * 1024;
+/** V8 chooses well for a heap that is larger than this. */
+const MAX_HEAP_BYTES = GROWTH_BYTES;
+const ADJUST_MS = 10_000;
+
+export function tuneGarbageCollection(): void {
+  collectYoungObjectsAlone();
+  allowHeapGrowth();
+  setInterval(allowHeapGrowth, ADJUST_MS).unref();
+}
+
+/**
+ * Few young objects survive, so collecting them is too little work to share with other threads. The
+ * main thread would wait for helpers that have no free core, or that spin while they wait for work.
+ */
+function collectYoungObjectsAlone(): void {
+  setFlagsFromString('--no-parallel-scavenge');
+  setFlagsFromString('--no-concurrent-array-buffer-sweeping');
+}
+
+/**
+ * By default, V8 collects garbage each time the process has allocated another 16 MiB, including
+ * buffers outside of its heap. A few requests with large values do that, and each collection goes
+ * through the whole heap. With values of 4 KiB, that would be a quarter of the processor time of a
+ * write. So the process may allocate more in between.
+ *
+ * The flag is relative to the size of the heap after the last collection. 0 turns it off.
+ */
+function allowHeapGrowth(): void {
+  const { used_heap_size: usedBytes } = getHeapStatistics();
+  const percent = usedBytes > MAX_HEAP_BYTES ? 0 : Math.ceil((100 * GROWTH_BYTES) / usedBytes);
+  setFlagsFromString(`--heap-growing-percent=${percent}`);
+}
