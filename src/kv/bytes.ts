@@ -178,15 +178,19 @@ export class ByteReader {
       this.#at += length;
       return text;
     }
-    const end = this.#at + length;
     let text = '';
-    while (this.#at < end) {
-      const pieceEnd = Math.min(end, this.#at + PIECE_CHARS);
-      const piece = this.#bytes.subarray(this.#at, pieceEnd);
-      text += Reflect.apply(String.fromCharCode, undefined, piece);
-      this.#at = pieceEnd;
+    for (let left = length; left > 0; left -= PIECE_CHARS) {
+      text += this.#readPiece(Math.min(left, PIECE_CHARS));
     }
     return text;
+  }
+
+  /** V8 passes a plain array as arguments much faster than a view of the bytes. */
+  #readPiece(length: number): string {
+    const codes: number[] = [];
+    for (let i = 0; i < length; i += 1) codes.push(this.#bytes[this.#at + i] ?? 0);
+    this.#at += length;
+    return String.fromCharCode(...codes);
   }
 
   /** The next `length` bytes, as a view of the input, not a copy. */

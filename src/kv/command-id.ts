@@ -10,10 +10,8 @@ export type CommandId = string;
 export const COMMAND_ID_BYTES = 16;
 
 const DIGITS = '0123456789abcdef';
-const PAIRS: readonly string[] = Array.from(
-  { length: 256 },
-  (_, byte) => `${DIGITS.charAt(byte >> 4)}${DIGITS.charAt(byte & 15)}`,
-);
+/** The characters of the id that is being read. Joining strings would leave a tree of 16 parts. */
+const codes = Array.from({ length: 2 * COMMAND_ID_BYTES }, () => 0);
 
 export function isCommandId(text: string): boolean {
   return /^[0-9a-f]{32}$/.test(text);
@@ -27,9 +25,12 @@ export function writeCommandId(writer: ByteSink, id: CommandId): void {
 }
 
 export function readCommandId(reader: ByteReader): CommandId {
-  let id = '';
-  for (let i = 0; i < COMMAND_ID_BYTES; i += 1) id += PAIRS[reader.readByte()] ?? '';
-  return id;
+  for (let i = 0; i < codes.length; i += 2) {
+    const byte = reader.readByte();
+    codes[i] = DIGITS.charCodeAt(byte >> 4);
+    codes[i + 1] = DIGITS.charCodeAt(byte & 15);
+  }
+  return String.fromCharCode(...codes);
 }
 
 function digitAt(id: CommandId, index: number): number {

@@ -7,6 +7,7 @@ import type { Item } from './item.ts';
 import type { Key } from './key.ts';
 
 const SYSTEM = '\u0100';
+const SYSTEM_CODE = SYSTEM.charCodeAt(0);
 
 /** Comes after all keys of clients and before all system keys. */
 export const END_OF_KEYS: Key = SYSTEM;
@@ -17,7 +18,7 @@ export function systemKey(name: string): Key {
 }
 
 export function isSystemKey(key: Key): boolean {
-  return key.startsWith(SYSTEM);
+  return key.length > 0 && key.charCodeAt(0) === SYSTEM_CODE;
 }
 
 /** The bytes of a client's key or of a system key, without the system prefix. */
