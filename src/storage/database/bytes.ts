@@ -15,6 +15,30 @@ export function readUint64(bytes: Buffer, at: number): number {
   return bytes.readUInt32BE(at) * TWO_TO_32 + bytes.readUInt32BE(at + UINT32_BYTES);
 }
 
+/** Up to this length, a loop is faster than a call of Node's `copy` or `write`. */
+const SHORT_BYTES = 64;
+
+/** Copies the bytes from `start` up to `end`. Returns the position after them in `target`. */
+export function copyBytes(
+  source: Buffer,
+  start: number,
+  end: number,
+  target: Buffer,
+  at: number,
+): number {
+  const length = end - start;
+  if (length > SHORT_BYTES) return at + source.copy(target, at, start, end);
+  for (let i = 0; i < length; i += 1) target[at + i] = source[start + i] ?? 0;
+  return at + length;
+}
+
+/** Writes one byte for each character. Returns the position after them. */
+export function writeByteString(bytes: Buffer, text: string, at: number): number {
+  if (text.length > SHORT_BYTES) return at + bytes.write(text, at, 'latin1');
+  for (let i = 0; i < text.length; i += 1) bytes[at + i] = text.charCodeAt(i);
+  return at + text.length;
+}
+
 /** A view of the same bytes, not a copy. */
 export function asBuffer(bytes: Uint8Array): Buffer {
   if (Buffer.isBuffer(bytes)) return bytes;

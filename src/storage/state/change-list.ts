@@ -15,7 +15,13 @@
  */
 import type { Key } from '../../kv/key.ts';
 import { isSystemKey, nameOf, systemKey } from '../../kv/system-records.ts';
-import { readUint64, UINT32_BYTES, UINT64_BYTES, writeUint64 } from '../database/bytes.ts';
+import {
+  readUint64,
+  UINT32_BYTES,
+  UINT64_BYTES,
+  writeByteString,
+  writeUint64,
+} from '../database/bytes.ts';
 import type { DatabaseWrite } from '../database/database.ts';
 import { longItemKey } from './long-items.ts';
 import {
@@ -100,7 +106,7 @@ function encode(changes: readonly Change[], timeMs: number, length: number): Buf
     const kind = (isSystemKey(key) ? SYSTEM : 0) + (isExpired ? EXPIRES : 0);
     at = bytes.writeUInt8(shape + kind + (longItem === undefined ? 0 : LONG), at);
     at = bytes.writeUInt16BE(name.length, at);
-    at += bytes.write(name, at, 'latin1');
+    at = writeByteString(bytes, name, at);
     if (longItem !== undefined) at = writeUint64(bytes, longItem, at);
   }
   return bytes;
@@ -153,9 +159,8 @@ export class OpenList {
       if (supersededAt(bytes, at) === undefined) continue;
       const nameAt = at + CHANGE_BYTES;
       const nameEnd = endOfName(bytes, at);
-      const zeroAt = bytes.indexOf(0, nameAt);
       let current: Buffer | undefined;
-      if (zeroAt < 0 || zeroAt >= nameEnd) {
+      if (!hasZero(bytes, nameAt, nameEnd)) {
         const isSystem = (bytes.readUInt8(at + SHAPE_AT) & SYSTEM) !== 0;
         yield copiedSupersededKey({ bytes, nameAt, nameEnd, revisionAt: at, isSystem });
         if (end > nameEnd) current = copiedCurrentKey({ bytes, nameAt, nameEnd, isSystem });
@@ -178,6 +183,11 @@ export class OpenList {
 
 const SHAPE_AT = UINT64_BYTES + UINT32_BYTES;
 const LENGTH_AT = SHAPE_AT + SHAPE_BYTES;
+
+function hasZero(bytes: Buffer, from: number, to: number): boolean {
+  for (let at = from; at < to; at += 1) if (bytes[at] === 0) return true;
+  return false;
+}
 
 function endOfName(content: Buffer, at: number): number {
   return at + CHANGE_BYTES + content.readUInt16BE(at + LENGTH_AT);

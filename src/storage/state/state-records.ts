@@ -25,9 +25,11 @@ import type { Key } from '../../kv/key.ts';
 import { isSystemKey, nameOf, systemKey } from '../../kv/system-records.ts';
 import {
   asBuffer,
+  copyBytes,
   readUint64,
   UINT32_BYTES,
   UINT64_BYTES,
+  writeByteString,
   writeUint64,
 } from '../database/bytes.ts';
 import type { Entry } from '../database/database.ts';
@@ -101,8 +103,7 @@ export function currentKey(key: Key): Buffer {
 export function supersededKey(current: Buffer, revision: number): Buffer {
   const end = current.length - 1;
   const bytes = Buffer.allocUnsafe(end + UINT64_BYTES + CHECK_BYTES);
-  current.copy(bytes, 0, 0, end);
-  const at = writeUint64(bytes, revision, end);
+  const at = writeUint64(bytes, revision, copyBytes(current, 0, end, bytes, 0));
   bytes.writeUInt32BE(shortCrc32(bytes, at), at);
   return bytes;
 }
@@ -122,8 +123,7 @@ export function copiedCurrentKey(listed: Omit<ListedKey, 'revisionAt'>): Buffer 
   const markAt = 1 + nameEnd - nameAt + END_OF_KEY_BYTES;
   const bytes = Buffer.allocUnsafe(markAt + 1);
   bytes[0] = isSystem ? SYSTEM_TAG : ITEM_TAG;
-  from.copy(bytes, 1, nameAt, nameEnd);
-  END_OF_KEY.copy(bytes, markAt - END_OF_KEY_BYTES);
+  endKey(bytes, copyBytes(from, nameAt, nameEnd, bytes, 1));
   bytes[markAt] = CURRENT_MARK;
   return bytes;
 }
@@ -135,9 +135,8 @@ export function copiedSupersededKey(listed: ListedKey): Buffer {
   const checkAt = 1 + nameBytes + END_OF_KEY_BYTES + UINT64_BYTES;
   const bytes = Buffer.allocUnsafe(checkAt + CHECK_BYTES);
   bytes[0] = isSystem ? SYSTEM_TAG : ITEM_TAG;
-  from.copy(bytes, 1, nameAt, nameEnd);
-  const at = 1 + nameBytes + END_OF_KEY.copy(bytes, 1 + nameBytes);
-  from.copy(bytes, at, revisionAt, revisionAt + UINT64_BYTES);
+  const at = endKey(bytes, copyBytes(from, nameAt, nameEnd, bytes, 1));
+  copyBytes(from, revisionAt, revisionAt + UINT64_BYTES, bytes, at);
   bytes.writeUInt32BE(shortCrc32(bytes, checkAt), checkAt);
   return bytes;
 }
@@ -190,14 +189,19 @@ export function decodeValue(value: Uint8Array): Item {
 
 /** Throws a `DamagedStateError` if the value does not belong to this key, or is only a head. */
 export function checkItem(current: Buffer, key: Key, value: Uint8Array): void {
-  const name = `the item of key ${JSON.stringify(key)}`;
-  openRecord(current, value, name);
-  if (isHead(value)) throw new DamagedStateError(name, 'its value is missing');
+  checkStored(current, key, value);
+  if (isHead(value)) throw new DamagedStateError(nameOfItem(key), 'its value is missing');
 }
 
 /** Like `checkItem`, but the value may be a head. */
 export function checkStored(current: Buffer, key: Key, stored: Uint8Array): void {
-  openRecord(current, stored, `the item of key ${JSON.stringify(key)}`);
+  if (!isSealed(current, asBuffer(stored))) {
+    throw new DamagedStateError(nameOfItem(key), 'its checksum is wrong');
+  }
+}
+
+function nameOfItem(key: Key): string {
+  return `the item of key ${JSON.stringify(key)}`;
 }
 
 /**
@@ -224,12 +228,14 @@ export function sealRecord(recordKey: Uint8Array, content: Uint8Array): Buffer {
 /** Returns the content as a view of the value. Throws a `DamagedStateError`. */
 export function openRecord(recordKey: Uint8Array, stored: Uint8Array, record: string): Buffer {
   const value = asBuffer(stored);
-  const content = value.subarray(CHECK_BYTES);
-  const isWhole = value.length >= CHECK_BYTES;
-  if (!isWhole || crc32(content, crc32(recordKey)) !== value.readUInt32BE(0)) {
-    throw new DamagedStateError(record, 'its checksum is wrong');
-  }
-  return content;
+  if (!isSealed(recordKey, value)) throw new DamagedStateError(record, 'its checksum is wrong');
+  return value.subarray(CHECK_BYTES);
+}
+
+function isSealed(recordKey: Uint8Array, value: Buffer): boolean {
+  if (value.length < CHECK_BYTES) return false;
+  const keySum = shortCrc32(recordKey, recordKey.length);
+  return crc32(value.subarray(CHECK_BYTES), keySum) === value.readUInt32BE(0);
 }
 
 /** Verifies an item or a list of changes. Throws a `DamagedStateError`. */
@@ -260,8 +266,11 @@ function escaped(key: Key): string {
 
 function writeKey(bytes: Buffer, key: Key, text: string): number {
   bytes[0] = isSystemKey(key) ? SYSTEM_TAG : ITEM_TAG;
-  const at = 1 + bytes.write(text, 1, 'latin1');
-  return at + END_OF_KEY.copy(bytes, at);
+  return endKey(bytes, writeByteString(bytes, text, 1));
+}
+
+function endKey(bytes: Buffer, at: number): number {
+  return copyBytes(END_OF_KEY, 0, END_OF_KEY_BYTES, bytes, at);
 }
 
 /** The last revision of a list of changes, or `undefined` for any other record. */
