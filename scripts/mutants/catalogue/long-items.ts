@@ -67,8 +67,9 @@ export const LONG_ITEMS: readonly Mutant[] = [
     mutations: [
       {
         file: 'storage/state/state-store.ts',
-        find: '        this.#cache.put(key, current);',
-        replace: '        if (current.stored?.[4] !== 3) this.#cache.put(key, current);',
+        find: 'this.#cache.put(write.key, this.#held(write.key));',
+        replace: `const current = this.#held(write.key);
+          if (current.stored?.[4] !== 3) this.#cache.put(write.key, current);`,
       },
     ],
     hints: [4],

@@ -115,12 +115,12 @@ export class Replica {`,
   {
     id: 'O46',
     priority: 'P0',
-    title: 'the cache keeps values that a flush has replaced',
+    title: 'the cache keeps values that a slot has replaced',
     expected: ['I12', 'I14', 'I15', 'I16'],
     mutations: [
       {
         file: 'storage/state/state-store.ts',
-        find: '        this.#cache.put(key, current);\n',
+        find: '          this.#cache.put(write.key, this.#held(write.key));\n',
         replace: '',
       },
     ],
@@ -134,11 +134,40 @@ export class Replica {`,
     mutations: [
       {
         file: 'storage/state/state-layer.ts',
-        find: 'const current = { stored, whole, item, digest };',
-        replace: 'const current = { stored, whole, item, digest: before.digest ?? digest };',
+        find: 'const current = { stored, whole, item: undefined, digest };',
+        replace:
+          'const current = { stored, whole, item: undefined, digest: before.digest ?? digest };',
       },
     ],
     hints: [5],
+  },
+  {
+    id: 'O46b',
+    priority: 'P0',
+    title: 'the cache keeps values that a long slot has replaced',
+    expected: ['I12', 'I13', 'I14', 'I15', 'I16'],
+    mutations: [
+      {
+        file: 'storage/state/state-store.ts',
+        find: 'if (heldIn(this.#pending, key) === undefined) this.#cache.put(key, current);',
+        replace: '',
+      },
+    ],
+    hints: [7],
+  },
+  {
+    id: 'O46c',
+    priority: 'P0',
+    title: 'the flush of a long slot puts its items into the cache over newer ones',
+    expected: ['I12', 'I13', 'I14', 'I15', 'I16'],
+    mutations: [
+      {
+        file: 'storage/state/state-store.ts',
+        find: 'if (heldIn(this.#pending, key) === undefined) this.#cache.put(key, current);',
+        replace: 'this.#cache.put(key, current);',
+      },
+    ],
+    hints: [30],
   },
   {
     id: 'O47',

@@ -69,12 +69,15 @@ export class StateLayer {
   bytes = 0;
   /** Size of the superseded items. */
   supersededBytes = 0;
+  /** Whether each item was put into the cache when it was written. */
+  readonly isCached: boolean;
   /** The second records of the long items that were written in this layer. */
   readonly #longItems: DatabaseWrite[] = [];
   readonly #longBytes: number;
 
   /** `longBytes`: items whose record has at least this size are long (long-items.ts). */
-  constructor(longBytes: number) {
+  constructor(longBytes: number, { isCached = false } = {}) {
+    this.isCached = isCached;
     this.#longBytes = longBytes;
   }
 
@@ -105,7 +108,7 @@ export class StateLayer {
         this.#longItems.push({ key: longItemKey(recordKey, revision), value: whole });
       }
     }
-    const current = { stored, whole, item, digest };
+    const current = { stored, whole, item: undefined, digest };
     const superseded = known?.superseded ?? [];
     if (known === undefined) this.#changes.set(key, { recordKey, current, superseded });
     else known.current = current;

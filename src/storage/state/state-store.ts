@@ -3,7 +3,7 @@
  *
  *   pending     applied since the last flush started; a long slot has a layer of its own
  *   in flight   being written by the current flush
- *   cache       recently used items, of limited size
+ *   cache       recently used items, of limited size; never older than the database
  *   database    everything up to `durablyApplied`
  *
  * `apply` changes only memory. `flush` writes everything pending in one synced batch, together with
@@ -90,6 +90,8 @@ export interface StateWork {
 }
 
 const GONE = new Uint8Array();
+/** For a layer that only short slots write to. */
+const CACHED = { isCached: true } as const;
 
 /** Collects the writes of a slot, and the content sum that includes them. */
 interface SlotChanges {
@@ -131,7 +133,7 @@ export class StateStore extends StateReader {
     super();
     this.#database = database;
     this.#whole = wholeItems(database);
-    this.#pending = [new StateLayer(limits.longBytes())];
+    this.#pending = [new StateLayer(limits.longBytes(), CACHED)];
     this.#identity = identity;
     this.#limits = limits;
     this.#history = history;
@@ -247,6 +249,7 @@ export class StateStore extends StateReader {
       for (const step of revisions) {
         for (const write of step.writes) {
           putInto(draft, write, held[at] ?? this.#held(write.key), step.revision);
+          this.#cache.put(write.key, this.#held(write.key));
           at += 1;
         }
       }
@@ -338,7 +341,7 @@ export class StateStore extends StateReader {
     this.#state = 'flushing';
     const moved = this.#moved();
     const layers = moved === undefined ? this.#pending : [moved.layer, ...this.#pending];
-    this.#pending = [new StateLayer(this.#limits.longBytes())];
+    this.#pending = [new StateLayer(this.#limits.longBytes(), CACHED)];
     this.#inFlight = layers;
     const writes = this.#flushWrites(layers, moved?.position);
     const meta = this.#meta;
@@ -437,10 +440,15 @@ export class StateStore extends StateReader {
     done(error);
   }
 
+  /**
+   * A short slot updates the cache when it is applied, which is cheap because it has just read the
+   * same entries. A long slot cannot, because nobody may see a part of it.
+   */
   *#cacheSteps(layers: readonly StateLayer[]): Pausable<void> {
-    for (const layer of layers) {
+    for (const layer of layers.filter(({ isCached }) => !isCached)) {
       for (const [key, { current }] of layer.current()) {
-        this.#cache.put(key, current);
+        // A short slot may have put a newer item there.
+        if (heldIn(this.#pending, key) === undefined) this.#cache.put(key, current);
         yield current.stored?.length ?? 0;
       }
     }

@@ -63,6 +63,18 @@ describe('a slot that changes thousands of keys', () => {
     expect(textOf(store.item(keyOf(7))?.value)).toBe('new');
   });
 
+  it('replaces cached items, but not those that were written during its flush', async () => {
+    store.apply({ slot: 1, timeMs: 1, revisions: [put(keyOf(7), 'old', 1)] });
+    store.apply({ slot: 2, timeMs: 2, revisions: [put(keyOf(8), 'old', 2)] });
+    await flush(store);
+    store.apply({ slot: 3, timeMs: 3, revisions: [{ revision: 3, writes: putAll(3, 'long') }] });
+    const flushed = flush(store);
+    store.apply({ slot: 4, timeMs: 4, revisions: [put(keyOf(7), 'newest', 4)] });
+    await flushed;
+    await flush(store);
+    expect([7, 8].map((at) => textOf(store.item(keyOf(at))?.value))).toEqual(['newest', 'long']);
+  });
+
   it('is also applied in several turns if it deletes a few keys with long values', () => {
     const value = 'x'.repeat(1024 * 1024);
     const held = Array.from({ length: 8 }, (_, at) => put(keyOf(at), value, 1).writes).flat();
