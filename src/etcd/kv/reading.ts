@@ -120,7 +120,6 @@ export class Reading {
       revision,
       limit: Math.min(limit, PAGE_ITEMS),
       maxBytes: PAGE_BYTES,
-      isSparing: true,
     };
     return waitFor<ItemPage>((done) =>
       this.#call.replica.store.page(query, (error, page) => {

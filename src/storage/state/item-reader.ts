@@ -31,11 +31,6 @@ export interface ReadRange {
   /** Exclusive; `undefined`: the end of all keys. */
   readonly end: Key | undefined;
   readonly revision: number;
-  /**
-   * Reads about as many records as the expected items need, and no long values of older history. That
-   * may take more steps, but much less processor time for a long page.
-   */
-  readonly isSparing?: boolean;
 }
 
 /** Return false to stop reading. `value` is the value of the item's record. */
@@ -61,11 +56,6 @@ export function readItems(
   const { start, revision } = range;
   const gte = scanKey(start, revision + 1);
   new ItemReader(source, range, expected, take, done).step(start, gte);
-}
-
-/** Most items take one record, some take more. */
-function stepRecords(expected: number): number {
-  return Math.min(MAX_STEP_RECORDS, Math.max(MIN_STEP_RECORDS, expected * 2));
 }
 
 /** The first record of a key that was superseded above the revision. */
@@ -114,9 +104,9 @@ class ItemReader {
     });
   }
 
+  /** About as many records as the expected items need, and no long values of older history. */
   #extent(): Pick<ScanRange, 'limit' | 'isWanted'> {
-    const { isSparing = false, revision } = this.#range;
-    if (!isSparing) return { limit: stepRecords(this.#expected) };
+    const { revision } = this.#range;
     const recordsPerItem = (this.#scanned + 1) / (this.#taken + 1);
     const needed = Math.ceil((this.#expected - this.#taken) * recordsPerItem);
     const limit = Math.min(MAX_STEP_RECORDS, MIN_STEP_RECORDS + Math.max(0, needed));

@@ -127,8 +127,6 @@ export interface PageQuery {
   readonly limit: number;
   /** Limits the size of keys and values. The first item is returned whatever its size. */
   readonly maxBytes: number;
-  /** Changes how the page is read (item-reader.ts), but not what it holds. */
-  readonly isSparing?: boolean;
 }
 
 export interface PageEntry {

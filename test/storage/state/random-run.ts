@@ -226,7 +226,7 @@ export class Run {
     const end = this.#random() < 0.5 ? undefined : this.#bound();
     const limit = 1 + Math.floor(this.#random() * 6);
     const expected = this.model.page(revision, start, end, limit);
-    const query = { start, end, revision, limit, maxBytes: 10_000, isSparing: limit % 2 === 0 };
+    const query = { start, end, revision, limit, maxBytes: 10_000 };
     this.store.page(query, (error, page) => {
       failWith(error);
       this.#checkPage(page, revision, expected);
