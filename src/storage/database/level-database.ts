@@ -13,6 +13,7 @@
  * each scan ends after a limited number of entries, bytes and milliseconds, and the caller starts a
  * new one after the last key.
  */
+import { randomInt } from 'node:crypto';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Level } from 'level';
@@ -38,6 +39,8 @@ export interface LevelOptions {
   /** Size at which LevelDB turns its log into a table. It may hold two such buffers in memory. */
   readonly writeBufferBytes?: number;
   readonly blockCacheBytes?: number;
+  /** LevelDB writes each block of a table with a system call of its own. */
+  readonly blockBytes?: number;
   /** Compresses tables with snappy. */
   readonly compression?: boolean;
   /**
@@ -56,6 +59,7 @@ type DamageOf = (cause: Error) => Error;
 const MIB = 1024 * 1024;
 
 const DEFAULT_WRITE_BUFFER_BYTES = 4 * MIB;
+const DEFAULT_BLOCK_BYTES = 4096;
 const DEFAULT_BLOCK_CACHE_BYTES = 8 * MIB;
 /**
  * An iterator is closed after this many bytes of keys and values, or after this time on a slow
@@ -74,6 +78,15 @@ const TURN_WRITTEN_BYTES = 4 * MIB;
  * A file is missing, or shorter than LevelDB expects. A damaged file name may contain a line break.
  */
 const LOST_FILE = /^IO error: .+: (?:No such file or directory|Invalid argument)$/s;
+
+/**
+ * A size of the write buffer between three quarters of `mostBytes` and all of it. Replicas get the
+ * same writes. With buffers of the same size they would all write a table at the same moment, and no
+ * quorum would have a quick disk then.
+ */
+export function staggeredBufferBytes(mostBytes: number): number {
+  return mostBytes - randomInt(mostBytes / 4);
+}
 
 type ByteLevel = Level<Uint8Array, Uint8Array>;
 
@@ -102,6 +115,7 @@ async function openLevel(path: string, options: LevelOptions): Promise<ByteLevel
     valueEncoding: 'view',
     writeBufferSize: options.writeBufferBytes ?? DEFAULT_WRITE_BUFFER_BYTES,
     cacheSize: options.blockCacheBytes ?? DEFAULT_BLOCK_CACHE_BYTES,
+    blockSize: options.blockBytes ?? DEFAULT_BLOCK_BYTES,
     compression: options.compression ?? true,
   });
   await level.open();

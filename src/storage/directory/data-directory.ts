@@ -64,6 +64,7 @@ import {
   readSuspicion,
   unusable,
 } from './directory-reader.ts';
+import { staggeredBufferBytes } from '../database/level-database.ts';
 import { LONG_RECORD_BYTES } from '../state/long-items.ts';
 import {
   openStateDirectories,
@@ -90,6 +91,11 @@ export interface DirectoryOptions {
  * LevelDB's default of 4 MiB, merging took a third of all processor time of a cluster under puts.
  */
 const STATE_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
+/**
+ * Larger blocks make merging cheaper. A read costs no more, because tables are mapped into memory.
+ * But a recovery without a quorum leaves out a damaged block as a whole.
+ */
+const STATE_BLOCK_BYTES = 32 * 1024;
 /**
  * Reading and checking this much takes about a second. More is checked only if the last process may
  * have died from reading damaged tables.
@@ -119,7 +125,8 @@ export async function openDataDirectory(
     const { minFreeBytes = 0 } = options;
     tidyStates(root, minFreeBytes > 0 && (await freeSpaceOf(root)()) < minFreeBytes);
     const states = await openStateDirectories(root, {
-      writeBufferBytes: STATE_WRITE_BUFFER_BYTES,
+      writeBufferBytes: staggeredBufferBytes(STATE_WRITE_BUFFER_BYTES),
+      blockBytes: STATE_BLOCK_BYTES,
       compression: false,
       ...(wasReading ? {} : { maxCheckedBytes: MAX_CHECKED_BYTES }),
     });

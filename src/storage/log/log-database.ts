@@ -12,7 +12,7 @@ import type {
   ScanDone,
   WriteDone,
 } from '../database/database.ts';
-import { openLevelDatabase } from '../database/level-database.ts';
+import { openLevelDatabase, staggeredBufferBytes } from '../database/level-database.ts';
 import { tidyStates } from '../state/state-directories.ts';
 import {
   DamagedRecordError,
@@ -47,7 +47,7 @@ export async function openLog(root: string): Promise<Database> {
 async function open(root: string): Promise<Database> {
   try {
     return await openLevelDatabase(join(root, 'log'), {
-      writeBufferBytes: WRITE_BUFFER_BYTES,
+      writeBufferBytes: staggeredBufferBytes(WRITE_BUFFER_BYTES),
       compression: false,
       damageOf: (cause) => new DamagedRecordError('the database of the log', cause.message),
     });
