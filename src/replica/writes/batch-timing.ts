@@ -12,7 +12,7 @@
 /** Below this number of open commands, the leader does not wait. */
 const MIN_OPEN = 16;
 /** A batch of this many commands is cut at once. */
-const ENOUGH = 96;
+const ENOUGH = 192;
 /** Share of the usual number of commands that is enough. Some clients pause or leave. */
 const SHARE = 0.9;
 /** For longer commands, the cost of a slot hardly matters. */

@@ -46,7 +46,7 @@ describe('the leader', () => {
     const timing = new BatchTiming();
     timing.cut(64, 64, 64 * 65_536);
     expect(timing.waitMs(1, 0)).toBe(0);
-    expect(after(256).waitMs(95, 0)).toBe(GATHER_MS);
-    expect(after(256).waitMs(96, 0)).toBe(0);
+    expect(after(256).waitMs(191, 0)).toBe(GATHER_MS);
+    expect(after(256).waitMs(192, 0)).toBe(0);
   });
 });
