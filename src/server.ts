@@ -300,13 +300,14 @@ function openStorage(
     longBytes: () => directory.longBytes,
   };
   const witness = directory.openWitness(onFatal);
+  const { isBlank } = witness;
   openStateStore(directory.state, identity, limits, (stateError, store) => {
     if (stateError !== undefined || store === undefined) return done(stateError);
     const opened: LogOpened = (logError, log, recovered) => {
       if (logError !== undefined || log === undefined || recovered === undefined) {
         return done(logError, undefined, store);
       }
-      if (witness.found === undefined && recovered.sequence > 0) {
+      if (isBlank && recovered.sequence > 0) {
         logger.warn(
           'the log has no witness file: only the peers can tell whether its end was lost',
         );

@@ -4,7 +4,14 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { waitFor } from '../../scripts/processes/wait.ts';
 import { statusOf } from '../support/cluster.ts';
-import { SLOW, isUnderWay, until, printed, leftBehind } from '../support/outdated-replica.ts';
+import {
+  SLOW,
+  SMALL,
+  isUnderWay,
+  until,
+  printed,
+  leftBehind,
+} from '../support/outdated-replica.ts';
 
 const LIMIT_MS = 30_000;
 
@@ -24,6 +31,16 @@ describe('a replica that needs slots its peers have deleted', () => {
     expect(helpers).toHaveLength(1);
     await load.stop();
     await conclude('slow snapshot under load');
+  });
+
+  it('warns of a missing witness file at its start, but not again after the snapshot', async () => {
+    const { cluster, victim, load } = await leftBehind(SMALL);
+    rmSync(join(victim.plan.directory, 'witness'));
+    victim.start();
+    await printed(victim, 'installing the snapshot');
+    await cluster.ready();
+    await load.stop();
+    expect(victim.wholeLog().match(/no witness file/g)).toHaveLength(1);
   });
 
   it('resumes an interrupted transfer after SIGKILL, while the sender serves clients', async () => {

@@ -70,6 +70,11 @@ export class WitnessFile implements Witness {
     this.#next = (first ?? -1) > (second ?? -1) ? 1 : 0;
   }
 
+  /** Whether the file had no number when it was opened, and has got none since. */
+  get isBlank(): boolean {
+    return this.found === undefined && this.#highest === 0;
+  }
+
   note(sequence: number): void {
     if (sequence <= this.#highest) return;
     this.#highest = sequence;
