@@ -32,7 +32,7 @@ export const READS: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [80],
+    hints: [86],
   },
   {
     id: 'M51a',
