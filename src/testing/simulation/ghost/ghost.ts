@@ -190,6 +190,8 @@ export class Ghost {
     log.append = (batch, done) => {
       append(batch, (error) => {
         if (error === undefined) {
+          // A flush reads on after its write is durable, so it may not have ended yet.
+          if (store.flushing) this.#compactions.flushed(id, store.durablyApplied);
           this.#compactions.appended(id, batch.records, log.floor);
           this.#wrote(id, batch.records);
         }
