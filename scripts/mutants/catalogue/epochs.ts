@@ -130,7 +130,7 @@ export const EPOCHS: readonly Mutant[] = [
         replace: 'this.#starts.find(({ from }) => from <= slot)',
       },
     ],
-    hints: [188],
+    hints: [50],
   },
   {
     id: 'O82',
