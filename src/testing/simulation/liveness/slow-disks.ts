@@ -51,15 +51,11 @@ export function checkElectionOnSlowDisks(
 
 /**
  * All replicas vote, so that the others are a quorum, and the disks are fast enough for a leader.
- * A replica may still find a flipped bit and need a snapshot. Then its disk must also be fast enough
- * to ask for the next chunk before the sender gives up.
  */
 function isPossible({ ghost, plan, replicas }: LivenessOptions, operationMs: number): boolean {
   const { clockDrift, limits, orderEveryMs, quorums, stopEveryMs } = plan;
-  const writeMs = QUEUE * operationMs * (1 + clockDrift);
   return (
-    writeMs < limits.diskTimeoutMs &&
-    (plan.flippedBitEveryMs === 0 || writeMs < limits.snapshots.idleMs) &&
+    QUEUE * operationMs * (1 + clockDrift) < limits.diskTimeoutMs &&
     quorums === undefined &&
     orderEveryMs === 0 &&
     stopEveryMs === 0 &&
