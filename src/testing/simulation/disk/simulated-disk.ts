@@ -12,9 +12,14 @@ import {
   type MemoryDatabaseOptions,
 } from '../../../storage/database/memory-database.ts';
 import type { SortedByteMap } from '../../../storage/database/sorted-byte-map.ts';
-import { DamagedStateError, DiskFullError } from '../../../storage/database/storage-error.ts';
+import {
+  caught,
+  DamagedStateError,
+  DiskFullError,
+} from '../../../storage/database/storage-error.ts';
 import { MAX_EPOCH, slotKey, slotOfKey } from '../../../storage/log/log-records.ts';
 import { MemoryWitness } from '../../../storage/log/memory-witness.ts';
+import { parseMeta } from '../../../storage/state/state-meta.ts';
 import { META_KEY } from '../../../storage/state/state-records.ts';
 import type { Choices } from '../choices.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -122,6 +127,13 @@ export class SimulatedDisk {
 
   get state(): MemoryDatabase {
     return this.#state;
+  }
+
+  /** The slot of the state that a crash would leave; 0 if its meta record is missing or damaged. */
+  get durablyApplied(): Slot {
+    const stored = this.#state.durableCopy().get(META_KEY);
+    const found = stored === undefined ? undefined : caught(() => parseMeta(stored));
+    return found === undefined || found instanceof Error ? 0 : found.meta.appliedUpTo;
   }
 
   /** The witness file beside the log. */

@@ -105,10 +105,18 @@ export class Compactions {
     this.#of(id).durablyApplied = durablyApplied;
   }
 
-  /** A batch of the log is durable. */
-  appended(id: ReplicaId, records: readonly LogRecord[], floor: Slot): void {
+  /**
+   * A batch of the log is durable. A flush ends some time after its write, so the disk is asked if
+   * the last flush that has ended does not reach the floor.
+   */
+  appended(
+    id: ReplicaId,
+    records: readonly LogRecord[],
+    floor: Slot,
+    stateOnDisk: () => Slot,
+  ): void {
     const compaction = this.#of(id);
-    if (floor > compaction.durablyApplied) {
+    if (floor > compaction.durablyApplied && floor > stateOnDisk()) {
       const where = `floor ${floor}, state ${compaction.durablyApplied} at replica ${id}`;
       violate('I18: trimmed slots are in the durable state', where);
     }

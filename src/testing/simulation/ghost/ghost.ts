@@ -169,7 +169,7 @@ export class Ghost {
   }
 
   /** Observes each completed write of the log, and each applied slot. */
-  watchStorage(id: ReplicaId, storage: OpenedStorage): void {
+  watchStorage(id: ReplicaId, stateOnDisk: () => Slot, storage: OpenedStorage): void {
     const { log, recovered, store } = storage;
     this.#compactions.opened(id, storage);
     const above = Math.max(store.durablyApplied, recovered.floor);
@@ -190,9 +190,7 @@ export class Ghost {
     log.append = (batch, done) => {
       append(batch, (error) => {
         if (error === undefined) {
-          // A flush reads on after its write is durable, so it may not have ended yet.
-          if (store.flushing) this.#compactions.flushed(id, store.durablyApplied);
-          this.#compactions.appended(id, batch.records, log.floor);
+          this.#compactions.appended(id, batch.records, log.floor, stateOnDisk);
           this.#wrote(id, batch.records);
         }
         done(error);

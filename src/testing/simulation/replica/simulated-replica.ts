@@ -336,7 +336,7 @@ export class SimulatedReplica {
     const history = isCutUp ? { ...kept, joinedWrites: 1 } : kept;
     const options = { identity, history, ...plan.limits.logMargins };
     const onFailed = (error: Error): never => this.#fail(error);
-    const watch = ghost.watchStorage.bind(ghost, id);
+    const watch = ghost.watchStorage.bind(ghost, id, () => this.disk.durablyApplied);
     openWatched(this.disk, { ...options, onFailed, watch }, (error, storage, state) => {
       if (storage !== undefined) this.#launcher.worked();
       if (storage !== undefined && !this.isAtRisk) this.#checkLongItems();
