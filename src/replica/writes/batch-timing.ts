@@ -12,7 +12,7 @@
 /** Below this number of open commands, the leader does not wait. */
 const MIN_OPEN = 16;
 /** A batch of this many commands is cut at once. */
-const ENOUGH = 192;
+const ENOUGH_COMMANDS = 192;
 /** Share of the usual number of commands that is enough. Some clients pause or leave. */
 const SHARE = 0.9;
 /** For longer commands, the cost of a slot hardly matters. */
@@ -30,7 +30,8 @@ export class BatchTiming {
    * early. Waiting again for the tiny rest could go on forever if the clock does not advance by it.
    */
   waitMs(queued: number, nowMs: number): number {
-    if (this.#usual < MIN_OPEN || queued >= Math.min(ENOUGH, SHARE * this.#usual)) return 0;
+    if (this.#usual < MIN_OPEN || queued >= Math.min(ENOUGH_COMMANDS, SHARE * this.#usual))
+      return 0;
     this.#waitsSinceMs ??= nowMs;
     return Math.max(0, Math.round(this.#waitsSinceMs + GATHER_MS - nowMs));
   }
