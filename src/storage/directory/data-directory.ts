@@ -92,8 +92,8 @@ export interface DirectoryOptions {
  */
 const STATE_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 /**
- * Larger blocks make merging cheaper. A read costs no more, because tables are mapped into memory.
- * But a recovery without a quorum leaves out a damaged block as a whole.
+ * Larger blocks make merging cheaper. A read costs little more, because tables are mapped into
+ * memory. But a recovery without a quorum leaves out a damaged block as a whole.
  */
 const STATE_BLOCK_BYTES = 32 * 1024;
 /**
