@@ -44,7 +44,8 @@ export function receiveFetched(
   const { core } = turn;
   const { learner } = core;
   const { fetching } = learner;
-  if (fetching?.from === from && fetching.what === 'slots') learner.fetching = undefined;
+  const isAwaited = fetching?.from === from && fetching.what === 'slots';
+  if (isAwaited) learner.fetching = undefined;
   if (floor !== undefined) learner.floors.set(from, floor);
   const before = learner.chosenUpTo;
   for (const proposal of proposals ?? []) {
@@ -58,7 +59,8 @@ export function receiveFetched(
     noteFailed(learner, from);
     return;
   }
-  learner.failed = learner.failed.filter((id) => id !== from);
+  if (!isAwaited) learner.slowPeer = from;
+  forgetFailure(learner, from);
   learner.isPausing = false;
   fetchIfBehind(turn, 0);
 }
@@ -102,18 +104,38 @@ export function tickLearner(turn: Turn): void {
     fetching.ticks += 1;
     if (fetching.what === 'snapshot') return;
     const hasLostSource = fetching.fromLeader && election.leader !== fetching.from;
-    if (!hasLostSource && fetching.ticks < FETCH_TICKS) return;
+    const leader = leaderToAskInstead(turn.core, fetching);
+    if (!hasLostSource && leader === undefined && fetching.ticks < FETCH_TICKS) return;
     stopWaitingFor(turn.core, fetching.from);
+    if (leader !== undefined) forgetFailure(learner, leader);
   }
   if (horizon(turn.core) <= learner.chosenUpTo) {
     learner.behindTicks = 0;
     learner.failed = [];
     learner.failedSnapshots = [];
+    learner.slowPeer = undefined;
     learner.isPausing = false;
     return;
   }
   learner.behindTicks += 1;
   fetchIfBehind(turn, PATIENCE_TICKS);
+}
+
+/**
+ * The leader, if another peer has not answered for a leader timeout and the leader may have the
+ * next slot. This replica hears the leader, whereas the other peer may be cut off. A peer that
+ * has proved to be only slow gets more time, or every slot would be sent twice over a slow link.
+ */
+function leaderToAskInstead(core: CoreState, { from, ticks }: Fetching): ReplicaId | undefined {
+  const { leader } = core.election;
+  if (leader === undefined || leader === from || from === core.learner.slowPeer) return undefined;
+  if (ticks < core.limits.leaderTimeoutTicks) return undefined;
+  const isAhead = knownChosenUpTo(core, leader) > core.learner.chosenUpTo;
+  return isAhead && mayServeNext(core, leader) ? leader : undefined;
+}
+
+function forgetFailure(learner: LearnerState, peer: ReplicaId): void {
+  learner.failed = learner.failed.filter((id) => id !== peer);
 }
 
 function noteFailed(learner: LearnerState, peer: ReplicaId): void {

@@ -75,6 +75,8 @@ export interface LearnerState {
   failed: readonly ReplicaId[];
   /** Peers that failed to send a snapshot in the same period. */
   failedSnapshots: readonly ReplicaId[];
+  /** The last peer in the same period whose slots came after the replica had stopped waiting. */
+  slowPeer: ReplicaId | undefined;
   /** The last fetch brought nothing, so the next one waits. */
   isPausing: boolean;
 }
@@ -326,6 +328,7 @@ export function createCoreState(options: CoreOptions): CoreState {
       floors: new Map(),
       failed: [],
       failedSnapshots: [],
+      slowPeer: undefined,
       isPausing: false,
     },
     election: {

@@ -180,3 +180,52 @@ describe('a replica that has asked a peer for slots', () => {
     expect(cores.effects(3, 'fetch').at(-1)).toMatchObject({ to: 1, from: 2 });
   });
 });
+
+/** Replica 3 follows replica 1, got nothing from it, and has now asked replica 2. */
+function waitingForFollower(floor?: number): Cores {
+  const cores = waitingForLeader();
+  cores.input(3, { type: 'fetched', from: 1, proposals: undefined, floor });
+  hearLeader(cores, 4);
+  expect(peersAsked(cores)).toEqual([1, 2]);
+  return cores;
+}
+
+function hearLeader(cores: Cores, ticks: number): void {
+  for (let tick = 0; tick < ticks; tick++) {
+    cores.inject(1, 3, { type: 'heartbeat', epoch: EPOCH, ballot: FIRST, beat: 2, chosenUpTo: 9 });
+    cores.tick(3, 1);
+  }
+}
+
+function peersAsked(cores: Cores): number[] {
+  return cores.effects(3, 'fetch').map(({ to }) => to);
+}
+
+describe('a replica that hears its leader while it waits for slots from a follower', () => {
+  test('asks the leader again after one leader timeout', () => {
+    const cores = waitingForFollower();
+    const { leaderTimeoutTicks } = cores.core(3).limits;
+    hearLeader(cores, leaderTimeoutTicks - 4);
+    expect(peersAsked(cores)).toEqual([1, 2]);
+    hearLeader(cores, 8);
+    expect(peersAsked(cores)).toEqual([1, 2, 1]);
+  });
+
+  test('keeps waiting if the leader has trimmed the next slot', () => {
+    const cores = waitingForFollower(8);
+    hearLeader(cores, 250);
+    expect(peersAsked(cores)).toEqual([1, 2]);
+    expect(cores.effects(3, 'fetchSnapshot')).toEqual([]);
+  });
+
+  test('waits longer for a follower that has answered late before', () => {
+    const cores = waitingForFollower();
+    hearLeader(cores, cores.core(3).limits.leaderTimeoutTicks + 4);
+    const proposals = [{ epoch: EPOCH, ballot: FIRST, slot: 2, command: batch('y') }];
+    cores.input(3, { type: 'fetched', from: 2, proposals, floor: undefined });
+    cores.input(3, { type: 'fetched', from: 1, proposals, floor: undefined });
+    hearLeader(cores, 250);
+    expect(peersAsked(cores)).toEqual([1, 2, 1, 2]);
+    expect(cores.effects(3, 'fetch').at(-1)).toMatchObject({ from: 3 });
+  });
+});

@@ -100,6 +100,8 @@ const LEARNER: Standings<LearnerState> = {
   floors: 'constant',
   failed: 'named',
   failedSnapshots: 'constant',
+  // Only ticks read it.
+  slowPeer: 'decides nothing',
   isPausing: 'named',
 };
 const ELECTION: Standings<ElectionState> = {
