@@ -106,6 +106,8 @@ const REGRESSIONS: readonly (readonly [number, string])[] = [
   [1300015260, 'a removed replica of an old version gets nothing that it cannot read'],
   [1400016781, 'clients of a healed cluster write to its members, also when these change'],
   [1500006793, 'a replica that is asked again to take over goes on with its campaign'],
+  [1900017522, 'a replica that hears its leader does not wait long for slots from another peer'],
+  [1900022882, 'a snapshot is kept while its receiver writes a chunk to a slow disk'],
 ];
 
 describe('simulated worlds', () => {

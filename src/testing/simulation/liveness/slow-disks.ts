@@ -33,7 +33,12 @@ export function checkElectionOnSlowDisks(
     'fault',
     `each disk operation takes ${Math.round(operationMs)} ms, and the leader goes down`,
   );
-  for (const { disk } of replicas) disk.calmMs = operationMs;
+  for (const replica of replicas) {
+    replica.disk.calmMs = operationMs;
+    // A receiver writes each chunk before it asks for the next. No valid `timing.snapshotIdleMs` is
+    // below the time that a healthy disk may take for that, but some worlds draw such a value.
+    replica.keepSnapshotsFor(world.plan.limits.diskTimeoutMs);
+  }
   leader.retire();
   const before = Math.max(...others.map(appliedBy));
   const untilMs = time.nowMs() + TIMEOUTS * timeoutMs;

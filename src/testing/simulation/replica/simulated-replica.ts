@@ -29,6 +29,7 @@ import { check } from '../ghost/invariant.ts';
 import { problemInLongItems } from '../ghost/long-items.ts';
 import type { SimulatedNetwork } from '../network/simulated-network.ts';
 import type { Plan } from '../plan/plan.ts';
+import type { SnapshotLimits } from '../../../replica/limits.ts';
 import { limitsOf } from '../plan/special-worlds.ts';
 import type { Random, RandomStreams } from '../random.ts';
 import { ProcessEnded, Processor } from '../time/processor.ts';
@@ -52,6 +53,8 @@ export class SimulatedReplica {
   readonly #launcher: Launcher;
   #isClosing = false;
   readonly #damage = new DiskDamage();
+  /** Shared with the running process, so that `keepSnapshotsFor` needs no restart. */
+  readonly #snapshotLimits: SnapshotLimits & { idleMs: number };
   /** Keeps the replica down: it is broken for good, or must not vote with this disk. */
   staysDown = false;
   host: Host | undefined;
@@ -60,6 +63,7 @@ export class SimulatedReplica {
     const { id, streams, time } = options;
     this.#options = options;
     this.id = id;
+    this.#snapshotLimits = { ...options.plan.limits.snapshots };
     this.#random = streams.of(`replica ${id}`);
     this.directory = new SimulatedDirectory({
       replicaId: id,
@@ -127,6 +131,11 @@ export class SimulatedReplica {
     this.#options.ghost.startsOver(this.id);
     this.#damage.clear();
     this.#record('disk', 'is emptied, since the replica rejoined');
+  }
+
+  /** From now on, waits at least this long for a peer to ask for the next chunk of a snapshot. */
+  keepSnapshotsFor(ms: number): void {
+    this.#snapshotLimits.idleMs = Math.max(this.#snapshotLimits.idleMs, ms);
   }
 
   /** Unsynced data may be lost. */
@@ -279,7 +288,7 @@ export class SimulatedReplica {
       clock: this.clock,
       scheduler: processor,
       diskSpace: this.diskSpace,
-      limits: limitsOf(plan, id),
+      limits: { ...limitsOf(plan, id), snapshots: this.#snapshotLimits },
       drawInteger: (bits) => this.#random.integer(bits),
       version: this.version,
       wallMs: () => (plan.limits.core.leaseGrantMs > 0 ? this.clock.wallMs() : 0),
