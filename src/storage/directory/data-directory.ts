@@ -67,6 +67,7 @@ import {
 import { staggeredBufferBytes } from '../database/level-database.ts';
 import { LONG_RECORD_BYTES } from '../state/long-items.ts';
 import {
+  hasStagedState,
   openStateDirectories,
   type StateDirectories,
   stateNameOf,
@@ -123,7 +124,9 @@ export async function openDataDirectory(
     // Must come before the state is opened, because LevelDB then starts to read and merge tables.
     markReading(root);
     const { minFreeBytes = 0 } = options;
-    tidyStates(root, minFreeBytes > 0 && (await freeSpaceOf(root)()) < minFreeBytes);
+    // Measuring the disk may start a process, so it is only done if the result matters.
+    const mayFreeSpace = minFreeBytes > 0 && hasStagedState(root);
+    tidyStates(root, mayFreeSpace && (await freeSpaceOf(root)()) < minFreeBytes);
     const states = await openStateDirectories(root, {
       writeBufferBytes: staggeredBufferBytes(STATE_WRITE_BUFFER_BYTES),
       blockBytes: STATE_BLOCK_BYTES,

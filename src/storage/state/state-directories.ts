@@ -6,7 +6,7 @@
  *
  * A damaged state is moved aside (damaged-state.ts).
  */
-import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { assert } from '../../paxos/assert.ts';
@@ -42,6 +42,11 @@ export function tidyStates(root: string, isFull: boolean): void {
     if (found === undefined || found === number || (isStaged && !isFull)) continue;
     rmSync(join(root, name), { recursive: true });
   }
+}
+
+/** Whether a part of a peer's state has been fetched. */
+export function hasStagedState(root: string): boolean {
+  return existsSync(join(root, stateNameOf(findStateNumber(root) + 1)));
 }
 
 export async function openStateDirectories(

@@ -1,7 +1,9 @@
 /**
- * CRC-32C (Castagnoli), the checksum in LevelDB's files. Takes sixteen bytes at a time: 1.9 GB/s
- * measured.
+ * CRC-32C (Castagnoli), the checksum in LevelDB's files. A replica computes it over its tables at
+ * every start. It looks up sixteen bytes at a time in a table, and shortens long input first.
  */
+import { fold, MAX_FOLD_BYTES, MIN_FOLD_BYTES } from './crc32c-fold.ts';
+
 const POLYNOMIAL = 0x82_f6_3b_78;
 const BYTE_VALUES = 256;
 const BITS = 8;
@@ -42,8 +44,21 @@ export function maskedCrc32c(bytes: Buffer, start: number, end: number): number 
 }
 
 export function crc32c(bytes: Buffer, start: number, end: number): number {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   let sum = ~0;
+  let at = start;
+  while (end - at >= MIN_FOLD_BYTES) {
+    const pieceEnd = Math.min(end, at + MAX_FOLD_BYTES);
+    const folded = fold(sum, bytes.subarray(at, pieceEnd));
+    sum = addBytes(0, folded, 0, folded.length);
+    at = pieceEnd;
+  }
+  return ~addBytes(sum, bytes, at, end) >>> 0;
+}
+
+/** Continues a sum whose bits have not been inverted yet. */
+function addBytes(before: number, bytes: Buffer, start: number, end: number): number {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  let sum = before;
   let at = start;
   for (; at + STEP_BYTES <= end; at += STEP_BYTES) {
     sum =
@@ -55,7 +70,7 @@ export function crc32c(bytes: Buffer, start: number, end: number): number {
   for (; at < end; at += 1) {
     sum = (TABLE[(sum ^ view.getUint8(at)) & 0xff] ?? 0) ^ (sum >>> BITS);
   }
-  return ~sum >>> 0;
+  return sum;
 }
 
 /** The contribution of four bytes that are followed by `after` more bytes of the step. */

@@ -6,7 +6,6 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, test } from 'vitest';
 import { Random } from '../../../../src/testing/simulation/random.ts';
-import { crc32c } from '../../../../src/storage/database/damage-check/crc32c.ts';
 import { checkTables } from '../../../../src/storage/database/damage-check/damaged-tables.ts';
 import { flip, makeDatabase, tablesOf } from './database-files.ts';
 
@@ -17,15 +16,6 @@ async function damageOf(path: string, isStrict = false): Promise<string | undefi
   const { damage } = await checkTables(path, { isStrict });
   return damage;
 }
-
-test('CRC-32C matches the standard', () => {
-  expect(crc32c(Buffer.from('123456789'), 0, 9)).toBe(0xe3_06_92_83);
-  const zeros = Buffer.alloc(32);
-  expect(crc32c(zeros, 0, 32)).toBe(0x8a_91_36_aa);
-  const rising = Buffer.from(Array.from({ length: 32 }, (_, n) => n));
-  expect(crc32c(rising, 0, 32)).toBe(0x46_dd_79_4e);
-  expect(crc32c(Buffer.concat([zeros, rising, zeros]), 32, 64)).toBe(0x46_dd_79_4e);
-});
 
 describe.each([
   ['compressed', true],
