@@ -3,10 +3,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Level } from 'level';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { LevelDatabase, openLevelDatabase } from '../../../src/storage/database/level-database.ts';
+import {
+  LevelDatabase,
+  openLevelDatabase,
+  staggeredBufferBytes,
+} from '../../../src/storage/database/level-database.ts';
 import { scanRange } from '../../../src/storage/database/scans.ts';
 import { append, clear, openLog, scan, write } from '../calls.ts';
 import { accepted, bytes, IDENTITY } from '../records.ts';
+
+it('spreads the sizes of write buffers over the top quarter of the limit', () => {
+  const mib = 1024 * 1024;
+  const sizes = Array.from({ length: 1_000 }, () => staggeredBufferBytes(16 * mib));
+  const wholeMib = new Set(sizes.map((size) => Math.ceil(size / mib)));
+  expect(wholeMib).toEqual(new Set([13, 14, 15, 16]));
+});
 
 describe('the database on LevelDB', () => {
   let path: string;
