@@ -1,7 +1,8 @@
 /** Settings of V8's garbage collector that make a write cheaper. */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
-const GROWTH_BYTES = 96 * 1024 * 1024;
+/** More saves a few percent of the time for values of 4 KiB, but stays resident with any values. */
+const GROWTH_BYTES = 64 * 1024 * 1024;
 /** V8 chooses well for a heap that is larger than this. */
 const MAX_HEAP_BYTES = GROWTH_BYTES;
 const ADJUST_MS = 10_000;
