@@ -108,6 +108,7 @@ const REGRESSIONS: readonly (readonly [number, string])[] = [
   [1500006793, 'a replica that is asked again to take over goes on with its campaign'],
   [1900017522, 'a replica that hears its leader does not wait long for slots from another peer'],
   [1900022882, 'a snapshot is kept while its receiver writes a chunk to a slow disk'],
+  [2000028033, 'a write is not forwarded in a ballot that the replica knows to be over'],
 ];
 
 describe('simulated worlds', () => {

@@ -11,7 +11,7 @@ import { decodeCommand, encodeCommand } from '../../kv/command-codec.ts';
 import type { CommandId } from '../../kv/command-id.ts';
 import { type ClientCommand, grows, type Operation } from '../../kv/operation.ts';
 import { unreachable } from '../../paxos/assert.ts';
-import { type Ballot, isSame, type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
+import { type Ballot, isHigher, isSame, type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
 import { ACCESS_CONTROL, levelOf } from '../../paxos/cluster-level.ts';
 import { bytesInFlight, canPropose } from '../../paxos/leader.ts';
 import type { WriteTrace } from '../../transport/write-trace.ts';
@@ -179,6 +179,9 @@ export class Proposer {
   #forward(leader: ReplicaId, nowMs: number): void {
     const { loop, network, writes } = this.#options;
     const { heard } = loop.core.election;
+    // A fetched slot may show that this leader's ballot is over. A command that waits for the next
+    // leader gets a clear answer, whereas one that was sent ends as `unknown`.
+    if (isHigher(loop.core.acceptor.promised, heard)) return;
     for (let request = writes.peek(); request !== undefined; request = writes.peek()) {
       const { id, bytes, deadlineAtMs, trace } = request;
       const remainingMs = Math.max(0, Math.floor(deadlineAtMs - nowMs));

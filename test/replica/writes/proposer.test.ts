@@ -128,6 +128,19 @@ describe('at a follower', () => {
     expect(world.answered(write)).toEqual([{ type: 'unknown', reason: 'leaderLost' }]);
   });
 
+  test('a command waits if the replica has promised a higher ballot than that of its leader', () => {
+    const world = new CalmWorld(3).start();
+    const [follower = 0, other = 0] = world.followers;
+    const acceptor = world.host(follower).replica?.core.acceptor;
+    if (acceptor === undefined) throw new Error('the follower has not started');
+    const old = acceptor.promised;
+    // A slot that was fetched from a peer raises the promise in this way, without naming a leader.
+    acceptor.promised = { round: old.round + 1, leader: other };
+    const [outcome] = world.answered(world.write(follower, put('a')));
+    expect(forwards(world).map(({ message }) => message.ballot)).not.toContainEqual(old);
+    expect(outcome?.type).toBe('applied');
+  });
+
   test('a command that was not forwarded yet waits for the next leader', () => {
     const world = new CalmWorld(3).start();
     const [follower = 0] = world.followers;
