@@ -74,7 +74,10 @@ it('each replica can trace a write, and streams events', async () => {
     if (trace.syncMs !== undefined) syncs.push(trace.syncMs);
     expect(trace.chosenAtMs).toBeGreaterThan(trace.proposedAtMs);
     expect(trace.appliedAtMs).toBeGreaterThanOrEqual(trace.chosenAtMs);
-    expect(put.headers.get('server-timing')).toMatch(/^queue;dur=[\d.]+, sync;dur=.*total;dur=/);
+    const next = trace.syncMs === undefined ? 'accepted-\\d+' : 'sync';
+    expect(put.headers.get('server-timing')).toMatch(
+      new RegExp(`^queue;dur=[\\d.]+, ${next};dur=.*total;dur=`),
+    );
     const slot = await fetch(`${leader.clientUrl}/v1/log/${trace.slot}`);
     expect(await slot.json()).toMatchObject({ slot: trace.slot, state: 'applied' });
     const seen = await linesUntil(events, `"slot":${trace.slot},`);
