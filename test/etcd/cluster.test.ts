@@ -43,9 +43,14 @@ test('the term of a replica without a leader stays that of its last one', async 
 
 test('HashKV depends on the keys at a revision', async () => {
   const { ask, put } = await servePort();
-  await put('a');
+  // HashKV reads locally. A linearizable read waits until this member has applied the put.
+  const putAndApply = async (): Promise<void> => {
+    await put('a');
+    await ask('Range', { key: bytes('a') });
+  };
+  await putAndApply();
   const first = await ask('HashKV', {});
-  await put('a');
+  await putAndApply();
   expect((await ask('HashKV', {})).hash).not.toBe(first.hash);
   expect(await ask('HashKV', { revision: 2 })).toMatchObject({
     hash: first.hash,
