@@ -1,7 +1,7 @@
 /** Settings of V8's garbage collector that make a write cheaper. */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
-/** More saves a few percent of the time for values of 4 KiB, but stays resident with any values. */
+/** A higher limit makes puts of 4 KiB a few percent cheaper, but every replica uses more memory. */
 const GROWTH_BYTES = 64 * 1024 * 1024;
 /** V8 chooses well for a heap that is larger than this. */
 const MAX_HEAP_BYTES = GROWTH_BYTES;
