@@ -56,12 +56,17 @@ it('each replica can trace a write, and streams events', async () => {
   const cluster = clusterOf();
   const leader = await cluster.leader();
   const ids = cluster.replicas.map(({ id }) => id);
-  const syncs: number[] = [];
   for (const { clientUrl, id } of cluster.replicas) {
     const events = await fetch(`${clientUrl}/v1/events`, {
       headers: { accept: 'application/x-ndjson' },
     });
-    const put = await fetch(`${clientUrl}/v1/kv/story?trace`, { method: 'PUT', body: 'a' });
+    // A trace has the leader's own sync only if the quorum needed it, so one follower is paused.
+    const spare = cluster.replicas.find((one) => one.id !== id && one.id !== leader.id);
+    spare?.child.signal('SIGSTOP');
+    const put = await fetch(`${clientUrl}/v1/kv/story?trace`, {
+      method: 'PUT',
+      body: 'a',
+    }).finally(() => spare?.child.signal('SIGCONT'));
     const { trace }: Story = JSON.parse(await put.text());
     expect(trace).toMatchObject({ epoch: 1, ballot: { leader: leader.id } });
     expect(trace.forwarded?.by).toBe(id === leader.id ? undefined : id);
@@ -70,22 +75,16 @@ it('each replica can trace a write, and streams events', async () => {
     expect(voters.length).toBeGreaterThanOrEqual(2);
     // The message of a peer comes just before its vote on the same stream.
     for (const { heldMs } of trace.accepted) expect(heldMs).toBeGreaterThan(0);
-    // Missing if the leader's own disk was slower than a quorum of the others.
-    if (trace.syncMs !== undefined) syncs.push(trace.syncMs);
+    expect(trace.syncMs).toBeGreaterThan(0);
     expect(trace.chosenAtMs).toBeGreaterThan(trace.proposedAtMs);
     expect(trace.appliedAtMs).toBeGreaterThanOrEqual(trace.chosenAtMs);
-    const next = trace.syncMs === undefined ? 'accepted-\\d+' : 'sync';
-    expect(put.headers.get('server-timing')).toMatch(
-      new RegExp(`^queue;dur=[\\d.]+, ${next};dur=.*total;dur=`),
-    );
+    expect(put.headers.get('server-timing')).toMatch(/^queue;dur=[\d.]+, sync;dur=.*total;dur=/);
     const slot = await fetch(`${leader.clientUrl}/v1/log/${trace.slot}`);
     expect(await slot.json()).toMatchObject({ slot: trace.slot, state: 'applied' });
     const seen = await linesUntil(events, `"slot":${trace.slot},`);
     expect(seen[0]).toMatchObject({ event: 'standing', leader: leader.id, members: ids });
     expect(seen.at(-1)).toMatchObject({ event: 'message', epoch: 1, slot: trace.slot });
   }
-  expect(syncs.length).toBeGreaterThan(0);
-  for (const syncMs of syncs) expect(syncMs).toBeGreaterThan(0);
 });
 
 interface Story {
