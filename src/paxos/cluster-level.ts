@@ -12,6 +12,7 @@
  *      - members may have a `peerUrl` with TLS
  *      - long items have a record of their own on the disk (storage/state/long-items.ts)
  *   3  the operations that etcd's clients need (kv/extended-operations.ts)
+ *   4  writes that survive their leader
  *
  * To add a level, add it here and name its version in replica/membership/level-versions.ts.
  */
@@ -19,7 +20,7 @@ export type Level = number;
 
 export const FIRST_LEVEL: Level = 1;
 /** The highest level that this version supports. */
-export const NEWEST_LEVEL: Level = 3;
+export const NEWEST_LEVEL: Level = 4;
 
 /** From this level on, heartbeats carry the cluster time. */
 export const TIMED_HEARTBEATS: Level = 2;
@@ -37,6 +38,8 @@ export const LONG_ITEMS: Level = 2;
 export const ACCESS_CONTROL: Level = 2;
 /** From this level on, the log may hold the operations that etcd's clients need. */
 export const EXTENDED_OPERATIONS: Level = 3;
+/** From this level on, a write survives its leader, and peers may use what version 0.4.0 added. */
+export const CALM_CLUSTER: Level = 4;
 
 /**
  * Level 1 is not written to the record, because version 0.1.0 rejects members that it does not

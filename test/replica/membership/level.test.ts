@@ -45,8 +45,9 @@ describe('a version', () => {
     ['0.2.0-rc.1', 2],
     ['0.2.9', 2],
     ['0.3.0', 3],
-    ['0.10.0', 3],
-    ['1.0.0', 3],
+    ['0.4.0', 4],
+    ['0.10.0', 4],
+    ['1.0.0', 4],
     ['', 1],
     ['unknown', 1],
   ])('%j knows level %i', (version, level) => expect(newestLevelOf(version)).toBe(level));
@@ -67,7 +68,7 @@ describe('an upgrade', () => {
   });
 
   test('causes a warning until it is finished', () => {
-    const members = [memberWith(1, '0.3.0'), memberWith(2, '0.3.0')];
+    const members = [memberWith(1, '0.4.0'), memberWith(2, '0.4.0')];
     expect(levelWarning(1, members)).toContain('finish the upgrade with POST /v1/cluster/level');
     expect(levelWarning(1, [...members, memberWith(3, '0.1.0')])).toContain('replica 3');
     expect(levelWarning(NEWEST_LEVEL, members)).toBeUndefined();

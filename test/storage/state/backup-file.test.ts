@@ -49,6 +49,7 @@ describe('a backup', () => {
     expect(JSON.parse(new BackupWriter().head(HEAD, 1).toString())).toMatchObject({ version: 2 });
     expect(JSON.parse(new BackupWriter().head(HEAD, 2).toString())).toMatchObject({ version: 3 });
     expect(JSON.parse(new BackupWriter().head(HEAD, 3).toString())).toMatchObject({ version: 4 });
+    expect(JSON.parse(new BackupWriter().head(HEAD, 4).toString())).toMatchObject({ version: 5 });
     const writer = new BackupWriter();
     const later = Buffer.concat([writer.head(HEAD, 2), writer.lastFrame([entryOf('meta')])]);
     expect((await read(later)).head).toEqual(HEAD);
@@ -78,7 +79,7 @@ describe('a backup', () => {
   });
 
   test.each([
-    ['another version', '{"format":"synod-backup","version":5}\n', /another version wrote it/],
+    ['another version', '{"format":"synod-backup","version":6}\n', /another version wrote it/],
     ['something else', 'PK\u0003\u0004 and no line at all', /not a backup/],
     ['text', 'a line of text\n', /does not start with a line of JSON/],
     ['an endless line', '{'.repeat(10_000), /not a backup/],

@@ -14,7 +14,7 @@ export function memberWith(id: number, change: Partial<Member> = {}): Member {
     appliedUpTo: 9,
     lag: 0,
     disk: 'ok',
-    version: '0.3.0',
+    version: '0.4.0',
     isReachable: true,
     ...change,
   };
@@ -24,7 +24,7 @@ export function statusWith(change: Partial<ClusterStatus> = {}): ClusterStatus {
   return {
     clusterId: 'c',
     epoch: 1,
-    level: 3,
+    level: 4,
     quorums: { phase1: 2, phase2: 2 },
     leader: 1,
     replica: 1,
