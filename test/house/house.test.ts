@@ -63,6 +63,7 @@ describe('each rule finds what it forbids', () => {
     ['src/config/a.ts', "import { c } from '../storage/c.ts';"],
     ['src/http/a.ts', "import { c } from '../testing/simulation/c.ts';"],
     ['src/storage/a.ts', "const c = await import('../http/c.ts');"],
+    ['src/api/a.ts', "import { c } from '../http/c.ts';"],
     ['src/cellar/a.ts', ''],
   ])('imports: %s %s', (path, text) => expect(wrongArrows(at(path, text))).toHaveLength(1));
 

@@ -13,6 +13,7 @@ const ORDER = [
   'transport',
   'replica',
   'host',
+  'api',
   'http',
   'etcd',
   'process',
