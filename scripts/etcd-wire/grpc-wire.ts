@@ -8,6 +8,7 @@ import {
   connect,
   type IncomingHttpHeaders,
 } from 'node:http2';
+import { cancelSoon, destroySoon } from '../../src/etcd/http2-teardown.ts';
 import { decodeResponse, encodeRequest, type Rpc, RPCS } from './rpcs.ts';
 import {
   CONNECT_MS,
@@ -46,22 +47,30 @@ export class GrpcWire implements Wire {
     if (repeated === undefined) stream.end();
     const repeating =
       repeated && setInterval(() => stream.write(frameOf(rpc, repeated.message)), repeated.everyMs);
+    const cancel = (): void => cancelSoon(stream);
+    signal.addEventListener('abort', cancel);
     try {
-      for await (const bytes of messagesOf(stream)) yield decoded(rpc, bytes);
+      signal.throwIfAborted();
+      const chunks = stream.iterator({ destroyOnReturn: false });
+      for await (const bytes of messagesOf(chunks)) yield decoded(rpc, bytes);
       signal.throwIfAborted();
       mustBeOk(last);
+    } catch (error) {
+      signal.throwIfAborted();
+      throw error;
     } finally {
       clearInterval(repeating);
-      stream.destroy();
+      signal.removeEventListener('abort', cancel);
+      if (!stream.destroyed) cancel();
     }
   }
 
   close(): Promise<void> {
-    this.#session?.destroy();
-    return Promise.resolve();
+    destroySoon(this.#session);
+    return new Promise((destroyed) => setImmediate(destroyed));
   }
 
-  async #open({ deadlineMs, rpc, signal }: Exchange): Promise<ClientHttp2Stream> {
+  async #open({ deadlineMs, rpc }: Exchange): Promise<ClientHttp2Stream> {
     const headers = {
       ':method': 'POST',
       ':path': RPCS[rpc].grpcPath,
@@ -70,7 +79,7 @@ export class GrpcWire implements Wire {
       ...(deadlineMs === undefined ? {} : { 'grpc-timeout': `${deadlineMs}m` }),
     };
     try {
-      const stream = (await this.#connection()).request(headers, { signal });
+      const stream = (await this.#connection()).request(headers);
       // Whoever reads the stream gets the error. One that comes later is of no interest.
       return stream.on('error', () => undefined);
     } catch (cause) {
@@ -90,7 +99,10 @@ export class GrpcWire implements Wire {
 
 function untilConnected(session: ClientHttp2Session): Promise<ClientHttp2Session> {
   return new Promise((resolve, reject) => {
-    const late = setTimeout(() => session.destroy(new Error('no connection in time')), CONNECT_MS);
+    const late = setTimeout(
+      () => destroySoon(session, new Error('no connection in time')),
+      CONNECT_MS,
+    );
     session.on('error', reject);
     session.on('close', () => {
       clearTimeout(late);

@@ -7,6 +7,7 @@ import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import { onTestFinished } from 'vitest';
 import { waitFor } from '../../scripts/processes/wait.ts';
 import type { PortTls } from '../../src/certificates/port-tls.ts';
+import { closeSoon } from '../../src/etcd/http2-teardown.ts';
 import type { EtcdLimits } from '../../src/etcd/limits.ts';
 import { EtcdPort } from '../../src/etcd/port.ts';
 import { binaryCodecOf } from '../../src/etcd/protocol/binary.ts';
@@ -84,7 +85,7 @@ export async function servePort(options: Options = {}) {
   let closed: Promise<void> | undefined;
   const close = (): Promise<void> => (closed ??= port.close());
   onTestFinished(async () => {
-    client.close();
+    closeSoon(client);
     const closing = close();
     time.ms += limits.drainMs;
     await closing;

@@ -7,6 +7,7 @@ import {
   escapesFromTypes,
   impurities,
   leftovers,
+  unsafeTeardowns,
   wrongArrows,
 } from './rules.ts';
 import { codeOf, importsOf, readSources } from './source.ts';
@@ -25,6 +26,8 @@ describe('the house', () => {
   test('has no barrel files', () => expect(barrels(src)).toEqual([]));
   test('has no leftovers such as TODO marks or `test.only`', () =>
     expect(leftovers([...src, ...rest])).toEqual([]));
+  test('never ends a stream or session of HTTP/2 while Node may be reading it', () =>
+    expect(unsafeTeardowns([...src, ...rest])).toEqual([]));
   test('names files in kebab case and folders by subject', () =>
     expect(badNames([...src, ...rest])).toEqual([]));
 });
@@ -111,6 +114,18 @@ describe('each rule finds what it forbids', () => {
     'const r = /as string!./;',
   ])('allowed types: %s', (text) => {
     expect(escapesFromTypes(at('src/kv/a.ts', text))).toEqual([]);
+  });
+
+  test.each([
+    ['node:http2', 'onTestFinished(() => session.destroy());'],
+    ['node:http2', 'this.#session?.close();'],
+    ['node:http2', 'streams[0]?.destroy();'],
+    ['@grpc/grpc-js', 'client.close();'],
+  ])('teardown: %s %s', (name, text) => {
+    expect(unsafeTeardowns(at('test/a.ts', `import { a } from '${name}';\n${text}`))).toHaveLength(
+      1,
+    );
+    expect(unsafeTeardowns(at('test/a.ts', text))).toEqual([]);
   });
 
   test('the other rules', () => {

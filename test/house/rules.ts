@@ -132,6 +132,23 @@ export function leftovers(files: readonly SourceFile[]): readonly string[] {
   ]);
 }
 
+const HTTP2_PACKAGES = new Set(['node:http2', '@grpc/grpc-js', 'etcd3']);
+const HTTP2_TEARDOWN = 'src/etcd/http2-teardown.ts';
+
+/** Only one file may end what runs on Node's HTTP/2, and it says why. This goes by names. */
+export function unsafeTeardowns(files: readonly SourceFile[]): readonly string[] {
+  return files.flatMap(({ path: file, text }) => {
+    const used = importsOf(text).filter((name) => HTTP2_PACKAGES.has(name));
+    if (used.length === 0 || file === HTTP2_TEARDOWN) return [];
+    const isLibrary = used.some((name) => name !== 'node:http2');
+    const names = `session|stream|response${isLibrary ? '|client|reader|writer' : ''}`;
+    const call = new RegExp(String.raw`(${names})s?(\[\w+\])?\??\.(destroy|close)\(`, 'i');
+    return matchingLines(codeOf(text), call).map(
+      (line) => `${file}: ${line} (use ${HTTP2_TEARDOWN})`,
+    );
+  });
+}
+
 export function badNames(files: readonly SourceFile[]): readonly string[] {
   return files.flatMap(({ path: file }) => {
     const name = path.posix.basename(file).replace(/(\.test)?\.(ts|mjs)$/, '');

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Etcd3, type IWatchResponse } from 'etcd3';
 import { expect, it, onTestFinished } from 'vitest';
+import { closeSoon } from '../../src/etcd/http2-teardown.ts';
 import { layOutCluster, startCluster } from '../support/cluster.ts';
 import { linesOf, until } from '../support/etcd-streams.ts';
 
@@ -87,9 +88,9 @@ it('gives a client that has stopped reading every event afterwards, in fragments
   const stream = await reader.watchClient.watch();
   const responses: IWatchResponse[] = [];
   onTestFinished(() => {
-    stream.cancel();
-    reader.close();
-    writer.close();
+    closeSoon({ close: () => stream.cancel() });
+    closeSoon(reader);
+    closeSoon(writer);
   });
   const errors: Error[] = [];
   stream.on('error', (error) => errors.push(error));

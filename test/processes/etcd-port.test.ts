@@ -2,13 +2,14 @@ import { Etcd3 } from 'etcd3';
 import { expect, onTestFinished, test } from 'vitest';
 import type { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
 import { waitFor } from '../../scripts/processes/wait.ts';
+import { closeSoon } from '../../src/etcd/http2-teardown.ts';
 import { sharedCluster } from '../support/cluster.ts';
 
 const cluster = sharedCluster({ etcd: true });
 
 function clientOf({ etcdUrl }: ReplicaProcess): Etcd3 {
   const client = new Etcd3({ hosts: etcdUrl });
-  onTestFinished(() => client.close());
+  onTestFinished(() => closeSoon(client));
   return client;
 }
 

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { Etcd3, EtcdLockFailedError } from 'etcd3';
 import { expect, it, onTestFinished } from 'vitest';
 import type { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
+import { closeSoon } from '../../src/etcd/http2-teardown.ts';
 import { sharedCluster } from '../support/cluster.ts';
 import { linesOf, until } from '../support/etcd-streams.ts';
 
@@ -10,7 +11,7 @@ const cluster = sharedCluster({ etcd: true });
 
 function clientOf(...replicas: readonly ReplicaProcess[]): Etcd3 {
   const client = new Etcd3({ hosts: replicas.map(({ etcdUrl }) => etcdUrl) });
-  onTestFinished(() => client.close());
+  onTestFinished(() => closeSoon(client));
   return client;
 }
 

@@ -4,14 +4,10 @@
  * This uses Node's HTTP/2 directly. `@grpc/grpc-js` collects a message before its user sees any of it,
  * so it cannot limit the memory of all requests together.
  */
-import {
-  constants,
-  type IncomingHttpHeaders,
-  type OutgoingHttpHeaders,
-  type ServerHttp2Stream,
-} from 'node:http2';
+import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import { gunzipSync } from 'node:zlib';
 import { CODE, Failure, FAILURES, ofServer } from '../failures.ts';
+import { cancelSoon } from '../http2-teardown.ts';
 import { PREFIX_BYTES } from '../protocol/binary.ts';
 import { Exchange, type Surroundings } from './exchange.ts';
 import type { Message, Route } from './routes.ts';
@@ -99,9 +95,7 @@ export class GrpcExchange extends Exchange {
   }
 
   protected override cut(): void {
-    // `close` alone would wait for a client that does not read.
-    this.#stream.close(constants.NGHTTP2_CANCEL);
-    this.#stream.destroy();
+    cancelSoon(this.#stream);
   }
 
   /** Sends the headers, unless they are sent. Returns false if the client has gone. */

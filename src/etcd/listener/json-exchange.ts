@@ -1,6 +1,7 @@
 /** A call in JSON, as etcd's gateway has it: a POST, whose answer is one object or one a line. */
 import { STATUS_CODES } from 'node:http';
 import { CODE, Failure, FAILURES } from '../failures.ts';
+import { destroySoon } from '../http2-teardown.ts';
 import { binaryCodecOf } from '../protocol/binary.ts';
 import { BadJson, fromJson, toJson } from '../protocol/json.ts';
 import { Exchange, type Surroundings } from './exchange.ts';
@@ -68,7 +69,7 @@ export class JsonExchange extends Exchange {
   }
 
   protected override cut(): void {
-    this.#response.destroy();
+    destroySoon(this.#response);
     this.closed();
   }
 

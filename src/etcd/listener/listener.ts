@@ -17,6 +17,7 @@ import type { Socket } from 'node:net';
 import type { PortTls } from '../../certificates/port-tls.ts';
 import { speakTls, type TlsRefusal } from '../../certificates/tls-server.ts';
 import { CODE, Failure } from '../failures.ts';
+import { destroySoon } from '../http2-teardown.ts';
 import { GrpcExchange, isGrpc, refuseGrpc } from './grpc-exchange.ts';
 import { errorJson, JSON_TYPE } from './http-messages.ts';
 import { type HttpSurroundings, serveHttp } from './http-requests.ts';
@@ -75,7 +76,7 @@ export class Listener {
    * saying goodbye. That would keep the connection too, because Node no longer reads from it.
    */
   sweep(nowMs: number): void {
-    for (const stream of this.#streams) if (stream.closed) stream.destroy();
+    for (const stream of this.#streams) if (stream.closed) destroySoon(stream);
     for (const exchange of this.#around.load.open) exchange.sweep(nowMs);
   }
 
@@ -85,11 +86,10 @@ export class Listener {
     const untilMs = port.clock.nowMs() + port.limits.drainMs;
     const closed = new Promise((resolve) => this.#server.close(resolve));
     this.#closeTls?.();
-    for (const session of this.#sessions) session.close();
+    for (const session of this.#sessions) if (!session.destroyed) session.goaway();
     const timer = setInterval(() => {
       if (load.open.size > 0 && port.clock.nowMs() < untilMs) return;
-      for (const session of this.#sessions) session.destroy();
-      for (const socket of this.#sockets) socket.destroy();
+      for (const open of [...this.#sessions, ...this.#sockets]) destroySoon(open);
     }, CLOSE_CHECK_MS);
     await closed;
     clearInterval(timer);

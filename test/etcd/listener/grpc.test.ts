@@ -3,12 +3,14 @@ import {
   type ClientHttp2Session,
   type ClientHttp2Stream,
   connect,
+  constants,
   type OutgoingHttpHeaders,
 } from 'node:http2';
 import { connect as connectTcp } from 'node:net';
 import { text as readAll } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
+import { destroySoon } from '../../../src/etcd/http2-teardown.ts';
 import { binaryCodecOf } from '../../../src/etcd/protocol/binary.ts';
 import { grpcPathOf } from '../../../src/etcd/protocol/methods.ts';
 import { bytes, servePort } from '../served-port.ts';
@@ -18,7 +20,7 @@ const WATCH = binaryCodecOf('WatchRequest').frame({ create_request: { key: bytes
 
 function sessionTo(url: string): ClientHttp2Session {
   const session = connect(url).on('error', () => undefined);
-  onTestFinished(() => session.destroy());
+  onTestFinished(() => destroySoon(session));
   return session;
 }
 
@@ -131,7 +133,7 @@ test('a client that does not read loses its call, and one that has gone leaves n
   open(session, grpcPathOf('Watch')).write(WATCH);
   await port.untilMetric('streams', 1);
   await expect(port.ask('Watch', {})).rejects.toThrow('8 etcdserver: too many requests');
-  session.destroy();
+  destroySoon(session);
   await port.untilMetric('streams', 0);
   await port.untilMetric('connections', 1);
 });
@@ -152,11 +154,11 @@ test('clients that reset their streams as they say goodbye leave no connection b
     const streams = [open(session, path, type), open(session, path, type)];
     for (const stream of streams) stream.write(PUT.subarray(0, 3));
     await new Promise((answered) => session.ping(answered));
-    streams[0]?.destroy();
-    session.goaway();
-    streams[1]?.destroy();
+    destroySoon(streams[0]);
+    setImmediate(() => session.goaway());
+    destroySoon(streams[1]);
     await new Promise((sent) => setImmediate(sent));
-    session.destroy();
+    destroySoon(session);
   }
   await port.untilMetric('connections', 0);
   expect([await port.metric('requests'), await port.metric('streams')]).toEqual([0, 0]);
@@ -209,5 +211,21 @@ test('closing ends the streams, and answers a write in flight', async () => {
   expect(await status).toBe('14 etcdserver: server stopped');
   port.time.runs = true;
   expect((await written).header?.revision).toBe(2);
+  await closed;
+});
+
+test('closing tells a client to go away, and refuses a call that crossed the notice', async () => {
+  const port = await servePort();
+  const session = sessionTo(port.url);
+  const held = open(session, grpcPathOf('Put'));
+  held.write(PUT.subarray(0, 3));
+  await port.untilMetric('requests', 1);
+  const crossing = open(session, grpcPathOf('Put')).end(PUT).resume();
+  const ended = new Promise((resolve) => crossing.on('close', resolve));
+  const [notice, closed] = [once(session, 'goaway'), port.close()];
+  expect((await notice)[0]).toBe(0);
+  await ended;
+  expect(crossing.rstCode).toBe(constants.NGHTTP2_REFUSED_STREAM);
+  expect(await statusOf(held.end(PUT.subarray(3)))).toBe('0');
   await closed;
 });

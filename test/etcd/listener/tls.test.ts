@@ -10,6 +10,7 @@ import {
   readCertificate,
 } from '../../../src/certificates/port-certificate.ts';
 import { PortTls } from '../../../src/certificates/port-tls.ts';
+import { closeSoon, destroySoon } from '../../../src/etcd/http2-teardown.ts';
 import { grpcPathOf } from '../../../src/etcd/protocol/methods.ts';
 import { TestAuthority } from '../../support/certificates.ts';
 import { servePort } from '../served-port.ts';
@@ -47,7 +48,7 @@ test('with TLS, gRPC and JSON share the port, clients need a certificate, and it
   const client = new Client(`127.0.0.1:${number}`, credentials.createSsl(ca, own.key, own.cert), {
     'grpc.ssl_target_name_override': 'localhost',
   });
-  onTestFinished(() => client.close());
+  onTestFinished(() => closeSoon(client));
   const health = await new Promise((resolve) => {
     client.makeUnaryRequest(grpcPathOf('Check'), same, same, Buffer.of(), (error, answer) =>
       resolve(error ?? answer),
@@ -56,7 +57,7 @@ test('with TLS, gRPC and JSON share the port, clients need a certificate, and it
   expect(health).toEqual(Buffer.of(8, 1));
 
   const session = connectHttp2(`https://127.0.0.1:${number}`, own);
-  onTestFinished(() => session.destroy());
+  onTestFinished(() => destroySoon(session));
   const range = session
     .request({ ':method': 'POST', ':path': '/v3/kv/range' })
     .end('{"key":"YQ=="}');

@@ -132,7 +132,7 @@ describe('an upgrade', () => {
       return world.replicas.every(({ host }) => host?.status().level === NEWEST_LEVEL);
     }, 'the new level');
     // Each replica accepted the stop before it learned that it was chosen.
-    expect([...seen].toSorted()).toEqual(['1 in 3', '3 in 3']);
+    expect([...seen].toSorted()).toEqual(['1 in 4', '4 in 4']);
   });
 
   test('is noted in the directory before the replica adopts the state of a peer', () => {

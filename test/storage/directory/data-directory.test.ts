@@ -136,7 +136,7 @@ describe('a data directory', () => {
   it('refuses a newer format and says so', async () => {
     await createIt();
     edit('identity.json', (text) => text.replace('"format": 5', '"format": 9'));
-    await expect(openIt()).rejects.toThrow(/has format version 8.*A newer version/);
+    await expect(openIt()).rejects.toThrow(/has format version 9.*A newer version/);
   });
 
   it.each([

@@ -8,6 +8,7 @@ import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from 'node
 import { unescape } from 'node:querystring';
 import protobuf from 'protobufjs';
 import type { JsonObject } from '../../../client/json.ts';
+import { destroySoon } from '../../../etcd/http2-teardown.ts';
 import { connectionFailure, noAnswer } from './source-failure.ts';
 import type { SourcePlace } from './source.ts';
 
@@ -78,7 +79,7 @@ export class EtcdCalls {
   }
 
   close(): void {
-    this.#session?.destroy();
+    destroySoon(this.#session);
   }
 
   #connection(): ClientHttp2Session {
@@ -109,7 +110,7 @@ export class EtcdCalls {
       let bytes = 0;
       const fail = (error: Error): void => {
         reject(error);
-        stream.destroy();
+        destroySoon(stream);
       };
       stream.setTimeout(timeoutMs, () => fail(noAnswer('etcd', url, timeoutMs)));
       stream.on('response', (headers) => Object.assign(fields, headers));

@@ -8,6 +8,7 @@ import { ETCD_APIS, type EtcdApi, type WireOptions } from '../../../../scripts/e
 import { freePorts } from '../../../../scripts/processes/ports.ts';
 import { WrongAnswer } from '../../../../scripts/torture/client.ts';
 import { PortClient } from '../../../../scripts/torture/etcd/port-client.ts';
+import { destroySoon } from '../../../../src/etcd/http2-teardown.ts';
 
 type Behaviour = { readonly code: number; readonly message: string } | 'breaks' | 'is silent';
 
@@ -23,7 +24,7 @@ async function clientOf(via: EtcdApi, behaviour?: Behaviour, options: WireOption
 
 async function serve(via: EtcdApi, port: number, behaviour: Behaviour): Promise<void> {
   const sockets: Socket[] = [];
-  const breakAll = (): void => sockets.splice(0).forEach((socket) => socket.destroy());
+  const breakAll = (): void => sockets.splice(0).forEach((socket) => destroySoon(socket));
   const answer = (send: (error: Exclude<Behaviour, string>) => void): void => {
     if (behaviour === 'breaks') breakAll();
     else if (behaviour !== 'is silent') send(behaviour);

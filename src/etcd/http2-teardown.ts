@@ -1,0 +1,33 @@
+/**
+ * Ends streams and sessions of Node's HTTP/2. Use these instead of `destroy` and `close`.
+ *
+ * Node runs listeners, and the promises and ticks that follow from them, while nghttp2 is still
+ * reading a frame. Resetting a stream or ending a session there frees memory that nghttp2 goes on
+ * to use (CVE-2026-56848, not fixed in Node 20). Code cannot tell whether it runs there, but an
+ * immediate never does.
+ *
+ * A server must not call `session.close()` at any time: Node then resets each new stream while it
+ * reads its headers. `session.goaway()` tells the client the same.
+ */
+import { constants, type Http2Stream } from 'node:http2';
+
+export function destroySoon(
+  target: { destroy(error?: Error): unknown } | undefined,
+  error?: Error,
+): void {
+  setImmediate(() => target?.destroy(error));
+}
+
+/** Resets the stream with the code `CANCEL`. */
+export function cancelSoon(stream: Http2Stream): void {
+  setImmediate(() => {
+    stream.close(constants.NGHTTP2_CANCEL);
+    // `close` alone would wait for a peer that does not read.
+    stream.destroy();
+  });
+}
+
+/** For the client of a gRPC library, which ends its sessions when it is closed. */
+export function closeSoon(client: { close(): void }): void {
+  setImmediate(() => client.close());
+}
