@@ -4,6 +4,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { Logger } from 'pino';
+import { Monitor } from './api/metrics/monitor.ts';
+import { runningMetrics } from './api/metrics/replica-metrics.ts';
 import { MAX_TTL_MS } from './kv/lifetime.ts';
 import type { Config } from './config/config.ts';
 import { etcdAddressOf, etcdUrlOf } from './config/etcd-settings.ts';
@@ -87,13 +89,23 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     opened.push(() => directory.close());
     const diskSpace = await watchDisk(options, directory);
     opened.push(() => diskSpace.close());
-    const parts: Parts = { options, directory, diskSpace };
+    const monitor: Monitor = new Monitor({
+      self: replicaId,
+      clock: CLOCK,
+      scheduler: SCHEDULER,
+      idleMs: () => performance.nodeTiming.idleTime,
+      logger,
+      core: () => parts.host?.replica?.core,
+    });
+    opened.push(async () => monitor.close());
+    const parts: Parts = { options, directory, diskSpace, monitor };
     const network = await openNetwork(parts);
     opened.push(() => network.close());
     const stopFollowing = options.credentials.follow(network);
     opened.push(async () => stopFollowing());
     const host = buildHost(parts, network);
     parts.host = host;
+    monitor.metrics.add(runningMetrics(host));
     const stopMs = STOP_SHARE * config.timing.closeMs;
     opened.push(() => new Promise((done) => host.close(stopMs, done)));
     const { tls } = options.credentials;
@@ -105,6 +117,7 @@ export async function openServer(options: ServerOptions): Promise<Server> {
       bootNonce: randomBytes(BOOT_NONCE_BYTES).toString('hex'),
       version: options.version,
       pageFolder: options.pageFolder,
+      metrics: monitor.metrics,
       peerRefusals: () => network.refusals,
       droppedLogLines: options.droppedLines,
       certificateEnds: () => options.credentials.certificateEnds,
@@ -137,6 +150,7 @@ interface Parts {
   readonly options: ServerOptions;
   readonly directory: DataDirectory;
   readonly diskSpace: DiskMonitor;
+  readonly monitor: Monitor;
   host?: Host;
   etcd?: EtcdPort;
 }
@@ -185,7 +199,10 @@ function openNetwork(parts: Parts): Promise<HttpNetwork> {
     listen: config.listen.peer,
     peers: config.members,
     handlers: {
-      onMessage: (from, message, said) => parts.host?.onMessage(from, message, said),
+      onMessage(from, message, said) {
+        parts.monitor.hear(from, message);
+        parts.host?.onMessage(from, message, said);
+      },
       knownWritesFor: (peer) => parts.host?.knownWritesFor(peer) ?? NO_KNOWN_WRITES,
       isLost: () => parts.host?.isLost() ?? false,
       onLink(peer) {
@@ -235,7 +252,7 @@ function watchDisk({ config, logger }: ServerOptions, { path }: DataDirectory) {
 }
 
 function buildHost(parts: Parts, network: HttpNetwork): Host {
-  const { options, directory, diskSpace } = parts;
+  const { options, directory, diskSpace, monitor } = parts;
   const { adminToken, config, credentials, logger, onFatal, onRejoined, version } = options;
   // Another replica with an admin token may have turned on access control for the cluster.
   const openPort = (): readonly string[] => {
@@ -258,10 +275,16 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
       credentials.setAddresses(memberOf(membership, config.replicaId));
     },
     network,
-    peerWarnings: () => [...openPort(), ...credentials.warnings, ...network.warnings()],
+    peerWarnings: () => [
+      ...openPort(),
+      ...credentials.warnings,
+      ...network.warnings(),
+      ...monitor.warnings,
+    ],
     hasAdminToken: adminToken !== undefined,
     clock: CLOCK,
-    scheduler: SCHEDULER,
+    scheduler: monitor.scheduler,
+    meter: monitor,
     diskSpace,
     limits: replicaLimits(config),
     drawInteger,
@@ -270,6 +293,7 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
     observe: (event) => {
       const { level, fields, text } = replicaLine(event);
       logger[level](fields, text);
+      monitor.observe(event);
       // Once there is a role, the state is open, which says whether access control is on.
       if (!('role' in event) || isPortReported) return;
       isPortReported = true;

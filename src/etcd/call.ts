@@ -159,6 +159,10 @@ export class Call<Response = never> {
     return () => this.#onEnd?.delete(listener);
   }
 
+  get isLasting(): boolean {
+    return this.#isLasting;
+  }
+
   /**
    * Makes this a lasting call, as every stream is from its start. A unary call needs this before it
    * waits for other clients. Returns false if the call is over instead.

@@ -1,10 +1,10 @@
 /** The metrics of the etcd port. They appear among those of the replica, on both ports. */
-import type { MoreMetrics } from '../http/routes/metrics.ts';
+import { gauge, type MetricTable } from '../api/metrics/metrics.ts';
 import type { Listener } from './listener/listener.ts';
 import type { Load } from './listener/load.ts';
 import type { PortContext } from './port-context.ts';
 
-export function metricsOf(port: PortContext, load: Load, listener: Listener): MoreMetrics {
+export function metricsOf(port: PortContext, load: Load, listener: Listener): MetricTable {
   return {
     synod_etcd_connections: gauge('Connections to the etcd port.', () => listener.connections),
     synod_etcd_requests: gauge('Calls in flight on the etcd port.', () => port.requests),
@@ -30,8 +30,4 @@ export function metricsOf(port: PortContext, load: Load, listener: Listener): Mo
         ),
     },
   };
-}
-
-function gauge(help: string, read: () => number): MoreMetrics[string] {
-  return { type: 'gauge', help, labelNames: [], read: () => [[{}, read()]] };
 }

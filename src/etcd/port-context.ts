@@ -1,4 +1,5 @@
 /** What all calls on the etcd port share. */
+import type { Metrics } from '../api/metrics/metrics.ts';
 import type { ReplicaApi } from '../host/api.ts';
 import type { BriefStatus } from '../host/status.ts';
 import type { AccessControl } from '../http/access/access-control.ts';
@@ -22,6 +23,7 @@ export interface PortOptions {
   /** Those of the client port, so that a token has one rate on both. */
   readonly access: AccessControl;
   readonly audit: Audit;
+  readonly metrics: Metrics;
 }
 
 /** A stream, or a call that waits for other clients. */
@@ -41,6 +43,7 @@ export class PortContext {
   readonly clock: Clock;
   readonly access: AccessControl;
   readonly audit: Audit;
+  readonly metrics: Metrics;
   readonly lasting = new Set<LastingCall>();
   /** Calls in flight that are not lasting. */
   requests = 0;
@@ -53,12 +56,13 @@ export class PortContext {
   #clusterNumber = 1;
   #term = 1;
 
-  constructor({ access, audit, clock, limits, replica }: PortOptions) {
+  constructor({ access, audit, clock, limits, metrics, replica }: PortOptions) {
     this.replica = replica;
     this.limits = limits;
     this.clock = clock;
     this.access = access;
     this.audit = audit;
+    this.metrics = metrics;
     this.leaderSeenAtMs = clock.nowMs();
   }
 

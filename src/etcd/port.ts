@@ -8,7 +8,6 @@
  *     services.ts                 the handler of the method, which sees only a `Call` (call.ts)
  */
 import type { PortTls } from '../certificates/port-tls.ts';
-import type { Metrics } from '../http/routes/metrics.ts';
 import type { HttpLimits } from '../http/limits.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { MemberUrls, type UrlOptions } from './cluster/member-urls.ts';
@@ -26,7 +25,6 @@ import { handlersOf } from './services.ts';
 export interface EtcdPortOptions extends Omit<PortOptions, 'limits'>, Omit<UrlOptions, 'replica'> {
   /** Those of the client port, and any of its own that differ from the defaults. */
   readonly limits: HttpLimits & Partial<EtcdLimits> & Pick<EtcdLimits, 'leaderlessMs'>;
-  readonly metrics: Metrics;
   readonly dataDir: string;
   readonly tls?: PortTls | undefined;
 }

@@ -8,6 +8,7 @@ import type {
   Clock,
   DiskSpace,
   MembershipStore,
+  Meter,
   ReplicaEvent,
   Scheduler,
   StepWatcher,
@@ -62,6 +63,7 @@ export interface HostOptions {
   /** In ms since 1970. Used only to notice that a read lease has expired (read-lease.ts). */
   readonly wallMs: () => number;
   readonly observe: (event: ReplicaEvent) => void;
+  readonly meter?: Meter | undefined;
   readonly watcher?: StepWatcher | undefined;
   /** The replica was readmitted in another incarnation, and must restart to begin in that one. */
   readonly onLetIn: () => void;

@@ -220,13 +220,24 @@ export class Host implements ReplicaApi, NetworkHandlers {
   }
 
   write(operation: Operation, options: WriteOptions, done: WriteDone): void {
-    if (this.replica !== undefined) this.replica.write(operation, options, done);
+    if (this.replica !== undefined) this.replica.write(operation, options, this.#timed(done));
     else done({ type: 'notApplied', reason: 'notReady' });
   }
 
   read(options: ReadOptions, done: (grant: ReadGrant) => void): void {
-    if (this.replica !== undefined) this.replica.read(options, done);
+    const timed = options.level === 'local' ? done : this.#timed(done);
+    if (this.replica !== undefined) this.replica.read(options, timed);
     else done({ type: 'refused', reason: 'notReady' });
+  }
+
+  #timed<Outcome>(done: (outcome: Outcome) => void): (outcome: Outcome) => void {
+    const { clock, meter } = this.#options;
+    if (meter === undefined) return done;
+    const sinceMs = clock.nowMs();
+    return (outcome) => {
+      meter.waited(sinceMs);
+      done(outcome);
+    };
   }
 
   isRemoved(): boolean {

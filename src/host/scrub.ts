@@ -17,6 +17,7 @@ import type { WatchScan } from '../storage/database/scans.ts';
 import { ContentSum } from '../storage/state/content-sum.ts';
 import { parseMeta } from '../storage/state/state-meta.ts';
 import { isCurrentItem, META_KEY } from '../storage/state/state-records.ts';
+import type { SizeCount } from '../storage/state/state-size.ts';
 import type { StateStore } from '../storage/state/state-store.ts';
 import type { StateView } from '../storage/state/state-view.ts';
 import { type HostOptions, runOrFail } from './host-options.ts';
@@ -25,7 +26,7 @@ import { type HostOptions, runOrFail } from './host-options.ts';
 const PAUSE_SHARE = 99;
 
 export interface ScrubOptions {
-  readonly store: Pick<StateStore, 'openView'>;
+  readonly store: Pick<StateStore, 'openView' | 'beginCount'>;
   /** Size of the state on the disk; `undefined` if it is not known. */
   readonly stateBytes?: number | undefined;
   readonly clock: Clock;
@@ -67,6 +68,8 @@ export function startScrub(
 interface Pass {
   readonly view: StateView;
   readonly sum: ContentSum;
+  /** The first pass also counts the keys. */
+  readonly count: SizeCount | undefined;
   readonly beganAtMs: number;
   after: Uint8Array | undefined;
   /** Size of the records that were read. */
@@ -127,7 +130,8 @@ export class Scrub {
     if (view instanceof DamagedStateError) return this.#damaged(view);
     if (view === undefined) return this.#end();
     const beganAtMs = this.#options.clock.nowMs();
-    this.#pass = { view, sum: new ContentSum(), beganAtMs, after: undefined, bytes: 0 };
+    const count = this.#options.store.beginCount();
+    this.#pass = { view, sum: new ContentSum(), count, beganAtMs, after: undefined, bytes: 0 };
     this.#read(this.#pass);
   }
 
@@ -168,6 +172,7 @@ export class Scrub {
     const { clock, limits, onWhole } = this.#options;
     const nowMs = clock.nowMs();
     const tookMs = nowMs - (this.#pass?.beganAtMs ?? nowMs);
+    this.#pass?.count?.end();
     this.#closeView();
     onWhole();
     const pauseMs = Math.max(limits.leastPauseMs, PAUSE_SHARE * tookMs);
@@ -210,8 +215,10 @@ function problemIn(pass: Pass, entries: readonly Entry[]): DamagedStateError | u
   try {
     for (const [key, value] of entries) {
       if (META_KEY.equals(key)) return sumProblem(pass.sum, value);
-      if (isCurrentItem(key)) pass.sum.add(key, value);
       pass.bytes += key.length + value.length;
+      if (!isCurrentItem(key)) continue;
+      pass.sum.add(key, value);
+      pass.count?.add(key, value);
     }
     if (entries.length > 0) return undefined;
     return new DamagedStateError("the state's meta record", 'it is missing');

@@ -1,11 +1,13 @@
 /** What all requests on the client port share. */
+import { Metrics } from '../api/metrics/metrics.ts';
+import { statusMetrics } from '../api/metrics/replica-metrics.ts';
 import { AccessControl } from './access/access-control.ts';
 import { Audit } from './access/audit.ts';
 import type { AuditEntry } from './access/audit-entry.ts';
 import type { HttpExchange } from './http-exchange.ts';
 import { ttlOf, type TtlOf } from './request/lifetime.ts';
 import { Load, UnsentAnswers } from './load.ts';
-import { AnswerCounts, Metrics } from './routes/metrics.ts';
+import { AnswerCounts, metricsOf } from './routes/metrics.ts';
 import type { HttpLimits, OtherLimits } from './limits.ts';
 import type { ReplicaApi } from '../host/api.ts';
 import { PageFiles } from './page/page-files.ts';
@@ -40,6 +42,8 @@ export interface HttpOptions {
   readonly pageFolder?: string;
   /** More limits to show in `GET /v1/limits`. */
   readonly otherLimits?: OtherLimits;
+  /** Those of the replica, to which the port adds its own. */
+  readonly metrics?: Metrics;
   /** How many messages and requests the peer port has refused since the start, by reason. */
   readonly peerRefusals: () => Readonly<Record<string, number>>;
   /** How many log lines were dropped since the start, because they could not be written. */
@@ -131,7 +135,8 @@ export class HttpContext {
     this.load = new Load(options.limits);
     this.unsent = new UnsentAnswers(options.limits, options.clock);
     this.traffic = new Traffic(options.clock.nowMs());
-    this.metrics = new Metrics(this);
+    this.metrics = options.metrics ?? new Metrics();
+    this.metrics.add({ ...statusMetrics(options.replica), ...metricsOf(this) });
     const { adminToken, clock, replica } = options;
     this.access = new AccessControl({ adminToken, clock, replica });
     this.audit = new Audit(options);

@@ -28,12 +28,17 @@ export class HttpExchange {
   readonly requestId: string;
   readonly headers: RequestHeaders;
   readonly target: Target;
+  /** The name of its operation, for the metrics. */
+  kind = 'unknown';
   /** Bytes of the body that count against `heldBodyBytes` until the request is answered. */
   #heldBytes = 0;
   /** `undefined` if the request does not count as traffic. */
   #startMs: number | undefined;
+  /** When the last byte of the request arrived. */
+  #arrivedAtMs: number;
   #isReading = false;
   #hasBody = false;
+  #awaitsBody = false;
   #isDone = false;
   #replay: Replay | undefined;
   #trace: WriteTrace | null | undefined;
@@ -52,7 +57,8 @@ export class HttpExchange {
     this.headers = headers;
     this.target = target;
     this.requestId = context.nextRequestId();
-    this.#startMs = isAboutKeys(target.route) ? context.clock.nowMs() : undefined;
+    this.#arrivedAtMs = context.clock.nowMs();
+    this.#startMs = this.#arrivedAtMs;
     context.load.enter();
   }
 
@@ -126,6 +132,7 @@ export class HttpExchange {
 
   startReading(): void {
     this.#isReading = true;
+    this.#awaitsBody = true;
   }
 
   endReading(): void {
@@ -136,6 +143,8 @@ export class HttpExchange {
   endBody(): void {
     this.#isReading = false;
     this.#hasBody = true;
+    this.#awaitsBody = false;
+    this.#arrivedAtMs = this.context.clock.nowMs();
   }
 
   /** Reserves memory for a part of the body until the answer. Returns false if there is no room. */
@@ -274,8 +283,13 @@ export class HttpExchange {
     this.context.load.leave(this.#heldBytes);
     this.#heldBytes = 0;
     if (this.#startMs === undefined) return;
-    const { clock, traffic } = this.context;
-    traffic.add(this.isRead ? 'reads' : 'writes', this.#startMs, clock.nowMs());
+    const { clock, metrics, traffic } = this.context;
+    const toMs = clock.nowMs();
+    if (isAboutKeys(this.target.route))
+      traffic.add(this.isRead ? 'reads' : 'writes', this.#startMs, toMs);
+    // The time of a body that never arrived in full is the client's.
+    if (this.#awaitsBody) return;
+    metrics.timeRequest({ port: 'client', kind: this.kind, fromMs: this.#arrivedAtMs, toMs });
   }
 }
 

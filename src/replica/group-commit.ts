@@ -5,6 +5,7 @@
  */
 import type { LogRecord } from '../paxos/effects.ts';
 import type { Slot } from '../paxos/command.ts';
+import type { Meter } from './ports.ts';
 
 /**
  * Appends a batch to the acceptor's log: either all of it becomes durable, or there is an error.
@@ -24,6 +25,7 @@ interface Held {
 
 export class GroupCommit {
   readonly #log: LogAppender;
+  readonly #meter: Meter | undefined;
   #records: LogRecord[] = [];
   #held: Held[] = [];
   /** The latest held action of each topic. */
@@ -37,8 +39,9 @@ export class GroupCommit {
   /** Slots whose latest record is not durable yet, with the number of that record. */
   readonly #unsettled = new Map<Slot, number>();
 
-  constructor(log: LogAppender) {
+  constructor(log: LogAppender, meter?: Meter) {
     this.#log = log;
+    this.#meter = meter;
   }
 
   get isBusy(): boolean {
@@ -112,7 +115,9 @@ export class GroupCommit {
     this.#records = [];
     this.#startedAtMs = at.nowMs;
     this.#lastStartedAtMs = at.nowMs;
+    this.#meter?.syncBegan(at.nowMs);
     this.#log.append({ records, chosenUpTo: at.chosenUpTo }, (error) => {
+      this.#meter?.syncEnded();
       if (error === undefined) this.#finish(upTo);
       done(error);
     });

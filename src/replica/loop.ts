@@ -18,7 +18,7 @@ import type { Message } from '../paxos/messages.ts';
 import type { Network } from '../transport/network.ts';
 import { GroupCommit, type LogAppender } from './group-commit.ts';
 import type { StepWatchers } from './traces/step-watchers.ts';
-import type { Clock, Scheduler } from './ports.ts';
+import type { Clock, Meter, Scheduler } from './ports.ts';
 
 export interface RoleChange {
   readonly role: RoleName;
@@ -59,6 +59,7 @@ export interface LoopOptions {
   readonly fetchSnapshot: FetchSnapshot;
   readonly handlers: LoopHandlers;
   readonly stepWatchers: StepWatchers;
+  readonly meter?: Meter | undefined;
 }
 
 export class Loop {
@@ -73,7 +74,7 @@ export class Loop {
   constructor(options: LoopOptions) {
     this.#options = options;
     this.#core = options.core;
-    this.commit = new GroupCommit(options.log);
+    this.commit = new GroupCommit(options.log, options.meter);
   }
 
   /** The core of the current epoch. Each epoch has a new one. */

@@ -26,6 +26,15 @@ export interface DiskSpace {
   readonly level: DiskLevel;
 }
 
+/** Times what a replica waits for, for its operator. It must not change anything. */
+export interface Meter {
+  /** A write of the log starts. There is one at a time. */
+  syncBegan(nowMs: number): void;
+  syncEnded(): void;
+  /** A write or a read that has waited for the cluster since then gets its outcome. */
+  waited(sinceMs: number): void;
+}
+
 /** Watches every step of the core, for simulations and tools. It must not change anything. */
 export interface StepWatcher {
   /** A core has started; `effects` are its first ones. */

@@ -9,7 +9,7 @@ import type { ReplicaLimits } from './limits.ts';
 import type { FetchSnapshot } from './loop.ts';
 import type { SuspicionStore } from './lost-writes.ts';
 import type { OpenedStorage } from './opened-storage.ts';
-import type { Clock, DiskSpace, MembershipStore, ReplicaEvent, Scheduler } from './ports.ts';
+import type { Clock, DiskSpace, MembershipStore, Meter, ReplicaEvent, Scheduler } from './ports.ts';
 import type { StepWatchers } from './traces/step-watchers.ts';
 
 export interface ReplicaOptions extends OpenedStorage {
@@ -41,6 +41,7 @@ export interface ReplicaOptions extends OpenedStorage {
   /** In ms since 1970. Used only to notice that a read lease has expired (read-lease.ts). */
   readonly wallMs: () => number;
   readonly observe: (event: ReplicaEvent) => void;
+  readonly meter?: Meter | undefined;
   readonly stepWatchers: StepWatchers;
   /** The state has changed. `system`: the system keys that were written. */
   readonly onApplied: (system: readonly Key[]) => void;

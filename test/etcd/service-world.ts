@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { onTestFinished, vi } from 'vitest';
+import { Metrics } from '../../src/api/metrics/metrics.ts';
 import { Call, type Wire } from '../../src/etcd/call.ts';
 import type { Failure } from '../../src/etcd/failures.ts';
 import type {
@@ -193,6 +194,7 @@ export class ServiceWorld {
     const replica = this.cluster.host(id);
     const clock = { nowMs: () => this.cluster.time.nowMs(), wallMs: () => 0 };
     const port = new PortContext({
+      metrics: new Metrics(),
       replica,
       clock,
       limits: {

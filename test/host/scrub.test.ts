@@ -34,7 +34,7 @@ class Bench {
     this.records = records;
     this.#pieceMs = pieceMs;
     this.scrub = new Scrub({
-      store: { openView: () => this.#view() },
+      store: { openView: () => this.#view(), beginCount: () => undefined },
       clock: { nowMs: () => this.nowMs },
       scheduler: {
         every: (_, run) => {

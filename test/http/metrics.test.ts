@@ -45,7 +45,8 @@ test('counters grow, and are not counted twice when they are read again', async 
   const typed = [...body.matchAll(/^# TYPE (\w+) (\w+)$/gm)].map(([, name, type]) => [name, type]);
   expect(typed.length).toBeGreaterThan(0);
   for (const [name, type] of typed) {
-    expect([name, type]).toEqual([name, name?.endsWith('_total') ? 'counter' : 'gauge']);
+    const other = name === 'synod_request_duration_seconds' ? 'histogram' : 'gauge';
+    expect([name, type]).toEqual([name, name?.endsWith('_total') ? 'counter' : other]);
   }
   expect(body).toContain('synod_http_answers_total{status="201"} 1\n');
 });

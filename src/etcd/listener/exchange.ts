@@ -4,7 +4,7 @@
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Call, Wire } from '../call.ts';
-import { CODE, Failure, FAILURES, ofServer } from '../failures.ts';
+import { CODE, type Code, Failure, FAILURES, ofServer } from '../failures.ts';
 import type { StreamListener } from '../handlers.ts';
 import type { PortContext } from '../port-context.ts';
 import { admit, headOf, makeFirstRevision, needsFirstRevision } from './admission.ts';
@@ -57,6 +57,8 @@ export abstract class Exchange implements Wire<Message> {
   #receivingSinceMs = Infinity;
   #unreadSinceMs = Infinity;
   #endedAtMs = Infinity;
+  /** When the last byte of the request arrived. */
+  #arrivedAtMs: number | undefined;
 
   constructor({ load, port }: Surroundings, route: Route, body: Body) {
     this.port = port;
@@ -158,7 +160,7 @@ export abstract class Exchange implements Wire<Message> {
     this.#load.open.delete(this);
     this.#addUnsent(-this.#unsentBytes);
     this.#hold(-this.#heldBytes);
-    if (this.#endedAtMs === Infinity) this.#load.count(this.route.name, CODE.canceled);
+    if (this.#endedAtMs === Infinity) this.#count(CODE.canceled);
     this.#call?.abandon();
   }
 
@@ -204,6 +206,7 @@ export abstract class Exchange implements Wire<Message> {
     const request = this.#request;
     this.#request = undefined;
     this.#input = 'delivered';
+    this.#arrivedAtMs = this.port.clock.nowMs();
     this.#receivingSinceMs = Infinity;
     if (this.arrived.length > 0) call.fail(CUT_OFF);
     else if (this.#listener !== undefined) this.#listener.onHalfClose();
@@ -222,12 +225,21 @@ export abstract class Exchange implements Wire<Message> {
   #noteEnd(failure: Failure | undefined): void {
     this.#endedAtMs = this.port.clock.nowMs();
     this.#receivingSinceMs = Infinity;
-    this.#load.count(this.route.name, failure?.code ?? CODE.ok);
+    this.#count(failure?.code ?? CODE.ok);
     this.#request = undefined;
     this.arrived.clear();
     this.#hold(-this.#heldBytes);
     // Discards what the client still sends.
     if (this.#input === 'open') this.#body.resume();
+  }
+
+  #count(code: Code): void {
+    const { clock, metrics } = this.port;
+    const kind = this.route.name;
+    const fromMs = this.#arrivedAtMs;
+    this.#load.count(kind, code);
+    if (fromMs === undefined || this.#call?.isLasting !== false) return;
+    metrics.timeRequest({ port: 'etcd', kind, fromMs, toMs: clock.nowMs() });
   }
 
   #hold(bytes: number): void {

@@ -1,6 +1,6 @@
 /** Everything on the etcd port that is not gRPC: calls in JSON, `/version`, `/health` and `/metrics`. */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
-import type { Metrics } from '../../http/routes/metrics.ts';
+import type { Metrics } from '../../api/metrics/metrics.ts';
 import { mayReadCluster } from '../../kv/access/rules.ts';
 import { EXTENDED_OPERATIONS } from '../../paxos/cluster-level.ts';
 import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from '../cluster/version.ts';

@@ -180,6 +180,7 @@ export function allowedMethods(path: RoutePath): readonly string[] {
 
 /** A write is refused if it has a condition that its route would ignore. */
 export function serveRoute({ method, operation, serve }: Route, exchange: HttpExchange): void {
+  exchange.kind = operation.id;
   const refusal = SAFE_METHODS.has(method)
     ? undefined
     : refuseUnsupportedCondition(exchange.headers, operation);

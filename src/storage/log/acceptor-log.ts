@@ -190,6 +190,11 @@ export class AcceptorLog {
     return this.#floor.slot;
   }
 
+  /** Size of the records above the floor. */
+  get bytes(): number {
+    return this.#totalBytes - this.#floor.totalBytes;
+  }
+
   /**
    * Finds where the log may be trimmed, or `undefined` if it is not worth it yet. Costs a few small
    * reads.

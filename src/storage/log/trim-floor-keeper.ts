@@ -71,6 +71,11 @@ export class TrimFloorKeeper {
     return this.#floor.slot;
   }
 
+  /** How much was written to the log up to the durable trim floor. */
+  get totalBytes(): number {
+    return this.#floor.totalBytes;
+  }
+
   /**
    * Finds the highest slot that the request allows, if it is far enough above the current floor.
    */

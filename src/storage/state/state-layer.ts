@@ -5,7 +5,7 @@
 import type { Write } from '../../kv/apply-context.ts';
 import type { Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
-import { END_OF_KEYS } from '../../kv/system-records.ts';
+import { END_OF_KEYS, isSystemKey } from '../../kv/system-records.ts';
 import { assert } from '../../paxos/assert.ts';
 import type { Change } from './change-list.ts';
 import { type ContentSum, type Digest, digestOf } from './content-sum.ts';
@@ -19,6 +19,7 @@ import {
   wholeLength,
 } from './long-items.ts';
 import { currentKey, decodeValue, sealItem, supersededKey } from './state-records.ts';
+import type { Size } from './state-size.ts';
 import type { ReadableDatabase } from '../database/scans.ts';
 
 /** An item, as it is stored. */
@@ -69,6 +70,8 @@ export class StateLayer {
   bytes = 0;
   /** Size of the superseded items. */
   supersededBytes = 0;
+  /** By how much it changes the size of the state. */
+  readonly growth: Size = { keys: 0, bytes: 0 };
   /** Whether each item was put into the cache when it was written. */
   readonly isCached: boolean;
   /** The second records of the long items that were written in this layer. */
@@ -124,6 +127,11 @@ export class StateLayer {
       const longItem = before.stored === undefined ? undefined : revisionIfLong(before.stored);
       const isDeleted = whole === undefined;
       this.changes.push({ revision, key, superseded: beforeBytes, longItem, isDeleted, isExpired });
+    }
+    if (!isSystemKey(key)) {
+      const keys = Number(whole !== undefined) - Number(beforeBytes !== undefined);
+      this.growth.keys += keys;
+      this.growth.bytes += keys * key.length + (whole?.length ?? 0) - (beforeBytes ?? 0);
     }
     this.bytes += key.length + (whole?.length ?? 0) + CHANGE_OVERHEAD_BYTES;
     return (before.whole?.length ?? 0) + (whole?.length ?? 0);

@@ -37,6 +37,7 @@ import {
   writeMeta,
 } from './state-meta.ts';
 import { StateReader } from './state-reader.ts';
+import { type Size, type SizeCount, StateSize } from './state-size.ts';
 import type { StateView } from './state-view.ts';
 import { checkStored, currentKey, decodeValue, META_KEY } from './state-records.ts';
 import { readWhole, wholeItems } from './whole-items.ts';
@@ -108,6 +109,7 @@ export class StateStore extends StateReader {
   readonly #history: HistoryPruner;
   readonly #cache: ItemCache;
   readonly #mover: LongItemMover;
+  readonly #size: StateSize;
   /** Oldest first. There is always at least one. */
   #pending: readonly StateLayer[];
   #inFlight: readonly StateLayer[] = [];
@@ -142,6 +144,7 @@ export class StateStore extends StateReader {
     this.#sum = new ContentSum(meta.contentSum);
     this.#meta = meta;
     this.#durable = meta === EMPTY_META ? undefined : meta;
+    this.#size = new StateSize({ isEmpty: meta === EMPTY_META });
     this.#compactedRevision = this.#readCompaction();
   }
 
@@ -194,6 +197,21 @@ export class StateStore extends StateReader {
 
   override get compactedRevision(): number {
     return this.#compactedRevision;
+  }
+
+  /** `undefined` until the state has been counted. */
+  get size(): Size | undefined {
+    return this.#size.with([...this.#inFlight, ...this.#pending].map(({ growth }) => growth));
+  }
+
+  /** Call it together with `openView`. `undefined` if the state has been counted already. */
+  beginCount(): SizeCount | undefined {
+    return this.#size.beginCount();
+  }
+
+  /** Size of the superseded items that are kept, as of the last flush. */
+  get historyBytes(): number {
+    return this.#meta.historyBytes;
   }
 
   /** Approximate memory that the next flush will free. */
@@ -428,6 +446,7 @@ export class StateStore extends StateReader {
       this.#inFlight = [];
       this.#freedInFlight = 0;
       this.#durable = meta;
+      this.#size.flushed(layers.map(({ growth }) => growth));
       this.#history.load((error) => {
         if (error !== undefined) return this.#finish(error, done);
         this.#mover.load((error) => this.#finish(error, done));

@@ -1,0 +1,40 @@
+/** Log lines about one subject, at a bounded rate. It says how many it has left out. */
+
+type Fields = Readonly<Record<string, unknown>>;
+export type WriteLine = (fields: Fields, text: string) => void;
+
+export const LINES_PER_PERIOD = 10;
+export const PERIOD_MS = 60_000;
+
+export class BoundedLog {
+  readonly #subject: string;
+  readonly #write: WriteLine;
+  #endsAtMs = Number.NEGATIVE_INFINITY;
+  /** In this period, written or not. */
+  #lines = 0;
+
+  /** `subject` is a plural, such as `slow requests`. */
+  constructor(subject: string, write: WriteLine) {
+    this.#subject = subject;
+    this.#write = write;
+  }
+
+  /** `line` is only called if it is written. */
+  add(nowMs: number, line: () => { readonly fields: Fields; readonly text: string }): void {
+    this.tick(nowMs);
+    if (this.#lines === 0) this.#endsAtMs = nowMs + PERIOD_MS;
+    this.#lines += 1;
+    if (this.#lines > LINES_PER_PERIOD) return;
+    const { fields, text } = line();
+    this.#write(fields, text);
+  }
+
+  /** Ends the period, if its time is over. */
+  tick(nowMs: number): void {
+    if (nowMs < this.#endsAtMs) return;
+    const leftOut = this.#lines - LINES_PER_PERIOD;
+    this.#lines = 0;
+    if (leftOut <= 0) return;
+    this.#write({ leftOut }, `${this.#subject} not logged in the last minute: ${leftOut}`);
+  }
+}

@@ -1,0 +1,89 @@
+/**
+ * Measures the event loop by how late the replica's own timers fire: every tick under load, and at
+ * least five times a second when it is idle. Node's `monitorEventLoopDelay` would wake an idle
+ * replica a hundred times a second.
+ */
+import type { Clock, Scheduler } from '../../replica/ports.ts';
+import { Spans } from './spans.ts';
+
+export interface EventLoopOptions {
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  /** How long the event loop has waited for events since the process started. */
+  readonly idleMs: () => number;
+  readonly onDelay: (delayMs: number, nowMs: number) => void;
+}
+
+/** Timers fire up to a millisecond or two late anyway. */
+const LEAST_STALL_MS = 5;
+/** How busy the loop is, is measured over at least this time. */
+const BUSY_SAMPLE_MS = 50;
+
+/** A scheduler that measures the one that it is given. */
+export class MeasuredScheduler implements Scheduler {
+  readonly #options: EventLoopOptions;
+  readonly #timers = new Set<{ dueAtMs: number }>();
+  readonly #stalls = new Spans();
+  readonly #busy = new Spans();
+  #measuredAtMs = Number.NEGATIVE_INFINITY;
+  #sample: { readonly atMs: number; readonly idleMs: number };
+
+  constructor(options: EventLoopOptions) {
+    this.#options = options;
+    this.#sample = { atMs: options.clock.nowMs(), idleMs: options.idleMs() };
+  }
+
+  defer(run: () => void): void {
+    this.#options.scheduler.defer(run);
+  }
+
+  every(intervalMs: number, run: () => void): () => void {
+    const { clock, scheduler } = this.#options;
+    const timer = { dueAtMs: clock.nowMs() + intervalMs };
+    this.#timers.add(timer);
+    const stop = scheduler.every(intervalMs, () => {
+      const nowMs = clock.nowMs();
+      this.#fired(timer.dueAtMs, nowMs);
+      timer.dueAtMs = nowMs + intervalMs;
+      run();
+    });
+    return () => {
+      this.#timers.delete(timer);
+      stop();
+    };
+  }
+
+  /** How long timers were overdue since then. That includes a stall that has only just ended. */
+  stalledMsSince(sinceMs: number): number {
+    const nowMs = this.#options.clock.nowMs();
+    for (const { dueAtMs } of this.#timers) this.#noteStall(dueAtMs, nowMs);
+    return this.#stalls.msSince(sinceMs);
+  }
+
+  /** How long the loop has had work since then, in long turns or in many short ones. */
+  busyMsSince(sinceMs: number): number {
+    this.#noteBusy(this.#options.clock.nowMs());
+    return this.#busy.msSince(sinceMs);
+  }
+
+  #fired(dueAtMs: number, nowMs: number): void {
+    this.#noteStall(dueAtMs, nowMs);
+    this.#noteBusy(nowMs);
+    // One stall delays several timers. Only the first one reports it.
+    if (dueAtMs <= this.#measuredAtMs) return;
+    this.#measuredAtMs = nowMs;
+    this.#options.onDelay(Math.max(0, nowMs - dueAtMs), nowMs);
+  }
+
+  #noteStall(dueAtMs: number, nowMs: number): void {
+    if (nowMs - dueAtMs >= LEAST_STALL_MS) this.#stalls.add(dueAtMs, nowMs);
+  }
+
+  #noteBusy(nowMs: number): void {
+    const last = this.#sample;
+    if (nowMs - last.atMs < BUSY_SAMPLE_MS) return;
+    this.#sample = { atMs: nowMs, idleMs: this.#options.idleMs() };
+    const idleShare = (this.#sample.idleMs - last.idleMs) / (nowMs - last.atMs);
+    this.#busy.add(last.atMs, nowMs, Math.max(0, 1 - idleShare));
+  }
+}

@@ -1,0 +1,213 @@
+/**
+ * Tells an operator why a replica is slow. It times the disk, the event loop, the peers and the
+ * elections for the histograms, and remembers when each held the replica up. From that come the
+ * cause in the log line of a slow request, and the warnings. It never sees a key or a value.
+ */
+import { isSame, type ReplicaId } from '../../paxos/ballot.ts';
+import type { CoreState } from '../../paxos/core-state.ts';
+import type { Meter, ReplicaEvent } from '../../replica/ports.ts';
+import type { PeerMessage } from '../../transport/messages/messages.ts';
+import { BoundedLog, type WriteLine } from './bounded-log.ts';
+import { causeOf, causeText } from './causes.ts';
+import { type Elected, Elections } from './elections.ts';
+import { type EventLoopOptions, MeasuredScheduler } from './event-loop.ts';
+import { counter, Metrics, MS_PER_S, type TimedRequest } from './metrics.ts';
+import { isTooSlow, type Resource, slowWarning, WINDOW_MS } from './slow-warnings.ts';
+import { Spans } from './spans.ts';
+
+export interface MonitorOptions extends Omit<EventLoopOptions, 'onDelay'> {
+  readonly self: ReplicaId;
+  readonly logger: { readonly info: WriteLine; readonly warn: WriteLine };
+  /** `undefined` while no replica is running. */
+  readonly core: () => Pick<CoreState, 'election' | 'membership' | 'role'> | undefined;
+}
+
+const SLOW_REQUEST_MS = 500;
+const SLOW_SYNC_MS = 250;
+/** Shorter waits are ordinary, and explain nothing. */
+const LONG_MS = 100;
+const REVIEW_MS = 1_000;
+/** How far back the line of an election looks for trouble at this replica. */
+const BEFORE_ELECTION_MS = 2_000;
+
+export class Monitor implements Meter {
+  readonly metrics = new Metrics((request) => this.#onRequest(request));
+  /** For all timers of the replica. */
+  readonly scheduler: MeasuredScheduler;
+  readonly #options: MonitorOptions;
+  readonly #elections: Elections;
+  readonly #logs: Readonly<Record<'requests' | 'syncs' | 'elections', BoundedLog>>;
+  readonly #syncs = this.metrics.histogram(
+    'synod_log_sync_seconds',
+    'Time from the start of a write of the log until the replica knows that it is synced.',
+  );
+  readonly #roundTrips = this.metrics.histogram(
+    'synod_peer_round_trip_seconds',
+    'Time from a heartbeat to the answer of a member. Only the leader measures it.',
+    ['member'],
+  );
+  readonly #delays = this.metrics.histogram(
+    'synod_event_loop_delay_seconds',
+    "How late the replica's timers fire. They are exact to about a millisecond.",
+  );
+  readonly #longSyncs = new Spans();
+  readonly #longStalls = new Spans();
+  readonly #longWaits = new Spans();
+  readonly #tooSlow = new Set<Resource>();
+  #syncBeganAtMs: number | undefined;
+  #reviewedAtMs = 0;
+
+  constructor(options: MonitorOptions) {
+    const { clock, logger } = options;
+    this.#options = options;
+    this.#elections = new Elections(clock.nowMs());
+    const warn: WriteLine = (fields, text) => logger.warn(fields, text);
+    this.#logs = {
+      requests: new BoundedLog('slow requests', warn),
+      syncs: new BoundedLog('slow syncs', warn),
+      elections: new BoundedLog('elections', (fields, text) => logger.info(fields, text)),
+    };
+    const onDelay = (delayMs: number, nowMs: number): void => this.#onDelay(delayMs, nowMs);
+    this.scheduler = new MeasuredScheduler({ ...options, onDelay });
+    this.metrics.add({
+      synod_elections_total: counter(
+        'Elections that this replica has seen since it found its first leader. ' +
+          'A handover and a change of members count too.',
+        () => this.#elections.count,
+      ),
+    });
+  }
+
+  get warnings(): readonly string[] {
+    return [...this.#tooSlow].map((resource) => slowWarning(resource, this.#options.self));
+  }
+
+  syncBegan(nowMs: number): void {
+    this.#syncBeganAtMs = nowMs;
+  }
+
+  syncEnded(): void {
+    const nowMs = this.#options.clock.nowMs();
+    const tookMs = nowMs - (this.#syncBeganAtMs ?? nowMs);
+    const diskMs = this.#noteSync(nowMs);
+    this.#syncBeganAtMs = undefined;
+    this.#syncs.observe(tookMs / MS_PER_S);
+    if (tookMs < SLOW_SYNC_MS) return;
+    this.#logs.syncs.add(nowMs, () => {
+      const cause = diskMs >= tookMs / 2 ? 'disk' : 'processor';
+      const times = rounded({ tookMs, stalledMs: tookMs - diskMs });
+      const text = `slow sync: a write of the log took ${Math.round(tookMs)} ms`;
+      return { fields: { cause, ...times }, text: `${text}: ${causeText(cause)}` };
+    });
+  }
+
+  waited(sinceMs: number): void {
+    const nowMs = this.#options.clock.nowMs();
+    if (nowMs - sinceMs >= LONG_MS) this.#longWaits.add(sinceMs, nowMs);
+  }
+
+  /** Call it when a message arrives, before the core has it. */
+  hear(from: ReplicaId, message: PeerMessage): void {
+    this.#elections.hear(message);
+    if (message.type !== 'heard') return;
+    const core = this.#options.core();
+    if (core?.role.name !== 'leader' || core.membership.epoch !== message.epoch) return;
+    const sentAtMs = core.role.beats.sentAtMs.get(message.beat);
+    if (sentAtMs === undefined || !isSame(core.role.ballot, message.ballot)) return;
+    this.#roundTrips.observe({ member: from }, (this.#options.clock.nowMs() - sentAtMs) / MS_PER_S);
+  }
+
+  observe(event: ReplicaEvent): void {
+    const nowMs = this.#options.clock.nowMs();
+    const elected = this.#elections.observe(event, nowMs);
+    if (elected?.before === undefined) return;
+    this.#logs.elections.add(nowMs, () => this.#electionLine(elected, nowMs));
+  }
+
+  /** Says how many lines were left out at the end. */
+  close(): void {
+    for (const log of Object.values(this.#logs)) log.tick(Infinity);
+  }
+
+  #electionLine(elected: Elected, nowMs: number) {
+    const { ballot, before, cause, leader, leaderlessMs } = elected;
+    const sinceMs = nowMs - leaderlessMs - BEFORE_ELECTION_MS;
+    const { diskMs } = this.#heldUpSince(sinceMs, nowMs);
+    const stalledMs = this.#longStalls.msSince(sinceMs);
+    const text = [
+      `election: replica ${leader} leads in ballot ${ballot} after replica ${before}: ${cause}`,
+      ...(stalledMs > 0 ? [`this process stood still for ${Math.round(stalledMs)} ms`] : []),
+      ...(diskMs > 0 ? [`slow syncs took ${Math.round(diskMs)} ms here`] : []),
+    ].join('; ');
+    return { fields: { ...elected, ...rounded({ stalledMs, diskMs }) }, text };
+  }
+
+  #onRequest({ fromMs, kind, port, toMs }: TimedRequest): void {
+    if (toMs - fromMs < SLOW_REQUEST_MS) return;
+    this.#logs.requests.add(toMs, () => {
+      const core = this.#options.core();
+      const holdups = this.#heldUpSince(fromMs, toMs);
+      const follows = core?.role.name === 'leader' ? undefined : core?.election.leader;
+      const hasPeers = (core?.membership.members.length ?? 0) > 1;
+      const cause = causeOf(holdups, { hasPeers, isLeaderNew: this.#elections.foundAtMs > fromMs });
+      const text = `slow request: ${kind} on the ${port} port took ${Math.round(toMs - fromMs)} ms`;
+      return {
+        fields: { port, kind, cause, ...rounded(holdups) },
+        text: `${text}: ${causeText(cause, follows)}`,
+      };
+    });
+  }
+
+  #heldUpSince(sinceMs: number, nowMs: number) {
+    this.#noteSync(nowMs);
+    return {
+      tookMs: nowMs - sinceMs,
+      diskMs: this.#longSyncs.msSince(sinceMs),
+      stalledMs: this.scheduler.stalledMsSince(sinceMs),
+      busyMs: this.scheduler.busyMsSince(sinceMs),
+      leaderlessMs: this.#elections.leaderlessMsSince(sinceMs, nowMs),
+      clusterMs: this.#longWaits.msSince(sinceMs),
+    };
+  }
+
+  /**
+   * Notes the sync in progress if it is long, and returns the disk's part of it. A stalled process
+   * learns late that a sync has ended, which is not the fault of the disk.
+   */
+  #noteSync(nowMs: number): number {
+    const beganAtMs = this.#syncBeganAtMs ?? nowMs;
+    const tookMs = nowMs - beganAtMs;
+    if (tookMs < LONG_MS) return tookMs;
+    const diskMs = tookMs - this.scheduler.stalledMsSince(beganAtMs);
+    if (diskMs >= LONG_MS) this.#longSyncs.add(beganAtMs, nowMs, diskMs / tookMs);
+    return diskMs;
+  }
+
+  #onDelay(delayMs: number, nowMs: number): void {
+    this.#delays.observe(delayMs / MS_PER_S);
+    if (delayMs >= LONG_MS) this.#longStalls.add(nowMs - delayMs, nowMs);
+    if (nowMs - this.#reviewedAtMs < REVIEW_MS) return;
+    this.#reviewedAtMs = nowMs;
+    this.#noteSync(nowMs);
+    this.#review('disk', this.#longSyncs.msSince(nowMs - WINDOW_MS));
+    this.#review('processor', this.#longStalls.msSince(nowMs - WINDOW_MS));
+    for (const log of Object.values(this.#logs)) log.tick(nowMs);
+  }
+
+  #review(resource: Resource, lostMs: number): void {
+    const { logger, self } = this.#options;
+    const wasTooSlow = this.#tooSlow.has(resource);
+    if (isTooSlow(lostMs, wasTooSlow) === wasTooSlow) return;
+    if (wasTooSlow) {
+      this.#tooSlow.delete(resource);
+      logger.info({ resource }, `resolved: the ${resource} is fast enough again`);
+    } else {
+      this.#tooSlow.add(resource);
+      logger.warn({ resource }, slowWarning(resource, self));
+    }
+  }
+}
+
+function rounded(times: Readonly<Record<string, number>>): Record<string, number> {
+  return Object.fromEntries(Object.entries(times).map(([name, ms]) => [name, Math.round(ms)]));
+}

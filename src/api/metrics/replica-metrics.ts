@@ -1,0 +1,79 @@
+/** The metrics that are read from a replica and its process at each scrape. */
+import type { ReplicaApi } from '../../host/api.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { counter, gauge, labelled, type MetricTable, MS_PER_S } from './metrics.ts';
+
+const US_PER_S = 1_000_000;
+const BY_MEMBER = { type: 'gauge', label: 'member' } as const;
+
+export function statusMetrics(replica: ReplicaApi): MetricTable {
+  const status = () => replica.status();
+  return {
+    synod_ready: gauge('1 if this replica can serve requests, else 0.', () =>
+      Number(status().ready),
+    ),
+    synod_leader: gauge('1 if this replica is the leader, else 0.', () =>
+      Number(status().role === 'leader'),
+    ),
+    synod_ballot_round: gauge(
+      'Round of the highest ballot that this replica has promised.',
+      () => status().ballot.round,
+    ),
+    synod_epoch: gauge('Epoch of the membership that this replica uses.', () => status().epoch),
+    synod_chosen_slot: gauge(
+      'Last slot up to which this replica knows every slot to be chosen.',
+      () => status().chosenUpTo,
+    ),
+    synod_applied_slot: gauge(
+      'Last slot that this replica has applied.',
+      () => status().appliedUpTo,
+    ),
+    synod_log_floor_slot: gauge(
+      'Last slot that has been removed from the log of this replica.',
+      () => status().floor,
+    ),
+    synod_revision: gauge('Revision of the store.', () => status().revision),
+    synod_cluster_time_seconds: gauge(
+      'Cluster time, by which keys and leases expire.',
+      () => replica.clusterTimeMs() / MS_PER_S,
+    ),
+    synod_member_lag_slots: labelled(
+      BY_MEMBER,
+      'Chosen slots that a member has not applied yet.',
+      () => status().members.map(({ id, lag }) => [id, lag]),
+    ),
+    synod_member_reachable: labelled(
+      BY_MEMBER,
+      '1 if this replica can reach the member, else 0.',
+      () => status().members.map(({ id, reachable }) => [id, Number(reachable)]),
+    ),
+    process_resident_memory_bytes: gauge('Resident memory of the process.', () =>
+      process.memoryUsage.rss(),
+    ),
+    process_cpu_seconds_total: counter('Processor time used by the process.', () => {
+      const { system, user } = process.cpuUsage();
+      return (system + user) / US_PER_S;
+    }),
+  };
+}
+
+/** These have no value while the host runs no replica. */
+export function runningMetrics(host: { readonly replica: Replica | undefined }): MetricTable {
+  const late = 'After a start or a snapshot it is absent until the state has been read once.';
+  return {
+    synod_keys: gauge(`Keys in the store. ${late}`, () => host.replica?.store.size?.keys),
+    synod_data_bytes: gauge(
+      'Size of all keys with their current values and metadata. An estimate of their disk ' +
+        `space, which compression lowers. ${late}`,
+      () => host.replica?.store.size?.bytes,
+    ),
+    synod_history_bytes: gauge(
+      'Size of the older values that are kept, as of the last flush. An estimate of their disk space.',
+      () => host.replica?.store.historyBytes,
+    ),
+    synod_log_bytes: gauge(
+      'Size of the records in the log. An estimate of their disk space.',
+      () => host.replica?.log.bytes,
+    ),
+  };
+}
