@@ -14,6 +14,7 @@ import { isPhase1Quorum } from './membership.ts';
 import type { CampaignChecked, Prepare, PromiseMessage, Rejected, TakeOver } from './messages.ts';
 import { isBoundByLease } from './read-lease.ts';
 import { mayCampaign } from './suspect.ts';
+import { graceTicksOf, leaderTimeoutTicksOf } from './timeouts.ts';
 import { peersOf, reportRole, sendAfter, sendNow, type Turn } from './turn.ts';
 
 /** Advances the timeouts of a follower or candidate by one tick. */
@@ -22,12 +23,12 @@ export function tickElection(turn: Turn, diskStalled: boolean): void {
   const { election, limits, role } = core;
   election.ticksSinceLeader += 1;
   if (role.name === 'follower') {
-    if (election.ticksSinceLeader < election.timeoutTicks) return;
+    if (election.ticksSinceLeader < election.timeoutTicks + graceTicksOf(core)) return;
     if (!mayCampaign(core) || isBoundByLease(turn, core.self)) loseLeader(turn);
     else if (!diskStalled) checkCampaign(turn);
   } else if (role.name === 'checking') {
     role.ticks += 1;
-    if (role.ticks >= limits.leaderTimeoutTicks) backOff(turn, 'no quorum would promise');
+    if (role.ticks >= leaderTimeoutTicksOf(core)) backOff(turn, 'no quorum would promise');
     else if (role.ticks % limits.retransmitTicks === 0) askPeers(turn, role);
   } else if (role.name === 'candidate') {
     tickCandidate(turn, role);
@@ -43,7 +44,10 @@ function tickCandidate(turn: Turn, role: Candidate): void {
   const progress = progressOf(core, role);
   role.ticks = progress > role.progress ? 0 : role.ticks + 1;
   role.progress = progress;
-  if (role.ticks >= withBackoff(core.election, 2 * core.limits.leaderTimeoutTicks)) {
+  if (
+    role.ticks >=
+    withBackoff(core.election, 2 * core.limits.leaderTimeoutTicks) + core.extraTicks
+  ) {
     backOff(turn, 'the campaign found no quorum');
     return;
   }

@@ -13,6 +13,7 @@ import type { CoreState, Fetching, LearnerState } from './core-state.ts';
 import type { Input } from './effects.ts';
 import { isRoundTooHigh, stepDown, yieldTo } from './election.ts';
 import { chooseAnnounced, chooseNext } from './learner.ts';
+import { leaderTimeoutTicksOf } from './timeouts.ts';
 import { peersOf, type Turn } from './turn.ts';
 
 /** Ticks without progress before slots are fetched. Most gaps close by themselves sooner. */
@@ -105,7 +106,8 @@ export function tickLearner(turn: Turn): void {
     if (fetching.what === 'snapshot') return;
     const hasLostSource = fetching.fromLeader && election.leader !== fetching.from;
     const leader = leaderToAskInstead(turn.core, fetching);
-    if (!hasLostSource && leader === undefined && fetching.ticks < FETCH_TICKS) return;
+    const isInTime = fetching.ticks < FETCH_TICKS + turn.core.extraTicks;
+    if (!hasLostSource && leader === undefined && isInTime) return;
     stopWaitingFor(turn.core, fetching.from);
     if (leader !== undefined) forgetFailure(learner, leader);
   }
@@ -129,7 +131,7 @@ export function tickLearner(turn: Turn): void {
 function leaderToAskInstead(core: CoreState, { from, ticks }: Fetching): ReplicaId | undefined {
   const { leader } = core.election;
   if (leader === undefined || leader === from || from === core.learner.slowPeer) return undefined;
-  if (ticks < core.limits.leaderTimeoutTicks) return undefined;
+  if (ticks < leaderTimeoutTicksOf(core)) return undefined;
   const isAhead = knownChosenUpTo(core, leader) > core.learner.chosenUpTo;
   return isAhead && mayServeNext(core, leader) ? leader : undefined;
 }

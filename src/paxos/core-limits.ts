@@ -5,7 +5,8 @@ export interface CoreLimits {
   readonly heartbeatTicks: number;
   /**
    * A follower campaigns after hearing nothing from its leader for one to one and a half times this
-   * long. A leader that reaches no quorum for this long steps down.
+   * long. A leader that reaches no quorum for this long steps down. Both wait longer while things
+   * are slow (timeouts.ts).
    */
   readonly leaderTimeoutTicks: number;
   /** An `accept`, `prepare` or `confirmLeader` is sent again after this long without an answer. */

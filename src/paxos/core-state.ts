@@ -96,7 +96,12 @@ export interface ElectionState {
    */
   known: Known | undefined;
   ticksSinceLeader: number;
-  /** When `ticksSinceLeader` reaches this value, the replica asks whether it may campaign. */
+  /** There is no leader to wait for: none was heard, it closed its stream, or it was given up. */
+  isLeaderGone: boolean;
+  /**
+   * When `ticksSinceLeader` reaches this value plus the grace (timeouts.ts), the replica asks
+   * whether it may campaign.
+   */
   timeoutTicks: number;
   /** The highest round seen anywhere. The next campaign uses a higher one. */
   highestRound: number;
@@ -226,6 +231,8 @@ export interface CoreState {
   isSuspect: boolean;
   /** Reported by the last tick: a write has been pending for too long for this replica to lead. */
   diskStalled: boolean;
+  /** Reported by the last tick: how much longer than the least to wait (timeouts.ts). */
+  extraTicks: number;
   role: Role;
   /** Number of writes requested so far. */
   writes: number;
@@ -337,6 +344,7 @@ export function createCoreState(options: CoreOptions): CoreState {
       beat: 0,
       known: undefined,
       ticksSinceLeader: options.limits.leaderTimeoutTicks,
+      isLeaderGone: true,
       timeoutTicks: options.limits.leaderTimeoutTicks,
       highestRound: Math.max(recovered.highestRound, recovered.promised.round),
       failedCampaigns: 0,
@@ -347,6 +355,7 @@ export function createCoreState(options: CoreOptions): CoreState {
     isNamed: named !== undefined && named === incarnation,
     isSuspect: options.isSuspect ?? false,
     diskStalled: false,
+    extraTicks: 0,
     role: { name: 'follower' },
     writes: 0,
     firstNonce: options.firstNonce,

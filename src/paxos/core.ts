@@ -86,6 +86,7 @@ function handleInput(turn: Turn, input: Input): void {
       receive(turn, input.from, input.message);
       break;
     case 'tick':
+      core.extraTicks = input.extraTicks ?? 0;
       tick(turn, input.diskStalled);
       break;
     case 'propose':

@@ -13,8 +13,11 @@ import type { Message } from './messages.ts';
 
 export type Input =
   | { readonly type: 'message'; readonly from: ReplicaId; readonly message: Message }
-  /** One unit of logical time. `diskStalled`: a write has been pending for too long to lead. */
-  | { readonly type: 'tick'; readonly diskStalled: boolean }
+  /**
+   * One unit of logical time. `diskStalled`: a write has been pending for too long to lead.
+   * `extraTicks`: how much longer than the least to wait for others (timeouts.ts); 0 if absent.
+   */
+  | { readonly type: 'tick'; readonly diskStalled: boolean; readonly extraTicks?: number }
   /** Proposes a batch in the next slot. Only allowed while `canPropose` is true. */
   | { readonly type: 'propose'; readonly bytes: Uint8Array }
   /** Ends the epoch and names the next membership. Only allowed while `canStop` is true. */

@@ -6,6 +6,7 @@ import { type Ballot, isAtLeast, isHigher, isSame, type ReplicaId } from './ball
 import type { CoreState, Leader } from './core-state.ts';
 import type { Heartbeat } from './messages.ts';
 import { draw } from './random.ts';
+import { graceTicksOf } from './timeouts.ts';
 import { reportRole, type Turn } from './turn.ts';
 
 /** Failed campaigns make timeouts 2, then 4 times as long, and no longer than that. */
@@ -25,6 +26,7 @@ export function hearBallot(turn: Turn, ballot: Ballot, leads: boolean, isNews: b
   if (!isNew && !isNews) return;
   election.highestRound = Math.max(election.highestRound, ballot.round);
   election.ticksSinceLeader = 0;
+  election.isLeaderGone = false;
   if (isNew) {
     election.heard = ballot;
     election.leader = undefined;
@@ -60,7 +62,7 @@ export function isSticky(core: CoreState, candidate: ReplicaId, succeeds?: Ballo
   if (role.name === 'leader') return succeeds === undefined || !isSame(succeeds, role.ballot);
   if (candidate === election.heard.leader) return false;
   if (succeeds !== undefined && isSame(succeeds, election.heard)) return false;
-  return election.ticksSinceLeader < limits.leaderTimeoutTicks;
+  return election.ticksSinceLeader < limits.leaderTimeoutTicks + graceTicksOf(core);
 }
 
 /** Steps down if this replica leads or campaigns in a lower ballot. */
@@ -80,6 +82,7 @@ export function stepDown(turn: Turn, why: string): void {
   const { election, limits } = core;
   const timeoutTicks = limits.leaderTimeoutTicks + draw(election, 1, limits.leaderTimeoutTicks);
   election.ticksSinceLeader = limits.leaderTimeoutTicks;
+  election.isLeaderGone = true;
   election.timeoutTicks = withBackoff(election, timeoutTicks);
   if (achievedNothing(core)) election.failedCampaigns += 1;
   core.role = { name: 'follower' };
@@ -99,6 +102,7 @@ export function backOff(turn: Turn, why: string): void {
   const wasCandidate = core.role.name === 'candidate';
   core.role = { name: 'follower' };
   election.timeoutTicks = election.ticksSinceLeader + withBackoff(election, drawTimeout(core));
+  election.isLeaderGone = true;
   election.failedCampaigns += 1;
   if (wasCandidate) reportRole(turn, why);
 }
@@ -109,7 +113,8 @@ export function receiveLinkClosed(turn: Turn, peer: ReplicaId): void {
   const { core } = turn;
   const { election, limits } = core;
   if (election.heard.leader !== peer || core.role.name !== 'follower') return;
-  if (election.ticksSinceLeader >= limits.leaderTimeoutTicks) return;
+  if (election.ticksSinceLeader >= limits.leaderTimeoutTicks + graceTicksOf(core)) return;
+  election.isLeaderGone = true;
   election.ticksSinceLeader = limits.leaderTimeoutTicks;
   election.timeoutTicks = limits.leaderTimeoutTicks + draw(election, 0, limits.heartbeatTicks);
   if (election.leader === undefined) return;

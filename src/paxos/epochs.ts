@@ -82,6 +82,7 @@ function succeed(before: CoreState, ended: EpochEnd, nowMs: number): CoreState {
   core.learner.fetching = learner.fetching;
   for (const [peer, floor] of learner.floors) core.learner.floors.set(peer, floor);
   core.diskStalled = before.diskStalled;
+  core.extraTicks = before.extraTicks;
   core.grants.silentUntilMs = before.grants.silentUntilMs;
   for (const [peer, upTo] of learner.peersChosenUpTo) notePeer(core, peer, upTo);
   core.election.timeoutTicks += extraTimeoutTicks(before, core);
@@ -100,7 +101,7 @@ function extraTimeoutTicks(before: CoreState, { election, limits, membership }: 
   const leader = leaderOf(before);
   const isThere = leader !== undefined && isVoter(membership, leader);
   return isThere
-    ? draw(election, 1, limits.leaderTimeoutTicks)
+    ? draw(election, 1, limits.leaderTimeoutTicks) + before.extraTicks
     : draw(election, 0, limits.heartbeatTicks);
 }
 

@@ -23,6 +23,7 @@ import { isPhase2Quorum, isVoter, type Membership, successorProblem } from './me
 import type { Accept, Accepted, HandOver } from './messages.ts';
 import { newLease } from './read-lease.ts';
 import { startReadRound, tickReads } from './reads.ts';
+import { leaderTimeoutTicksOf, retransmitTicksOf } from './timeouts.ts';
 import { peersOf, reportRole, sendAfter, sendNow, type Turn } from './turn.ts';
 
 /** How many slots may be sent again in one tick. */
@@ -219,7 +220,7 @@ export function tickLeader(turn: Turn, role: Leader, diskStalled: boolean): void
 function reachesQuorum(core: CoreState, role: Leader): boolean {
   const heard = new Set([core.self]);
   for (const [peer, ticks] of role.ticksSinceHeard) {
-    if (ticks < core.limits.leaderTimeoutTicks) heard.add(peer);
+    if (ticks < leaderTimeoutTicksOf(core)) heard.add(peer);
   }
   return isPhase2Quorum(core.membership, heard);
 }
@@ -240,7 +241,7 @@ function forget(role: Leader, slot: Slot): void {
 /** Sends the same command again for slots that have no quorum yet. Lost messages are normal. */
 function retransmit(turn: Turn, role: Leader): void {
   let budget = RETRANSMIT_SLOTS;
-  let patience = turn.core.limits.retransmitTicks;
+  let patience = retransmitTicksOf(turn.core);
   for (const [slot, entry] of role.inFlight) {
     entry.ticks += 1;
     if (entry.chosen) continue;
@@ -277,7 +278,7 @@ function tickTransfer(turn: Turn, role: Leader): void {
   const { core } = turn;
   const { transfer: handOver } = role;
   if (handOver === undefined) return;
-  if (handOver.ticks >= core.limits.leaderTimeoutTicks) {
+  if (handOver.ticks >= leaderTimeoutTicksOf(core)) {
     role.transfer = undefined;
     return;
   }

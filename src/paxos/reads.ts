@@ -18,6 +18,7 @@ import { hearFollower } from './election.ts';
 import { learnAnnounced } from './learner.ts';
 import { isPhase2Quorum } from './membership.ts';
 import type { LeaderConfirmed, ReadIndexed } from './messages.ts';
+import { retransmitTicksOf } from './timeouts.ts';
 import { peersOf, sendNow, type Turn } from './turn.ts';
 
 /** Maximum number of waiting reads. A peer asks for one at a time, so there are usually few. */
@@ -72,7 +73,7 @@ export function startReadRound(turn: Turn, role: Leader): void {
     confirmed: new Set(),
     waiters: role.readQueue,
     ticks: 0,
-    patienceTicks: core.limits.retransmitTicks,
+    patienceTicks: retransmitTicksOf(core),
   };
   role.readQueue = [];
   role.round = round;
@@ -131,7 +132,7 @@ export function tickReads(turn: Turn, role: Leader): void {
   if (round === undefined) return;
   round.ticks += 1;
   if (round.ticks < round.patienceTicks) return;
-  const most = MOST_PATIENCE * turn.core.limits.retransmitTicks;
+  const most = MOST_PATIENCE * turn.core.limits.retransmitTicks + turn.core.extraTicks;
   round.patienceTicks = Math.min(most, 2 * round.patienceTicks);
   probe(turn, role, round);
 }

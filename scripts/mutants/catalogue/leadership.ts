@@ -95,7 +95,7 @@ export const LEADERSHIP: readonly Mutant[] = [
       },
       {
         file: 'paxos/election.ts',
-        find: '  return election.ticksSinceLeader < limits.leaderTimeoutTicks;',
+        find: '  return election.ticksSinceLeader < limits.leaderTimeoutTicks + graceTicksOf(core);',
         replace: '  return false;',
       },
     ],

@@ -1,0 +1,22 @@
+/**
+ * The timeouts in force. `leaderTimeoutTicks` is the least time that a replica waits. With each
+ * tick the driver says how much longer to wait, because it has seen that the machine or the network
+ * is slow (replica/patience.ts). Safety depends on none of this. Read leases do depend on time, so
+ * they never use these timeouts.
+ */
+import type { CoreState } from './core-state.ts';
+
+/** How long a leader, or the quorum of a leader, may be silent. */
+export function leaderTimeoutTicksOf({ extraTicks, limits }: CoreState): number {
+  return limits.leaderTimeoutTicks + extraTicks;
+}
+
+/** How long to wait for an answer before asking again. Outlasts the round trips seen lately. */
+export function retransmitTicksOf({ extraTicks, limits }: CoreState): number {
+  return limits.retransmitTicks + Math.floor(extraTicks / 2);
+}
+
+/** The extra time that a follower gives its leader: none if it knows that the leader is gone. */
+export function graceTicksOf({ election, extraTicks }: CoreState): number {
+  return election.isLeaderGone ? 0 : extraTicks;
+}
