@@ -3,6 +3,23 @@
 groups:
   - name: synod
     rules:
+      # The targets that are replicas: those of the job `synod`, and any that has ever answered as one.
+      # The rule refers to itself, so a target stays known for as long as Prometheus scrapes it.
+      - record: synod:up
+        expr: >-
+          up and on (job, instance)
+          (up{job="synod"} or synod_ready or last_over_time(synod:up[1d]))
+
+      # Also covers targets that service discovery has dropped, for a day.
+      - alert: SynodClusterDown
+        expr: >-
+          count by (job) (last_over_time(synod:up[1d])) unless on (job) (synod:up == 1)
+        for: 10s
+        labels: { severity: critical }
+        annotations:
+          summary: 'No replica of {{ $labels.job }} answers.'
+          description: Start the replicas, or check the network, token and certificates of Prometheus.
+
       - alert: SynodNoLeader
         expr: sum by (job) (synod_leader) == 0
         for: 10s
@@ -12,7 +29,7 @@ groups:
           description: A majority of the voters must run and reach each other.
 
       - alert: SynodReplicaDown
-        expr: up == 0 and on (job, instance) last_over_time(synod_ready[1d])
+        expr: synod:up == 0
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -44,13 +61,31 @@ groups:
           description: It is {{ $value }} slots behind. Its disk or its network may be slow.
 
       - alert: SynodManyElections
-        expr: max by (job) (changes(synod_ballot_round[10m])) > 5
+        expr: max by (job) (increase(synod_elections_total[10m])) > 5
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.job }} elects one leader after another.'
-          description: >-
-            Look for a replica that pauses, or for a round trip that is longer than
-            timing.leaderTimeoutMs allows.
+          description: The log of each replica names the cause of each election.
+
+      - alert: SynodDiskSlow
+        expr: >-
+          rate(synod_log_sync_seconds_bucket{le="0.1"}[5m])
+          / ignoring (le) rate(synod_log_sync_seconds_count[5m]) < 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'One in ten syncs of {{ $labels.instance }} takes more than 100 ms.'
+          description: Unless SynodProcessorSlow fires too, give it a faster disk or one of its own.
+
+      - alert: SynodProcessorSlow
+        expr: >-
+          rate(synod_event_loop_delay_seconds_bucket{le="0.1"}[5m])
+          / ignoring (le) rate(synod_event_loop_delay_seconds_count[5m]) < 0.99
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} often stands still for more than 100 ms.'
+          description: Give it more processor time or fewer requests, and check for swapping.
 
       - alert: SynodRequestsFail
         expr: sum by (job) (rate(synod_http_answers_total{status=~"50[347]"}[5m])) > 1
@@ -59,6 +94,26 @@ groups:
         annotations:
           summary: '{{ $labels.job }} refuses requests.'
           description: 503 and 504 mean that the cluster cannot serve in time, 507 that disks are full.
+
+      # The codes: deadline exceeded, resource exhausted, internal, unavailable.
+      - alert: SynodEtcdCallsFail
+        expr: sum by (job) (rate(synod_etcd_calls_total{code=~"4|8|13|14"}[5m])) > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Calls to the etcd port of {{ $labels.job }} fail.'
+          description: The cluster cannot serve in time, is overloaded, or has full disks.
+
+      # As in the replica's own warning: within 14 days, and in the last fifth of its life.
+      - alert: SynodCertificateExpires
+        expr: >-
+          synod_certificate_valid_until_seconds - time() < 14 * 86400
+          unless synod_certificate_valid_until_seconds - time()
+          > (synod_certificate_valid_until_seconds - synod_certificate_valid_from_seconds) / 5
+        labels: { severity: warning }
+        annotations:
+          summary: 'The {{ $labels.port }} certificate of {{ $labels.instance }} expires soon, or has expired.'
+          description: Replace its files. The replica reads them within ten seconds.
 
       - alert: SynodPeerRefused
         expr: sum by (job, instance, reason) (rate(synod_peer_refusals_total[5m])) > 0

@@ -120,7 +120,7 @@ export async function openServer(options: ServerOptions): Promise<Server> {
       metrics: monitor.metrics,
       peerRefusals: () => network.refusals,
       droppedLogLines: options.droppedLines,
-      certificateEnds: () => options.credentials.certificateEnds,
+      certificates: () => options.credentials.certificates,
       adminToken: options.adminToken,
       logger,
       tls: tls.client,

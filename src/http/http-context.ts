@@ -1,6 +1,10 @@
 /** What all requests on the client port share. */
 import { Metrics } from '../api/metrics/metrics.ts';
-import { statusMetrics } from '../api/metrics/replica-metrics.ts';
+import {
+  certificateMetrics,
+  statusMetrics,
+  type Validity,
+} from '../api/metrics/replica-metrics.ts';
 import { AccessControl } from './access/access-control.ts';
 import { Audit } from './access/audit.ts';
 import type { AuditEntry } from './access/audit-entry.ts';
@@ -48,8 +52,8 @@ export interface HttpOptions {
   readonly peerRefusals: () => Readonly<Record<string, number>>;
   /** How many log lines were dropped since the start, because they could not be written. */
   readonly droppedLogLines?: () => number;
-  /** When the certificate of each port with TLS expires, in ms since 1970. */
-  readonly certificateEnds?: () => Readonly<Record<string, number>>;
+  /** The certificate in use on each port with TLS. */
+  readonly certificates?: () => Readonly<Record<string, Validity>>;
   /**
    * The token that may do everything, from the configuration. If there is one, every request needs
    * a token, unless an admin has turned access control off.
@@ -86,7 +90,6 @@ export class HttpContext {
   readonly otherLimits: Readonly<Record<string, number>>;
   readonly peerRefusals: HttpOptions['peerRefusals'];
   readonly droppedLogLines: () => number;
-  readonly certificateEnds: () => Readonly<Record<string, number>>;
   readonly load: Load;
   readonly unsent: UnsentAnswers;
   readonly answers = new AnswerCounts();
@@ -131,12 +134,12 @@ export class HttpContext {
     this.otherLimits = options.otherLimits ?? {};
     this.peerRefusals = options.peerRefusals;
     this.droppedLogLines = options.droppedLogLines ?? (() => 0);
-    this.certificateEnds = options.certificateEnds ?? (() => ({}));
     this.load = new Load(options.limits);
     this.unsent = new UnsentAnswers(options.limits, options.clock);
     this.traffic = new Traffic(options.clock.nowMs());
     this.metrics = options.metrics ?? new Metrics();
     this.metrics.add({ ...statusMetrics(options.replica), ...metricsOf(this) });
+    this.metrics.add(certificateMetrics(options.certificates ?? (() => ({}))));
     const { adminToken, clock, replica } = options;
     this.access = new AccessControl({ adminToken, clock, replica });
     this.audit = new Audit(options);

@@ -5,6 +5,7 @@
  */
 import { stat } from 'node:fs/promises';
 import type { Logger } from 'pino';
+import type { Validity } from '../api/metrics/replica-metrics.ts';
 import {
   chainComplaint,
   type Complaint,
@@ -123,12 +124,14 @@ export class Credentials {
     return this.#warnings;
   }
 
-  /** By port, in ms since 1970. */
-  get certificateEnds(): Readonly<Record<string, number>> {
+  /** By port. */
+  get certificates(): Readonly<Record<string, Validity>> {
     return Object.fromEntries(
       PORTS.flatMap((port) => {
         const tls = this.tls[port];
-        return tls === undefined ? [] : [[port, tls.certificate.validUntilMs]];
+        if (tls === undefined) return [];
+        const { validFromMs, validUntilMs } = tls.certificate;
+        return [[port, { validFromMs, validUntilMs }]];
       }),
     );
   }

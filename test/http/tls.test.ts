@@ -25,7 +25,7 @@ async function start(settings: Partial<PortTlsSettings> = {}) {
     bootNonce: 'b007',
     version: '0.1.0',
     peerRefusals: () => ({}),
-    certificateEnds: () => ({ client: 1_800_000_000_000 }),
+    certificates: () => ({ client: { validFromMs: 1_000, validUntilMs: 1_800_000_000_000 } }),
     tls: new PortTls(all, read.certificate),
   });
   const port = await server.listen({ host: '127.0.0.1', port: 0 });

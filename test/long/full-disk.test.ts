@@ -13,7 +13,7 @@ import { z } from 'zod';
 import type { ReplicaCluster } from '../../scripts/processes/replica-cluster.ts';
 import type { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
 import { waitFor } from '../../scripts/processes/wait.ts';
-import { caughtUp, layOutCluster, statusOf } from '../support/cluster.ts';
+import { caughtUp, layOutCluster, statusOf, withoutSlowness } from '../support/cluster.ts';
 import { canMount, SmallDisk } from '../../scripts/torture/small-disk.ts';
 
 const MIB = 1024 * 1024;
@@ -114,10 +114,13 @@ describe.skipIf(mountMissing)('small disks', () => {
     expect(said.every(({ ready }) => ready)).toBe(true);
     for (const replica of cluster.replicas) diskOf(replica).resize(LARGE);
     await putAnswered(first, 'after');
-    await waitFor(async () => (await statusOf(first)).warnings.length === 0 || undefined, {
-      what: 'end of the warning',
-      limitMs: LIMIT_MS,
-    });
+    await waitFor(
+      async () => withoutSlowness((await statusOf(first)).warnings).length === 0 || undefined,
+      {
+        what: 'end of the warning',
+        limitMs: LIMIT_MS,
+      },
+    );
     await caughtUp(cluster);
   });
 

@@ -1,16 +1,14 @@
 /**
- * The files in `config` with which Synod runs on servers: units for systemd, a manifest for
- * Kubernetes, alerts for Prometheus and a dashboard for Grafana.
+ * The files in `config` with which Synod runs on servers: units for systemd, and a manifest for
+ * Kubernetes.
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { beforeAll, describe, expect, test } from 'vitest';
-import { parseAllDocuments, parse as parseYaml } from 'yaml';
+import { describe, expect, test } from 'vitest';
+import { parseAllDocuments } from 'yaml';
 import { z } from 'zod';
 import { loadConfig } from '../../src/config/config.ts';
-import { startHttp } from '../http/http-fixture.ts';
-import { call } from '../http/raw-client.ts';
 import { makeFolder } from '../support/pipe.ts';
 
 const SECONDS = /^(\d+)$/;
@@ -169,53 +167,5 @@ describe('for Kubernetes,', () => {
     const [, drainSeconds] = container.lifecycle.preStop.exec.command;
     const stopMs = 1000 * (graceSeconds - Number(drainSeconds));
     expect(stopMs).toBeGreaterThan(defaultCloseMs() + 2000);
-  });
-});
-
-describe('for Prometheus and Grafana,', () => {
-  const rules = z.object({
-    groups: z.array(
-      z.object({
-        rules: z.array(
-          z.object({
-            alert: z.string(),
-            expr: z.string(),
-            annotations: z.object({ summary: z.string(), description: z.string() }),
-          }),
-        ),
-      }),
-    ),
-  });
-  const dashboard = z.object({
-    panels: z.array(
-      z.object({ title: z.string(), targets: z.array(z.object({ expr: z.string() })) }),
-    ),
-  });
-  const queries: readonly (readonly [file: string, expressions: readonly string[]])[] = [
-    [
-      'config/prometheus-rules.yaml',
-      rules
-        .parse(parseYaml(readFileSync('config/prometheus-rules.yaml', 'utf8')))
-        .groups.flatMap((group) => group.rules.map(({ expr }) => expr)),
-    ],
-    [
-      'config/grafana-dashboard.json',
-      dashboard
-        .parse(JSON.parse(readFileSync('config/grafana-dashboard.json', 'utf8')))
-        .panels.flatMap((panel) => panel.targets.map(({ expr }) => expr)),
-    ],
-  ];
-  let known: ReadonlySet<string> = new Set();
-  beforeAll(async () => {
-    const { port, server } = await startHttp();
-    const { body } = await call(port, 'GET', '/metrics');
-    await server.close();
-    known = new Set([...body.matchAll(/^# TYPE (\w+) /gm)].map(([, name = '']) => name));
-  });
-
-  test.each(queries)('%s only names metrics that exist', (_, expressions) => {
-    const names = expressions.flatMap((text) => text.match(/\b(?:synod|process)_\w+/g) ?? []);
-    expect(names.length).toBeGreaterThan(8);
-    expect(names.filter((name) => !known.has(name))).toEqual([]);
   });
 });

@@ -53,15 +53,15 @@ test('a certificate that expires soon, or lacks the name of the replica, causes 
 test('a certificate that works is not replaced by one that has expired', async () => {
   const authority = await TestAuthority.create();
   const { credentials } = open(configOf({ tls: { peer: await authority.certify() } }));
-  const before = credentials.certificateEnds;
+  const before = credentials.certificates;
   const expired = await authority.certify({ from: -2, until: -1 });
   credentials.reload(configOf({ tls: { peer: expired } }));
-  expect(credentials.certificateEnds).toEqual(before);
+  expect(credentials.certificates).toEqual(before);
   expect(credentials.warnings).toEqual([
     expect.stringMatching(/expired on .*the port keeps its certificate$/),
   ]);
   credentials.reload(configOf({ tls: { peer: await authority.certify({ until: 2000 }) } }));
-  expect(credentials.certificateEnds).not.toEqual(before);
+  expect(credentials.certificates).not.toEqual(before);
   expect(credentials.warnings).toEqual([]);
 });
 

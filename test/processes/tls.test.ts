@@ -7,7 +7,7 @@ import { makeCertificates } from '../../src/certificates/trial-certificates.ts';
 import type { ReplicaCluster } from '../../scripts/processes/replica-cluster.ts';
 import type { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
 import { waitFor } from '../../scripts/processes/wait.ts';
-import { clientOf, clientsOf, startCluster } from '../support/cluster.ts';
+import { clientOf, clientsOf, startCluster, withoutSlowness } from '../support/cluster.ts';
 import { addressOf, done, order } from '../support/members.ts';
 import { findLosses, WriteWorkload } from '../support/write-workload.ts';
 import { freeBasePort, makeFolder, runProgram } from './launcher.ts';
@@ -195,7 +195,7 @@ test('a client port that is open to other machines is reported once in the log, 
   const answer = await fetch(`${replica.clientUrl}/readyz?verbose`);
   const { warnings }: { readonly warnings: readonly string[] } = JSON.parse(await answer.text());
   const text = `other machines can reach the client port, ${port}, without TLS`;
-  expect(warnings).toEqual([expect.stringContaining(text)]);
+  expect(withoutSlowness(warnings)).toEqual([expect.stringContaining(text)]);
   expect(replica.wholeLog().split(text)).toHaveLength(2);
 });
 

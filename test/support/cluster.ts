@@ -98,6 +98,11 @@ export function statusOf(replica: ReplicaProcess): Promise<ClusterStatus> {
   return waitFor(() => replica.status(), { what, limitMs: ANSWER_LIMIT_MS });
 }
 
+/** Leaves out the warnings that depend on how busy the machine of the test is. */
+export function withoutSlowness(warnings: readonly string[]): readonly string[] {
+  return warnings.filter((text) => !/^the (disk|processor) of replica \d+ is too slow/.test(text));
+}
+
 /** Waits until each replica has applied everything that was chosen. Returns the last slot. */
 export async function caughtUp(cluster: ReplicaCluster): Promise<number> {
   const ask = async (): Promise<number | undefined> => {

@@ -1,4 +1,5 @@
 /** The metrics that are read from a replica and its process at each scrape. */
+import type { PortCertificate } from '../../certificates/port-certificate.ts';
 import type { ReplicaApi } from '../../host/api.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { counter, gauge, labelled, type MetricTable, MS_PER_S } from './metrics.ts';
@@ -54,6 +55,22 @@ export function statusMetrics(replica: ReplicaApi): MetricTable {
       const { system, user } = process.cpuUsage();
       return (system + user) / US_PER_S;
     }),
+  };
+}
+
+export type Validity = Pick<PortCertificate, 'validFromMs' | 'validUntilMs'>;
+
+/** `read` gives the certificates by port. The etcd port uses that of the client port. */
+export function certificateMetrics(read: () => Readonly<Record<string, Validity>>): MetricTable {
+  const date = (field: keyof Validity, what: string) =>
+    labelled(
+      { type: 'gauge', label: 'port' },
+      `When the certificate of a port ${what}, in seconds since 1970.`,
+      () => Object.entries(read()).map(([port, dates]) => [port, dates[field] / MS_PER_S]),
+    );
+  return {
+    synod_certificate_valid_from_seconds: date('validFromMs', 'became valid'),
+    synod_certificate_valid_until_seconds: date('validUntilMs', 'expires'),
   };
 }
 

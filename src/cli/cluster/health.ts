@@ -31,14 +31,31 @@ export async function health({ session }: Call<object>): Promise<number> {
     );
   }
   const isHealthy = checks.every(({ ok }) => ok);
+  const warnings = warningsOf(view, views);
   if (session.isJson) {
-    out.json({ healthy: isHealthy, checks, warnings: view?.warnings ?? [] });
+    out.json({ healthy: isHealthy, checks, warnings });
   } else {
     const colour = (ok: boolean) => out.paint(ok ? 'green' : 'red', ok ? 'ok' : 'failed');
     for (const { check, detail, ok } of checks) out.fields(colour(ok), check, detail);
-    for (const warning of view?.warnings ?? []) out.note(`Warning: ${warning}`);
+    for (const warning of warnings) out.note(`Warning: ${warning}`);
   }
   return isHealthy ? EXIT.done : EXIT.unhealthy;
+}
+
+/** Some things only the replica itself knows, such as that its disk is slow. */
+function warningsOf(
+  best: ClusterView | undefined,
+  views: readonly (ClusterView | undefined)[],
+): readonly string[] {
+  const known = best?.warnings ?? [];
+  const others = views
+    .filter((view) => view !== undefined)
+    .flatMap(({ replica, warnings }) =>
+      warnings
+        .filter((text) => !known.includes(text))
+        .map((text) => `replica ${replica} says: ${text}`),
+    );
+  return [...known, ...new Set(others)];
 }
 
 function leaderOf({ leader }: ClusterView): string {

@@ -1,5 +1,5 @@
 /** The metrics of the client port. They appear among those of the replica, on both ports. */
-import { counter, gauge, labelled, type MetricTable, MS_PER_S } from '../../api/metrics/metrics.ts';
+import { counter, gauge, labelled, type MetricTable } from '../../api/metrics/metrics.ts';
 import type { HttpContext } from '../http-context.ts';
 
 const STATUSES = 600;
@@ -46,11 +46,6 @@ export function metricsOf(context: HttpContext): MetricTable {
     synod_log_dropped_lines_total: counter(
       'Log lines that were dropped because they could not be written.',
       () => context.droppedLogLines(),
-    ),
-    synod_certificate_valid_until_seconds: labelled(
-      { type: 'gauge', label: 'port' },
-      'When the certificate of a port expires, in seconds since 1970.',
-      () => Object.entries(context.certificateEnds()).map(([port, ms]) => [port, ms / MS_PER_S]),
     ),
   };
 }

@@ -21,6 +21,10 @@ const TEXT = texts(
       `The disk of replica ${id} is nearly full. Make room on it, or delete keys, before writes are refused.`,
     full: (id: number) =>
       `The disk of replica ${id} is full. Make room on it, or delete keys. Writing starts again by itself.`,
+    slowDisk: (id: number) =>
+      `The disk of replica ${id} is too slow, and writes wait for it. Give the replica a faster disk, or move other programs off this one.`,
+    slowProcessor: (id: number) =>
+      `Replica ${id} is short of processor time, and stands still again and again. Give it more processor time or fewer requests, and check that its machine does not swap.`,
     level:
       'The upgrade is not finished: every replica runs the new version, but the cluster does not use its new features yet.',
     finish: 'Finish the upgrade',
@@ -38,6 +42,10 @@ const TEXT = texts(
     low: (id: number) =>
       `副本 ${id} 的磁盘即将写满。请尽快腾出空间或删除一些键，否则写入将被拒绝。`,
     full: (id: number) => `副本 ${id} 的磁盘已满。请腾出空间或删除一些键，写入会自动恢复。`,
+    slowDisk: (id: number) =>
+      `副本 ${id} 的磁盘太慢，写入需要等待。请为它换用更快的磁盘，或将其他程序移出这块磁盘。`,
+    slowProcessor: (id: number) =>
+      `副本 ${id} 的处理器时间不足，进程反复停顿。请为它分配更多处理器时间或减少请求，并检查机器是否在使用交换空间。`,
     level: '升级尚未完成：所有副本都已运行新版本，但集群还没有启用新功能。',
     finish: '完成升级',
     notReady: (text: string) => `该副本无法处理请求：${text}`,
@@ -85,6 +93,8 @@ function OneProblem({ problem }: { readonly problem: Problem }): JSX.Element {
     case 'suspect':
     case 'low':
     case 'full':
+    case 'slowDisk':
+    case 'slowProcessor':
       return <p>{text[problem.type](problem.replica)}</p>;
     case 'level':
       if (!problem.isReady) return <p lang="en">{problem.text}</p>;

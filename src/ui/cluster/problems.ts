@@ -3,13 +3,17 @@ import type { ClusterStatus } from './cluster-status.ts';
 
 export type Problem =
   | { readonly type: 'silent'; readonly replica: number; readonly host: string }
-  | { readonly type: 'suspect' | 'low' | 'full'; readonly replica: number }
+  | {
+      readonly type: 'suspect' | 'low' | 'full' | 'slowDisk' | 'slowProcessor';
+      readonly replica: number;
+    }
   | { readonly type: 'level'; readonly isReady: boolean; readonly text: string }
   | { readonly type: 'notReady' | 'warning'; readonly text: string };
 
 /** The members tell the same, replica by replica. */
 const TOLD_BY_MEMBERS = /^replicas? [\d, and]+ (does not answer|do not answer|cannot vote)/;
 const DISK = /^the disk is /;
+const SLOW = /^the (disk|processor) of replica (\d+) is too slow/;
 const UNFINISHED = /^the upgrade is unfinished/;
 const READY = /Every replica supports/;
 
@@ -27,6 +31,9 @@ export function problemsOf(status: ClusterStatus): readonly Problem[] {
     ...warnings
       .filter((text) => !TOLD_BY_MEMBERS.test(text) && !DISK.test(text))
       .map((text): Problem => {
+        const [, slow, id] = SLOW.exec(text) ?? [];
+        if (slow !== undefined)
+          return { type: slow === 'disk' ? 'slowDisk' : 'slowProcessor', replica: Number(id) };
         return UNFINISHED.test(text)
           ? { type: 'level', isReady: READY.test(text), text }
           : { type: 'warning', text };

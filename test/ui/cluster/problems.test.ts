@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { slowWarning } from '../../../src/api/metrics/slow-warnings.ts';
 import { problemsOf } from '../../../src/ui/cluster/problems.ts';
 import { missingVotersWarning } from '../../../src/replica/membership/missing-voters.ts';
 import { diskWarning } from '../../../src/replica/disk-pressure.ts';
@@ -37,6 +38,14 @@ test('an upgrade can be finished as soon as every replica runs the new version',
   const text = levelWarning(1, []) ?? '';
   expect(problemsOf(statusWith({ warnings: [text] }))).toEqual([
     { type: 'level', isReady: true, text },
+  ]);
+});
+
+test('a slow disk and a slow processor are known, so that they can be told in both languages', () => {
+  const warnings = [slowWarning('disk', 2), slowWarning('processor', 2)];
+  expect(problemsOf(statusWith({ warnings }))).toEqual([
+    { type: 'slowDisk', replica: 2 },
+    { type: 'slowProcessor', replica: 2 },
   ]);
 });
 

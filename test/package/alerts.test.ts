@@ -1,0 +1,186 @@
+/** The alerts and the queries of the dashboard, as Prometheus evaluates them. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { makeFolder } from '../support/pipe.ts';
+import { hasPromtool, panelQueries, promtool, rules, RULES_FILE } from '../support/prometheus.ts';
+
+if (!hasPromtool) console.error('SKIPPED: promtool is missing, so no alert was tested');
+
+interface Story {
+  readonly name: string;
+  /** Between two values of a series; a minute by default. */
+  readonly interval?: string;
+  /** In promtool's notation: `1x9` is ten ones, and `0+5x9` counts up in fives. */
+  readonly series: Readonly<Record<string, string>>;
+  /** All alerts that fire at each time. */
+  readonly firing: Readonly<Record<string, readonly string[]>>;
+}
+
+const A = 'job="kv",instance="a"';
+const B = 'job="kv",instance="b"';
+const DAY_S = 86_400;
+const DOWN = ['SynodClusterDown', 'SynodReplicaDown'];
+
+/** Of each 100 events a minute, `slow` take more than 100 ms from minute 10 to minute 30. */
+function histogram(name: string, slow: number): Story['series'] {
+  const fast = 100 - slow;
+  return {
+    [`${name}_count{${A}}`]: '0+100x50',
+    [`${name}_bucket{${A},le="0.1"}`]: `0+100x9 1000+${fast}x19 ${1000 + 20 * fast}+100x20`,
+  };
+}
+
+function certificate(fromDay: number, untilDay: number): Story['series'] {
+  return {
+    [`synod_certificate_valid_from_seconds{${A},port="peer"}`]: `${fromDay * DAY_S}x200`,
+    [`synod_certificate_valid_until_seconds{${A},port="peer"}`]: `${untilDay * DAY_S}x200`,
+  };
+}
+
+const STORIES: readonly Story[] = [
+  {
+    name: 'all replicas are down for days, and come back',
+    interval: '1h',
+    series: { [`up{${A}}`]: '1 0x72 1', [`synod_ready{${A}}`]: '1 stale _x72 1' },
+    firing: { '0h': [], '2h': DOWN, '73h': DOWN, '74h': [] },
+  },
+  {
+    name: 'one replica is down for days, until it is no longer scraped',
+    interval: '1h',
+    series: {
+      [`up{${A}}`]: '1 0x72 stale',
+      [`synod_ready{${A}}`]: '1 stale',
+      [`up{${B}}`]: '1x80',
+      [`synod_ready{${B}}`]: '1x80',
+    },
+    firing: { '2h': ['SynodReplicaDown'], '73h': ['SynodReplicaDown'], '74h': [] },
+  },
+  {
+    name: 'the replicas of the job `synod` have never answered',
+    series: { 'up{job="synod",instance="a"}': '0x9' },
+    firing: { '2m': DOWN },
+  },
+  {
+    name: 'service discovery drops all replicas',
+    series: { [`up{${A}}`]: '1 1 stale', [`synod_ready{${A}}`]: '1 1 stale' },
+    firing: { '1m': [], '3m': ['SynodClusterDown'] },
+  },
+  {
+    name: 'another program is down',
+    series: { 'up{job="node",instance="a"}': '1 0x9' },
+    firing: { '9m': [] },
+  },
+  {
+    name: 'nobody leads',
+    series: { [`synod_leader{${A}}`]: '1 0x4 0', [`synod_leader{${B}}`]: '0 0x4 1' },
+    firing: { '0m': [], '2m': ['SynodNoLeader'], '6m': [] },
+  },
+  {
+    name: 'a replica is not ready, not heard and far behind',
+    series: {
+      [`synod_ready{${B}}`]: '1 0x9',
+      [`synod_member_reachable{${A},member="2"}`]: '1 0x9',
+      [`synod_member_lag_slots{${A},member="2"}`]: '0 20000x9',
+    },
+    firing: { '0m': [], '7m': ['SynodNotReady', 'SynodMemberUnreachable', 'SynodMemberBehind'] },
+  },
+  {
+    name: 'three elections of a rolling restart, then one a minute',
+    series: { [`synod_elections_total{${A}}`]: '0x9 1 2 3x17 4+1x9 13x20' },
+    firing: { '15m': [], '39m': ['SynodManyElections'], '55m': [] },
+  },
+  {
+    name: 'a disk is slow for a while',
+    series: histogram('synod_log_sync_seconds', 20),
+    firing: { '9m': [], '25m': ['SynodDiskSlow'], '40m': [] },
+  },
+  {
+    name: 'a few syncs are slow',
+    series: histogram('synod_log_sync_seconds', 5),
+    firing: { '25m': [] },
+  },
+  {
+    name: 'a processor is slow for a while',
+    series: histogram('synod_event_loop_delay_seconds', 5),
+    firing: { '9m': [], '25m': ['SynodProcessorSlow'], '40m': [] },
+  },
+  {
+    name: 'requests fail on both ports, at first by the fault of their clients',
+    series: {
+      [`synod_http_answers_total{${A},status="404"}`]: '0+600x30',
+      [`synod_http_answers_total{${A},status="503"}`]: '0x14 0+600x15',
+      [`synod_etcd_calls_total{${A},method="Put",code="3"}`]: '0+600x30',
+      [`synod_etcd_calls_total{${A},method="Put",code="14"}`]: '0x14 0+600x15',
+    },
+    firing: { '14m': [], '25m': ['SynodRequestsFail', 'SynodEtcdCallsFail'] },
+  },
+  {
+    name: 'a certificate for a year expires',
+    interval: '1d',
+    series: certificate(-335, 30),
+    firing: { '15d': [], '17d': ['SynodCertificateExpires'], '31d': ['SynodCertificateExpires'] },
+  },
+  {
+    name: 'a certificate for a day expires',
+    interval: '1h',
+    series: certificate(0, 1),
+    firing: { '19h': [], '20h': ['SynodCertificateExpires'] },
+  },
+  {
+    name: 'peers are refused, and log lines lost',
+    series: {
+      [`synod_peer_refusals_total{${A},reason="badMac"}`]: '7x9 7+1x10',
+      [`synod_log_dropped_lines_total{${A}}`]: '7x9 7+1x10',
+    },
+    firing: { '9m': [], '19m': ['SynodPeerRefused', 'SynodLogLinesLost'] },
+  },
+];
+
+const CRITICAL = new Set(['SynodClusterDown', 'SynodNoLeader']);
+
+function fileWith(content: object): string {
+  const file = path.join(makeFolder(), 'promtool.json');
+  writeFileSync(file, JSON.stringify(content));
+  return file;
+}
+
+function promtoolTestOf({ firing, interval = '1m', series }: Story): object {
+  const group = {
+    interval,
+    input_series: Object.entries(series).map(([name, values]) => ({ series: name, values })),
+    promql_expr_test: Object.entries(firing).map(([at, alerts]) => ({
+      expr: 'group by (alertname, severity) (ALERTS{alertstate="firing"})',
+      eval_time: at,
+      exp_samples: alerts.map((name) => ({
+        labels: `{alertname="${name}",severity="${CRITICAL.has(name) ? 'critical' : 'warning'}"}`,
+        value: 1,
+      })),
+    })),
+  };
+  return { rule_files: [path.resolve(RULES_FILE)], evaluation_interval: interval, tests: [group] };
+}
+
+describe.skipIf(!hasPromtool)('promtool', () => {
+  test.each(STORIES)('finds the right alerts when $name', (story) => {
+    const { output } = promtool(['test', 'rules', fileWith(promtoolTestOf(story))]);
+    expect(output).toContain('SUCCESS');
+  });
+
+  test('can parse the queries of the dashboard', () => {
+    const queries = panelQueries().map((query, at) => ({
+      record: `panel:${at}`,
+      expr: query.replaceAll('$__rate_interval', '1m'),
+    }));
+    const file = fileWith({ groups: [{ name: 'panels', rules: queries }] });
+    expect(promtool(['check', 'rules', file]).output).toContain('SUCCESS');
+  });
+});
+
+test('every alert fires in a story, and is in the docs', () => {
+  const alerts = rules().flatMap((rule) => ('alert' in rule ? [rule.alert] : []));
+  const told = new Set(STORIES.flatMap(({ firing }) => Object.values(firing).flat()));
+  expect(told).toEqual(new Set(alerts));
+  const docs = readFileSync('docs/deploy.md', 'utf8');
+  expect(alerts.filter((name) => !docs.includes(`\`${name}\``))).toEqual([]);
+});
