@@ -251,10 +251,11 @@ export class ChosenLog {
     return result;
   }
 
-  /** I27: below level 3, any member may run version 0.2.0. */
-  #checkLevel({ operation }: ClientCommand, slot: Slot): void {
-    if ((this.#level ?? this.#firstLevel()) >= 3) return;
-    const unknown = unknownIn('operation', operation, '0.2.0');
+  /** I27: below level 3, any member may run version 0.2.0, and at level 3 version 0.3.0. */
+  #checkLevel(command: ClientCommand, slot: Slot): void {
+    const level = this.#level ?? this.#firstLevel();
+    if (level >= 4) return;
+    const unknown = unknownIn('clientCommand', command, level === 3 ? '0.3.0' : '0.2.0');
     if (unknown === undefined) return;
     violate('I27: the log holds only what its level allows', `${unknown} in slot ${slot}`);
   }

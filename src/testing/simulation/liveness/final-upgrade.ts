@@ -12,6 +12,11 @@ import { isOld } from '../faults/upgrades.ts';
 import type { LivenessOptions } from './liveness.ts';
 
 const AGAIN_TICKS = 10;
+const PROBES = {
+  '0.1.0': 'upgradeFinished',
+  '0.2.0': 'upgradeFromLevel2',
+  '0.3.0': 'upgradeFromLevel3',
+} as const;
 
 /** `withinMs`: for each step. */
 export function upgradeAll(world: LivenessOptions, withinMs: number): void {
@@ -35,7 +40,7 @@ export function upgradeAll(world: LivenessOptions, withinMs: number): void {
   const areRaised = (): boolean => levels().every((level) => level === NEWEST_LEVEL) && areWell();
   runUntil(world, areRaised, withinMs);
   check(areRaised(), 'L2: all members continue at the new level', levels().join(', '));
-  probes.reached(plan.oldVersion === '0.1.0' ? 'upgradeFinished' : 'upgradeFromLevel2');
+  probes.reached(PROBES[plan.oldVersion]);
 }
 
 /** Sends the order to an upgraded replica while a member still runs the old version. */

@@ -5,8 +5,10 @@
 import { decodeBatch } from '../../../kv/batch-codec.ts';
 import { decodeCommand } from '../../../kv/command-codec.ts';
 import type { Command } from '../../../paxos/command.ts';
+import { DamagedStateError } from '../../../storage/database/storage-error.ts';
 import type { RecoveredLog } from '../../../storage/log/acceptor-log.ts';
 import { decodeRecords } from '../../../storage/state/snapshot-chunk.ts';
+import { META_KEY, openRecord } from '../../../storage/state/state-records.ts';
 import type { PeerMessage } from '../../../transport/messages/messages.ts';
 import type { ChosenAnswer, SnapshotAnswer } from '../../../transport/network.ts';
 import { violate } from '../ghost/invariant.ts';
@@ -58,9 +60,20 @@ export class ReleasedReader {
     this.knows('answer', answer);
     if (answer?.type !== 'snapshotChunk') return;
     // A chunk that was damaged in transfer is refused for that reason.
-    for (const [key] of decodeRecords(answer.records) ?? []) {
+    for (const [key, value] of decodeRecords(answer.records) ?? []) {
+      if (META_KEY.equals(key)) this.meta(value);
       if (key[0] === LONG_ITEM_TAG && this.#version !== '0.1.0') continue;
       if (!STATE_TAGS.has(key[0])) refused(`a record of a state that begins with ${key[0]}`);
+    }
+  }
+
+  /** The meta record of a state, as it is stored. One that is damaged is refused for that reason. */
+  meta(stored: Uint8Array | undefined): void {
+    if (stored === undefined) return;
+    try {
+      this.knows('meta', JSON.parse(openRecord(META_KEY, stored, 'the meta record').toString()));
+    } catch (error) {
+      if (!(error instanceof DamagedStateError)) throw error;
     }
   }
 

@@ -5,7 +5,7 @@
  * Each line is one shape: where it occurs (the name of the member that holds it), its `type` if it
  * has one, and its other members. Those with a question mark are optional.
  */
-export const RELEASED_VERSIONS = ['0.1.0', '0.2.0'] as const;
+export const RELEASED_VERSIONS = ['0.1.0', '0.2.0', '0.3.0'] as const;
 export type ReleasedVersion = (typeof RELEASED_VERSIONS)[number];
 
 /** Version 0.1.0. */
@@ -160,10 +160,12 @@ otherwise deletePrefix: prefix
 otherwise get: key
 otherwise list: start end? limit keysOnly
 otherwise increment: key by
+
+meta: clusterId replicaId incarnation appliedUpTo revision timeMs ballot membership? epochFrom oldestRevision historyBytes contentSum base
 `;
 
 /** What version 0.2.0 knows besides. */
-const ADDED_SHAPES = `
+const SHAPES_OF_LEVEL_2 = `
 message heartbeat: epoch ballot beat chosenUpTo sentAtMs? fresh? timeMs
 membership: clusterId epoch members quorums level
 order level: level
@@ -181,13 +183,61 @@ operation tokenChange: name rules ratePerSecond?
 operation tokenRenew: name hash
 operation tokenDelete: name
 rules: allow keys? locks? leases? cluster? access?
+meta: clusterId replicaId incarnation appliedUpTo revision timeMs ballot membership? epochFrom oldestRevision historyBytes contentSum base waiting
+waiting: answers sum writes
 `;
 
-/** The lowest and highest values of some members, in both versions. */
-const BOUNDS: ReadonlyMap<string, readonly [number, number]> = new Map([
+/** What version 0.3.0 knows besides. */
+const SHAPES_OF_LEVEL_3 = `
+answer tooManyScanned: revision max actual
+answer keyAbsent: revision action
+answer leaseExists: revision
+answer compacted: revision compacted
+answer alreadyCompacted: revision compacted
+answer futureRevision: revision
+answer hasRevision: revision
+results put: key version created prev
+results deleted: deleted prev
+results listed: items more count
+results transaction: succeeded results
+prev: key item?
+
+operation compact: revision
+operation firstRevision:
+operation leaseGrant: ttlMs lease
+guards revision: key end comparison operand
+guards version: key end comparison operand
+guards value: key end comparison operand
+guards exists: key end operand
+guards createRevision: key end? comparison operand
+guards lease: key end? comparison operand
+whenMet put: key value contentType lifetime? prev? keepValue? keepLifetime?
+whenMet delete: key prev
+whenMet deleteKeys: start end? prev?
+whenMet list: start end? limit keysOnly withoutValues? count? order? filter?
+whenMet transaction: guards whenMet otherwise?
+otherwise put: key value contentType lifetime? prev? keepValue? keepLifetime?
+otherwise delete: key prev
+otherwise deleteKeys: start end? prev?
+otherwise list: start end? limit keysOnly withoutValues? count? order? filter?
+otherwise transaction: guards whenMet otherwise?
+order: by descending
+filter: minRevision maxRevision minCreateRevision maxCreateRevision
+`;
+
+/** The lowest and highest values of some members. */
+type Bounds = ReadonlyMap<string, readonly [number, number]>;
+
+const FIRST_BOUNDS: Bounds = new Map([
   ['level', [2, 2]],
   ['limit', [1, 10_000]],
   ['ttlMs', [1, 315_360_000_000]],
+]);
+
+const BOUNDS_OF_LEVEL_3: Bounds = new Map([
+  ['level', [2, 3]],
+  ['limit', [0, 131_072]],
+  ['ttlMs', [1, 9_000_000_000_000]],
 ]);
 
 type Shapes = ReadonlyMap<string, readonly Shape[]>;
@@ -197,9 +247,13 @@ interface Shape {
   readonly allowed: ReadonlySet<string>;
 }
 
-const KNOWN: Readonly<Record<ReleasedVersion, Shapes>> = {
-  '0.1.0': readShapes(SHAPES),
-  '0.2.0': readShapes(SHAPES + ADDED_SHAPES),
+const KNOWN: Readonly<Record<ReleasedVersion, { shapes: Shapes; bounds: Bounds }>> = {
+  '0.1.0': { shapes: readShapes(SHAPES), bounds: FIRST_BOUNDS },
+  '0.2.0': { shapes: readShapes(SHAPES + SHAPES_OF_LEVEL_2), bounds: FIRST_BOUNDS },
+  '0.3.0': {
+    shapes: readShapes(SHAPES + SHAPES_OF_LEVEL_2 + SHAPES_OF_LEVEL_3),
+    bounds: BOUNDS_OF_LEVEL_3,
+  },
 };
 
 /** What a version would refuse in a value at this place. Undefined: nothing. */
@@ -208,21 +262,22 @@ export function unknownIn(
   value: unknown,
   version: ReleasedVersion,
 ): string | undefined {
-  if (typeof value === 'number') return isInBounds(place, value) ? undefined : `${place} ${value}`;
+  if (typeof value === 'number')
+    return isInBounds(place, value, version) ? undefined : `${place} ${value}`;
   if (Array.isArray(value)) return firstOf(value, (item) => unknownIn(place, item, version));
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return undefined;
   const members = Object.entries(value).filter(([, member]) => member !== undefined);
   const type = members.find(([name]) => name === 'type')?.[1];
   const name = typeof type === 'string' ? `${place} ${type}` : place;
   const others = members.filter(([member]) => member !== 'type').map(([member]) => member);
-  const shapes = KNOWN[version].get(name);
+  const shapes = KNOWN[version].shapes.get(name);
   if (shapes === undefined) return `"${name}" as a whole`;
   if (!shapes.some((shape) => fits(shape, others))) return `"${name}" with ${others.join(', ')}`;
   return firstOf(members, ([member, held]) => unknownIn(member, held, version));
 }
 
-function isInBounds(place: string, value: number): boolean {
-  const bounds = BOUNDS.get(place);
+function isInBounds(place: string, value: number, version: ReleasedVersion): boolean {
+  const bounds = KNOWN[version].bounds.get(place);
   return bounds === undefined || (value >= bounds[0] && value <= bounds[1]);
 }
 

@@ -11,6 +11,7 @@ import type { Membership } from '../../../paxos/membership.ts';
 import { firstVersionOf } from '../../../replica/membership/level-versions.ts';
 import type { OpenedStorage } from '../../../replica/opened-storage.ts';
 import { DiskFullError } from '../../../storage/database/storage-error.ts';
+import { META_KEY } from '../../../storage/state/state-records.ts';
 import { PeerDirectory } from '../../../transport/peer-directory.ts';
 import type { Choices } from '../choices.ts';
 import { DiskDamage } from '../disk/disk-damage.ts';
@@ -367,6 +368,7 @@ export class SimulatedReplica {
     if (reader === undefined) return;
     const { genesis, latest } = this.directory;
     for (const membership of [genesis, latest]) reader.knows('membership', membership);
+    reader.meta(this.disk.state.durableCopy().get(META_KEY));
     if (storage !== undefined) reader.disk(storage.recovered);
   }
 

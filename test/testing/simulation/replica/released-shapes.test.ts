@@ -4,6 +4,8 @@ import { encodeBatch } from '../../../../src/kv/batch-codec.ts';
 import { encodeCommand } from '../../../../src/kv/command-codec.ts';
 import type { Membership } from '../../../../src/paxos/membership.ts';
 import type { Accept, Heartbeat } from '../../../../src/paxos/messages.ts';
+import { META_KEY, sealRecord } from '../../../../src/storage/state/state-records.ts';
+import { EMPTY_META } from '../../../../src/storage/state/state-meta.ts';
 import { ReleasedReader } from '../../../../src/testing/simulation/replica/released-reader.ts';
 import { unknownIn } from '../../../../src/testing/simulation/replica/released-shapes.ts';
 
@@ -60,5 +62,26 @@ describe('a replica of version 0.2.0', () => {
     const bytes = encodeBatch([encodeCommand({ id: '1'.repeat(32), operation })]);
     const accept = acceptOf({ type: 'batch', timeMs: 1, bytes });
     expect(() => new ReleasedReader('0.2.0').message(accept)).toThrow(/^I27: .*compact/);
+  });
+});
+
+describe('a replica of version 0.3.0', () => {
+  test('knows level 3, but not level 4', () => {
+    expect(unknownIn('membership', { ...membership, level: 3 }, '0.3.0')).toBeUndefined();
+    expect(unknownIn('membership', { ...membership, level: 4 }, '0.3.0')).toBe('level 4');
+  });
+
+  test('knows a compaction, but no further member of a command', () => {
+    const command = { id: '1'.repeat(32), operation: { type: 'compact', revision: 1 } };
+    expect(unknownIn('clientCommand', command, '0.3.0')).toBeUndefined();
+    expect(unknownIn('clientCommand', { ...command, later: 1 }, '0.3.0')).toContain('later');
+  });
+
+  test('never finds a further member in the meta record of a state', () => {
+    const meta = { clusterId: 'a', replicaId: 1, incarnation: 'b', ...EMPTY_META };
+    const read = (record: object) => (): void =>
+      new ReleasedReader('0.3.0').meta(sealRecord(META_KEY, Buffer.from(JSON.stringify(record))));
+    expect(read(meta)).not.toThrow();
+    expect(read({ ...meta, later: 1 })).toThrow(/^I27: .*"meta" with .*later/);
   });
 });
