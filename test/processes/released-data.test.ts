@@ -1,39 +1,143 @@
-/** Data directories and a backup of release 1af4307 can still be opened, and are complete. */
+/** Data directories and backups of the releases can still be opened, and are complete. */
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { type ReplicaPlan, writeConfig } from '../../scripts/processes/cluster-layout.ts';
+import { READY_LIMIT_MS } from '../../scripts/processes/replica-cluster.ts';
+import { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
+import { drawSecret } from '../../scripts/processes/secret-file.ts';
+import { waitFor } from '../../scripts/processes/wait.ts';
 import { unpack } from '../released/archive.ts';
-import { contentsOf, expectedOf } from '../released/contents.ts';
+import { bearer, contentsOf, expectedOf, guardedContentsOf, TOKENS } from '../released/contents.ts';
 import { clientOf, clientsOf, layOutCluster } from '../support/cluster.ts';
 import { LauncherProcess, makeFolder, runProgram } from './launcher.ts';
 
-const RELEASE = '1af4307';
-const expected = expectedOf(RELEASE);
-/** The ports of the cluster that wrote the data, which its members still expect. */
-const URLS = [22_600, 22_610, 22_620].map((port) => `http://127.0.0.1:${port}`);
+/** `becomeReady` would need a token, because it asks for the reasons. */
+async function start(replica: ReplicaProcess): Promise<void> {
+  replica.start();
+  const isReady = async () => (await fetch(`${replica.clientUrl}/readyz`)).ok || undefined;
+  await waitFor(isReady, { what: `readiness of replica ${replica.id}`, limitMs: READY_LIMIT_MS });
+}
 
-it.each(['closed', 'killed'])('the data of a cluster that was %s can be opened', async (end) => {
-  const folder = makeFolder();
-  unpack(`test/released/${RELEASE}/${end}.tar.br`, folder);
-  await new LauncherProcess(folder).ready();
-  expect(expected.items).toHaveLength(285);
-  for (const url of URLS) expect(await contentsOf(url)).toEqual(expected);
-  const history = await fetch(`${URLS[0]}/v1/history/count`);
-  expect(await history.json()).toMatchObject({
-    items: expect.arrayContaining([expect.anything()]),
-  });
-  const put = await fetch(`${URLS[1]}/v1/kv/new`, { method: 'PUT', body: 'x' });
-  expect(put.status).toBe(201);
-});
-
-it('a backup can be restored', async () => {
+/** Restores the backup of a release as a cluster of one. */
+async function restored(release: string, environment: Readonly<Record<string, string>> = {}) {
   const directory = makeFolder();
   const cluster = await layOutCluster({ directory, founders: 1 });
-  const backup = `test/released/${RELEASE}/release.backup`;
+  const backup = `test/released/${release}/release.backup`;
   const config = join(directory, 'replica-1.json');
   const restore = ['dist/src/restore.js', '--file', backup, '--config', config];
   expect(await runProgram(process.execPath, restore)).toMatchObject({ status: 0 });
-  await cluster.startOnly([1]);
   const replica = cluster.replica(1);
-  expect(await contentsOf(replica.clientUrl)).toEqual(expected);
-  expect(await clientOf(clientsOf(cluster), replica).put('new', 'x')).toMatchObject({ type: 'ok' });
+  replica.environment = environment;
+  await start(replica);
+  return { cluster, replica };
+}
+
+describe('release 1af4307', () => {
+  const RELEASE = '1af4307';
+  const expected = expectedOf(RELEASE);
+  /** The ports of the cluster that wrote the data, which its members still expect. */
+  const URLS = [22_600, 22_610, 22_620].map((port) => `http://127.0.0.1:${port}`);
+
+  it.each(['closed', 'killed'])('the data of a cluster that was %s can be opened', async (end) => {
+    const folder = makeFolder();
+    unpack(`test/released/${RELEASE}/${end}.tar.br`, folder);
+    await new LauncherProcess(folder).ready();
+    expect(expected.items).toHaveLength(285);
+    for (const url of URLS) expect(await contentsOf(url)).toEqual(expected);
+    const history = await fetch(`${URLS[0]}/v1/history/count`);
+    expect(await history.json()).toMatchObject({
+      items: expect.arrayContaining([expect.anything()]),
+    });
+    const put = await fetch(`${URLS[1]}/v1/kv/new`, { method: 'PUT', body: 'x' });
+    expect(put.status).toBe(201);
+  });
+
+  it('a backup can be restored', async () => {
+    const { cluster, replica } = await restored(RELEASE);
+    expect(await contentsOf(replica.clientUrl)).toEqual(expected);
+    expect(await clientOf(clientsOf(cluster), replica).put('new', 'x')).toMatchObject({
+      type: 'ok',
+    });
+  });
 });
+
+describe('release 73bd81f6', () => {
+  const RELEASE = '73bd81f6';
+  const expected = expectedOf(RELEASE);
+  const metrics = readFileSync(`test/released/${RELEASE}/metrics.txt`, 'utf8').trim().split('\n');
+  const environment = { SYNOD_ADMIN_TOKEN: TOKENS.admin };
+  const headers = bearer(TOKENS.admin);
+  const putAt = async ({ clientUrl }: ReplicaProcess): Promise<number> =>
+    (await fetch(`${clientUrl}/v1/kv/new`, { method: 'PUT', body: 'x', headers })).status;
+
+  it.each(['closed', 'killed'])('the data of a cluster that was %s can be opened', async (end) => {
+    const folder = makeFolder();
+    unpack(`test/released/${RELEASE}/${end}.tar.br`, folder);
+    const replicas = await startReplicas(folder, environment);
+    expect(expected.items).toHaveLength(271);
+    for (const { clientUrl, etcdUrl } of replicas) {
+      expect(await guardedContentsOf(clientUrl)).toEqual(expected);
+      const body = JSON.stringify({ key: 'AA==', range_end: 'AA==', count_only: true });
+      const all = await fetch(`${etcdUrl}/v3/kv/range`, {
+        method: 'POST',
+        body,
+        headers: { Authorization: TOKENS.admin },
+      });
+      expect(await all.json()).toMatchObject({ count: '271' });
+    }
+    for (const replica of replicas) {
+      expect(await putAt(replica)).toBe(replica.id === 1 ? 201 : 200);
+      expect(await metricsOf(replica)).toEqual(expect.arrayContaining(metrics));
+    }
+  });
+
+  it('a backup can be restored', async () => {
+    const { replica } = await restored(RELEASE, environment);
+    // A restore leaves out the history.
+    const history = expect.anything();
+    expect(await guardedContentsOf(replica.clientUrl)).toEqual({ ...expected, history });
+    expect(await putAt(replica)).toBe(201);
+  });
+});
+
+async function metricsOf({ clientUrl }: ReplicaProcess): Promise<readonly unknown[]> {
+  const text = await (
+    await fetch(`${clientUrl}/metrics`, { headers: bearer(TOKENS.admin) })
+  ).text();
+  return Array.from(text.matchAll(/^# TYPE (\w+)/gm), ([, name]) => name);
+}
+
+/** Starts the replicas of release 73bd81f6, on the ports that its members still expect. */
+async function startReplicas(
+  folder: string,
+  environment: Readonly<Record<string, string>>,
+): Promise<readonly ReplicaProcess[]> {
+  const secretFile = join(folder, 'secret');
+  drawSecret(secretFile);
+  const plans = [22_700, 22_710, 22_720].map((port, at): ReplicaPlan => {
+    const directory = join(folder, `replica-${at + 1}`);
+    return {
+      id: at + 1,
+      host: '127.0.0.1',
+      clientPort: port,
+      peerPort: port + 1,
+      etcdPort: port + 2,
+      clientUrl: `http://127.0.0.1:${port}`,
+      peerUrl: `http://127.0.0.1:${port + 1}`,
+      directory,
+      configFile: `${directory}.json`,
+      logFile: `${directory}.log`,
+    };
+  });
+  const replicas = plans.map((plan) => {
+    writeConfig(plan, plans, { secretFile });
+    const command = [process.execPath, 'dist/src/main.js', '--config', plan.configFile];
+    const replica = new ReplicaProcess(plan, command);
+    replica.environment = environment;
+    onTestFinished(() => replica.kill());
+    return replica;
+  });
+  await Promise.all(replicas.map(start));
+  return replicas;
+}

@@ -13,7 +13,7 @@ const PUBLIC_ROUTES = {
   '/docs': [200, 400, 415, 417, 431, 503],
 };
 
-/** Intentional differences, with their reasons. */
+/** Intentional differences from release 1af4307, with their reasons. */
 const NAMED_CHANGES: ReadonlyMap<string, string> = new Map(
   Object.entries(PUBLIC_ROUTES).flatMap(([path, statuses]) =>
     ['GET', 'HEAD'].flatMap((method) =>
@@ -25,11 +25,14 @@ const NAMED_CHANGES: ReadonlyMap<string, string> = new Map(
   ),
 );
 
-test('the API offers everything that release 1af4307 did', () => {
-  const released = JSON.parse(readFileSync('test/released/1af4307/openapi.json', 'utf8'));
+test.each([
+  ['1af4307', NAMED_CHANGES],
+  ['73bd81f6', new Map<string, string>()],
+])('the API offers everything that release %s did', (release, changes) => {
+  const released = JSON.parse(readFileSync(`test/released/${release}/openapi.json`, 'utf8'));
   const today = JSON.parse(JSON.stringify(describeApi(ROUTES, DEFAULT_HTTP_LIMITS, '0.1.0')));
   const found = narrowings(released, today);
-  expect(found.filter((line) => !NAMED_CHANGES.has(line))).toEqual([]);
+  expect(found.filter((line) => !changes.has(line))).toEqual([]);
   // Differences that no longer exist must be removed from the list.
-  expect([...NAMED_CHANGES.keys()].filter((line) => !found.includes(line))).toEqual([]);
+  expect([...changes.keys()].filter((line) => !found.includes(line))).toEqual([]);
 });

@@ -63,16 +63,26 @@ export async function change(
   build: string,
   replica: ReplicaProcess,
 ): Promise<void> {
+  await underLoad(upgrade, async (load) => {
+    expect(await replica.stop()).toBe(0);
+    install(upgrade, build, replica);
+    await load.progress(OPERATIONS);
+    replica.start();
+  });
+}
+
+/** Takes a step while clients write, and checks that nothing is lost. */
+export async function underLoad(
+  upgrade: Upgrade,
+  step: (load: ClientLoad) => Promise<void>,
+): Promise<void> {
   const { acknowledged, cluster } = upgrade;
   await writeLongValues(upgrade);
   const clients = clientsOf(cluster);
   const name = `from write ${acknowledged.length}`;
   const load = new ClientLoad(clients, `${name}/`);
   await load.progress(OPERATIONS);
-  expect(await replica.stop()).toBe(0);
-  install(upgrade, build, replica);
-  await load.progress(OPERATIONS);
-  replica.start();
+  await step(load);
   await cluster.ready();
   await load.progress(OPERATIONS);
   await load.stop();
