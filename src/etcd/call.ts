@@ -6,10 +6,10 @@
  * it closes, when their token changes, and when they need a leader and there has long been none.
  */
 import { randomUUID } from 'node:crypto';
-import { namesIn } from '../http/access/audited-names.ts';
-import type { AuditedRequest } from '../http/access/audit.ts';
-import type { Caller } from '../http/access/access-control.ts';
-import { mayDo } from '../kv/access/access-check.ts';
+import { namesIn } from '../api/access/audited-names.ts';
+import type { AuditedRequest } from '../api/access/audit.ts';
+import type { Caller } from '../api/access/access-control.ts';
+import { mayPropose } from '../api/access/rights.ts';
 import type { Sender } from '../kv/access/access-operations.ts';
 import type { Rules } from '../kv/access/rules.ts';
 import type { Answer } from '../kv/answer.ts';
@@ -242,7 +242,7 @@ export class Call<Response = never> {
     deadlineMs = this.deadlineMs,
   ): void {
     const { rules } = this;
-    if (rules !== undefined && !mayDo(rules, { operation })) {
+    if (rules !== undefined && !mayPropose(rules, { operation })) {
       return done(this.refusalOf(() => false, namesIn(operation)) ?? FAILURES.permissionDenied);
     }
     this.replica.write(operation, { deadlineMs, by: this.sender }, (outcome) => {
@@ -264,6 +264,11 @@ export class Call<Response = never> {
     }
     const { revision } = result;
     audit.record({ ...this.#audited(200, names), ...(revision === undefined ? {} : { revision }) });
+  }
+
+  /** For the wire: counts a request of a stream. Returns how many ms the next one has to wait. */
+  countMessage(): number {
+    return this.#token === undefined ? 0 : this.port.access.countMessage(this.#token);
   }
 
   /** For the wire: the client has read what was sent. */

@@ -1,6 +1,6 @@
 /**
- * What a service is made of. Before a handler runs, the port has checked the token, its rate, the size
- * of the request and `hasleader`. For methods on keys and leases it has also made sure that the cluster
+ * What a service is made of. Before a handler runs, the port has checked the token, its rate, the kind
+ * of its rules, the size and shape of the request, and `hasleader`. For methods on keys and leases it has also made sure that the cluster
  * is at level 3 and the store at revision 1 or later. The handler checks the rights (call.ts).
  */
 import type { Call } from './call.ts';

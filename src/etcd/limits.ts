@@ -20,6 +20,8 @@ export interface EtcdLimits extends Pick<
 > {
   /** One request in the binary format. */
   readonly requestBytes: number;
+  /** The same for a call that needs no token, and for a token without a right to any key. */
+  readonly smallRequestBytes: number;
   /** The keys and values that all `Range`s and read-only `Txn`s together are collecting. */
   readonly rangeBytes: number;
   /** Comparisons of a transaction, and operations in each of its branches. */
@@ -34,6 +36,7 @@ export interface EtcdLimits extends Pick<
 
 export const ETCD_LIMITS = {
   requestBytes: 1_572_864,
+  smallRequestBytes: 16_384,
   rangeBytes: 268_435_456,
   transactionOperations: 128,
   streams: 32_768,

@@ -2,8 +2,9 @@
 import type { Metrics } from '../api/metrics/metrics.ts';
 import type { ReplicaApi } from '../host/api.ts';
 import type { BriefStatus } from '../host/status.ts';
-import type { AccessControl } from '../http/access/access-control.ts';
-import type { Audit } from '../http/access/audit.ts';
+import type { AccessControl } from '../api/access/access-control.ts';
+import type { Audit } from '../api/access/audit.ts';
+import type { Intake } from '../api/intake.ts';
 import type { Clock } from '../http/http-context.ts';
 import type { KeySource } from '../storage/state/key-reader.ts';
 import type { Failure } from './failures.ts';
@@ -23,6 +24,7 @@ export interface PortOptions {
   /** Those of the client port, so that a token has one rate on both. */
   readonly access: AccessControl;
   readonly audit: Audit;
+  readonly intake: Intake;
   readonly metrics: Metrics;
 }
 
@@ -43,6 +45,7 @@ export class PortContext {
   readonly clock: Clock;
   readonly access: AccessControl;
   readonly audit: Audit;
+  readonly intake: Intake;
   readonly metrics: Metrics;
   readonly lasting = new Set<LastingCall>();
   /** Calls in flight that are not lasting. */
@@ -56,12 +59,13 @@ export class PortContext {
   #clusterNumber = 1;
   #term = 1;
 
-  constructor({ access, audit, clock, limits, metrics, replica }: PortOptions) {
+  constructor({ access, audit, clock, intake, limits, metrics, replica }: PortOptions) {
     this.replica = replica;
     this.limits = limits;
     this.clock = clock;
     this.access = access;
     this.audit = audit;
+    this.intake = intake;
     this.metrics = metrics;
     this.leaderSeenAtMs = clock.nowMs();
   }

@@ -4,10 +4,10 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { NOBODY } from './access/access-control.ts';
-import { namesInPath } from './access/audited-names.ts';
+import { NOBODY } from '../api/access/access-control.ts';
+import { admitCaller, tokenOf } from './access/bearer.ts';
 import { type Admitted, GuardedExchange } from './access/guarded-exchange.ts';
-import type { Place } from './access/route-rule.ts';
+import { namesInPath, type Place } from './access/route-rule.ts';
 import { HttpExchange } from './http-exchange.ts';
 import type { HttpContext } from './http-context.ts';
 import { Problem } from './problem.ts';
@@ -71,7 +71,7 @@ function admitGuarded(
   target: Target | Problem | undefined,
 ): HttpExchange | Problem {
   const place = placeOf(request, target);
-  const caller = context.access.admit(request, place);
+  const caller = admitCaller(context.access, request, place);
   if (caller instanceof Problem) return refuseAccess(context, request, caller, place);
   const exchangeOf: NewExchange = (...admitted) =>
     place === undefined
@@ -98,7 +98,7 @@ function refuseAccess(
   place: Place | undefined,
 ): Problem {
   const requestId = randomUUID();
-  const caller = access.tokenOf(request);
+  const caller = tokenOf(access, request);
   const names = place === undefined ? [] : namesInPath(place.target);
   const operation = place?.route.operation.id;
   const { status } = problem;

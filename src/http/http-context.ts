@@ -5,9 +5,10 @@ import {
   statusMetrics,
   type Validity,
 } from '../api/metrics/replica-metrics.ts';
-import { AccessControl } from './access/access-control.ts';
-import { Audit } from './access/audit.ts';
-import type { AuditEntry } from './access/audit-entry.ts';
+import { AccessControl } from '../api/access/access-control.ts';
+import { Intake } from '../api/intake.ts';
+import { Audit } from '../api/access/audit.ts';
+import type { AuditEntry } from '../api/access/audit-entry.ts';
 import type { HttpExchange } from './http-exchange.ts';
 import { ttlOf, type TtlOf } from './request/lifetime.ts';
 import { Load, UnsentAnswers } from './load.ts';
@@ -99,6 +100,7 @@ export class HttpContext {
   readonly page: PageFiles;
   readonly access: AccessControl;
   readonly audit: Audit;
+  readonly intake = new Intake();
   /** Whether requests need a token or changes are recorded. Read for every request. */
   isGuarded: boolean;
   isClosing = false;

@@ -42,7 +42,7 @@ export interface HttpServer {
   close(): Promise<void>;
   load(): HttpLoad;
   /** What the etcd port shares with this one. */
-  readonly shared: Pick<HttpContext, 'access' | 'audit' | 'metrics'>;
+  readonly shared: Pick<HttpContext, 'access' | 'audit' | 'intake' | 'metrics'>;
 }
 
 /** What the client port is holding right now. */
@@ -102,7 +102,12 @@ export function buildHttpServer({
   return {
     listen: (address) => listen(app, address),
     close: () => close(app, context.limits),
-    shared: { access: context.access, audit: context.audit, metrics: context.metrics },
+    shared: {
+      access: context.access,
+      audit: context.audit,
+      intake: context.intake,
+      metrics: context.metrics,
+    },
     load: () => ({
       requests: context.load.requests,
       bodyBytes: context.load.bodyBytes,

@@ -13,7 +13,7 @@ import { EtcdPort } from '../../src/etcd/port.ts';
 import { binaryCodecOf } from '../../src/etcd/protocol/binary.ts';
 import type { Received, Sent } from '../../src/etcd/protocol/messages.ts';
 import { grpcPathOf, type MethodName, METHODS } from '../../src/etcd/protocol/methods.ts';
-import type { AuditEntry } from '../../src/http/access/audit-entry.ts';
+import type { AuditEntry } from '../../src/api/access/audit-entry.ts';
 import { HttpContext } from '../../src/http/http-context.ts';
 import { DEFAULT_HTTP_LIMITS } from '../../src/http/limits.ts';
 import type { Token } from '../../src/kv/access/rules.ts';
@@ -60,13 +60,14 @@ export async function servePort(options: Options = {}) {
   const guarded = isGuarded
     ? { adminToken: ADMIN_TOKEN, audit: (entry: AuditEntry) => audited.push(entry) }
     : {};
-  const { access, audit, metrics } = new HttpContext(
+  const { access, audit, intake, metrics } = new HttpContext(
     { replica, limits, clock, bootNonce: '', version, peerRefusals: () => ({}), ...guarded },
     { openApi: '', docs: '', docsPolicy: '' },
   );
   const port = new EtcdPort({
     access,
     audit,
+    intake,
     metrics,
     replica,
     clock,

@@ -20,8 +20,9 @@ import { lockService } from '../../src/etcd/locks/lock-service.ts';
 import { PortContext } from '../../src/etcd/port-context.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../src/etcd/protocol/methods.ts';
 import { watchService } from '../../src/etcd/watch/watch-service.ts';
-import { AccessControl } from '../../src/http/access/access-control.ts';
-import { Audit } from '../../src/http/access/audit.ts';
+import { AccessControl } from '../../src/api/access/access-control.ts';
+import { Intake } from '../../src/api/intake.ts';
+import { Audit } from '../../src/api/access/audit.ts';
 import { DEFAULT_HTTP_LIMITS } from '../../src/http/limits.ts';
 import type { Rules } from '../../src/kv/access/rules.ts';
 import type { Answer } from '../../src/kv/answer.ts';
@@ -182,7 +183,7 @@ export class ServiceWorld {
   #connect<Name extends MethodName>(method: Name, options: CallOptions) {
     const { at = this.follower, timeoutMs = Number.POSITIVE_INFINITY, token } = options;
     const { handlers, port } = this.#portOf(at);
-    const caller = port.access.tokenOf({ rawHeaders: ['Authorization', `Bearer ${token ?? ''}`] });
+    const caller = port.access.tokenWith(token ?? '');
     const head = { method, token, timeoutMs, needsLeader: false };
     const client = new Client<Name>((wire) => new Call(port, wire, head, caller));
     return { client, handlers };
@@ -205,6 +206,7 @@ export class ServiceWorld {
       },
       access: new AccessControl({ replica, clock, adminToken: undefined }),
       audit: new Audit({ clock }),
+      intake: new Intake(),
     });
     const handlers = {
       ...watchService(),

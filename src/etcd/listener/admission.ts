@@ -1,9 +1,16 @@
 /** The checks that a call must pass before its request is read, and before its handler sees it. */
 import { randomUUID } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
-import type { Caller } from '../../http/access/access-control.ts';
+import type { Caller } from '../../api/access/access-control.ts';
+import { hasKeys } from '../../api/access/rights.ts';
+import {
+  mayReadCluster,
+  mayReadLeases,
+  mayUseLeases,
+  mayWriteCluster,
+} from '../../kv/access/rules.ts';
 import { EXTENDED_OPERATIONS } from '../../paxos/cluster-level.ts';
-import { Call, type CallHead, type Wire } from '../call.ts';
+import { Call, type CallHead, type Right, type Wire } from '../call.ts';
 import { type Failure, FAILURES, notDone, ofServer } from '../failures.ts';
 import type { PortContext } from '../port-context.ts';
 import { METHOD_NAMES, type MethodName, METHODS } from '../protocol/methods.ts';
@@ -16,6 +23,33 @@ const PUBLIC: ReadonlySet<MethodName> = new Set([
   'Authenticate',
   'MemberList',
 ]);
+
+/**
+ * What a token needs, as far as the method tells. The handler checks the rest. `Watch` is not here
+ * because its clients expect each watch to be refused, not the stream.
+ */
+const NEEDS: Readonly<Partial<Record<MethodName, Right>>> = {
+  Range: hasKeys,
+  Put: hasKeys,
+  DeleteRange: hasKeys,
+  Txn: hasKeys,
+  Compact: mayWriteCluster,
+  LeaseGrant: mayUseLeases,
+  LeaseRevoke: mayUseLeases,
+  LeaseKeepAlive: mayUseLeases,
+  LeaseTimeToLive: mayReadLeases,
+  LeaseLeases: mayReadLeases,
+  Defragment: mayWriteCluster,
+  HashKV: mayReadCluster,
+  MoveLeader: mayWriteCluster,
+  Lock: hasKeys,
+  Unlock: hasKeys,
+  Campaign: hasKeys,
+  Proclaim: hasKeys,
+  Leader: hasKeys,
+  Observe: hasKeys,
+  Resign: hasKeys,
+};
 
 /** Their clients take the revision of an answer for that of the store. */
 const ON_STORE: ReadonlySet<MethodName> = new Set(
@@ -87,7 +121,14 @@ function refusalOfToken(
   if (PUBLIC.has(head.method)) return undefined;
   if (caller === undefined)
     return head.token === undefined ? FAILURES.noToken : FAILURES.invalidToken;
-  return access.isWithinRate(caller) ? undefined : FAILURES.tooManyRequests;
+  if (access.countRequest(caller) > 0) return FAILURES.tooManyRequests;
+  return NEEDS[head.method]?.(caller.rules) === false ? FAILURES.permissionDenied : undefined;
+}
+
+/** The largest request of this call, in the binary format. Only keys and values need much room. */
+export function requestBytesOf({ method, port, rules }: Call<Message>): number {
+  const isSmall = PUBLIC.has(method) || (rules !== undefined && !hasKeys(rules));
+  return isSmall ? port.limits.smallRequestBytes : port.limits.requestBytes;
 }
 
 function refusalOf(port: PortContext, { method, needsLeader }: CallHead): Failure | undefined {

@@ -7,7 +7,13 @@ import type { Call, Wire } from '../call.ts';
 import { CODE, type Code, Failure, FAILURES, ofServer } from '../failures.ts';
 import type { StreamListener } from '../handlers.ts';
 import type { PortContext } from '../port-context.ts';
-import { admit, headOf, makeFirstRevision, needsFirstRevision } from './admission.ts';
+import {
+  admit,
+  headOf,
+  makeFirstRevision,
+  needsFirstRevision,
+  requestBytesOf,
+} from './admission.ts';
 import { ArrivedBytes } from './arrived-bytes.ts';
 import type { Load } from './load.ts';
 import type { Message, Route } from './routes.ts';
@@ -42,12 +48,17 @@ export abstract class Exchange implements Wire<Message> {
   protected readonly arrived = new ArrivedBytes();
   readonly #load: Load;
   readonly #body: Body;
+  readonly #connection: object;
   #call: Call<Message> | undefined;
   #listener: StreamListener<Message> | undefined;
   /** The only request of a method that takes one. */
   #request: Message | undefined;
   #isPaused = false;
   #isDelivering = false;
+  /** For a later turn of the event loop, or for the rate of the token. */
+  #isWaiting = false;
+  #rateTimer: NodeJS.Timeout | undefined;
+  #hasStreamed = false;
   #input: 'open' | 'ended' | 'delivered' = 'open';
   #heldBytes = 0;
   #unsentBytes = 0;
@@ -60,18 +71,19 @@ export abstract class Exchange implements Wire<Message> {
   /** When the last byte of the request arrived. */
   #arrivedAtMs: number | undefined;
 
-  constructor({ load, port }: Surroundings, route: Route, body: Body) {
+  constructor({ load, port }: Surroundings, route: Route, body: Body, connection: object) {
     this.port = port;
     this.route = route;
     this.#load = load;
     this.#body = body;
+    this.#connection = connection;
     load.open.add(this);
   }
 
   abstract get remoteAddress(): string | undefined;
   abstract send(response: Message): boolean;
   /** Takes the next request from `arrived`, if it is complete. `isLast`: no more bytes will come. */
-  protected abstract nextRequest(isLast: boolean): Message | Failure | undefined;
+  protected abstract nextRequest(maxBytes: number, isLast: boolean): Message | Failure | undefined;
   protected abstract writeAnswer(response: Message): void;
   protected abstract writeEnd(failure: Failure | undefined): void;
   /** Ends the exchange at once, and causes `closed`. */
@@ -120,7 +132,6 @@ export abstract class Exchange implements Wire<Message> {
 
   resume(): void {
     this.#isPaused = false;
-    this.#body.resume();
     this.#deliver();
   }
 
@@ -147,6 +158,15 @@ export abstract class Exchange implements Wire<Message> {
     };
   }
 
+  /** Counts memory that a request takes, until the call ends. Fails if there is no room. */
+  protected holdMore(bytes: number): Failure | undefined {
+    if (this.#load.heldBytes + bytes > this.port.limits.heldBodyBytes) {
+      return FAILURES.tooManyRequests;
+    }
+    this.#hold(bytes);
+    return undefined;
+  }
+
   /** The result of `send`. */
   protected hasRoom(): boolean {
     this.#isFull ||= this.#unsentBytes >= FULL_BYTES || this.#load.hasTooMuchUnsent;
@@ -157,6 +177,7 @@ export abstract class Exchange implements Wire<Message> {
   protected closed(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    clearTimeout(this.#rateTimer);
     this.#load.open.delete(this);
     this.#addUnsent(-this.#unsentBytes);
     this.#hold(-this.#heldBytes);
@@ -167,39 +188,73 @@ export abstract class Exchange implements Wire<Message> {
   #onData(chunk: Buffer): void {
     const call = this.#call;
     if (call === undefined || call.isOver) return;
-    if (this.#load.heldBytes + chunk.length > this.port.limits.heldBodyBytes) {
-      return call.fail(FAILURES.tooManyRequests);
-    }
-    this.#hold(chunk.length);
+    const failure = this.holdMore(chunk.length);
+    if (failure !== undefined) return call.fail(failure);
     this.arrived.add(chunk);
-    this.#deliver();
+    if (this.#isWaiting) this.#body.pause();
+    else this.#deliver();
   }
 
   #deliver(): void {
     const call = this.#call;
-    if (call === undefined || this.#isDelivering) return;
+    if (call === undefined || this.#isDelivering || this.#isWaiting) return;
+    this.#isWaiting = true;
+    this.port.intake.run(this.#connection, () => this.#deliverNow(call));
+  }
+
+  #deliverNow(call: Call<Message>): void {
+    this.#isWaiting = false;
+    if (call.isOver || this.#isPaused) return;
     this.#isDelivering = true;
-    while (!call.isOver && !this.#isPaused && this.#input !== 'delivered') {
-      const request = this.nextRequest(this.#input === 'ended');
-      if (request instanceof Failure) call.fail(request);
-      else if (request !== undefined) this.#onRequest(call, request);
-      else if (this.#input === 'ended') this.#onLastByte(call);
-      else break;
-    }
+    let isMore = this.#step(call);
+    while (isMore && this.port.intake.hasTime) isMore = this.#step(call);
     this.#isDelivering = false;
-    if (this.#listener === undefined || call.isOver) return;
-    // A stream holds a request only until its handler has it.
-    this.#hold(this.arrived.length - this.#heldBytes);
-    if (this.arrived.length === 0 || this.#isPaused) return;
+    if (call.isOver) return;
+    this.#holdOnlyArrived();
+    if (isMore) return this.#deliver();
+    if (this.#isPaused || this.#isWaiting) return;
+    this.#body.resume();
+    if (this.#listener === undefined || this.arrived.length === 0) return;
     this.#receivingSinceMs = Math.min(this.#receivingSinceMs, this.port.clock.nowMs());
+  }
+
+  /** Builds one request, or ends the input. Returns whether there may be more to do now. */
+  #step(call: Call<Message>): boolean {
+    if (this.#input === 'delivered') return false;
+    const request = this.nextRequest(requestBytesOf(call), this.#input === 'ended');
+    if (request instanceof Failure) call.fail(request);
+    else if (request !== undefined) this.#onRequest(call, request);
+    else if (this.#input === 'ended') this.#onLastByte(call);
+    else return false;
+    return !call.isOver && !this.#isPaused && !this.#isWaiting;
   }
 
   #onRequest(call: Call<Message>, request: Message): void {
     if (this.#listener !== undefined) {
       this.#receivingSinceMs = Infinity;
+      // The first request was counted when the stream opened.
+      if (this.#hasStreamed) this.#waitForRate(call.countMessage());
+      this.#hasStreamed = true;
       this.#listener.onRequest(request);
+      this.#holdOnlyArrived();
     } else if (this.#request === undefined) this.#request = request;
     else call.fail(NOT_ONE);
+  }
+
+  /** A stream holds a request only until its handler has it. */
+  #holdOnlyArrived(): void {
+    if (this.#listener === undefined || this.#isClosed) return;
+    this.#hold(this.arrived.length - this.#heldBytes);
+  }
+
+  /** A stream is slowed down, not ended: etcd's clients would give up all its watches. */
+  #waitForRate(waitMs: number): void {
+    if (waitMs === 0) return;
+    this.#isWaiting = true;
+    this.#rateTimer = setTimeout(() => {
+      this.#isWaiting = false;
+      this.#deliver();
+    }, waitMs);
   }
 
   #onLastByte(call: Call<Message>): void {

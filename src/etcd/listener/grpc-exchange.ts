@@ -8,7 +8,8 @@ import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from
 import { gunzipSync } from 'node:zlib';
 import { CODE, Failure, FAILURES, ofServer } from '../failures.ts';
 import { cancelSoon } from '../http2-teardown.ts';
-import { PREFIX_BYTES } from '../protocol/binary.ts';
+import { countBinary, PREFIX_BYTES } from '../protocol/binary.ts';
+import { BadRequest, PartCount } from '../protocol/part-count.ts';
 import { Exchange, type Surroundings } from './exchange.ts';
 import type { Message, Route } from './routes.ts';
 
@@ -42,7 +43,7 @@ export class GrpcExchange extends Exchange {
     stream: ServerHttp2Stream,
     headers: IncomingHttpHeaders,
   ) {
-    super(around, route, stream);
+    super(around, route, stream, stream.session ?? stream);
     this.#stream = stream;
     this.#isGzip = headers['grpc-encoding'] === 'gzip';
     if (around.port.access.isOn) this.#remoteAddress = this.remoteAddress;
@@ -60,21 +61,23 @@ export class GrpcExchange extends Exchange {
     return this.hasRoom();
   }
 
-  protected override nextRequest(): Message | Failure | undefined {
+  protected override nextRequest(maxBytes: number): Message | Failure | undefined {
     const { arrived } = this;
     if (arrived.length < PREFIX_BYTES) return undefined;
     const length = arrived.uint32At(1);
-    const { requestBytes } = this.port.limits;
-    if (length > requestBytes) return FAILURES.tooLarge;
+    if (length > maxBytes) return FAILURES.tooLarge;
     if (arrived.length < PREFIX_BYTES + length) return undefined;
     const isCompressed = arrived.byteAt(0) !== 0;
     if (isCompressed && !this.#isGzip) return BAD_ENCODING;
     const bytes = arrived.take(PREFIX_BYTES + length, PREFIX_BYTES);
+    const count = new PartCount();
     try {
-      return this.route.decode(
-        isCompressed ? gunzipSync(bytes, { maxOutputLength: requestBytes }) : bytes,
-      );
+      const plain = isCompressed ? gunzipSync(bytes, { maxOutputLength: maxBytes }) : bytes;
+      countBinary(this.route.method.request, plain, count);
+      const unpackedBytes = isCompressed ? plain.length : 0;
+      return this.holdMore(unpackedBytes + count.builtBytes) ?? this.route.decode(plain);
     } catch (error) {
+      if (error instanceof BadRequest) return new Failure(CODE.invalidArgument, error.message);
       const isTooLarge =
         error instanceof Error && 'code' in error && error.code === 'ERR_BUFFER_TOO_LARGE';
       return isTooLarge ? FAILURES.tooLarge : MALFORMED;

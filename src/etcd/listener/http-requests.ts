@@ -107,6 +107,6 @@ function refusalOfMetrics({ access }: PortContext, token: string | undefined): F
   if (!access.isOn) return undefined;
   const caller = token === undefined ? undefined : access.tokenWith(token);
   if (caller === undefined) return FAILURES.invalidToken;
-  if (!access.isWithinRate(caller)) return FAILURES.tooManyRequests;
+  if (access.countRequest(caller) > 0) return FAILURES.tooManyRequests;
   return mayReadCluster(caller.rules) ? undefined : FAILURES.permissionDenied;
 }

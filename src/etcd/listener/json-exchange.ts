@@ -3,7 +3,9 @@ import { STATUS_CODES } from 'node:http';
 import { CODE, Failure, FAILURES } from '../failures.ts';
 import { destroySoon } from '../http2-teardown.ts';
 import { binaryCodecOf } from '../protocol/binary.ts';
-import { BadJson, fromJson, toJson } from '../protocol/json.ts';
+import { fromJson } from '../protocol/json-reader.ts';
+import { toJson } from '../protocol/json.ts';
+import { BadRequest, PartCount } from '../protocol/part-count.ts';
 import { Exchange, type Surroundings } from './exchange.ts';
 import {
   errorJson,
@@ -25,7 +27,7 @@ export class JsonExchange extends Exchange {
   #hasRequest = false;
 
   constructor(around: Surroundings, route: Route, request: HttpRequest, response: HttpResponse) {
-    super(around, route, request);
+    super(around, route, request, request.socket);
     this.#request = request;
     this.#response = response;
     if (route.method.streams === 'both') this.#series = new JsonSeries();
@@ -44,15 +46,14 @@ export class JsonExchange extends Exchange {
     return this.hasRoom();
   }
 
-  protected override nextRequest(isLast: boolean): Message | Failure | undefined {
+  protected override nextRequest(maxBytes: number, isLast: boolean): Message | Failure | undefined {
     const { arrived } = this;
-    const maxBytes = JSON_FACTOR * this.port.limits.requestBytes;
     const next = this.#series?.next(arrived);
-    if (next !== undefined) return this.#parse(next);
-    if (arrived.length > maxBytes) return FAILURES.tooLarge;
+    if (next !== undefined) return this.#parse(next, maxBytes);
+    if (arrived.length > JSON_FACTOR * maxBytes) return FAILURES.tooLarge;
     if (this.#series !== undefined || !isLast || this.#hasRequest) return undefined;
     this.#hasRequest = true;
-    return this.#parse(arrived.take(arrived.length));
+    return this.#parse(arrived.take(arrived.length), maxBytes);
   }
 
   protected override writeAnswer(response: Message): void {
@@ -73,19 +74,16 @@ export class JsonExchange extends Exchange {
     this.closed();
   }
 
-  #parse(bytes: Buffer): Message | Failure {
+  #parse(bytes: Buffer, maxBytes: number): Message | Failure {
+    if (bytes.length > JSON_FACTOR * maxBytes) return FAILURES.tooLarge;
     const name = this.route.method.request;
-    const { requestBytes } = this.port.limits;
+    const count = new PartCount();
     try {
-      // This also removes a byte order mark.
-      const text = bytes.toString().trim();
-      const request = fromJson(name, text === '' ? {} : JSON.parse(text));
-      const isTooLarge = bytes.length > requestBytes && binaryBytes(name, request) > requestBytes;
-      return isTooLarge ? FAILURES.tooLarge : request;
+      const request = fromJson(name, bytes, count);
+      const isTooLarge = bytes.length > maxBytes && binaryBytes(name, request) > maxBytes;
+      return isTooLarge ? FAILURES.tooLarge : (this.holdMore(count.builtBytes) ?? request);
     } catch (error) {
-      if (error instanceof BadJson) return new Failure(CODE.invalidArgument, error.message);
-      if (error instanceof SyntaxError)
-        return new Failure(CODE.invalidArgument, 'the request is not valid JSON');
+      if (error instanceof BadRequest) return new Failure(CODE.invalidArgument, error.message);
       throw error;
     }
   }

@@ -16,7 +16,7 @@ export class JsonSeries {
 
   /** Takes the next object, or a byte that cannot begin one. Looks at each byte once. */
   next(arrived: ArrivedBytes): Buffer | undefined {
-    while (this.#at === 0 && arrived.length > 0 && isBlank(arrived.byteAt(0))) arrived.take(1);
+    if (this.#at === 0) skipBlanks(arrived);
     while (this.#at < arrived.length) {
       this.#step(arrived.byteAt(this.#at));
       if (this.#depth > 0) continue;
@@ -33,6 +33,12 @@ export class JsonSeries {
     else if (!this.#isInString && byte === OPEN) this.#depth += 1;
     else if (!this.#isInString && byte === CLOSE) this.#depth -= 1;
   }
+}
+
+function skipBlanks(arrived: ArrivedBytes): void {
+  let count = 0;
+  while (count < arrived.length && isBlank(arrived.byteAt(count))) count += 1;
+  if (count > 0) arrived.take(count);
 }
 
 function isBlank(byte: number): boolean {

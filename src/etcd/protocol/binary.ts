@@ -9,6 +9,7 @@ import {
   type Received,
   type Sent,
 } from './messages.ts';
+import type { PartCount } from './part-count.ts';
 
 export interface BinaryCodec<Name extends MessageName> {
   /** Throws if the bytes are malformed, or nested too deeply. */
@@ -19,6 +20,11 @@ export interface BinaryCodec<Name extends MessageName> {
 }
 
 export const PREFIX_BYTES = 5;
+
+/** Wire types. */
+const SIZED = 2;
+const GROUP_START = 3;
+const GROUP_END = 4;
 
 /** What protobufjs generates from the table. Only the table knows the types of the messages. */
 interface Generated {
@@ -48,6 +54,32 @@ export function binaryCodecOf(
       return bytes;
     },
   };
+}
+
+/** Reads a message as `decode` would, but builds nothing. Throws if it is malformed or too much. */
+export function countBinary(name: MessageName, bytes: Uint8Array, count: PartCount): void {
+  const reader = protobuf.Reader.create(bytes);
+  const countMessage = (type: protobuf.Type, end: number, depth: number): void => {
+    count.addMessage(depth);
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      const wireType = tag & 7;
+      count.addFields(1);
+      if (wireType === SIZED) countSized(type.fieldsById[tag >>> 3], depth);
+      // What stands in a group is counted like the fields around it.
+      else if (wireType !== GROUP_START && wireType !== GROUP_END) reader.skipType(wireType);
+    }
+    if (reader.pos > end) throw new RangeError('a field reaches beyond its message');
+  };
+  const countSized = (field: protobuf.Field | undefined, depth: number): void => {
+    const length = reader.uint32();
+    const inner = field?.resolvedType;
+    if (inner instanceof protobuf.Type) return countMessage(inner, reader.pos + length, depth + 1);
+    // A packed list has at most one element a byte.
+    if (field?.repeated === true) count.addFields(length);
+    reader.skip(length);
+  };
+  countMessage(ROOT.lookupType(name), bytes.length, 0);
 }
 
 function buildRoot(): protobuf.Root {

@@ -4,7 +4,7 @@
  * it was applied, so its answer stays.
  */
 import { randomUUID } from 'node:crypto';
-import { mayDo } from '../../kv/access/access-check.ts';
+import { mayPropose } from '../../api/access/rights.ts';
 import type { Sender } from '../../kv/access/access-operations.ts';
 import type { Operation } from '../../kv/operation.ts';
 import type { Caching } from '../http-context.ts';
@@ -12,11 +12,11 @@ import { HttpExchange } from '../http-exchange.ts';
 import type { Replay } from '../outcome.ts';
 import type { Problem } from '../problem.ts';
 import type { Route } from '../routes/routes.ts';
-import { type Caller, NOBODY, withoutRules } from './access-control.ts';
-import type { AuditedRequest } from './audit.ts';
-import { namesIn, namesInPath } from './audited-names.ts';
+import { type Caller, NOBODY, withoutRules } from '../../api/access/access-control.ts';
+import type { AuditedRequest } from '../../api/access/audit.ts';
+import { namesIn } from '../../api/access/audited-names.ts';
 import { forbidden, isRefusedAccess, unauthorized } from './refusals.ts';
-import { isAllowed, isPublic } from './route-rule.ts';
+import { isAllowed, isPublic, namesInPath } from './route-rule.ts';
 
 export type Admitted = ConstructorParameters<typeof HttpExchange>;
 
@@ -58,7 +58,7 @@ export class GuardedExchange extends HttpExchange {
     const { caller, headers } = this;
     this.#names = () => namesIn(operation);
     if (caller === undefined) return true;
-    return mayDo(caller.rules, { operation, fence: headers.fence });
+    return mayPropose(caller.rules, { operation, fence: headers.fence });
   }
 
   override willChange(names: readonly string[]): void {

@@ -3,6 +3,8 @@
  * read. Routes about several keys check the rest themselves: reads leave out what the token may not
  * read (readable-keys.ts), and writes are checked as a whole (request/write.ts).
  */
+import { nameOf } from '../../api/access/audited-names.ts';
+import { hasKeys } from '../../api/access/rights.ts';
 import {
   mayReadAccess,
   mayReadCluster,
@@ -19,7 +21,8 @@ import {
 import { MAX_KEY_BYTES } from '../../kv/key.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import { Problem } from '../problem.ts';
-import { parseKey, type Target } from '../request/target.ts';
+import { percentDecode } from '../request/key-encoding.ts';
+import { parseKey, parseKey64, type Target } from '../request/target.ts';
 import type { Route } from '../routes/routes.ts';
 
 export type RouteRule =
@@ -91,6 +94,13 @@ export function isAllowed(rule: RouteRule, rules: Rules, target: Target): boolea
   }
 }
 
+/** The key, lock, lease, member or slot in the path, for the audit. */
+export function namesInPath({ isKey64, rest }: Target): readonly string[] {
+  if (rest === '') return [];
+  const bytes = isKey64 ? parseKey64(rest) : percentDecode(rest, false);
+  return bytes === undefined ? [] : [nameOf(bytes)];
+}
+
 /** `undefined` if the path has no valid name, which the route will explain. */
 function mayUseName(
   target: Target,
@@ -99,10 +109,6 @@ function mayUseName(
 ): boolean | undefined {
   const name = parseKey(target, MAX_KEY_BYTES);
   return name instanceof Problem ? undefined : may(rules, name);
-}
-
-function hasKeys(rules: Rules): boolean {
-  return rules.some((rule) => 'keys' in rule);
 }
 
 function hasLocks(rules: Rules): boolean {

@@ -6,6 +6,8 @@ import { quoteName, describeValue, quoteText } from './quoting.ts';
 import { parseJson } from './strict-json.ts';
 
 const NO_BYTES = new Uint8Array(0);
+/** Such a body costs no more than the headers did, so it never waits for a later turn. */
+const SMALL_BYTES = 1024;
 
 interface BodyLimit {
   readonly name: string;
@@ -40,7 +42,7 @@ export function readBody(
     const isWhole = first !== null && first.length === headers.contentLength;
     if (!isWhole || !exchange.hold(first.length)) return readPieces(exchange, limit, first, done);
     exchange.endBody();
-    done(first);
+    deliver(exchange, first, done);
   });
 }
 
@@ -77,9 +79,16 @@ function readPieces(
     if (exchange.isDone) return;
     exchange.endReading();
     const only = pieces.length === 1 ? pieces[0] : undefined;
-    done(only ?? Buffer.concat(pieces, bytes));
+    deliver(exchange, only ?? Buffer.concat(pieces, bytes), done);
   });
   if (first !== null) take(first);
+}
+
+function deliver(exchange: HttpExchange, body: Uint8Array, done: (body: Uint8Array) => void): void {
+  if (body.length <= SMALL_BYTES) return done(body);
+  exchange.context.intake.run(exchange.request.socket, () => {
+    if (!exchange.isDone) done(body);
+  });
 }
 
 function refuse(exchange: HttpExchange, problem: Problem): void {

@@ -11,6 +11,7 @@ import type { Operation } from '../../kv/operation.ts';
 import { BARE_REQUESTS } from '../../paxos/cluster-level.ts';
 import type { WriteDone } from '../../replica/outcomes.ts';
 import { percentDecode } from './key-encoding.ts';
+import { tokenOf } from '../access/bearer.ts';
 import { forbidden, unauthorized } from '../access/refusals.ts';
 import type { HttpExchange } from '../http-exchange.ts';
 import type { HttpLimits } from '../limits.ts';
@@ -66,7 +67,7 @@ export function write(
   }
   const startedAtMs = context.clock.nowMs();
   const by = exchange.sender;
-  const owner = by ?? context.access.tokenOf(exchange.request);
+  const owner = by ?? tokenOf(context.access, exchange.request);
   const key = keyOfOwner(idempotencyKey, owner?.name);
   const [idempotency, previousForm] = idempotencyKeysOf(exchange, key, body);
   context.replica.write(

@@ -17,6 +17,7 @@ import {
 } from '../../kv/access/rules.ts';
 import { isPrefix, type Key, keyFromText } from '../../kv/key.ts';
 import { unauthorized } from '../access/refusals.ts';
+import { tokenOf } from '../access/bearer.ts';
 import type { HttpExchange } from '../http-exchange.ts';
 import { Problem } from '../problem.ts';
 import { invalidJson, readJson, refusesBody } from '../request/body.ts';
@@ -294,7 +295,7 @@ function changeOptions(exchange: HttpExchange): WriteOptions | undefined {
 function refusalWhileOff({ context, request }: HttpExchange): Problem | undefined {
   const { access } = context;
   if (access.isOn) return undefined;
-  const token = access.tokenOf(request);
+  const token = tokenOf(access, request);
   if (token !== undefined && mayWriteAccess(token.rules)) return undefined;
   if (access.hasAdmin) return unauthorized();
   const detail =

@@ -3,7 +3,7 @@
  * documentation of the API.
  */
 import { mayReadCluster } from '../../kv/access/rules.ts';
-import { NOBODY } from '../access/access-control.ts';
+import { NOBODY } from '../../api/access/access-control.ts';
 import { forbidden, unauthorized } from '../access/refusals.ts';
 import type { HttpExchange } from '../http-exchange.ts';
 import { Problem } from '../problem.ts';

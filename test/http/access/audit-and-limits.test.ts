@@ -1,6 +1,6 @@
 /** The audit says who changed what, and never a value. A token can have a rate. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { AuditEntry } from '../../../src/http/access/audit-entry.ts';
+import type { AuditEntry } from '../../../src/api/access/audit-entry.ts';
 import { ADMIN_RULES } from '../../../src/kv/access/rules.ts';
 import { type HttpFixture, startHttp } from '../http-fixture.ts';
 import { call, type CallOptions } from '../raw-client.ts';

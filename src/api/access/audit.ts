@@ -4,7 +4,6 @@
  * how many are missing.
  */
 import type { Token } from '../../kv/access/rules.ts';
-import type { HttpOptions } from '../http-context.ts';
 import type { AuditEntry } from './audit-entry.ts';
 
 export interface AuditedRequest {
@@ -18,6 +17,19 @@ export interface AuditedRequest {
   readonly isReplayed?: boolean;
 }
 
+interface Log {
+  info(fields: Readonly<Record<string, unknown>>, message: string): void;
+  /** The same log with a level of its own. */
+  child?(fields: object, options: { readonly level: string }): Pick<Log, 'info'>;
+}
+
+interface AuditOptions {
+  /** Takes the entries. If it is absent, they go to `logger`. */
+  readonly audit?: ((entry: AuditEntry) => void) | undefined;
+  readonly logger?: Log;
+  readonly clock: { nowMs(): number };
+}
+
 const REFUSALS_PER_S = 10;
 const MS_PER_S = 1000;
 
@@ -25,12 +37,12 @@ export class Audit {
   /** Whether changes are recorded even while access control is off. */
   readonly isConfigured: boolean;
   readonly #write: (entry: AuditEntry) => void;
-  readonly #clock: HttpOptions['clock'];
+  readonly #clock: AuditOptions['clock'];
   #refusals = 0;
   #refusalsSinceMs = 0;
   #omitted = 0;
 
-  constructor({ audit, clock, logger }: Pick<HttpOptions, 'audit' | 'clock' | 'logger'>) {
+  constructor({ audit, clock, logger }: AuditOptions) {
     this.isConfigured = audit !== undefined;
     this.#clock = clock;
     // The level of the log is for other lines.

@@ -1,10 +1,9 @@
 /** What a change is about, as the audit names it. */
+import { isUtf8 } from 'node:buffer';
 import { prefixEnd } from '../../kv/key-range.ts';
 import type { Operation } from '../../kv/operation.ts';
 import type { Action, DeleteKeys } from '../../kv/transactions/transaction.ts';
 import { unreachable } from '../../kv/unreachable.ts';
-import { isUtf8Bytes, percentDecode } from '../request/key-encoding.ts';
-import { parseKey64, type Target } from '../request/target.ts';
 
 /** A transaction can change thousands of keys, but a line of a log should stay readable. */
 const MOST_CHARS = 32_768;
@@ -72,9 +71,9 @@ function nameOfRange({ end, start }: DeleteKeys): string {
 }
 
 /** Bytes that are no text are written in base64url. */
-function nameOf(bytes: string): string {
+export function nameOf(bytes: string): string {
   const buffer = Buffer.from(bytes, 'latin1');
-  return isUtf8Bytes(bytes) ? buffer.toString('utf8') : `base64url:${buffer.toString('base64url')}`;
+  return isUtf8(buffer) ? buffer.toString('utf8') : `base64url:${buffer.toString('base64url')}`;
 }
 
 function shortened(names: readonly string[]): readonly string[] {
@@ -82,11 +81,4 @@ function shortened(names: readonly string[]): readonly string[] {
   const shown = names.findIndex((name) => (chars += name.length) > MOST_CHARS);
   if (shown === -1) return names;
   return [...names.slice(0, shown), `and ${names.length - shown} more`];
-}
-
-/** The key, lock, lease, member or slot in the path. */
-export function namesInPath({ isKey64, rest }: Target): readonly string[] {
-  if (rest === '') return [];
-  const bytes = isKey64 ? parseKey64(rest) : percentDecode(rest, false);
-  return bytes === undefined ? [] : [nameOf(bytes)];
 }

@@ -1,0 +1,60 @@
+/**
+ * How many requests each token may send in a second, on both ports together. Every replica counts
+ * for itself. After a pause, a token may send the requests of one second at once.
+ */
+import type { Token } from '../../kv/access/rules.ts';
+
+const MS_PER_S = 1000;
+
+interface Clock {
+  nowMs(): number;
+}
+
+interface Allowance {
+  /** Below 0 while streams are waiting. */
+  readonly requests: number;
+  readonly atMs: number;
+}
+
+export class RateLimits {
+  readonly #clock: Clock;
+  /** By the name of the token. */
+  readonly #allowances = new Map<string, Allowance>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Returns 0 if the token may send a request now, else how many seconds it has to wait. */
+  take({ name, ratePerSecond }: Token): number {
+    if (ratePerSecond === undefined) return 0;
+    const { atMs, requests } = this.#allowanceOf(name, ratePerSecond);
+    if (requests < 1) return Math.max(1, Math.ceil((1 - requests) / ratePerSecond));
+    this.#allowances.set(name, { requests: requests - 1, atMs });
+    return 0;
+  }
+
+  /**
+   * Counts a request even if the token has none left, and returns after how many ms it has earned
+   * it. So the streams of one token get their turns in order.
+   */
+  borrow({ name, ratePerSecond }: Token): number {
+    if (ratePerSecond === undefined) return 0;
+    const { atMs, requests } = this.#allowanceOf(name, ratePerSecond);
+    this.#allowances.set(name, { requests: requests - 1, atMs });
+    return Math.max(0, ((1 - requests) * MS_PER_S) / ratePerSecond);
+  }
+
+  /** Forgets the tokens that no longer exist. */
+  keep(names: ReadonlySet<string>): void {
+    for (const name of this.#allowances.keys()) if (!names.has(name)) this.#allowances.delete(name);
+  }
+
+  #allowanceOf(name: string, ratePerSecond: number): Allowance {
+    const atMs = this.#clock.nowMs();
+    const most = Math.max(1, ratePerSecond);
+    const before = this.#allowances.get(name) ?? { requests: most, atMs };
+    const earned = ((atMs - before.atMs) * ratePerSecond) / MS_PER_S;
+    return { requests: Math.min(most, before.requests + earned), atMs };
+  }
+}

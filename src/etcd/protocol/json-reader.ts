@@ -1,0 +1,132 @@
+/**
+ * Reads a request in JSON, as etcd's gateway does. It follows the table of messages, counts the
+ * parts as it goes, and builds nothing of unknown members. `JSON.parse` would build them all, and
+ * takes half a second for as many names as a valid transaction can have, if they all differ.
+ */
+import { JsonTokens } from './json-tokens.ts';
+import { ENUMS, type Field, MESSAGES, type MessageName, type Received } from './messages.ts';
+import { BadRequest, type PartCount } from './part-count.ts';
+
+interface Member {
+  readonly name: string;
+  readonly type: string;
+  readonly rule?: Field[2];
+}
+
+interface Layout {
+  /** By their names in both spellings: `range_end` and `rangeEnd`. */
+  readonly members: ReadonlyMap<string, Member>;
+  /** The message with all members left out. */
+  readonly empty: Readonly<Record<string, unknown>>;
+}
+
+const NO_BYTES = Buffer.alloc(0);
+const BASE64 = /^[\w+/-]*={0,2}$/;
+const LINE_FEED = 0x0a;
+const CARRIAGE_RETURN = 0x0d;
+
+const NAMES: ReadonlyMap<string, readonly string[]> = new Map(Object.entries(ENUMS));
+const LAYOUTS: ReadonlyMap<string, Layout> = new Map(
+  Object.entries(MESSAGES).map(([type, fields]) => [type, layoutOf(fields)]),
+);
+
+function layoutOf(fields: Readonly<Record<string, Field>>): Layout {
+  const all = Object.entries(fields).map(([name, [, type, rule]]) => ({ name, type, rule }));
+  const spellings = all.flatMap((member) => {
+    const camelName = member.name.replaceAll(/_(.)/g, (_, letter: string) => letter.toUpperCase());
+    return [member.name, camelName].map((name) => [name, member] as const);
+  });
+  const empty = Object.fromEntries(all.map((member) => [member.name, absentOf(member)]));
+  return { members: new Map(spellings), empty };
+}
+
+function absentOf({ rule, type }: Member): unknown {
+  if (rule === 'repeated') return [];
+  if (rule === 'oneof' || type in MESSAGES) return null;
+  if (type === 'bytes') return NO_BYTES;
+  if (type === 'string') return '';
+  return type === 'bool' ? false : 0;
+}
+
+/** No text at all is an empty message. Throws `BadRequest`, which names a member that is wrong. */
+export function fromJson<Name extends MessageName>(
+  name: Name,
+  bytes: Buffer,
+  count: PartCount,
+): Received<Name>;
+export function fromJson(name: MessageName, bytes: Buffer, count: PartCount): unknown {
+  const json = new JsonTokens(bytes, count);
+  if (json.isAtEnd) return { ...LAYOUTS.get(name)?.empty };
+  const request = readValue(json, { name: 'the request', type: name }, 0);
+  json.end();
+  return request;
+}
+
+function readValue(json: JsonTokens, { name, type }: Member, depth: number): unknown {
+  const layout = LAYOUTS.get(type);
+  if (layout !== undefined && json.takes('{')) return readMessage(json, layout, depth);
+  const value = json.scalar(depth);
+  if (layout !== undefined) return refuse(name, 'an object');
+  if (type === 'bytes') return bytesOf(value) ?? refuse(name, 'a string in base64');
+  if (type === 'string') return typeof value === 'string' ? value : refuse(name, 'a string');
+  if (type === 'bool') return typeof value === 'boolean' ? value : refuse(name, 'true or false');
+  const names = NAMES.get(type);
+  if (names === undefined) return integerOf(value) ?? refuse(name, 'a whole number');
+  const named = typeof value === 'string' ? names.indexOf(value) : -1;
+  return named >= 0 ? named : (integerOf(value) ?? refuse(name, `one of ${names.join(', ')}`));
+}
+
+function readMessage(json: JsonTokens, { empty, members }: Layout, depth: number): unknown {
+  json.count.addMessage(depth);
+  const message = { ...empty };
+  let alternative: string | undefined;
+  for (let isMore = !json.takes('}'); isMore; isMore = json.goesOn('}')) {
+    const member = members.get(json.name());
+    if (member === undefined) json.scalar(depth + 1);
+    if (member === undefined || json.takes('null')) continue;
+    const { name, rule } = member;
+    message[name] = (rule === 'repeated' ? readList : readValue)(json, member, depth + 1);
+    if (rule !== 'oneof' || alternative === name) continue;
+    if (alternative !== undefined) {
+      throw new BadRequest(`only one of ${alternative} and ${name} may be given`);
+    }
+    alternative = name;
+  }
+  return message;
+}
+
+function readList(json: JsonTokens, member: Member, depth: number): readonly unknown[] {
+  if (!json.takes('[')) return refuse(member.name, 'a list');
+  const list: unknown[] = [];
+  for (let isMore = !json.takes(']'); isMore; isMore = json.goesOn(']')) {
+    list.push(readValue(json, member, depth));
+  }
+  return list;
+}
+
+function bytesOf(value: unknown): Uint8Array | undefined {
+  if (typeof value !== 'string') return undefined;
+  const text = value.includes('\n') ? withoutLineBreaks(value) : value;
+  return BASE64.test(text) && text.length % 4 !== 1 ? Buffer.from(text, 'base64') : undefined;
+}
+
+/** The command `base64` breaks its lines. `replaceAll` would take too long for a million. */
+function withoutLineBreaks(text: string): string {
+  const bytes = Buffer.from(text);
+  let length = 0;
+  for (let at = 0; at < bytes.length; at += 1) {
+    const byte = bytes[at] ?? 0;
+    if (byte !== LINE_FEED && byte !== CARRIAGE_RETURN) bytes[length++] = byte;
+  }
+  return bytes.toString('latin1', 0, length);
+}
+
+function integerOf(value: unknown): number | undefined {
+  const number = typeof value === 'string' && /^-?\d{1,20}$/.test(value) ? Number(value) : value;
+  // Adding 0 turns -0 into 0.
+  return typeof number === 'number' && Number.isInteger(number) ? number + 0 : undefined;
+}
+
+function refuse(name: string, expected: string): never {
+  throw new BadRequest(`${name} must be ${expected}`);
+}

@@ -1,0 +1,136 @@
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { binaryCodecOf, countBinary } from '../../src/etcd/protocol/binary.ts';
+import { fromJson } from '../../src/etcd/protocol/json-reader.ts';
+import { toJson } from '../../src/etcd/protocol/json.ts';
+import type { MessageName, Received, Sent } from '../../src/etcd/protocol/messages.ts';
+import { MAX_FIELDS, MAX_MESSAGES, PartCount } from '../../src/etcd/protocol/part-count.ts';
+
+const TXN = binaryCodecOf('TxnRequest');
+const key = Buffer.from('k');
+
+function read<Name extends MessageName>(name: Name, text: string): Received<Name> {
+  return fromJson(name, Buffer.from(text), new PartCount());
+}
+
+function counted(name: MessageName, bytes: Uint8Array): PartCount {
+  const count = new PartCount();
+  countBinary(name, bytes, count);
+  return count;
+}
+
+function isTaken(work: () => unknown): boolean {
+  try {
+    work();
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function nested(levels: number): Sent<'TxnRequest'> {
+  return levels === 0 ? {} : { success: [{ request_txn: nested(levels - 1) }] };
+}
+
+test('the largest and the deepest valid transaction pass in both formats', () => {
+  const put = { request_put: { key, value: key, lease: 7, prev_kv: true } };
+  const inner = { request_txn: { success: Array.from({ length: 62 }, () => put) } };
+  const branch = Array.from({ length: 64 }, () => inner);
+  for (const request of [{ success: branch, failure: branch }, nested(128)]) {
+    const bytes = TXN.encode(request);
+    expect(() => counted('TxnRequest', bytes)).not.toThrow();
+    const again = read('TxnRequest', toJson('TxnRequest', request));
+    expect(JSON.stringify(again).split('request_put":{').length).toBe(
+      JSON.stringify(request).split('request_put').length,
+    );
+  }
+});
+
+test.each<readonly [string, MessageName, Uint8Array, RegExp]>([
+  ['messages', 'TxnRequest', Buffer.alloc(2 * MAX_MESSAGES, '1200', 'hex'), /too many operations/],
+  ['a repeated field', 'PutRequest', Buffer.alloc(2 * MAX_FIELDS + 2, '0a00', 'hex'), /fields/],
+  ['unknown fields', 'Empty', Buffer.alloc(2 * MAX_FIELDS + 2, '7800', 'hex'), /fields/],
+  ['groups', 'Empty', Buffer.alloc(2 * MAX_FIELDS, '7b7c', 'hex'), /fields/],
+  [
+    'a packed list',
+    'WatchRequest',
+    binaryCodecOf('WatchRequest').encode({
+      create_request: { filters: Array.from({ length: MAX_FIELDS }, () => 1) },
+    }),
+    /fields/,
+  ],
+])('binary: too many parts are refused: %s', (_, name, bytes, text) => {
+  expect(() => counted(name, bytes)).toThrow(text);
+});
+
+test.each<readonly [string, string, RegExp]>([
+  ['messages', `{"compare":[${'{},'.repeat(MAX_MESSAGES)}{}]}`, /too many operations/],
+  ['unknown members', `{${'"a":1,'.repeat(MAX_FIELDS)}"a":1}`, /fields/],
+  ['unknown elements', `{"a":[${'[],'.repeat(MAX_FIELDS)}[]]}`, /fields/],
+  ['brackets', '['.repeat(100_000), /nested too deeply/],
+  ['unknown brackets', '{"a":'.repeat(100_000), /nested too deeply/],
+  ['transactions', '{"success":[{"request_txn":'.repeat(200), /nested too deeply/],
+])('JSON: too many parts are refused: %s', (_, text, reason) => {
+  expect(() => read('TxnRequest', text)).toThrow(reason);
+});
+
+test('whatever the bytes, no more messages are built than were counted', () => {
+  const pieces = [
+    '0a00',
+    '1200',
+    '0a06',
+    '0a0a',
+    '0a0d',
+    '08',
+    '80',
+    '8080808080',
+    '00',
+    '7b',
+    '7c',
+  ];
+  const hex = fc.array(fc.constantFrom(...pieces), { maxLength: 12, size: 'max' });
+  let built = 0;
+  const check = (parts: readonly string[]): void => {
+    const bytes = Buffer.from(parts.join(''), 'hex');
+    if (!isTaken(() => [counted('TxnRequest', bytes), TXN.decode(bytes)])) return;
+    const { compare, success } = TXN.decode(bytes);
+    built += compare.length + success.length;
+    const same = TXN.encode({ compare: [...compare, ...success].map(() => ({})) });
+    const least = counted('TxnRequest', same).builtBytes;
+    expect(counted('TxnRequest', bytes).builtBytes).toBeGreaterThanOrEqual(least);
+  };
+  fc.assert(fc.property(hex, check), { numRuns: 3000 });
+  expect(built).toBeGreaterThan(0);
+});
+
+test('the reader takes exactly the texts that JSON.parse takes, and reads strings alike', () => {
+  const edit = fc.constantFrom('', ...Array.from('"\\,:[]{} \n0-.eu\x01é'));
+  const check = (value: string, at: number, put: string, removed: number): void => {
+    const from = at % value.length;
+    const text = `{"x":${value.slice(0, from)}${put}${value.slice(from + removed)}}`;
+    expect(isTaken(() => read('Empty', text))).toBe(isTaken(() => JSON.parse(text)));
+  };
+  fc.assert(
+    fc.property(
+      fc.json({ maxDepth: 2, stringUnit: 'binary-ascii' }),
+      fc.nat(),
+      edit,
+      fc.nat(1),
+      check,
+    ),
+    {
+      numRuns: 1000,
+    },
+  );
+  fc.assert(
+    fc.property(fc.string({ unit: fc.constantFrom(...Array.from('a"\\\né€😀')) }), (name) => {
+      expect(read('AuthenticateRequest', JSON.stringify({ name })).name).toBe(name);
+    }),
+  );
+  expect(read('RangeRequest', '\ufeff {"\\u006bey":"YW\\r\\nJj","rangeEnd":null}\n')).toMatchObject(
+    {
+      key: Buffer.from('abc'),
+      range_end: Buffer.alloc(0),
+    },
+  );
+});
