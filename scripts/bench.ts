@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 import { reportEarlyEnd } from './early-end.ts';
+import { measureCalm } from './bench/calm.ts';
 import { compareBuilds } from './bench/compare-builds.ts';
 import { measureRewrites, measureSnapshot } from './bench/compaction.ts';
 import { describeEnvironment } from './bench/environment.ts';
-import type { Links } from './links/links.ts';
 import { fillEtcd, startEtcd } from './bench/etcd.ts';
 import { measurePorts } from './bench/etcd-port.ts';
 import { type Fault, timeFailovers } from './bench/failover.ts';
@@ -86,6 +86,7 @@ class Bench {
     if (measures.includes('five')) await this.#fiveReplicas();
     if (measures.includes('transactions')) await this.#transactions();
     if (measures.includes('failover')) await this.#failovers();
+    if (measures.includes('calm')) await this.#calm();
     if (measures.includes('sizes')) await this.#sizes();
     if (measures.includes('cost')) await this.#cost();
     if (measures.includes('idle')) await this.#idle();
@@ -215,14 +216,19 @@ class Bench {
   async #synodCutOffs(): Promise<void> {
     const directory = join(this.#directory, 'linked');
     const synod = await startSynod({ replicas: REPLICAS, directory, linkHost: '127.0.0.1' });
-    await this.#time(synod, 'cut off', synod.cluster.links);
+    await this.#time(synod, 'cut off');
     await synod.stop();
   }
 
-  async #time(system: System, fault: Fault, links?: Links): Promise<void> {
+  async #time(system: System, fault: Fault): Promise<void> {
     const repeats = this.#options.failovers;
-    const plan = { system, fault, repeats, links };
+    const plan = { system, fault, repeats };
     this.#report.failovers = [...this.#report.failovers, await timeFailovers(plan)];
+  }
+
+  async #calm(): Promise<void> {
+    const programs = (['synod', 'etcd'] as const).filter((program) => this.#has(program));
+    this.#report.calm = await measureCalm(programs, this.#directory, this.#options);
   }
 
   async #manyKeys(): Promise<void> {

@@ -10,6 +10,7 @@ import { z } from 'zod';
 
 import { type Child, startChild } from '../processes/child.ts';
 import { freePorts } from '../processes/ports.ts';
+import { EtcdLinks } from './etcd-links.ts';
 import { PUTS_PER_TRANSACTION } from './load.ts';
 import { stopAll, type System, type SystemReplica } from './system.ts';
 import { waitFor } from '../processes/wait.ts';
@@ -25,6 +26,7 @@ const FILLERS = 16;
 const STATUS = z.object({
   header: z.object({ member_id: z.string() }),
   leader: z.string().default('0'),
+  raftTerm: z.string().default('0'),
 });
 
 interface Member {
@@ -35,27 +37,54 @@ interface Member {
   child: Child;
 }
 
-export async function startEtcd(replicas: number, directory: string): Promise<System> {
+export interface EtcdOptions {
+  /** Whether the members reach each other through proxies, so that one can be cut off. */
+  readonly hasLinks?: boolean;
+  readonly hasDefaultQuota?: boolean;
+}
+
+export async function startEtcd(
+  replicas: number,
+  directory: string,
+  { hasDefaultQuota = false, hasLinks = false }: EtcdOptions = {},
+): Promise<System> {
   mkdirSync(directory, { recursive: true });
-  const ports = await freePorts(replicas * 2);
-  const initial = range(replicas).map((n) => `m${n}=http://127.0.0.1:${ports[n - 1]}`);
+  const ports = await freePorts(replicas * 3);
+  const reachedAt = (id: number): number => ports[(hasLinks ? 2 * replicas : 0) + id - 1] ?? 0;
+  const links = new EtcdLinks();
+  for (const id of hasLinks ? range(replicas) : [])
+    await links.open(id, reachedAt(id), ports[id - 1] ?? 0);
+  const initial = range(replicas).map((n) => `m${n}=http://127.0.0.1:${reachedAt(n)}`);
   const members = range(replicas).map((id): Member => {
     const clientUrl = `http://127.0.0.1:${ports[replicas + id - 1]}`;
     const peerUrl = `http://127.0.0.1:${ports[id - 1]}`;
     const args = ['--name', `m${id}`, '--data-dir', join(directory, `m${id}`)];
-    args.push('--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl);
+    args.push('--listen-peer-urls', peerUrl);
+    args.push('--initial-advertise-peer-urls', `http://127.0.0.1:${reachedAt(id)}`);
     args.push('--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl);
     args.push('--initial-cluster', initial.join(','), '--log-level', 'error');
-    args.push('--quota-backend-bytes', String(HISTORY_BYTES));
+    if (!hasDefaultQuota) args.push('--quota-backend-bytes', String(HISTORY_BYTES));
     const logFile = join(directory, `m${id}.log`);
     return { id, args, clientUrl, logFile, child: startChild('etcd', args, { output: logFile }) };
   });
-  const system = systemOf(members);
+  const memberIds = new Map<number, string>();
+  const system = systemOf(members, links, (id) => memberIds.get(id) ?? '0');
   await system.ready(LEADER_LIMIT_MS);
+  for (const member of members) {
+    const status = await waitFor(() => ask(member), {
+      what: 'etcd status',
+      limitMs: LEADER_LIMIT_MS,
+    });
+    memberIds.set(member.id, status.header.member_id);
+  }
   return system;
 }
 
-function systemOf(members: readonly Member[]): System {
+function systemOf(
+  members: readonly Member[],
+  links: EtcdLinks,
+  memberIdOf: (id: number) => string,
+): System {
   return {
     name: 'etcd',
     replicas: () => members,
@@ -79,20 +108,41 @@ function systemOf(members: readonly Member[]): System {
       const response = await post(replica.clientUrl, '/v3/kv/put', body, limitMs);
       return response.ok;
     },
-    stop: () => stopAll(members.map((member) => member.child)),
+    termLedBy,
+    transfer: async (leader, to) => {
+      const path = '/v3/maintenance/transfer-leadership';
+      const response = await post(
+        leader.clientUrl,
+        path,
+        { targetID: memberIdOf(to.id) },
+        LEADER_LIMIT_MS,
+      );
+      const text = await response.text();
+      if (!response.ok) throw new Error(`etcd did not hand over: ${response.status} ${text}`);
+    },
+    isolate: (id) => links.isolate(id, BigInt(memberIdOf(id))),
+    heal: () => links.heal(),
+    stop: async () => {
+      await stopAll(members.map((member) => member.child));
+      links.close();
+    },
   };
 }
 
 async function findLeader(members: readonly Member[]): Promise<Member | undefined> {
   for (const member of members) {
-    if (!member.child.isRunning()) continue;
-    const answer = await ask(member);
-    if (answer?.leader !== undefined && answer.leader === answer.header.member_id) return member;
+    if (member.child.isRunning() && (await termLedBy(member)) !== undefined) return member;
   }
   return undefined;
 }
 
-async function ask(member: Member): Promise<z.infer<typeof STATUS> | undefined> {
+async function termLedBy(member: SystemReplica): Promise<number | undefined> {
+  const answer = await ask(member);
+  const isLeader = answer !== undefined && answer.leader === answer.header.member_id;
+  return isLeader ? Number(answer.raftTerm) : undefined;
+}
+
+async function ask(member: SystemReplica): Promise<z.infer<typeof STATUS> | undefined> {
   try {
     const response = await post(member.clientUrl, '/v3/maintenance/status', {}, STATUS_LIMIT_MS);
     return STATUS.parse(await response.json());

@@ -5,14 +5,13 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 
-import type { Links } from '../links/links.ts';
 import type { System, SystemReplica } from './system.ts';
 
 /**
  * `ended` means SIGTERM, which lets the leader hand over. `killed` is SIGKILL, `stopped` is
  * SIGSTOP.
  */
-export type Fault = 'ended' | 'killed' | 'stopped' | 'cut off';
+export type Fault = 'ended' | 'killed' | 'stopped' | 'cut off' | 'transferred';
 
 export interface FailoverTimes {
   readonly system: System['name'];
@@ -24,8 +23,6 @@ export interface FailoverPlan {
   readonly system: System;
   readonly fault: Fault;
   readonly repeats: number;
-  /** Needed for `cut off`. */
-  readonly links?: Links | undefined;
 }
 
 const ATTEMPT_LIMIT_MS = 100;
@@ -42,17 +39,17 @@ export async function timeFailovers(plan: FailoverPlan): Promise<FailoverTimes> 
     const leader = await plan.system.leader();
     await pause(Math.random() * MAX_DELAY_MS);
     const started = performance.now();
-    strike(plan, leader);
+    await strike(plan.system, plan.fault, leader);
     await untilAcknowledged(plan.system, leader);
     timesMs.push(performance.now() - started);
-    await heal(plan, leader);
+    await heal(plan.system, plan.fault, leader);
     console.log(`${plan.system.name}: leader ${plan.fault}: ${timesMs.at(-1)?.toFixed(0)} ms`);
   }
   return { system: plan.system.name, fault: plan.fault, timesMs };
 }
 
-function strike(plan: FailoverPlan, leader: SystemReplica): void {
-  switch (plan.fault) {
+export async function strike(system: System, fault: Fault, leader: SystemReplica): Promise<void> {
+  switch (fault) {
     case 'ended':
       return leader.child.signal('SIGTERM');
     case 'killed':
@@ -60,26 +57,32 @@ function strike(plan: FailoverPlan, leader: SystemReplica): void {
     case 'stopped':
       return leader.child.signal('SIGSTOP');
     case 'cut off':
-      return plan.links?.isolate(leader.id);
+      return system.isolate(leader.id);
+    case 'transferred': {
+      const replicas = system.replicas();
+      return system.transfer(leader, replicas[leader.id % replicas.length] ?? leader);
+    }
   }
 }
 
-async function heal(plan: FailoverPlan, leader: SystemReplica): Promise<void> {
-  switch (plan.fault) {
+export async function heal(system: System, fault: Fault, leader: SystemReplica): Promise<void> {
+  switch (fault) {
     case 'ended':
     case 'killed':
-      return plan.system.restart(leader.id);
+      return system.restart(leader.id);
     case 'stopped':
       return leader.child.signal('SIGCONT');
     case 'cut off':
-      return plan.links?.heal();
+      return system.heal();
+    case 'transferred':
+      return undefined;
   }
 }
 
 /**
  * Waits until every replica is ready and takes writes, so that each fault hits a healthy cluster.
  */
-async function settle(system: System): Promise<void> {
+export async function settle(system: System): Promise<void> {
   await system.ready(GIVE_UP_MS);
   const deadline = performance.now() + GIVE_UP_MS;
   let inARow = 0;

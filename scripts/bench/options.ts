@@ -8,6 +8,7 @@ const MEASURES = [
   'five',
   'transactions',
   'failover',
+  'calm',
   'sizes',
   'cost',
   'idle',
@@ -26,6 +27,9 @@ const USUAL_MEASURES = 'load,restart,five,transactions,failover';
 const PORT_MEASURES: ReadonlySet<Measure> = new Set(['etcd-port', 'paging']);
 type Measure = (typeof MEASURES)[number];
 
+const CALM_PARTS = ['killed', 'frozen', 'cut', 'stop', 'transfer', 'busy'] as const;
+export type CalmPart = (typeof CALM_PARTS)[number];
+
 export interface BenchOptions {
   readonly rounds: number;
   readonly seconds: number;
@@ -37,6 +41,7 @@ export interface BenchOptions {
   readonly generator: 'auto' | 'wrk' | 'own';
   readonly systems: readonly SystemName[];
   readonly failovers: number;
+  readonly calmParts: readonly CalmPart[];
   /** For the measure `many`. */
   readonly manyKeys: number;
   readonly fillConnections: number;
@@ -63,6 +68,7 @@ over its HTTP gateway, and over gRPC.
                          five          puts with five replicas
                          transactions  puts in transactions of 100, by 16 clients
                          failover      time without writes after the leader is lost
+                         calm          errors and pauses of plain clients: leader changes, a busy machine
                          sizes         puts of 16 B, 256 B, 4 KiB and 64 KiB, by 64 clients
                          cost          processor time of a put, by replica and thread, with 64 and 256 clients
                          idle          processor time of three replicas without clients
@@ -75,8 +81,8 @@ over its HTTP gateway, and over gRPC.
                          etcd-port     puts, gets and watches through Synod's etcd port, over gRPC and JSON
                          paging        all keys in pages of 500 through that port, with their count
   --quick                2 rounds of 2 s, 10,000 keys, 3 failovers of each kind
-  --rounds N             rounds in which the systems take turns (default: 5; 3 for only etcd-port and paging)
-  --seconds N            length of one measurement (default: 8; 4 for only etcd-port and paging)
+  --rounds N             rounds in which the systems take turns (default: 5; 3 for only etcd-port, paging or calm)
+  --seconds N            length of one measurement (default: 8; 4 for only etcd-port and paging; 120 for only calm)
   --keys N               number of keys (default: 100000)
   --value-bytes N        size of a value (default: 256)
   --connections LIST     numbers of clients (default: 1,64,256)
@@ -84,7 +90,9 @@ over its HTTP gateway, and over gRPC.
   --systems LIST         synod, etcd (over HTTP), etcd-grpc (default: all, if etcd is on the PATH)
   --generator NAME       load generator: wrk, own, or auto (default: auto, which is wrk if it is on the PATH);
                          gRPC always uses own
-  --failovers N          repetitions of each kind of failover (default: 10)
+  --failovers N          repetitions of each kind of failover (default: 10; 20 for only calm)
+  --calm LIST            parts of "calm" (default: ${CALM_PARTS.join(',')}); --rounds and
+                         --seconds are for busy, --failovers for the others
   --many-keys N          number of keys for "many" (default: 10000000)
   --rewrite-minutes N    duration of "rewrites" (default: 30)
   --snapshot-mib N       size of the snapshot for "snapshot" (default: 1024)
@@ -117,14 +125,14 @@ export function parseOptions(args: readonly string[]): BenchOptions {
       generator: { type: 'string', default: 'auto' },
       systems: { type: 'string', default: SYSTEM_NAMES.join(',') },
       failovers: { type: 'string' },
+      calm: { type: 'string', default: CALM_PARTS.join(',') },
       against: { type: 'string' },
       directory: { type: 'string' },
       json: { type: 'string' },
     },
   });
   const measures = values.only.split(',').map((one) => oneOf('--only', one, MEASURES));
-  const isPort = measures.every((one) => PORT_MEASURES.has(one));
-  const usual = isPort ? { rounds: '3', seconds: '4' } : { rounds: '5', seconds: '8' };
+  const usual = usualFor(measures);
   return {
     rounds: wholeNumber('--rounds', values.rounds ?? (values.quick ? '2' : usual.rounds)),
     seconds: wholeNumber('--seconds', values.seconds ?? (values.quick ? '2' : usual.seconds)),
@@ -137,7 +145,11 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     measures,
     generator: oneOf('--generator', values.generator, ['auto', 'wrk', 'own']),
     systems: values.systems.split(',').map((one) => oneOf('--systems', one, SYSTEM_NAMES)),
-    failovers: wholeNumber('--failovers', values.failovers ?? (values.quick ? '3' : '10')),
+    failovers: wholeNumber(
+      '--failovers',
+      values.failovers ?? (values.quick ? '3' : usual.failovers),
+    ),
+    calmParts: values.calm.split(',').map((one) => oneOf('--calm', one, CALM_PARTS)),
     manyKeys: wholeNumber('--many-keys', values['many-keys']),
     rewriteMinutes: wholeNumber('--rewrite-minutes', values['rewrite-minutes']),
     snapshotMiB: wholeNumber('--snapshot-mib', values['snapshot-mib']),
@@ -148,4 +160,13 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     directory: values.directory,
     json: values.json,
   };
+}
+
+function usualFor(
+  measures: readonly Measure[],
+): Record<'rounds' | 'seconds' | 'failovers', string> {
+  if (measures.every((one) => one === 'calm'))
+    return { rounds: '3', seconds: '120', failovers: '20' };
+  const isPort = measures.every((one) => PORT_MEASURES.has(one));
+  return { rounds: isPort ? '3' : '5', seconds: isPort ? '4' : '8', failovers: '10' };
 }

@@ -1,4 +1,5 @@
 /** The report of the benchmark, as text with Markdown tables. */
+import { type CalmResult, calmText } from './calm.ts';
 import { type Comparison, comparisonText } from './compare-builds.ts';
 import { compactionText, type Rewrites, type SnapshotCost } from './compaction.ts';
 import type { Environment } from './environment.ts';
@@ -35,6 +36,7 @@ export interface Report {
   memory: readonly Memory[];
   failovers: readonly FailoverTimes[];
   restarts: readonly RestartTimes[];
+  calm?: readonly CalmResult[];
   sizes?: readonly SizeSamples[];
   /** Puts whose processor time is reported by thread. */
   cost?: readonly Sample[];
@@ -70,6 +72,7 @@ export function reportText(report: Report): string {
   if (report.cost !== undefined) parts.push(costText(report.cost));
   if (report.memory.length > 0) parts.push(memoryTable(report.memory));
   if (report.failovers.length > 0) parts.push(failoverTable(report.failovers));
+  if (report.calm !== undefined) parts.push(calmText(report.calm));
   if (report.restarts.length > 0) parts.push(restartTable(report.restarts));
   if (report.idle !== undefined) parts.push(idleTable(report.idle));
   if (report.manyKeys !== undefined) parts.push(manyKeysTable(report.manyKeys));

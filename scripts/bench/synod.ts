@@ -23,6 +23,21 @@ export async function startSynod(options: ClusterOptions): Promise<SynodSystem> 
     },
     ready: (limitMs) => cluster.ready(limitMs),
     put,
+    termLedBy: async ({ id }) => {
+      const status = await cluster.replica(id).status();
+      return status?.role === 'leader' ? status.ballot?.round : undefined;
+    },
+    transfer: async (leader, to) => {
+      const response = await fetch(`${cluster.replica(leader.id).clientUrl}/v1/cluster/leader`, {
+        method: 'POST',
+        headers: { 'Content-Type': 'application/json' },
+        body: JSON.stringify({ to: to.id }),
+      });
+      const text = await response.text();
+      if (!response.ok) throw new Error(`Synod did not hand over: ${response.status} ${text}`);
+    },
+    isolate: (id) => cluster.links.isolate(id),
+    heal: () => cluster.links.heal(),
     stop: async () => {
       await Promise.all(cluster.replicas.map((replica) => replica.stop(STOP_LIMIT_MS)));
       await cluster.close();

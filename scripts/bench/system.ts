@@ -21,6 +21,13 @@ export interface System {
   ready(limitMs: number): Promise<void>;
   /** Returns whether the write was acknowledged. Rejects after `limitMs`. */
   put(replica: SystemReplica, key: string, limitMs: number): Promise<boolean>;
+  /** The term, or the round of the ballot, in which the replica leads; `undefined` if it does not. */
+  termLedBy(replica: SystemReplica): Promise<number | undefined>;
+  /** Asks the leader to hand over. Rejects if it does not. */
+  transfer(leader: SystemReplica, to: SystemReplica): Promise<void>;
+  /** Cuts a replica off from the others, until `heal`. The cluster must have links. */
+  isolate(id: number): void;
+  heal(): void;
   stop(): Promise<void>;
 }
 
