@@ -14,7 +14,7 @@ import { type Fault, timeFailovers } from './bench/failover.ts';
 import { measureIdle } from './bench/idle.ts';
 import { KEY_DIGITS, KEY_PREFIX } from './bench/load.ts';
 import { type BenchOptions, parseOptions, USAGE } from './bench/options.ts';
-import { measureTurns, withTurnProbe } from './bench/long-turns.ts';
+import { hasFailed, measureTurns } from './bench/long-turns.ts';
 import { measureManyKeys } from './bench/many-keys.ts';
 import { measurePaging } from './bench/paging.ts';
 import { environmentText, type Report, reportText } from './bench/report.ts';
@@ -28,7 +28,6 @@ import { atExit } from './processes/at-exit.ts';
 reportEarlyEnd();
 
 const REPLICAS = 3;
-const LONG_REQUEST_MS = 120_000;
 const MORE_REPLICAS = 5;
 const MORE_REPLICAS_CASE: LoadCase = { operation: 'put', connections: 64 };
 const TRANSACTIONS_CASE: LoadCase = { operation: 'transaction', connections: 16 };
@@ -270,13 +269,8 @@ class Bench {
   }
 
   async #turns(): Promise<void> {
-    const directory = join(this.#directory, 'turns');
-    // Requests that affect this many keys may take longer than the default timeout.
-    const settings = { timing: { requestMs: LONG_REQUEST_MS } };
-    const probe = withTurnProbe(directory);
-    const synod = await startSynod({ replicas: REPLICAS, directory, settings, ...probe });
-    this.#report.turns = await measureTurns(synod, directory, this.#options);
-    await synod.stop();
+    this.#report.turns = await measureTurns(join(this.#directory, 'turns'), this.#options);
+    if (this.#report.turns.some(hasFailed)) process.exitCode = 1;
   }
 
   /** Both systems get all requests in etcd's API, also those that write the keys first. */

@@ -1,141 +1,165 @@
 /**
- * The longest turn of the replicas' event loops during requests that affect very many keys. A
- * replica sends no heartbeats during a turn. Measured in processor time (turn-probe.ts).
+ * The longest turn of the replicas' event loops, for every kind of request at its limit. A replica
+ * sends no heartbeats during a turn. Measured in processor time (turn-probe.ts).
  */
+import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
-import { z } from 'zod';
 
-import type { ClusterOptions } from '../processes/replica-cluster.ts';
-import type { ReplicaProcess } from '../processes/replica-process.ts';
-import type { SynodSystem } from './synod.ts';
+import { ReplicaCluster } from '../processes/replica-cluster.ts';
+import { waitFor } from '../processes/wait.ts';
+import { table } from './markdown.ts';
+import { ALL_KINDS } from './turns/kinds.ts';
+import { Site } from './turns/site.ts';
+import { textAt } from './turns/turn-clients.ts';
 
 export interface LongTurn {
   readonly what: string;
+  /** `/v1`, `gRPC` or `JSON`. */
+  readonly api: string;
   readonly seconds: number;
-  /** One for each replica. */
+  /** One for each replica. The first is the one that was asked, the second the leader. */
   readonly longestMs: readonly number[];
-  /** How many ballots began. A turn that is too long causes an election. */
-  readonly ballots: number;
+  /** The requests did not have their full effect, so the turns mean nothing. */
+  readonly failure?: string | undefined;
 }
 
 export interface TurnsPlan {
   readonly keys: number;
-  readonly valueBytes: number;
+  /** Only the rows in which this is found. */
+  readonly rows: RegExp | undefined;
 }
 
-const PUTS_PER_TRANSACTION = 500;
-const AT_ONCE = 4;
-const TRIES = 20;
-const RETRY_MS = 250;
-const PREFIX = 'turns/';
-const JSON_TYPE = { 'Content-Type': 'application/json' };
-/** Enough for the replicas to write their last turns and their state to disk. */
-const SETTLE_MS = 2_000;
+const GOAL_MS = 50;
+/** On a busy machine, neither a deadline nor an election should end the measurement. */
+const TIMING = { requestMs: 120_000, leaderTimeoutMs: 4_000 };
+const WAIT = { limitMs: 120_000, everyMs: 20 };
 
-/** Makes each replica write its longest turns to a file. */
-export function withTurnProbe(directory: string): Pick<ClusterOptions, 'wrap'> {
-  return {
-    wrap: (id, [node = process.execPath, ...args]) => {
-      const probe = new URL('./turn-probe.js', import.meta.url);
-      probe.searchParams.set('file', turnsFile(directory, id));
-      return [node, '--import', probe.href, ...args];
-    },
-  };
-}
-
-function turnsFile(directory: string, id: number): string {
-  return join(directory, `turns-${id}`);
-}
-
+/** Starts three replicas with both ports and access control. */
 export async function measureTurns(
-  system: SynodSystem,
   directory: string,
   plan: TurnsPlan,
 ): Promise<readonly LongTurn[]> {
-  const { replicas } = system.cluster;
-  const url = (await system.leader()).clientUrl;
-  const found: LongTurn[] = [];
-  const measure = async (what: string, work: () => Promise<unknown>): Promise<void> => {
-    const ballot = await highestRound(replicas);
-    const fromMs = Date.now();
-    await work();
-    const seconds = (Date.now() - fromMs) / 1_000;
-    await pause(SETTLE_MS);
-    const longestMs = replicas.map(({ id }) => longestSince(turnsFile(directory, id), fromMs));
-    const ballots = (await highestRound(replicas)) - ballot;
-    found.push({ what, seconds, longestMs, ballots });
-    console.log(`${what}: ${seconds.toFixed(1)} s, longest turns ${longestMs.join(', ')} ms`);
+  const fileOf = (id: number): string => join(directory, `turns-${id}`);
+  const cluster = await ReplicaCluster.create({
+    replicas: 3,
+    directory,
+    etcd: true,
+    settings: { timing: TIMING },
+    wrap: (id, [node = process.execPath, ...args]) => {
+      const probe = new URL('./turn-probe.js', import.meta.url);
+      probe.searchParams.set('file', fileOf(id));
+      return [node, '--import', probe.href, ...args];
+    },
+  });
+  try {
+    const site = await start(cluster, plan);
+    const files = site.replicas.map(({ id }) => fileOf(id));
+    return await measureKinds(site, plan, files);
+  } finally {
+    await cluster.close();
+  }
+}
+
+async function start(cluster: ReplicaCluster, { keys }: TurnsPlan): Promise<Site> {
+  const token = randomBytes(16).toString('hex');
+  for (const replica of cluster.replicas) {
+    replica.environment = { SYNOD_ADMIN_TOKEN: token };
+    replica.start();
+  }
+  const any = new Site(cluster.replicas, token, keys);
+  const isGuarded = async (): Promise<true | undefined> => {
+    await any.catchUp();
+    return textAt(await any.v1.json('GET /v1/access'), 'enabled') === 'true' || undefined;
   };
-  const { keys } = plan;
-  const lines = { Accept: 'application/x-ndjson' };
-  await measure(`${keys} keys are put`, () => fill(url, plan));
-  await measure('all are listed', () => ask(url, `/v1/kv?prefix=${PREFIX}`, { headers: lines }));
-  await measure('a backup is taken', () => ask(url, '/v1/snapshot'));
-  const all = `/v1/kv?prefix=${PREFIX}`;
-  await measure('all are deleted', () => ask(url, all, { method: 'DELETE' }));
-  const lease = await grantLease(url);
-  await measure(`${keys} keys are put on a lease`, () => fill(url, plan, lease));
-  const revoke = `/v1/leases/${lease}`;
-  await measure('the lease is revoked', () => ask(url, revoke, { method: 'DELETE' }));
+  await waitFor(() => isGuarded().catch(() => undefined), { what: 'a ready cluster', ...WAIT });
+  const leaderId = Number(textAt(await any.v1.json('GET /v1/cluster'), 'leader'));
+  const followers = cluster.replicas.filter(({ id }) => id !== leaderId);
+  return new Site(followers.toSpliced(1, 0, cluster.replica(leaderId)), token, keys);
+}
+
+async function measureKinds(
+  site: Site,
+  { rows }: TurnsPlan,
+  files: readonly string[],
+): Promise<readonly LongTurn[]> {
+  const found: LongTurn[] = [];
+  const longestOfEach = async (): Promise<readonly number[]> => {
+    await site.catchUp();
+    return Promise.all(readers.map((read) => read()));
+  };
+  const readers = files.map(readerOf);
+  await longestOfEach();
+  const measure = async (
+    what: string,
+    api: string,
+    work: () => Promise<unknown>,
+  ): Promise<void> => {
+    const startMs = performance.now();
+    const failure = await work().then(() => undefined, String);
+    const seconds = (performance.now() - startMs) / 1_000;
+    const longestMs = await longestOfEach();
+    found.push({ what, api, seconds, longestMs, failure });
+    if (failure !== undefined) console.error(`${what} (${api}) FAILED: ${failure}`);
+    console.log(`${what} (${api}): ${seconds.toFixed(1)} s, turns of ${longestMs.join(', ')} ms`);
+  };
+  for (const { api, needs = [], run, what } of ALL_KINDS) {
+    if (rows?.test(`${what} (${api})`) === false) continue;
+    for (const data of needs.filter((one) => !site.present.has(one))) {
+      await measure(data.what, '/v1', () => data.make(site));
+      site.present.add(data);
+    }
+    await measure(what, api, () => run(site));
+  }
   return found;
 }
 
-async function grantLease(url: string): Promise<string> {
-  const grant = { method: 'POST', headers: JSON_TYPE, body: '{"ttl":"3600s"}' };
-  return z.looseObject({ id: z.string() }).parse(JSON.parse(await ask(url, '/v1/leases', grant)))
-    .id;
-}
-
-async function fill(url: string, { keys, valueBytes }: TurnsPlan, lease?: string): Promise<void> {
-  const value = 'x'.repeat(valueBytes);
-  let next = 0;
-  const putOn = async (): Promise<void> => {
-    while (next < keys) {
-      const from = next;
-      next += PUTS_PER_TRANSACTION;
-      const count = Math.min(PUTS_PER_TRANSACTION, keys - from);
-      const puts = Array.from({ length: count }, (_, at) => {
-        return { op: 'put', key: `${PREFIX}${from + at}`, value, lease };
-      });
-      const body = `{"then":${JSON.stringify(puts)}}`;
-      // If the leader steps down, the outcome is unknown. Putting the keys again does no harm.
-      for (let left = TRIES; left > 0; left -= 1) {
-        const answer = await fetch(`${url}/v1/txn`, { method: 'POST', headers: JSON_TYPE, body });
-        await answer.arrayBuffer();
-        if (answer.ok) break;
-        if (left === 1) throw new Error(`keys could not be put: ${answer.status}`);
-        await pause(RETRY_MS);
-      }
-    }
+/** Each call gives the longest turn since the last, so that no turn falls between two rows. */
+function readerOf(file: string): () => Promise<number> {
+  let seen = 0;
+  return async () => {
+    const nowMs = Date.now();
+    const look = async (): Promise<number | undefined> => {
+      const lines = readFileSync(file, 'latin1').split('\n').slice(seen, -1);
+      const turns = lines.map((line) => line.split(' ').map(Number));
+      if ((turns.at(-1)?.[0] ?? 0) <= nowMs) return undefined;
+      seen += turns.length;
+      return Math.max(...turns.map(([, ms = 0]) => Math.round(ms)));
+    };
+    return waitFor(look, { what: `a line in ${file}`, ...WAIT });
   };
-  await Promise.all(Array.from({ length: AT_ONCE }, putOn));
-}
-
-async function ask(url: string, path: string, init: RequestInit = {}): Promise<string> {
-  const response = await fetch(url + path, init);
-  const text = await response.text();
-  if (response.ok) return text;
-  throw new Error(`${init.method ?? 'GET'} ${path}: ${response.status} ${text.slice(0, 200)}`);
-}
-
-async function highestRound(replicas: readonly ReplicaProcess[]): Promise<number> {
-  const all = await Promise.all(replicas.map((replica) => replica.status()));
-  return Math.max(...all.map((status) => status?.ballot?.round ?? 0));
-}
-
-function longestSince(file: string, fromMs: number): number {
-  const lines = readFileSync(file, 'utf8').trimEnd().split('\n');
-  const turns = lines.map((line) => line.split(' ').map(Number));
-  return Math.max(0, ...turns.map(([atMs = 0, ms = 0]) => (atMs >= fromMs ? ms : 0)));
 }
 
 export function turnsText(turns: readonly LongTurn[]): string {
-  return turns
-    .map(({ ballots, longestMs, seconds, what }) => {
-      const longest = Math.max(...longestMs).toFixed(0);
-      return `${what}: ${seconds.toFixed(1)} s, longest turn of an event loop ${longest} ms, ${ballots} elections`;
-    })
-    .join('\n');
+  const apis = ['/v1', 'gRPC', 'JSON'];
+  const rows = [...new Set(turns.map(({ what }) => what))].map((name) => {
+    const cells = apis.map((column) => {
+      const all = turns.filter(({ api, what }) => what === name && api === column);
+      if (all.some(hasFailed)) return 'FAILED';
+      return all.length === 0 ? '' : `${longestOf(all)} ms`;
+    });
+    return [name].concat(cells);
+  });
+  return `${table(['longest turn of any replica', ...apis], rows)}\n\n${verdictOf(turns)}`;
+}
+
+function verdictOf(turns: readonly LongTurn[]): string {
+  const failed = turns.filter(hasFailed);
+  if (failed.length > 0) return `Not executed as expected: ${namesOf(failed)}.`;
+  if (turns.length === 0) return 'No row matches.';
+  const over = turns.filter((turn) => longestOf([turn]) > GOAL_MS);
+  if (over.length > 0) return `Above ${GOAL_MS} ms: ${namesOf(over)}.`;
+  return `All ${turns.length} are within ${GOAL_MS} ms; the longest took ${longestOf(turns)} ms.`;
+}
+
+function namesOf(turns: readonly LongTurn[]): string {
+  return turns.map(({ api, what }) => `${what} (${api})`).join('; ');
+}
+
+export function hasFailed({ failure }: LongTurn): boolean {
+  return failure !== undefined;
+}
+
+function longestOf(turns: readonly LongTurn[]): number {
+  return Math.max(...turns.flatMap(({ longestMs }) => longestMs));
 }

@@ -53,6 +53,8 @@ export interface BenchOptions {
   /** For the measures `watchers` and `stream`. */
   readonly watchers: number;
   readonly streamKeys: number;
+  /** For the measure `turns`: only the rows in which this is found. */
+  readonly rows: RegExp | undefined;
   readonly directory: string | undefined;
   readonly json: string | undefined;
 }
@@ -77,7 +79,7 @@ over its HTTP gateway, and over gRPC.
                          snapshot      puts while a replica receives a snapshot
                          watchers      many watchers at one replica
                          stream        reading all keys as lines
-                         turns         longest turns of the event loop
+                         turns         the longest turn of the event loop, for every kind of request
                          etcd-port     puts, gets and watches through Synod's etcd port, over gRPC and JSON
                          paging        all keys in pages of 500 through that port, with their count
   --quick                2 rounds of 2 s, 10,000 keys, 3 failovers of each kind
@@ -98,6 +100,7 @@ over its HTTP gateway, and over gRPC.
   --snapshot-mib N       size of the snapshot for "snapshot" (default: 1024)
   --watchers N           number of watchers for "watchers" (default: 10000)
   --stream-keys N        number of keys for "stream" (default: 1000000)
+  --rows PATTERN         only the rows of "turns" that match, such as 'lease.*gRPC'
   --fill-connections N   clients that write Synod's keys first; fewer clients fill more slots (default: 128)
   --against DIR          only compare puts and gets with the build in this checkout
   --directory DIR        folder for the data (default: a new temporary folder)
@@ -126,6 +129,7 @@ export function parseOptions(args: readonly string[]): BenchOptions {
       systems: { type: 'string', default: SYSTEM_NAMES.join(',') },
       failovers: { type: 'string' },
       calm: { type: 'string', default: CALM_PARTS.join(',') },
+      rows: { type: 'string' },
       against: { type: 'string' },
       directory: { type: 'string' },
       json: { type: 'string' },
@@ -156,6 +160,7 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     watchers: wholeNumber('--watchers', values.watchers),
     streamKeys: wholeNumber('--stream-keys', values['stream-keys']),
     fillConnections: wholeNumber('--fill-connections', values['fill-connections']),
+    rows: values.rows === undefined ? undefined : new RegExp(values.rows),
     against: values.against,
     directory: values.directory,
     json: values.json,

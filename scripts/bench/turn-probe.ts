@@ -6,7 +6,7 @@
 import { appendFileSync, readFileSync } from 'node:fs';
 
 const SAMPLE_MS = 2;
-const WRITE_MS = 100;
+const WRITE_MS = 50;
 const NS_PER_MS = 1_000_000;
 
 function processorMs(): number {
