@@ -185,6 +185,8 @@ export class Requests {
     for (const [name, value] of Object.entries(request.headers ?? {})) {
       if (value !== undefined) headers.set(name, value);
     }
+    // This client moves on to another replica, so one that is cut off need not keep it waiting.
+    headers.append('prefer', 'require-leader');
     const { token } = this.#options;
     const text = typeof token === 'function' ? await token() : token;
     if (text !== undefined) headers.set('authorization', `Bearer ${text.trim()}`);

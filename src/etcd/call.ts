@@ -212,7 +212,8 @@ export class Call<Response = never> {
    */
   read(level: ReadOptions['level'], right: Right, done: (revision: number) => void): void {
     if (!this.allows(right)) return;
-    this.replica.read({ level, deadlineMs: this.deadlineMs }, (grant) => {
+    const { deadlineMs, needsLeader: requiresLeader } = this;
+    this.replica.read({ level, deadlineMs, requiresLeader }, (grant) => {
       if (grant.type === 'refused') return this.fail(notDone(grant.reason));
       try {
         if (!this.#isOver && this.allows(right)) done(grant.revision);
@@ -245,7 +246,8 @@ export class Call<Response = never> {
     if (rules !== undefined && !mayPropose(rules, { operation })) {
       return done(this.refusalOf(() => false, namesIn(operation)) ?? FAILURES.permissionDenied);
     }
-    this.replica.write(operation, { deadlineMs, by: this.sender }, (outcome) => {
+    const options = { deadlineMs, by: this.sender, requiresLeader: this.needsLeader };
+    this.replica.write(operation, options, (outcome) => {
       const found = resultOf(outcome);
       const result = found === FAILURES.permissionDenied ? this.#denial() : found;
       if (this.#isAudited) this.record(namesIn(operation), result);

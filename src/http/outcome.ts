@@ -1,7 +1,7 @@
 /** Turns the outcome of a read or a write into an answer or a problem. */
 import { entityTag } from './request/conditions.ts';
 import { Problem, tooLarge, type ProblemCode } from './problem.ts';
-import type { NotDoneReason, WriteOutcome } from '../replica/outcomes.ts';
+import type { NotDoneReason, UnknownReason, WriteOutcome } from '../replica/outcomes.ts';
 import type {
   AccessAnswer,
   Answer,
@@ -45,13 +45,16 @@ function needsLevel(level: Level): string {
   );
 }
 
-type UnknownReason = Extract<WriteOutcome, { type: 'unknown' }>['reason'];
-
 /** Answered with 504: the write may have been applied. */
 const UNKNOWN: Readonly<Record<UnknownReason, readonly [ProblemCode, string]>> = {
   deadline: [
     'timed_out',
     'the write was proposed, but no quorum answered in time: it may still be applied',
+  ],
+  interrupted: [
+    'interrupted',
+    'this replica stopped, or replaced its state, before it had learned the result: the write may ' +
+      'have been applied',
   ],
   leaderLost: [
     'leader_lost',

@@ -69,6 +69,7 @@ const KINDS = {
   closing: [503, 'The replica is shutting down'],
   disk_full: [507, 'The disks are nearly full'],
   timed_out: [504, 'The request timed out; it may still be applied'],
+  interrupted: [504, 'The replica was interrupted; the request may have been applied'],
   leader_lost: [504, 'The leader did not answer; the request may have been applied'],
   stepped_down: [504, 'The leader stepped down; the request may still be applied'],
 } as const satisfies Record<string, readonly [number, string]>;

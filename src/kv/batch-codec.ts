@@ -1,17 +1,29 @@
 /**
  * The bytes of a batch, which carries the client commands of one slot in order:
  *
- *   format (1 byte)  number of commands  then for each command: length  bytes
+ *   format (1 byte)  [round  leader]  number of commands  then for each command: length  bytes
+ *
+ * Format 2 has the ballot in which the batch was first proposed (replica/writes/stamp.ts). Format 1,
+ * which clusters below level 4 write, has none.
  */
 import { ByteReader, ByteWriter, countLength } from './bytes.ts';
 
-const FORMAT = 1;
+const PLAIN = 1;
+const STAMPED = 2;
 
-export function encodeBatch(commands: readonly Uint8Array[]): Uint8Array {
+export interface BatchBallot {
+  readonly round: number;
+  readonly leader: number;
+}
+
+export function encodeBatch(commands: readonly Uint8Array[], ballot?: BatchBallot): Uint8Array {
+  const counts = ballot === undefined ? [] : [ballot.round, ballot.leader];
   let length = batchOverhead(commands.length);
+  for (const count of counts) length += countLength(count);
   for (const command of commands) length += batchedLength(command.length);
   const writer = new ByteWriter(length);
-  writer.writeByte(FORMAT);
+  writer.writeByte(ballot === undefined ? PLAIN : STAMPED);
+  for (const count of counts) writer.writeCount(count);
   writer.writeCount(commands.length);
   for (const command of commands) {
     writer.writeCount(command.length);
@@ -23,8 +35,7 @@ export function encodeBatch(commands: readonly Uint8Array[]): Uint8Array {
 /** Throws if the bytes are malformed. The commands are views of the given bytes, not copies. */
 export function decodeBatch(bytes: Uint8Array): readonly Uint8Array[] {
   const reader = new ByteReader(bytes, 'batch');
-  const format = reader.readByte();
-  if (format !== FORMAT) reader.refuse(`unknown format ${format}`);
+  readBallot(reader);
   const commands: Uint8Array[] = [];
   for (let left = reader.readCount(); left > 0; left -= 1) {
     commands.push(reader.readBytes(reader.readCount()));
@@ -33,7 +44,19 @@ export function decodeBatch(bytes: Uint8Array): readonly Uint8Array[] {
   return commands;
 }
 
-/** Size of a batch without its commands. */
+/** The ballot in which the batch was first proposed; `undefined` if it does not say. */
+export function ballotOfBatch(bytes: Uint8Array): BatchBallot | undefined {
+  return readBallot(new ByteReader(bytes, 'batch'));
+}
+
+function readBallot(reader: ByteReader): BatchBallot | undefined {
+  const format = reader.readByte();
+  if (format === PLAIN) return undefined;
+  if (format !== STAMPED) reader.refuse(`unknown format ${format}`);
+  return { round: reader.readCount(), leader: reader.readCount() };
+}
+
+/** Size of a batch without its ballot and its commands. */
 export function batchOverhead(commands: number): number {
   return 1 + countLength(commands);
 }

@@ -12,6 +12,7 @@
 import { accept } from './acceptor.ts';
 import { assert } from './assert.ts';
 import { type Ballot, isSame, type ReplicaId } from './ballot.ts';
+import { CALM_CLUSTER, levelOf } from './cluster-level.ts';
 import { clusterTimeMs, noteStamp, startClusterTime } from './cluster-time.ts';
 import { type Command, commandBytes, type Proposal, type Slot } from './command.ts';
 import { type CoreState, FORGOTTEN, type InFlight, type Leader } from './core-state.ts';
@@ -190,11 +191,22 @@ export function receiveAccepted(turn: Turn, from: ReplicaId, message: Accepted):
 /** Hands on chosen slots in order. A slot waits until all slots before it are chosen. */
 function advanceLeader(turn: Turn, role: Leader): void {
   const { learner } = turn.core;
+  const before = learner.chosenUpTo;
   while (role.inFlight.get(learner.chosenUpTo + 1)?.chosen === true) {
     chooseNext(turn);
     forget(role, learner.chosenUpTo);
   }
+  if (learner.chosenUpTo > before) announceIfAwaited(turn, role, before);
   startReadRound(turn, role);
+}
+
+/** Clients wait for these two moments, so they are not left to the next heartbeat. */
+function announceIfAwaited(turn: Turn, role: Leader, before: Slot): void {
+  const { learner, membership } = turn.core;
+  const isNoopChosen = before < role.firstOwnSlot && role.firstOwnSlot <= learner.chosenUpTo;
+  // Followers submit the old leader's writes again once they have applied this leader's `NOOP`.
+  if (isNoopChosen && levelOf(membership) >= CALM_CLUSTER) sendHeartbeats(turn, role);
+  if (role.transfer !== undefined) offerLeadership(turn, role, role.transfer.to);
 }
 
 export function tickLeader(turn: Turn, role: Leader, diskStalled: boolean): void {
@@ -282,12 +294,16 @@ function tickTransfer(turn: Turn, role: Leader): void {
     role.transfer = undefined;
     return;
   }
-  const isSettled = role.inFlight.size === 0;
-  if (isSettled && handOver.ticks % core.limits.heartbeatTicks === 0) {
-    const { epoch } = core.membership;
-    sendHeartbeats(turn, role);
-    const { chosenUpTo } = core.learner;
-    sendNow(turn, handOver.to, { type: 'takeOver', epoch, ballot: role.ballot, chosenUpTo });
-  }
+  if (handOver.ticks % core.limits.heartbeatTicks === 0) offerLeadership(turn, role, handOver.to);
   handOver.ticks += 1;
+}
+
+/** Waits until all proposals are chosen, so that the successor inherits nothing. */
+function offerLeadership(turn: Turn, role: Leader, to: ReplicaId): void {
+  const { core } = turn;
+  if (role.inFlight.size > 0) return;
+  const { epoch } = core.membership;
+  const { chosenUpTo } = core.learner;
+  sendHeartbeats(turn, role);
+  sendNow(turn, to, { type: 'takeOver', epoch, ballot: role.ballot, chosenUpTo });
 }

@@ -12,6 +12,7 @@ export type Incarnation = string;
 
 /** From 1. Each epoch has one membership. */
 export type Epoch = number;
+export const FIRST_EPOCH: Epoch = 1;
 
 /** A `joining` member has no vote yet. The leader makes it a voter once it has caught up. */
 export type MemberRole = 'voter' | 'nonVoting' | 'joining';

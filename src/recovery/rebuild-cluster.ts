@@ -89,7 +89,11 @@ async function takeOver(
   const replay = await openReplay({ ...target, firstLevel });
   // Without the damaged records a command may have a different effect, as after a lost slot.
   if (leftOut !== undefined) await replay.pass(evidence.appliedUpTo, true);
-  for (const { taken, upTo, verdict } of steps) {
+  let reached = evidence.epoch;
+  for (const { epoch, taken, upTo, verdict } of steps) {
+    if (verdict !== 'certain') replay.doubt();
+    if (epoch > reached) await replay.passStop();
+    reached = taken?.vote.membership?.epoch ?? epoch;
     if (taken === undefined) await replay.pass(upTo, verdict === 'lost');
     else await replay.apply(upTo, commandOf(taken, survivors));
   }

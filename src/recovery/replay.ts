@@ -4,6 +4,7 @@
  * the old replica; the new cluster is made from it afterwards.
  */
 import { readAccess } from '../kv/access/access-records.ts';
+import { ZERO_BALLOT } from '../paxos/ballot.ts';
 import type { Command, Slot } from '../paxos/command.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import { Applier } from '../replica/applier.ts';
@@ -21,6 +22,7 @@ import {
 import { META_KEY } from '../storage/state/state-records.ts';
 import { openStateStore } from '../storage/state/state-recovery.ts';
 import type { StateStore } from '../storage/state/state-store.ts';
+import { RepeatedWrites } from './repeated-writes.ts';
 
 export interface ReplayOptions {
   readonly database: Database;
@@ -40,6 +42,7 @@ export class Replay {
   readonly #options: ReplayOptions;
   #store: StateStore;
   #applier: Applier;
+  #repeated: RepeatedWrites | undefined;
   /** Resolves the call for the slot that is being applied. */
   #applied: () => void = () => undefined;
   #failed: (error: Error) => void = () => undefined;
@@ -50,12 +53,17 @@ export class Replay {
     this.#applier = this.#applierOf(store);
   }
 
+  /** From now on, the slots may differ from those that the old cluster applied. */
+  doubt(): void {
+    this.#repeated ??= new RepeatedWrites();
+  }
+
   /** Applies the next slot. Rejects if the copy cannot be read or written. */
   async apply(slot: Slot, command: Command): Promise<void> {
     await new Promise<void>((resolve, reject) => {
       this.#applied = resolve;
       this.#failed = reject;
-      this.#applier.push(slot, command);
+      this.#applier.push(slot, this.#repeated?.without(command, this.#store.ballot) ?? command);
       this.#applier.run();
     });
     if (this.#store.pendingBytes >= flushBytes) await this.#flush();
@@ -68,10 +76,18 @@ export class Replay {
   async pass(upTo: Slot, isLost: boolean): Promise<void> {
     const meta = await this.finish();
     const revision = meta.revision + (isLost ? REVISION_GAP : 0);
+    await this.#continueFrom({ ...metaAt(meta, revision), appliedUpTo: upTo });
+  }
+
+  /** Ballots start again in each epoch, also if the stop that began it is lost. */
+  async passStop(): Promise<void> {
+    await this.#continueFrom({ ...(await this.finish()), ballot: ZERO_BALLOT });
+  }
+
+  async #continueFrom(meta: StateMeta): Promise<void> {
     const { database, identity } = this.#options;
     await new Promise<void>((resolve, reject) => {
-      const passed = writeMeta(identity, { ...metaAt(meta, revision), appliedUpTo: upTo });
-      database.write([passed], { sync: true }, settle(resolve, reject));
+      database.write([writeMeta(identity, meta)], { sync: true }, settle(resolve, reject));
     });
     this.#store = await openStore(this.#options);
     this.#applier = this.#applierOf(this.#store);

@@ -15,7 +15,7 @@ import type { Answer } from '../kv/answer.ts';
 import { type CommandLimits, commandSteps, plainOperation } from '../kv/apply-command.ts';
 import { applyToKey } from '../kv/apply.ts';
 import type { Applying, RangeRead, View, Write } from '../kv/apply-context.ts';
-import { decodeBatch } from '../kv/batch-codec.ts';
+import { ballotOfBatch, decodeBatch } from '../kv/batch-codec.ts';
 import { decodeCommand } from '../kv/command-codec.ts';
 import type { CommandId } from '../kv/command-id.ts';
 import { type DeferredWrites, NO_DEFERRED_WRITES, withDeferred } from '../kv/deferred-writes.ts';
@@ -25,11 +25,11 @@ import { mergeKeys } from '../kv/merge-keys.ts';
 import type { ClientCommand } from '../kv/operation.ts';
 import { KEY_BYTES, Pace, type Pausable } from '../kv/pausable.ts';
 import { isSystemKey } from '../kv/system-records.ts';
-import { unreachable } from '../paxos/assert.ts';
-import type { Ballot } from '../paxos/ballot.ts';
+import { type Ballot, isHigher } from '../paxos/ballot.ts';
 import type { Command, Slot } from '../paxos/command.ts';
 import { type Level, levelOf, WAITING_ANSWERS } from '../paxos/cluster-level.ts';
 import type { Membership } from '../paxos/membership.ts';
+import { ballotAfter } from './writes/stamp.ts';
 
 /** What the applier needs of the state store. */
 export interface AppliedStore {
@@ -295,8 +295,7 @@ export class Applier {
     const { store, onAnswer, onApplied } = this.#options;
     const { slot, command } = chosen;
     const work = new SlotWork(command, store, this.#access);
-    const commands = command.type === 'batch' ? decodeBatch(command.bytes) : [];
-    for (const bytes of commands) {
+    for (const bytes of commandsToApply(command, store.ballot)) {
       yield 'command';
       const decoded = decodeCommand(bytes);
       if (isForbidden(work.access, decoded)) {
@@ -310,18 +309,25 @@ export class Applier {
     }
     const { isCompaction, noted, revisions } = work;
     const change = { slot, timeMs: command.timeMs, revisions, noted, isCompaction };
-    yield* store.applySteps({ ...change, ...stateOf(command) });
+    const ballot = ballotAfter(store.ballot, command, this.#level);
+    const next = command.type === 'stop' ? { membership: command.membership } : {};
+    yield* store.applySteps({ ...change, ballot, ...next });
     this.#access = work.access;
     for (const { id, answer } of work.answers) onAnswer(id, slot, answer);
     onApplied(slot, work.system);
   }
 
-  *#applyCommand(work: SlotWork, command: ClientCommand): Generator<Pause, void, void> {
-    const { firstLevel, limits, store } = this.#options;
-    const { revision, timeMs } = work;
+  /** The level of the next slot. */
+  get #level(): Level {
+    const { firstLevel, store } = this.#options;
     const { membership } = store.epoch;
-    const level = membership === undefined ? firstLevel : levelOf(membership);
-    const waits = level >= WAITING_ANSWERS ? { deferredAnswers: work.waiting.answers } : {};
+    return membership === undefined ? firstLevel : levelOf(membership);
+  }
+
+  *#applyCommand(work: SlotWork, command: ClientCommand): Generator<Pause, void, void> {
+    const { limits, store } = this.#options;
+    const { revision, timeMs } = work;
+    const waits = this.#level >= WAITING_ANSWERS ? { deferredAnswers: work.waiting.answers } : {};
     const moment = { id: command.id, revision, timeMs, ballot: store.ballot, ...waits };
     const { answer, deferred, writes } = yield* withScans(work, (view) => {
       return commandSteps(view, command, moment, limits);
@@ -389,16 +395,12 @@ function keysOf(
   return read.keys.slice(0, limit);
 }
 
-/** The ballot of the leader, or the next membership, if this command names one. */
-function stateOf(command: Command): { ballot?: Ballot; membership?: Membership } {
-  switch (command.type) {
-    case 'noop':
-      return { ballot: command.ballot };
-    case 'stop':
-      return { membership: command.membership };
-    case 'batch':
-      return {};
-    default:
-      return unreachable(command);
-  }
+/**
+ * None if the batch is void: a later leader has announced itself, and its commands may have been
+ * submitted again (writes/stamp.ts). A batch is only ever chosen in the epoch of its ballot.
+ */
+export function commandsToApply(command: Command, mark: Ballot): readonly Uint8Array[] {
+  if (command.type !== 'batch') return [];
+  const ballot = ballotOfBatch(command.bytes);
+  return ballot !== undefined && isHigher(mark, ballot) ? [] : decodeBatch(command.bytes);
 }

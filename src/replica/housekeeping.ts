@@ -16,6 +16,7 @@ import type { PendingWrites } from './writes/pending-writes.ts';
 import type { Clock, Scheduler } from './ports.ts';
 import type { Promotion } from './membership/promotion.ts';
 import type { ReadLease } from './reads/read-lease.ts';
+import { sweepRequests } from './request-sweep.ts';
 
 export interface HousekeepingOptions {
   readonly loop: Loop;
@@ -189,15 +190,11 @@ export class Housekeeping {
     return role.name !== 'leader' || role.heartbeatIn === limits.heartbeatTicks;
   }
 
-  /** Ends requests that are past their deadlines, and all requests if there is no leader. */
   #sweep(nowMs: number): void {
-    const { limits, loop, peers, reads, writes } = this.#options;
+    const { loop, peers } = this.#options;
     this.#sweptAtMs = nowMs;
-    writes.expire(nowMs);
-    reads.expire(nowMs);
-    if (peers.leaderlessMs(loop.core, nowMs) <= limits.noLeaderMs) return;
-    writes.refuse('noLeader', 'all');
-    reads.refuseAll('noLeader');
+    const leaderlessMs = peers.leaderlessMs(loop.core, nowMs);
+    sweepRequests(this.#options, loop.core, { leaderlessMs, nowMs });
   }
 
   #sendStatus(nowMs: number): void {

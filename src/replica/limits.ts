@@ -42,7 +42,7 @@ export interface ReplicaLimits {
   readonly pendingReads: number;
   /** A leader steps down if a disk operation takes longer than this. */
   readonly diskTimeoutMs: number;
-  /** Requests are refused at once when there has been no leader for this long. */
+  /** Requests that require a leader are refused when there has been none for this long. */
   readonly noLeaderMs: number;
   readonly requestSweepMs: number;
   readonly statusMs: number;

@@ -26,7 +26,16 @@ export type NotDoneReason =
 export type WriteOutcome =
   | { readonly type: 'applied'; readonly slot: Slot; readonly answer: Answer }
   | { readonly type: 'notApplied'; readonly reason: NotDoneReason }
-  | { readonly type: 'unknown'; readonly reason: 'deadline' | 'leaderLost' | 'steppedDown' };
+  | { readonly type: 'unknown'; readonly reason: UnknownReason };
+
+/** Why nobody can say whether a write was applied, or still will be. */
+export type UnknownReason =
+  | 'deadline'
+  /** This replica stopped, or replaced its state, before it had applied the write. */
+  | 'interrupted'
+  /** Only below level 4 (writes/stamp.ts). */
+  | 'leaderLost'
+  | 'steppedDown';
 
 export interface Granted {
   readonly type: 'granted';
@@ -51,6 +60,11 @@ export interface WriteOptions {
   readonly by?: Sender | undefined;
   /** Whether the client wants a trace of this write. */
   readonly trace?: boolean | undefined;
+  /**
+   * The client would rather try another replica than wait for its deadline at one that has had no
+   * leader for `noLeaderMs`.
+   */
+  readonly requiresLeader?: boolean | undefined;
 }
 
 /** `trace` is present if one was requested, there was room for it, and the write got a slot. */
@@ -66,6 +80,8 @@ export interface ReadOptions {
   readonly minRevision?: number;
   /** The time left for the request, in ms. */
   readonly deadlineMs: number;
+  /** As for a write. */
+  readonly requiresLeader?: boolean | undefined;
 }
 
 export type TransferOutcome =

@@ -28,6 +28,7 @@ import { Applier } from './applier.ts';
 import { Divergence } from './divergence.ts';
 import { DiskPressure } from './disk-pressure.ts';
 import { DiskWaits } from './disk-stalls.ts';
+import { waitsForLeader } from './request-sweep.ts';
 import { Expiry } from './writes/expiry.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { newestLevelOf } from './membership/level-versions.ts';
@@ -127,6 +128,7 @@ export class Replica {
       onAnswer: (id, slot, answer) => this.#writes.applied(id, slot, answer),
       onApplied: (upTo, system) => {
         this.#appliedAtMs = clock.nowMs();
+        this.#proposer.onApplied();
         for (const key of system) this.#expiry.wrote(key);
         this.divergence.applied(upTo, store.hash);
         this.#loop.input({ type: 'applied', upTo });
@@ -180,7 +182,8 @@ export class Replica {
   /** Orders an operation. `done` is called once, with the outcome. */
   write(operation: Operation, options: WriteOptions, done: WriteDone): void {
     const isTooMuch = grows(operation) && this.diskPressure.isGrowthRefused;
-    const reason = this.#refusal() ?? (isTooMuch ? 'diskFull' : this.#levelRefusal(operation));
+    const reason =
+      this.#refusal(options) ?? (isTooMuch ? 'diskFull' : this.#levelRefusal(operation));
     if (reason !== undefined) return done({ type: 'notApplied', reason });
     this.#proposer.add(operation, options, done);
     this.#loop.wake();
@@ -201,18 +204,19 @@ export class Replica {
   }
 
   #grantRead(options: ReadOptions, done: (grant: ReadGrant) => void): void {
-    const { level, minRevision = 0 } = options;
-    const reason = this.#refusal();
+    const { level, minRevision = 0, requiresLeader } = options;
+    const reason = this.#refusal(options);
     const isAllowed = level === 'local' && reason !== 'closing' && reason !== 'removed';
     if (reason !== undefined && !isAllowed) return done({ type: 'refused', reason });
     const deadlineAtMs = this.#options.clock.nowMs() + options.deadlineMs;
+    const request = { minRevision, deadlineAtMs, requiresLeader };
     if (level === 'local') {
       const settle = this.peers.withStaleness(this.#loop, done);
-      return this.#reads.addLocal({ level, minRevision, deadlineAtMs, settle });
+      return this.#reads.addLocal({ ...request, level, settle });
     }
     const grant = level === 'lease' ? this.readLease.grant(minRevision) : undefined;
     if (grant !== undefined) return done(grant);
-    this.#reads.add({ level: 'linearizable', minRevision, deadlineAtMs, settle: done });
+    this.#reads.add({ ...request, level: 'linearizable', settle: done });
     this.#loop.wake();
   }
 
@@ -243,9 +247,9 @@ export class Replica {
     const from = sender.id;
     switch (message.type) {
       case 'forward':
-        return this.#proposer.receiveForward(from, message, nowMs);
+        return this.#proposer.forwarding.receiveForward(from, message, nowMs);
       case 'forwarded':
-        return this.#proposer.receiveForwarded(from, message);
+        return this.#proposer.forwarding.receiveForwarded(from, message);
       case 'trace':
         return this.#proposer.traces.receiveTrace(from, message);
       case 'traced':
@@ -262,10 +266,7 @@ export class Replica {
   }
 
   onLinkClosed(peer: ReplicaId): void {
-    this.#loop.post(() => {
-      this.#writes.lost(peer, 'leaderLost');
-      this.#loop.input({ type: 'linkClosed', peer });
-    });
+    this.#loop.post(() => this.#loop.input({ type: 'linkClosed', peer }));
   }
 
   /** `by`: the replica that asks; `undefined` if it can read everything. */
@@ -328,6 +329,11 @@ export class Replica {
     return { requests: this.#writes.size, reads: this.#reads.size };
   }
 
+  /** How often a write of this replica's clients went to another leader, because its own had gone. */
+  get resubmittedWrites(): number {
+    return this.#writes.resubmitted;
+  }
+
   /**
    * Refuses new requests from now on. Requests that are already waiting still get their answers.
    */
@@ -339,9 +345,8 @@ export class Replica {
   close(why: NotDoneReason = 'closing'): void {
     this.#isClosing = true;
     this.#stopTicks();
-    this.#writes.refuse(why, 'all');
-    this.#writes.lostAll();
-    this.#reads.refuseAll(why);
+    this.#writes.close(why);
+    this.#reads.refuse(why, () => true);
     this.#loop.stop();
     this.#proposer.traces.close();
     this.leadershipTransfer.close();
@@ -362,6 +367,7 @@ export class Replica {
 
   #onRole(change: RoleChange): void {
     this.#proposer.onRole(change);
+    this.#reads.onLeaderChanged();
     this.leadershipTransfer.onRole(change);
     this.change.onRole(change);
     this.#options.observe({ ...change, type: 'role' });
@@ -385,9 +391,10 @@ export class Replica {
   }
 
   /** Why new requests are refused at the moment; `undefined` if they are accepted. */
-  #refusal(): NotDoneReason | undefined {
+  #refusal(request: WriteOptions | ReadOptions): NotDoneReason | undefined {
     if (this.#isClosing || this.#loop.isStopped) return 'closing';
     if (!this.core.isNamed) return 'removed';
+    if (waitsForLeader(this.core, request)) return undefined;
     const { clock, limits } = this.#options;
     const leaderlessMs = this.peers.leaderlessMs(this.#loop.core, clock.nowMs());
     return leaderlessMs > limits.noLeaderMs ? 'noLeader' : undefined;

@@ -313,6 +313,7 @@ describe('outcomes', () => {
     [{ type: 'notApplied', reason: 'notReady' }, 503, 'not_ready', 'not_applied', true],
     [{ type: 'notApplied', reason: 'closing' }, 503, 'closing', 'not_applied', true],
     [{ type: 'unknown', reason: 'deadline' }, 504, 'timed_out', 'unknown', false],
+    [{ type: 'unknown', reason: 'interrupted' }, 504, 'interrupted', 'unknown', false],
     [{ type: 'unknown', reason: 'leaderLost' }, 504, 'leader_lost', 'unknown', false],
     [{ type: 'unknown', reason: 'steppedDown' }, 504, 'stepped_down', 'unknown', false],
   ] as const)('%j answers %i %s', async (planned, status, code, outcome, retryable) => {

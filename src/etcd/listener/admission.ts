@@ -143,7 +143,7 @@ function refusalOf(port: PortContext, { method, needsLeader }: CallHead): Failur
   if (status === undefined) return isPatient ? FAILURES.starting : FAILURES.noLeader;
   if (status.level < EXTENDED_OPERATIONS) return FAILURES.levelTooLow;
   if (replica.isRemoved()) return FAILURES.removed;
-  const lacksLeader = needsLeader && !isPatient && status.leaderRound === undefined;
+  const lacksLeader = needsLeader && status.leaderRound === undefined && port.isLongLeaderless;
   return lacksLeader ? FAILURES.noLeader : undefined;
 }
 

@@ -83,7 +83,8 @@ export class WatchStream implements StreamListener<Received<'WatchRequest'>> {
   #catchUp(done: (revision: number) => void): void {
     const call = this.#call;
     const { replica } = call;
-    replica.read({ level: 'linearizable', deadlineMs: call.deadlineMs }, (grant) => {
+    const { deadlineMs } = call;
+    replica.read({ level: 'linearizable', deadlineMs, requiresLeader: true }, (grant) => {
       if (grant.type === 'granted') return done(grant.revision);
       if (grant.reason === 'noLeader') return done(replica.store.revision);
       // Go clients give their watches up at any other code, and at the text "no leader".

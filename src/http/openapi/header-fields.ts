@@ -52,7 +52,8 @@ export const REQUEST_FIELDS = {
   },
   Prefer: {
     about:
-      '`redirect`: a follower answers with a 307 to the leader. `wait=30`: a conditional ' +
+      '`redirect`: a follower answers with a 307 to the leader. `require-leader`: a replica that ' +
+      'has had no leader for a second refuses at once. `wait=30`: a conditional ' +
       'GET waits up to 30 seconds for a change. Unknown preferences are ignored.',
     schema: TEXT,
   },

@@ -6,6 +6,7 @@ import { Problem } from '../problem.ts';
 import { parseDuration, parseWhole } from './numbers-and-durations.ts';
 import { invalid, type Query, type READ_PARAMETERS } from './query.ts';
 import { quoteBytes, wrongHeader } from './quoting.ts';
+import { prefersLeader } from './prefer-header.ts';
 
 export interface ConsistencyOptions extends ReadOptions {
   /** Older data is refused. */
@@ -33,7 +34,8 @@ export function parseReadOptions(
   const maxStalenessMs = parseMaxStaleness(exchange.headers.maxStaleness);
   if (maxStalenessMs instanceof Problem) return maxStalenessMs;
   const field = exchange.headers.minRevision;
-  if (field === undefined) return { level, deadlineMs, maxStalenessMs };
+  const requiresLeader = prefersLeader(exchange);
+  if (field === undefined) return { level, deadlineMs, maxStalenessMs, requiresLeader };
   const minRevision = parseWhole(field);
   if (minRevision === undefined) {
     return new Problem(
@@ -41,7 +43,7 @@ export function parseReadOptions(
       wrongHeader('Min-Revision', 'a revision such as 17', field),
     );
   }
-  return { level, deadlineMs, maxStalenessMs, minRevision };
+  return { level, deadlineMs, maxStalenessMs, requiresLeader, minRevision };
 }
 
 /** Infinite if the header is absent. */

@@ -1,11 +1,13 @@
 /**
- * `Prefer` (RFC 7240): `redirect` asks a follower to redirect to the leader, and `wait=30` lets a
- * read wait up to 30 seconds for a change. Other preferences are ignored, as the standard requires.
+ * `Prefer` (RFC 7240): `redirect` asks a follower to redirect to the leader, `require-leader` asks a
+ * replica without a leader not to wait for one, and `wait=30` lets a read wait up to 30 seconds for a
+ * change. Other preferences are ignored, as the standard requires.
  */
 import type { HttpExchange } from '../http-exchange.ts';
 import { Problem } from '../problem.ts';
 
 const REDIRECT = /(?:^|,)[ \t]*redirect[ \t]*(?:[;,]|$)/i;
+const REQUIRE_LEADER = /(?:^|,)[ \t]*require-leader[ \t]*(?:[;,]|$)/i;
 const WAIT = /(?:^|,)[ \t]*wait[ \t]*(?:=[ \t]*([^;,]*))?(?:[;,]|$)/i;
 const SECONDS = /^(?:"(\d{1,9})"|(\d{1,9}))[ \t]*$/;
 const MS_PER_S = 1000;
@@ -26,6 +28,10 @@ export function redirectsToLeader(exchange: HttpExchange): boolean {
     '',
   );
   return true;
+}
+
+export function prefersLeader({ headers: { prefer } }: HttpExchange): boolean {
+  return prefer !== undefined && REQUIRE_LEADER.test(prefer);
 }
 
 /** At most `maxMs`; 0 if the client does not want to wait. */

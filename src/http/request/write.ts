@@ -18,6 +18,7 @@ import type { HttpLimits } from '../limits.ts';
 import { type Done, replyOf } from '../outcome.ts';
 import { Problem } from '../problem.ts';
 import type { Query, WRITE_PARAMETERS } from './query.ts';
+import { prefersLeader } from './prefer-header.ts';
 
 /** Options of any write. */
 export interface WriteOptions {
@@ -60,24 +61,25 @@ export function write(
       if (reply.type === 'refused') refuse(exchange, reply.problem, reply.revision);
       else done(reply.answer, idempotency);
     };
+  const by = exchange.sender;
+  const requiresLeader = prefersLeader(exchange);
   if (idempotencyKey === undefined) {
-    const options = { deadlineMs, once: undefined, fence, by: exchange.sender, trace };
+    const options = { deadlineMs, once: undefined, fence, by, trace, requiresLeader };
     context.replica.write(operation, options, answerFor(undefined));
     return;
   }
   const startedAtMs = context.clock.nowMs();
-  const by = exchange.sender;
   const owner = by ?? tokenOf(context.access, exchange.request);
   const key = keyOfOwner(idempotencyKey, owner?.name);
   const [idempotency, previousForm] = idempotencyKeysOf(exchange, key, body);
   context.replica.write(
     operation,
-    { deadlineMs, once: idempotency, fence, by, trace },
+    { deadlineMs, once: idempotency, fence, by, trace, requiresLeader },
     (outcome, steps) => {
       const isMismatch = outcome.type === 'applied' && outcome.answer.type === 'onceMismatch';
       if (!isMismatch || previousForm === undefined) return answerFor(idempotency)(outcome, steps);
       const leftMs = Math.max(1, deadlineMs - (context.clock.nowMs() - startedAtMs));
-      const options = { deadlineMs: leftMs, once: previousForm, fence, by, trace };
+      const options = { deadlineMs: leftMs, once: previousForm, fence, by, trace, requiresLeader };
       context.replica.write(operation, options, answerFor(previousForm));
     },
   );

@@ -120,6 +120,7 @@ export const NOT_DONE = [
 /** The write may have been applied. */
 export const OUTCOME_UNKNOWN = [
   'timed_out',
+  'interrupted',
   'leader_lost',
   'stepped_down',
 ] as const satisfies Codes;

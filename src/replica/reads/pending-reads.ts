@@ -16,6 +16,7 @@ export interface ReadRequest {
   readonly deadlineAtMs: number;
   /** Returned with the grant. */
   readonly level: 'linearizable' | 'local';
+  readonly requiresLeader?: boolean | undefined;
   readonly settle: (grant: ReadGrant) => void;
 }
 
@@ -108,6 +109,13 @@ export class PendingReads {
     this.#round = undefined;
   }
 
+  /** The old leader may never answer, so the round begins again, at once. */
+  onLeaderChanged(): void {
+    if (this.#round !== undefined) this.refused(this.#round.nonce);
+    this.#pausedUntilMs = 0;
+    this.#patience = 1;
+  }
+
   /**
    * Repeats a round whose answer did not arrive. The time to wait doubles with each repetition.
    * Otherwise no round would ever succeed on a slow network, because late answers are ignored.
@@ -135,15 +143,12 @@ export class PendingReads {
     }
   }
 
-  expire(nowMs: number): void {
-    this.#refuseWhere((request) => request.deadlineAtMs <= nowMs, 'deadline');
+  /** `reason`: why a request may still be waiting. */
+  expire(nowMs: number, reason: 'deadline' | 'noLeader'): void {
+    this.refuse(reason, (request) => request.deadlineAtMs <= nowMs);
   }
 
-  refuseAll(reason: NotDoneReason): void {
-    this.#refuseWhere(() => true, reason);
-  }
-
-  #refuseWhere(isRefused: (request: ReadRequest) => boolean, reason: NotDoneReason): void {
+  refuse(reason: NotDoneReason, isRefused: (request: ReadRequest) => boolean): void {
     const refused: ReadRequest[] = [];
     const keep = (request: ReadRequest): boolean => {
       if (isRefused(request)) refused.push(request);

@@ -64,6 +64,17 @@ export class TracedWrite {
     this.#chosenUs ??= this.#nowUs();
   }
 
+  /** The attempt came to nothing. The trace is that of the next one. */
+  restart(): void {
+    this.#held.clear();
+    this.#accepted.clear();
+    this.#place = undefined;
+    this.#sync = undefined;
+    this.#chosenUs = undefined;
+    this.#forwardedUs = undefined;
+    this.#leaderTrace = undefined;
+  }
+
   /** The command is sent on to the leader. */
   forward(): void {
     this.#forwardedUs = this.#nowUs();

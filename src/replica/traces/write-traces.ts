@@ -98,33 +98,39 @@ export class WriteTraces implements StepWatcher {
     if (core.role.name !== 'leader') return;
     if (input.type === 'propose') this.#awaitSync(core, core.role.nextSlot - 1);
     const handedOn = effects.flatMap((effect) => (effect.type === 'chosen' ? [effect.slot] : []));
-    for (const [slot, writes] of this.#bySlot) {
+    for (const slot of this.#bySlot.keys()) {
       const isChosen = handedOn.includes(slot) || core.role.inFlight.get(slot)?.chosen === true;
-      if (isChosen) for (const write of writes) write.chosen();
+      if (isChosen) for (const write of this.#in(slot)) write.chosen();
     }
   }
 
   #awaitSync(core: CoreState, slot: Slot): void {
     const { commit } = this.#options.loop;
     commit.hold(core.writes, () => {
-      for (const write of this.#bySlot.get(slot) ?? []) {
-        write.durable(core.self, commit.lastStartedAtMs);
-      }
+      for (const write of this.#in(slot)) write.durable(core.self, commit.lastStartedAtMs);
     });
   }
 
+  /** The writes whose present attempt is in this slot. */
+  #in(slot: Slot): readonly TracedWrite[] {
+    return (this.#bySlot.get(slot) ?? []).filter(({ place }) => place?.slot === slot);
+  }
+
   #at(slot: Slot, ballot: Ballot): readonly TracedWrite[] {
-    const writes = this.#bySlot.get(slot) ?? [];
-    return writes.filter(({ place }) => place !== undefined && isSame(place.ballot, ballot));
+    return this.#in(slot).filter(
+      ({ place }) => place !== undefined && isSame(place.ballot, ballot),
+    );
   }
 
   #end(write: TracedWrite): void {
     this.#open.delete(write);
-    const { place } = write;
-    if (place === undefined) return;
-    const left = (this.#bySlot.get(place.slot) ?? []).filter((one) => one !== write);
-    if (left.length > 0) this.#bySlot.set(place.slot, left);
-    else this.#bySlot.delete(place.slot);
+    if (this.#bySlot.size === 0) return;
+    // A write that was submitted again may be in several slots.
+    for (const slot of this.#bySlot.keys()) {
+      const left = (this.#bySlot.get(slot) ?? []).filter((one) => one !== write);
+      if (left.length > 0) this.#bySlot.set(slot, left);
+      else this.#bySlot.delete(slot);
+    }
     if (this.#bySlot.size === 0) this.#options.stepWatchers.remove(this);
   }
 }

@@ -1,9 +1,11 @@
 /**
- * Accepts each forwarded command only once. The network may repeat messages, even much later. So a
- * `forward` message names the ballot of the leader that it is meant for, and a leader ignores those
- * of other ballots. Within its ballot, it remembers which command ids it has accepted.
+ * Accepts each forwarded command only once in a ballot. The sender repeats a `forward` that gets no
+ * answer, and the network may repeat messages, even much later. So a `forward` names the ballot of
+ * the leader that it is meant for, and a leader ignores those of other ballots. Within its ballot,
+ * it remembers which command ids it has accepted, and which of them it has refused.
  */
 import type { CommandId } from '../../kv/command-id.ts';
+import type { NotDoneReason } from '../outcomes.ts';
 
 /** How many commands of one sender are remembered. Older ones count as repeated. */
 const REMEMBERED = 65_536;
@@ -17,10 +19,22 @@ interface Taken {
 
 export class ForwardFilter {
   readonly #taken = new Map<string, Taken>();
+  readonly #refused = new Map<CommandId, NotDoneReason>();
 
   /** Call it in a new ballot, which ignores the messages of earlier ballots anyway. */
   clear(): void {
     this.#taken.clear();
+    this.#refused.clear();
+  }
+
+  /** Keeps a refusal in case it is lost. Unlike a result, the sender cannot find it in the log. */
+  refuse(id: CommandId, reason: NotDoneReason): void {
+    if (this.#refused.size >= REMEMBERED) this.#refused.clear();
+    this.#refused.set(id, reason);
+  }
+
+  refusalOf(id: CommandId): NotDoneReason | undefined {
+    return this.#refused.get(id);
   }
 
   /** True the first time. False for a repeated command, and for one that is too old to tell. */

@@ -3,20 +3,30 @@
  * leader. An answer finds its request by command id, never by slot, because another command may be
  * chosen in that slot.
  *
- * A command is forwarded at most once and gets a slot at most once. Every request ends exactly
- * once: as `applied`; as `notApplied`, but only if it never left this replica and never got a slot;
- * or as `unknown`.
+ * A command has at most one attempt under way, and is submitted again only when that one can never
+ * be applied (stamp.ts). Every request ends exactly once: as `applied`; as `notApplied`, but only if
+ * no attempt is under way; or as `unknown`.
  */
 import type { Answer } from '../../kv/answer.ts';
 import type { CommandId } from '../../kv/command-id.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
-import type { WriteTrace } from '../../transport/write-trace.ts';
 import type { NotDoneReason, WriteOutcome } from '../outcomes.ts';
 import type { TracedWrite } from '../traces/traced-write.ts';
+import { isBelow, type Stamp } from './stamp.ts';
 
 /** The queue drops the entries before its head when there are this many. */
 const COMPACT_AFTER = 1024;
+
+/** A command has left for a leader, or for this replica's own log. */
+export interface Attempt {
+  readonly to: ReplicaId | 'log';
+  /** `undefined` below level 4, where a command has only one attempt. */
+  readonly stamp: Stamp | undefined;
+  /** When it was last sent, and how often it was repeated within its ballot. */
+  readonly sentAtMs: number;
+  readonly repeats: number;
+}
 
 export interface PendingWrite {
   readonly id: CommandId;
@@ -26,15 +36,16 @@ export interface PendingWrite {
   /** The peer that forwarded the request. Such a request is not forwarded again. */
   readonly origin: ReplicaId | undefined;
   settle: (outcome: WriteOutcome) => void;
-  /**
-   * Set once the command may have left this replica. From then on it cannot end as `notApplied`.
-   */
-  sent: { readonly to: ReplicaId | 'log' } | undefined;
+  /** The attempt that is under way. While there is one, the command may be applied. */
+  sent: Attempt | undefined;
+  /** See `WriteOptions`. */
+  readonly requiresLeader?: boolean | undefined;
   /** Present if the write is traced. */
   trace?: TracedWrite | undefined;
 }
 
 const NO_BYTES = new Uint8Array(0);
+const LEADER_GONE: WriteOutcome = { type: 'notApplied', reason: 'noLeader' };
 const SETTLED = (): void => undefined;
 
 export interface PendingWriteLimits {
@@ -48,6 +59,7 @@ export class PendingWrites {
   #queue: PendingWrite[] = [];
   #head = 0;
   #bytes = 0;
+  #resubmitted = 0;
 
   constructor(limits: PendingWriteLimits) {
     this.#limits = limits;
@@ -57,12 +69,24 @@ export class PendingWrites {
     return this.#byId.size;
   }
 
-  has(id: CommandId): boolean {
-    return this.#byId.has(id);
+  /** How often a command was queued again, because its leader had gone. */
+  get resubmitted(): number {
+    return this.#resubmitted;
+  }
+
+  get(id: CommandId): PendingWrite | undefined {
+    return this.#byId.get(id);
+  }
+
+  get all(): Iterable<PendingWrite> {
+    return this.#byId.values();
   }
 
   /** Queues a request, or refuses it at once if too many are pending. */
   add(request: PendingWrite): void {
+    const earlier = this.#byId.get(request.id);
+    // A peer makes another attempt only when it knows that the last one will never be applied.
+    if (earlier !== undefined) this.settle(earlier, LEADER_GONE);
     const isFull =
       this.#byId.size >= this.#limits.pendingRequests ||
       this.#bytes + request.bytes.length > this.#limits.pendingBytes;
@@ -104,68 +128,72 @@ export class PendingWrites {
   }
 
   /** Takes the first request out of the queue. It keeps waiting for its answer. */
-  take(to: ReplicaId | 'log'): void {
+  take(attempt: Attempt): void {
     const request = this.peek();
     if (request === undefined) return;
-    request.sent = { to };
+    request.sent = attempt;
     this.#advance();
   }
 
   applied(id: CommandId, slot: Slot, answer: Answer): void {
     const request = this.#byId.get(id);
     if (request === undefined) return;
-    this.#settle(request, { type: 'applied', slot, answer });
+    this.settle(request, { type: 'applied', slot, answer });
   }
 
-  /** The leader has returned its trace of a forwarded request. The outcome follows. */
-  addLeaderTrace(from: ReplicaId, id: CommandId, trace: WriteTrace): void {
-    const request = this.#byId.get(id);
-    if (request?.sent?.to === from) request.trace?.addLeaderTrace(trace);
+  /** The store has reached this mark, and has answered everything that it applied up to there. */
+  passed(mark: Stamp): void {
+    for (const request of this.#byId.values()) {
+      const stamp = request.sent?.stamp;
+      if (stamp !== undefined && isBelow(stamp, mark)) this.submitAgain(request);
+    }
   }
 
-  /** The leader has returned the outcome of a forwarded request. */
-  forwarded(from: ReplicaId, id: CommandId, outcome: WriteOutcome): void {
-    const request = this.#byId.get(id);
-    if (request?.sent?.to === from) this.#settle(request, outcome);
+  /** Its attempt will never be applied. A forwarded request goes back to where its client waits. */
+  submitAgain(request: PendingWrite): void {
+    if (request.origin !== undefined) return this.settle(request, LEADER_GONE);
+    request.sent = undefined;
+    request.trace?.restart();
+    this.#queue.push(request);
+    this.#resubmitted += 1;
   }
 
-  /**
-   * Commands sent this way can no longer be tracked. They may have been applied, or still may be.
-   */
+  /** That leader is gone. Without a stamp, nobody can tell what becomes of an attempt there. */
   lost(to: ReplicaId | 'log', reason: 'leaderLost' | 'steppedDown'): void {
     for (const request of this.#byId.values()) {
-      if (request.sent?.to === to) this.#settle(request, { type: 'unknown', reason });
+      const { sent } = request;
+      if (sent?.to !== to || sent.stamp !== undefined) continue;
+      this.settle(request, { type: 'unknown', reason });
     }
   }
 
-  /** The replica stops, so no command that has left it can be tracked any longer. */
-  lostAll(): void {
-    this.lost('log', 'steppedDown');
+  /** The replica stops, so it will not learn what becomes of the attempts that are under way. */
+  close(reason: NotDoneReason): void {
+    this.refuse(reason, () => true);
     for (const request of this.#byId.values()) {
-      if (request.sent === undefined) continue;
-      this.#settle(request, { type: 'unknown', reason: 'leaderLost' });
+      this.settle(request, { type: 'unknown', reason: 'interrupted' });
     }
   }
 
-  /** Refuses requests that have no slot and were not forwarded to a leader. */
-  refuse(reason: NotDoneReason, which: 'all' | 'forwardedHere'): void {
+  /** Refuses these requests, unless an attempt is under way. */
+  refuse(reason: NotDoneReason, isMeant: (request: PendingWrite) => boolean): void {
     for (const request of this.#byId.values()) {
-      const isMeant = which === 'all' || request.origin !== undefined;
-      if (isMeant && request.sent === undefined) {
-        this.#settle(request, { type: 'notApplied', reason });
+      if (request.sent === undefined && isMeant(request)) {
+        this.settle(request, { type: 'notApplied', reason });
       }
     }
   }
 
-  expire(nowMs: number): void {
+  /** `reason`: why a request may still be waiting for its attempt. */
+  expire(nowMs: number, reason: 'deadline' | 'noLeader'): void {
+    this.refuse(reason, ({ deadlineAtMs }) => deadlineAtMs <= nowMs);
     for (const request of this.#byId.values()) {
-      if (request.deadlineAtMs > nowMs) continue;
-      const type = request.sent === undefined ? 'notApplied' : 'unknown';
-      this.#settle(request, { type, reason: 'deadline' });
+      if (request.sent === undefined || request.deadlineAtMs > nowMs) continue;
+      this.settle(request, { type: 'unknown', reason: 'deadline' });
     }
   }
 
-  #settle(request: PendingWrite, outcome: WriteOutcome): void {
+  settle(request: PendingWrite, outcome: WriteOutcome): void {
     if (!this.#byId.delete(request.id)) return;
     const { settle } = request;
     this.#bytes -= request.bytes.length;

@@ -27,7 +27,7 @@ export interface StateMeta {
   readonly revision: number;
   /** Cluster time of the last applied slot. */
   readonly timeMs: number;
-  /** From the last applied `NOOP` that has a ballot of its own. */
+  /** The highest that a `NOOP` of this epoch has announced (replica/writes/stamp.ts). */
   readonly ballot: Ballot;
   /** From the last applied stop, or `undefined` if there was none. */
   readonly membership: Membership | undefined;

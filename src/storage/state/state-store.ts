@@ -48,7 +48,7 @@ import { type ReadableDatabase, type WatchScan, watchedScans } from '../database
 export interface StateChange {
   readonly slot: Slot;
   readonly timeMs: number;
-  /** For a `NOOP`. */
+  /** The ballot of the mark after the slot. Absent if it stays the same. */
   readonly ballot?: Ballot;
   /** For a stop. */
   readonly membership?: Membership;

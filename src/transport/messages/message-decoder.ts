@@ -253,12 +253,13 @@ function parseKnown(value: unknown): Status['known'][number] {
 
 function parseForward(value: unknown): Forward {
   const names = ['type', 'id', 'ballot', 'command', 'remainingMs'];
-  const fields = exactFields(value, names, ['trace']);
+  const fields = exactFields(value, names, ['epoch', 'trace']);
   if (fields.trace !== undefined && fields.trace !== true) refuse('a trace that is not true');
   return {
     type: 'forward',
     id: parseCommandId(fields.id),
     ballot: parseUsedBallot(fields.ballot),
+    ...(fields.epoch === undefined ? {} : { epoch: integer(fields.epoch, 1) }),
     command: bytes(fields.command, MAX_COMMAND_BYTES),
     remainingMs: integer(fields.remainingMs, 0, MAX_REMAINING_MS),
     ...(fields.trace === true ? { trace: true } : {}),
@@ -266,13 +267,20 @@ function parseForward(value: unknown): Forward {
 }
 
 function parseForwarded(value: unknown): Forwarded {
-  const { id, outcome, trace } = exactFields(value, ['type', 'id', 'outcome'], ['trace']);
+  const names = ['type', 'id', 'outcome'];
+  const { id, outcome, stamp, trace } = exactFields(value, names, ['stamp', 'trace']);
   const answer = { id: parseCommandId(id), outcome: parseOutcome(outcome) };
   return {
     type: 'forwarded',
     ...answer,
+    ...(stamp === undefined ? {} : { stamp: parseStamp(stamp) }),
     ...(trace === undefined ? {} : { trace: parseTrace(trace) }),
   };
+}
+
+function parseStamp(value: unknown): NonNullable<Forwarded['stamp']> {
+  const { epoch, ballot } = exactFields(value, ['epoch', 'ballot']);
+  return parseEpochAndBallot(epoch, ballot);
 }
 
 function parseCommandId(value: unknown): string {

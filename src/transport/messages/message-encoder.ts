@@ -80,16 +80,21 @@ function promiseText(message: PromiseMessage): string {
   );
 }
 
-function forwardedText({ id, outcome, trace }: Forwarded): string {
+function forwardedText({ id, outcome, stamp, trace }: Forwarded): string {
+  const attempt =
+    stamp === undefined
+      ? ''
+      : `,"stamp":{"epoch":${stamp.epoch},"ballot":${ballotText(stamp.ballot)}}`;
   const story = trace === undefined ? '' : `,"trace":${JSON.stringify(trace)}`;
-  return `{"type":"forwarded","id":"${id}","outcome":${outcomeText(outcome)}${story}}`;
+  return `{"type":"forwarded","id":"${id}","outcome":${outcomeText(outcome)}${attempt}${story}}`;
 }
 
 function forwardText(message: Forward): string {
-  const { id, ballot, command, remainingMs, trace } = message;
+  const { id, ballot, command, epoch, remainingMs, trace } = message;
   const wholeMs = Math.max(0, Math.floor(remainingMs));
   return (
     `{"type":"forward","id":"${id}","ballot":${ballotText(ballot)},` +
+    (epoch === undefined ? '' : `"epoch":${epoch},`) +
     `"command":"${base64(command)}","remainingMs":${wholeMs}${trace === true ? ',"trace":true' : ''}}`
   );
 }

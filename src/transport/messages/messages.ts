@@ -21,7 +21,7 @@ import type { Answer } from '../../kv/answer.ts';
 import type { CommandId } from '../../kv/command-id.ts';
 import type { Ballot } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
-import type { Incarnation, Membership } from '../../paxos/membership.ts';
+import type { Epoch, Incarnation, Membership } from '../../paxos/membership.ts';
 import type { Message } from '../../paxos/messages.ts';
 import type { WriteTrace } from '../write-trace.ts';
 
@@ -33,6 +33,8 @@ export interface Forward {
    * another ballot.
    */
   readonly ballot: Ballot;
+  /** The epoch of that ballot. From level 4 on. */
+  readonly epoch?: Epoch;
   /** Encoded by `encodeCommand` of kv. */
   readonly command: Uint8Array;
   /** How long the client still waits. Sent as whole milliseconds. */
@@ -50,6 +52,8 @@ export interface Forwarded {
   readonly type: 'forwarded';
   readonly id: CommandId;
   readonly outcome: ForwardedOutcome;
+  /** The attempt that is refused, from level 4 on. All attempts of a command have the same id. */
+  readonly stamp?: { readonly epoch: Epoch; readonly ballot: Ballot };
   readonly trace?: WriteTrace;
 }
 

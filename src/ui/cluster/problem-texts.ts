@@ -111,6 +111,7 @@ export const IN_CHINESE: ReadonlyMap<string, string> = new Map([
   ['closing', '副本正在关闭。'],
   ['disk_full', '磁盘即将写满。'],
   ['timed_out', '请求超时，但仍可能生效。'],
+  ['interrupted', '副本在得知结果之前被中断，请求可能已生效。'],
   ['leader_lost', '领导者没有响应，请求可能已生效。'],
   ['stepped_down', '领导者已退位，请求仍可能生效。'],
 ]);

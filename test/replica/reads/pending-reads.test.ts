@@ -51,7 +51,7 @@ describe('a read', () => {
     bench.reads.applied();
     expect(grants).toMatchObject([{ type: 'granted', readIndex: 5, revision: 3, stalenessMs: 0 }]);
     bench.reads.applied();
-    bench.reads.refuseAll('closing');
+    bench.reads.refuse('closing', () => true);
     expect(grants).toHaveLength(1);
   });
 
@@ -124,9 +124,9 @@ describe('a read', () => {
     const inRound = bench.add();
     bench.reads.startRound(0);
     const arrived = bench.add();
-    bench.reads.expire(999);
+    bench.reads.expire(999, 'deadline');
     expect(bench.reads.size).toBe(3);
-    bench.reads.expire(1_000);
+    bench.reads.expire(1_000, 'deadline');
     for (const grants of [inStore, inRound, arrived]) {
       expect(grants).toEqual([{ type: 'refused', reason: 'deadline' }]);
     }

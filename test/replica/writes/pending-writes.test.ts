@@ -3,10 +3,18 @@ import { describe, expect, test } from 'vitest';
 import type { Answer } from '../../../src/kv/answer.ts';
 import type { ReplicaId } from '../../../src/paxos/ballot.ts';
 import type { WriteOutcome } from '../../../src/replica/outcomes.ts';
-import { type PendingWrite, PendingWrites } from '../../../src/replica/writes/pending-writes.ts';
+import {
+  type Attempt,
+  type PendingWrite,
+  PendingWrites,
+} from '../../../src/replica/writes/pending-writes.ts';
 
 const LIMITS = { pendingRequests: 100, pendingBytes: 1_000 };
 const ANSWER: Answer = { type: 'absent', revision: 7 };
+
+function attempt(to: Attempt['to'], stamp?: Attempt['stamp']): Attempt {
+  return { to, stamp, sentAtMs: 0, repeats: 0 };
+}
 
 class Client {
   readonly outcomes = new Map<string, WriteOutcome[]>();
@@ -40,7 +48,7 @@ function started(...ids: readonly string[]): { client: Client; writes: PendingWr
 describe('answers are matched by command id, not by slot (M37)', () => {
   test("another command's answer ends no request", () => {
     const { client, writes } = started('a', 'b');
-    writes.take('log');
+    writes.take(attempt('log'));
     writes.applied('someone else', 5, ANSWER);
     expect(client.of('a')).toEqual([]);
     writes.applied('a', 6, ANSWER);
@@ -55,7 +63,7 @@ describe('a finished request holds no memory', () => {
     const writes = new PendingWrites(LIMITS);
     const request = client.request('a');
     writes.add(request);
-    writes.take('log');
+    writes.take(attempt('log'));
     writes.applied('a', 1, ANSWER);
     expect(client.of('a')).toHaveLength(1);
     expect(request.bytes).toHaveLength(0);
@@ -65,18 +73,18 @@ describe('a finished request holds no memory', () => {
 });
 
 describe('each request ends exactly once', () => {
-  test.each(['applied', 'lost', 'expire', 'refuse', 'forwarded'] as const)(
+  test.each(['applied', 'lost', 'expire', 'refuse', 'close'] as const)(
     'after `applied`, %s changes nothing',
     (later) => {
       const { client, writes } = started('a');
-      writes.take(2);
+      writes.take(attempt(2));
       writes.applied('a', 1, ANSWER);
       const calls = {
         applied: () => writes.applied('a', 2, ANSWER),
         lost: () => writes.lost(2, 'leaderLost'),
-        expire: () => writes.expire(1_000),
-        refuse: () => writes.refuse('noLeader', 'all'),
-        forwarded: () => writes.forwarded(2, 'a', { type: 'unknown', reason: 'leaderLost' }),
+        expire: () => writes.expire(1_000, 'deadline'),
+        refuse: () => writes.refuse('noLeader', () => true),
+        close: () => writes.close('closing'),
       };
       calls[later]();
       expect(client.of('a')).toEqual([{ type: 'applied', slot: 1, answer: ANSWER }]);
@@ -98,19 +106,19 @@ describe('each request ends exactly once', () => {
 describe('a request ends as `notApplied` only if it never left and never got a slot', () => {
   test('at its deadline it is `notApplied` if unsent, and `unknown` if sent', () => {
     const { client, writes } = started('sent', 'unsent');
-    writes.take('log');
-    writes.expire(99);
+    writes.take(attempt('log'));
+    writes.expire(99, 'deadline');
     expect(writes.size).toBe(2);
-    writes.expire(100);
+    writes.expire(100, 'deadline');
     expect(client.of('sent')).toEqual([{ type: 'unknown', reason: 'deadline' }]);
     expect(client.of('unsent')).toEqual([{ type: 'notApplied', reason: 'deadline' }]);
   });
 
-  test('a leader that steps down answers `unknown` for commands that it has proposed', () => {
+  test('below level 4, a leader that steps down answers `unknown` for commands that it has proposed', () => {
     const { client, writes } = started('proposed', 'queued');
-    writes.take('log');
+    writes.take(attempt('log'));
     writes.lost('log', 'steppedDown');
-    writes.refuse('noLeader', 'forwardedHere');
+    writes.refuse('noLeader', ({ origin }) => origin !== undefined);
     expect(client.of('proposed')).toEqual([{ type: 'unknown', reason: 'steppedDown' }]);
     expect(client.of('queued')).toEqual([]);
   });
@@ -120,28 +128,66 @@ describe('a request ends as `notApplied` only if it never left and never got a s
     const writes = new PendingWrites(LIMITS);
     writes.add(client.request('peer', { origin: 3 }));
     writes.add(client.request('own'));
-    writes.refuse('noLeader', 'forwardedHere');
+    writes.refuse('noLeader', ({ origin }) => origin !== undefined);
     expect(client.of('peer')).toEqual([{ type: 'notApplied', reason: 'noLeader' }]);
     expect(writes.peek()?.id).toBe('own');
   });
 
   test('only commands that were sent to a lost peer become `unknown`', () => {
     const { client, writes } = started('to 2', 'to 3');
-    writes.take(2);
-    writes.take(3);
+    writes.take(attempt(2));
+    writes.take(attempt(3));
     writes.lost(2, 'leaderLost');
     expect(client.of('to 2')).toEqual([{ type: 'unknown', reason: 'leaderLost' }]);
     expect(client.of('to 3')).toEqual([]);
   });
+});
 
-  test('only the peer that a command was forwarded to can answer it', () => {
+describe('an attempt with a stamp', () => {
+  const stamp = { epoch: 2, ballot: { round: 5, leader: 2 } };
+
+  test('outlives its leader, until the mark has passed it', () => {
     const { client, writes } = started('a');
-    writes.forwarded(2, 'a', { type: 'notApplied', reason: 'noLeader' });
-    writes.take(3);
-    writes.forwarded(2, 'a', { type: 'notApplied', reason: 'noLeader' });
+    writes.take(attempt(2, stamp));
+    writes.lost(2, 'leaderLost');
+    writes.passed({ epoch: 1, ballot: { round: 9, leader: 1 } });
+    writes.passed(stamp);
+    expect(writes.peek()).toBeUndefined();
+    writes.passed({ epoch: 2, ballot: { round: 5, leader: 3 } });
+    expect(writes.peek()).toMatchObject({ id: 'a', sent: undefined });
+    expect(writes.resubmitted).toBe(1);
     expect(client.of('a')).toEqual([]);
-    writes.forwarded(3, 'a', { type: 'notApplied', reason: 'noLeader' });
-    expect(client.of('a')).toHaveLength(1);
+  });
+
+  test('is passed by a later epoch, whatever its ballot', () => {
+    const { client, writes } = started('a');
+    writes.take(attempt('log', stamp));
+    writes.passed({ epoch: 3, ballot: { round: 0, leader: 0 } });
+    writes.expire(100, 'noLeader');
+    expect(client.of('a')).toEqual([{ type: 'notApplied', reason: 'noLeader' }]);
+  });
+
+  test('of a peer is not submitted again here, and gives way to the next one', () => {
+    const client = new Client();
+    const writes = new PendingWrites({ pendingRequests: 2, pendingBytes: 20 });
+    for (const id of ['void', 'again']) writes.add(client.request(id, { origin: 3 }));
+    writes.take(attempt('log', stamp));
+    writes.take(attempt('log', stamp));
+    const first = client.of('again');
+    writes.add(client.request('again', { origin: 3 }));
+    writes.passed({ ...stamp, epoch: 3 });
+    expect([...first, ...client.of('void')]).toMatchObject([
+      { reason: 'noLeader' },
+      { reason: 'noLeader' },
+    ]);
+    expect(Array.from(writes.all, ({ id }) => id)).toEqual(['again']);
+  });
+
+  test('blames no leader when its own replica stops', () => {
+    const { client, writes } = started('a');
+    writes.take(attempt(2, stamp));
+    writes.close('notReady');
+    expect(client.of('a')).toEqual([{ type: 'unknown', reason: 'interrupted' }]);
   });
 });
 
@@ -153,7 +199,7 @@ describe('the queue', () => {
     const to: ReplicaId = 2;
     for (let next = writes.peek(); next !== undefined; next = writes.peek()) {
       order.push(next.id);
-      writes.take(to);
+      writes.take(attempt(to));
     }
     expect(order).toEqual(['a', 'c']);
   });
@@ -166,7 +212,7 @@ describe('the queue', () => {
     for (let index = 0; index < 20_000; index += 1) {
       const request = client.request(String(index));
       writes.add(request);
-      writes.take('log');
+      writes.take(attempt('log'));
       writes.applied(index === 0 ? 'first' : String(index - 1), index, ANSWER);
       most = Math.max(most, writes.queued);
     }

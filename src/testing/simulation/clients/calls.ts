@@ -21,6 +21,7 @@ import type { Trace } from '../trace/trace.ts';
 import { appliedCompaction } from './applied-compaction.ts';
 import { contentName } from './content.ts';
 import { Histories, type ReadCall } from './histories.ts';
+import { PatientCalls } from './patient-calls.ts';
 import { type AgeCheck, Reads } from './reads.ts';
 import type { Wallets } from './tokens.ts';
 import { Writes } from './writes.ts';
@@ -45,6 +46,7 @@ export interface Call {
   /** Set if the request may be repeated. */
   readonly once?: Once | undefined;
   readonly fence?: Fence | undefined;
+  readonly requiresLeader?: boolean | undefined;
 }
 
 export interface ReadRequest extends Call {
@@ -68,6 +70,7 @@ export class Calls {
   readonly #firstApplied = new Map<Slot, number>();
   /** Checks what was read. */
   readonly reads: Reads;
+  readonly patient = new PatientCalls();
   #events = 0;
   /** The number of calls. */
   count = 0;
@@ -88,7 +91,7 @@ export class Calls {
     make: (number: number) => Operation,
     done: (outcome: WriteOutcome) => void,
   ): () => void {
-    const { at, deadlineMs, fence, once } = call;
+    const { at, deadlineMs, fence, once, requiresLeader } = call;
     const { host } = at;
     if (host === undefined) throw new Error(`replica ${at.id} is down`);
     const by = this.#options.wallets?.senderOf(call.client, host.access());
@@ -101,8 +104,10 @@ export class Calls {
     const operation = this.#begin(call, () => operationText(write.operation));
     const removal = new RemovalCheck(at, this.#options.ghost, this.#options.probes);
     let isGivenUp = false;
-    host.write(write.operation, { deadlineMs, once, fence, by }, (outcome) => {
+    const ended = this.patient.begin(at, deadlineMs);
+    host.write(write.operation, { deadlineMs, once, fence, by, requiresLeader }, (outcome) => {
       this.open -= 1;
+      ended(outcome);
       if (outcome.type !== 'notApplied') removal.served();
       this.#writes.settle(write, at.id, outcome);
       this.#end(call, operation, outcome);
@@ -123,7 +128,7 @@ export class Calls {
 
   /** `seen` is called while the grant is valid. Undefined: the read was refused. */
   read(request: ReadRequest, seen: (seen: Seen | undefined) => void): void {
-    const { at, deadlineMs, key, level, minRevision } = request;
+    const { at, deadlineMs, key, level, minRevision, requiresLeader } = request;
     const { host } = at;
     if (host === undefined) throw new Error(`replica ${at.id} is down`);
     const invoked = this.#nextEvent();
@@ -131,8 +136,10 @@ export class Calls {
     const shown = host.store.revision;
     const operation = this.#begin(request, () => `${level} read of ${key}`);
     const removal = new RemovalCheck(at, this.#options.ghost, this.#options.probes);
-    host.read({ level, minRevision, deadlineMs }, (grant) => {
+    const ended = this.patient.begin(at, deadlineMs);
+    host.read({ level, minRevision, deadlineMs, requiresLeader }, (grant) => {
       this.open -= 1;
+      ended(grant);
       if (grant.type === 'granted') removal.served();
       readAnswered(this.#options.probes, level, grant);
       if (grant.type === 'refused') {

@@ -9,6 +9,7 @@ import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 import type { VirtualTime } from '../time/virtual-time.ts';
 import type { Call, Calls, Seen } from './calls.ts';
 import { markedContent, markedRevision } from './content.ts';
+import { PATIENT_MS, survivesLeaders } from './patient-calls.ts';
 import { drawTransaction } from './transactions.ts';
 import { type ClientHabits, drawHabits, drawRequest, type ClientRequest } from './requests.ts';
 
@@ -30,6 +31,8 @@ const PAGE_BYTES = 200;
 const MANY = 1_000;
 /** Makes some increments negative. */
 const SUBTRACTED = 3;
+/** One request in so many is patient (patient-calls.ts), and another one requires a leader. */
+const PATIENT_EVERY = 5;
 
 export class Client {
   readonly #options: ClientOptions;
@@ -62,6 +65,7 @@ export class Client {
   #act(request: ClientRequest): void {
     const at = this.#replica(request.at);
     if (at === undefined) this.think();
+    else if (isPatient(request, at)) this.#waitPatiently(request, at);
     else if (request.kind === 'read' || request.kind === 'localRead') this.#read(request, at);
     else this.#write(request, at);
   }
@@ -71,6 +75,28 @@ export class Client {
     const { home } = this.#habits;
     const up = replicas.filter((replica, index) => replica.isUp && (home ?? index) === index);
     return up[Math.floor(share * up.length)];
+  }
+
+  /** The client goes on after its usual deadline, while the request still waits. */
+  #waitPatiently(request: ClientRequest, at: SimulatedReplica): void {
+    const { calls, leases, time } = this.#options;
+    const usual = this.#callOf(request, at);
+    const call = { ...usual, deadlineMs: PATIENT_MS };
+    let hasGoneOn = false;
+    const goOn = (): void => {
+      if (!hasGoneOn) this.think();
+      hasGoneOn = true;
+    };
+    time.after(usual.deadlineMs, goOn);
+    if (request.kind === 'read') {
+      const key = this.#keyOf(request);
+      calls.read({ ...call, level: leases.level(), key, minRevision: 0 }, goOn);
+    } else {
+      calls.write(call, this.#maker(request), (outcome) => {
+        this.#learn(outcome);
+        goOn();
+      });
+    }
   }
 
   #write(request: ClientRequest, at: SimulatedReplica): void {
@@ -127,6 +153,7 @@ export class Client {
       client: number,
       at,
       deadlineMs: Math.max(1, Math.round(request.deadline * deadlineMs)),
+      requiresLeader: request.seed % PATIENT_EVERY === 1,
     };
   }
 
@@ -218,6 +245,10 @@ export class Client {
     };
     calls.page(at, seen, query);
   }
+}
+
+function isPatient({ kind, seed }: ClientRequest, at: SimulatedReplica): boolean {
+  return seed % PATIENT_EVERY === 0 && kind !== 'localRead' && survivesLeaders(at);
 }
 
 /** Adds a condition that is always met and identifies the write. */

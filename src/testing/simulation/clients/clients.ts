@@ -130,9 +130,13 @@ export class Clients {
     return this.#watchers.every((watcher) => watcher.isUpToDate);
   }
 
-  /** Requests without an answer so far. */
+  /** Requests without an answer so far, except those that have no deadline within the world. */
   get open(): number {
-    return this.#calls.open;
+    return this.#calls.open - this.patient.size;
+  }
+
+  get patient(): Calls['patient'] {
+    return this.#calls.patient;
   }
 
   get operations(): number {

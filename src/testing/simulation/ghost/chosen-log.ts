@@ -4,7 +4,7 @@
  */
 import { encodeAnswer } from '../../../kv/answer-codec.ts';
 import type { Answer, KeptAnswer } from '../../../kv/answer.ts';
-import { decodeBatch } from '../../../kv/batch-codec.ts';
+import { ballotOfBatch, decodeBatch } from '../../../kv/batch-codec.ts';
 import { decodeCommand } from '../../../kv/command-codec.ts';
 import { MAX_DEFERRED_ANSWER_BYTES, MAX_DEFERRED_ANSWERS } from '../../../kv/deferred-writes.ts';
 import type { OnceLimits } from '../../../kv/idempotency.ts';
@@ -94,8 +94,10 @@ export class ChosenLog {
   #level: Level | undefined;
   /** The number of kept answers and compactions since the last revision. */
   #waiting = 0;
-  /** The ballot of the last leader's NOOP. */
+  /** The mark: from level 4 the highest ballot of the epoch's NOOPs, below it that of the last. */
   #ballot: Ballot = ZERO_BALLOT;
+  /** The mark at the end of the epoch before. */
+  #rankBefore: Rank = NO_RANK;
 
   /** `firstLevel`: the level of the cluster's first epoch. */
   constructor(
@@ -162,7 +164,7 @@ export class ChosenLog {
     const timeMs = Math.max(before.timeMs, command.timeMs);
     const commands: CommandOfSlot[] = [];
     const revisions: RevisionOfSlot[] = [];
-    if (command.type === 'batch') {
+    if (command.type === 'batch' && !this.#isVoid(command.bytes, slot)) {
       for (const bytes of decodeBatch(command.bytes)) {
         const decoded = decodeCommand(bytes);
         this.#checkOnce(decoded, slot);
@@ -177,14 +179,45 @@ export class ChosenLog {
       }
     }
     if (commands.length > 1) this.#probes.reached('slotOfSeveralCommands');
-    if (command.type === 'noop') this.#ballot = command.ballot;
-    if (command.type === 'stop') this.#level = levelOf(command.membership);
-    const ballot = command.type === 'noop' ? rankOf(command.ballot) : before.ballot;
+    if (command.type === 'noop') this.#announce(command.ballot);
+    if (command.type === 'stop') this.#beginEpoch(levelOf(command.membership));
+    const ballot = rankOf(this.#ballot);
     const { compactedRevision, hash, revision } = this.model;
     const { state: access } = this.model.access;
     const epochFrom = command.type === 'stop' ? slot + 1 : before.epochFrom;
     const state = { hash, revision, compactedRevision, timeMs, ballot, epochFrom, access };
     return { slot, commands, revisions, ...state };
+  }
+
+  get #hasMark(): boolean {
+    return (this.#level ?? this.#firstLevel()) >= 4;
+  }
+
+  #announce(ballot: Ballot): void {
+    const isLower = this.#hasMark && rankOf(ballot) < rankOf(this.#ballot);
+    if (isLower) this.#probes.reached('lowerNoop');
+    else this.#ballot = ballot;
+    if (rankOf(this.#ballot) < this.#rankBefore) this.#probes.reached('lowerBallotInEpoch');
+  }
+
+  #beginEpoch(level: Level): void {
+    this.#level = level;
+    if (!this.#hasMark) return;
+    this.#rankBefore = rankOf(this.#ballot);
+    this.#ballot = ZERO_BALLOT;
+  }
+
+  /** From level 4, a batch names its ballot, and does nothing if that is below the mark. */
+  #isVoid(bytes: Uint8Array, slot: Slot): boolean {
+    const ballot = ballotOfBatch(bytes);
+    if ((ballot !== undefined) !== this.#hasMark) {
+      violate('I27: the log holds only what its level allows', `the batch in slot ${slot}`);
+    }
+    if (ballot === undefined || rankOf(ballot) >= rankOf(this.#ballot)) return false;
+    this.#probes.reached('voidBatch');
+    const ids = decodeBatch(bytes).map((command) => decodeCommand(command).id);
+    if (ids.some((id) => this.#slotOf.has(id))) this.#probes.reached('voidAfterApplied');
+    return true;
   }
 
   /** A command with an idempotency key takes effect once, since its answer is kept. */

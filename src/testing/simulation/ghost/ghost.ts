@@ -272,7 +272,7 @@ export class Ghost {
     this.#silence.sent(from, message);
     this.#compactions.sent(from, message);
     if (message.type === 'forwarded') this.#sentOutcome(from, message);
-    else if ('epoch' in message) this.#sentInEpoch(from, message);
+    else if (message.type !== 'forward' && 'epoch' in message) this.#sentInEpoch(from, message);
   }
 
   #sentInEpoch(from: ReplicaId, message: Message): void {

@@ -26,7 +26,8 @@ export class Silence {
   sent(from: ReplicaId, message: PeerMessage): void {
     if (!this.#silent.has(from) || !isVote(message)) return;
     const silent = this.#silent.get(from);
-    const membership = 'epoch' in message ? this.#epochs.membershipOf(message.epoch) : undefined;
+    const isOfCore = message.type !== 'forward' && 'epoch' in message;
+    const membership = isOfCore ? this.#epochs.membershipOf(message.epoch) : undefined;
     const named = membership === undefined ? undefined : memberOf(membership, from)?.incarnation;
     if (silent !== undefined && named !== undefined && named !== silent) return;
     violate(

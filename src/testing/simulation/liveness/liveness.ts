@@ -214,6 +214,7 @@ export class Liveness {
       `${restless} campaigns, after ${quiet - campaigns} earlier ones`,
     );
     checkFullLeaders(this.#options, frozen);
+    if (!isChain) this.#checkResults(core);
     this.#checkCaughtUp(core);
   }
 
@@ -280,6 +281,7 @@ export class Liveness {
     const begun = ghost.epochs.latest - epoch;
     const isPeaceful = maxChanges === undefined || changes <= maxChanges + begun;
     check(isPeaceful, 'L3: a returning replica does not depose the leader', `${changes} changes`);
+    this.#checkResults(this.#members);
     this.#checkCaughtUp(this.#members);
     if (plan.orderEveryMs > 0) checkRemovedMembers(this.#options, this.#boundMs);
     checkReadiness(this.#options);
@@ -348,6 +350,16 @@ export class Liveness {
     const { runWhile, time } = this.#options;
     const endMs = time.nowMs() + ms;
     runWhile(() => time.nowMs() < endMs);
+  }
+
+  /** I30. These replicas reach a majority. */
+  #checkResults(replicas: readonly SimulatedReplica[]): void {
+    const { clients, runWhile, time } = this.#options;
+    const untilMs = time.nowMs() + this.#boundMs;
+    const owing = (): readonly SimulatedReplica[] => clients.patient.owing(replicas);
+    runWhile(() => time.nowMs() < untilMs && owing().length > 0);
+    const where = `replicas ${idsOf(owing()).join(' ')}`;
+    check(owing().length === 0, 'I30: a request gets its result once there is a majority', where);
   }
 
   /** A late message may have just extended the log, so this waits for up to T_bound. */

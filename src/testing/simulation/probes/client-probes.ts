@@ -46,6 +46,8 @@ function unknownProbe(reason: Extract<WriteOutcome, { type: 'unknown' }>['reason
   switch (reason) {
     case 'deadline':
       return 'deadlineUnknown';
+    case 'interrupted':
+      return 'unknownInterrupted';
     case 'leaderLost':
       return 'unknownLeaderLost';
     case 'steppedDown':

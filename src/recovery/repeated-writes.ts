@@ -1,0 +1,25 @@
+/**
+ * A write whose leader has gone is submitted again, with the same id, and a `NOOP` makes its first
+ * attempt void (replica/writes/stamp.ts). If the slot of that `NOOP` is lost, or is recovered with
+ * another command, both attempts look valid. So after a slot in doubt, each id is applied only once.
+ */
+import { ballotOfBatch, encodeBatch } from '../kv/batch-codec.ts';
+import { decodeCommand } from '../kv/command-codec.ts';
+import type { CommandId } from '../kv/command-id.ts';
+import type { Ballot } from '../paxos/ballot.ts';
+import type { Command } from '../paxos/command.ts';
+import { commandsToApply } from '../replica/applier.ts';
+
+export class RepeatedWrites {
+  readonly #applied = new Set<CommandId>();
+
+  /** The command without the writes that were applied already. `mark`: that of the state. */
+  without(command: Command, mark: Ballot): Command {
+    if (command.type !== 'batch') return command;
+    const fresh = commandsToApply(command, mark).filter((bytes) => {
+      const { id } = decodeCommand(bytes);
+      return !this.#applied.has(id) && this.#applied.add(id);
+    });
+    return { ...command, bytes: encodeBatch(fresh, ballotOfBatch(command.bytes)) };
+  }
+}

@@ -1,0 +1,37 @@
+/** Ends the requests that have waited long enough. */
+import { CALM_CLUSTER, levelOf } from '../paxos/cluster-level.ts';
+import type { CoreState } from '../paxos/core-state.ts';
+import type { NotDoneReason } from './outcomes.ts';
+import type { PendingReads } from './reads/pending-reads.ts';
+import type { PendingWrites } from './writes/pending-writes.ts';
+
+interface Request {
+  readonly requiresLeader?: boolean | undefined;
+}
+
+export interface Swept {
+  readonly writes: PendingWrites;
+  readonly reads: PendingReads;
+  readonly limits: { readonly noLeaderMs: number };
+}
+
+/** Whether a request waits until its deadline, because a majority may be back by then. */
+export function waitsForLeader({ membership }: CoreState, { requiresLeader }: Request): boolean {
+  return requiresLeader !== true && levelOf(membership) >= CALM_CLUSTER;
+}
+
+/** `leaderlessMs`: how long this replica has known no leader. */
+export function sweepRequests(
+  { limits, reads, writes }: Swept,
+  core: CoreState,
+  { leaderlessMs, nowMs }: { readonly leaderlessMs: number; readonly nowMs: number },
+): void {
+  const late = leaderlessMs > 0 ? 'noLeader' : 'deadline';
+  writes.expire(nowMs, late);
+  reads.expire(nowMs, late);
+  if (leaderlessMs <= limits.noLeaderMs) return;
+  const reason: NotDoneReason = core.isNamed ? 'noLeader' : 'removed';
+  const isRefused = (request: Request): boolean => !core.isNamed || !waitsForLeader(core, request);
+  writes.refuse(reason, isRefused);
+  reads.refuse(reason, isRefused);
+}

@@ -1,0 +1,198 @@
+/**
+ * Commands on their way from a follower to the leader, at both ends. The leader's answer is only a
+ * shortcut: the follower also finds the result when it applies the slot itself.
+ */
+import { decodeCommand } from '../../kv/command-codec.ts';
+import type { CommandId } from '../../kv/command-id.ts';
+import { type ClientCommand, grows } from '../../kv/operation.ts';
+import { type Ballot, isHigher, isSame, type ReplicaId } from '../../paxos/ballot.ts';
+import type { Forward, Forwarded } from '../../transport/messages/messages.ts';
+import type { Network } from '../../transport/network.ts';
+import type { WriteTrace } from '../../transport/write-trace.ts';
+import type { Loop } from '../loop.ts';
+import type { NotDoneReason, WriteOutcome } from '../outcomes.ts';
+import type { WriteTraces } from '../traces/write-traces.ts';
+import { ForwardFilter } from './forward-filter.ts';
+import type { Attempt, PendingWrite, PendingWrites } from './pending-writes.ts';
+import { isBelow, isSameStamp, type MarkedStore, markOf, type Stamp, stampOf } from './stamp.ts';
+
+/** How much of a command travels and is written in a millisecond, on a slow network or disk. */
+const BYTES_PER_MS = 1024;
+/** The wait for an answer doubles with each repetition, up to this factor. */
+const MOST_PATIENCE = 8;
+/** Any other refusal means that the leader has left its ballot. */
+const FINAL_REFUSALS: readonly NotDoneReason[] = ['overloaded', 'diskFull', 'deadline'];
+
+export interface ForwardingOptions {
+  readonly loop: Loop;
+  readonly network: Pick<Network, 'send'>;
+  readonly store: MarkedStore;
+  readonly writes: PendingWrites;
+  readonly traces: WriteTraces;
+  readonly limits: { readonly tickMs: number; readonly requestSweepMs: number };
+  /** Whether this leader refuses commands that add data at the moment. */
+  readonly isGrowthRefused: () => boolean;
+}
+
+export class Forwarding {
+  readonly #options: ForwardingOptions;
+  readonly #filter = new ForwardFilter();
+  /** The last leader that has said that it leads no more. */
+  #resigned: Stamp | undefined;
+  #repeatedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: ForwardingOptions) {
+    this.#options = options;
+  }
+
+  /** This replica leads in a new ballot. */
+  onLeading(): void {
+    this.#filter.clear();
+  }
+
+  /** Sends the waiting commands to the leader, if one is known. */
+  run(nowMs: number): void {
+    const { limits, loop, writes } = this.#options;
+    const { heard, leader } = loop.core.election;
+    if (leader === undefined || writes.size === 0) return;
+    const stamp = stampOf(loop.core.membership, heard);
+    if (this.#isOver(heard, stamp)) return;
+    const attempt: Attempt = { to: leader, stamp, sentAtMs: nowMs, repeats: 0 };
+    for (let request = writes.peek(); request !== undefined; request = writes.peek()) {
+      if (!this.#send(request, heard, attempt)) return;
+      request.trace?.forward();
+      writes.take(attempt);
+    }
+    if (stamp === undefined || nowMs - this.#repeatedAtMs < limits.requestSweepMs) return;
+    this.#repeatedAtMs = nowMs;
+    this.#repeat(stamp, nowMs);
+  }
+
+  /** A fetched slot or a refusal may show that the leader who was last heard leads no more. */
+  #isOver(ballot: Ballot, stamp: Stamp | undefined): boolean {
+    const { loop, store } = this.#options;
+    if (isHigher(loop.core.acceptor.promised, ballot)) return true;
+    if (stamp === undefined) return false;
+    return isBelow(stamp, markOf(store)) || isSameStamp(stamp, this.#resigned);
+  }
+
+  /** If a `forward` is lost while its leader stays, no new mark will ever pass it. */
+  #repeat(stamp: Stamp, nowMs: number): void {
+    const { limits, loop, writes } = this.#options;
+    const timeoutMs = loop.core.limits.leaderTimeoutTicks * limits.tickMs;
+    /** A command waits behind those that were sent before it. */
+    let bytes = 0;
+    for (const request of writes.all) {
+      const { sent } = request;
+      if (sent === undefined || !isSameStamp(sent.stamp, stamp)) continue;
+      bytes += request.bytes.length;
+      const waitMs =
+        (timeoutMs + bytes / BYTES_PER_MS) * Math.min(2 ** sent.repeats, MOST_PATIENCE);
+      if (nowMs - sent.sentAtMs < waitMs) continue;
+      const again = { ...sent, sentAtMs: nowMs, repeats: sent.repeats + 1 };
+      if (!this.#send(request, stamp.ballot, again)) return;
+      request.sent = again;
+    }
+  }
+
+  /** Returns whether the message may have left. */
+  #send(request: PendingWrite, ballot: Ballot, { sentAtMs, stamp }: Attempt): boolean {
+    const { id, bytes, deadlineAtMs, trace } = request;
+    return this.#options.network.send(ballot.leader, {
+      type: 'forward',
+      id,
+      ballot,
+      ...(stamp === undefined ? {} : { epoch: stamp.epoch }),
+      command: bytes,
+      remainingMs: Math.max(0, Math.floor(deadlineAtMs - sentAtMs)),
+      ...(trace === undefined ? {} : { trace: true }),
+    });
+  }
+
+  /**
+   * A peer forwards the command of one of its clients. A command that was meant for another ballot
+   * is ignored without an answer: this replica may have taken an earlier copy of it, and the sender
+   * notices the change of leader by itself.
+   */
+  receiveForward(from: ReplicaId, message: Forward, nowMs: number): void {
+    const { isGrowthRefused, loop, traces, writes } = this.#options;
+    const { membership, role } = loop.core;
+    if (role.name !== 'leader' || !isSame(role.ballot, message.ballot)) return;
+    const stamp = stampOf(membership, role.ballot);
+    const command = message.epoch === stamp?.epoch ? commandOf(message) : undefined;
+    if (command === undefined) return;
+    const { id } = message;
+    const answer = (outcome: WriteOutcome, trace?: WriteTrace): void => {
+      this.#answer({ from, id, stamp }, outcome, trace);
+    };
+    if (!this.#filter.take(id)) {
+      const reason = this.#filter.refusalOf(id);
+      return reason === undefined ? undefined : answer({ type: 'notApplied', reason });
+    }
+    if (grows(command.operation) && isGrowthRefused()) {
+      return answer({ type: 'notApplied', reason: 'diskFull' });
+    }
+    const trace = message.trace === true ? traces.begin() : undefined;
+    writes.add({
+      id,
+      bytes: message.command,
+      deadlineAtMs: nowMs + message.remainingMs,
+      origin: from,
+      settle: traces.settling(trace, answer),
+      sent: undefined,
+      trace,
+    });
+  }
+
+  #answer({ from, id, stamp }: Asked, outcome: WriteOutcome, trace: WriteTrace | undefined): void {
+    const { network } = this.#options;
+    const isRefused = outcome.type === 'notApplied' && stamp !== undefined;
+    if (isRefused && FINAL_REFUSALS.includes(outcome.reason))
+      this.#filter.refuse(id, outcome.reason);
+    // If it is too long, or too much is queued for the peer, the peer applies the slot and knows.
+    network.send(from, {
+      type: 'forwarded',
+      id,
+      outcome,
+      ...(isRefused ? { stamp } : {}),
+      ...(trace === undefined ? {} : { trace }),
+    });
+  }
+
+  /** The leader has answered a command that was forwarded to it. */
+  receiveForwarded(from: ReplicaId, { id, outcome, stamp, trace }: Forwarded): void {
+    const { writes } = this.#options;
+    const request = writes.get(id);
+    // What the leader does not know, this replica may still learn.
+    if (request?.sent?.to !== from || outcome.type === 'unknown') return;
+    if (outcome.type === 'applied') {
+      if (trace !== undefined) request.trace?.addLeaderTrace(trace);
+      return writes.settle(request, outcome);
+    }
+    // The refusal of an earlier attempt says nothing about this one.
+    if (!isSameStamp(stamp, request.sent.stamp)) return;
+    const reason = FINAL_REFUSALS.find((final) => final === outcome.reason);
+    if (reason !== undefined || stamp === undefined) {
+      return writes.settle(request, { type: 'notApplied', reason: reason ?? 'noLeader' });
+    }
+    this.#resigned = stamp;
+    writes.submitAgain(request);
+  }
+}
+
+/** A `forward` that this leader has accepted. */
+interface Asked {
+  readonly from: ReplicaId;
+  readonly id: CommandId;
+  readonly stamp: Stamp | undefined;
+}
+
+/** `undefined` if the command cannot be decoded. Every replica must be able to decode a slot. */
+function commandOf(message: Forward): ClientCommand | undefined {
+  try {
+    const command = decodeCommand(message.command);
+    return command.id === message.id ? command : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,66 @@
+/**
+ * How a write survives its leader, from level 4 on.
+ *
+ * Each attempt to get a command into the log is stamped with the epoch and ballot of the leader
+ * that it goes to, and only that leader proposes it. The state keeps a mark: its epoch, and the
+ * highest ballot that a `NOOP` has announced in it. A batch whose ballot is below the mark is void
+ * when it is applied. So a replica whose mark has passed a stamp knows that the attempt was applied,
+ * with its result, or never will be, and can submit the command again.
+ *
+ * Paxos alone does not give this. A command that only the old leader had accepted can be missed by
+ * the next leader, and be inherited by the one after it.
+ */
+import { type Ballot, isHigher, isSame, ZERO_BALLOT } from '../../paxos/ballot.ts';
+import { CALM_CLUSTER, type Level, levelOf } from '../../paxos/cluster-level.ts';
+import type { Command } from '../../paxos/command.ts';
+import { type Epoch, FIRST_EPOCH, type Membership } from '../../paxos/membership.ts';
+import { unreachable } from '../../paxos/assert.ts';
+
+export interface Stamp {
+  readonly epoch: Epoch;
+  readonly ballot: Ballot;
+}
+
+/** The part of the state that holds the mark. */
+export interface MarkedStore {
+  readonly ballot: Ballot;
+  /** Undefined if no applied slot has named a membership. */
+  readonly epoch: { readonly membership: Membership | undefined };
+}
+
+/** `undefined` at a level whose replicas do not know stamps. */
+export function stampOf(membership: Membership, ballot: Ballot): Stamp | undefined {
+  return levelOf(membership) >= CALM_CLUSTER ? { epoch: membership.epoch, ballot } : undefined;
+}
+
+export function markOf({ ballot, epoch }: MarkedStore): Stamp {
+  return { epoch: epoch.membership?.epoch ?? FIRST_EPOCH, ballot };
+}
+
+/** Ballots of different epochs cannot be compared. */
+export function isBelow(stamp: Stamp, mark: Stamp): boolean {
+  if (stamp.epoch !== mark.epoch) return stamp.epoch < mark.epoch;
+  return isHigher(mark.ballot, stamp.ballot);
+}
+
+export function isSameStamp(a: Stamp | undefined, b: Stamp | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b;
+  return a.epoch === b.epoch && isSame(a.ballot, b.ballot);
+}
+
+/**
+ * The ballot of the mark after a slot. An inherited `NOOP` can follow a newer one that fills a gap,
+ * so the last ballot need not be the highest. Levels below 4 keep the last.
+ */
+export function ballotAfter(before: Ballot, command: Command, level: Level): Ballot {
+  switch (command.type) {
+    case 'noop':
+      return level >= CALM_CLUSTER && isHigher(before, command.ballot) ? before : command.ballot;
+    case 'stop':
+      return levelOf(command.membership) >= CALM_CLUSTER ? ZERO_BALLOT : before;
+    case 'batch':
+      return before;
+    default:
+      return unreachable(command);
+  }
+}
