@@ -18,6 +18,7 @@ import { CONSENSUS } from './catalogue/consensus.ts';
 import { DISKS } from './catalogue/disks.ts';
 import { IDENTITY } from './catalogue/identity.ts';
 import { REPLICA } from './catalogue/replica.ts';
+import { RESUBMISSION } from './catalogue/resubmission.ts';
 import { STORAGE } from './catalogue/storage.ts';
 import { QUORUMS } from './catalogue/quorums.ts';
 import { READS } from './catalogue/reads.ts';
@@ -41,6 +42,7 @@ export const CATALOGUE: readonly Mutant[] = [
   ...DISKS,
   ...IDENTITY,
   ...REPLICA,
+  ...RESUBMISSION,
   ...STORAGE,
   ...WATCHES_AND_RETRIES,
   ...CLIENT_LEASES,
@@ -50,6 +52,11 @@ export const CATALOGUE: readonly Mutant[] = [
 ].toSorted((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
 
 export const OMISSIONS: readonly Omission[] = [
+  {
+    ids: 'O212, the mark is not in the hash; O213, `recover` applies both attempts of a write',
+    reason:
+      'the simulator neither changes a mark behind the log nor runs `recover`; unit tests plant both',
+  },
   { ids: 'M89', reason: 'it is the same bug as M107' },
   {
     ids: 'M93',

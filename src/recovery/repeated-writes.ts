@@ -15,11 +15,12 @@ export class RepeatedWrites {
 
   /** The command without the writes that were applied already. `mark`: that of the state. */
   without(command: Command, mark: Ballot): Command {
-    if (command.type !== 'batch') return command;
+    const ballot = command.type === 'batch' ? ballotOfBatch(command.bytes) : undefined;
+    if (command.type !== 'batch' || ballot === undefined) return command;
     const fresh = commandsToApply(command, mark).filter((bytes) => {
       const { id } = decodeCommand(bytes);
       return !this.#applied.has(id) && this.#applied.add(id);
     });
-    return { ...command, bytes: encodeBatch(fresh, ballotOfBatch(command.bytes)) };
+    return { ...command, bytes: encodeBatch(fresh, ballot) };
   }
 }

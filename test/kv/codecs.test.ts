@@ -4,6 +4,7 @@ import { decodeAnswer, encodeAnswer } from '../../src/kv/answer-codec.ts';
 import {
   batchedLength,
   batchOverhead,
+  ballotOfBatch,
   decodeBatch,
   encodeBatch,
 } from '../../src/kv/batch-codec.ts';
@@ -241,6 +242,19 @@ describe('an item', () => {
 
 describe('a batch', () => {
   const anyBatch = fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 20 });
+  const anyBallot = fc.option(fc.record({ round: fc.nat(), leader: fc.nat(300) }), {
+    nil: undefined,
+  });
+  const anyEncoded = fc.tuple(anyBatch, anyBallot).map((parts) => encodeBatch(...parts));
+
+  test('its ballot comes back, beside the same commands', () => {
+    fc.assert(
+      fc.property(anyBatch, anyBallot, (commands, ballot) => {
+        const bytes = encodeBatch(commands, ballot);
+        expect([decodeBatch(bytes), ballotOfBatch(bytes)]).toEqual([commands, ballot]);
+      }),
+    );
+  });
 
   it('is unchanged after encoding and decoding, and has the predicted length', () => {
     fc.assert(
@@ -257,8 +271,10 @@ describe('a batch', () => {
   it('is rejected unless its bytes are exactly those of a batch', () => {
     const counts = { taken: 0, refused: 0 };
     fc.assert(
-      fc.property(damaged(anyBatch.map(encodeBatch)), (bytes) => {
-        counts[isStrict(bytes, decodeBatch, encodeBatch) ? 'taken' : 'refused'] += 1;
+      fc.property(damaged(anyEncoded), (bytes) => {
+        const encode = (commands: readonly Uint8Array[]) =>
+          encodeBatch(commands, ballotOfBatch(bytes));
+        counts[isStrict(bytes, decodeBatch, encode) ? 'taken' : 'refused'] += 1;
       }),
       { numRuns: 3000 },
     );

@@ -339,3 +339,52 @@ test('the report lists each slot on request', async () => {
     ),
   ]);
 });
+
+describe('a write that was submitted again', () => {
+  const count = encodeCommand({
+    id: '1'.repeat(32),
+    operation: { type: 'increment', key: 'n', by: 1 },
+  });
+  const attempt = (round: number): Command => {
+    return { type: 'batch', timeMs: 1, bytes: encodeBatch([count], ballot(round)) };
+  };
+  const noop = (round: number): Command => ({ type: 'noop', timeMs: 1, ballot: ballot(round) });
+  const genesis = { ...genesisOf(IDS), level: 4 };
+
+  async function recovered(records: readonly LogRecord[]): Promise<string | undefined> {
+    const batches = [[accepted(1, noop(1))], records];
+    const written = { genesis, batches, chosenUpTo: 1, appliedUpTo: 1 };
+    const root = await writeDirectory(join(folder(), 'a'), written);
+    const { dataDir } = await recover([root], true);
+    return openNew(dataDir, (store) => valueOf(store, 'n'));
+  }
+
+  test.each([
+    ['survived', [accepted(2, noop(2), 2), accepted(3, attempt(1), 2), accepted(4, attempt(2), 2)]],
+    ['is lost', [accepted(3, attempt(1), 2), accepted(4, attempt(2), 2)]],
+    [
+      'is lost, and the void attempt is last',
+      [accepted(3, attempt(2), 3), accepted(4, attempt(1), 3)],
+    ],
+    ['is hidden by an older vote', [accepted(2, attempt(1), 1), accepted(3, attempt(2), 2)]],
+  ])('is applied once if the NOOP that made its first attempt void %s', async (_how, records) => {
+    expect(await recovered(records)).toBe('1');
+  });
+
+  test('is not void in an epoch whose stop is lost, although its ballot is lower', async () => {
+    expect(await recovered([accepted(2, noop(5), 5), accepted(4, attempt(2), 2, 2)])).toBe('1');
+  });
+
+  test('is applied twice by a replay that does not doubt (O213)', async () => {
+    const root = await writeDirectory(join(folder(), 'a'), { genesis, batches: [], chosenUpTo: 0 });
+    await withDirectory(root, 1, async ({ incarnation, state }) => {
+      const identity = { clusterId: genesis.clusterId, replicaId: 1, incarnation };
+      const replay = await openReplay({ database: state, identity, firstLevel: 4 });
+      await replay.pass(1, true);
+      await replay.apply(2, attempt(1));
+      await replay.apply(3, attempt(2));
+      await replay.finish();
+      expect(valueOf(await openState(state, identity), 'n')).toBe('2');
+    });
+  });
+});

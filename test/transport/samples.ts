@@ -118,7 +118,7 @@ export const SAMPLES: Samples = {
     },
   ],
   epochEnded: [{ type: 'epochEnded', epoch, slot: 14 }],
-  forward: [forward, { ...forward, trace: true }],
+  forward: [forward, { ...forward, trace: true }, { ...forward, epoch }],
   trace: [{ type: 'trace', ballot, slot: 12 }],
   traced: [{ type: 'traced', ballot, slot: 12, heldUs: 0 }],
   forwarded: [
@@ -129,6 +129,12 @@ export const SAMPLES: Samples = {
       outcome: { type: 'unknown' as const, reason: 'deadline' },
       trace,
     })),
+    {
+      type: 'forwarded',
+      id,
+      outcome: { type: 'notApplied', reason: 'noLeader' },
+      stamp: { epoch, ballot },
+    },
     { type: 'forwarded', id, outcome: { type: 'notApplied', reason: 'overloaded \u{1f642}' } },
     ...[
       { type: 'put', revision: 5, version: 1, created: true, key: 'a\u0000\u00ff' } as const,

@@ -23,10 +23,9 @@ export const DISKS: readonly Mutant[] = [
     expected: ['I14'],
     mutations: [
       {
-        file: 'replica/writes/proposer.ts',
-        find: `{ type: 'notApplied', reason: 'diskFull' });
-      return;`,
-        replace: "{ type: 'notApplied', reason: 'diskFull' });",
+        file: 'replica/writes/forwarding.ts',
+        find: "return answer({ type: 'notApplied', reason: 'diskFull' });",
+        replace: "answer({ type: 'notApplied', reason: 'diskFull' });",
       },
     ],
     hints: [190],

@@ -62,13 +62,12 @@ export const IDENTITY: readonly Mutant[] = [
     id: 'O132',
     priority: 'P0',
     title: 'an idle leader drops forwarded commands',
-    expected: ['L2'],
+    expected: ['L2', 'I30'],
     mutations: [
       {
-        file: 'replica/writes/proposer.ts',
-        find: 'if (command === undefined || !this.#filter.take(message.id)) return;',
-        replace: `if (command === undefined || !this.#filter.take(message.id)) return;
-    if (writes.size === 0) return;`,
+        file: 'replica/writes/forwarding.ts',
+        find: 'if (command === undefined) return;',
+        replace: 'if (command === undefined || writes.size === 0) return;',
       },
     ],
     hints: [1],

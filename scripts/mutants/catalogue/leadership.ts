@@ -150,14 +150,15 @@ export const LEADERSHIP: readonly Mutant[] = [
     expected: ['I14', 'I25', 'L2'],
     mutations: [
       {
-        file: 'replica/writes/proposer.ts',
-        find: "    if (role.name !== 'leader' || !isSame(role.ballot, message.ballot)) return;",
-        replace: '',
+        file: 'replica/writes/forwarding.ts',
+        find: `    if (role.name !== 'leader' || !isSame(role.ballot, message.ballot)) return;
+    const stamp = stampOf(membership, role.ballot);`,
+        replace: '    const stamp = stampOf(membership, message.ballot);',
       },
       {
-        file: 'replica/writes/pending-writes.ts',
-        find: "const isMeant = which === 'all' || request.origin !== undefined;",
-        replace: "const isMeant = which === 'all';",
+        file: 'replica/writes/proposer.ts',
+        find: 'return origin !== undefined;',
+        replace: 'return origin === 0;',
       },
     ],
     hints: [10],

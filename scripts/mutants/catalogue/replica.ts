@@ -29,8 +29,8 @@ export const REPLICA: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/writes/pending-writes.ts',
-        find: "const type = request.sent === undefined ? 'notApplied' : 'unknown';",
-        replace: "const type = 'notApplied';",
+        find: "this.settle(request, { type: 'unknown', reason: 'deadline' });",
+        replace: "this.settle(request, { type: 'notApplied', reason: 'deadline' });",
       },
     ],
     hints: [3],
@@ -38,15 +38,14 @@ export const REPLICA: readonly Mutant[] = [
   {
     id: 'O22',
     priority: 'P0',
-    title: 'a request whose leader is lost is sent to the next one',
+    title: 'a write is submitted again too early: as soon as its leader is lost',
     expected: ['I14'],
     mutations: [
       {
         file: 'replica/writes/pending-writes.ts',
-        find: "      if (request.sent?.to === to) this.#settle(request, { type: 'unknown', reason });",
-        replace: `      if (request.sent?.to !== to || reason === undefined) continue;
-      request.sent = undefined;
-      this.#queue.push(request);`,
+        find: '      if (sent?.to !== to || sent.stamp !== undefined) continue;',
+        replace: `      if (sent?.to === to && sent.stamp !== undefined) this.submitAgain(request);
+      if (sent?.to !== to || sent.stamp !== undefined) continue;`,
       },
     ],
     hints: [1],
@@ -58,9 +57,9 @@ export const REPLICA: readonly Mutant[] = [
     expected: ['I14'],
     mutations: [
       {
-        file: 'replica/writes/proposer.ts',
-        find: 'if (command === undefined || !this.#filter.take(message.id)) return;',
-        replace: 'if (command === undefined) return;',
+        file: 'replica/writes/forwarding.ts',
+        find: 'if (!this.#filter.take(id)) {',
+        replace: 'if (this.#filter.refusalOf(id) !== undefined) {',
       },
     ],
     hints: [21],
@@ -72,7 +71,7 @@ export const REPLICA: readonly Mutant[] = [
     expected: ['I14'],
     mutations: [
       {
-        file: 'replica/writes/proposer.ts',
+        file: 'replica/writes/forwarding.ts',
         find: "if (role.name !== 'leader' || !isSame(role.ballot, message.ballot)) return;",
         replace: "if (role.name !== 'leader') return;",
       },
@@ -87,9 +86,12 @@ export const REPLICA: readonly Mutant[] = [
     expected: ['I14'],
     mutations: [
       {
-        file: 'replica/writes/proposer.ts',
-        find: "return writes.forwarded(from, id, { type: 'unknown', reason: 'leaderLost' });",
-        replace: "return writes.forwarded(from, id, { type: 'notApplied', reason: 'noLeader' });",
+        file: 'replica/writes/forwarding.ts',
+        find: "if (request?.sent?.to !== from || outcome.type === 'unknown') return;",
+        replace: `if (request?.sent?.to !== from) return;
+    if (outcome.type === 'unknown') {
+      return writes.settle(request, { type: 'notApplied', reason: 'overloaded' });
+    }`,
       },
     ],
     hints: [10],
@@ -102,8 +104,8 @@ export const REPLICA: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/writes/pending-writes.ts',
-        find: '      if (isMeant && request.sent === undefined) {',
-        replace: '      if (isMeant) {',
+        find: '      if (request.sent === undefined && isMeant(request)) {',
+        replace: '      if (isMeant(request)) {',
       },
     ],
     hints: [3],

@@ -1,6 +1,6 @@
 /** Entries of the log as JSON, for `GET /v1/log`. */
 import type { LogEntry } from '../../host/api.ts';
-import { decodeBatch } from '../../kv/batch-codec.ts';
+import { ballotOfBatch, decodeBatch } from '../../kv/batch-codec.ts';
 import { decodeCommand } from '../../kv/command-codec.ts';
 import type { Rules } from '../../kv/access/rules.ts';
 import type { LeaseOperation } from '../../kv/leases/lease-operations.ts';
@@ -94,7 +94,9 @@ function jsonCommand({ command }: LogEntry, rules: Rules | undefined): string {
         if (isHidden) return `{"id":"${id}","op":"hidden"}`;
         return `{"id":"${id}",${jsonOperationMembers(operation)}${jsonOnce(once)}}`;
       });
-      return `{"type":"batch","timeMs":${command.timeMs},"commands":[${commands.join(',')}]}`;
+      const ballot = ballotOfBatch(command.bytes);
+      const stamp = ballot === undefined ? '' : `"ballot":${JSON.stringify(ballot)},`;
+      return `{"type":"batch","timeMs":${command.timeMs},${stamp}"commands":[${commands.join(',')}]}`;
     }
     default:
       return unreachable(command);

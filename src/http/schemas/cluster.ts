@@ -126,7 +126,16 @@ export const logEntrySchema = z
     ballot,
     state: z.enum(['accepted', 'chosen', 'applied']),
     command: z.union([
-      z.object({ type: z.literal('batch'), timeMs, commands: z.array(logged) }),
+      z.object({
+        type: z.literal('batch'),
+        timeMs,
+        ballot: ballot
+          .optional()
+          .describe(
+            'From level 4: the ballot in which it was first proposed. The batch is void if an earlier `noop` of its epoch has a higher one.',
+          ),
+        commands: z.array(logged),
+      }),
       z.object({ type: z.literal('noop'), timeMs, ballot, commands: z.array(z.never()).max(0) }),
       z.object({
         type: z.literal('stop'),

@@ -6,6 +6,7 @@ import { decodeCommand } from '../../kv/command-codec.ts';
 import type { CommandId } from '../../kv/command-id.ts';
 import { type ClientCommand, grows } from '../../kv/operation.ts';
 import { type Ballot, isHigher, isSame, type ReplicaId } from '../../paxos/ballot.ts';
+import { leaderTimeoutTicksOf } from '../../paxos/timeouts.ts';
 import type { Forward, Forwarded } from '../../transport/messages/messages.ts';
 import type { Network } from '../../transport/network.ts';
 import type { WriteTrace } from '../../transport/write-trace.ts';
@@ -79,7 +80,7 @@ export class Forwarding {
   /** If a `forward` is lost while its leader stays, no new mark will ever pass it. */
   #repeat(stamp: Stamp, nowMs: number): void {
     const { limits, loop, writes } = this.#options;
-    const timeoutMs = loop.core.limits.leaderTimeoutTicks * limits.tickMs;
+    const timeoutMs = leaderTimeoutTicksOf(loop.core) * limits.tickMs;
     /** A command waits behind those that were sent before it. */
     let bytes = 0;
     for (const request of writes.all) {

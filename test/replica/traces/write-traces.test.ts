@@ -103,11 +103,22 @@ describe('at a follower', () => {
     const [follower = 0, other = 0] = world.followers;
     world.replica(world.leader).crash();
     world.replica(other).crash();
-    const [told] = world.answered(traced(world, follower, 60_000));
+    world.runMs(500);
+    const [told] = world.answered(traced(world, follower, 2_000));
     expect(told).toEqual({
       outcome: { type: 'notApplied', reason: 'noLeader' },
       trace: undefined,
     });
+  });
+
+  test('a write that is submitted again has the trace of its last attempt', () => {
+    const world = new CalmWorld(3).start();
+    const { followers, leader } = world;
+    world.replica(leader).pause(60_000);
+    const told = world.answered(...followers.map((id) => traced(world, id)));
+    const { ballot } = world.host(followers[0] ?? 0).status();
+    expect(ballot.leader).not.toBe(leader);
+    expect(told).toMatchObject([{ trace: { ballot } }, { trace: { ballot } }]);
   });
 });
 

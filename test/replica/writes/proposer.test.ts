@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { GATHER_MS } from '../../../src/replica/writes/batch-timing.ts';
 import type { Operation } from '../../../src/kv/operation.ts';
+import { bytesInFlight } from '../../../src/paxos/leader.ts';
 import type { Forward } from '../../../src/transport/messages/messages.ts';
 import { NO_KNOWN_WRITES } from '../../../src/transport/network.ts';
 import { CalmWorld, put } from '../calm-world.ts';
@@ -52,13 +53,12 @@ describe('at the leader', () => {
     const before = world.ghost.chosen.size;
     const large: Operation = { type: 'put', key: 'a', value, contentType: '', prev: false };
     const writes = Array.from({ length: 12 }, () => world.write(world.leader, large));
+    const core = world.host(world.leader).replica?.core;
+    if (core === undefined) throw new Error('the leader has not started');
     let most = 0;
     while (writes.some(({ answers }) => answers.length === 0)) {
       world.runMs(0.5);
-      const proposed = world.sent.flatMap(({ message }) =>
-        message.type === 'accept' && message.command.type === 'batch' ? [message.slot] : [],
-      );
-      most = Math.max(most, new Set(proposed).size - (world.ghost.chosen.size - before));
+      most = Math.max(most, Math.floor(bytesInFlight(core) / value.length));
     }
     expect(world.ghost.chosen.size - before).toBe(12);
     expect(most).toBe(3);
@@ -119,15 +119,6 @@ describe('at a follower', () => {
     expect(world.ghost.chosen.size).toBe(size);
   });
 
-  test('a forwarded command ends as `unknown` if the leader is lost', () => {
-    const world = new CalmWorld(3).start();
-    const [follower = 0] = world.followers;
-    const write = world.write(follower, put('a'));
-    world.until(() => forwards(world).length > 0, 'a forward');
-    world.replica(world.leader).crash();
-    expect(world.answered(write)).toEqual([{ type: 'unknown', reason: 'leaderLost' }]);
-  });
-
   test('a command waits if the replica has promised a higher ballot than that of its leader', () => {
     const world = new CalmWorld(3).start();
     const [follower = 0, other = 0] = world.followers;
@@ -147,26 +138,6 @@ describe('at a follower', () => {
     world.replica(world.leader).crash();
     const write = world.write(follower, put('a'));
     expect(world.answered(write)[0]?.type).toBe('applied');
-  });
-
-  test('commands and reads are refused after a long time without a leader', () => {
-    const world = new CalmWorld(3).start();
-    const [follower = 0, other = 0] = world.followers;
-    world.replica(world.leader).crash();
-    world.replica(other).crash();
-    const write = world.write(follower, put('a'), 60_000);
-    expect(world.answered(write)).toEqual([{ type: 'notApplied', reason: 'noLeader' }]);
-    expect(world.write(follower, put('b')).answer).toMatchObject({ reason: 'noLeader' });
-    expect(world.read(follower).answer).toMatchObject({ reason: 'noLeader' });
-  });
-
-  test('a deposed leader answers `unknown` for commands that it has proposed (M37)', () => {
-    const world = new CalmWorld(3).start();
-    const { leader, followers } = world;
-    world.network.cut(followers.flatMap((id) => [[id, leader] as const, [leader, id] as const]));
-    const write = world.write(leader, put('a'), 60_000);
-    const [outcome] = world.answered(write);
-    expect(outcome).toEqual({ type: 'unknown', reason: 'steppedDown' });
   });
 });
 

@@ -1,0 +1,174 @@
+/** Writes that survive their leader (src/replica/writes/stamp.ts). See also O22. */
+import type { Mutant } from '../mutant.ts';
+
+export const RESUBMISSION: readonly Mutant[] = [
+  {
+    id: 'O200',
+    priority: 'P0',
+    title: 'a void command is applied',
+    expected: ['I12', 'I14'],
+    mutations: [
+      {
+        file: 'replica/applier.ts',
+        find: 'isHigher(mark, ballot) ? []',
+        replace: 'isHigher(ballot, ballot) && mark.round > 0 ? []',
+      },
+    ],
+    hints: [],
+  },
+  {
+    id: 'O201',
+    priority: 'P0',
+    title: 'the mark is the ballot of the last NOOP, not the highest',
+    expected: ['I12'],
+    mutations: [
+      {
+        file: 'replica/writes/stamp.ts',
+        find: 'level >= CALM_CLUSTER && isHigher(before, command.ballot) ? before : command.ballot',
+        replace: 'command.ballot',
+      },
+    ],
+    hints: [],
+  },
+  {
+    id: 'O202',
+    priority: 'P0',
+    title: 'the mark keeps its ballot in a new epoch',
+    expected: ['I12'],
+    mutations: [
+      {
+        file: 'replica/writes/stamp.ts',
+        find: 'levelOf(command.membership) >= CALM_CLUSTER ? ZERO_BALLOT : before',
+        replace: 'before',
+      },
+    ],
+    hints: [],
+  },
+  {
+    id: 'O203',
+    priority: 'P0',
+    title: 'a stamp is compared with the mark by its ballot alone',
+    expected: ['I14', 'I30'],
+    mutations: [
+      {
+        file: 'replica/writes/stamp.ts',
+        find: '  if (stamp.epoch !== mark.epoch) return stamp.epoch < mark.epoch;\n',
+        replace: '',
+      },
+    ],
+    hints: [],
+  },
+  {
+    id: 'O204',
+    priority: 'P0',
+    title: 'a snapshot leaves the mark behind',
+    expected: ['I18', 'I13'],
+    mutations: [
+      {
+        file: 'storage/state/snapshot-staging.ts',
+        find: '{ ...meta, base: meta.appliedUpTo }',
+        replace: '{ ...meta, base: meta.appliedUpTo, ballot: { round: 0, leader: 0 } }',
+      },
+    ],
+    hints: [],
+  },
+  {
+    id: 'O205',
+    priority: 'P1',
+    title: 'the refusal of an earlier attempt counts for the present one',
+    expected: ['I14'],
+    mutations: [
+      {
+        file: 'replica/writes/forwarding.ts',
+        find: '    if (!isSameStamp(stamp, request.sent.stamp)) return;\n',
+        replace: '',
+      },
+    ],
+    hints: [],
+  },
+  {
+    id: 'O206',
+    priority: 'P0',
+    title: 'a lost forward is not repeated',
+    expected: ['I30'],
+    mutations: [
+      {
+        file: 'replica/writes/forwarding.ts',
+        find: '    this.#repeat(stamp, nowMs);\n',
+        replace: '',
+      },
+    ],
+    hints: [],
+  },
+  {
+    id: 'O207',
+    priority: 'P1',
+    title: 'a lost refusal is not repeated',
+    expected: ['I30'],
+    mutations: [
+      {
+        file: 'replica/writes/forwarding.ts',
+        find: 'const reason = this.#filter.refusalOf(id);',
+        replace: 'const reason = new ForwardFilter().refusalOf(id);',
+      },
+    ],
+    hints: [],
+  },
+  {
+    id: 'O208',
+    priority: 'P0',
+    title: 'a result is lost with the old leader',
+    expected: ['I30'],
+    mutations: [
+      {
+        file: 'replica/writes/pending-writes.ts',
+        find: 'sent?.to !== to || sent.stamp !== undefined',
+        replace: 'sent?.to !== to',
+      },
+    ],
+    hints: [],
+  },
+  {
+    id: 'O209',
+    priority: 'P0',
+    title: 'a follower takes results only from its leader, not from the slots that it applies',
+    expected: ['I14', 'I30'],
+    mutations: [
+      {
+        file: 'replica/writes/pending-writes.ts',
+        find: "    this.settle(request, { type: 'applied', slot, answer });",
+        replace:
+          "    if (request.sent?.to === 'log') this.settle(request, { type: 'applied', slot, answer });",
+      },
+    ],
+    hints: [],
+  },
+  {
+    id: 'O210',
+    priority: 'P0',
+    title: 'a write that the old leader refused goes back to its client',
+    expected: ['I30'],
+    mutations: [
+      {
+        file: 'replica/writes/forwarding.ts',
+        find: 'if (reason !== undefined || stamp === undefined) {',
+        replace: 'if (reason !== undefined || stamp?.epoch !== 0) {',
+      },
+    ],
+    hints: [],
+  },
+  {
+    id: 'O211',
+    priority: 'P0',
+    title: 'a request that could wait is refused while there is no leader',
+    expected: ['I30'],
+    mutations: [
+      {
+        file: 'replica/request-sweep.ts',
+        find: 'return requiresLeader !== true && levelOf(membership) >= CALM_CLUSTER;',
+        replace: 'return false;',
+      },
+    ],
+    hints: [],
+  },
+];

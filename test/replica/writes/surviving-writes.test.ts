@@ -1,0 +1,183 @@
+/** A request outlives its leader, and a write happens exactly once (src/replica/writes/stamp.ts). */
+import { describe, expect, test } from 'vitest';
+import type { Operation } from '../../../src/kv/operation.ts';
+import type { ReplicaId } from '../../../src/paxos/ballot.ts';
+import type { WriteOutcome } from '../../../src/replica/outcomes.ts';
+import type { Forward, PeerMessage } from '../../../src/transport/messages/messages.ts';
+import { NO_KNOWN_WRITES } from '../../../src/transport/network.ts';
+import { CalmWorld, Pending, put } from '../calm-world.ts';
+
+const COUNT: Operation = { type: 'increment', key: 'n', by: 1 };
+const ONCE = { type: 'applied', answer: { number: 1 } };
+const LONG_MS = 60_000;
+
+function started(version?: string) {
+  const world = new CalmWorld(3, {}, 0, version).start();
+  const [follower = 0, other = 0] = world.followers;
+  return { world, leader: world.leader, follower, other };
+}
+
+function isolate(world: CalmWorld, id: ReplicaId): void {
+  const others = [1, 2, 3].filter((other) => other !== id);
+  world.network.cut(others.flatMap((other) => [[id, other] as const, [other, id] as const]));
+}
+
+function forwards(world: CalmWorld): Forward[] {
+  return world.sent.flatMap(({ message }) => (message.type === 'forward' ? [message] : []));
+}
+
+function countAt(world: CalmWorld, id: ReplicaId): string {
+  world.runMs(1_000);
+  return new TextDecoder().decode(world.host(id).store.item('n')?.value);
+}
+
+const FAILURES = {
+  killed: (world: CalmWorld, id: ReplicaId) => world.replica(id).crash(),
+  frozen: (world: CalmWorld, id: ReplicaId) => world.replica(id).pause(LONG_MS),
+  'cut off': isolate,
+  stopped: (world: CalmWorld, id: ReplicaId) => world.replica(id).close(3_000, () => undefined),
+};
+
+describe.each(Object.entries(FAILURES))('if the leader is %s', (_how, fail) => {
+  test.each([0, 0.5, 1, 1.5, 2, 3, 4])('%f ms after a write, that is applied once', (afterMs) => {
+    const { world, leader, follower } = started();
+    const write = world.write(follower, COUNT);
+    const read = world.read(follower);
+    world.runMs(afterMs);
+    fail(world, leader);
+    expect(world.answered(write)).toMatchObject([ONCE]);
+    expect(world.answered(read)).toMatchObject([{ type: 'granted' }]);
+    expect(countAt(world, follower)).toBe('1');
+  });
+});
+
+describe('a deposed leader', () => {
+  test('gives its own clients their result when it is back', () => {
+    const { world, leader, follower } = started();
+    isolate(world, leader);
+    const write = world.write(leader, COUNT, LONG_MS);
+    world.runMs(3_000);
+    expect(write.answers).toEqual([]);
+    world.network.cut([]);
+    expect(world.answered(write)).toMatchObject([ONCE]);
+    expect(world.host(leader).replica?.resubmittedWrites).toBe(1);
+    expect(countAt(world, follower)).toBe('1');
+  });
+
+  test('whose proposals are inherited after they were submitted again, has them made void', () => {
+    const { world, leader, follower, other } = started();
+    // Only the old leader accepts them, in slots that the next leader leaves empty.
+    world.network.cut([follower, other].map((id) => [leader, id] as const));
+    for (const key of 'abcde') {
+      world.write(leader, put(key), 100);
+      world.runMs(5);
+    }
+    const write = world.write(follower, COUNT);
+    world.runMs(10);
+    isolate(world, leader);
+    expect(world.answered(write)).toMatchObject([ONCE]);
+    const second = world.leader;
+    isolate(world, second);
+    const left = second === follower ? other : follower;
+    world.runMs(3_000);
+    const batches = [...world.ghost.chosen.values()].filter(({ type }) => type === 'batch');
+    const holdsCount = (command: (typeof batches)[number]): boolean =>
+      command.type === 'batch' &&
+      Buffer.from(command.bytes).includes(forwards(world)[0]?.id ?? '', 0, 'hex');
+    expect(batches.filter(holdsCount)).toHaveLength(2);
+    expect(countAt(world, left)).toBe('1');
+  });
+
+  test('answers `unknown` below level 4', () => {
+    const { world, leader } = started('0.3.0');
+    isolate(world, leader);
+    const write = world.write(leader, COUNT, LONG_MS);
+    expect(world.answered(write)).toEqual([{ type: 'unknown', reason: 'steppedDown' }]);
+  });
+});
+
+describe('a forward', () => {
+  test('that is lost under a living leader is repeated with the same id', () => {
+    const { world, leader, follower } = started();
+    world.network.cut([[follower, leader]]);
+    const write = world.write(follower, COUNT);
+    world.runMs(20);
+    world.network.cut([]);
+    expect(world.answered(write)).toMatchObject([ONCE]);
+    const [first, second, ...more] = forwards(world);
+    expect([second?.id, second?.ballot, more]).toEqual([first?.id, first?.ballot, []]);
+    expect(world.leader).toBe(leader);
+  });
+
+  test('is not ended by the refusal of another attempt, or of another replica', () => {
+    const { world, leader, follower, other } = started();
+    const write = world.write(follower, COUNT);
+    world.until(() => forwards(world).length > 0, 'a forward');
+    const [{ ballot, epoch = 0, id }] = forwards(world) as [Forward];
+    const outcome = { type: 'notApplied', reason: 'overloaded' } as const;
+    const refuse = (from: ReplicaId, round: number): void => {
+      const stamp = { epoch, ballot: { ...ballot, round } };
+      const message: PeerMessage = { type: 'forwarded', id, outcome, stamp };
+      world.host(follower).onMessage(from, message, NO_KNOWN_WRITES);
+    };
+    refuse(leader, ballot.round - 1);
+    refuse(other, ballot.round);
+    expect(world.answered(write)).toMatchObject([ONCE]);
+  });
+
+  test('that the leader refuses while it hands over goes to the next one', () => {
+    const { world, leader, follower, other } = started();
+    world.host(leader).transferLeadership(other, () => undefined);
+    const beganAtMs = world.time.nowMs();
+    expect(world.answered(world.write(follower, COUNT))).toMatchObject([ONCE]);
+    expect(forwards(world).map(({ ballot }) => ballot.leader)).toEqual([leader, other]);
+    // No step of it waits for a heartbeat.
+    expect(world.time.nowMs() - beganAtMs).toBeLessThan(25);
+  });
+
+  test('ends as `unknown` below level 4 if the leader is lost', () => {
+    const { world, leader, follower } = started('0.3.0');
+    const write = world.write(follower, COUNT);
+    world.until(() => forwards(world).length > 0, 'a forward');
+    world.replica(leader).crash();
+    expect(world.answered(write)).toEqual([{ type: 'unknown', reason: 'leaderLost' }]);
+  });
+});
+
+describe('without a majority', () => {
+  function alone(version?: string) {
+    const { world, follower } = started(version);
+    isolate(world, follower);
+    world.runMs(3_000);
+    return { world, follower };
+  }
+
+  test('a request waits, and gets its result if the majority is back in time', () => {
+    const { world, follower } = alone();
+    const write = world.write(follower, COUNT, 5_000);
+    const read = world.read(follower, { deadlineMs: 5_000 });
+    world.runMs(3_000);
+    world.network.cut([]);
+    expect(world.answered(write)).toMatchObject([ONCE]);
+    expect(world.answered(read)).toMatchObject([{ type: 'granted' }]);
+  });
+
+  test('it is told the cause at its deadline', () => {
+    const { world, follower } = alone();
+    const write = world.write(follower, COUNT);
+    expect(world.answered(write)).toEqual([{ type: 'notApplied', reason: 'noLeader' }]);
+    expect(world.answered(world.read(follower))).toEqual([{ type: 'refused', reason: 'noLeader' }]);
+  });
+
+  test.each([
+    ['if it requires a leader', undefined, true],
+    ['below level 4', '0.3.0', false],
+  ])('it is refused at once %s', (_when, version, requiresLeader) => {
+    const { world, follower } = alone(version);
+    const write = new Pending<WriteOutcome>();
+    const options = { deadlineMs: LONG_MS, requiresLeader };
+    world.host(follower).write(COUNT, options, (outcome) => write.settle(outcome));
+    expect(write.answer).toEqual({ type: 'notApplied', reason: 'noLeader' });
+    expect(world.read(follower, options).answer).toMatchObject({ reason: 'noLeader' });
+  });
+});

@@ -1,0 +1,37 @@
+/** Two replicas with different marks would apply different batches, so their hashes must differ. */
+import { expect, test } from 'vitest';
+import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import type * as Recovery from '../../../src/storage/state/state-recovery.ts';
+import { openStateStore } from '../../../src/storage/state/state-recovery.ts';
+import { importMutant } from '../../support/mutant.ts';
+import { IDENTITY } from '../records.ts';
+
+function hashAt(open: typeof openStateStore, round: number): Promise<string> {
+  return new Promise((resolve, reject) => {
+    open(new MemoryDatabase({ schedule: setImmediate }), IDENTITY, {}, (error, store) => {
+      if (store === undefined) return reject(error);
+      store.apply({ slot: 1, timeMs: 1, revisions: [], ballot: { round, leader: 1 } });
+      resolve(store.hash);
+    });
+  });
+}
+
+test('the mark is in the hash', async () => {
+  expect(await hashAt(openStateStore, 1)).not.toBe(await hashAt(openStateStore, 2));
+});
+
+test('nothing else tells these two states apart (O212)', async () => {
+  const bug = {
+    file: 'storage/state/state-store.ts',
+    find: 'timeMs, ballot, membership?.epoch',
+    replace: 'timeMs, membership?.epoch',
+  };
+  const modules = ['storage/state/state-recovery.ts'];
+  const planted = await importMutant<typeof Recovery>([bug], modules, [
+    'paxos',
+    'kv',
+    'config',
+    'storage',
+  ]);
+  expect(await hashAt(planted.openStateStore, 1)).toBe(await hashAt(planted.openStateStore, 2));
+});
