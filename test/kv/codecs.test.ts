@@ -247,7 +247,7 @@ describe('a batch', () => {
   });
   const anyEncoded = fc.tuple(anyBatch, anyBallot).map((parts) => encodeBatch(...parts));
 
-  test('its ballot comes back, beside the same commands', () => {
+  it('its ballot comes back, beside the same commands', () => {
     fc.assert(
       fc.property(anyBatch, anyBallot, (commands, ballot) => {
         const bytes = encodeBatch(commands, ballot);

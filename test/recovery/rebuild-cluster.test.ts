@@ -62,6 +62,7 @@ function openNew<T>(dataDir: string, look: (store: StateStore) => T): Promise<T>
   });
 }
 
+const noop = (round: number): Command => ({ type: 'noop', timeMs: 1, ballot: ballot(round) });
 const valueOf = (store: StateStore, key: string) => textOf(store.item(key)?.value);
 
 describe('from one remaining directory', () => {
@@ -348,7 +349,6 @@ describe('a write that was submitted again', () => {
   const attempt = (round: number): Command => {
     return { type: 'batch', timeMs: 1, bytes: encodeBatch([count], ballot(round)) };
   };
-  const noop = (round: number): Command => ({ type: 'noop', timeMs: 1, ballot: ballot(round) });
   const genesis = { ...genesisOf(IDS), level: 4 };
 
   async function recovered(records: readonly LogRecord[]): Promise<string | undefined> {

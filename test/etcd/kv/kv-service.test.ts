@@ -125,9 +125,10 @@ describe('Range', () => {
     const local = { key: bytes('a'), serializable: true };
     expect(shown(await ask('Range', local))).toBe('a=3 count 1');
     expect((await ask('Txn', { success: [{ request_range: local }] })).succeeded).toBe(true);
-    await expect(ask('Range', local, { hasleader: 'true' })).rejects.toThrow(
-      '14 etcdserver: no leader',
-    );
+    // An election must not fail it, but a lasting lack of a leader does.
+    const needy = () => ask('Range', local, { hasleader: 'true' }).then(shown, String);
+    expect(await needy()).toBe('a=3 count 1');
+    await expect.poll(needy, { timeout: 20_000 }).toContain('14 etcdserver: no leader');
     await expect(ask('Range', ALL)).rejects.toThrow('14 etcdserver: no leader');
     await expect(ask('Txn', { success: [get('a')] })).rejects.toThrow('14 etcdserver: no leader');
     await expect(write('a')).rejects.toThrow('14 etcdserver: no leader');

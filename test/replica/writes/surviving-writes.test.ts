@@ -113,7 +113,9 @@ describe('a forward', () => {
     const { world, leader, follower, other } = started();
     const write = world.write(follower, COUNT);
     world.until(() => forwards(world).length > 0, 'a forward');
-    const [{ ballot, epoch = 0, id }] = forwards(world) as [Forward];
+    const [forward] = forwards(world);
+    if (forward?.epoch === undefined) throw new Error('nothing was forwarded with a stamp');
+    const { ballot, epoch, id } = forward;
     const outcome = { type: 'notApplied', reason: 'overloaded' } as const;
     const refuse = (from: ReplicaId, round: number): void => {
       const stamp = { epoch, ballot: { ...ballot, round } };
@@ -144,14 +146,14 @@ describe('a forward', () => {
   });
 });
 
-describe('without a majority', () => {
-  function alone(version?: string) {
-    const { world, follower } = started(version);
-    isolate(world, follower);
-    world.runMs(3_000);
-    return { world, follower };
-  }
+function alone(version?: string) {
+  const { world, follower } = started(version);
+  isolate(world, follower);
+  world.runMs(3_000);
+  return { world, follower };
+}
 
+describe('without a majority', () => {
   test('a request waits, and gets its result if the majority is back in time', () => {
     const { world, follower } = alone();
     const write = world.write(follower, COUNT, 5_000);
