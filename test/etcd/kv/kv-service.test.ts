@@ -120,7 +120,7 @@ describe('Range', () => {
   });
 
   test('without a leader, only a serializable read is answered', async () => {
-    const { ask, isolate, put: write } = await withKeys();
+    const { ask, isolate, put: write, time } = await withKeys();
     isolate();
     const local = { key: bytes('a'), serializable: true };
     expect(shown(await ask('Range', local))).toBe('a=3 count 1');
@@ -128,7 +128,8 @@ describe('Range', () => {
     // An election must not fail it, but a lasting lack of a leader does.
     const needy = () => ask('Range', local, { hasleader: 'true' }).then(shown, String);
     expect(await needy()).toBe('a=3 count 1');
-    await expect.poll(needy, { timeout: 20_000 }).toContain('14 etcdserver: no leader');
+    time.ms += 900;
+    expect(await needy()).toContain('14 etcdserver: no leader');
     await expect(ask('Range', ALL)).rejects.toThrow('14 etcdserver: no leader');
     await expect(ask('Txn', { success: [get('a')] })).rejects.toThrow('14 etcdserver: no leader');
     await expect(write('a')).rejects.toThrow('14 etcdserver: no leader');
