@@ -1,0 +1,46 @@
+/** The number and size of the keys, in a simulated cluster. */
+import { expect, test } from 'vitest';
+import { DEFAULT_REPLICA_LIMITS } from '../../../src/replica/limits.ts';
+import { CalmWorld, put } from '../../replica/calm-world.ts';
+
+const logMargins = { slots: 3, bytes: 1e9, ageMs: 1e9, chainBytes: 0, heldBytes: 0 };
+/** One record in each tick, so that writes and flushes go on during a count. */
+const scrub = { ...DEFAULT_REPLICA_LIMITS.scrub, waitMs: 0, pieceBytes: 1 };
+
+test.each([
+  ['a restart', 0],
+  ['a snapshot', 40],
+])('follow each write, and are counted again after %s', (_, missed) => {
+  const world = new CalmWorld(3, { trimMs: 10, flushMs: 10, logMargins, scrub }).start();
+  const keys = new Set<string>();
+  let writes = 0;
+  const write = (): void => {
+    writes += 1;
+    const key = `k${(writes * 7) % 90}`;
+    const isDelete = writes % 4 === 0;
+    const value = 'v'.repeat(writes % 5 === 0 ? 2000 + writes : writes);
+    world.answered(world.write(world.leader, isDelete ? { type: 'delete', key } : put(key, value)));
+    if (isDelete) keys.delete(key);
+    else keys.add(key);
+  };
+  const storeOf = (id: number) => world.replica(id).host?.replica?.store;
+  while (writes < 150) write();
+  expect(storeOf(world.leader)?.size?.keys).toBe(keys.size);
+
+  const [away = 0] = world.followers;
+  world.runMs(100);
+  world.replica(away).crash('kill');
+  while (writes < 150 + missed) write();
+  world.runMs(100);
+  world.replica(away).start();
+  const isBack = () => storeOf(away)?.appliedUpTo === storeOf(world.leader)?.appliedUpTo;
+  world.until(isBack, 'a common state', 20_000);
+  expect([storeOf(away)?.size, storeOf(away)?.base !== 0]).toEqual([undefined, missed > 0]);
+  for (let count = 0; count < 20; count += 1) write();
+  world.until(() => isBack() && storeOf(away)?.size !== undefined, 'the count', 20_000);
+  expect(storeOf(away)?.size).toEqual({ ...storeOf(world.leader)?.size, keys: keys.size });
+
+  for (const key of keys) world.answered(world.write(world.leader, { type: 'delete', key }));
+  world.until(isBack, 'a common state');
+  expect(storeOf(away)?.size).toEqual({ keys: 0, bytes: 0 });
+});
