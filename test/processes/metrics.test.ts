@@ -50,7 +50,8 @@ test('requests of both ports are timed, but no streams and no waits', async () =
   await ask(`${clientUrl}/v1/kv/a`, 'PUT', 'x'.repeat(10_000));
   await ask(`${etcdUrl}/v3/kv/put`, 'POST', '{"key":"Yg==","value":"Yg=="}');
   expect(await ask(`${etcdUrl}/v3/lock/lock`, 'POST', '{"name":"bA=="}')).toContain('"key"');
-  expect(await ask(`${clientUrl}/v1/kv/b?after=1000&wait=10ms`, 'GET')).not.toContain('invalid');
+  const headers = { 'If-None-Match': '*', Prefer: 'wait=1' };
+  expect((await fetch(`${clientUrl}/v1/kv/b`, { headers })).status).toBe(304);
   await ask(`${etcdUrl}/v3/lease/keepalive`, 'POST', '{"ID":"1"}');
   await (await fetch(`${clientUrl}/v1/watch?prefix=a`)).body?.cancel();
   const samples = samplesIn(await scrape(leader));
@@ -58,7 +59,7 @@ test('requests of both ports are timed, but no streams and no waits', async () =
     (name) => /^synod_request_duration_seconds_count.*kind="(\w+)"/.exec(name)?.[1] ?? [],
   );
   const others = new Set(['metrics', 'cluster', 'readyz']);
-  expect(timed.filter((kind) => !others.has(kind))).toEqual(['put', 'Put']);
+  expect(timed.filter((kind) => !others.has(kind))).toEqual(['putKey', 'Put']);
   expect(samples.get('synod_keys')).toBe(3);
   for (const name of ['synod_data_bytes', 'synod_log_bytes'])
     expect(samples.get(name)).toBeGreaterThan(10_000);
@@ -112,7 +113,7 @@ test.skipIf(missing !== undefined)(
     };
     await waitFor(isWarned, { what: 'warning', limitMs });
     await says(replica, /slow sync: .* the disk was slow/);
-    await says(replica, /slow request: put on the client port .* the disk was slow/);
+    await says(replica, /slow request: putKey on the client port .* the disk was slow/);
     expect(replica.wholeLog()).not.toContain('private-');
     expect(await new SynodCommand([replica.clientUrl]).run(['health'])).toMatchObject({
       status: 0,

@@ -48,7 +48,8 @@ export class Elections {
       if (this.#last !== undefined) this.#last = { ...this.#last, ballot: '' };
     }
     if (event.type !== 'role') return undefined;
-    if (event.leader !== undefined) return this.#found(event.leader, event, nowMs);
+    // A successor still names the old leader while it campaigns.
+    if (event.leader === event.ballot.leader) return this.#found(event.leader, event, nowMs);
     this.#lost ??= { atMs: nowMs, why: this.#whyLost(event) };
     return undefined;
   }

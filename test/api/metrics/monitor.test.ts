@@ -213,3 +213,22 @@ test('elections are counted and logged with their cause; a leader that is heard 
   ]);
   expect(await bench.metric('synod_elections_total')).toBe(3);
 });
+
+test('a successor that campaigns, and still knows the old leader, has not been elected yet', () => {
+  const bench = new Bench();
+  const ballot = { round: 2, leader: 1 };
+  const old = { round: 1, leader: 2 };
+  bench.monitor.hear(2, { type: 'takeOver', epoch: 1, ballot: old, chosenUpTo: 1 });
+  bench.monitor.observe({ type: 'role', role: 'candidate', ballot, leader: 2, why: 'campaigns' });
+  bench.run(20);
+  bench.monitor.observe({
+    type: 'role',
+    role: 'leader',
+    ballot,
+    leader: 1,
+    why: 'a quorum promised',
+  });
+  expect(bench.lines).toMatchObject([
+    { leader: 1, before: 2, cause: 'the leader handed over', leaderlessMs: 20 },
+  ]);
+});

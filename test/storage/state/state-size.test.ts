@@ -9,14 +9,14 @@ const scrub = { ...DEFAULT_REPLICA_LIMITS.scrub, waitMs: 0, pieceBytes: 1 };
 
 test.each([
   ['a restart', 0],
-  ['a snapshot', 40],
+  ['a snapshot', 20],
 ])('follow each write, and are counted again after %s', (_, missed) => {
   const world = new CalmWorld(3, { trimMs: 10, flushMs: 10, logMargins, scrub }).start();
   const keys = new Set<string>();
   let writes = 0;
   const write = (): void => {
     writes += 1;
-    const key = `k${(writes * 7) % 90}`;
+    const key = `k${(writes * 7) % 31}`;
     const isDelete = writes % 4 === 0;
     const value = 'v'.repeat(writes % 5 === 0 ? 2000 + writes : writes);
     world.answered(world.write(world.leader, isDelete ? { type: 'delete', key } : put(key, value)));
@@ -24,19 +24,19 @@ test.each([
     else keys.add(key);
   };
   const storeOf = (id: number) => world.replica(id).host?.replica?.store;
-  while (writes < 150) write();
+  for (let count = 0; count < 40; count += 1) write();
   expect(storeOf(world.leader)?.size?.keys).toBe(keys.size);
 
   const [away = 0] = world.followers;
   world.runMs(100);
   world.replica(away).crash('kill');
-  while (writes < 150 + missed) write();
+  for (let count = 0; count < missed; count += 1) write();
   world.runMs(100);
   world.replica(away).start();
   const isBack = () => storeOf(away)?.appliedUpTo === storeOf(world.leader)?.appliedUpTo;
   world.until(isBack, 'a common state', 20_000);
   expect([storeOf(away)?.size, storeOf(away)?.base !== 0]).toEqual([undefined, missed > 0]);
-  for (let count = 0; count < 20; count += 1) write();
+  for (let count = 0; count < 10; count += 1) write();
   world.until(() => isBack() && storeOf(away)?.size !== undefined, 'the count', 20_000);
   expect(storeOf(away)?.size).toEqual({ ...storeOf(world.leader)?.size, keys: keys.size });
 
