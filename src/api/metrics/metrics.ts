@@ -87,7 +87,7 @@ export function gauge(help: string, read: () => number | undefined): Metric {
   };
 }
 
-export function counter(help: string, read: () => number): Metric {
+export function counter(help: string, read: () => number | undefined): Metric {
   return { ...gauge(help, read), type: 'counter' };
 }
 

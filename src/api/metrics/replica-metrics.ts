@@ -78,6 +78,10 @@ export function certificateMetrics(read: () => Readonly<Record<string, Validity>
 export function runningMetrics(host: { readonly replica: Replica | undefined }): MetricTable {
   const late = 'After a start or a snapshot it is absent until the state has been read once.';
   return {
+    synod_resubmitted_writes_total: counter(
+      'Writes that this replica submitted again after a change of leader.',
+      () => host.replica?.resubmittedWrites,
+    ),
     synod_keys: gauge(`Keys in the store. ${late}`, () => host.replica?.store.size?.keys),
     synod_data_bytes: gauge(
       'Size of all keys with their current values and metadata. An estimate of their disk ' +

@@ -7,6 +7,8 @@ const logMargins = { slots: 3, bytes: 1e9, ageMs: 1e9, chainBytes: 0, heldBytes:
 /** One record in each tick, so that writes and flushes go on during a count. */
 const scrub = { ...DEFAULT_REPLICA_LIMITS.scrub, waitMs: 0, pieceBytes: 1 };
 
+const remove = (key: string) => ({ type: 'delete', key, prev: false }) as const;
+
 test.each([
   ['a restart', 0],
   ['a snapshot', 20],
@@ -19,7 +21,7 @@ test.each([
     const key = `k${(writes * 7) % 31}`;
     const isDelete = writes % 4 === 0;
     const value = 'v'.repeat(writes % 5 === 0 ? 2000 + writes : writes);
-    world.answered(world.write(world.leader, isDelete ? { type: 'delete', key } : put(key, value)));
+    world.answered(world.write(world.leader, isDelete ? remove(key) : put(key, value)));
     if (isDelete) keys.delete(key);
     else keys.add(key);
   };
@@ -40,7 +42,7 @@ test.each([
   world.until(() => isBack() && storeOf(away)?.size !== undefined, 'the count', 20_000);
   expect(storeOf(away)?.size).toEqual({ ...storeOf(world.leader)?.size, keys: keys.size });
 
-  for (const key of keys) world.answered(world.write(world.leader, { type: 'delete', key }));
+  for (const key of keys) world.answered(world.write(world.leader, remove(key)));
   world.until(isBack, 'a common state');
   expect(storeOf(away)?.size).toEqual({ keys: 0, bytes: 0 });
 });
