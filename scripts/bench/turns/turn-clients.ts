@@ -3,6 +3,7 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { type ClientHttp2Session, connect } from 'node:http2';
 import type { Readable } from 'node:stream';
 
+import { destroySoon } from '../../../src/etcd/http2-teardown.ts';
 import { binaryCodecOf, PREFIX_BYTES } from '../../../src/etcd/protocol/binary.ts';
 import { toJson } from '../../../src/etcd/protocol/json.ts';
 import type { MessageName, Sent } from '../../../src/etcd/protocol/messages.ts';
@@ -172,8 +173,7 @@ export class GrpcClient extends EtcdClient {
       }
       if (status !== '') throw new Error(status);
     } finally {
-      // Node's HTTP/2 uses freed memory if a stream is reset inside one of its callbacks.
-      setImmediate(() => stream.destroy());
+      destroySoon(stream);
       if (--this.#calls === 0) session.unref();
     }
   }

@@ -3,6 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../scripts/processes/wait.ts';
+import { destroySoon } from '../../../src/etcd/http2-teardown.ts';
 import { binaryCodecOf } from '../../../src/etcd/protocol/binary.ts';
 import {
   grpcPathOf,
@@ -19,10 +20,7 @@ const NO_KEYS = { key: bytes('b'), range_end: bytes('a') };
 /** A call whose bytes the test writes itself. `status` is the code and the text. */
 function open(url: string, name: MethodName, headers: OutgoingHttpHeaders = {}) {
   const session = connect(url).on('error', () => undefined);
-  onTestFinished(async () => {
-    await nextTurn();
-    session.destroy();
-  });
+  onTestFinished(() => destroySoon(session));
   const head = { ':method': 'POST', ':path': grpcPathOf(name), 'content-type': 'application/grpc' };
   const stream = session.request({ ...head, ...headers }).on('error', () => undefined);
   const status = new Promise<string>((resolve) => {
