@@ -8,6 +8,7 @@
 import { randomUUID } from 'node:crypto';
 import { namesIn } from '../api/access/audited-names.ts';
 import type { AuditedRequest } from '../api/access/audit.ts';
+import type { Share } from '../api/memory-budget.ts';
 import type { Caller } from '../api/access/access-control.ts';
 import { mayPropose } from '../api/access/rights.ts';
 import type { Sender } from '../kv/access/access-operations.ts';
@@ -23,6 +24,7 @@ import type { MethodName } from './protocol/methods.ts';
 /** What carries a call. */
 export interface Wire<Response> {
   readonly remoteAddress: string | undefined;
+  readonly share: Share;
   /** Returns false if the client is behind with reading. The wire then calls `drained` later. */
   send(response: Response): boolean;
   /** Sends the only response, and ends. */
@@ -85,6 +87,16 @@ export class Call<Response = never> {
     const { clock, limits } = this.port;
     if (this.#isOver) return limits.requestMs;
     return Math.max(1, Math.min(limits.requestMs, Math.ceil(this.#untilMs - clock.nowMs())));
+  }
+
+  /** Until the client's deadline; infinite if it has none. */
+  get timeLeftMs(): number {
+    return this.#untilMs - this.port.clock.nowMs();
+  }
+
+  /** What the call holds of the memory for answers. */
+  get share(): Share {
+    return this.#wire.share;
   }
 
   get isOverdue(): boolean {

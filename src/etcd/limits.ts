@@ -1,7 +1,7 @@
 /** The limits of the etcd port. */
 import type { HttpLimits } from '../http/limits.ts';
 
-/** Those that it shares with the client port have the same values. Each port counts for itself. */
+/** Those that it shares with the client port have the same values. Each port counts for itself, but `unsentBytes` is for both together. */
 export interface EtcdLimits extends Pick<
   HttpLimits,
   | 'valueBytes'
@@ -22,7 +22,7 @@ export interface EtcdLimits extends Pick<
   readonly requestBytes: number;
   /** The same for a call that needs no token, and for a token without a right to any key. */
   readonly smallRequestBytes: number;
-  /** The keys and values that all `Range`s and read-only `Txn`s together are collecting. */
+  /** The keys and values of one answer. */
   readonly rangeBytes: number;
   /** Comparisons of a transaction, and operations in each of its branches. */
   readonly transactionOperations: number;

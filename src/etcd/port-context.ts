@@ -4,8 +4,9 @@ import type { ReplicaApi } from '../host/api.ts';
 import type { BriefStatus } from '../host/status.ts';
 import type { AccessControl } from '../api/access/access-control.ts';
 import type { Audit } from '../api/access/audit.ts';
+import type { Capacity } from '../api/capacity.ts';
 import type { Intake } from '../api/intake.ts';
-import type { Clock } from '../http/http-context.ts';
+import type { Clock } from '../api/deadline.ts';
 import type { KeySource } from '../storage/state/key-reader.ts';
 import type { Failure } from './failures.ts';
 import type { EtcdLimits } from './limits.ts';
@@ -24,6 +25,7 @@ export interface PortOptions {
   /** Those of the client port, so that a token has one rate on both. */
   readonly access: AccessControl;
   readonly audit: Audit;
+  readonly capacity: Capacity;
   readonly intake: Intake;
   readonly metrics: Metrics;
 }
@@ -45,13 +47,12 @@ export class PortContext {
   readonly clock: Clock;
   readonly access: AccessControl;
   readonly audit: Audit;
+  readonly capacity: Capacity;
   readonly intake: Intake;
   readonly metrics: Metrics;
   readonly lasting = new Set<LastingCall>();
   /** Calls in flight that are not lasting. */
   requests = 0;
-  /** What reads are collecting for their answers. */
-  rangeBytes = 0;
   isClosing = false;
   /** Or when the port was opened. */
   leaderSeenAtMs: number;
@@ -59,12 +60,13 @@ export class PortContext {
   #clusterNumber = 1;
   #term = 1;
 
-  constructor({ access, audit, clock, intake, limits, metrics, replica }: PortOptions) {
+  constructor({ access, audit, capacity, clock, intake, limits, metrics, replica }: PortOptions) {
     this.replica = replica;
     this.limits = limits;
     this.clock = clock;
     this.access = access;
     this.audit = audit;
+    this.capacity = capacity;
     this.intake = intake;
     this.metrics = metrics;
     this.leaderSeenAtMs = clock.nowMs();

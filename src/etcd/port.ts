@@ -45,7 +45,7 @@ export class EtcdPort {
     const requestBytes = Math.max(ETCD_LIMITS.requestBytes, options.limits.valueBytes);
     const limits = { ...ETCD_LIMITS, requestBytes, ...options.limits };
     const port = new PortContext({ ...options, limits });
-    const load = new Load(limits);
+    const load = new Load();
     this.#port = port;
     this.#counter = new RangeCounter(replica);
     this.#urls = new MemberUrls(options);

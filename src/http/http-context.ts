@@ -6,6 +6,8 @@ import {
   type Validity,
 } from '../api/metrics/replica-metrics.ts';
 import { AccessControl } from '../api/access/access-control.ts';
+import { Capacity } from '../api/capacity.ts';
+import type { Clock } from '../api/deadline.ts';
 import { Intake } from '../api/intake.ts';
 import { Audit } from '../api/access/audit.ts';
 import type { AuditEntry } from '../api/access/audit-entry.ts';
@@ -18,11 +20,6 @@ import type { ReplicaApi } from '../host/api.ts';
 import { PageFiles } from './page/page-files.ts';
 import { WatchEventTexts } from './routes/watch-events.ts';
 import { Traffic } from './traffic.ts';
-
-/** A monotonic clock. */
-export interface Clock {
-  nowMs(): number;
-}
 
 interface HttpLogger {
   info(fields: Readonly<Record<string, unknown>>, message: string): void;
@@ -100,6 +97,7 @@ export class HttpContext {
   readonly page: PageFiles;
   readonly access: AccessControl;
   readonly audit: Audit;
+  readonly capacity: Capacity;
   readonly intake = new Intake();
   /** Whether requests need a token or changes are recorded. Read for every request. */
   isGuarded: boolean;
@@ -137,7 +135,8 @@ export class HttpContext {
     this.peerRefusals = options.peerRefusals;
     this.droppedLogLines = options.droppedLogLines ?? (() => 0);
     this.load = new Load(options.limits);
-    this.unsent = new UnsentAnswers(options.limits, options.clock);
+    this.capacity = new Capacity(options.limits, options.clock);
+    this.unsent = new UnsentAnswers(options.limits, options.clock, this.capacity.memory);
     this.traffic = new Traffic(options.clock.nowMs());
     this.metrics = options.metrics ?? new Metrics();
     this.metrics.add({ ...statusMetrics(options.replica), ...metricsOf(this) });

@@ -19,6 +19,7 @@ import { serverTiming, traceObject } from './routes/trace-json.ts';
 import { isAboutKeys } from './traffic.ts';
 
 const NO_FIELDS: readonly string[] = [];
+const NO_PIECES: readonly Uint8Array[] = [];
 const REPLAYED = ['Idempotency-Replayed', 'true'];
 
 export class HttpExchange {
@@ -228,14 +229,22 @@ export class HttpExchange {
     this.#release();
   }
 
-  /** `json` is text. */
-  answerJson(status: number, revision: number, json: string, fields: readonly string[] = []): void {
+  /** `json` is an object as text, or the end of one that begins with the bytes in `before`. */
+  answerJson(
+    status: number,
+    revision: number,
+    json: string,
+    fields: readonly string[] = [],
+    before: readonly Uint8Array[] = NO_PIECES,
+  ): void {
     if (this.#replay?.isCut === true) return this.#answerCut(status, revision, fields);
     const trace = this.#traceJson();
     const whole =
       trace === undefined ? json : `${json.slice(0, -1)},"trace":${JSON.stringify(trace)}}`;
-    const encoding = isAscii(whole) ? 'latin1' : 'utf8';
-    this.answer(status, revision, ['Content-Type', 'application/json', ...fields], whole, encoding);
+    const head = ['Content-Type', 'application/json', ...fields];
+    if (before.length > 0)
+      this.answer(status, revision, head, Buffer.concat([...before, Buffer.from(whole)]));
+    else this.answer(status, revision, head, whole, isAscii(whole) ? 'latin1' : 'utf8');
   }
 
   /** The stored answer was too long to keep in full. This is what was kept of it. */

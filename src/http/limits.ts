@@ -38,7 +38,7 @@ export interface HttpLimits {
   readonly leaseItems: number;
   /** Slots in one answer of `GET /v1/log`. */
   readonly logItems: number;
-  /** Size of a page of a list or of the log. A page has at least one item, whatever its size. */
+  /** Size of a page of keys, leases, tokens or the log. A page has at least one item, whatever its size. */
   readonly listBytes: number;
   /** Backups that are being read at the same time. */
   readonly backups: number;
@@ -90,7 +90,7 @@ export interface HttpLimits {
   readonly inFlightRequests: number;
   /** Total size of the request bodies in memory. */
   readonly heldBodyBytes: number;
-  /** Total size of the answers that clients have not read yet. */
+  /** Memory for answers that are being made or are not read yet, on both ports together. */
   readonly unsentBytes: number;
   /** Requests that wait on one connection for earlier ones to be answered. */
   readonly pipelinedRequests: number;

@@ -3,7 +3,8 @@
  * queued, and clients that do not read their answers are disconnected.
  */
 import type { ServerResponse } from 'node:http';
-import type { Clock } from './http-context.ts';
+import type { MemoryBudget, Share } from '../api/memory-budget.ts';
+import type { Clock } from '../api/deadline.ts';
 import type { HttpLimits } from './limits.ts';
 
 /** Requests in flight, and the memory for their bodies. */
@@ -46,30 +47,44 @@ export class Load {
   }
 }
 
-interface Unsent {
-  readonly bytes: number;
-  readonly untilMs: number;
-}
-
 /**
- * Answers that clients have not read yet. A client is disconnected if it takes longer than
- * `sendMs`, or if all answers together exceed `unsentBytes` and its answer is the oldest. A
- * connection on which nothing moves at all is closed earlier, after `idleSocketMs`.
+ * The part of the memory budget that each answer holds. A client is disconnected if it takes longer
+ * than `sendMs` to read, or earlier if the budget needs the memory. A connection on which nothing
+ * moves at all is closed after `idleSocketMs`.
  */
 export class UnsentAnswers {
   readonly #limits: HttpLimits;
   readonly #clock: Clock;
-  /** In the order in which they were written. */
-  readonly #answers = new Map<ServerResponse, Unsent>();
-  #bytes = 0;
+  readonly #memory: MemoryBudget;
+  readonly #shares = new WeakMap<ServerResponse, Share>();
+  /** By when each must be read, in the order in which they were written. */
+  readonly #untilMs = new Map<Share, number>();
 
-  constructor(limits: HttpLimits, clock: Clock) {
+  constructor(limits: HttpLimits, clock: Clock, memory: MemoryBudget) {
     this.#limits = limits;
     this.#clock = clock;
+    this.#memory = memory;
   }
 
   get bytes(): number {
-    return this.#bytes;
+    let bytes = 0;
+    for (const { unsentBytes } of this.#untilMs.keys()) bytes += unsentBytes;
+    return bytes;
+  }
+
+  /** It is opened by the first call, and closed with the response. */
+  shareOf(response: ServerResponse): Share {
+    const known = this.#shares.get(response);
+    if (known !== undefined) return known;
+    const share = this.#memory.open(response.req.socket, () => response.destroy());
+    const close = (): void => {
+      this.#untilMs.delete(share);
+      share.close();
+    };
+    this.#shares.set(response, share);
+    if (response.destroyed) close();
+    else response.once('close', close);
+    return share;
   }
 
   /**
@@ -78,8 +93,8 @@ export class UnsentAnswers {
    */
   watch(response: ServerResponse, bytes: number): void {
     if (response.writableFinished || response.destroyed || isWithKernel(response)) return;
-    response.once('close', () => this.release(response));
     this.hold(response, bytes);
+    this.shareOf(response).release();
   }
 
   /**
@@ -87,33 +102,24 @@ export class UnsentAnswers {
    * a time.
    */
   hold(response: ServerResponse, bytes: number): void {
-    this.#answers.set(response, { bytes, untilMs: this.#clock.nowMs() + this.#limits.sendMs });
-    this.#bytes += bytes;
-    for (const oldest of this.#answers.keys()) {
-      if (this.#bytes <= this.#limits.unsentBytes) break;
-      this.#cut(oldest);
-    }
-  }
-
-  /** Disconnects clients that have taken longer than `sendMs`. Call it about once a second. */
-  sweep(): void {
-    const nowMs = this.#clock.nowMs();
-    for (const [response, unsent] of this.#answers) {
-      if (unsent.untilMs > nowMs) return;
-      this.#cut(response);
-    }
-  }
-
-  #cut(response: ServerResponse): void {
-    this.release(response);
-    response.destroy();
+    const share = this.shareOf(response);
+    if (!share.isClosed) this.#untilMs.set(share, this.#clock.nowMs() + this.#limits.sendMs);
+    share.send(bytes);
   }
 
   release(response: ServerResponse): void {
-    const unsent = this.#answers.get(response);
-    if (unsent === undefined) return;
-    this.#answers.delete(response);
-    this.#bytes -= unsent.bytes;
+    const share = this.#shares.get(response);
+    if (share !== undefined && this.#untilMs.delete(share)) share.sent(share.unsentBytes);
+  }
+
+  /** Disconnects clients that have taken too long. Call it about once a second. */
+  sweep(): void {
+    const nowMs = this.#clock.nowMs();
+    for (const [share, untilMs] of this.#untilMs) {
+      if (untilMs > nowMs) return;
+      this.#untilMs.delete(share);
+      share.cut();
+    }
   }
 }
 

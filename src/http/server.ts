@@ -42,7 +42,7 @@ export interface HttpServer {
   close(): Promise<void>;
   load(): HttpLoad;
   /** What the etcd port shares with this one. */
-  readonly shared: Pick<HttpContext, 'access' | 'audit' | 'intake' | 'metrics'>;
+  readonly shared: Pick<HttpContext, 'access' | 'audit' | 'capacity' | 'intake' | 'metrics'>;
 }
 
 /** What the client port is holding right now. */
@@ -105,6 +105,7 @@ export function buildHttpServer({
     shared: {
       access: context.access,
       audit: context.audit,
+      capacity: context.capacity,
       intake: context.intake,
       metrics: context.metrics,
     },

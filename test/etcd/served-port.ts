@@ -60,13 +60,14 @@ export async function servePort(options: Options = {}) {
   const guarded = isGuarded
     ? { adminToken: ADMIN_TOKEN, audit: (entry: AuditEntry) => audited.push(entry) }
     : {};
-  const { access, audit, intake, metrics } = new HttpContext(
+  const { access, audit, capacity, intake, metrics } = new HttpContext(
     { replica, limits, clock, bootNonce: '', version, peerRefusals: () => ({}), ...guarded },
     { openApi: '', docs: '', docsPolicy: '' },
   );
   const port = new EtcdPort({
     access,
     audit,
+    capacity,
     intake,
     metrics,
     replica,
@@ -133,6 +134,7 @@ export async function servePort(options: Options = {}) {
     );
 
   return {
+    capacity,
     cluster,
     id,
     number,

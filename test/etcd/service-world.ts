@@ -21,6 +21,8 @@ import { PortContext } from '../../src/etcd/port-context.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../src/etcd/protocol/methods.ts';
 import { watchService } from '../../src/etcd/watch/watch-service.ts';
 import { AccessControl } from '../../src/api/access/access-control.ts';
+import { Capacity } from '../../src/api/capacity.ts';
+import type { Share } from '../../src/api/memory-budget.ts';
 import { Intake } from '../../src/api/intake.ts';
 import { Audit } from '../../src/api/access/audit.ts';
 import { DEFAULT_HTTP_LIMITS } from '../../src/http/limits.ts';
@@ -185,7 +187,8 @@ export class ServiceWorld {
     const { handlers, port } = this.#portOf(at);
     const caller = port.access.tokenWith(token ?? '');
     const head = { method, token, timeoutMs, needsLeader: false };
-    const client = new Client<Name>((wire) => new Call(port, wire, head, caller));
+    const share = port.capacity.memory.open({}, () => {});
+    const client = new Client<Name>(share, (wire) => new Call(port, wire, head, caller));
     return { client, handlers };
   }
 
@@ -206,6 +209,7 @@ export class ServiceWorld {
       },
       access: new AccessControl({ replica, clock, adminToken: undefined }),
       audit: new Audit({ clock }),
+      capacity: new Capacity({ ...DEFAULT_HTTP_LIMITS, ...this.#options.limits }, clock),
       intake: new Intake(),
     });
     const handlers = {
@@ -221,6 +225,7 @@ export class ServiceWorld {
 
 export class Client<Name extends MethodName> implements Wire<ResponseOf<Name>> {
   readonly remoteAddress = undefined;
+  readonly share: Share;
   readonly call: Call<ResponseOf<Name>>;
   readonly responses: ResponseOf<Name>[] = [];
   /** Requests that the service has not taken yet; `null` is the half-close. */
@@ -231,8 +236,10 @@ export class Client<Name extends MethodName> implements Wire<ResponseOf<Name>> {
   isReading = true;
   #isPaused = false;
 
-  constructor(callOn: (wire: Wire<ResponseOf<Name>>) => Call<ResponseOf<Name>>) {
+  constructor(share: Share, callOn: (wire: Wire<ResponseOf<Name>>) => Call<ResponseOf<Name>>) {
+    this.share = share;
     this.call = callOn(this);
+    this.call.onEnd(() => share.close());
   }
 
   request(...requests: readonly (RequestOf<Name> | null)[]): void {

@@ -1,6 +1,6 @@
 /** Clients that are slow, send too much or connect too often, while others are still served. */
 import type { Socket } from 'node:net';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { startHttp, until, type HttpFixture } from './http-fixture.ts';
 import { call, openSocket, parseAnswer, sendRaw } from './raw-client.ts';
 
@@ -266,18 +266,24 @@ test('the memory for an unfinished body is released when its connection closes',
   expect(status).toBe(201);
 });
 
-test('the memory for unread answers is limited: the clients with the oldest ones are disconnected', async () => {
-  http = await startHttp({ unsentBytes: 12_000_000 });
+test('the memory for unread answers is limited: clients that do not read make room for one that does', async () => {
+  http = await startHttp({ unsentBytes: 4_000_000, requestMs: 30_000 });
   await call(http.port, 'PUT', '/v1/kv/big', { body: 'v'.repeat(1_048_576) });
-  for (let i = 0; i < 30; i += 1) {
-    const socket = await open('GET /v1/kv/big HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(12));
+  for (let i = 0; i < 8; i += 1) {
+    const socket = await open('GET /v1/kv/big HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(40));
     socket.pause();
   }
+  const { memory } = http.server.shared.capacity;
+  let mostBytes = 0;
+  const look = setInterval(() => (mostBytes = Math.max(mostBytes, memory.bytes)), 1);
+  onTestFinished(() => clearInterval(look));
+  await until(() => http.server.load().unsentBytes > 4_000_000);
   expect(await isServed()).toBe(true);
-  const first = sockets[0];
-  expect(first).toBeDefined();
-  first?.resume();
-  await until(() => first?.destroyed === true);
+  expect((await call(http.port, 'GET', '/v1/kv/big')).status).toBe(200);
+  // One answer may overdraw the budget.
+  expect(mostBytes).toBeLessThan(4_000_000 + 1_048_576);
+  for (const socket of sockets) socket.resume();
+  await until(() => sockets.some(({ destroyed }) => destroyed));
 });
 
 test('closing answers the requests in flight, and closes idle connections', async () => {

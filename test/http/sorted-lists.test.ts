@@ -1,6 +1,7 @@
 /** `GET /v1/kv` in another order, with a filter on revisions, and with the number of its keys. */
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { runToEnd } from '../../src/kv/pausable.ts';
 import { SortedPage } from '../../src/http/routes/sorted-page.ts';
 import type { Selected } from '../../src/kv/list-selection.ts';
 import { type HttpFixture, startHttp } from './http-fixture.ts';
@@ -136,7 +137,10 @@ test('a sorted page is the start of the sorted range, and as full as its limits 
         filter: undefined,
         after: undefined,
       });
-      for (const entry of entries) page.add(entry);
+      for (const entry of entries) {
+        page.add(entry);
+        runToEnd(page.trim());
+      }
       const expected: Selected[] = [];
       let bytes = 0;
       for (const entry of entries.toSorted((a, b) => a.item.revision - b.item.revision)) {
@@ -144,7 +148,10 @@ test('a sorted page is the start of the sorted range, and as full as its limits 
         expected.push(entry);
         bytes += entry.key.length + entry.item.value.length;
       }
-      expect(page.finish()).toEqual({ entries: expected, more: expected.length < entries.length });
+      expect(runToEnd(page.finish())).toEqual({
+        entries: expected,
+        more: expected.length < entries.length,
+      });
     }),
   );
 });

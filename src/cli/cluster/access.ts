@@ -27,14 +27,18 @@ const WHOLE = /^(leases|cluster|access)$/;
 const JSON_TYPE = { 'content-type': 'application/json' };
 
 export async function access({ session }: Call<object>): Promise<void> {
-  const answer = await session.read('/v1/access');
-  if (session.isJson) return session.out.line(answer.text);
-  const json = objectOf(answer.json());
-  if (json['enabled'] !== true) {
+  const listed: unknown[] = [];
+  let enabled = false;
+  for await (const page of session.pages('/v1/access')) {
+    enabled = page['enabled'] === true;
+    listed.push(...listIn(page, 'tokens'));
+  }
+  if (session.isJson) return session.out.line(JSON.stringify({ enabled, tokens: listed }));
+  if (!enabled) {
     session.out.note('Access control is off: everybody who reaches a replica may do everything.');
     session.out.note('An admin token turns it on: adminTokenFile or SYNOD_ADMIN_TOKEN.');
   }
-  const tokens = listIn(json, 'tokens').map(objectOf);
+  const tokens = listed.map(objectOf);
   if (tokens.length > 0) session.out.table(HEAD, tokens.map(rowOf));
 }
 

@@ -1,4 +1,5 @@
 /** etcd's KV service. */
+import { RESULT_BYTES, returnsValues } from '../../api/write-results.ts';
 import { mayDo } from '../../kv/access/access-check.ts';
 import { mayReadRange, type Rules } from '../../kv/access/rules.ts';
 import {
@@ -7,6 +8,8 @@ import {
   MAX_TRANSACTION_PARTS,
   MAX_TRANSACTION_RANGES,
 } from '../../kv/transactions/transaction.ts';
+import type { Answer } from '../../kv/answer.ts';
+import type { Operation } from '../../kv/operation.ts';
 import { assert } from '../../paxos/assert.ts';
 import type { Call } from '../call.ts';
 import { Failure, FAILURES, ofServer } from '../failures.ts';
@@ -19,7 +22,7 @@ import type { RangeCounter } from './range-counter.ts';
 import { queryOf } from './range-query.ts';
 import { readRange } from './range.ts';
 import { readTxn } from './read-only-txn.ts';
-import { answerByReading } from './reading.ts';
+import { answerByReading, deadlineOf } from './reading.ts';
 import { leavesOf, type Plan, planOf, type Step, transactionOf } from './txn-plan.ts';
 import { responsesOf } from './txn-responses.ts';
 import { deleteOf, putOf } from './writes.ts';
@@ -59,7 +62,7 @@ function put(request: RequestOf<'Put'>, call: CallOf<'Put'>): void {
       call.answer({ ...response_put, header }),
     );
   }
-  call.write(action, (answer) => {
+  write(call, action, (answer) => {
     assert(answer.type === 'put', 'a put without a condition is done');
     const { key, prev, revision } = answer;
     call.answer({
@@ -77,7 +80,7 @@ function deleteRange(request: RequestOf<'DeleteRange'>, call: CallOf<'DeleteRang
       call.answer({ ...response_delete_range, header }),
     );
   }
-  call.write(action, (answer) => {
+  write(call, action, (answer) => {
     const header = call.header(answer.revision);
     if (answer.type === 'absent') return call.answer({ header });
     assert(answer.type === 'deleted', 'a delete without a condition is done');
@@ -107,24 +110,36 @@ function txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>, counter: RangeCount
   if (leaves.length > 1 && hasDuplicates(plan)) return call.fail(FAILURES.duplicateKey);
   if (ranges.some(({ query }) => query.revision > 0)) return call.fail(OLD_RANGE);
   if (countRanges(operation) > MAX_TRANSACTION_RANGES) return call.fail(FAILURES.tooLarge);
-  call.write(operation, (answer) => {
+  write(call, operation, (answer) => {
     assert(answer.type === 'transaction', 'a transaction with both branches is done');
     const { revision, succeeded } = answer;
-    call.answer({ header: call.header(revision), succeeded, responses: responsesOf(plan, answer) });
+    call.port.capacity.turns.run(responsesOf(plan, answer), (responses) =>
+      call.answer({ header: call.header(revision), succeeded, responses }),
+    );
   });
 }
 
 /** For a write that the state machine has only as an action of a transaction. */
 function writeAlone(
-  call: Pick<Call, 'write' | 'header'>,
+  call: Call<unknown>,
   step: Step,
   done: (header: Sent<'ResponseHeader'>, response: Sent<'ResponseOp'>) => void,
 ): void {
   const plan: Plan = { type: 'plan', guards: [], success: [step], failure: [] };
-  call.write(transactionOf(plan), (answer) => {
+  write(call, transactionOf(plan), (answer) => {
     assert(answer.type === 'transaction', 'a transaction without guards is done');
-    const [response = {}] = responsesOf(plan, answer);
-    done(call.header(answer.revision), response);
+    call.port.capacity.turns.run(responsesOf(plan, answer), ([response = {}]) =>
+      done(call.header(answer.revision), response),
+    );
+  });
+}
+
+function write(call: Call<unknown>, operation: Operation, done: (answer: Answer) => void): void {
+  if (!returnsValues(operation) || call.share.take(RESULT_BYTES))
+    return call.write(operation, done);
+  call.share.takeLater(RESULT_BYTES, deadlineOf(call), (hasRoom) => {
+    if (hasRoom && !call.isOver) call.write(operation, done);
+    else call.fail(FAILURES.tooManyRequests);
   });
 }
 

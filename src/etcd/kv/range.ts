@@ -1,15 +1,15 @@
 /** Reads a range without a slot in the log. */
+import { mapInSteps, sortInSteps } from '../../api/list-steps.ts';
 import { withoutValue } from '../../kv/item.ts';
 import { keyAfter, type KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
-import { ListSelection, type Selected } from '../../kv/list-selection.ts';
+import { ListSelection, passes, type Selected } from '../../kv/list-selection.ts';
 import type { ItemPage } from '../../host/api.ts';
-import type { Failure } from '../failures.ts';
 import { EMPTY_RANGE, keyValueOf } from '../keys.ts';
 import type { Sent } from '../protocol/messages.ts';
 import type { RangeCounter } from './range-counter.ts';
 import type { RangeQuery } from './range-query.ts';
-import { failWith, type Reading, waitFor, type Work } from './reading.ts';
+import { type Reading, waitFor, type Work } from './reading.ts';
 
 export interface RangeTools {
   readonly reading: Reading;
@@ -23,8 +23,6 @@ interface Found {
   readonly more: boolean;
 }
 
-/** Memory for an entry of an answer, beside its key and value. */
-const ENTRY_BYTES = 128;
 const NOTHING: Found = { entries: [], count: 0, more: false };
 
 export function* readRange(query: RangeQuery, tools: RangeTools): Work<Sent<'RangeResponse'>> {
@@ -33,8 +31,10 @@ export function* readRange(query: RangeQuery, tools: RangeTools): Work<Sent<'Ran
     yield* tools.reading.revisionFor(query.revision),
     tools,
   );
-  const kvs = entries.map(({ item, key }) =>
-    keyValueOf(key, query.keysOnly ? withoutValue(item) : item),
+  const kvs = yield* tools.reading.inTurns(
+    mapInSteps(entries, ({ item, key }) =>
+      keyValueOf(key, query.keysOnly ? withoutValue(item) : item),
+    ),
   );
   return { header: tools.header, kvs, more: more && query.limit > 0, count };
 }
@@ -48,12 +48,13 @@ function* find(query: RangeQuery, revision: number, tools: RangeTools): Work<Fou
       ? readFirst(query, revision, tools)
       : select(query, revision, tools.reading);
   }
-  const item = yield* tools.reading.item(key, revision);
+  const keeps = query.keysOnly || limit === 0 ? 'keys' : 'items';
+  const item = yield* tools.reading.item(key, revision, keeps);
   if (item === undefined) return NOTHING;
+  tools.reading.add([{ key, item }], keeps);
+  yield* tools.reading.checkSize();
   const selection = new ListSelection(limit, wishes);
   selection.add({ key, item });
-  const refusal = tools.reading.hold(selection.heldBytes);
-  if (refusal !== undefined) return yield* failWith(refusal);
   return { entries: selection.entries(), count: 1, more: false };
 }
 
@@ -65,17 +66,15 @@ function* readFirst(
 ): Work<Found> {
   const { counter, reading } = tools;
   const { end } = range;
+  const keeps = keysOnly ? 'keys' : 'items';
   const entries: Selected[] = [];
   let start: Key | undefined = range.start;
   while (start !== undefined && entries.length < limit) {
-    const page: ItemPage = yield* reading.page({ start, end }, revision, limit - entries.length);
-    let bytes = 0;
-    for (const entry of page.entries) {
-      entries.push(keysOnly ? { key: entry.key, item: withoutValue(entry.item) } : entry);
-      bytes += ENTRY_BYTES + entry.key.length + (keysOnly ? 0 : entry.item.value.length);
-    }
-    const refusal = reading.hold(bytes);
-    if (refusal !== undefined) return yield* failWith(refusal);
+    const query = { start, end, revision, limit: limit - entries.length };
+    const page: ItemPage = yield* reading.page(query, keeps);
+    reading.add(page.entries, keeps);
+    yield* reading.checkSize();
+    for (const entry of page.entries) entries.push(keysOnly ? keyOnly(entry) : entry);
     start = page.next;
   }
   if (start === undefined) return { entries, count: entries.length, more: false };
@@ -94,6 +93,7 @@ function* countKeys(
   revision: number,
   { counter, reading }: RangeTools,
 ): Work<number> {
+  yield* reading.pause();
   const known = yield* waitFor<number | undefined>((done) => counter.count(range, revision, done));
   if (known !== undefined) return known;
   let count = 0;
@@ -110,18 +110,34 @@ function* select(
   revision: number,
   reading: Reading,
 ): Work<Found> {
-  const selection = new ListSelection(limit, wishes);
-  const needsValues = !keysOnly || wishes.order?.by === 'value';
-  let heldBytes = 0;
-  let refusal: Failure | undefined;
-  yield* reading.walk(range, revision, (entries) => {
-    for (const { item, key } of entries)
-      selection.add({ key, item: needsValues ? item : withoutValue(item) });
-    const bytes = selection.heldBytes + ENTRY_BYTES * Math.min(selection.count, 2 * limit);
-    refusal = reading.hold(bytes - heldBytes);
-    heldBytes = bytes;
-    return refusal === undefined;
-  });
-  if (refusal !== undefined) return yield* failWith(refusal);
-  return { entries: selection.entries(), count: selection.count, more: selection.more };
+  const { filter, order } = wishes;
+  const keeps = !keysOnly || order?.by === 'value' ? 'items' : 'keys';
+  let entries: Selected[] = [];
+  let count = 0;
+  let passed = 0;
+  let start: Key | undefined = range.start;
+  while (start !== undefined) {
+    const page: ItemPage = yield* reading.page({ start, end: range.end, revision }, keeps);
+    const before = entries.length;
+    const refused: Selected[] = [];
+    for (const entry of page.entries) {
+      if (filter !== undefined && !passes(entry.item, filter)) refused.push(entry);
+      else entries.push(keeps === 'keys' ? keyOnly(entry) : entry);
+    }
+    count += page.entries.length;
+    passed += entries.length - before;
+    start = page.next;
+    reading.add(page.entries, keeps);
+    reading.drop(refused, keeps);
+    if (start === undefined || entries.length >= (order === undefined ? limit : 2 * limit)) {
+      if (order !== undefined) entries = yield* reading.inTurns(sortInSteps(entries, order));
+      reading.drop(entries.splice(limit), keeps);
+    }
+    yield* reading.checkSize();
+  }
+  return { entries, count, more: passed > limit };
+}
+
+function keyOnly({ item, key }: Selected): Selected {
+  return { key, item: withoutValue(item) };
 }

@@ -3,13 +3,17 @@
  * the disk, so a read of single keys is answered at once and a long one lets others run.
  */
 
-import type { Call, Right } from '../call.ts';
+import { Deadline } from '../../api/deadline.ts';
+import { ENTRY_BYTES, SMALL_BYTES } from '../../api/memory-budget.ts';
+import { memoryOf, RangeScan, type ScanQuery, type ScanStop } from '../../api/range-scan.ts';
+import type { Steps } from '../../api/turns.ts';
+import type { ItemPage } from '../../host/api.ts';
 import type { Item } from '../../kv/item.ts';
 import { keyAfter, type KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
-import type { ItemPage } from '../../host/api.ts';
 import type { ReadOptions } from '../../replica/outcomes.ts';
 import type { PageEntry } from '../../storage/state/state-reader.ts';
+import type { Call, Right } from '../call.ts';
 import { Failure, FAILURES, ofServer } from '../failures.ts';
 
 /** Starts something, and calls `done` when it has ended. A failure ends the work. */
@@ -23,8 +27,16 @@ export interface ReadWish<Response> {
   readonly work: (reading: Reading) => Work<Response>;
 }
 
-export const PAGE_ITEMS = 1000;
-const PAGE_BYTES = 4 * 1024 * 1024;
+/** What a read does with the items that it reads. All that it keeps is in the memory budget. */
+export type Keeping = 'items' | 'keys' | 'nothing';
+
+/**
+ * The budget of keys, for each millisecond of `requestMs`. No replica reads that fast, so this ends
+ * only reads whose clients have allowed them more time.
+ */
+const KEYS_PER_MS = 1000;
+/** What an entry of an answer counts against `rangeBytes`, beside its key and value. */
+const ANSWER_ENTRY_BYTES = 128;
 /** How often a read of the latest revision begins, if that revision is compacted while it is read. */
 const ATTEMPTS = 3;
 /** Stands for that case. */
@@ -35,25 +47,61 @@ const TOO_LONG = ofServer(
   'the answer is too large: read the range in pages, with a limit',
 );
 
+const TOO_MANY_KEYS = ofServer(
+  'resourceExhausted',
+  'the request looks at too many keys: ask for fewer or smaller ranges',
+);
+
+/** The client's deadline. Without one it is `requestMs`, and a wait for memory may last `sendMs`. */
+export function deadlineOf({ port, timeLeftMs }: Pick<Call, 'port' | 'timeLeftMs'>): Deadline {
+  const { clock, limits } = port;
+  if (timeLeftMs !== Infinity) return new Deadline(clock, timeLeftMs);
+  return new Deadline(clock, limits.requestMs, limits.sendMs);
+}
+
+export function scanOf(call: Call<unknown>, deadline: Deadline = deadlineOf(call)): RangeScan {
+  const { capacity, limits, replica } = call.port;
+  const maxKeys = KEYS_PER_MS * limits.requestMs;
+  // On a busy machine, a range that fits into an answer may well take longer than `requestMs`.
+  const modestBytes = 2 * limits.rangeBytes;
+  return new RangeScan({
+    capacity,
+    replica,
+    deadline,
+    maxKeys,
+    modestBytes,
+    isAbandoned: () => call.isOver,
+  });
+}
+
+/** For a scan at a revision that the client has not named: it only has to ask again if that is gone. */
+export function failureOf({ type }: ScanStop): Failure {
+  if (type === 'tooManyKeys') return TOO_MANY_KEYS;
+  return type === 'unreadable' || type === 'ahead' ? FAILURES.unreadable : FAILURES.timedOut;
+}
+
 /** Answers the call with the result of the work. */
 export function answerByReading<Response>(
   call: Call<Response>,
   wish: ReadWish<Response>,
   attempt = 1,
+  deadline = deadlineOf(call),
 ): void {
   call.read(wish.level, wish.right, (revision) => {
-    const reading = new Reading(call, revision);
+    const reading = new Reading(call, revision, deadline);
     const work = wish.work(reading);
     const step = (failure?: Failure): void => {
       const next = failure === undefined && !call.isOver ? work.next() : undefined;
       if (next !== undefined && next.done !== true) {
         reading.isAtGrant = false;
-        return next.value(step);
+        return reading.scan.isLate ? step(FAILURES.timedOut) : next.value(step);
       }
-      reading.release();
-      if (next !== undefined) call.answer(next.value);
-      else if (failure === OVERTAKEN && attempt < ATTEMPTS)
-        answerByReading(call, wish, attempt + 1);
+      // The token may have been changed while the work waited.
+      if (next !== undefined && (reading.isAtGrant || call.allows(wish.right)))
+        call.answer(next.value);
+      call.share.release();
+      if (failure === OVERTAKEN && attempt < ATTEMPTS)
+        answerByReading(call, wish, attempt + 1, deadline);
       else if (failure !== undefined) call.fail(failure);
     };
     step();
@@ -86,13 +134,19 @@ export class Reading {
   readonly revision: number;
   /** Until the first wait, the store is at the grant, and the replica repairs damage that is found. */
   isAtGrant = true;
-  readonly #call: Pick<Call, 'port' | 'replica'>;
-  #heldBytes = 0;
-  #readAtGrantBytes = 0;
+  readonly #call: Call<unknown>;
+  readonly #deadline: Deadline;
+  #scan: RangeScan | undefined;
+  #answerBytes = 0;
 
-  constructor(call: Pick<Call, 'port' | 'replica'>, revision: number) {
+  constructor(call: Call<unknown>, revision: number, deadline: Deadline) {
     this.#call = call;
     this.revision = revision;
+    this.#deadline = deadline;
+  }
+
+  get scan(): RangeScan {
+    return (this.#scan ??= scanOf(this.#call, this.#deadline));
   }
 
   /** The revision that a request means. */
@@ -103,29 +157,27 @@ export class Reading {
     return isGone ? yield* failWith(FAILURES.compacted) : wanted;
   }
 
-  *item(key: Key, revision: number = this.revision): Work<Item | undefined> {
-    if (!this.isAtGrant || revision !== this.revision || this.#readAtGrantBytes > PAGE_BYTES) {
-      const { entries } = yield* this.page({ start: key, end: keyAfter(key) }, revision, 1);
-      return entries[0]?.item;
+  *item(key: Key, revision = this.revision, keeps: Keeping = 'nothing'): Work<Item | undefined> {
+    const { port, replica, share } = this.#call;
+    const { turns } = port.capacity;
+    if (this.isAtGrant && revision === this.revision && turns.mayRead) {
+      const item = replica.store.item(key);
+      if (item === undefined) return undefined;
+      if (item.value.length > SMALL_BYTES) turns.noteRead(item.value.length);
+      if (keeps === 'nothing' || share.take(memoryOf([{ key, item }], keeps === 'keys')))
+        return item;
     }
-    const item = this.#call.replica.store.item(key);
-    this.#readAtGrantBytes += item?.value.length ?? 0;
-    return item;
+    const query = { start: key, end: keyAfter(key), revision, limit: 1 };
+    return (yield* this.page(query, keeps)).entries[0]?.item;
   }
 
-  page({ end, start }: KeyRange, revision: number, limit: number = PAGE_ITEMS): Work<ItemPage> {
-    const query = {
-      start,
-      end,
-      revision,
-      limit: Math.min(limit, PAGE_ITEMS),
-      maxBytes: PAGE_BYTES,
-    };
+  page(query: Omit<ScanQuery, 'keptIn' | 'keysOnly'>, keeps: Keeping): Work<ItemPage> {
+    const keptIn = keeps === 'nothing' ? undefined : this.#call.share;
     return waitFor<ItemPage>((done) =>
-      this.#call.replica.store.page(query, (error, page) => {
-        if (error !== undefined || page.type === 'ahead') done(FAILURES.unreadable);
-        else if (page.type === 'page') done(page);
-        else done(revision === this.revision ? OVERTAKEN : FAILURES.compacted);
+      this.scan.page({ ...query, keptIn, keysOnly: keeps === 'keys' }, (page) => {
+        if (page.type === 'page') return done(page);
+        if (page.type !== 'compacted') return done(failureOf(page));
+        done(query.revision === this.revision ? OVERTAKEN : FAILURES.compacted);
       }),
     );
   }
@@ -135,24 +187,47 @@ export class Reading {
     range: KeyRange,
     revision: number,
     take: (entries: readonly PageEntry[]) => boolean,
+    keeps: Keeping = 'nothing',
   ): Work<void> {
     let start: Key | undefined = range.start;
     while (start !== undefined) {
-      const page: ItemPage = yield* this.page({ start, end: range.end }, revision);
+      const page: ItemPage = yield* this.page({ start, end: range.end, revision }, keeps);
+      if (keeps !== 'nothing') this.add(page.entries, keeps);
+      yield* this.checkSize();
       start = take(page.entries) ? page.next : undefined;
     }
   }
 
-  /** Counts memory for the answer, or frees some. Returns why there is no room, if there is none. */
-  hold(bytes: number): Failure | undefined {
-    const { port } = this.#call;
-    this.#heldBytes += bytes;
-    port.rangeBytes += bytes;
-    if (this.#heldBytes > port.limits.rangeBytes) return TOO_LONG;
-    return port.rangeBytes > port.limits.rangeBytes ? FAILURES.tooManyRequests : undefined;
+  /** Counts entries that were kept as part of the answer. */
+  add(entries: readonly PageEntry[], keeps: Keeping): void {
+    this.#answerBytes += answerBytesOf(entries, keeps);
   }
 
-  release(): void {
-    this.hold(-this.#heldBytes);
+  *checkSize(): Work<void> {
+    if (this.#answerBytes > this.#call.port.limits.rangeBytes) yield* failWith(TOO_LONG);
   }
+
+  /** These entries were added, but will not be in the answer. */
+  drop(entries: readonly PageEntry[], keeps: Keeping): void {
+    this.#answerBytes -= answerBytesOf(entries, keeps);
+    this.#call.share.keep(-memoryOf(entries, keeps === 'keys'));
+  }
+
+  *inTurns<Result>(steps: Steps<Result>): Work<Result> {
+    for (;;) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+      yield* this.pause();
+    }
+  }
+
+  /** Waits for a later turn if this one has had its share of long work. */
+  *pause(): Work<void> {
+    const { turns } = this.#call.port.capacity;
+    if (turns.isSpent()) yield (done) => turns.later(done);
+  }
+}
+
+function answerBytesOf(entries: readonly PageEntry[], keeps: Keeping): number {
+  return memoryOf(entries, keeps === 'keys') - (ENTRY_BYTES - ANSWER_ENTRY_BYTES) * entries.length;
 }

@@ -1,4 +1,6 @@
 /** The results of a transaction of the state machine, as etcd's responses. */
+import { mapInSteps } from '../../api/list-steps.ts';
+import type { Steps } from '../../api/turns.ts';
 import type { ActionResult, ListedItem, TransactionDone } from '../../kv/answer.ts';
 import { withoutValue } from '../../kv/item.ts';
 import { ListSelection } from '../../kv/list-selection.ts';
@@ -12,29 +14,33 @@ type Results = Pick<TransactionDone, 'succeeded' | 'results'>;
 type Header = Sent<'ResponseHeader'>;
 
 /** Each response has the revision of the store after its operation: the new one from the first change on. */
-export function responsesOf(plan: Plan, done: TransactionDone): readonly Sent<'ResponseOp'>[] {
+export function responsesOf(
+  plan: Plan,
+  done: TransactionDone,
+): Steps<readonly Sent<'ResponseOp'>[]> {
   const after = { revision: done.revision };
   let header = done.results.some(isChange) ? { revision: done.revision - 1 } : after;
-  const respond = (
+  function* respond(
     { failure, success }: Plan,
     { results, succeeded }: Results,
-  ): readonly Sent<'ResponseOp'>[] =>
-    (succeeded ? success : failure).map((step, at) => {
-      const result = results[at];
+  ): Steps<readonly Sent<'ResponseOp'>[]> {
+    const responses: Sent<'ResponseOp'>[] = [];
+    for (const step of succeeded ? success : failure) {
+      const result = results[responses.length];
       assert(result !== undefined, 'each action has a result');
       if (step.type === 'plan' && result.type === 'transaction') {
         // As in etcd, the header of an inner transaction is empty.
-        return {
-          response_txn: {
-            header: {},
-            succeeded: result.succeeded,
-            responses: respond(step, result),
-          },
-        };
+        const inner = yield* respond(step, result);
+        responses.push({
+          response_txn: { header: {}, succeeded: result.succeeded, responses: inner },
+        });
+        continue;
       }
       if (isChange(result)) header = after;
-      return responseOf(step, result, header);
-    });
+      responses.push(yield* responseOf(step, result, header));
+    }
+    return responses;
+  }
   return respond(plan, done);
 }
 
@@ -43,7 +49,7 @@ function isChange(result: ActionResult): boolean {
   return result.type === 'put' || (result.type === 'deleted' && result.deleted > 0);
 }
 
-function responseOf(step: Step, result: ActionResult, header: Header): Sent<'ResponseOp'> {
+function* responseOf(step: Step, result: ActionResult, header: Header): Steps<Sent<'ResponseOp'>> {
   if (result.type === 'put') {
     const { key, prev } = result;
     return { response_put: { header, prev_kv: prev ? keyValueOf(key, prev) : undefined } };
@@ -53,7 +59,7 @@ function responseOf(step: Step, result: ActionResult, header: Header): Sent<'Res
       response_delete_range: {
         header,
         deleted: result.deleted,
-        prev_kvs: keyValuesOf(result.prev ?? []),
+        prev_kvs: yield* keyValuesOf(result.prev ?? []),
       },
     };
   }
@@ -62,7 +68,12 @@ function responseOf(step: Step, result: ActionResult, header: Header): Sent<'Res
   assert(result.type === 'listed', 'a range is a get or a list');
   const { items, count = items.length, more } = result;
   return {
-    response_range: { header, kvs: keyValuesOf(items), more: more && step.query.limit > 0, count },
+    response_range: {
+      header,
+      kvs: yield* keyValuesOf(items),
+      more: more && step.query.limit > 0,
+      count,
+    },
   };
 }
 
@@ -73,9 +84,10 @@ function gotResponse(
 ): Sent<'RangeResponse'> {
   const selection = new ListSelection(limit, wishes);
   if (item !== null) selection.add({ key, item: keysOnly ? withoutValue(item) : item });
-  return { header, kvs: keyValuesOf(selection.entries()), count: selection.count };
+  const kvs = selection.entries().map((entry) => keyValueOf(key, entry.item));
+  return { header, kvs, count: selection.count };
 }
 
-function keyValuesOf(items: readonly ListedItem[]): readonly Sent<'KeyValue'>[] {
-  return items.flatMap(({ item, key }) => (item === undefined ? [] : [keyValueOf(key, item)]));
+function keyValuesOf(items: readonly ListedItem[]): Steps<readonly Sent<'KeyValue'>[]> {
+  return mapInSteps(items, ({ item, key }) => item && keyValueOf(key, item));
 }

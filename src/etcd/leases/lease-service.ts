@@ -1,4 +1,5 @@
 /** etcd's Lease service. Its leases are those of `/v1/leases`. */
+import { mapInSteps } from '../../api/list-steps.ts';
 import { mayReadKey, mayReadLeases, mayUseLeases } from '../../kv/access/rules.ts';
 import type { Key } from '../../kv/key.ts';
 import {
@@ -9,9 +10,11 @@ import {
   leasesRange,
 } from '../../kv/leases/lease-records.ts';
 import { MAX_LEASE_TTL_MS } from '../../kv/lifetime.ts';
+import type { PageEntry } from '../../storage/state/state-reader.ts';
 import { FAILURES } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';
 import { bytesOf } from '../keys.ts';
+import { answerByReading, type Reading, type Work } from '../kv/reading.ts';
 import type { Sent } from '../protocol/messages.ts';
 import type { RequestOf } from '../protocol/methods.ts';
 import {
@@ -24,7 +27,6 @@ import {
   ttlSecondsOf,
 } from './client-leases.ts';
 import { KeepAliveStream } from './keep-alive.ts';
-import { visitRange } from './range-visit.ts';
 
 /** A shorter time to live is raised to this one, as in etcd. */
 const MIN_TTL_MS = 2_000;
@@ -65,55 +67,49 @@ function revoke({ ID: id }: RequestOf<'LeaseRevoke'>, call: CallOf<'LeaseRevoke'
 function timeToLive(request: RequestOf<'LeaseTimeToLive'>, call: CallOf<'LeaseTimeToLive'>): void {
   const { ID: id, keys: wantsKeys } = request;
   if (!isLeaseIdOrZero(id)) return call.fail(INVALID_LEASE_ID);
-  call.read('linearizable', mayReadLeases, (revision) => {
+  function* work(reading: Reading): Work<Sent<'LeaseTimeToLiveResponse'>> {
     const { replica } = call;
-    const header = call.header(revision);
+    const header = call.header(reading.revision);
     const lease = shownLease(replica.store, id);
-    if (lease === undefined) return call.answer({ header, ID: id, TTL: GONE });
+    if (lease === undefined) return { header, ID: id, TTL: GONE };
     const leftMs = Math.min(lease.ttlMs, Math.max(0, lease.untilMs - replica.clusterTimeMs()));
     const times = { TTL: Math.floor(leftMs / SECOND_MS), grantedTTL: ttlSecondsOf(lease.ttlMs) };
-    if (!wantsKeys || lease.keys === 0) return call.answer({ header, ID: id, ...times });
-    keysOfLease(call, { id, revision }, (keys) => call.answer({ header, ID: id, ...times, keys }));
-  });
+    if (!wantsKeys || lease.keys === 0) return { header, ID: id, ...times };
+    return { header, ID: id, ...times, keys: yield* keysOfLease(call, reading, id) };
+  }
+  answerByReading(call, { level: 'linearizable', right: mayReadLeases, work });
 }
 
-/** Leaves out the keys that the caller may not read. */
-function keysOfLease(
+/** Leaves out the keys that the caller may not read by the time they have all been found. */
+function* keysOfLease(
   call: CallOf<'LeaseTimeToLive'>,
-  { id, revision }: { readonly id: number; readonly revision: number },
-  done: (keys: readonly Uint8Array[]) => void,
-): void {
+  reading: Reading,
+  id: number,
+): Work<readonly Uint8Array[]> {
   const keys: Key[] = [];
-  let bytes = 0;
-  visitRange(call, {
-    range: heldRange(id),
-    revision,
-    visit: ({ key }) => {
-      keys.push(keyOfHeld(key));
-      bytes += key.length;
-      if (bytes > call.port.limits.rangeBytes) call.fail(FAILURES.tooLarge);
-    },
-    done: (failure) => {
-      if (failure !== undefined) return call.fail(failure);
-      const { rules } = call;
-      done(keys.filter((key) => rules === undefined || mayReadKey(rules, key)).map(bytesOf));
-    },
-  });
+  const take = (entries: readonly PageEntry[]): boolean => {
+    for (const { key } of entries) keys.push(keyOfHeld(key));
+    return true;
+  };
+  yield* reading.walk(heldRange(id), reading.revision, take, 'keys');
+  const { rules } = call;
+  return yield* reading.inTurns(
+    mapInSteps(keys, (key) =>
+      rules === undefined || mayReadKey(rules, key) ? bytesOf(key) : undefined,
+    ),
+  );
 }
 
 function list(call: CallOf<'LeaseLeases'>): void {
-  call.read('linearizable', mayReadLeases, (revision) => {
+  function* work(reading: Reading): Work<Sent<'LeaseLeasesResponse'>> {
     const leases: Sent<'LeaseStatus'>[] = [];
-    visitRange(call, {
-      range: leasesRange(1),
-      revision,
-      visit: ({ item, key }) => {
+    const take = (entries: readonly PageEntry[]): boolean => {
+      for (const { item, key } of entries)
         if (isShown(decodeLease(item.value))) leases.push({ ID: leaseOfKey(key) });
-      },
-      done: (failure) => {
-        if (failure !== undefined) call.fail(failure);
-        else call.answer({ header: call.header(revision), leases });
-      },
-    });
-  });
+      return true;
+    };
+    yield* reading.walk(leasesRange(1), reading.revision, take, 'keys');
+    return { header: call.header(reading.revision), leases };
+  }
+  answerByReading(call, { level: 'linearizable', right: mayReadLeases, work });
 }

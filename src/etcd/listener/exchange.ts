@@ -3,10 +3,12 @@
  * the order of requests, the memory that they hold, and clients that are slow.
  */
 import type { IncomingHttpHeaders } from 'node:http';
+import { type Share, SMALL_BYTES } from '../../api/memory-budget.ts';
 import type { Call, Wire } from '../call.ts';
 import { CODE, type Code, Failure, FAILURES, ofServer } from '../failures.ts';
 import type { StreamListener } from '../handlers.ts';
 import type { PortContext } from '../port-context.ts';
+import { memoryOfMessage, PIECE_BYTES, type Pieces } from '../protocol/pieces.ts';
 import {
   admit,
   headOf,
@@ -16,6 +18,7 @@ import {
 } from './admission.ts';
 import { ArrivedBytes } from './arrived-bytes.ts';
 import type { Load } from './load.ts';
+import { Outbox } from './outbox.ts';
 import type { Message, Route } from './routes.ts';
 
 export interface Surroundings {
@@ -33,8 +36,6 @@ interface Body {
 
 /** A stream is full when its client has this much to read. */
 const FULL_BYTES = 256 * 1024;
-/** While all clients together have too much to read, each gets only this long. */
-const SHORT_SEND_MS = 1000;
 /** How long a client may go on sending after the end. An earlier reset could lose the answer. */
 const LINGER_MS = 1000;
 
@@ -43,6 +44,7 @@ const NOT_ONE = ofServer('invalidArgument', 'this method takes exactly one reque
 const TOO_SLOW = ofServer('deadlineExceeded', 'the request took too long to arrive');
 
 export abstract class Exchange implements Wire<Message> {
+  readonly share: Share;
   protected readonly port: PortContext;
   protected readonly route: Route;
   protected readonly arrived = new ArrivedBytes();
@@ -61,7 +63,8 @@ export abstract class Exchange implements Wire<Message> {
   #hasStreamed = false;
   #input: 'open' | 'ended' | 'delivered' = 'open';
   #heldBytes = 0;
-  #unsentBytes = 0;
+  /** Made for the first message that is not written at once. */
+  #outbox: Outbox | undefined;
   #isFull = false;
   #isClosed = false;
   /** Since when a request is arriving, the client has read nothing, and the call is over. */
@@ -77,14 +80,19 @@ export abstract class Exchange implements Wire<Message> {
     this.#load = load;
     this.#body = body;
     this.#connection = connection;
+    this.share = port.capacity.memory.open(connection, () => this.cut());
     load.open.add(this);
   }
 
   abstract get remoteAddress(): string | undefined;
-  abstract send(response: Message): boolean;
   /** Takes the next request from `arrived`, if it is complete. `isLast`: no more bytes will come. */
   protected abstract nextRequest(maxBytes: number, isLast: boolean): Message | Failure | undefined;
+  /** Writes the only response and ends, or writes one message of a stream. */
   protected abstract writeAnswer(response: Message): void;
+  protected abstract writeMessage(response: Message): void;
+  /** The same bytes as these two write, for `writePiece`. `writeEnd` follows an answer. */
+  protected abstract piecesOf(response: Message, isAnswer: boolean): Pieces;
+  protected abstract writePiece(piece: Uint8Array | string, done: () => void): void;
   protected abstract writeEnd(failure: Failure | undefined): void;
   /** Ends the exchange at once, and causes `closed`. */
   protected abstract cut(): void;
@@ -95,7 +103,6 @@ export abstract class Exchange implements Wire<Message> {
     const call = head instanceof Failure ? head : admit(port, this, head);
     if (call instanceof Failure) return this.end(call);
     this.#call = call;
-    if (this.#load.hasTooMuchUnsent) return call.fail(FAILURES.tooManyRequests);
     if (route.serve === undefined && route.open === undefined) {
       return call.fail(ofServer('unimplemented', `Synod does not offer ${route.name}`));
     }
@@ -116,12 +123,31 @@ export abstract class Exchange implements Wire<Message> {
 
   answer(response: Message): void {
     this.#noteEnd(undefined);
-    this.writeAnswer(response);
+    const bytes = memoryOfMessage(response);
+    if (bytes > PIECE_BYTES) {
+      const pieces = this.piecesOf(response, true);
+      this.#post(Math.max(bytes, this.share.keptBytes), pieces, () => this.writeEnd(undefined));
+    } else if (this.#mayWrite(bytes)) this.writeAnswer(response);
+    else this.#post(bytes, undefined, () => this.writeAnswer(response));
+    this.share.release();
+  }
+
+  send(response: Message): boolean {
+    const bytes = memoryOfMessage(response);
+    if (bytes > PIECE_BYTES) this.#post(bytes, this.piecesOf(response, false));
+    else if (this.#mayWrite(bytes)) this.writeMessage(response);
+    else this.#post(bytes, undefined, () => this.writeMessage(response));
+    const { unsentBytes } = this.share;
+    this.#isFull ||=
+      unsentBytes >= FULL_BYTES || (unsentBytes > 0 && !this.port.capacity.memory.fits(0));
+    return !this.#isFull;
   }
 
   end(failure?: Failure): void {
     this.#noteEnd(failure);
-    this.writeEnd(failure);
+    if (this.#outbox?.isBusy === true) this.#post(0, undefined, () => this.writeEnd(failure));
+    else this.writeEnd(failure);
+    this.share.release();
   }
 
   pause(): void {
@@ -137,25 +163,21 @@ export abstract class Exchange implements Wire<Message> {
 
   sweep(nowMs: number): void {
     const { receiveMs, sendMs } = this.port.limits;
-    const patienceMs = this.#load.hasTooMuchUnsent ? SHORT_SEND_MS : sendMs;
-    const isSent = this.#unsentBytes === 0;
-    if (nowMs - this.#unreadSinceMs > patienceMs) this.cut();
+    const isSent = this.share.unsentBytes === 0;
+    if (nowMs - this.#unreadSinceMs > sendMs) this.share.cut();
     else if (nowMs - this.#receivingSinceMs > receiveMs) this.#call?.fail(TOO_SLOW);
     else if (isSent && this.#input === 'open' && nowMs - this.#endedAtMs > LINGER_MS) this.cut();
   }
 
   /** Counts bytes until the returned function is called. Call it before they are written. */
   protected sending(bytes: number): () => void {
-    if (this.#unsentBytes === 0) this.#unreadSinceMs = this.port.clock.nowMs();
-    if (!this.#isClosed) this.#addUnsent(bytes);
-    return () => {
-      if (this.#isClosed) return;
-      this.#addUnsent(-bytes);
-      this.#unreadSinceMs = this.#unsentBytes === 0 ? Infinity : this.port.clock.nowMs();
-      if (!this.#isFull || this.#unsentBytes > 0) return;
-      this.#isFull = false;
-      this.#call?.drained();
-    };
+    this.#addUnsent(bytes);
+    return () => this.#onSent(bytes);
+  }
+
+  /** Calls `serve` when no earlier answer of the connection must be sent before this one. */
+  protected whenFirst(serve: () => void): void {
+    serve();
   }
 
   /** Counts memory that a request takes, until the call ends. Fails if there is no room. */
@@ -167,22 +189,42 @@ export abstract class Exchange implements Wire<Message> {
     return undefined;
   }
 
-  /** The result of `send`. */
-  protected hasRoom(): boolean {
-    this.#isFull ||= this.#unsentBytes >= FULL_BYTES || this.#load.hasTooMuchUnsent;
-    return !this.#isFull;
-  }
-
   /** Everything is sent, or the client has gone. */
   protected closed(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
     clearTimeout(this.#rateTimer);
     this.#load.open.delete(this);
-    this.#addUnsent(-this.#unsentBytes);
+    this.share.close();
     this.#hold(-this.#heldBytes);
     if (this.#endedAtMs === Infinity) this.#count(CODE.canceled);
     this.#call?.abandon();
+  }
+
+  #mayWrite(bytes: number): boolean {
+    if (this.#outbox?.isBusy === true) return false;
+    return bytes <= SMALL_BYTES || !this.port.capacity.turns.isSpent();
+  }
+
+  #post(bytes: number, pieces: Pieces | undefined, onWritten?: () => void): void {
+    this.#outbox ??= new Outbox({
+      share: this.share,
+      turns: this.port.capacity.turns,
+      write: (piece, done) => this.writePiece(piece, done),
+      onSent: (freed) => this.#onSent(freed),
+    });
+    this.#addUnsent(bytes);
+    this.#outbox.add(bytes, pieces, onWritten);
+  }
+
+  #onSent(bytes: number): void {
+    if (this.share.isClosed) return;
+    this.share.sent(bytes);
+    const isSent = this.share.unsentBytes === 0;
+    this.#unreadSinceMs = isSent ? Infinity : this.port.clock.nowMs();
+    if (!this.#isFull || !isSent) return;
+    this.#isFull = false;
+    this.#call?.drained();
   }
 
   #onData(chunk: Buffer): void {
@@ -266,7 +308,7 @@ export abstract class Exchange implements Wire<Message> {
     if (this.arrived.length > 0) call.fail(CUT_OFF);
     else if (this.#listener !== undefined) this.#listener.onHalfClose();
     else if (request === undefined) call.fail(NOT_ONE);
-    else this.#whenReady(call, () => this.route.serve?.(request, call));
+    else this.whenFirst(() => this.#whenReady(call, () => this.route.serve?.(request, call)));
   }
 
   #whenReady(call: Call<Message>, start: () => void): void {
@@ -303,7 +345,7 @@ export abstract class Exchange implements Wire<Message> {
   }
 
   #addUnsent(bytes: number): void {
-    this.#unsentBytes += bytes;
-    this.#load.unsentBytes += bytes;
+    if (this.share.unsentBytes === 0) this.#unreadSinceMs = this.port.clock.nowMs();
+    this.share.send(bytes);
   }
 }

@@ -10,7 +10,9 @@ import { CODE, Failure, FAILURES, ofServer } from '../failures.ts';
 import { cancelSoon } from '../http2-teardown.ts';
 import { countBinary, PREFIX_BYTES } from '../protocol/binary.ts';
 import { BadRequest, PartCount } from '../protocol/part-count.ts';
+import { binaryPieces, type Pieces } from '../protocol/pieces.ts';
 import { Exchange, type Surroundings } from './exchange.ts';
+import { sliced } from './outbox.ts';
 import type { Message, Route } from './routes.ts';
 
 const HEAD = { ':status': 200, 'content-type': 'application/grpc' };
@@ -54,13 +56,6 @@ export class GrpcExchange extends Exchange {
     return this.#remoteAddress ?? this.#stream.session?.socket.remoteAddress;
   }
 
-  override send(response: Message): boolean {
-    if (!this.#respond()) return false;
-    const bytes = this.route.frame(response);
-    this.#stream.write(bytes, this.sending(bytes.length));
-    return this.hasRoom();
-  }
-
   protected override nextRequest(maxBytes: number): Message | Failure | undefined {
     const { arrived } = this;
     if (arrived.length < PREFIX_BYTES) return undefined;
@@ -88,6 +83,20 @@ export class GrpcExchange extends Exchange {
     if (!this.#respond()) return;
     const bytes = this.route.frame(response);
     this.#stream.end(bytes, this.sending(bytes.length));
+  }
+
+  protected override writeMessage(response: Message): void {
+    if (!this.#respond()) return;
+    const bytes = this.route.frame(response);
+    this.#stream.write(bytes, this.sending(bytes.length));
+  }
+
+  protected override piecesOf(response: Message): Pieces {
+    return sliced(binaryPieces(this.route.method.response, response));
+  }
+
+  protected override writePiece(piece: Uint8Array | string, done: () => void): void {
+    if (this.#respond()) this.#stream.write(piece, done);
   }
 
   protected override writeEnd(failure: Failure | undefined): void {

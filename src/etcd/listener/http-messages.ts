@@ -8,14 +8,18 @@ export interface HttpRequest extends Readable {
   readonly url?: string | undefined;
   readonly headers: IncomingHttpHeaders;
   readonly socket: { readonly remoteAddress?: string | undefined };
+  /** Only in HTTP/2. */
+  readonly stream?: { readonly session: object | undefined };
 }
 
 export interface HttpResponse {
   readonly headersSent: boolean;
+  /** `null` while the answer to an earlier request of the connection is not sent. */
+  readonly socket: object | null;
   writeHead(status: number, headers: OutgoingHttpHeaders): unknown;
-  write(text: string, done: () => void): unknown;
+  write(piece: Uint8Array | string, done: () => void): unknown;
   end(text: string, done?: () => void): unknown;
-  on(event: 'close', listener: () => void): unknown;
+  on(event: 'close' | 'socket', listener: () => void): unknown;
   destroy(): unknown;
 }
 

@@ -6,6 +6,7 @@ import { binaryCodecOf } from '../protocol/binary.ts';
 import { fromJson } from '../protocol/json-reader.ts';
 import { toJson } from '../protocol/json.ts';
 import { BadRequest, PartCount } from '../protocol/part-count.ts';
+import { jsonPieces, type Pieces } from '../protocol/pieces.ts';
 import { Exchange, type Surroundings } from './exchange.ts';
 import {
   errorJson,
@@ -15,10 +16,13 @@ import {
   writeHead,
 } from './http-messages.ts';
 import { JsonSeries } from './json-series.ts';
+import { sliced } from './outbox.ts';
 import type { Message, Route } from './routes.ts';
 
 /** JSON may be this many times as long as the binary format, for its base64 and its names. */
 const JSON_FACTOR = 2;
+/** A message of a stream is one chunk up to this size. */
+const CHUNK_BYTES = 8 * 1024 * 1024;
 
 export class JsonExchange extends Exchange {
   readonly #request: HttpRequest;
@@ -27,7 +31,7 @@ export class JsonExchange extends Exchange {
   #hasRequest = false;
 
   constructor(around: Surroundings, route: Route, request: HttpRequest, response: HttpResponse) {
-    super(around, route, request, request.socket);
+    super(around, route, request, request.stream?.session ?? request.socket);
     this.#request = request;
     this.#response = response;
     if (route.method.streams === 'both') this.#series = new JsonSeries();
@@ -36,14 +40,6 @@ export class JsonExchange extends Exchange {
 
   override get remoteAddress(): string | undefined {
     return this.#request.socket.remoteAddress;
-  }
-
-  /** Each message is one chunk: APISIX reads until a chunk ends with a line feed. */
-  override send(response: Message): boolean {
-    const line = `{"result":${toJson(this.route.method.response, response)}}\n`;
-    this.#beginStream(200);
-    this.#response.write(line, this.sending(line.length));
-    return this.hasRoom();
   }
 
   protected override nextRequest(maxBytes: number, isLast: boolean): Message | Failure | undefined {
@@ -58,6 +54,27 @@ export class JsonExchange extends Exchange {
 
   protected override writeAnswer(response: Message): void {
     this.#writeWhole(200, toJson(this.route.method.response, response));
+  }
+
+  protected override writeMessage(response: Message): void {
+    const line = `{"result":${toJson(this.route.method.response, response)}}\n`;
+    this.writePiece(line, this.sending(line.length));
+  }
+
+  protected override piecesOf(response: Message, isAnswer: boolean): Pieces {
+    const pieces = jsonPieces(this.route.method.response, response);
+    return isAnswer ? sliced(pieces) : lineOf(pieces);
+  }
+
+  protected override writePiece(piece: Uint8Array | string, done: () => void): void {
+    this.#beginStream(200);
+    this.#response.write(piece, done);
+  }
+
+  /** Otherwise later answers could fill the memory that the first one waits for. */
+  protected override whenFirst(serve: () => void): void {
+    if (this.#response.socket === null) this.#response.on('socket', () => setImmediate(serve));
+    else serve();
   }
 
   protected override writeEnd(failure: Failure | undefined): void {
@@ -97,6 +114,20 @@ export class JsonExchange extends Exchange {
     writeHead(this.#response, status, body);
     this.#response.end(body, this.sending(body.length));
   }
+}
+
+/** Some clients parse each chunk. APISIX reads until a chunk ends with a line feed. */
+function* lineOf(pieces: Pieces): Pieces {
+  const chunk = [Buffer.from('{"result":')];
+  let bytes = 0;
+  for (const piece of pieces) {
+    if (piece === undefined) continue;
+    chunk.push(Buffer.from(piece));
+    bytes += piece.length;
+    yield bytes < CHUNK_BYTES ? undefined : Buffer.concat(chunk.splice(0));
+    if (chunk.length === 0) bytes = 0;
+  }
+  yield Buffer.concat([...chunk.splice(0), Buffer.from('}\n')]);
 }
 
 function binaryBytes(name: Route['method']['request'], request: Message): number {

@@ -1,10 +1,11 @@
 /** What the etcd port holds in memory for its clients, and what it has answered. */
+import type { Share } from '../../api/memory-budget.ts';
 import type { Code } from '../failures.ts';
-import type { EtcdLimits } from '../limits.ts';
 import type { MethodName } from '../protocol/methods.ts';
 
 /** An exchange, until its last byte is sent. */
 export interface Open {
+  readonly share: Share;
   /** Ends it if its client has taken too long. */
   sweep(nowMs: number): void;
 }
@@ -15,16 +16,12 @@ export class Load {
   readonly ended = new Map<MethodName, Map<Code, number>>();
   /** Of requests that are arriving, or wait for their handler or their answer. */
   heldBytes = 0;
+
   /** Of responses that clients have not read yet. */
-  unsentBytes = 0;
-  readonly #limits: EtcdLimits;
-
-  constructor(limits: EtcdLimits) {
-    this.#limits = limits;
-  }
-
-  get hasTooMuchUnsent(): boolean {
-    return this.unsentBytes > this.#limits.unsentBytes;
+  get unsentBytes(): number {
+    let bytes = 0;
+    for (const { share } of this.open) bytes += share.unsentBytes;
+    return bytes;
   }
 
   count(method: MethodName, code: Code): void {

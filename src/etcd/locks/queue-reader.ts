@@ -6,7 +6,7 @@ import type { Key } from '../../kv/key.ts';
 import type { PageEntry } from '../../storage/state/state-reader.ts';
 import type { Call } from '../call.ts';
 import { type Failure, FAILURES, notDone } from '../failures.ts';
-import { visitRange } from '../leases/range-visit.ts';
+import { failureOf, scanOf } from '../kv/reading.ts';
 import { isPassing, REPEAT_PAUSE_MS } from '../leases/repeated-write.ts';
 import { mayReadQueue } from './queue-keys.ts';
 
@@ -54,20 +54,28 @@ function viewAt(
   let first: PageEntry | undefined;
   let own: PageEntry | undefined;
   let ahead: Place | undefined;
-  visitRange(call, {
-    range: rangeOfPrefix(prefix),
-    revision,
-    visit: (entry) => {
-      const { key } = entry;
-      const { createRevision } = entry.item;
-      if (first === undefined || createRevision < first.item.createRevision) first = entry;
-      if (place === undefined) return;
-      if (key === place.key && createRevision === place.createRevision) own = entry;
-      const isAhead = createRevision < place.createRevision;
-      if (isAhead && createRevision > (ahead?.createRevision ?? 0)) ahead = { key, createRevision };
+  const visit = (entry: PageEntry): void => {
+    const { key } = entry;
+    const { createRevision } = entry.item;
+    if (first === undefined || createRevision < first.item.createRevision) first = entry;
+    if (place === undefined) return;
+    if (key === place.key && createRevision === place.createRevision) own = entry;
+    const isAhead = createRevision < place.createRevision;
+    if (isAhead && createRevision > (ahead?.createRevision ?? 0)) ahead = { key, createRevision };
+  };
+  scanOf(call).walk(
+    { ...rangeOfPrefix(prefix), revision },
+    {
+      take: ({ entries, next }) => {
+        for (const entry of entries) visit(entry);
+        return next;
+      },
+      done: (stop) => {
+        if (call.isOver) return;
+        done(stop === undefined ? { revision, first, own, ahead: ahead?.key } : failureOf(stop));
+      },
     },
-    done: (failure) => done(failure ?? { revision, first, own, ahead: ahead?.key }),
-  });
+  );
 }
 
 /** Like `readQueue`, but outlasts a time without a leader. It fails the call if it never can read. */

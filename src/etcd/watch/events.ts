@@ -17,7 +17,7 @@ export function eventOf(change: ChangedItem, withPrev: boolean): Sent<'Event'> {
 }
 
 /** An upper bound of the size in the binary format. */
-export function bytesOfEvent({ kv, prev_kv: prev }: Sent<'Event'>): number {
+function bytesOfEvent({ kv, prev_kv: prev }: Sent<'Event'>): number {
   return bytesOfKeyValue(kv) + bytesOfKeyValue(prev);
 }
 

@@ -8,7 +8,7 @@ export class SendQueue<Response> {
   readonly #call: Call<Response>;
   readonly #steps = new Set<{ readonly run: Step }>();
   #isFull = false;
-  #isHeld = false;
+  #holds = 0;
   #isRunning = false;
 
   constructor(call: Call<Response>) {
@@ -22,7 +22,7 @@ export class SendQueue<Response> {
 
   /** Whether a step that is added now must wait for the client or for the disk. */
   get isBlocked(): boolean {
-    return this.#isFull || this.#isHeld;
+    return this.#isFull || this.#holds > 0;
   }
 
   /** May run the step before it returns. */
@@ -39,9 +39,9 @@ export class SendQueue<Response> {
 
   /** Makes the running step last until the returned function is called. */
   hold(): () => void {
-    this.#isHeld = true;
+    this.#holds += 1;
     return () => {
-      this.#isHeld = false;
+      this.#holds -= 1;
       this.#run();
     };
   }

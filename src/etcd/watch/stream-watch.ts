@@ -2,11 +2,14 @@
  * One watch of a stream. It asks for further changes only when it has sent the last ones. If its client
  * is so far behind that they cannot be held, it forgets them and reads them again when its turn comes.
  */
+import { mapInSteps } from '../../api/list-steps.ts';
+import { SMALL_BYTES } from '../../api/memory-budget.ts';
+import { memoryOfChanges } from '../../api/watched-changes.ts';
 import type { Watch, WatchResult } from '../../host/watches/watches.ts';
 import type { ChangedItem } from '../../storage/state/change-reader.ts';
 import { FAILURES } from '../failures.ts';
 import type { Sent } from '../protocol/messages.ts';
-import { bytesOfEvent, eventOf, fragmentsOf } from './events.ts';
+import { eventOf, fragmentsOf } from './events.ts';
 import type { WatchOutput } from './watch-output.ts';
 import type { WatchWish } from './watch-wish.ts';
 
@@ -91,40 +94,75 @@ export class StreamWatch {
 
   #enqueue(changes: readonly ChangedItem[]): void {
     const { output } = this.#options;
-    const events = this.#eventsOf(changes);
-    const first = events[0]?.kv?.mod_revision;
+    const first = changes.find((change) => this.#wants(change));
     if (first === undefined) return this.#goOn();
-    this.#stoppedAt = first - 1;
+    const after = first.revision - 1;
+    this.#stoppedAt = after;
     const { isBlocked } = output.queue;
-    const bytes = isBlocked ? events.reduce((sum, event) => sum + bytesOfEvent(event), 0) : 0;
-    if (isBlocked && !output.reserve(bytes)) return this.#readAgainLater(first - 1);
+    const bytes = isBlocked ? memoryOfChanges(changes) : 0;
+    if (isBlocked && !output.reserve(bytes)) return this.#readAgainLater(after, bytes);
     output.queue.add(() => {
       output.release(bytes);
-      this.#tell(events);
+      if (!this.#isClosed) this.#send(changes, after);
     });
   }
 
-  /** The queue waits for the read. Otherwise these changes could find no room again and again. */
-  #readAgainLater(after: number): void {
-    const { queue } = this.#options.output;
-    queue.add(() => {
+  /** A method of its own, so that the step does not keep the changes alive. */
+  #readAgainLater(after: number, bytes: number): void {
+    this.#options.output.queue.add(() => {
+      if (!this.#isClosed) this.#readAgain(after, bytes);
+    });
+  }
+
+  /**
+   * Waits until so much more memory is this stream's. The queue waits too, also for the read. Otherwise
+   * these changes could find no room again and again.
+   */
+  #readAgain(after: number, bytes: number): void {
+    const { call, queue } = this.#options.output;
+    const release = queue.hold();
+    const read = (): void => {
       if (this.#isClosed) return;
-      const release = queue.hold();
       this.#source.close();
       this.#source = this.#open(after);
       this.#pull((result) => {
-        if (result.type === 'changes') this.#tell(this.#eventsOf(result.changes));
-        else this.#endAsCompacted(result.oldestRevision);
+        if (result.type === 'changes') this.#send(result.changes, after);
+        else {
+          call.share.release();
+          this.#endAsCompacted(result.oldestRevision);
+        }
         release();
       });
-    });
+    };
+    if (call.share.take(bytes)) read();
+    else call.share.takeLater(bytes, undefined, read);
   }
 
-  #eventsOf(changes: readonly ChangedItem[]): Events {
-    const { wantsDeletes, wantsPrev, wantsPuts } = this.#options.wish;
-    return changes
-      .filter(({ item }) => (item === undefined ? wantsDeletes : wantsPuts))
-      .map((change) => eventOf(change, wantsPrev && change.revision > this.#compactedRevision));
+  /** Only for the running step of the queue, which lasts until all events are made. */
+  #send(changes: readonly ChangedItem[], after: number): void {
+    const { output, wish } = this.#options;
+    const { port, share } = output.call;
+    const { turns } = port.capacity;
+    const missingBytes = memoryOfChanges(changes) - share.keptBytes;
+    if (missingBytes > 0 && !share.take(missingBytes)) return this.#readAgain(after, missingBytes);
+    const release = output.queue.hold();
+    const steps = mapInSteps(changes, (change) => {
+      const withPrev = wish.wantsPrev && change.revision > this.#compactedRevision;
+      return this.#wants(change) ? eventOf(change, withPrev) : undefined;
+    });
+    const make = (): void =>
+      turns.run(steps, (events) => {
+        this.#tell(events);
+        share.release();
+        release();
+      });
+    if (share.keptBytes <= SMALL_BYTES) make();
+    else turns.soon(make);
+  }
+
+  #wants({ item }: ChangedItem): boolean {
+    const { wantsDeletes, wantsPuts } = this.#options.wish;
+    return item === undefined ? wantsDeletes : wantsPuts;
   }
 
   #tell(events: Events): void {

@@ -1,4 +1,5 @@
 /** The sending side of a stream of watches, which all of its watches share. */
+import type { Share } from '../../api/memory-budget.ts';
 import type { CallOf } from '../handlers.ts';
 import type { Sent } from '../protocol/messages.ts';
 import { SendQueue } from './send-queue.ts';
@@ -6,8 +7,6 @@ import { SendQueue } from './send-queue.ts';
 /** What all streams of the port use together. */
 export interface WatchTotals {
   watches: number;
-  /** Events that wait until their client reads. */
-  heldBytes: number;
 }
 
 /** The most that one stream holds for a client that is behind. */
@@ -16,15 +15,16 @@ const HELD_BYTES = 4 * 1024 * 1024;
 export class WatchOutput {
   readonly call: CallOf<'Watch'>;
   readonly queue: SendQueue<Sent<'WatchResponse'>>;
-  readonly #totals: WatchTotals;
+  /** Events that wait until their client reads. */
+  readonly #held: Share;
   #revision = 1;
-  #heldBytes = 0;
 
-  constructor(call: CallOf<'Watch'>, totals: WatchTotals) {
+  constructor(call: CallOf<'Watch'>) {
     this.call = call;
     this.queue = new SendQueue(call);
-    this.#totals = totals;
-    call.onEnd(() => this.release(this.#heldBytes));
+    // It has nothing unsent, so it is never cut.
+    this.#held = call.port.capacity.memory.open(this, () => {});
+    call.onEnd(() => this.#held.close());
   }
 
   /** The revision in the last header. No later header has a lower one. */
@@ -46,14 +46,12 @@ export class WatchOutput {
   /** Returns false if there is no room to hold events of this size. */
   reserve(bytes: number): boolean {
     const hasRoom =
-      this.#heldBytes + bytes <= HELD_BYTES &&
-      this.#totals.heldBytes + bytes <= this.call.port.limits.unsentBytes;
+      this.#held.keptBytes + bytes <= HELD_BYTES && this.call.port.capacity.memory.fits(bytes);
     if (hasRoom) this.release(-bytes);
     return hasRoom;
   }
 
   release(bytes: number): void {
-    this.#heldBytes -= bytes;
-    this.#totals.heldBytes -= bytes;
+    if (bytes !== 0) this.#held.keep(-bytes);
   }
 }

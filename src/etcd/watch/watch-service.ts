@@ -4,6 +4,6 @@ import type { WatchTotals } from './watch-output.ts';
 import { WatchStream } from './watch-stream.ts';
 
 export function watchService(): Handlers {
-  const totals: WatchTotals = { watches: 0, heldBytes: 0 };
+  const totals: WatchTotals = { watches: 0 };
   return { Watch: (call) => new WatchStream(call, totals) };
 }

@@ -42,7 +42,7 @@ export class WatchStream implements StreamListener<Received<'WatchRequest'>> {
   constructor(call: CallOf<'Watch'>, totals: WatchTotals) {
     this.#call = call;
     this.#totals = totals;
-    this.#output = new WatchOutput(call, totals);
+    this.#output = new WatchOutput(call);
     this.#progress = new Progress(this.#output, this.#watches);
     call.onEnd(() => {
       for (const watch of this.#watches.values()) this.#remove(watch);

@@ -22,9 +22,10 @@ import type { HttpExchange } from '../http-exchange.ts';
 import { Problem } from '../problem.ts';
 import { invalidJson, readJson, refusesBody } from '../request/body.ts';
 import { consistencyHeaders, parseReadOptions, readWith } from '../request/consistency.ts';
+import { digestOf, formatCursor, parseCursor } from '../request/cursor.ts';
 import { jsonBytesMember } from '../request/key-encoding.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
-import { parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
+import { CURSOR, parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
 import { quoteBytes } from '../request/quoting.ts';
 import { parseKey64 } from '../request/target.ts';
 import { write, type WriteOptions } from '../request/write.ts';
@@ -40,6 +41,8 @@ import {
   selfSchema,
   switchAccessSchema,
 } from '../schemas/access.ts';
+import { whenRoom } from './answer-room.ts';
+import { answerTexts } from './json-texts.ts';
 import { writeOptionsOf } from './lease-routes.ts';
 import {
   CONSISTENCY_FIELDS,
@@ -74,18 +77,20 @@ export const ACCESS = {
   id: 'getAccess',
   tag: 'Access',
   summary: 'List the tokens',
-  about: 'Whether clients need a token, and what each token may do. The texts are not kept.',
-  query: READ_PARAMETERS,
+  about:
+    'Whether clients need a token, and what each token may do. The texts are not kept. ' +
+    'A page ends at `listBytes`, and shows its tokens as they are when it is read.',
+  query: { cursor: CURSOR, ...READ_PARAMETERS },
   fields: READ_FIELDS,
   answers: {
     200: {
-      about: 'All tokens.',
+      about: 'All tokens, or one page of them.',
       fields: ['Synod-Consistency'],
       optionalFields: ['Synod-Staleness'],
       content: { 'application/json': { type: 'json', schema: accessSchema } },
     },
   },
-  problems: OF_READ,
+  problems: [...OF_READ, 'invalid_cursor'],
   problemFields: { 404: CONSISTENCY_FIELDS },
   example: {},
 } as const satisfies Operation;
@@ -192,19 +197,47 @@ export const DELETE_TOKEN = {
 export function serveAccess(exchange: HttpExchange): void {
   const { context, target } = exchange;
   const query = parseQuery(target.query, ACCESS.query, context.limits);
-  const options = query instanceof Problem ? query : parseReadOptions(exchange, query);
+  if (query instanceof Problem) return exchange.refuse(query);
+  const options = parseReadOptions(exchange, query);
   if (options instanceof Problem) return exchange.refuse(options);
+  const { clusterId } = context.replica.status();
+  const digest = digestOf([clusterId, 'access']);
+  const text = query.text('cursor');
+  const cursor = text === undefined ? undefined : parseCursor(text, digest, clusterId);
+  if (cursor instanceof Problem) return exchange.refuse(cursor);
   if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
-  readWith(exchange, options, (grant) => {
-    const { isOn, tokens } = context.replica.access();
-    const sorted = [...tokens.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
-    const texts = sorted.map(
-      (token) =>
-        `{"name":"${token.name}",${jsonGrant(token)},"createdRevision":${token.createdRevision}}`,
-    );
-    const json = `{"enabled":${isOn},"tokens":[${texts.join(',')}]}`;
-    exchange.answerJson(200, grant.revision, json, consistencyHeaders(grant));
-  });
+  const room = { bytes: context.limits.listBytes, deadlineMs: options.deadlineMs };
+  whenRoom(exchange, room, () =>
+    readWith(exchange, options, (grant) => {
+      const { revision } = grant;
+      const { isOn, tokens } = context.replica.access();
+      const left = [...tokens.values()].filter(({ name }) => name >= (cursor?.next ?? ''));
+      const page = jsonTokens(left, room.bytes, (next) => formatCursor({ revision, next }, digest));
+      answerTexts(
+        exchange,
+        revision,
+        [`{"enabled":${isOn},`, page, '}'],
+        consistencyHeaders(grant),
+      );
+    }),
+  );
+}
+
+/** The members `tokens` and, if the page is full before the last of them, `next`. */
+function* jsonTokens(
+  tokens: readonly (Token & { readonly createdRevision: number })[],
+  maxBytes: number,
+  cursorAt: (name: string) => string,
+): Iterable<string> {
+  let bytes = 0;
+  yield '"tokens":[';
+  for (const token of tokens.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+    if (bytes >= maxBytes) return yield `],"next":"${cursorAt(token.name)}"`;
+    const json = `{"name":"${token.name}",${jsonGrant(token)},"createdRevision":${token.createdRevision}}`;
+    yield bytes === 0 ? json : `,${json}`;
+    bytes += json.length;
+  }
+  return yield ']';
 }
 
 /** While clients need no token, everybody may do everything. */

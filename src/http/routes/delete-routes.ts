@@ -17,9 +17,11 @@ import {
   rangeOfAction,
 } from '../request/range.ts';
 import { parseKey } from '../request/target.ts';
-import { parseWriteOptions, write, type WriteOptions } from '../request/write.ts';
+import { parseWriteOptions, type WriteOptions } from '../request/write.ts';
 import { deleteAnswerSchema, deleteRangeAnswerSchema } from '../schemas/keys.ts';
+import { writeWhenRoom } from './answer-room.ts';
 import { jsonListed, jsonPrevMember } from './item-json.ts';
+import { answerTexts } from './json-texts.ts';
 import {
   KEY_WRITE_FIELDS,
   OF_CONDITION,
@@ -164,7 +166,7 @@ function remove(
 ): void {
   if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
   const { operation, writeOptions } = request;
-  write(exchange, operation, writeOptions, (answer) => {
+  writeWhenRoom(exchange, operation, writeOptions, (answer) => {
     if (answer.type === 'transaction') return answerDeletedKeys(exchange, answer);
     if (answer.type !== 'deleted') throw new Error(`unexpected answer: ${answer.type}`);
     const { deleted, revision, prev } = answer;
@@ -178,6 +180,6 @@ function answerDeletedKeys(exchange: HttpExchange, { results, revision }: Transa
   const [result] = results;
   // A stored answer that was too long has no results. The exchange then says that it is cut.
   const { deleted, prev } = result?.type === 'deleted' ? result : { deleted: 0, prev: undefined };
-  const before = prev === undefined ? '' : `,"prev":${jsonListed(prev, exchange.context.ttlOf)}`;
-  exchange.answerJson(200, revision, `{"deleted":${deleted},"revision":${revision}${before}}`);
+  const before = prev === undefined ? '' : [',"prev":', jsonListed(prev, exchange.context.ttlOf)];
+  answerTexts(exchange, revision, [`{"deleted":${deleted},"revision":${revision}`, before, '}']);
 }

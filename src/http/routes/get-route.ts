@@ -1,4 +1,6 @@
 /** `GET` and `HEAD /v1/kv/{key}`: the value or, with `?meta`, everything about the key as JSON. */
+import { Deadline } from '../../api/deadline.ts';
+import { SMALL_BYTES } from '../../api/memory-budget.ts';
 import { isMet } from '../../kv/apply.ts';
 import type { Item } from '../../kv/item.ts';
 import { keyAfter } from '../../kv/key-range.ts';
@@ -32,6 +34,7 @@ import {
   type Operation,
   READ_FIELDS,
 } from './operation.ts';
+import { whenRoom } from './answer-room.ts';
 import { walk } from './store-walk.ts';
 
 const ITEM_FIELDS = [
@@ -99,6 +102,9 @@ interface GetRequest {
   readonly options: ConsistencyOptions;
 }
 
+/** At worst: `\u0001`. */
+const JSON_BYTES_PER_BYTE = 6;
+
 export function serveGet(exchange: HttpExchange): void {
   const get = parseGet(exchange);
   if (get instanceof Problem) {
@@ -117,10 +123,21 @@ export function serveGet(exchange: HttpExchange): void {
 /** Answers at once, or when the key has changed. */
 function serveCurrent(exchange: HttpExchange, get: GetRequest, grant: Granted): void {
   const { condition, key, options, waitMs } = get;
+  const { capacity, unsent } = exchange.context;
+  if (!capacity.turns.mayRead) return serveLater(exchange, get, grant);
   const item = itemOf(exchange, key);
+  const bytes = (get.meta ? JSON_BYTES_PER_BYTE : 1) * (item?.value.length ?? 0);
+  if (bytes > SMALL_BYTES) capacity.turns.noteRead(bytes);
   const isUnchanged =
     item !== undefined && condition?.ifMatch === undefined && !isMet(condition, item);
-  if (waitMs === 0 || !isUnchanged) return answerItem(exchange, get, grant, item);
+  if (waitMs === 0 || !isUnchanged) {
+    const share =
+      bytes > SMALL_BYTES && !isUnchanged ? unsent.shareOf(exchange.response) : undefined;
+    const missingBytes = bytes - (share?.keptBytes ?? bytes);
+    if (missingBytes <= 0 || share?.take(missingBytes) === true)
+      return answerItem(exchange, get, grant, item);
+    return serveWhenRoom(exchange, get, grant, missingBytes);
+  }
   waitForChange(exchange, { key, after: grant.revision, waitMs }, (hasChanged) => {
     const { revision } = exchange.context.replica.store;
     if (hasChanged && options.level !== 'local') {
@@ -133,6 +150,33 @@ function serveCurrent(exchange: HttpExchange, get: GetRequest, grant: Granted): 
       else answerItem(exchange, get, now, itemOf(exchange, key));
     });
   });
+}
+
+/** The value is read again, because it would be memory outside the budget while it waits. */
+function serveWhenRoom(
+  exchange: HttpExchange,
+  get: GetRequest,
+  grant: Granted,
+  bytes: number,
+): void {
+  const { deadlineMs } = get.options;
+  whenRoom(exchange, { bytes, deadlineMs }, () => serveLater(exchange, get, grant));
+}
+
+/** Any state from the grant on is as good an answer, so the leader is not asked again. */
+function serveLater(exchange: HttpExchange, get: GetRequest, grant: Granted): void {
+  const maxStalenessMs = grant.level === 'local' ? get.options.maxStalenessMs : Infinity;
+  const options = {
+    ...get.options,
+    level: 'local',
+    minRevision: grant.revision,
+    maxStalenessMs,
+  } as const;
+  exchange.context.capacity.turns.later(() =>
+    readWith(exchange, options, (now) =>
+      serveCurrent(exchange, get, { ...now, level: grant.level }),
+    ),
+  );
 }
 
 /** The answer has the requested revision in `Synod-Revision`. */
@@ -151,8 +195,9 @@ function serveOlder(
     revision,
     start: key,
     end: keyAfter(key),
-    untilMs: exchange.context.clock.nowMs() + options.deadlineMs,
+    deadline: new Deadline(exchange.context.clock, options.deadlineMs),
     pageLimit: () => 1,
+    keptBytes: () => found?.value.length ?? 0,
     take: ({ entries: [entry] }) => {
       found = entry?.item;
       return undefined;

@@ -4,6 +4,7 @@
 import type { HistoryEntry } from '../../host/api.ts';
 import type { Key } from '../../kv/key.ts';
 import type { Granted } from '../../replica/outcomes.ts';
+import type { KeyHistoryDone } from '../../storage/state/key-history.ts';
 import type { HttpExchange } from '../http-exchange.ts';
 import { compacted } from '../outcome.ts';
 import { Problem } from '../problem.ts';
@@ -22,7 +23,9 @@ import { redirectsToLeader } from '../request/prefer-header.ts';
 import { CURSOR, LIMIT, parseQuery, READ_PARAMETERS } from '../request/query.ts';
 import { parseKey } from '../request/target.ts';
 import { historyPageSchema } from '../schemas/keys.ts';
+import { readPageWhenRoom } from './answer-room.ts';
 import { jsonItem } from './item-json.ts';
+import { answerTexts, withCommas } from './json-texts.ts';
 import { CONSISTENCY_FIELDS, OF_KEY, OF_READ, type Operation, READ_FIELDS } from './operation.ts';
 
 export const HISTORY = {
@@ -106,7 +109,7 @@ function answerPage(exchange: HttpExchange, history: HistoryRequest, grant: Gran
   const revision = page?.revision ?? grant.revision;
   const below = page?.below ?? Number.POSITIVE_INFINITY;
   const maxBytes = context.limits.listBytes;
-  context.replica.store.keyHistory({ key, below, limit, maxBytes }, (error, found) => {
+  const answer: KeyHistoryDone = (error, found) => {
     if (error !== undefined) {
       context.logger?.error({ err: error }, 'the history of a key could not be read');
       exchange.refuse(new Problem('internal', 'the store could not be read'));
@@ -125,10 +128,15 @@ function answerPage(exchange: HttpExchange, history: HistoryRequest, grant: Gran
       more && last !== undefined
         ? `"${formatCursor({ revision, next: `${last.revision}` }, digest)}"`
         : 'null';
-    const json = items.map((entry) => jsonEntry(key, entry, context.ttlOf)).join(',');
-    const body = `{"revision":${revision},"items":[${json}],"next":${next}}`;
-    exchange.answerJson(200, revision, body, consistencyHeaders(grant));
-  });
+    const json = withCommas(items, (entry) => jsonEntry(key, entry, context.ttlOf));
+    const body = [`{"revision":${revision},"items":[`, json, `],"next":${next}}`];
+    answerTexts(exchange, revision, body, consistencyHeaders(grant));
+  };
+  readPageWhenRoom(exchange, history.options.deadlineMs, (ended) =>
+    context.replica.store.keyHistory({ key, below, limit, maxBytes }, (error, found) =>
+      ended(() => answer(error, found)),
+    ),
+  );
 }
 
 function jsonEntry(key: Key, { item, revision }: HistoryEntry, ttl: TtlOf): string {

@@ -5,6 +5,7 @@ import type { Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import { jsonKey, jsonKeyMember } from '../request/key-encoding.ts';
 import { jsonLifetimeMembers, type TtlOf } from '../request/lifetime.ts';
+import { type Texts, withCommas } from './json-texts.ts';
 
 export function jsonItem(key: Key, item: Item, ttl: TtlOf): string {
   return (
@@ -15,11 +16,11 @@ export function jsonItem(key: Key, item: Item, ttl: TtlOf): string {
 }
 
 /** An array of items, or of their keys alone. */
-export function jsonListed(listed: readonly ListedItem[], ttl: TtlOf): string {
-  const texts = listed.map(({ item, key }) =>
+export function jsonListed(listed: readonly ListedItem[], ttl: TtlOf): Texts {
+  const texts = withCommas(listed, ({ item, key }) =>
     item === undefined ? jsonKey(key) : jsonItem(key, item, ttl),
   );
-  return `[${texts.join(',')}]`;
+  return ['[', texts, ']'];
 }
 
 /** `,"prev":...`, or an empty string if the client did not ask for it. */

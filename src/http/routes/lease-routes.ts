@@ -2,6 +2,7 @@
  * `/v1/leases`: leases of clients. Keys that were put with `?lease=ID` are deleted when the lease
  * ends.
  */
+import { Deadline } from '../../api/deadline.ts';
 import { mayReadKey, mayReadLock } from '../../kv/access/rules.ts';
 import type { LeaseOperation } from '../../kv/leases/lease-operations.ts';
 import {
@@ -45,6 +46,7 @@ import {
   leaseRevokedSchema,
   leaseSchema,
 } from '../schemas/leases.ts';
+import { answerTexts, withCommas } from './json-texts.ts';
 import {
   CONSISTENCY_FIELDS,
   JSON_TYPE,
@@ -90,7 +92,8 @@ export const LEASES = {
   id: 'listLeases',
   tag: 'Leases',
   summary: 'List leases',
-  about: 'Leases with their keys. All pages show the same revision of the store.',
+  about:
+    'Leases with their keys. A page ends early at `listBytes`. All pages show the same revision of the store.',
   query: { limit: LIMIT, cursor: CURSOR, ...READ_PARAMETERS },
   fields: READ_FIELDS,
   answers: {
@@ -216,7 +219,8 @@ export function serveLease(exchange: HttpExchange): void {
     if (found === undefined) {
       return exchange.refuse(leaseGone(undefined, fields), grant.revision);
     }
-    jsonLease(exchange, lease, found, { options, grant }, (json) =>
+    const deadline = new Deadline(context.clock, options.deadlineMs);
+    jsonLease(exchange, lease, found, { deadline, grant, keptBytes: 0 }, (json) =>
       exchange.answerJson(200, grant.revision, json, fields),
     );
   });
@@ -271,19 +275,22 @@ class LeasePage {
   readonly #grant: Granted;
   readonly #found: { readonly id: LeaseId; readonly lease: Lease }[] = [];
   readonly #texts: string[] = [];
+  readonly #deadline: Deadline;
+  #bytes = 0;
 
   constructor(exchange: HttpExchange, list: LeaseList, grant: Granted) {
     this.#exchange = exchange;
     this.#list = list;
     this.#grant = grant;
+    this.#deadline = new Deadline(exchange.context.clock, list.options.deadlineMs);
   }
 
   collect(): void {
-    const { from, limit, options } = this.#list;
+    const { from, limit } = this.#list;
     walk(this.#exchange, {
       ...leasesRange(from),
       revision: this.#grant.revision,
-      untilMs: this.#exchange.context.clock.nowMs() + options.deadlineMs,
+      deadline: this.#deadline,
       pageLimit: () => limit + 1 - this.#found.length,
       take: ({ entries, next }) => {
         for (const { item, key } of entries) {
@@ -296,26 +303,38 @@ class LeasePage {
   }
 
   #tellOne(): void {
-    const { limit, options } = this.#list;
+    const { listBytes } = this.#exchange.context.limits;
     const at = this.#texts.length;
-    const one = at < limit ? this.#found[at] : undefined;
+    const one = at < this.#list.limit && this.#bytes < listBytes ? this.#found[at] : undefined;
     if (one === undefined) return this.#answer();
-    const reading = { options, grant: this.#grant };
+    const reading = { deadline: this.#deadline, grant: this.#grant, keptBytes: this.#bytes };
     jsonLease(this.#exchange, one.id, one.lease, reading, (json) => {
       this.#texts.push(json);
+      this.#bytes += json.length;
       this.#tellOne();
     });
   }
 
   #answer(): void {
-    const { digest, limit } = this.#list;
+    const { digest } = this.#list;
     const { revision } = this.#grant;
-    const next = this.#found[limit];
+    const next = this.#found[this.#texts.length];
     const cursor =
       next === undefined ? 'null' : `"${formatCursor({ revision, next: `${next.id}` }, digest)}"`;
-    const json = `{"revision":${revision},"items":[${this.#texts.join(',')}],"next":${cursor}}`;
-    this.#exchange.answerJson(200, revision, json, consistencyHeaders(this.#grant));
+    const json = [
+      `{"revision":${revision},"items":[`,
+      withCommas(this.#texts, String),
+      `],"next":${cursor}}`,
+    ];
+    answerTexts(this.#exchange, revision, json, consistencyHeaders(this.#grant));
   }
+}
+
+interface LeaseReading {
+  readonly grant: Granted;
+  readonly deadline: Deadline;
+  /** Of the leases before this one. */
+  readonly keptBytes: number;
 }
 
 /** Looks at up to `listItemsByDefault` keys of the lease, and names those that the caller may read. */
@@ -323,11 +342,11 @@ function jsonLease(
   exchange: HttpExchange,
   id: LeaseId,
   lease: Lease,
-  { grant, options }: { readonly grant: Granted; readonly options: ConsistencyOptions },
+  { deadline, grant, keptBytes }: LeaseReading,
   done: (json: string) => void,
 ): void {
   const { caller, context } = exchange;
-  const { clock, limits, replica } = context;
+  const { limits, replica } = context;
   const remaining = formatDuration(remainingMs(replica, lease.untilMs));
   const keys: string[] = [];
   let seen = 0;
@@ -345,7 +364,8 @@ function jsonLease(
   walk(exchange, {
     ...heldRange(id),
     revision: grant.revision,
-    untilMs: clock.nowMs() + options.deadlineMs,
+    deadline,
+    keptBytes: () => keys.reduce((bytes, key) => bytes + key.length, keptBytes),
     pageLimit: () => limits.listItemsByDefault - seen,
     take: ({ entries, next }) => {
       seen += entries.length;

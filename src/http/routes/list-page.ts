@@ -1,4 +1,6 @@
 /** Answers `GET /v1/kv` with one page of a list, or with the number of its keys. */
+import type { Deadline } from '../../api/deadline.ts';
+import type { Steps } from '../../api/turns.ts';
 import type { ItemPage } from '../../host/api.ts';
 import type { Item } from '../../kv/item.ts';
 import { hasPrefix, isInRange, keyAfter, type KeyRange, prefixEnd } from '../../kv/key-range.ts';
@@ -12,8 +14,9 @@ import { type Cursor, formatCursor } from '../request/cursor.ts';
 import { jsonKey } from '../request/key-encoding.ts';
 import type { TtlOf } from '../request/lifetime.ts';
 import { jsonItem } from './item-json.ts';
+import { answerTexts, type Texts, withCommas } from './json-texts.ts';
 import { SortedPage } from './sorted-page.ts';
-import { PAGE_KEYS, walk } from './store-walk.ts';
+import { type Walk, walk } from './store-walk.ts';
 
 export interface ListRequest {
   readonly prefix: Key;
@@ -42,7 +45,7 @@ interface Reading {
   readonly exchange: HttpExchange;
   readonly list: ListRequest;
   readonly revision: number;
-  readonly untilMs: number;
+  readonly deadline: Deadline;
 }
 
 /** What a page contains, as JSON. */
@@ -55,36 +58,45 @@ interface PageContent {
 
 export function answerList(reading: Reading, fields: readonly string[]): void {
   const { exchange, list, revision } = reading;
-  const send = (members: string): void =>
-    exchange.answerJson(200, revision, `{"revision":${revision},${members}}`, fields);
+  const send = (members: Texts): void =>
+    answerTexts(exchange, revision, [`{"revision":${revision},`, members, '}'], fields);
   if (list.shape === 'count') return countKeys(reading, (count) => send(`"count":${count}`));
   collectPage(reading, ({ items, next, prefixes }) => {
     const cursor =
       next === undefined ? 'null' : `"${formatCursor({ revision, next }, list.digest)}"`;
-    const page = `"items":[${items.join(',')}],"prefixes":[${prefixes.join(',')}],"next":${cursor}`;
-    if (list.wishes.count === true) countKeys(reading, (count) => send(`${page},"count":${count}`));
+    const page = [
+      '"items":[',
+      withCommas(items, String),
+      '],"prefixes":[',
+      withCommas(prefixes, String),
+      `],"next":${cursor}`,
+    ];
+    if (list.wishes.count === true)
+      countKeys(reading, (count) => send([page, `,"count":${count}`]));
     else send(page);
   });
 }
 
 /** Visits each key of the range that the caller may read. */
 function visitAll(
-  { exchange, revision, untilMs }: Reading,
+  { deadline, exchange, revision }: Reading,
   { end, start }: KeyRange,
-  { done, visit }: { readonly visit: (entry: Selected) => void; readonly done: () => void },
+  {
+    visit,
+    ...rest
+  }: Pick<Walk, 'afterPage' | 'keptBytes' | 'done'> & { readonly visit: (entry: Selected) => void },
 ): void {
   walk(exchange, {
     revision,
-    untilMs,
+    deadline,
     start,
     end,
     rules: exchange.caller?.rules,
-    pageLimit: () => PAGE_KEYS,
     take: ({ entries, next }) => {
       for (const entry of entries) visit(entry);
       return next;
     },
-    done,
+    ...rest,
   });
 }
 
@@ -94,17 +106,18 @@ function countKeys(reading: Reading, done: (count: number) => void): void {
 }
 
 function collectPage(reading: Reading, done: (content: PageContent) => void): void {
-  const { exchange, list, revision, untilMs } = reading;
+  const { deadline, exchange, list, revision } = reading;
   const { filter, order } = list.wishes;
   if (order !== undefined) return collectSortedPage(reading, order, done);
   const collected = new ListPage(list, exchange.context);
   walk(exchange, {
     revision,
-    untilMs,
+    deadline,
     start: list.cursor?.next ?? list.start,
     end: list.end,
     rules: exchange.caller?.rules,
-    pageLimit: () => (filter === undefined ? collected.room : PAGE_KEYS),
+    pageLimit: () => (filter === undefined ? collected.room : Infinity),
+    keptBytes: () => collected.bytes,
     take: (found) => collected.take(found),
     done: () => done(collected.content),
   });
@@ -117,7 +130,7 @@ function collectSortedPage(
   done: (content: PageContent) => void,
 ): void {
   const { exchange, list } = reading;
-  const { limits, ttlOf } = exchange.context;
+  const { capacity, limits, ttlOf } = exchange.context;
   const { limit, shape, wishes } = list;
   findCursorEntry(reading, (after) => {
     const bounds = { limit, maxBytes: limits.listBytes, after };
@@ -127,8 +140,8 @@ function collectSortedPage(
       keysOnly: shape === 'keys',
       ...bounds,
     });
-    const finish = (): void => {
-      const { entries, more } = page.finish();
+    function* finish(): Steps<PageContent> {
+      const { entries, more } = yield* page.finish();
       const items: string[] = [];
       let bytes = 0;
       for (const entry of entries) {
@@ -136,11 +149,17 @@ function collectSortedPage(
         items.push(json);
         bytes += json.length;
         if (bytes >= limits.listBytes) break;
+        yield;
       }
       const isLast = !more && items.length === entries.length;
-      done({ items, prefixes: [], next: isLast ? undefined : entries[items.length - 1]?.key });
-    };
-    visitAll(reading, list, { visit: (entry) => page.add(entry), done: finish });
+      return { items, prefixes: [], next: isLast ? undefined : entries[items.length - 1]?.key };
+    }
+    visitAll(reading, list, {
+      visit: (entry) => page.add(entry),
+      afterPage: () => page.trim(),
+      keptBytes: () => page.memoryBytes,
+      done: () => capacity.turns.run(finish(), done),
+    });
   });
 }
 
@@ -186,6 +205,10 @@ class ListPage {
     this.#ttl = ttlOf;
   }
 
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   get room(): number {
     return this.#list.limit - this.#items.length - this.#prefixes.length;
   }
@@ -197,7 +220,9 @@ class ListPage {
       if (filter !== undefined && !passes(item, filter)) continue;
       const group = this.#groupOf(key);
       if (group !== undefined) {
-        this.#prefixes.push(jsonKey(group));
+        const json = jsonKey(group);
+        this.#prefixes.push(json);
+        this.#bytes += json.length;
         return this.#goOn(prefixEnd(group));
       }
       this.#push(key, item);

@@ -1,4 +1,5 @@
 /** `GET /v1/kv`: lists or counts keys. All pages of a list show the same revision. */
+import { Deadline } from '../../api/deadline.ts';
 import type { ListWishes } from '../../kv/list-selection.ts';
 import { refusesRange } from '../access/readable-keys.ts';
 import type { HttpExchange } from '../http-exchange.ts';
@@ -90,7 +91,7 @@ export function serveList(exchange: HttpExchange): void {
   }
   if (refusesBody(exchange) || refusesRange(exchange, list)) return;
   if (redirectsToLeader(exchange)) return;
-  const untilMs = exchange.context.clock.nowMs() + list.options.deadlineMs;
+  const deadline = new Deadline(exchange.context.clock, list.options.deadlineMs);
   const asked = list.cursor?.revision ?? list.revision;
   readWith(exchange, optionsAt(list.options, asked), (grant) => {
     const revision = asked ?? grant.revision;
@@ -102,7 +103,7 @@ export function serveList(exchange: HttpExchange): void {
     }
     const fields = consistencyHeaders(grant);
     if (list.isStream) stream(exchange, list, revision, fields);
-    else answerList({ exchange, list, revision, untilMs }, fields);
+    else answerList({ exchange, list, revision, deadline }, fields);
   });
 }
 

@@ -3,16 +3,16 @@
  * client reads them. If the list fails, the connection is cut off instead of ended, so that a
  * client that sees the end of the stream has the complete list.
  */
+import type { RangeScan } from '../../api/range-scan.ts';
 import type { Key } from '../../kv/key.ts';
 import { passes, type RevisionFilter } from '../../kv/list-selection.ts';
 import type { ItemPage } from '../../host/api.ts';
-import { readPage } from '../access/readable-keys.ts';
 import { jsonKey } from '../request/key-encoding.ts';
 import type { HttpExchange } from '../http-exchange.ts';
 import { jsonItem } from './item-json.ts';
 import { NDJSON } from './operation.ts';
-import { compacted, notDone } from '../outcome.ts';
 import { Problem } from '../problem.ts';
+import { problemOf, scanOf } from './store-walk.ts';
 
 interface StreamedList {
   readonly start: Key;
@@ -25,9 +25,6 @@ interface StreamedList {
   readonly filter: RevisionFilter | undefined;
   readonly fields: readonly string[];
 }
-
-const PAGE_KEYS = 256;
-const PAGE_BYTES = 262_144;
 
 export function streamList(exchange: HttpExchange, list: StreamedList): void {
   const { context } = exchange;
@@ -48,6 +45,7 @@ export function streamList(exchange: HttpExchange, list: StreamedList): void {
 class ListStream {
   readonly #exchange: HttpExchange;
   readonly #list: StreamedList;
+  readonly #scan: RangeScan;
   #left: number;
   #hasBegun = false;
   #isOver = false;
@@ -55,6 +53,7 @@ class ListStream {
   constructor(exchange: HttpExchange, list: StreamedList) {
     this.#exchange = exchange;
     this.#list = list;
+    this.#scan = scanOf(exchange, { rules: exchange.caller?.rules });
     this.#left = list.limit ?? Number.POSITIVE_INFINITY;
   }
 
@@ -64,22 +63,19 @@ class ListStream {
 
   #read(start: Key): void {
     const { end, filter, revision } = this.#list;
-    const { caller, context } = this.#exchange;
-    const limit = filter === undefined ? Math.min(PAGE_KEYS, this.#left) : PAGE_KEYS;
-    const query = { start, end, revision, limit, maxBytes: PAGE_BYTES };
-    readPage(context.replica.store, caller?.rules, query, (error, page) => {
+    const { context, response } = this.#exchange;
+    const limit = filter === undefined ? this.#left : undefined;
+    const keptIn = context.unsent.shareOf(response);
+    this.#scan.page({ start, end, revision, limit, keptIn }, (page) => {
       if (this.#isOver) return;
-      if (error !== undefined) {
-        context.logger?.error({ err: error }, 'a page of the store could not be read');
-        this.#break(new Problem('internal', 'the store could not be read'));
-      } else if (page.type === 'page') this.#write(page);
-      else if (page.type === 'compacted') this.#break(compacted(page.oldestRevision));
-      else this.#break(notDone('notReady'));
+      if (page.type === 'page') this.#write(page);
+      else this.#break(problemOf(this.#exchange, page));
+      keptIn.release();
     });
   }
 
   #write(page: ItemPage): void {
-    const { response } = this.#exchange;
+    const { context, response } = this.#exchange;
     if (!this.#hasBegun) this.#begin();
     if (response.destroyed) return this.#leave();
     const { filter } = this.#list;
@@ -89,12 +85,14 @@ class ListStream {
     const next = this.#left > 0 ? page.next : undefined;
     const text = entries.map((entry) => `${this.#line(entry)}\n`).join('');
     const isTaken = text === '' || response.write(text);
+    if (!isTaken) context.unsent.hold(response, text.length);
     if (next === undefined) response.end();
-    else if (isTaken) setImmediate(() => this.#goOn(next));
+    else if (isTaken) context.capacity.turns.later(() => this.#goOn(next));
     else response.once('drain', () => this.#goOn(next));
   }
 
   #goOn(start: Key): void {
+    this.#exchange.context.unsent.release(this.#exchange.response);
     if (!this.#isOver) this.#read(start);
   }
 

@@ -23,6 +23,7 @@ import { maySee } from '../access/visible-commands.ts';
 import { jsonBytesMember, jsonKeyMember, jsonOfUtf8 } from '../request/key-encoding.ts';
 import { formatDuration } from '../request/numbers-and-durations.ts';
 import { jsonValueMembers } from './item-json.ts';
+import { type Texts, withCommas } from './json-texts.ts';
 
 /** `,"ttl":...` or `,"lease":...` of a put, or an empty string. */
 function jsonLifetime(lifetime: LifetimeWish | undefined): string {
@@ -65,16 +66,17 @@ function jsonLeaseOperation(operation: LeaseOperation): string {
 }
 
 /** Hides the commands about what these rules do not let their owner read. */
-export function jsonLogEntry(entry: LogEntry, rules: Rules | undefined): string {
+export function jsonLogEntry(entry: LogEntry, rules: Rules | undefined): Texts {
   const { round, leader } = entry.ballot;
-  return (
-    `{"slot":${entry.slot},"epoch":${entry.epoch},` +
-    `"ballot":{"round":${round},"leader":${leader}},"state":"${entry.state}",` +
-    `"command":${jsonCommand(entry, rules)},"acceptedBy":[${entry.acceptedBy.join(',')}]}`
-  );
+  return [
+    `{"slot":${entry.slot},"epoch":${entry.epoch},`,
+    `"ballot":{"round":${round},"leader":${leader}},"state":"${entry.state}","command":`,
+    jsonCommand(entry, rules),
+    `,"acceptedBy":[${entry.acceptedBy.join(',')}]}`,
+  ];
 }
 
-function jsonCommand({ command }: LogEntry, rules: Rules | undefined): string {
+function jsonCommand({ command }: LogEntry, rules: Rules | undefined): Texts {
   switch (command.type) {
     case 'noop': {
       const { round, leader } = command.ballot;
@@ -88,22 +90,22 @@ function jsonCommand({ command }: LogEntry, rules: Rules | undefined): string {
       return `{"type":"stop","timeMs":${timeMs},"membership":${JSON.stringify(membership)},"commands":[]}`;
     }
     case 'batch': {
-      const commands = decodeBatch(command.bytes).map((bytes) => {
+      const commands = withCommas(decodeBatch(command.bytes), (bytes) => {
         const { id, once, operation } = decodeCommand(bytes);
         const isHidden = rules !== undefined && !maySee(rules, operation);
         if (isHidden) return `{"id":"${id}","op":"hidden"}`;
-        return `{"id":"${id}",${jsonOperationMembers(operation)}${jsonOnce(once)}}`;
+        return [`{"id":"${id}",`, jsonOperationMembers(operation), `${jsonOnce(once)}}`];
       });
       const ballot = ballotOfBatch(command.bytes);
       const stamp = ballot === undefined ? '' : `"ballot":${JSON.stringify(ballot)},`;
-      return `{"type":"batch","timeMs":${command.timeMs},${stamp}"commands":[${commands.join(',')}]}`;
+      return [`{"type":"batch","timeMs":${command.timeMs},${stamp}"commands":[`, commands, ']}'];
     }
     default:
       return unreachable(command);
   }
 }
 
-function jsonOperationMembers(operation: Operation): string {
+function jsonOperationMembers(operation: Operation): Texts {
   if (isLeaseOperation(operation)) return jsonLeaseOperation(operation);
   switch (operation.type) {
     case 'put':
@@ -151,13 +153,10 @@ function jsonAccessOperation(operation: AccessOperation): string {
   return `${op},"token":"${operation.name}"`;
 }
 
-function jsonTransaction({ guards, otherwise, whenMet }: Transaction): string {
-  const last = otherwise === undefined ? '' : `,"else":[${jsonActions(otherwise)}]`;
-  return `"op":"txn","if":[${guards.map(jsonGuard).join(',')}],"then":[${jsonActions(whenMet)}]${last}`;
-}
-
-function jsonActions(actions: readonly Action[]): string {
-  return actions.map(jsonAction).join(',');
+function jsonTransaction({ guards, otherwise, whenMet }: Transaction): Texts {
+  const last = otherwise === undefined ? '' : [',"else":[', withCommas(otherwise, jsonAction), ']'];
+  const actions = withCommas(whenMet, jsonAction);
+  return ['"op":"txn","if":[', withCommas(guards, jsonGuard), '],"then":[', actions, ']', last];
 }
 
 function jsonGuard(guard: Guard): string {
@@ -178,7 +177,7 @@ function jsonRange(start: Key, end: Key = END_OF_KEYS): string {
   return jsonBytesMember('start', start) + bound;
 }
 
-function jsonAction(action: Action): string {
+function jsonAction(action: Action): Texts {
   switch (action.type) {
     case 'put':
       return jsonPutAction(action);
@@ -195,7 +194,7 @@ function jsonAction(action: Action): string {
     case 'increment':
       return `{"op":"incr",${jsonKeyMember(action.key)},"incr":${action.by}}`;
     case 'transaction':
-      return `{${jsonTransaction(action)}}`;
+      return ['{', jsonTransaction(action), '}'];
     default:
       return unreachable(action);
   }

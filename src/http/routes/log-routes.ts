@@ -1,5 +1,5 @@
 /** `GET /v1/log?from=&to=` and `GET /v1/log/{slot}`: the log as this replica has it. */
-import type { LogEntry, LogRange } from '../../host/api.ts';
+import type { LogEntry, LogRange, LogResult } from '../../host/api.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { HttpExchange } from '../http-exchange.ts';
@@ -9,6 +9,8 @@ import { parseWhole } from '../request/numbers-and-durations.ts';
 import { invalid, MAX_WHOLE, parseQuery } from '../request/query.ts';
 import { quoteBytes } from '../request/quoting.ts';
 import { logEntrySchema, logPageSchema } from '../schemas/cluster.ts';
+import { readPageWhenRoom } from './answer-room.ts';
+import { answerTexts, withCommas } from './json-texts.ts';
 import { jsonLogEntry } from './log-json.ts';
 import { OF_LOCAL_READ, type Operation } from './operation.ts';
 
@@ -77,12 +79,12 @@ export function serveLog(exchange: HttpExchange): void {
     const last = entries.at(-1)?.slot;
     const next = last !== undefined && last < range.to ? last + 1 : null;
     const rules = exchange.caller?.rules;
-    const items = entries.map((entry) => jsonLogEntry(entry, rules)).join(',');
-    exchange.answerJson(
-      200,
-      exchange.context.replica.store.revision,
-      `{"items":[${items}],"next":${next}}`,
-    );
+    const items = withCommas(entries, (entry) => jsonLogEntry(entry, rules));
+    answerTexts(exchange, exchange.context.replica.store.revision, [
+      '{"items":[',
+      items,
+      `],"next":${next}}`,
+    ]);
   });
 }
 
@@ -102,7 +104,7 @@ export function serveSlot(exchange: HttpExchange): void {
         new Problem('slot_not_found', `this replica has accepted nothing in slot ${slot}`),
       );
     } else {
-      exchange.answerJson(200, context.replica.store.revision, jsonLogEntry(entry, caller?.rules));
+      answerTexts(exchange, context.replica.store.revision, jsonLogEntry(entry, caller?.rules));
     }
   });
 }
@@ -139,7 +141,8 @@ function readLog(
     done([]);
     return;
   }
-  exchange.context.replica.logEntries(range, (result) => {
+  const { limits, replica } = exchange.context;
+  const take = (result: LogResult): void => {
     switch (result.type) {
       case 'entries':
         done(result.entries);
@@ -157,5 +160,8 @@ function readLog(
       default:
         unreachable(result);
     }
-  });
+  };
+  readPageWhenRoom(exchange, limits.requestMs, (ended) =>
+    replica.logEntries(range, (result) => ended(() => take(result))),
+  );
 }

@@ -17,8 +17,9 @@ import { redirectsToLeader } from '../request/prefer-header.ts';
 import { LIFETIME_PARAMETERS, parseQuery, PREV, WRITE_PARAMETERS } from '../request/query.ts';
 import { wrongHeader } from '../request/quoting.ts';
 import { parseKey } from '../request/target.ts';
-import { parseWriteOptions, write, type WriteOptions } from '../request/write.ts';
+import { parseWriteOptions, type WriteOptions } from '../request/write.ts';
 import { putAnswerSchema } from '../schemas/keys.ts';
+import { writeWhenRoom } from './answer-room.ts';
 import { jsonPrevMember } from './item-json.ts';
 import {
   KEY_WRITE_FIELDS,
@@ -79,7 +80,7 @@ export function servePut(exchange: HttpExchange): void {
     const unconditional = { type: 'put', key, value, contentType, prev, lifetime } as const;
     const operation = condition === undefined ? unconditional : { ...unconditional, condition };
     const { deadlineMs, trace } = writeOptions;
-    write(exchange, operation, { deadlineMs, trace, body: value }, (answer) =>
+    writeWhenRoom(exchange, operation, { deadlineMs, trace, body: value }, (answer) =>
       answerPut(exchange, answer),
     );
   });

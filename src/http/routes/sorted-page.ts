@@ -2,11 +2,14 @@
  * One page of a list that is not in the order of its keys. The store has no other order, so each
  * page reads the whole range and keeps the first entries after the last one of the previous page.
  */
+import { sortInSteps } from '../../api/list-steps.ts';
+import { ENTRY_BYTES } from '../../api/memory-budget.ts';
+import type { Steps } from '../../api/turns.ts';
 import { withoutValue } from '../../kv/item.ts';
 import {
   compareInOrder,
   type ListOrder,
-  ListSelection,
+  passes,
   type RevisionFilter,
   type Selected,
 } from '../../kv/list-selection.ts';
@@ -15,7 +18,7 @@ interface SortedPageOptions {
   readonly order: ListOrder;
   readonly filter: RevisionFilter | undefined;
   readonly limit: number;
-  /** The page ends with the entry that reaches this size. At most twice as much is held. */
+  /** The page ends with the entry that reaches this size. About twice as much is held. */
   readonly maxBytes: number;
   readonly keysOnly: boolean;
   /** The last entry of the previous page. */
@@ -24,47 +27,56 @@ interface SortedPageOptions {
 
 export class SortedPage {
   readonly #options: SortedPageOptions;
-  #selection: ListSelection;
+  #entries: Selected[] = [];
+  #bytes = 0;
   /** Neither this entry nor a later one fits: those before it fill the page. */
   #cutAt: Selected | undefined;
-  #more = false;
 
   constructor(options: SortedPageOptions) {
     this.#options = options;
-    this.#selection = this.#newSelection();
+  }
+
+  get memoryBytes(): number {
+    return this.#bytes + ENTRY_BYTES * this.#entries.length;
   }
 
   add(entry: Selected): void {
-    const { after, keysOnly, maxBytes, order } = this.#options;
+    const { after, filter, keysOnly, order } = this.#options;
+    if (filter !== undefined && !passes(entry.item, filter)) return;
     if (after !== undefined && compareInOrder(order, entry, after) <= 0) return;
     if (this.#cutAt !== undefined && compareInOrder(order, entry, this.#cutAt) > 0) return;
     const needsValue = !keysOnly || order.by === 'value';
-    this.#selection.add(needsValue ? entry : { key: entry.key, item: withoutValue(entry.item) });
-    if (this.#selection.heldBytes > 2 * maxBytes) this.#cut();
+    this.#push(needsValue ? entry : { key: entry.key, item: withoutValue(entry.item) });
+  }
+
+  /** Call it now and then while keys are added. */
+  *trim(): Steps<void> {
+    const { limit, maxBytes } = this.#options;
+    if (this.#entries.length >= 2 * limit || this.#bytes > 2 * maxBytes) yield* this.#cut();
   }
 
   /** Call it when all keys of the range were added. */
-  finish(): { readonly entries: readonly Selected[]; readonly more: boolean } {
-    this.#cut();
-    return { entries: this.#selection.entries(), more: this.#more };
+  *finish(): Steps<{ readonly entries: readonly Selected[]; readonly more: boolean }> {
+    yield* this.#cut();
+    return { entries: this.#entries, more: this.#cutAt !== undefined };
   }
 
-  #cut(): void {
-    const entries = this.#selection.entries();
-    this.#more ||= this.#selection.more;
-    this.#selection = this.#newSelection();
-    for (const entry of entries) {
-      if (this.#selection.heldBytes >= this.#options.maxBytes) {
+  *#cut(): Steps<void> {
+    const { limit, maxBytes, order } = this.#options;
+    const sorted = yield* sortInSteps(this.#entries, order);
+    this.#entries = [];
+    this.#bytes = 0;
+    for (const entry of sorted) {
+      if (this.#entries.length === limit || this.#bytes >= maxBytes) {
         this.#cutAt = entry;
-        this.#more = true;
         return;
       }
-      this.#selection.add(entry);
+      this.#push(entry);
     }
   }
 
-  #newSelection(): ListSelection {
-    const { filter, limit, order } = this.#options;
-    return new ListSelection(limit, filter === undefined ? { order } : { order, filter });
+  #push(entry: Selected): void {
+    this.#entries.push(entry);
+    this.#bytes += entry.key.length + entry.item.value.length;
   }
 }

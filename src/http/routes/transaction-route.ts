@@ -10,10 +10,12 @@ import type { TtlOf } from '../request/lifetime.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { parseQuery, WRITE_PARAMETERS } from '../request/query.ts';
 import { parseTransaction } from '../request/transaction-body.ts';
-import { parseWriteOptions, write } from '../request/write.ts';
+import { parseWriteOptions } from '../request/write.ts';
 import { transactionAnswerSchema } from '../schemas/keys.ts';
 import { type TransactionJson, transactionSchema } from '../schemas/transaction.ts';
+import { writeWhenRoom } from './answer-room.ts';
 import { jsonItem, jsonListed, jsonPrevMember } from './item-json.ts';
+import { answerTexts, type Texts, withCommas } from './json-texts.ts';
 import { JSON_TYPE, OF_JSON, OF_WRITE, type Operation, WRITE_FIELDS } from './operation.ts';
 
 export const TRANSACT = {
@@ -74,14 +76,14 @@ export function serveTransaction(exchange: HttpExchange): void {
   const take = (json: TransactionJson, body: Uint8Array): void => {
     const transaction = parseTransaction(json, limits);
     if (transaction instanceof Problem) return exchange.refuse(transaction);
-    write(exchange, transaction, { ...writeOptions, body }, (answer) => {
+    writeWhenRoom(exchange, transaction, { ...writeOptions, body }, (answer) => {
       if (answer.type !== 'transaction') {
         throw new Error(`unexpected answer: ${answer.type}`);
       }
       const { revision, succeeded } = answer;
       const results = jsonResults(transaction, answer, { revision, ttl: context.ttlOf });
-      const text = `{"succeeded":${succeeded},"revision":${revision},"results":${results}}`;
-      exchange.answerJson(200, revision, text);
+      const head = `{"succeeded":${succeeded},"revision":${revision},"results":`;
+      answerTexts(exchange, revision, [head, results, '}']);
     });
   };
   readJson(exchange, TRANSACT.body.schema, take, bounds);
@@ -96,12 +98,12 @@ function jsonResults(
   { otherwise = [], whenMet }: Transaction,
   { results, succeeded }: Pick<TransactionDone, 'results' | 'succeeded'>,
   moment: Moment,
-): string {
+): Texts {
   const actions = succeeded ? whenMet : otherwise;
-  return `[${results.map((result, at) => jsonResult(actions[at], result, moment)).join(',')}]`;
+  return ['[', withCommas(results, (result, at) => jsonResult(actions[at], result, moment)), ']'];
 }
 
-function jsonResult(action: Action | undefined, result: ActionResult, moment: Moment): string {
+function jsonResult(action: Action | undefined, result: ActionResult, moment: Moment): Texts {
   const { revision, ttl } = moment;
   switch (result.type) {
     case 'put':
@@ -115,15 +117,19 @@ function jsonResult(action: Action | undefined, result: ActionResult, moment: Mo
         `"version":${result.version},"created":${result.created}}`
       );
     case 'deleted':
-      return `{"deleted":${result.deleted}${jsonDeletedItems(action, result.prev, ttl)}}`;
+      return [`{"deleted":${result.deleted}`, jsonDeletedItems(action, result.prev, ttl), '}'];
     case 'transaction':
       if (action?.type !== 'transaction') throw new Error('a result does not match its action');
-      return `{"succeeded":${result.succeeded},"results":${jsonResults(action, result, moment)}}`;
+      return [
+        `{"succeeded":${result.succeeded},"results":`,
+        jsonResults(action, result, moment),
+        '}',
+      ];
     case 'got':
       return result.item === null ? 'null' : jsonItem(result.key, result.item, ttl);
     case 'listed': {
       const count = result.count === undefined ? '' : `,"count":${result.count}`;
-      return `{"items":${jsonListed(result.items, ttl)},"more":${result.more}${count}}`;
+      return ['{"items":', jsonListed(result.items, ttl), `,"more":${result.more}${count}}`];
     }
     default:
       return unreachable(result);
@@ -135,8 +141,8 @@ function jsonDeletedItems(
   action: Action | undefined,
   prev: readonly ListedItem[] | undefined,
   ttl: TtlOf,
-): string {
+): Texts {
   if (prev === undefined) return '';
   if (action?.type === 'delete') return jsonPrevMember(action.key, prev[0]?.item ?? null, ttl);
-  return `,"prev":${jsonListed(prev, ttl)}`;
+  return [',"prev":', jsonListed(prev, ttl)];
 }

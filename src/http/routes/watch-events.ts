@@ -35,6 +35,11 @@ export class WatchEventTexts {
     this.#ttl = ttl;
   }
 
+  /** Whether some watch has begun to send these changes. */
+  has(changes: readonly Change[]): boolean {
+    return this.#bytes.has(changes);
+  }
+
   /** Only the last event of a revision has an id. */
   bytes(changes: readonly Change[], options: TextOptions): Buffer {
     const texts = this.#bytes.get(changes) ?? new Map<string, Buffer>();

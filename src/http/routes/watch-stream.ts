@@ -6,6 +6,8 @@
  * Only the last event of a revision has an `id`. A client that is disconnected in the middle of a
  * revision therefore gets the whole revision again.
  */
+import { mapInSteps } from '../../api/list-steps.ts';
+import { memoryOfChanges } from '../../api/watched-changes.ts';
 import { mayReadKey } from '../../kv/access/rules.ts';
 import type { WatchOptions } from '../../host/watches/watch-index.ts';
 import type { Watch } from '../../host/watches/watches.ts';
@@ -128,8 +130,8 @@ function endOfPiece(changes: readonly Change[], from: number): number {
 
 class WatchedChanges implements StreamSource {
   readonly #exchange: HttpExchange;
-  readonly #watch: Watch;
-  readonly #withBefore: boolean;
+  readonly #options: WatchOptions;
+  #watch: Watch;
   /** The revision up to which the client has received everything. */
   #sentUpTo: number;
   /** The changes that are being sent, piece by piece: one revision can change 100,000 keys. */
@@ -138,13 +140,13 @@ class WatchedChanges implements StreamSource {
   constructor(exchange: HttpExchange, options: WatchOptions) {
     this.#exchange = exchange;
     this.#watch = exchange.context.replica.watch(options);
-    this.#withBefore = options.withBefore;
+    this.#options = options;
     this.#sentUpTo = options.after;
   }
 
   pull(stream: EventStream): void {
     if (this.#sending !== undefined) {
-      setImmediate(() => this.#sendNext(stream));
+      this.#exchange.context.capacity.turns.later(() => this.#sendNext(stream));
       return;
     }
     this.#watch.pull((error, result) => {
@@ -156,21 +158,49 @@ class WatchedChanges implements StreamSource {
         const { revision } = this.#exchange.context.replica.store;
         stream.finish(resetText(stream.format, revision, result.oldestRevision));
       } else {
-        const changes = this.#readable(result.changes);
-        // A bookmark will tell the client how far the watch is.
-        if (changes.length === 0) return this.pull(stream);
-        this.#sending = { changes, sent: 0 };
-        this.#sendNext(stream);
+        this.#take(result.changes, stream);
       }
     });
   }
 
-  /** The changes that the client may read. They are shared if these are all. */
-  #readable(changes: readonly Change[]): readonly Change[] {
-    const { caller } = this.#exchange;
-    if (caller === undefined) return changes;
-    const readable = changes.filter(({ key }) => mayReadKey(caller.rules, key));
-    return readable.length === changes.length ? changes : readable;
+  /** Changes that many watches get together count for the first of them. */
+  #take(changes: readonly Change[], stream: EventStream): void {
+    const { caller, context, response } = this.#exchange;
+    const bytes = memoryOfChanges(changes);
+    if (bytes > PIECE_BYTES && !context.watchEventTexts.has(changes)) {
+      const share = context.unsent.shareOf(response);
+      const missingBytes = bytes - share.keptBytes;
+      if (missingBytes > 0 && !share.take(missingBytes))
+        return this.#readAgain(missingBytes, (changes[0]?.revision ?? 0) - 1, stream);
+    }
+    this.#sending = { changes, sent: 0 };
+    if (caller === undefined) return this.#sendNext(stream);
+    const steps = mapInSteps(changes, (one) =>
+      mayReadKey(caller.rules, one.key) ? one : undefined,
+    );
+    context.capacity.turns.run(steps, (readable) => {
+      // They are shared if the client may read all of them.
+      if (readable.length < changes.length) this.#sending = { changes: readable, sent: 0 };
+      if (readable.length > 0) return this.#sendNext(stream);
+      // A bookmark will tell the client how far the watch is.
+      this.#sending = undefined;
+      this.#release();
+      if (!stream.isOver) this.pull(stream);
+    });
+  }
+
+  /** Forgets the changes until there is memory for them. */
+  #readAgain(bytes: number, after: number, stream: EventStream): void {
+    const { context, response } = this.#exchange;
+    this.#watch.close();
+    this.#watch = context.replica.watch({ ...this.#options, after });
+    context.unsent.shareOf(response).takeLater(bytes, undefined, () => {
+      if (!stream.isOver) this.pull(stream);
+    });
+  }
+
+  #release(): void {
+    this.#exchange.context.unsent.shareOf(this.#exchange.response).release();
   }
 
   #sendNext(stream: EventStream): void {
@@ -183,8 +213,9 @@ class WatchedChanges implements StreamSource {
       this.#sending = undefined;
       this.#sentUpTo = this.#watch.upTo;
     }
-    const shape = { format: stream.format, withPrev: this.#withBefore, from, to };
+    const shape = { format: stream.format, withPrev: this.#options.withBefore, from, to };
     stream.send(this.#exchange.context.watchEventTexts.bytes(changes, shape));
+    if (to === changes.length) this.#release();
   }
 
   begin(format: StreamFormat): string {

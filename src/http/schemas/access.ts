@@ -79,8 +79,9 @@ export const accessSchema = z
         createdRevision: revision.describe('the revision that created the token'),
       }),
     ),
+    next: z.string().optional().describe('the `cursor` of the next page; absent on the last one'),
   })
-  .describe('Access control, with all tokens sorted by name. Their texts are not kept.');
+  .describe('Access control, with the tokens sorted by name. Their texts are not kept.');
 
 export const accessSwitchedSchema = z
   .object({ enabled: z.boolean(), revision, ...TRACE_MEMBER })

@@ -1,0 +1,32 @@
+/** When a read must end. */
+
+/** A monotonic clock. */
+export interface Clock {
+  nowMs(): number;
+}
+
+export class Deadline {
+  readonly #clock: Clock;
+  readonly #latestMs: number;
+  #atMs: number;
+
+  /** The read has `workMs`. Time in which it waits for memory is added, up to `totalMs` in all. */
+  constructor(clock: Clock, workMs: number, totalMs: number = workMs) {
+    const nowMs = clock.nowMs();
+    this.#clock = clock;
+    this.#atMs = nowMs + workMs;
+    this.#latestMs = nowMs + Math.max(workMs, totalMs);
+  }
+
+  get isPast(): boolean {
+    return this.#clock.nowMs() > this.#atMs;
+  }
+
+  get isPastWaiting(): boolean {
+    return this.#clock.nowMs() > this.#latestMs;
+  }
+
+  addWait(waitedMs: number): void {
+    this.#atMs = Math.min(this.#latestMs, this.#atMs + waitedMs);
+  }
+}

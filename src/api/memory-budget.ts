@@ -1,0 +1,273 @@
+/**
+ * The memory for answers, from their first key until the client has read them: `unsentBytes` for both
+ * ports together.
+ *
+ * - A large answer waits until there is room. A small one never waits.
+ * - A connection whose large answers hold a quarter of the budget gets no further one until it reads.
+ * - One answer at a time may overdraw the budget. Otherwise answers that are half collected could wait
+ *   for each other, and one that is larger than the budget would wait for ever.
+ * - While others wait for room, a connection that reads nothing for a second loses its answers.
+ * - What cannot wait, such as the answer to a write, takes room from the oldest unread answers if it
+ *   would exceed the budget by a quarter.
+ */
+import type { Clock, Deadline } from './deadline.ts';
+import type { Turns } from './turns.ts';
+
+/** An answer up to this size never waits. */
+export const SMALL_BYTES = 16 * 1024;
+/** The memory of one key of an answer, beside its bytes and those of its value. */
+export const ENTRY_BYTES = 512;
+
+const STALLED_MS = 1000;
+const SWEEP_MS = 250;
+/** Answers above this size leave a quarter of the budget to the others. */
+const HUGE_BYTES = 8 * 1024 * 1024;
+/** A connection may always have so many large answers, so that one long list does not block it. */
+const ANSWERS_OF_CONNECTION = 8;
+
+interface Waiter {
+  readonly share: Share;
+  readonly bytes: number;
+  readonly deadline: Deadline | undefined;
+  readonly sinceMs: number;
+  readonly done: (hasRoom: boolean) => void;
+}
+
+/** What the shares of one connection have in common. */
+class Reader {
+  bytes = 0;
+  unsentBytes = 0;
+  largeAnswers = 0;
+  readAtMs = 0;
+  readonly waiters = new Set<Waiter>();
+}
+
+export class MemoryBudget {
+  readonly #limitBytes: number;
+  readonly #clock: Clock;
+  readonly #turns: Turns;
+  readonly #readers = new WeakMap<object, Reader>();
+  readonly #waiting = new Set<Reader>();
+  /** The shares with unsent bytes, oldest first. */
+  readonly #sending = new Set<Share>();
+  #bytes = 0;
+  #overdrawn: Share | undefined;
+  #isWaking = false;
+  #sweepTimer: NodeJS.Timeout | undefined;
+
+  constructor(limitBytes: number, clock: Clock, turns: Turns) {
+    this.#limitBytes = limitBytes;
+    this.#clock = clock;
+    this.#turns = turns;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Whether this much more would stay within the budget. */
+  fits(bytes: number): boolean {
+    return this.#withinBytes + bytes <= this.#limitBytes;
+  }
+
+  /** For one request or stream. `cut` disconnects its client. The caller must close the share. */
+  open(connection: object, cut: () => void): Share {
+    let reader = this.#readers.get(connection);
+    if (reader === undefined) this.#readers.set(connection, (reader = new Reader()));
+    return new Share(this, reader, cut);
+  }
+
+  /** For `Share`, like the methods below. */
+  admits(share: Share, bytes: number): boolean {
+    if (share === this.#overdrawn || share.keptBytes + bytes <= SMALL_BYTES) return true;
+    if (this.#isBehind(share)) return false;
+    if (this.#hasRoom(share, bytes)) return true;
+    this.#overdrawn ??= share;
+    return this.#overdrawn === share;
+  }
+
+  wait(waiter: Omit<Waiter, 'sinceMs'>): void {
+    const { reader } = waiter.share;
+    reader.waiters.add({ ...waiter, sinceMs: this.#clock.nowMs() });
+    this.#waiting.add(reader);
+    this.#sweepLater();
+    this.#wakeLater();
+  }
+
+  endWaits(share: Share): void {
+    for (const waiter of share.reader.waiters)
+      if (waiter.share === share) this.#endWait(waiter, false);
+  }
+
+  /** The share has changed by so much. */
+  count(share: Share, keptBytes: number, unsentBytes: number): void {
+    const bytes = keptBytes + unsentBytes;
+    const { reader } = share;
+    this.#bytes += bytes;
+    reader.bytes += bytes;
+    reader.largeAnswers +=
+      Number(share.bytes > SMALL_BYTES) - Number(share.bytes - bytes > SMALL_BYTES);
+    if (unsentBytes !== 0) this.#countUnsent(share, unsentBytes);
+    if (bytes >= 0) return;
+    if (share === this.#overdrawn && share.bytes === 0) this.#overdrawn = undefined;
+    this.#wakeLater();
+  }
+
+  noteReading(reader: Reader): void {
+    reader.readAtMs = this.#clock.nowMs();
+  }
+
+  get #withinBytes(): number {
+    return this.#bytes - (this.#overdrawn?.bytes ?? 0);
+  }
+
+  #hasRoom({ keptBytes }: Share, bytes: number): boolean {
+    return this.fits(bytes + (keptBytes > HUGE_BYTES ? this.#limitBytes / 4 : 0));
+  }
+
+  /** An answer that has begun goes on, because its memory is freed only when it is complete. */
+  #isBehind({ bytes, reader }: Share): boolean {
+    if (bytes > SMALL_BYTES || reader.largeAnswers < ANSWERS_OF_CONNECTION) return false;
+    return reader.bytes > this.#limitBytes / 4;
+  }
+
+  #countUnsent(share: Share, bytes: number): void {
+    if (share.reader.unsentBytes === 0) this.noteReading(share.reader);
+    share.reader.unsentBytes += bytes;
+    if (share.unsentBytes === 0) this.#sending.delete(share);
+    else this.#sending.add(share);
+    if (bytes < 0 || this.fits(0)) return;
+    this.#sweepLater();
+    for (const oldest of this.#sending) {
+      if (this.fits(-this.#limitBytes / 4)) return;
+      if (oldest !== this.#overdrawn && oldest !== share) oldest.cut();
+    }
+  }
+
+  /** Clients are judged as of now, because this process may itself stand still until the sweep. */
+  #sweepLater(): void {
+    if (this.#sweepTimer !== undefined || (this.#waiting.size === 0 && this.fits(0))) return;
+    const stalledAtMs = this.#clock.nowMs() - STALLED_MS;
+    this.#sweepTimer = setTimeout(() => {
+      this.#sweepTimer = undefined;
+      this.#sweep(stalledAtMs);
+      this.#sweepLater();
+    }, SWEEP_MS).unref();
+  }
+
+  #sweep(stalledAtMs: number): void {
+    let isScarce = !this.fits(0);
+    for (const reader of this.#waiting) {
+      for (const waiter of reader.waiters) {
+        isScarce ||= !this.#isBehind(waiter.share) && !this.#hasRoom(waiter.share, waiter.bytes);
+        if (waiter.deadline?.isPastWaiting === true) this.#endWait(waiter, false);
+      }
+    }
+    if (!isScarce) return;
+    for (const share of this.#sending) if (share.reader.readAtMs <= stalledAtMs) share.cut();
+  }
+
+  #wakeLater(): void {
+    if (this.#isWaking || this.#waiting.size === 0) return;
+    this.#isWaking = true;
+    this.#turns.later(() => this.#wake());
+  }
+
+  /** The oldest and the newest connection in turn, so that a crowd does not keep a newcomer out. */
+  #wake(): void {
+    this.#isWaking = false;
+    const readers = [...this.#waiting];
+    for (let turn = 0; turn < readers.length; turn += 1) {
+      const reader = readers.at(turn % 2 === 0 ? turn / 2 : -(turn + 1) / 2);
+      for (const waiter of reader?.waiters ?? [])
+        if (waiter.share.take(waiter.bytes)) this.#endWait(waiter, true);
+    }
+  }
+
+  #endWait(waiter: Waiter, hasRoom: boolean): void {
+    const { reader } = waiter.share;
+    reader.waiters.delete(waiter);
+    if (reader.waiters.size === 0) this.#waiting.delete(reader);
+    waiter.deadline?.addWait(this.#clock.nowMs() - waiter.sinceMs);
+    this.#turns.later(() => waiter.done(hasRoom && !waiter.share.isClosed));
+  }
+}
+
+/** What one request or stream holds of the budget. After `close`, nothing is counted any more. */
+export class Share {
+  readonly reader: Reader;
+  /** Collected or reserved for an answer that is not made yet. */
+  keptBytes = 0;
+  /** Made, and not read by the client yet. */
+  unsentBytes = 0;
+  isClosed = false;
+  readonly #budget: MemoryBudget;
+  readonly #cut: () => void;
+  #hasWaited = false;
+
+  constructor(budget: MemoryBudget, reader: Reader, cut: () => void) {
+    this.#budget = budget;
+    this.reader = reader;
+    this.#cut = cut;
+  }
+
+  get bytes(): number {
+    return this.keptBytes + this.unsentBytes;
+  }
+
+  /** Keeps these bytes if there is room for them. */
+  take(bytes: number): boolean {
+    if (this.isClosed || !this.#budget.admits(this, bytes)) return false;
+    this.keep(bytes);
+    return true;
+  }
+
+  /**
+   * Keeps these bytes as soon as there is room. `done` is called in a later turn; with false if the
+   * deadline has passed or the share is closed.
+   */
+  takeLater(bytes: number, deadline: Deadline | undefined, done: (hasRoom: boolean) => void): void {
+    this.#hasWaited = true;
+    this.#budget.wait({ share: this, bytes, deadline, done });
+    if (this.isClosed) this.#budget.endWaits(this);
+  }
+
+  /** Whether there is room or not. Negative bytes are given back. */
+  keep(bytes: number): void {
+    this.#change(bytes, 0);
+  }
+
+  /** An answer is made. It replaces what was kept for it. */
+  send(bytes: number): void {
+    this.#change(-Math.min(bytes, this.keptBytes), bytes);
+  }
+
+  /** Gives back all that is kept. */
+  release(): void {
+    if (this.keptBytes !== 0) this.keep(-this.keptBytes);
+  }
+
+  /** The client has read something, which frees so many bytes. */
+  sent(bytes: number): void {
+    this.#budget.noteReading(this.reader);
+    this.#change(0, -bytes);
+  }
+
+  cut(): void {
+    this.close();
+    this.#cut();
+  }
+
+  close(): void {
+    this.#change(-this.keptBytes, -this.unsentBytes);
+    this.isClosed = true;
+    if (this.#hasWaited) this.#budget.endWaits(this);
+  }
+
+  #change(keptBytes: number, unsentBytes: number): void {
+    if (this.isClosed) return;
+    this.keptBytes += keptBytes;
+    this.unsentBytes += unsentBytes;
+    this.#budget.count(this, keptBytes, unsentBytes);
+  }
+}

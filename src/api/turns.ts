@@ -1,0 +1,78 @@
+/**
+ * Divides long work over turns of the event loop. All requests share one allowance a turn, so that a
+ * thousand large answers delay a heartbeat no more than one does.
+ */
+
+/** Work that yields wherever it may be interrupted, which should be every millisecond or sooner. */
+export type Steps<Result> = Generator<unknown, Result, void>;
+
+const TURN_MS = 5;
+/** Of large values that are read without waiting for a turn. */
+const TURN_BYTES = 4 * 1024 * 1024;
+
+export class Turns {
+  readonly #waiting = new Set<() => void>();
+  /** When long work began in this turn. */
+  #beganAtMs: number | undefined;
+  #bytes = 0;
+  #isScheduled = false;
+
+  /** Whether long work must wait for a later turn. The first question of a turn starts its time. */
+  isSpent(): boolean {
+    const nowMs = performance.now();
+    this.#beganAtMs ??= nowMs;
+    this.#schedule();
+    return nowMs - this.#beganAtMs >= TURN_MS;
+  }
+
+  /** Whether a value of unknown size may be read at once. */
+  get mayRead(): boolean {
+    return this.#bytes < TURN_BYTES;
+  }
+
+  noteRead(bytes: number): void {
+    this.#bytes += bytes;
+    this.#schedule();
+  }
+
+  /** Runs one step of long work in a later turn, after those that wait already. */
+  later(step: () => void): void {
+    this.#waiting.add(() => step());
+    this.#schedule();
+  }
+
+  /** Like `later`, but at once if this turn has time left. */
+  soon(step: () => void): void {
+    if (this.isSpent()) this.later(step);
+    else step();
+  }
+
+  /** Work that never yields is done before this returns. */
+  run<Result>(steps: Steps<Result>, done: (result: Result) => void): void {
+    do {
+      const step = steps.next();
+      if (step.done === true) return done(step.value);
+    } while (!this.isSpent());
+    this.later(() => this.run(steps, done));
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    setImmediate(() => this.#nextTurn());
+  }
+
+  #nextTurn(): void {
+    this.#isScheduled = false;
+    this.#beganAtMs = undefined;
+    this.#bytes = 0;
+    // What is added meanwhile waits for the next turn.
+    let left = this.#waiting.size;
+    for (const step of this.#waiting) {
+      if (left === 0 || this.isSpent() || !this.mayRead) return;
+      left -= 1;
+      this.#waiting.delete(step);
+      step();
+    }
+  }
+}

@@ -1,0 +1,106 @@
+/**
+ * What one call has to send, in order. A small message is written at once. A large one is encoded
+ * piece by piece, as fast as the client reads, and counts against the budget until all of it is read.
+ */
+import { type Share, SMALL_BYTES } from '../../api/memory-budget.ts';
+import type { Turns } from '../../api/turns.ts';
+import type { Pieces } from '../protocol/pieces.ts';
+
+export interface OutboxOptions {
+  readonly share: Share;
+  readonly turns: Turns;
+  write(piece: Uint8Array | string, done: () => void): void;
+  /** The client has read something, which frees so many bytes. */
+  onSent(bytes: number): void;
+}
+
+/** So much may be written that the client has not read. */
+const AHEAD_BYTES = 256 * 1024;
+const SLICE_BYTES = 128 * 1024;
+const NO_BYTES: Uint8Array = new Uint8Array();
+
+interface Letter {
+  readonly pieces: Pieces | undefined;
+  /** What it holds of the budget. */
+  readonly bytes: number;
+  /** Called when its last piece is written. */
+  readonly onWritten: (() => void) | undefined;
+}
+
+export class Outbox {
+  readonly #options: OutboxOptions;
+  readonly #letters: Letter[] = [];
+  #aheadBytes = 0;
+  /** Of the letters that are written, but not read. */
+  #writtenBytes = 0;
+  #isScheduled = false;
+
+  constructor(options: OutboxOptions) {
+    this.#options = options;
+  }
+
+  /** Whether something is not written yet, so that everything else must go through here too. */
+  get isBusy(): boolean {
+    return this.#letters.length > 0;
+  }
+
+  /** Without pieces, `onWritten` is only called in its turn. */
+  add(bytes: number, pieces: Pieces | undefined, onWritten?: () => void): void {
+    this.#letters.push({ pieces, bytes, onWritten });
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled || !this.isBusy || this.#aheadBytes >= AHEAD_BYTES) return;
+    this.#isScheduled = true;
+    this.#options.turns.later(() => {
+      do this.#step();
+      while (this.isBusy && this.#aheadBytes < AHEAD_BYTES && !this.#options.turns.isSpent());
+      this.#isScheduled = false;
+      this.#schedule();
+    });
+  }
+
+  #step(): void {
+    if (this.#options.share.isClosed) this.#letters.length = 0;
+    const [letter] = this.#letters;
+    if (letter === undefined) return;
+    const { done, value: piece } = letter.pieces?.next() ?? { done: true, value: undefined };
+    if (done === true) {
+      this.#letters.shift();
+      this.#writtenBytes += letter.bytes;
+      letter.onWritten?.();
+    }
+    if (this.#aheadBytes === 0 && done === true) this.#onRead(0);
+    // While the client waits for this replica, it does not count as one that has stopped reading.
+    else if (this.#aheadBytes === 0) this.#options.share.sent(0);
+    if (piece === undefined) return;
+    const { length } = piece;
+    this.#aheadBytes += length;
+    this.#options.write(piece, () => this.#onRead(length));
+  }
+
+  #onRead(length: number): void {
+    this.#aheadBytes -= length;
+    const freed = this.#aheadBytes === 0 ? this.#writtenBytes : 0;
+    this.#writtenBytes -= freed;
+    this.#options.onSent(freed);
+    this.#schedule();
+  }
+}
+
+/** Joins short pieces, and cuts long ones, which shows that a slow client is still reading. */
+export function* sliced(pieces: Pieces): Pieces {
+  let short = NO_BYTES;
+  for (const piece of pieces) {
+    const bytes = typeof piece === 'string' ? Buffer.from(piece) : (piece ?? NO_BYTES);
+    if (bytes.length === 0) yield;
+    for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
+      const slice = bytes.subarray(at, at + SLICE_BYTES);
+      const joined = short.length === 0 ? slice : Buffer.concat([short, slice]);
+      short = joined.length < SMALL_BYTES ? joined : NO_BYTES;
+      yield short.length === 0 ? joined : undefined;
+    }
+  }
+  if (short.length > 0) yield short;
+}

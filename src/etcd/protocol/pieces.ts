@@ -1,0 +1,139 @@
+/**
+ * Encodes a large message piece by piece, so that neither the time nor the memory for all of it is
+ * needed at once. The pieces together are what binary.ts and json.ts make of the whole.
+ */
+import { ENTRY_BYTES } from '../../api/memory-budget.ts';
+import { binaryCodecOf, PREFIX_BYTES } from './binary.ts';
+import { toJson } from './json.ts';
+import { type Field, MESSAGES, type MessageName } from './messages.ts';
+
+/** `undefined` stands for a step of work that has given no bytes yet. */
+export type Pieces = Generator<Uint8Array | string | undefined, void, void>;
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** One field of a message, or some elements of it if it is a list. */
+type Part =
+  | { readonly type: 'whole'; readonly fields: Fields }
+  /** A message inside that is too large itself. */
+  | { readonly type: 'inner'; readonly name: MessageName; readonly message: Fields };
+
+/** By `memoryOfMessage`. A piece is larger only if a single value is. */
+export const PIECE_BYTES = 128 * 1024;
+/** A longer list is judged by so many of its elements. */
+const WEIGHED_ELEMENTS = 4096;
+const LENGTH_DELIMITED = 2;
+
+/** About what the message takes in memory. It stops counting beyond `enoughBytes`. */
+export function memoryOfMessage(value: unknown, enoughBytes = Infinity): number {
+  if (typeof value !== 'object' || value === null) return 0;
+  if (value instanceof Uint8Array) return value.length;
+  let bytes = 0;
+  if (Array.isArray(value)) {
+    bytes = ENTRY_BYTES * value.length;
+    const stride = Math.ceil(value.length / WEIGHED_ELEMENTS);
+    for (let at = 0; at < value.length && bytes <= enoughBytes; at += stride)
+      bytes += stride * memoryOfMessage(value[at], enoughBytes - bytes);
+  } else if (isFields(value)) {
+    for (const name in value) bytes += memoryOfMessage(value[name], enoughBytes - bytes);
+  }
+  return bytes;
+}
+
+/** With gRPC's prefix. That has the length, so each piece is encoded twice. */
+export function* binaryPieces(name: MessageName, message: object): Pieces {
+  const makers: (() => Uint8Array)[] = [];
+  const prefix = Buffer.alloc(PREFIX_BYTES);
+  prefix.writeUInt32BE(yield* measure(name, { ...message }, makers), 1);
+  yield prefix;
+  for (const make of makers) yield make();
+}
+
+/** Returns the length of the message, and adds a function for each of its pieces. */
+function* measure(
+  name: MessageName,
+  message: Fields,
+  makers: (() => Uint8Array)[],
+): Generator<undefined, number, void> {
+  const { encode } = binaryCodecOf(name);
+  let length = 0;
+  for (const [fieldName, field] of fieldsOf(name)) {
+    for (const part of partsOf(fieldName, field, message[fieldName])) {
+      if (part.type === 'whole') {
+        makers.push(() => encode(part.fields));
+        length += encode(part.fields).length;
+        yield;
+        continue;
+      }
+      const head: number[] = varintOf(8 * field[0] + LENGTH_DELIMITED);
+      makers.push(() => Uint8Array.from(head));
+      const innerLength = yield* measure(part.name, part.message, makers);
+      head.push(...varintOf(innerLength));
+      length += head.length + innerLength;
+    }
+  }
+  return length;
+}
+
+export function* jsonPieces(name: MessageName, message: object): Pieces {
+  const fields: Fields = { ...message };
+  let before = '{';
+  for (const [fieldName, field] of fieldsOf(name)) {
+    const [open, close] = field[2] === 'repeated' ? ['[', ']'] : ['', ''];
+    const label = `"${fieldName}":${open}`;
+    let lead = before + label;
+    for (const part of partsOf(fieldName, field, fields[fieldName])) {
+      if (part.type === 'inner') {
+        yield lead;
+        yield* jsonPieces(part.name, part.message);
+      } else {
+        const json = toJson(name, part.fields);
+        if (json === '{}') continue;
+        yield lead + json.slice(1 + label.length, -1 - close.length);
+      }
+      lead = ',';
+      before = `${close},`;
+    }
+  }
+  yield before === '{' ? '{}' : `${before.slice(0, -1)}}`;
+}
+
+function* partsOf(fieldName: string, [, type, rule]: Field, value: unknown): Generator<Part> {
+  if (value === undefined || value === null) return;
+  const elements: readonly unknown[] = Array.isArray(value) ? value : [value];
+  const whole = (from: number, to: number): Part => ({
+    type: 'whole',
+    fields: { [fieldName]: rule === 'repeated' ? elements.slice(from, to) : value },
+  });
+  let from = 0;
+  let bytes = 0;
+  for (const [at, element] of elements.entries()) {
+    const more = ENTRY_BYTES + memoryOfMessage(element, PIECE_BYTES);
+    if (at > from && bytes + more > PIECE_BYTES) {
+      yield whole(from, at);
+      [from, bytes] = [at, 0];
+    }
+    if (more > PIECE_BYTES && isMessageName(type) && isFields(element)) {
+      yield { type: 'inner', name: type, message: element };
+      from = at + 1;
+    } else bytes += more;
+  }
+  if (from < elements.length) yield whole(from, elements.length);
+}
+
+function fieldsOf(name: MessageName): readonly (readonly [string, Field])[] {
+  const fields: Readonly<Record<string, Field>> = MESSAGES[name];
+  return Object.entries(fields);
+}
+
+function varintOf(number: number): number[] {
+  return number < 128 ? [number] : [128 + (number % 128), ...varintOf(Math.floor(number / 128))];
+}
+
+function isMessageName(type: string): type is MessageName {
+  return type in MESSAGES;
+}
+
+function isFields(value: unknown): value is Fields {
+  return typeof value === 'object' && value !== null;
+}
