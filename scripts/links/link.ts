@@ -9,6 +9,7 @@ import type { LinkMessage } from './links.ts';
 const MAX_QUEUE_MS = 5_000;
 /** Messages that would take longer to transmit are lost, too. */
 const MAX_TRANSFER_MS = 30_000;
+const PACKET_BYTES = 1_400;
 const MS_PER_SECOND = 1_000;
 const NO_COPIES = { most: 1, lateMs: 0 };
 
@@ -65,6 +66,8 @@ export class Link {
   #rules: LinkRules = NO_RULES;
   /** Until then, earlier messages use up the bandwidth. */
   #busyUntilMs = 0;
+  /** The same for the messages of each connection. */
+  #sentAtMs = new WeakMap<Outlet, number>();
 
   constructor(options: LinkOptions) {
     this.#options = options;
@@ -79,7 +82,10 @@ export class Link {
   }
 
   setRules(rules: LinkRules): void {
-    if (rules.bytesPerSecond !== this.#rules.bytesPerSecond) this.#busyUntilMs = 0;
+    if (rules.bytesPerSecond !== this.#rules.bytesPerSecond) {
+      this.#busyUntilMs = 0;
+      this.#sentAtMs = new WeakMap();
+    }
     this.#rules = rules;
   }
 
@@ -138,7 +144,7 @@ export class Link {
     const { random, tally } = this.#options;
     if (cut === true || this.#happens(loss)) return this.#lose(outlet);
     const nowMs = performance.now();
-    const sentMs = this.#transmit(line.length, nowMs);
+    const sentMs = this.#transmit(line.length, nowMs, outlet);
     if (sentMs === undefined) return this.#dropForLimit(outlet);
     const [least, most] = delayMs ?? [0, 0];
     const ownMs = sentMs + least + (most > least ? random() * (most - least) : 0);
@@ -153,14 +159,21 @@ export class Link {
     return this.#repeat(line, outlet, dueMs);
   }
 
-  /** When the last byte has been sent; `undefined` if that would take too long. */
-  #transmit(bytes: number, nowMs: number): number | undefined {
+  /**
+   * When the last byte has been sent; `undefined` if that would take too long. Connections share a
+   * real link packet by packet, so a message of one packet waits only for its own connection.
+   */
+  #transmit(bytes: number, nowMs: number, outlet: Outlet): number | undefined {
     const { bytesPerSecond } = this.#rules;
     if (bytesPerSecond === undefined) return nowMs;
-    const startMs = Math.max(nowMs, this.#busyUntilMs);
+    const startMs = Math.max(
+      nowMs,
+      bytes > PACKET_BYTES ? this.#busyUntilMs : (this.#sentAtMs.get(outlet) ?? 0),
+    );
     const endMs = startMs + (bytes * MS_PER_SECOND) / bytesPerSecond;
     if (startMs - nowMs > MAX_QUEUE_MS || endMs - startMs > MAX_TRANSFER_MS) return undefined;
-    this.#busyUntilMs = endMs;
+    this.#busyUntilMs = Math.max(nowMs, this.#busyUntilMs) + (endMs - startMs);
+    this.#sentAtMs.set(outlet, endMs);
     return endMs;
   }
 

@@ -4,6 +4,7 @@
  */
 import { Buffer } from 'node:buffer';
 import type { ClientRequest, IncomingMessage } from 'node:http';
+import { HEARTBEATS_PATH } from '../../src/transport/routes.ts';
 import { DelayQueue, QueueSpace } from './delay-queue.ts';
 import { LineCutter, senderOf } from './frame-lines.ts';
 import type { Outlet } from './link.ts';
@@ -145,7 +146,9 @@ export class StreamRelay implements Relay, Outlet {
     if (!this.#mayPass() || response.destroyed) return;
     passHead(answer, response);
     response.flushHeaders();
-    if (answer.statusCode === 200) this.#pair?.out.addStream(this);
+    // Copies and injected lines may be of any type, so they take the peer's first stream.
+    const takesAll = this.#options.request.url !== HEARTBEATS_PATH;
+    if (answer.statusCode === 200 && takesAll) this.#pair?.out.addStream(this);
   }
 
   /** For everything but messages. Notes if it does not pass. */

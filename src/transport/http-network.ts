@@ -4,8 +4,10 @@
  * direction (docs/peers.md).
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
+import { CALM_CLUSTER, levelOf } from '../paxos/cluster-level.ts';
 import type { Incarnation, Membership } from '../paxos/membership.ts';
 import { AddressBook, type FindAddresses } from './address-book.ts';
+import { HeartbeatLane } from './heartbeat-lane.ts';
 import { CHOSEN } from './messages/chosen-messages.ts';
 import { ETCD_URL, type EtcdUrl } from './messages/etcd-url-messages.ts';
 import { PeerDirectory, type Peer, type Self } from './peer-directory.ts';
@@ -35,6 +37,7 @@ import { RequestClient } from './request-client.ts';
 import type { PortTls } from '../certificates/port-tls.ts';
 import { isPeerUrl } from '../config/member-url.ts';
 import { RefusalCounters, type RefusalReason } from './refusal.ts';
+import { HEARTBEATS_PATH } from './routes.ts';
 import { SNAPSHOT } from './messages/snapshot-messages.ts';
 import type { Timers } from './timers.ts';
 
@@ -99,6 +102,7 @@ export class HttpNetwork implements Network {
   readonly #orderClient: RequestClient<OrderRequest, OrderOutcome>;
   readonly #etcdUrlClient: RequestClient<undefined, EtcdUrl>;
   readonly #links = new Map<ReplicaId, PeerLink>();
+  readonly #lanes = new Map<ReplicaId, HeartbeatLane>();
   /** Peers whose stream to us was reported to the replica. */
   readonly #linkedFrom = new Map<ReplicaId, Incarnation>();
   #port = 0;
@@ -219,8 +223,13 @@ export class HttpNetwork implements Network {
     const link = this.#links.get(to);
     if (link === undefined || !link.isLinked) return false;
     const line = this.#signer.signIfFits(to, message);
-    if (line === undefined) this.#counters.count('lineTooLong');
-    return line !== undefined && link.send(line);
+    if (line === undefined) {
+      this.#counters.count('lineTooLong');
+      return false;
+    }
+    const hasLanes = levelOf(this.#directory.membership ?? {}) >= CALM_CLUSTER;
+    const isCopied = hasLanes && this.#lanes.get(to)?.accompany(message, line) === true;
+    return link.send(line) || isCopied;
   }
 
   fetchChosen(
@@ -278,8 +287,9 @@ export class HttpNetwork implements Network {
     this.#probeClient.close();
     this.#orderClient.close();
     this.#etcdUrlClient.close();
-    const links = [...this.#links.values()];
+    const links = [...this.#links.values(), ...this.#lanes.values()];
     this.#links.clear();
+    this.#lanes.clear();
     await Promise.all(links.map((link) => new Promise<void>((resolve) => link.close(resolve))));
     await this.#server.close();
     this.#addresses.close();
@@ -293,10 +303,14 @@ export class HttpNetwork implements Network {
       if (peers.get(id)?.peerUrl === link.peerUrl) continue;
       this.#links.delete(id);
       link.close(() => {});
+      this.#lanes.get(id)?.close(() => {});
+      this.#lanes.delete(id);
       if (!peers.has(id)) this.#server.drop(id);
     }
     for (const peer of peers.values()) {
-      if (!this.#links.has(peer.id)) this.#links.set(peer.id, this.#openLink(peer));
+      if (this.#links.has(peer.id)) continue;
+      this.#links.set(peer.id, this.#openLink(peer));
+      this.#lanes.set(peer.id, new HeartbeatLane(() => this.#openLane(peer)));
     }
   }
 
@@ -330,6 +344,24 @@ export class HttpNetwork implements Network {
     });
   }
 
+  /** Reports nothing: whatever keeps this stream from opening does the same to the first one. */
+  #openLane({ id, peerUrl }: Peer): PeerLink {
+    const { timers, random, tls } = this.#options;
+    return new PeerLink({
+      peerUrl,
+      path: HEARTBEATS_PATH,
+      makeHello: () => this.#signer.sign(id, { type: 'hello' }),
+      limits: this.#limits,
+      timers,
+      lookup: this.#addresses.lookup,
+      random,
+      tls,
+      onRefused: () => {},
+      onTrouble: () => {},
+      onChange: () => {},
+    });
+  }
+
   /** Ignores the stream of another incarnation under a member's id. */
   #onLinkFrom({ id, incarnation, address }: Sender, linked: boolean): void {
     const isExpected = linked
@@ -347,6 +379,7 @@ export class HttpNetwork implements Network {
       this.#noteAddress(id, address);
       this.#linkedFrom.set(id, incarnation);
       this.#links.get(id)?.hurry();
+      this.#lanes.get(id)?.hurry();
       handlers.onLink(id);
     } else {
       this.#linkedFrom.delete(id);

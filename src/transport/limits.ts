@@ -18,7 +18,7 @@ export interface TransportLimits {
   readonly keepAliveMs: number;
   /** A stream is dead after this many keep-alive periods without any data. */
   readonly silentPeriods: number;
-  /** From the start of a connection attempt to the peer's answer. */
+  /** For each step of opening a stream: the connection, TLS, and the answer to the hello. */
   readonly handshakeMs: number;
   readonly minBackOffMs: number;
   readonly maxBackOffMs: number;
@@ -57,7 +57,7 @@ export const DEFAULT_LIMITS: TransportLimits = {
   minBackOffMs: 50,
   maxBackOffMs: 1_000,
   fetchMs: 10_000,
-  probeMs: 3_000,
+  probeMs: 4_000,
   fetches: 4,
   fetchesServed: 8,
   chosenBytes: 4 * MIB,

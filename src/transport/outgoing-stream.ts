@@ -20,6 +20,8 @@ import type { Timers } from './timers.ts';
 
 export interface OutgoingStreamOptions {
   readonly peerUrl: string;
+  /** `STREAM_PATH` if absent. */
+  readonly path?: string;
   readonly hello: Buffer;
   readonly limits: TransportLimits;
   readonly timers: Timers;
@@ -64,14 +66,20 @@ export class OutgoingStream {
   #socketFull = false;
   #hasWrittenThisPeriod = false;
   #silentPeriods = 0;
-  #cancelTimer: () => void;
+  #cancelTimer: () => void = () => {};
 
   constructor(options: OutgoingStreamOptions) {
     this.#options = options;
     this.#request = this.#open();
-    this.#cancelTimer = options.timers.after(options.limits.handshakeMs, () =>
-      this.#end('no answer in time'),
-    );
+    this.#awaitAnswer();
+  }
+
+  /** TCP, TLS and the hello each take a round trip, so each has a time limit of its own. */
+  #awaitAnswer(): void {
+    if (this.#state !== 'opening') return;
+    const { limits, timers } = this.#options;
+    this.#cancelTimer();
+    this.#cancelTimer = timers.after(limits.handshakeMs, () => this.#end('no answer in time'));
   }
 
   get isLinked(): boolean {
@@ -103,8 +111,8 @@ export class OutgoingStream {
   }
 
   #open(): ClientRequest {
-    const { peerUrl, hello, lookup, tls } = this.#options;
-    const outgoing = requestTo(new URL(STREAM_PATH, peerUrl), {
+    const { peerUrl, hello, lookup, tls, path = STREAM_PATH } = this.#options;
+    const outgoing = requestTo(new URL(path, peerUrl), {
       method: 'POST',
       agent: this.#agent,
       tls,
@@ -119,7 +127,10 @@ export class OutgoingStream {
       this.#end(error.message);
     });
     outgoing.on('close', () => this.#end('connection closed'));
-    outgoing.on('socket', (socket) => socket.on('drain', () => this.#onDrain()));
+    outgoing.on('socket', (socket) => {
+      socket.on('drain', () => this.#onDrain());
+      for (const step of ['connect', 'secureConnect']) socket.once(step, () => this.#awaitAnswer());
+    });
     outgoing.write(hello);
     return outgoing;
   }

@@ -13,6 +13,8 @@ import type { Timers } from './timers.ts';
 
 export interface PeerLinkOptions {
   readonly peerUrl: string;
+  /** `STREAM_PATH` if absent. */
+  readonly path?: string;
   /** Makes the first line of each new stream. Its content changes with genesis. */
   readonly makeHello: () => Buffer;
   readonly limits: TransportLimits;

@@ -17,6 +17,7 @@ import type { PortTls } from '../certificates/port-tls.ts';
 import { speakTls, type TlsRefusal } from '../certificates/tls-server.ts';
 import { CHOSEN } from './messages/chosen-messages.ts';
 import type { MessageSigner, Received } from './message-signer.ts';
+import { isBeat } from './heartbeat-lane.ts';
 import { IncomingStream, type RefusedSender, type Sender } from './incoming-stream.ts';
 import type { TransportLimits } from './limits.ts';
 import type { StreamMessage } from './messages/messages.ts';
@@ -35,6 +36,7 @@ import { RequestServer } from './request-server.ts';
 import {
   CHOSEN_PATH,
   ETCD_URL_PATH,
+  HEARTBEATS_PATH,
   ORDER_PATH,
   PROBE_PATH,
   PROBLEM_TYPE,
@@ -75,6 +77,8 @@ export class PeerServer {
   readonly #streams = new Set<IncomingStream>();
   /** The newest stream of each sender. Another incarnation under the same id displaces none. */
   readonly #current = new Map<string, IncomingStream>();
+  /** The same for the streams of heartbeats (heartbeat-lane.ts). They open and end unreported. */
+  readonly #lanes = new Map<string, IncomingStream>();
   #closeTls = (): void => {};
   #isClosed = false;
 
@@ -219,31 +223,42 @@ export class PeerServer {
     const requestServer = this.#requestServers.get(request.url);
     if (requestServer !== undefined) return requestServer.serve(request, response);
     const { onReceived } = this.#options;
+    const isLane = request.url === HEARTBEATS_PATH;
     const stream = new IncomingStream({
       ...this.#options,
       request,
       response,
       onSender: (opened, sender) => this.#onSender(opened, sender, request),
       onReceived: (received) => {
-        if (!this.#isClosed) onReceived(received);
+        if (!this.#isClosed && (!isLane || this.#mayTakeLane(received))) onReceived(received);
       },
       onEnd: (ended) => this.#onStreamEnd(ended),
     });
     this.#streams.add(stream);
   }
 
+  /** Once the sender's first stream has ended, a late heartbeat must not make it seem alive. */
+  #mayTakeLane({ body, frame }: Received<StreamMessage>): boolean {
+    const sender = { id: frame.from, incarnation: frame.fromIncarnation };
+    return isBeat(body) && this.#current.has(nameOf(sender));
+  }
+
   #onSender(stream: IncomingStream, sender: Sender, request: IncomingMessage): void {
     this.#strangers.delete(request.socket);
-    const older = this.#current.get(nameOf(sender));
-    this.#current.set(nameOf(sender), stream);
+    const isLane = request.url === HEARTBEATS_PATH;
+    const newest = isLane ? this.#lanes : this.#current;
+    const older = newest.get(nameOf(sender));
+    newest.set(nameOf(sender), stream);
     older?.end();
-    if (!this.#isClosed) this.#options.onLink(sender);
+    if (!this.#isClosed && !isLane) this.#options.onLink(sender);
   }
 
   #onStreamEnd(stream: IncomingStream): void {
     this.#streams.delete(stream);
     const { sender } = stream;
-    if (sender === undefined || this.#current.get(nameOf(sender)) !== stream) return;
+    if (sender === undefined) return;
+    if (this.#lanes.get(nameOf(sender)) === stream) this.#lanes.delete(nameOf(sender));
+    if (this.#current.get(nameOf(sender)) !== stream) return;
     this.#current.delete(nameOf(sender));
     if (!this.#isClosed) this.#options.onLinkClosed(sender);
   }
@@ -279,7 +294,7 @@ function answerText(reason: RefusalReason): string {
   return head + body;
 }
 
-function nameOf({ id, incarnation }: Sender): string {
+function nameOf({ id, incarnation }: Pick<Sender, 'id' | 'incarnation'>): string {
   return `${id} ${incarnation}`;
 }
 
@@ -289,6 +304,7 @@ function portOf(address: AddressInfo | string | null): number {
 
 const PATHS: readonly (string | undefined)[] = [
   STREAM_PATH,
+  HEARTBEATS_PATH,
   CHOSEN_PATH,
   SNAPSHOT_PATH,
   PROBE_PATH,

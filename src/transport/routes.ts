@@ -1,5 +1,6 @@
 /** The routes of the peer port, all with POST. */
 export const STREAM_PATH = '/paxos/v1/stream';
+export const HEARTBEATS_PATH = '/paxos/v1/heartbeats';
 export const CHOSEN_PATH = '/paxos/v1/chosen';
 export const SNAPSHOT_PATH = '/paxos/v1/snapshot';
 export const PROBE_PATH = '/paxos/v1/probe';

@@ -1,0 +1,58 @@
+/**
+ * A second stream to one peer, for heartbeats and their answers. In the first stream they wait for
+ * everything that was sent before them: in the queue, in the socket's buffers, and until the peer
+ * has parsed it. So while that stream may be backed up, a copy of each takes this one. The core
+ * counts whichever arrives first, and the order of all other messages stays as it is.
+ */
+import type { Buffer } from 'node:buffer';
+import type { PeerLink } from './peer-link.ts';
+
+/**
+ * Nobody reports what the socket's buffers hold. So a slow link is assumed, which carries this much
+ * from one heartbeat to the next.
+ */
+const BYTES_PER_BEAT = 4 * 1024;
+/** Ends the copies a while after a burst, however large it was. */
+const MAX_BACKLOG_BYTES = 4 * 1024 * 1024;
+/** Less than this is no reason to open a stream. */
+const LEAST_BACKLOG_BYTES = 32 * 1024;
+/** Votes, statuses and the like back nothing up. */
+const SHORT_LINE_BYTES = 2 * 1024;
+
+export function isBeat({ type }: { readonly type: string }): boolean {
+  return type === 'heartbeat' || type === 'heard';
+}
+
+export class HeartbeatLane {
+  readonly #open: () => PeerLink;
+  #link: PeerLink | undefined;
+  #backlogBytes = 0;
+
+  /** `open` is called when the stream is first needed. */
+  constructor(open: () => PeerLink) {
+    this.#open = open;
+  }
+
+  /** Call it for each line of the first stream. Returns whether a copy was sent. */
+  accompany(message: { readonly type: string }, line: Buffer): boolean {
+    if (!isBeat(message)) {
+      if (line.length <= SHORT_LINE_BYTES) return false;
+      this.#backlogBytes = Math.min(MAX_BACKLOG_BYTES, this.#backlogBytes + line.length);
+      return false;
+    }
+    this.#backlogBytes = Math.max(0, this.#backlogBytes - BYTES_PER_BEAT);
+    if (this.#backlogBytes < LEAST_BACKLOG_BYTES) return false;
+    this.#link ??= this.#open();
+    return this.#link.send(line);
+  }
+
+  /** The peer is there again. */
+  hurry(): void {
+    this.#link?.hurry();
+  }
+
+  close(done: () => void): void {
+    if (this.#link === undefined) done();
+    else this.#link.close(done);
+  }
+}

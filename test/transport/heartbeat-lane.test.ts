@@ -1,0 +1,66 @@
+/** Heartbeats overtake large messages on a slow link, from level 4 on. */
+import { Buffer } from 'node:buffer';
+import { expect, onTestFinished, test } from 'vitest';
+import { Links } from '../../scripts/links/links.ts';
+import { CALM_CLUSTER, type Level } from '../../src/paxos/cluster-level.ts';
+import { accept, heartbeat, membershipOf, Station, until } from './network-kit.ts';
+
+const LARGE = Buffer.alloc(1_000_000);
+
+/** Two replicas that reach each other through the links. */
+async function linkedPair(level: Level) {
+  const [sender, receiver] = [new Station(1), new Station(2)];
+  await Promise.all([sender.open(), receiver.open()]);
+  const host = '127.0.0.1';
+  const targets = [sender, receiver].map(({ id, network }) => ({ id, host, port: network.port }));
+  const links = await Links.open({ host, targets });
+  onTestFinished(async () => {
+    await Promise.all([sender.network.close(), receiver.network.close()]);
+    await links.close();
+  });
+  const urls = new Map([1, 2].map((id) => [id, `http://${host}:${links.portTo(id)}`]));
+  for (const { network } of [sender, receiver]) {
+    network.setMembership({ ...membershipOf(urls), level });
+  }
+  await until(() => sender.network.isLinked(2));
+  const types = (): string[] => receiver.messages.map(({ type }) => type);
+  return { links, sender, receiver, types };
+}
+
+test('a heartbeat arrives before the proposal that fills the link', async () => {
+  const { links, receiver, sender, types } = await linkedPair(CALM_CLUSTER);
+  links.setRules(1, 2, { bytesPerSecond: 50_000 });
+  sender.network.send(2, accept(1, LARGE));
+  await until(() => sender.network.send(2, heartbeat(0)) && types().length > 0);
+  expect(types()).not.toContain('accept');
+  expect(receiver.links).toEqual(['+1']);
+  links.heal();
+  await until(() => types().includes('accept'));
+});
+
+test.each([
+  ['below level 4', CALM_CLUSTER - 1, LARGE],
+  ['after small messages', CALM_CLUSTER, Buffer.alloc(100)],
+])('%s, each heartbeat is sent once and in order', async (_, level, bytes) => {
+  const { receiver, sender } = await linkedPair(level);
+  const sent = [accept(1, bytes), ...Array.from({ length: 30 }, (__, slot) => heartbeat(slot))];
+  for (const [index, message] of sent.entries()) {
+    sender.network.send(2, message);
+    await until(() => receiver.messages.length > index);
+  }
+  expect(receiver.messages.slice(1)).toEqual(sent.slice(1));
+});
+
+test('the end of the sender is reported once', async () => {
+  const { receiver, sender, types } = await linkedPair(CALM_CLUSTER);
+  sender.network.send(2, accept(1, LARGE));
+  let sent = 1;
+  await until(() => {
+    if (types().length > sent) return true;
+    sent += Number(sender.network.send(2, heartbeat(0)));
+    return false;
+  });
+  await sender.network.close();
+  await until(() => receiver.links.length > 1);
+  expect(receiver.links).toEqual(['+1', '-1']);
+});
