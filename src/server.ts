@@ -359,6 +359,7 @@ function replicaLimits({ leaseReads, timing, limits }: Config): ReplicaLimits {
       proposalWindow: limits.proposalWindow,
     },
     tickMs: timing.tickMs,
+    maxTimeoutFactor: timing.maxTimeoutFactor,
     noLeaderMs: Math.max(DEFAULT_REPLICA_LIMITS.noLeaderMs, 2 * timing.leaderTimeoutMs),
     slotBytes: limits.slotBytes,
     pendingBytes: limits.pendingBytes,

@@ -147,9 +147,15 @@ const timingSchema = z.strictObject({
     .max(600_000)
     .default(300)
     .describe(
-      'how long the leader may be silent before another replica campaigns to replace it; each ' +
-        'replica waits a random time of up to one and a half times as long',
+      'the least time that the leader may be silent before another replica campaigns to replace ' +
+        'it; a replica waits longer while it sees that the machine or the network is slow',
     ),
+  maxTimeoutFactor: z
+    .int()
+    .min(1)
+    .max(100)
+    .default(20)
+    .describe('how many times leaderTimeoutMs a replica waits at most; 1 keeps the timeout fixed'),
   leaseDriftPerMille: z
     .int()
     .min(1)

@@ -72,6 +72,7 @@ function checkCampaign(turn: Turn): void {
     ticks: 0,
   };
   core.role = role;
+  core.election.isLeaderGone = true;
   loseLeader(turn);
   askPeers(turn, role);
   if (isPhase1Quorum(core.membership, role.granted)) startCampaign(turn, undefined);

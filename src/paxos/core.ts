@@ -87,6 +87,7 @@ function handleInput(turn: Turn, input: Input): void {
       break;
     case 'tick':
       core.extraTicks = input.extraTicks ?? 0;
+      if (core.role.name === 'leader') core.role.heartbeatIn -= input.missedTicks ?? 0;
       tick(turn, input.diskStalled);
       break;
     case 'propose':

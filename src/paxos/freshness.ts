@@ -96,7 +96,7 @@ function knownByLeader(core: CoreState, role: Leader, nowMs: number): Known | un
  * The highest number such that a phase 2 quorum has answered this heartbeat or a later one; 0 if
  * none.
  */
-function confirmedBeat({ membership, self }: CoreState, { answers }: Beats): number {
+export function confirmedBeat({ membership, self }: CoreState, { answers }: Beats): number {
   const answered = new Set([self]);
   for (const [peer, { beat }] of [...answers].toSorted(([, a], [, b]) => b.beat - a.beat)) {
     answered.add(peer);

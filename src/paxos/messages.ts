@@ -214,6 +214,8 @@ export interface Status {
   /** The sender may have forgotten votes, so it does not vote (suspect.ts). */
   readonly suspect: boolean;
   readonly disk: DiskLevel;
+  /** How long its slowest recent disk operation took; absent if that was quick, or below level 4. */
+  readonly slowDiskMs?: number;
   /** Up to which write each other replica's log is known to have been durable. */
   readonly known: readonly {
     readonly id: ReplicaId;

@@ -13,7 +13,7 @@ export function leaderTimeoutTicksOf({ extraTicks, limits }: CoreState): number 
 
 /** How long to wait for an answer before asking again. Outlasts the round trips seen lately. */
 export function retransmitTicksOf({ extraTicks, limits }: CoreState): number {
-  return limits.retransmitTicks + Math.floor(extraTicks / 2);
+  return limits.retransmitTicks + Math.floor(0.75 * extraTicks);
 }
 
 /** The extra time that a follower gives its leader: none if it knows that the leader is gone. */

@@ -3,8 +3,66 @@
  * and writes just do not return. Housekeeping watches how long the log's writes take, and how long
  * the reads that are noted here take.
  */
+import type { ReplicaId } from '../paxos/ballot.ts';
+import { CALM_CLUSTER, levelOf } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { CoreState } from '../paxos/core-state.ts';
+import { isPhase2Quorum, isVoter } from '../paxos/membership.ts';
+
+/** A disk is faster than another if it takes less than this share of the other's time. */
+const FASTER = 0.5;
+/** In disk timeouts: from when on an operation is reported to the peers, and for how long. */
+const REPORTED_FROM = 0.25;
+const REPORTED_FOR = 2;
+/** In disk timeouts. After this long the replica is not ready, whatever the other disks do. */
+const HUNG_AFTER = 5;
+
+/** Compares this replica's disk with its peers'. If all are slow, another leader is no better. */
+export class DiskSpeed {
+  readonly #timeoutMs: number;
+  #busyMs = 0;
+  #slowest = { tookMs: 0, atMs: 0 };
+
+  constructor({ diskTimeoutMs }: { readonly diskTimeoutMs: number }) {
+    this.#timeoutMs = diskTimeoutMs;
+  }
+
+  /** `busyMs`: how long the oldest operation in progress has taken. */
+  tick(nowMs: number, busyMs: number): void {
+    this.#busyMs = busyMs;
+    const isOld = nowMs - this.#slowest.atMs > REPORTED_FOR * this.#timeoutMs;
+    if (isOld || busyMs > this.#slowest.tookMs) this.#slowest = { tookMs: busyMs, atMs: nowMs };
+  }
+
+  /** What the peers are told; `undefined` if the disk is quick. */
+  get slowMs(): number | undefined {
+    const { tookMs } = this.#slowest;
+    return tookMs > REPORTED_FROM * this.#timeoutMs ? Math.ceil(tookMs) : undefined;
+  }
+
+  get isHung(): boolean {
+    return this.#busyMs > HUNG_AFTER * this.#timeoutMs;
+  }
+
+  /**
+   * Whether this replica should not lead. `slowDiskMsOf` is `undefined` for a peer that is not
+   * heard. Such a peer may be part of a faster quorum, but is no evidence of one.
+   */
+  isStalled(
+    { membership, self }: Pick<CoreState, 'membership' | 'self'>,
+    extraMs: number,
+    peers: { slowDiskMsOf(id: ReplicaId): number | undefined },
+  ): boolean {
+    if (this.#busyMs <= this.#timeoutMs + extraMs) return false;
+    if (levelOf(membership) < CALM_CLUSTER) return true;
+    const notSlow = membership.members
+      .map(({ id }) => id)
+      .filter((id) => id !== self && isVoter(membership, id))
+      .filter((id) => (peers.slowDiskMsOf(id) ?? 0) < FASTER * this.#busyMs);
+    const isAnyFaster = notSlow.some((id) => peers.slowDiskMsOf(id) !== undefined);
+    return isAnyFaster && isPhase2Quorum(membership, new Set(notSlow));
+  }
+}
 
 /**
  * Disk operations in progress, apart from writes of the log: reads of the log, reads of the state

@@ -3,13 +3,14 @@ import { isPhase2Quorum } from '../paxos/membership.ts';
 import type { StateStore } from '../storage/state/state-store.ts';
 import type { AccessBeginning } from './access-beginning.ts';
 import type { DiskPressure } from './disk-pressure.ts';
-import { DiskProbe, type DiskWaits } from './disk-stalls.ts';
+import { DiskProbe, type DiskSpeed, type DiskWaits } from './disk-stalls.ts';
 import type { Expiry } from './writes/expiry.ts';
 import type { LeadershipTransfer } from './membership/leadership-transfer.ts';
 import type { ReplicaLimits } from './limits.ts';
 import type { LogTrimmer } from './log-trimmer.ts';
 import type { Loop } from './loop.ts';
 import type { MembershipChange } from './membership/membership-change.ts';
+import type { Patience } from './patience.ts';
 import type { Peers } from './peers.ts';
 import type { PendingReads } from './reads/pending-reads.ts';
 import type { PendingWrites } from './writes/pending-writes.ts';
@@ -21,6 +22,8 @@ import { sweepRequests } from './request-sweep.ts';
 export interface HousekeepingOptions {
   readonly loop: Loop;
   readonly diskWaits: DiskWaits;
+  readonly diskSpeed: DiskSpeed;
+  readonly patience: Patience;
   readonly writes: PendingWrites;
   readonly reads: PendingReads;
   readonly readLease: ReadLease;
@@ -60,6 +63,9 @@ export class Housekeeping {
   #sweptAtMs = 0;
   #statusSentAtMs = 0;
   #tickedAtMs = 0;
+  #dueAtMs = Number.POSITIVE_INFINITY;
+  /** By how much the timer has been late since the last tick. */
+  #lateMs = 0;
   #stopTicks: () => void = () => undefined;
   #pace = BUSY;
   #idleTicks = 0;
@@ -100,9 +106,22 @@ export class Housekeeping {
     this.#stopTicks();
     this.#pace = pace;
     this.#idleTicks = 0;
+    this.#noteLateness();
+    const tick = (): void => (pace === BUSY ? this.#tick(1) : this.#catchUp(pace.everyTicks));
     this.#stopTicks = scheduler.every(pace.everyTicks * limits.tickMs, () => {
-      loop.post(() => (pace === BUSY ? this.#tick(1) : this.#catchUp(pace.everyTicks)));
+      this.#noteLateness();
+      // After a stall, what has arrived meanwhile is read before anybody is judged silent.
+      if (this.#lateMs > LATE_TICKS * limits.tickMs) scheduler.defer(() => loop.post(tick));
+      else loop.post(tick);
     });
+  }
+
+  /** Call it whenever the timer starts a new period. */
+  #noteLateness(): void {
+    const { clock, limits } = this.#options;
+    const nowMs = clock.nowMs();
+    this.#lateMs = Math.max(this.#lateMs, nowMs - this.#dueAtMs);
+    this.#dueAtMs = nowMs + this.#pace.everyTicks * limits.tickMs;
   }
 
   #ticksSince(): number {
@@ -155,15 +174,14 @@ export class Housekeeping {
   }
 
   #tick(ticks: number): void {
-    const { clock, diskWaits, leadershipTransfer, limits, loop, peers, reads, trimmer } =
+    const { clock, leadershipTransfer, patience, limits, loop, peers, reads, trimmer } =
       this.#options;
     const nowMs = clock.nowMs();
     this.#tickedAtMs = nowMs;
-    const busyMs = Math.max(loop.commit.busyMs(nowMs), diskWaits.busyMs(nowMs));
-    const diskStalled = busyMs > limits.diskTimeoutMs;
     this.#options.readLease.tick();
-    for (let given = 0; given < ticks; given += 1) loop.input({ type: 'tick', diskStalled });
-    reads.retry(nowMs, limits.readRetryMs);
+    this.#tickCore(ticks, nowMs);
+    // A follower's read takes two round trips.
+    reads.retry(nowMs, limits.readRetryMs + 2 * patience.extraMs);
     leadershipTransfer.tick(nowMs);
     this.#options.change.tick(nowMs);
     this.#options.promotion.tick(nowMs);
@@ -179,6 +197,29 @@ export class Housekeeping {
     if (this.#pace !== BUSY) return;
     this.#idleTicks = this.#isIdle() ? this.#idleTicks + 1 : 0;
     if (this.#idleTicks >= IDLE_TICKS && this.#maySlowDown()) this.#setPace(this.#idlePace());
+  }
+
+  /**
+   * Time in which the process did not run is nobody's silence, so missed ticks are not made up for.
+   * But on a machine that lets every tick be late, a timeout that is n times the least would then be
+   * lengthened twice. So a late tick counts up to n times: it takes as many chances to hear the
+   * others as the least timeout has ticks, and at least the timeout in force.
+   */
+  #tickCore(ticks: number, nowMs: number): void {
+    const { diskSpeed, diskWaits, limits, loop, patience, peers } = this.#options;
+    const lateMs = this.#lateMs;
+    this.#lateMs = 0;
+    const writingMs = loop.commit.busyMs(nowMs);
+    patience.tick(loop.core, nowMs, { lateMs, writingMs });
+    diskSpeed.tick(nowMs, Math.max(writingMs, diskWaits.busyMs(nowMs)));
+    const diskStalled = diskSpeed.isStalled(loop.core, patience.extraMs, peers);
+    const { extraTicks } = patience;
+    const lateTicks = Math.floor(lateMs / limits.tickMs);
+    const madeUp = Math.min(lateTicks, Math.floor(extraTicks / limits.core.leaderTimeoutTicks));
+    for (let left = ticks + madeUp; left > 0; left -= 1) {
+      const missedTicks = left === 1 ? lateTicks - madeUp : 0;
+      loop.input({ type: 'tick', diskStalled, extraTicks, missedTicks });
+    }
   }
 
   /**
@@ -198,9 +239,9 @@ export class Housekeeping {
   }
 
   #sendStatus(nowMs: number): void {
-    const { diskPressure, loop, peers, store } = this.#options;
+    const { diskPressure, diskSpeed, loop, peers, store } = this.#options;
     this.#statusSentAtMs = nowMs;
     diskPressure.tick();
-    peers.sendStatus(loop.core, store.revision);
+    peers.sendStatus(loop.core, store.revision, diskSpeed.slowMs);
   }
 }

@@ -40,7 +40,9 @@ export interface ReplicaLimits {
   readonly pendingRequests: number;
   readonly pendingBytes: number;
   readonly pendingReads: number;
-  /** A leader steps down if a disk operation takes longer than this. */
+  /** The leader timeout grows to at most this many times the least (patience.ts). */
+  readonly maxTimeoutFactor: number;
+  /** A leader steps down if a disk operation takes longer than this, and other disks are faster. */
   readonly diskTimeoutMs: number;
   /** Requests that require a leader are refused when there has been none for this long. */
   readonly noLeaderMs: number;
@@ -90,6 +92,7 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
   pendingRequests: 10_000,
   pendingBytes: 64 * 1024 * 1024,
   pendingReads: 10_000,
+  maxTimeoutFactor: 20,
   diskTimeoutMs: 1_000,
   noLeaderMs: 1_000,
   requestSweepMs: 50,

@@ -1,6 +1,7 @@
 /** What this replica knows about its peers: their last reported status, and which one leads. */
 import type { Slot } from '../paxos/command.ts';
 import { type Ballot, type ReplicaId, ZERO_BALLOT } from '../paxos/ballot.ts';
+import { CALM_CLUSTER, levelOf } from '../paxos/cluster-level.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import { type Known, knownAsOf } from '../paxos/freshness.ts';
 import type { DiskLevel, Message, Status } from '../paxos/messages.ts';
@@ -39,6 +40,7 @@ export interface PeersOptions {
   readonly limits: { readonly statusMs: number };
   readonly version: string;
   readonly divergence: Divergence;
+  readonly patience: { readonly extraMs: number };
 }
 
 export class Peers {
@@ -117,10 +119,11 @@ export class Peers {
   }
 
   /** Sends this replica's status to every peer. An unchanged status is sent every other time. */
-  sendStatus(core: CoreState, revision: number): void {
+  sendStatus(core: CoreState, revision: number, slowDiskMs: number | undefined): void {
     const { diskSpace, divergence, log, network, self, version } = this.#options;
     const { membership } = core;
     const { slot, hash } = divergence.latest;
+    const tellsSpeed = slowDiskMs !== undefined && levelOf(membership) >= CALM_CLUSTER;
     const status: Status = {
       type: 'status',
       epoch: membership.epoch,
@@ -133,6 +136,7 @@ export class Peers {
       floor: core.acceptor.floor,
       suspect: core.isSuspect,
       disk: diskSpace.level,
+      ...(tellsSpeed ? { slowDiskMs } : {}),
       known: log.known,
     };
     const text = JSON.stringify(status);
@@ -174,6 +178,11 @@ export class Peers {
     return this.#statuses.get(id)?.version ?? '';
   }
 
+  /** How long the peer's disk has lately taken; 0 if it is quick, `undefined` if it is not heard. */
+  slowDiskMsOf(id: ReplicaId): number | undefined {
+    return this.isReachable(id) ? (this.#statuses.get(id)?.slowDiskMs ?? 0) : undefined;
+  }
+
   isReachable(id: ReplicaId): boolean {
     return this.#heardAtMs.has(id) && !this.#isSilent(id);
   }
@@ -193,9 +202,9 @@ export class Peers {
   }
 
   #isSilent(id: ReplicaId): boolean {
-    const { clock, limits } = this.#options;
+    const { clock, limits, patience } = this.#options;
     const heardAtMs = this.#heardAtMs.get(id) ?? this.#beganAtMs;
-    return clock.nowMs() - heardAtMs >= REACHABLE_STATUSES * limits.statusMs;
+    return clock.nowMs() - heardAtMs >= REACHABLE_STATUSES * limits.statusMs + patience.extraMs;
   }
 }
 

@@ -27,8 +27,8 @@ import { AccessBeginning } from './access-beginning.ts';
 import { Applier } from './applier.ts';
 import { Divergence } from './divergence.ts';
 import { DiskPressure } from './disk-pressure.ts';
-import { DiskWaits } from './disk-stalls.ts';
 import { waitsForLeader } from './request-sweep.ts';
+import { DiskSpeed, DiskWaits } from './disk-stalls.ts';
 import { Expiry } from './writes/expiry.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { newestLevelOf } from './membership/level-versions.ts';
@@ -39,6 +39,7 @@ import { type Sender, LostWriteDetector } from './lost-writes.ts';
 import { MembershipChange } from './membership/membership-change.ts';
 import { startCoreFromStorage } from './opened-storage.ts';
 import { Orders } from './membership/orders.ts';
+import { Patience } from './patience.ts';
 import { Peers } from './peers.ts';
 import { PendingReads } from './reads/pending-reads.ts';
 import { PendingWrites } from './writes/pending-writes.ts';
@@ -55,6 +56,8 @@ export class Replica {
   readonly divergence: Divergence;
   readonly diskPressure: DiskPressure;
   readonly diskWaits = new DiskWaits();
+  readonly diskSpeed: DiskSpeed;
+  readonly patience: Patience;
   readonly flusher: StateFlusher;
   readonly leadershipTransfer: LeadershipTransfer;
   readonly lostWrites: LostWriteDetector;
@@ -143,7 +146,9 @@ export class Replica {
       limits,
       clock,
     });
-    this.peers = new Peers({ ...options, divergence: this.divergence });
+    this.diskSpeed = new DiskSpeed(limits);
+    this.patience = new Patience(limits);
+    this.peers = new Peers({ ...options, divergence: this.divergence, patience: this.patience });
     this.diskPressure = new DiskPressure({ ...options, loop: this.#loop, peers: this.peers });
     this.lostWrites = new LostWriteDetector({ ...options, loop: this.#loop });
     this.readLease = new ReadLease({ ...options, loop: this.#loop });
@@ -164,6 +169,8 @@ export class Replica {
       ...options,
       loop: this.#loop,
       diskWaits: this.diskWaits,
+      diskSpeed: this.diskSpeed,
+      patience: this.patience,
       writes: this.#writes,
       reads: this.#reads,
       readLease: this.readLease,
@@ -261,6 +268,7 @@ export class Replica {
         return undefined;
       default:
         this.peers.note(from, message);
+        this.patience.hear(this.core, nowMs, from, message);
         return this.#loop.input({ type: 'message', from, message });
     }
   }

@@ -67,6 +67,8 @@ export interface HttpNetworkOptions extends PeerSecrets {
   /** Returns a number from 0 up to, not including, 1. */
   readonly random: () => number;
   readonly limits?: Partial<TransportLimits>;
+  /** How much longer than usual the replica waits for its leader at the moment. */
+  readonly extraMs?: () => number;
   /** Replaces the usual name look-up. */
   readonly findAddresses?: FindAddresses;
 }
@@ -111,7 +113,14 @@ export class HttpNetwork implements Network {
   /** Use `openHttpNetwork`. */
   constructor(options: HttpNetworkOptions) {
     this.#options = options;
-    this.#limits = { ...DEFAULT_LIMITS, ...options.limits };
+    const limits = { ...DEFAULT_LIMITS, ...options.limits };
+    this.#limits = {
+      ...limits,
+      // The end of a leader's stream starts an election, so it must not come before the timeout.
+      get silentPeriods() {
+        return limits.silentPeriods + Math.floor((options.extraMs?.() ?? 0) / limits.keepAliveMs);
+      },
+    };
     const { handlers } = options;
     this.#directory = new PeerDirectory(
       options.self,

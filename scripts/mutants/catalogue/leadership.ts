@@ -171,15 +171,8 @@ export const LEADERSHIP: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/housekeeping.ts',
-        find: '    this.#tickedAtMs = nowMs;\n    const busyMs',
-        replace: `    const missed = Math.min(500, Math.floor((nowMs - this.#tickedAtMs) / limits.tickMs));
-    this.#tickedAtMs = nowMs;
-    const busyMs`,
-      },
-      {
-        file: 'replica/housekeeping.ts',
-        find: 'given < ticks;',
-        replace: 'given < Math.max(ticks, missed);',
+        find: 'let left = ticks + madeUp;',
+        replace: 'let left = ticks + Math.min(500, lateTicks);',
       },
     ],
     hints: [33],

@@ -220,7 +220,7 @@ function parseAccept(value: unknown): Accept {
 function parseStatus(value: unknown): Status {
   const positions = ['promised', 'chosenUpTo', 'appliedUpTo', 'stateHash', 'revision', 'floor'];
   const names = ['type', 'epoch', ...positions, 'version', 'suspect', 'disk', 'known'];
-  const fields = exactFields(value, names);
+  const fields = exactFields(value, names, ['slowDiskMs']);
   return {
     type: 'status',
     epoch: integer(fields.epoch, 1),
@@ -233,6 +233,7 @@ function parseStatus(value: unknown): Status {
     version: text(fields.version, MAX_VERSION_CHARS),
     suspect: flag(fields.suspect),
     disk: parseDiskLevel(fields.disk),
+    ...(fields.slowDiskMs === undefined ? {} : { slowDiskMs: integer(fields.slowDiskMs, 1) }),
     known: list(fields.known, MAX_MEMBERS, parseKnown),
   };
 }
