@@ -34,6 +34,9 @@ export function hearBallot(turn: Turn, ballot: Ballot, leads: boolean, isNews: b
     election.timeoutTicks = withBackoff(election, drawTimeout(core));
   }
   if (leads) election.leader = ballot.leader;
+  // The back-off was for the campaigns. It must not delay the end of the leader that they brought.
+  if (leads && election.timeoutTicks > longestTimeout(core))
+    election.timeoutTicks = drawTimeout(core);
   if (core.role.name === 'checking') core.role = { name: 'follower' };
   if (election.leader !== before || (isNew && leads)) reportRole(turn, 'heard a leader');
 }
@@ -132,8 +135,11 @@ export function withBackoff({ failedCampaigns }: CoreState['election'], ticks: n
  * timeout is many times as long as a campaign.
  */
 function drawTimeout(core: CoreState): number {
-  const { leaderTimeoutTicks } = core.limits;
-  return draw(core.election, leaderTimeoutTicks, Math.ceil(1.5 * leaderTimeoutTicks));
+  return draw(core.election, core.limits.leaderTimeoutTicks, longestTimeout(core));
+}
+
+function longestTimeout({ limits }: CoreState): number {
+  return Math.ceil(1.5 * limits.leaderTimeoutTicks);
 }
 
 /**

@@ -177,7 +177,7 @@ describe.each([150, 250, 400])('links of %i ms each way', (oneWayMs) => {
     const { followers, leader } = world;
     if (fault === 'killed') world.replica(leader).crash('process');
     else world.replica(leader).pause(15_000);
-    expect(failoverMs(world, followers)).toBeLessThan(500 + 12 * oneWayMs);
+    expect(failoverMs(world, followers)).toBeLessThan(700 + 10 * oneWayMs);
     const elections = electionsDuring(world, () => {
       expectService(world, followers);
       if (fault === 'killed') world.replica(leader).start();

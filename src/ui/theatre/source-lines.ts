@@ -96,7 +96,7 @@ export const SOURCE_LINES = {
     32,
     '* clock and randomness: at once, after a fixed delay (which makes a livelock last), after a random',
   ),
-  logCampaign: at('campaign.ts', 149, 'from: core.learner.chosenUpTo + 1,'),
+  logCampaign: at('campaign.ts', 150, 'from: core.learner.chosenUpTo + 1,'),
   logPromise: at('voting.ts', 48, 'answerPrepare(turn, from, message);'),
   logRefusePrepare: at(
     'voting.ts',
@@ -105,12 +105,12 @@ export const SOURCE_LINES = {
   ),
   logCountPromises: at(
     'campaign.ts',
-    225,
+    226,
     'if (!isPhase1Quorum(core.membership, new Set(complete.map(([id]) => id)))) return;',
   ),
   logOldPromise: at(
     'campaign.ts',
-    195,
+    196,
     "if (role.name !== 'candidate' || !isSame(role.ballot, message.ballot)) return;",
   ),
   logOwnNoop: at(
@@ -132,7 +132,7 @@ export const SOURCE_LINES = {
     59,
     "turn.effects.push({ type: 'chosen', slot, command: entry.command });",
   ),
-  logStepDown: at('campaign.ts', 274, "stepDown(turn, 'a higher ballot was promised');"),
+  logStepDown: at('campaign.ts', 275, "stepDown(turn, 'a higher ballot was promised');"),
   logHeartbeat: at(
     'voting.ts',
     93,
