@@ -198,6 +198,7 @@ function openNetwork(parts: Parts): Promise<HttpNetwork> {
     tls: credentials.tls.peer,
     listen: config.listen.peer,
     peers: config.members,
+    extraMs: () => parts.host?.replica?.patience.extraMs ?? 0,
     handlers: {
       onMessage(from, message, said) {
         parts.monitor.hear(from, message);

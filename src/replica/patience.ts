@@ -22,6 +22,7 @@ const DEPOSED = 'an election deposed a living leader';
 const MARGINS = {
   'this replica stalled': 3,
   'heartbeats came late': 3,
+  'answers came late': 3,
   'round trips were long': 2,
   [DEPOSED]: 2,
   'the disk was slow in an election': 2,
@@ -84,9 +85,9 @@ export class Patience {
   /** `lateMs`: by how much this tick is late. `writingMs`: for how long a write has been pending. */
   tick(core: CoreState, nowMs: number, { lateMs = 0, writingMs = 0 } = {}): void {
     this.#noteRole(core, nowMs);
-    const wasAway = this.#ledAtLastTick && lateMs >= this.timeoutMs;
+    this.#note('this replica stalled', lateMs, nowMs);
+    if (this.#ledAtLastTick && core.role.name !== 'leader') this.#discountAbsence(nowMs);
     this.#ledAtLastTick = core.role.name === 'leader';
-    this.#note(wasAway ? DEPOSED : 'this replica stalled', lateMs, nowMs);
     // Heartbeats do not wait for the disk, but promises do.
     if (core.role.name !== 'leader' && core.election.leader === undefined) {
       this.#note('the disk was slow in an election', writingMs, nowMs);
@@ -151,8 +152,7 @@ export class Patience {
     if (confirmedBeat(core, beats) === before) return;
     const tookMs = nowMs - (beats.sentAtMs.get(before + 1) ?? nowMs);
     const leads = core.role.name === 'leader';
-    const cause = leads ? 'round trips were long' : 'an election deposed a living leader';
-    this.#note(cause, tookMs, nowMs);
+    this.#note(leads ? 'answers came late' : DEPOSED, tookMs, nowMs);
     if (leads) this.#forget(nowMs);
   }
 
@@ -161,10 +161,22 @@ export class Patience {
     const mostMs = maxTimeoutFactor * this.#leastMs;
     const wantedMs = Math.min(mostMs, MARGINS[cause] * delayMs);
     const wantedTicks = Math.floor((wantedMs - this.#leastMs) / tickMs);
-    if (wantedTicks <= 0 || delayMs > mostMs) return;
-    const extraTicks = cause === DEPOSED ? Math.min(wantedTicks, this.#deposedTicks()) : wantedTicks;
+    if (wantedTicks > 0 && delayMs <= mostMs) this.#add(cause, wantedTicks, nowMs);
+  }
+
+  #add(cause: Slowness, wantedTicks: number, nowMs: number): void {
+    const extraTicks =
+      cause === DEPOSED ? Math.min(wantedTicks, this.#deposedTicks()) : wantedTicks;
     const longer = this.#delays.filter((delay) => delay.extraTicks > extraTicks);
     this.#delays = [...longer, { atMs: nowMs, extraTicks, cause }];
+  }
+
+  /** A leader that comes back sees delays first, and only then that it has been deposed. */
+  #discountAbsence(nowMs: number): void {
+    const absence = this.#delays.find(({ atMs }) => atMs > nowMs - this.#leastMs);
+    if (absence === undefined) return;
+    this.#delays = this.#delays.slice(0, this.#delays.indexOf(absence));
+    this.#add(DEPOSED, absence.extraTicks, nowMs);
   }
 
   #deposedTicks(): number {

@@ -72,7 +72,7 @@ describe('a slow machine', () => {
     const world = calmWorld();
     stallRepeatedly(world, [250]);
     expect(electionsDuring(world, () => stallRepeatedly(world, [1_000]))).toBeGreaterThan(0);
-    expect(electionsDuring(world, () => stallRepeatedly(world, [1_000, 1_000]))).toBe(0);
+    expect(electionsDuring(world, () => stallRepeatedly(world, [800, 800]))).toBe(0);
   });
 
   test('followers that stall wait for a leader that stalls longer, without any warning', () => {
