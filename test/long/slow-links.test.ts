@@ -1,0 +1,61 @@
+/** Real replicas with the default settings, on links that are long or narrow. */
+import { expect, test } from 'vitest';
+import type { LinkRules } from '../../scripts/links/link-rules.ts';
+import type { ReplicaCluster } from '../../scripts/processes/replica-cluster.ts';
+import type { KvClient } from '../support/client.ts';
+import { caughtUp, clientOf, clientsOf, layOutCluster, statusOf } from '../support/cluster.ts';
+
+const START_LIMIT_MS = 60_000;
+
+async function startOn(rules: LinkRules): Promise<ReplicaCluster> {
+  const cluster = await layOutCluster({ linkHost: '127.0.0.1' });
+  for (const from of cluster.replicas) {
+    for (const to of cluster.replicas) {
+      if (from !== to) cluster.links.setRules(from.id, to.id, rules);
+    }
+  }
+  await cluster.start(START_LIMIT_MS);
+  await caughtUp(cluster);
+  return cluster;
+}
+
+async function expectService(clients: readonly KvClient[], value: string): Promise<void> {
+  for (const client of clients) {
+    expect(await client.put('key', value)).toMatchObject({ type: 'ok' });
+    expect(await client.get('key')).toMatchObject({ type: 'ok', body: value });
+  }
+}
+
+test('with 400 ms each way, a cluster is founded, serves, loses its leader and a member', async () => {
+  const cluster = await startOn({ delayMs: [400, 400] });
+  const clients = clientsOf(cluster);
+  const first = await cluster.leader();
+  const { ballot } = await statusOf(first);
+  await expectService(clients, 'before');
+  expect(await statusOf(first)).toMatchObject({ role: 'leader', ballot });
+
+  await first.kill();
+  const second = await cluster.leader();
+  const others = clients.filter((client) => client !== clientOf(clients, first));
+  await expectService(others, 'after');
+  first.start();
+  await cluster.ready();
+  await caughtUp(cluster);
+  expect(await cluster.leader()).toBe(second);
+
+  const asked = cluster.replicas.find((replica) => replica !== first && replica !== second);
+  const url = `${asked?.clientUrl}/v1/cluster/members/${first.id}`;
+  const removal = await fetch(url, { method: 'DELETE' });
+  expect(removal.status, await removal.text()).toBe(200);
+  await expectService(others, 'in the next epoch');
+});
+
+test('a leader stays in office while one proposal fills its links for seconds', async () => {
+  const cluster = await startOn({ bytesPerSecond: 600_000 });
+  const leader = await cluster.leader();
+  const client = clientOf(clientsOf(cluster), leader);
+  const { ballot } = await statusOf(leader);
+  expect(await client.put('large', 'x'.repeat(1_000_000))).toMatchObject({ type: 'ok' });
+  await caughtUp(cluster);
+  expect(await statusOf(leader)).toMatchObject({ role: 'leader', ballot });
+});
