@@ -99,6 +99,7 @@ export class Patience {
   /** Call it before the core gets the message. */
   hear(core: CoreState, nowMs: number, from: ReplicaId, message: Message): void {
     this.#noteRole(core, nowMs);
+    this.#hearFormerLeader(core, nowMs, from, message);
     if (message.type === 'heartbeat') this.#hearHeartbeat(core, nowMs, from, message);
     else if (message.type === 'heard') this.#hearAnswer(core, nowMs, from, message);
     else if (message.type === 'promise' || message.type === 'campaignChecked') {
@@ -109,6 +110,11 @@ export class Patience {
       if (message.type === 'campaignChecked' && core.role.name !== 'follower') return;
       this.#note('round trips were long', nowMs - asked.atMs, nowMs);
     }
+  }
+
+  /** The peer has probably ended. If it is heard again, that is no late message. */
+  linkClosed(peer: ReplicaId): void {
+    this.#heartbeats.delete(peer);
   }
 
   #noteRole({ role }: CoreState, nowMs: number): void {
@@ -122,24 +128,31 @@ export class Patience {
     }
   }
 
+  #hearFormerLeader(core: CoreState, nowMs: number, from: ReplicaId, message: Message): void {
+    const isHandOver =
+      message.type === 'takeOver' || (message.type === 'prepare' && message.succeeds !== undefined);
+    if (isHandOver) this.#heartbeats.clear();
+    const last = this.#heartbeats.get(from);
+    if (last === undefined || !isHigher(core.acceptor.promised, last.ballot)) return;
+    this.#heartbeats.delete(from);
+    this.#note(DEPOSED, nowMs - last.atMs, nowMs);
+  }
+
   #hearHeartbeat(core: CoreState, nowMs: number, from: ReplicaId, message: Heartbeat): void {
     const { ballot, beat, fresh } = message;
     const last = this.#heartbeats.get(from);
     const isNext = last !== undefined && isSame(last.ballot, ballot);
-    if (isNext ? beat <= last.beat : last !== undefined && isHigher(last.ballot, ballot)) return;
+    if (isHigher(core.acceptor.promised, ballot) || (isNext && beat <= last.beat)) return;
     this.#heartbeats.set(from, { ballot, beat, atMs: nowMs });
     const intervalMs = this.#limits.core.heartbeatTicks * this.#limits.tickMs;
     const lateMs = isNext ? nowMs - last.atMs - intervalMs : 0;
-    if (isHigher(core.acceptor.promised, ballot)) {
-      return this.#note(DEPOSED, lateMs, nowMs);
-    }
     this.#note('heartbeats came late', lateMs, nowMs);
     if (fresh !== undefined) {
       // The nonce is the time of an answer, which then waited for this heartbeat (freshness.ts).
       const answeredAtMs = fresh.nonce - core.firstNonce;
       this.#note('round trips were long', nowMs - answeredAtMs - intervalMs, nowMs);
     }
-    return this.#forget(nowMs);
+    this.#forget(nowMs);
   }
 
   /** Only the time that a quorum takes counts, so a distant or frozen minority changes nothing. */

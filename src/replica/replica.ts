@@ -274,7 +274,10 @@ export class Replica {
   }
 
   onLinkClosed(peer: ReplicaId): void {
-    this.#loop.post(() => this.#loop.input({ type: 'linkClosed', peer }));
+    this.#loop.post(() => {
+      this.patience.linkClosed(peer);
+      this.#loop.input({ type: 'linkClosed', peer });
+    });
   }
 
   /** `by`: the replica that asks; `undefined` if it can read everything. */

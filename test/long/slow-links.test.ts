@@ -46,7 +46,7 @@ test('with 400 ms each way, a cluster is founded, serves, loses its leader and a
   const asked = cluster.replicas.find((replica) => replica !== first && replica !== second);
   const url = `${asked?.clientUrl}/v1/cluster/members/${first.id}`;
   const removal = await fetch(url, { method: 'DELETE' });
-  expect(removal.status, await removal.text()).toBe(200);
+  expect({ status: removal.status, body: await removal.text() }).toMatchObject({ status: 200 });
   await expectService(others, 'in the next epoch');
 });
 

@@ -175,7 +175,7 @@ describe.each([150, 250, 400])('links of %i ms each way', (oneWayMs) => {
   test.each(['killed', 'frozen'])('a %s leader is replaced, and catches up', (fault) => {
     const world = distantWorld();
     const { followers, leader } = world;
-    if (fault === 'killed') world.replica(leader).crash('process');
+    if (fault === 'killed') world.replica(leader).crash();
     else world.replica(leader).pause(15_000);
     expect(failoverMs(world, followers)).toBeLessThan(700 + 10 * oneWayMs);
     const elections = electionsDuring(world, () => {
@@ -196,21 +196,21 @@ describe.each([150, 250, 400])('links of %i ms each way', (oneWayMs) => {
   });
 });
 
+function writeFor(world: CalmWorld, ms: number): void {
+  for (let left = ms; left > 0; left -= 500) {
+    world.write(1, put('a'), 60_000);
+    world.runMs(500);
+  }
+}
+
+function slowDown(world: CalmWorld, ids: readonly ReplicaId[]): void {
+  for (const id of ids) {
+    world.replica(id).heal();
+    world.replica(id).disk.calmMs = 1_500;
+  }
+}
+
 describe('a slow disk', () => {
-  function writeFor(world: CalmWorld, ms: number): void {
-    for (let left = ms; left > 0; left -= 500) {
-      world.write(1, put('a'), 60_000);
-      world.runMs(500);
-    }
-  }
-
-  function slowDown(world: CalmWorld, ids: readonly ReplicaId[]): void {
-    for (const id of ids) {
-      world.replica(id).heal();
-      world.replica(id).disk.calmMs = 1_500;
-    }
-  }
-
   test('a leader stays if all disks are as slow', () => {
     const world = calmWorld();
     slowDown(world, IDS);
