@@ -61,6 +61,7 @@ test('requests of both ports are timed, but no streams and no waits', async () =
   const others = new Set(['metrics', 'cluster', 'readyz']);
   expect(timed.filter((kind) => !others.has(kind))).toEqual(['putKey', 'Put']);
   expect(samples.get('synod_keys')).toBe(3);
+  expect(samples.get('synod_leader_timeout_seconds')).toBeGreaterThanOrEqual(0.3);
   for (const name of ['synod_data_bytes', 'synod_log_bytes'])
     expect(samples.get(name)).toBeGreaterThan(10_000);
   for (const name of ['synod_log_sync_seconds', 'synod_event_loop_delay_seconds'])

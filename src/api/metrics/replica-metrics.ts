@@ -82,6 +82,10 @@ export function runningMetrics(host: { readonly replica: Replica | undefined }):
       'Writes that this replica submitted again after a change of leader.',
       () => host.replica?.resubmittedWrites,
     ),
+    synod_leader_timeout_seconds: gauge(
+      'How long this replica waits for a silent leader. It grows while things are slow.',
+      () => (host.replica === undefined ? undefined : host.replica.patience.timeoutMs / MS_PER_S),
+    ),
     synod_keys: gauge(`Keys in the store. ${late}`, () => host.replica?.store.size?.keys),
     synod_data_bytes: gauge(
       'Size of all keys with their current values and metadata. An estimate of their disk ' +
