@@ -96,7 +96,9 @@ export class GracefulShutdown {
     if (!this.#isHandedOver) return;
     replica.beginClosing();
     const { reads, requests } = replica.waiting;
-    if (reads + requests > 0 || this.#isFlushing) return;
+    // If the whole cluster stops, no leader will come that could finish them.
+    const isWorthWaiting = reads + requests > 0 && !replica.isLongLeaderless;
+    if (isWorthWaiting || this.#isFlushing) return;
     this.#isFlushing = true;
     replica.flusher.flushBeforeClose(() => this.#end());
   }

@@ -335,6 +335,12 @@ export class Replica {
     return this.#loop.isStopped;
   }
 
+  /** Whether no leader has been known for longer than an election takes. */
+  get isLongLeaderless(): boolean {
+    const { clock, limits } = this.#options;
+    return this.peers.leaderlessMs(this.core, clock.nowMs()) > limits.noLeaderMs;
+  }
+
   /** How many commands and reads are waiting for their answers. */
   get waiting(): { readonly requests: number; readonly reads: number } {
     return { requests: this.#writes.size, reads: this.#reads.size };
@@ -405,9 +411,6 @@ export class Replica {
   #refusal(request: WriteOptions | ReadOptions): NotDoneReason | undefined {
     if (this.#isClosing || this.#loop.isStopped) return 'closing';
     if (!this.core.isNamed) return 'removed';
-    if (waitsForLeader(this.core, request)) return undefined;
-    const { clock, limits } = this.#options;
-    const leaderlessMs = this.peers.leaderlessMs(this.#loop.core, clock.nowMs());
-    return leaderlessMs > limits.noLeaderMs ? 'noLeader' : undefined;
+    return !waitsForLeader(this.core, request) && this.isLongLeaderless ? 'noLeader' : undefined;
   }
 }

@@ -164,6 +164,14 @@ describe('without a majority', () => {
     expect(world.answered(read)).toMatchObject([{ type: 'granted' }]);
   });
 
+  test('it does not hold up a graceful stop', () => {
+    const { world, follower } = alone();
+    const write = world.write(follower, COUNT, LONG_MS);
+    world.replica(follower).close(LONG_MS, () => undefined);
+    world.runMs(100);
+    expect(write.answer).toEqual({ type: 'notApplied', reason: 'closing' });
+  });
+
   test('it is told the cause at its deadline', () => {
     const { world, follower } = alone();
     const write = world.write(follower, COUNT);
