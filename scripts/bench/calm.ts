@@ -65,6 +65,8 @@ const WRITE_EVERY_MS = 2;
 /** The fault comes between this time and twice that, so at any moment between two heartbeats. */
 const BEFORE_FAULT_MS = 100;
 const ASK_EVERY_MS = 25;
+/** Between two faults: a slow write does not make a cluster unhealthy. */
+const SETTLING_WRITE_MS = 2_000;
 const RECOVERY_LIMIT_MS = 30_000;
 
 export async function measureCalm(
@@ -86,6 +88,7 @@ export async function measureCalm(
         const result = await measure({ program, part, folder }, observe);
         const seconds = text((performance.now() - startedAtMs) / 1_000);
         console.log(`${rowOf(result).join(' | ')} (measured in ${seconds} s)`);
+        for (const cause of causesOf(result)) console.log(cause);
         results.push(result);
         // With --directory, the logs of a surprise stay.
         const isClean = result.lost + result.doubled + errorCount(result) === 0;
@@ -109,10 +112,10 @@ async function measure(
         httpWriter(id, clientUrl),
       ),
     ];
-    await settle(system);
+    await settle(system, SETTLING_WRITE_MS);
     const firstTerm = await termOf(system);
     const { counted, pausesMs } = await observe({ system, writes, connect });
-    await settle(system);
+    await settle(system, SETTLING_WRITE_MS);
     const errors: Record<string, number> = {};
     for (const { error } of counted)
       if (error !== undefined) errors[error] = (errors[error] ?? 0) + 1;
@@ -175,7 +178,7 @@ async function observeFaults(subject: Subject, fault: Fault, repeats: number): P
   const rounds = [];
   for (let repeat = 0; repeat < repeats; repeat += 1) {
     rounds.push(await observeFault(subject, fault));
-    await settle(subject.system);
+    await settle(subject.system, SETTLING_WRITE_MS);
   }
   const counted = await Promise.all(rounds.map((round) => round.counted));
   return { counted: counted.flat(), pausesMs: rounds.map(({ pauseMs }) => pauseMs) };
@@ -238,13 +241,14 @@ async function untilWritesGoOn(
 
 export function calmText(results: readonly CalmResult[]): string {
   const header = ['', 'system', 'writes (of 1 MB)', 'errors', 'lost', 'done twice', 'elections'];
-  const causes = results.flatMap(({ errors, part, program }) =>
-    Object.entries(errors).map(
-      ([error, count]) => `- ${program}, ${PARTS[part].label}: ${count} times ${error}`,
-    ),
-  );
   const rows = table([...header, 'pause: median / longest'], results.map(rowOf));
-  return [rows, '', ...causes].join('\n').trimEnd();
+  return [rows, '', ...results.flatMap(causesOf)].join('\n').trimEnd();
+}
+
+function causesOf({ errors, part, program }: CalmResult): readonly string[] {
+  return Object.entries(errors).map(
+    ([error, count]) => `- ${program}, ${PARTS[part].label}: ${count} times ${error}`,
+  );
 }
 
 function rowOf(result: CalmResult): readonly string[] {

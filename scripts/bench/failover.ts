@@ -82,7 +82,7 @@ export async function heal(system: System, fault: Fault, leader: SystemReplica):
 /**
  * Waits until every replica is ready and takes writes, so that each fault hits a healthy cluster.
  */
-export async function settle(system: System): Promise<void> {
+export async function settle(system: System, limitMs = ATTEMPT_LIMIT_MS): Promise<void> {
   await system.ready(GIVE_UP_MS);
   const deadline = performance.now() + GIVE_UP_MS;
   let inARow = 0;
@@ -90,7 +90,7 @@ export async function settle(system: System): Promise<void> {
     if (performance.now() > deadline)
       throw new Error('the cluster did not recover from the last fault');
     const acknowledged = await Promise.all(
-      system.replicas().map((replica) => attempt(system, replica)),
+      system.replicas().map((replica) => attempt(system, replica, limitMs)),
     );
     inARow = acknowledged.every(Boolean) ? inARow + 1 : 0;
   }
@@ -109,9 +109,13 @@ async function untilAcknowledged(system: System, first: SystemReplica): Promise<
   throw new Error(`no write was acknowledged within ${GIVE_UP_MS} ms`);
 }
 
-async function attempt(system: System, replica: SystemReplica): Promise<boolean> {
+async function attempt(
+  system: System,
+  replica: SystemReplica,
+  limitMs = ATTEMPT_LIMIT_MS,
+): Promise<boolean> {
   try {
-    return await system.put(replica, 'failover', ATTEMPT_LIMIT_MS);
+    return await system.put(replica, 'failover', limitMs);
   } catch {
     return false;
   }
