@@ -51,14 +51,14 @@ test('answers that are larger than the budget together all reach clients that re
 
 test('watches that are behind a large revision take turns with the memory, and miss nothing', async () => {
   const http = await start({ unsentBytes: 100_000 });
-  const keys = Array.from({ length: 900 }, (_, at) => `k${1000 + at}`);
-  const puts = JSON.stringify(keys.map((key) => ({ op: 'put', key, value: 'v'.repeat(100) })));
+  const keys = Array.from({ length: 100 }, (_, at) => `k${1000 + at}`);
+  const puts = JSON.stringify(keys.map((key) => ({ op: 'put', key, value: 'v'.repeat(4000) })));
   expect(await ask(http, 'POST', '/v1/txn', `{"then":${puts}}`)).toMatchObject({ revision: 1 });
   const watch = async (): Promise<unknown> => {
     let all = '';
     for await (const chunk of (await fetch(`${http.url}/v1/watch?prefix=k&since=0`)).body ?? []) {
       all += Buffer.from(chunk).toString();
-      if (all.includes('k1899')) break;
+      if (all.includes('k1099')) break;
     }
     return all.match(/k1\d{3}/g);
   };
