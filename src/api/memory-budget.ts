@@ -170,7 +170,7 @@ export class MemoryBudget {
   #wakeLater(): void {
     if (this.#isWaking || this.#waiting.size === 0) return;
     this.#isWaking = true;
-    this.#turns.later(() => this.#wake());
+    this.#turns.sendLater(() => this.#wake());
   }
 
   /** The oldest and the newest connection in turn, so that a crowd does not keep a newcomer out. */

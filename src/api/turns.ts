@@ -11,7 +11,9 @@ const TURN_MS = 5;
 const TURN_BYTES = 4 * 1024 * 1024;
 
 export class Turns {
-  readonly #waiting = new Set<() => void>();
+  readonly #making = new Set<() => void>();
+  readonly #sending = new Set<() => void>();
+  #isSendingFirst = false;
   /** When long work began in this turn. */
   #beganAtMs: number | undefined;
   #bytes = 0;
@@ -37,7 +39,13 @@ export class Turns {
 
   /** Runs one step of long work in a later turn, after those that wait already. */
   later(step: () => void): void {
-    this.#waiting.add(() => step());
+    this.#making.add(() => step());
+    this.#schedule();
+  }
+
+  /** Like `later`, in a queue of its own: an answer that is made need not wait behind new ones. */
+  sendLater(step: () => void): void {
+    this.#sending.add(() => step());
     this.#schedule();
   }
 
@@ -66,12 +74,18 @@ export class Turns {
     this.#isScheduled = false;
     this.#beganAtMs = undefined;
     this.#bytes = 0;
+    this.#isSendingFirst = !this.#isSendingFirst;
+    const queues = [this.#making, this.#sending];
+    for (const queue of this.#isSendingFirst ? queues.toReversed() : queues) this.#work(queue);
+  }
+
+  #work(queue: Set<() => void>): void {
     // What is added meanwhile waits for the next turn.
-    let left = this.#waiting.size;
-    for (const step of this.#waiting) {
+    let left = queue.size;
+    for (const step of queue) {
       if (left === 0 || this.isSpent() || !this.mayRead) return;
       left -= 1;
-      this.#waiting.delete(step);
+      queue.delete(step);
       step();
     }
   }

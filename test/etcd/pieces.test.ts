@@ -54,6 +54,6 @@ test.each([
   expect(Buffer.concat(binary).equals(whole.binary)).toBe(true);
   expect(Buffer.concat(json).equals(Buffer.from(whole.json))).toBe(true);
   expect(Math.max(...[...binary, ...json].map(({ length }) => length))).toBeLessThan(
-    1.4 * LONGEST_BYTES,
+    LONGEST_BYTES + 1,
   );
 });

@@ -53,7 +53,7 @@ export class Outbox {
   #schedule(): void {
     if (this.#isScheduled || !this.isBusy || this.#aheadBytes >= AHEAD_BYTES) return;
     this.#isScheduled = true;
-    this.#options.turns.later(() => {
+    this.#options.turns.sendLater(() => {
       do this.#step();
       while (this.isBusy && this.#aheadBytes < AHEAD_BYTES && !this.#options.turns.isSpent());
       this.#isScheduled = false;

@@ -15,14 +15,18 @@ type Fields = Readonly<Record<string, unknown>>;
 /** One field of a message, or some elements of it if it is a list. */
 type Part =
   | { readonly type: 'whole'; readonly fields: Fields }
+  /** A long value, which is not copied. */
+  | { readonly type: 'bytes'; readonly bytes: Uint8Array }
   /** A message inside that is too large itself. */
   | { readonly type: 'inner'; readonly name: MessageName; readonly message: Fields };
 
-/** By `memoryOfMessage`. A piece is larger only if a single value is. */
+/** By `memoryOfMessage`. Only the binary format has larger pieces: the values themselves. */
 export const PIECE_BYTES = 128 * 1024;
 /** A longer list is judged by so many of its elements. */
 const WEIGHED_ELEMENTS = 4096;
 const LENGTH_DELIMITED = 2;
+/** A multiple of 3, so that the slices need no padding. */
+const BASE64_SLICE_BYTES = 96 * 1024;
 
 /** About what the message takes in memory. It stops counting beyond `enoughBytes`. */
 export function memoryOfMessage(value: unknown, enoughBytes = Infinity): number {
@@ -67,7 +71,9 @@ function* measure(
       }
       const head: number[] = varintOf(8 * field[0] + LENGTH_DELIMITED);
       makers.push(() => Uint8Array.from(head));
-      const innerLength = yield* measure(part.name, part.message, makers);
+      if (part.type === 'bytes') makers.push(() => part.bytes);
+      const innerLength =
+        part.type === 'bytes' ? part.bytes.length : yield* measure(part.name, part.message, makers);
       head.push(...varintOf(innerLength));
       length += head.length + innerLength;
     }
@@ -86,6 +92,10 @@ export function* jsonPieces(name: MessageName, message: object): Pieces {
       if (part.type === 'inner') {
         yield lead;
         yield* jsonPieces(part.name, part.message);
+      } else if (part.type === 'bytes') {
+        yield `${lead}"`;
+        yield* base64Pieces(part.bytes);
+        yield '"';
       } else {
         const json = toJson(name, part.fields);
         if (json === '{}') continue;
@@ -96,6 +106,12 @@ export function* jsonPieces(name: MessageName, message: object): Pieces {
     }
   }
   yield before === '{' ? '{}' : `${before.slice(0, -1)}}`;
+}
+
+function* base64Pieces({ buffer, byteOffset, length }: Uint8Array): Pieces {
+  const bytes = Buffer.from(buffer, byteOffset, length);
+  for (let at = 0; at < length; at += BASE64_SLICE_BYTES)
+    yield bytes.toString('base64', at, at + BASE64_SLICE_BYTES);
 }
 
 function* partsOf(fieldName: string, [, type, rule]: Field, value: unknown): Generator<Part> {
@@ -113,12 +129,20 @@ function* partsOf(fieldName: string, [, type, rule]: Field, value: unknown): Gen
       yield whole(from, at);
       [from, bytes] = [at, 0];
     }
-    if (more > PIECE_BYTES && isMessageName(type) && isFields(element)) {
-      yield { type: 'inner', name: type, message: element };
+    const alone = more > PIECE_BYTES ? largePartOf(type, element) : undefined;
+    if (alone === undefined) bytes += more;
+    else {
+      yield alone;
       from = at + 1;
-    } else bytes += more;
+    }
   }
   if (from < elements.length) yield whole(from, elements.length);
+}
+
+function largePartOf(type: string, value: unknown): Part | undefined {
+  if (value instanceof Uint8Array) return { type: 'bytes', bytes: value };
+  if (!isMessageName(type) || !isFields(value)) return undefined;
+  return { type: 'inner', name: type, message: value };
 }
 
 function fieldsOf(name: MessageName): readonly (readonly [string, Field])[] {
