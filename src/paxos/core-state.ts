@@ -141,6 +141,7 @@ export interface InFlight {
   command: Command;
   readonly votes: Set<ReplicaId>;
   chosen: boolean;
+  wasRepeated: boolean;
   ticks: number;
 }
 

@@ -34,6 +34,8 @@ const RETRANSMIT_SLOTS = 4;
  * it again sooner would only delay it further.
  */
 const BYTES_PER_TICK = 64 * 1024;
+/** The same once it has been sent twice. The link is then slow, and more copies would fill it. */
+const SLOW_BYTES_PER_TICK = 4 * 1024;
 /** For how many slots votes are kept, for inspecting the log and recognizing duplicate votes. */
 const RECENT_SLOTS = 1024;
 
@@ -139,7 +141,13 @@ function proposeCommand(turn: Turn, role: Leader, command: Command): void {
   assert(role.stop === undefined, 'I20: nothing is proposed above a stop');
   const slot = role.nextSlot;
   role.nextSlot += 1;
-  const entry: InFlight = { command, votes: new Set(), chosen: false, ticks: 0 };
+  const entry: InFlight = {
+    command,
+    votes: new Set(),
+    chosen: false,
+    wasRepeated: false,
+    ticks: 0,
+  };
   role.inFlight.set(slot, entry);
   if (command.type === 'stop') endReads(role, slot);
   sendAccept(turn, role, slot, entry);
@@ -257,9 +265,11 @@ function retransmit(turn: Turn, role: Leader): void {
   for (const [slot, entry] of role.inFlight) {
     entry.ticks += 1;
     if (entry.chosen) continue;
-    patience += Math.floor(commandBytes(entry.command) / BYTES_PER_TICK);
+    const bytesPerTick = entry.wasRepeated ? SLOW_BYTES_PER_TICK : BYTES_PER_TICK;
+    patience += Math.floor(commandBytes(entry.command) / bytesPerTick);
     if (budget === 0 || entry.ticks < patience) continue;
     entry.ticks = 0;
+    entry.wasRepeated = true;
     budget -= 1;
     sendAccept(turn, role, slot, entry);
   }

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import type { LinkRules } from '../../scripts/links/link-rules.ts';
 import type { ReplicaCluster } from '../../scripts/processes/replica-cluster.ts';
-import type { KvClient } from '../support/client.ts';
-import { caughtUp, clientOf, clientsOf, layOutCluster, statusOf } from '../support/cluster.ts';
+import type { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
+import { caughtUp, layOutCluster, statusOf } from '../support/cluster.ts';
 
 const START_LIMIT_MS = 60_000;
 
@@ -19,24 +19,24 @@ async function startOn(rules: LinkRules): Promise<ReplicaCluster> {
   return cluster;
 }
 
-async function expectService(clients: readonly KvClient[], value: string): Promise<void> {
-  for (const client of clients) {
-    expect(await client.put('key', value)).toMatchObject({ type: 'ok' });
-    expect(await client.get('key')).toMatchObject({ type: 'ok', body: value });
+async function expectService(replicas: readonly ReplicaProcess[], value: string): Promise<void> {
+  for (const { clientUrl } of replicas) {
+    const put = await fetch(`${clientUrl}/v1/kv/key`, { method: 'PUT', body: value });
+    expect({ ok: put.ok, body: await put.text() }).toMatchObject({ ok: true });
+    expect(await (await fetch(`${clientUrl}/v1/kv/key`)).text()).toBe(value);
   }
 }
 
 test('with 400 ms each way, a cluster is founded, serves, loses its leader and a member', async () => {
   const cluster = await startOn({ delayMs: [400, 400] });
-  const clients = clientsOf(cluster);
   const first = await cluster.leader();
   const { ballot } = await statusOf(first);
-  await expectService(clients, 'before');
+  await expectService(cluster.replicas, 'before');
   expect(await statusOf(first)).toMatchObject({ role: 'leader', ballot });
 
   await first.kill();
   const second = await cluster.leader();
-  const others = clients.filter((client) => client !== clientOf(clients, first));
+  const others = cluster.replicas.filter((replica) => replica !== first);
   await expectService(others, 'after');
   first.start();
   await cluster.ready();
@@ -53,9 +53,9 @@ test('with 400 ms each way, a cluster is founded, serves, loses its leader and a
 test('a leader stays in office while one proposal fills its links for seconds', async () => {
   const cluster = await startOn({ bytesPerSecond: 600_000 });
   const leader = await cluster.leader();
-  const client = clientOf(clientsOf(cluster), leader);
   const { ballot } = await statusOf(leader);
-  expect(await client.put('large', 'x'.repeat(1_000_000))).toMatchObject({ type: 'ok' });
+  await expectService([leader], 'x'.repeat(1_000_000));
+  await expectService([leader], 'small');
   await caughtUp(cluster);
   expect(await statusOf(leader)).toMatchObject({ role: 'leader', ballot });
 });

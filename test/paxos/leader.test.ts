@@ -110,6 +110,17 @@ describe('slots', () => {
     expect(copies()).toHaveLength(4);
   });
 
+  test('with large commands do not fill a slow link with copies', () => {
+    const cores = new Cores({ replicas: 3, limits: { leaderTimeoutTicks: 1_000 } });
+    cores.elect(1);
+    cores.propose(1, 'x'.repeat(10 * 64 * 1024));
+    const copies = () => cores.sentOf('accept', 1).filter(({ message }) => message.slot === 2);
+    cores.tick(1, 180);
+    expect(copies()).toHaveLength(4);
+    cores.tick(1, 20);
+    expect(copies()).toHaveLength(6);
+  });
+
   test("are proposed only within the leader's window", () => {
     const cores = new Cores({ replicas: 3, limits: { proposalWindow: 2 } });
     cores.elect(1);

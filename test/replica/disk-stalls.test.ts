@@ -9,6 +9,7 @@ const ENTRY: InFlight = {
   command: { type: 'noop', timeMs: 0, ballot: { round: 1, leader: 1 } },
   votes: new Set(),
   chosen: false,
+  wasRepeated: false,
   ticks: 0,
 };
 

@@ -5,7 +5,7 @@ import { leaderTimeoutTicksOf } from '../../src/paxos/timeouts.ts';
 import { DEFAULT_REPLICA_LIMITS } from '../../src/replica/limits.ts';
 import { CalmWorld, put } from './calm-world.ts';
 
-const { core, maxTimeoutFactor, tickMs } = DEFAULT_REPLICA_LIMITS;
+const { core, logMargins, maxTimeoutFactor, tickMs } = DEFAULT_REPLICA_LIMITS;
 const LEAST_MS = core.leaderTimeoutTicks * tickMs;
 const CALM_MS = 3_000;
 const REQUEST_MS = 5_000;
@@ -147,8 +147,8 @@ describe('a calm machine', () => {
 });
 
 describe.each([150, 250, 400])('links of %i ms each way', (oneWayMs) => {
-  function distantWorld(): CalmWorld {
-    const world = new CalmWorld();
+  function distantWorld(limits = {}): CalmWorld {
+    const world = new CalmWorld(3, limits);
     world.network.calm(IDS);
     world.network.lengthen(IDS, oneWayMs);
     for (const replica of world.replicas) replica.start();
@@ -185,6 +185,35 @@ describe.each([150, 250, 400])('links of %i ms each way', (oneWayMs) => {
       expectService(world, IDS);
     });
     expect(elections).toBe(0);
+  });
+
+  test('a follower that has lost its state fetches a snapshot', () => {
+    const world = distantWorld({ logMargins: { ...logMargins, slots: 0, chainBytes: 0 } });
+    const { leader } = world;
+    const [behind = 0] = world.followers;
+    expectService(world, IDS);
+    world.runMs(CALM_MS);
+    const elections = electionsDuring(world, () => {
+      world.replica(behind).loseState();
+      world.replica(behind).start();
+      world.runMs(30_000);
+      expectService(world, IDS);
+    });
+    expect({ elections, leader: world.leader }).toEqual({ elections: 0, leader });
+  });
+
+  test('a suspect is readmitted', () => {
+    const world = distantWorld();
+    const [suspect = 0] = world.followers;
+    const copy = world.replica(suspect).copyDisk();
+    expectService(world, IDS);
+    if (copy !== undefined) world.replica(suspect).rollBackDisk(copy, false);
+    world.replica(suspect).start();
+    const isBack = (): boolean => {
+      const status = world.replica(suspect).host?.status();
+      return status?.ready === true && status.epoch > 1;
+    };
+    world.until(isBack, 'readmission', 60_000);
   });
 
   test('a cluster whose links become so long settles again', () => {

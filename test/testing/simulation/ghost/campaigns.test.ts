@@ -119,7 +119,7 @@ describe('a campaign', () => {
     const told = promiseOf(SECOND, { accepted: [proposalOf(1, FIRST, X)] });
     const leads = (role: Leader) =>
       violated(() => campaigned(proposals, SECOND, told, told).won(learnerOf(), role, THREE));
-    const entry = { votes: new Set<number>(), chosen: false, ticks: 0 };
+    const entry = { votes: new Set<number>(), chosen: false, wasRepeated: false, ticks: 0 };
     expect(leads(leaderOf(SECOND))).toBe('I10');
     expect(leads(leaderOf(SECOND, new Map([[1, { ...entry, command: Y }]])))).toBe('I10');
     expect(leads(leaderOf(SECOND, new Map([[1, { ...entry, command: X }]])))).toBeUndefined();
