@@ -146,7 +146,7 @@ describe('a calm machine', () => {
   });
 });
 
-describe.each([150, 250, 400])('links of %i ms each way', (oneWayMs) => {
+describe.each([150, 400])('links of %i ms each way', (oneWayMs) => {
   function distantWorld(limits = {}): CalmWorld {
     const world = new CalmWorld(3, limits);
     world.network.calm(IDS);

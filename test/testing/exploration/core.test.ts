@@ -147,6 +147,7 @@ const IN_FLIGHT: Standings<InFlight> = {
   command: 'named',
   votes: 'named',
   chosen: 'named',
+  wasRepeated: 'constant',
   ticks: 'constant',
 };
 

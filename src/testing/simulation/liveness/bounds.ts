@@ -8,6 +8,8 @@
  *                 whether it may campaign, and campaigns for 2. Twice, since the first campaign may
  *                 be a duel. (A campaign without answers lasts longer after earlier failures, but
  *                 here all replicas answer.)
+ *   4 extras      the faults may have lengthened the timeouts up to their bound: for a leader to step
+ *                 down, for a follower to give it up, for a check, and for a campaign
  *   1 disk timeout, 1 request for chosen slots that was lost before, 3 status messages that show
  *                 which replicas are behind, 2 request deadlines, 1 back-off of the launcher,
  *                 2 rounds of the bootstrap
@@ -21,6 +23,7 @@ import type { Plan } from '../plan/plan.ts';
 import { DEFAULT_LOG_MARGINS } from '../../../storage/log/trim-floor-keeper.ts';
 
 export const MOST_TIMEOUTS = 24;
+const MOST_EXTRAS = 4;
 /** A peer answers sooner than this, and one that is down is given up sooner. */
 const FETCH_MS = 1_000;
 const GOSSIPS = 3;
@@ -49,7 +52,7 @@ export class LivenessBounds {
     const { diskTimeoutMs, requestSweepMs, statusMs } = limits;
     const byClocks = diskTimeoutMs + GOSSIPS * statusMs + 2 * (deadlineMs + requestSweepMs);
     return (
-      MOST_TIMEOUTS * this.timeoutMs +
+      (MOST_TIMEOUTS + MOST_EXTRAS * (limits.maxTimeoutFactor - 1)) * this.timeoutMs +
       byClocks / (1 - this.#plan.clockDrift) +
       (FETCH_MS + BOOTSTRAP_MS + LAUNCHES * launcherMs) +
       this.#snapshotMs(slots) +

@@ -55,8 +55,12 @@ export function drawLimits(random: Random, pace: number): ReplicaLimits {
     pendingReads: random.pick([2, 10_000]),
   };
   // Not drawn, so that the other draws stay the same: worlds that apply one command at a time also
-  // apply one key at a time.
-  return limits.applyCommands === 1 ? { ...limits, applyKeys: 1 } : limits;
+  // apply one key at a time, and those that fetch one slot at a time keep their timeouts fixed.
+  return {
+    ...limits,
+    ...(limits.applyCommands === 1 ? { applyKeys: 1 } : {}),
+    ...(limits.catchUpBytes === 1 ? { maxTimeoutFactor: 1 } : {}),
+  };
 }
 
 export const UNBOUNDED = 1_000_000_000;
