@@ -123,16 +123,22 @@ test.skipIf(missing !== undefined)(
   },
 );
 
-test('`synod health` names a follower that was short of processor time', async () => {
-  const [follower] = await cluster().followers();
-  follower?.pause();
+test('a write to a frozen leader is counted, and `synod health` names that replica', async () => {
+  const frozen = await cluster().leader();
+  const others = await cluster().followers();
+  frozen.pause();
   // The pause is the fault, and not a wait for something.
-  await new Promise((done) => setTimeout(done, 3_500));
-  follower?.resume();
+  const paused = new Promise((done) => setTimeout(done, 3_500));
+  await Promise.all([paused, ...others.map(({ clientUrl }) => ask(`${clientUrl}/v1/kv/d`, 'PUT'))]);
+  frozen.resume();
+  const counts = await Promise.all(
+    others.map((one) => metric(one, 'synod_resubmitted_writes_total')),
+  );
+  expect(counts.some((count = 0) => count > 0)).toBe(true);
   const command = new SynodCommand(cluster().replicas.map(({ clientUrl }) => clientUrl));
   const isNamed = async () => {
     const { stderr } = await command.run(['health']);
-    return stderr.includes(`the processor of replica ${follower?.id} is too slow`) || undefined;
+    return stderr.includes(`the processor of replica ${frozen.id} is too slow`) || undefined;
   };
   expect(await waitFor(isNamed, { what: 'warning', limitMs })).toBe(true);
 });

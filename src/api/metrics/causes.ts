@@ -29,9 +29,10 @@ export type Cause = 'disk' | 'processor' | 'noLeader' | 'peer' | 'request';
  */
 export function causeOf(holdups: Holdups, { hasPeers, isLeaderNew }: ClusterFacts): Cause {
   const { busyMs, clusterMs, diskMs, leaderlessMs, stalledMs, tookMs } = holdups;
-  const mostMs = Math.max(diskMs, stalledMs, leaderlessMs, tookMs / 3);
+  const mostMs = Math.max(diskMs, leaderlessMs, tookMs / 3);
+  // A busy machine also stalls while a request waits for something else, so that takes more.
+  if (stalledMs > Math.max(mostMs, tookMs / 2)) return 'processor';
   if (diskMs === mostMs) return 'disk';
-  if (stalledMs === mostMs) return 'processor';
   if (leaderlessMs === mostMs) return 'noLeader';
   if (busyMs >= tookMs / 2) return 'processor';
   if (clusterMs < tookMs / 2 || !hasPeers) return 'request';

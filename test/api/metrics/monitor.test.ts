@@ -117,6 +117,16 @@ describe('a slow request', () => {
         for (let syncs = 0; syncs < 30; syncs += 1) bench.sync(() => bench.run(20));
       },
     ],
+    [
+      'peer',
+      'the process stalls now and then while it waits',
+      (bench) => {
+        for (let stalls = 0; stalls < 6; stalls += 1) {
+          bench.stall(40);
+          bench.run(60);
+        }
+      },
+    ],
   ])('has the cause %s if %s', (cause, _, during) => {
     const bench = new Bench();
     bench.request(() => during(bench));
