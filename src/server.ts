@@ -9,6 +9,7 @@ import { runningMetrics } from './api/metrics/replica-metrics.ts';
 import { MAX_TTL_MS } from './kv/lifetime.ts';
 import type { Config } from './config/config.ts';
 import { etcdAddressOf, etcdUrlOf } from './config/etcd-settings.ts';
+import { LEADERLESS_TIMEOUTS } from './etcd/limits.ts';
 import type { EtcdPort } from './etcd/port.ts';
 import { DEFAULT_HTTP_LIMITS, type HttpLimits } from './http/limits.ts';
 import { buildHttpServer, type HttpServer } from './http/server.ts';
@@ -61,8 +62,6 @@ export interface Server {
 const DRAIN_SHARE = 0.5;
 const STOP_SHARE = 0.25;
 const BOOT_NONCE_BYTES = 8;
-/** After so many `leaderTimeoutMs` without a leader, etcd's clients are sent to another member. */
-const LEADERLESS_TIMEOUTS = 3;
 
 const CLOCK: Clock = { nowMs: () => performance.now() };
 

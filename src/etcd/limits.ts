@@ -42,3 +42,6 @@ export const ETCD_LIMITS = {
   streams: 32_768,
   progressMs: 5000,
 } as const satisfies Partial<EtcdLimits>;
+
+/** After so many leader timeouts without a leader, etcd's clients are sent to another member. */
+export const LEADERLESS_TIMEOUTS = 3;

@@ -9,7 +9,7 @@ import type { Intake } from '../api/intake.ts';
 import type { Clock } from '../api/deadline.ts';
 import type { KeySource } from '../storage/state/key-reader.ts';
 import type { Failure } from './failures.ts';
-import type { EtcdLimits } from './limits.ts';
+import { type EtcdLimits, LEADERLESS_TIMEOUTS } from './limits.ts';
 import type { Sent } from './protocol/messages.ts';
 
 export interface EtcdReplica extends ReplicaApi {
@@ -74,7 +74,8 @@ export class PortContext {
 
   /** Whether the replica has had no leader for longer than an election takes. */
   get isLongLeaderless(): boolean {
-    return this.clock.nowMs() - this.leaderSeenAtMs >= this.limits.leaderlessMs;
+    const extraMs = LEADERLESS_TIMEOUTS * (this.replica.briefStatus()?.extraTimeoutMs ?? 0);
+    return this.clock.nowMs() - this.leaderSeenAtMs >= this.limits.leaderlessMs + extraMs;
   }
 
   /** The highest round of a leader that this replica has followed. It never goes back. */

@@ -136,13 +136,16 @@ export interface BriefStatus {
   readonly level: Level;
   /** The round of the leader's ballot, never that of a campaign; `undefined` without a leader. */
   readonly leaderRound: number | undefined;
+  /** By how much the leader timeout in force exceeds the least. */
+  readonly extraTimeoutMs: number;
 }
 
-export function briefStatusOf({ core }: Replica): BriefStatus {
+export function briefStatusOf({ core, patience }: Replica): BriefStatus {
   const { election, membership, role } = core;
   const followed = election.leader === undefined ? undefined : election.heard;
   const leaderRound = (role.name === 'leader' ? role.ballot : followed)?.round;
-  return { clusterId: membership.clusterId, level: levelOf(membership), leaderRound };
+  const { clusterId } = membership;
+  return { clusterId, level: levelOf(membership), leaderRound, extraTimeoutMs: patience.extraMs };
 }
 
 export function leaderKnownBy(replica: Replica | undefined): Leader | undefined {

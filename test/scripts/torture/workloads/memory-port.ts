@@ -22,7 +22,12 @@ export async function openMemoryPort(
   const port = new EtcdPort({
     ...server.shared,
     replica: withMethods(replica, {
-      briefStatus: () => ({ clusterId: CLUSTER_ID, level: replica.level, leaderRound: 1 }),
+      briefStatus: () => ({
+        extraTimeoutMs: 0,
+        clusterId: CLUSTER_ID,
+        level: replica.level,
+        leaderRound: 1,
+      }),
       keySource: () => undefined,
       ...wrong?.(replica),
     }),
