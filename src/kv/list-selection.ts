@@ -5,6 +5,7 @@
 import { compareBytes } from './bytes.ts';
 import type { Item } from './item.ts';
 import { compareKeys, type Key } from './key.ts';
+import { KEY_BYTES, type Pausable, runToEnd } from './pausable.ts';
 
 export interface ListWishes {
   /** Whether to count all keys of the range, whatever the limit and the filter. */
@@ -57,14 +58,21 @@ export class ListSelection {
 
   /** Call it for each key of the range. Without an order, the keys must come in ascending order. */
   add(entry: Selected): void {
+    const steps = this.addInSteps(entry);
+    if (steps !== undefined) runToEnd(steps);
+  }
+
+  /** Like `add`. If it returns steps, they must be done before the next call. */
+  addInSteps(entry: Selected): Pausable<void> | undefined {
     const { filter, order } = this.#wishes;
     this.#count += 1;
-    if (filter !== undefined && !passes(entry.item, filter)) return;
+    if (filter !== undefined && !passes(entry.item, filter)) return undefined;
     this.#passed += 1;
-    if (this.#entries.length >= this.#limit && (order === undefined || this.#limit === 0)) return;
+    const isFull = this.#entries.length >= this.#limit;
+    if (isFull && (order === undefined || this.#limit === 0)) return undefined;
     this.#entries.push(entry);
     this.#heldBytes += bytesOf(entry);
-    if (this.#entries.length >= 2 * this.#limit) this.#trim();
+    return this.#entries.length >= 2 * this.#limit ? this.#trim() : undefined;
   }
 
   /** How many keys were added, with those that the filter took out. */
@@ -83,17 +91,54 @@ export class ListSelection {
   }
 
   entries(): readonly Selected[] {
-    this.#trim();
+    return runToEnd(this.entriesInSteps());
+  }
+
+  *entriesInSteps(): Pausable<readonly Selected[]> {
+    yield* this.#trim();
     return this.#entries;
   }
 
-  #trim(): void {
+  *#trim(): Pausable<void> {
     const { order } = this.#wishes;
     if (order === undefined) return;
-    const sorted = this.#entries.toSorted((a, b) => compareInOrder(order, a, b));
-    this.#entries = sorted.slice(0, this.#limit);
+    this.#entries = (yield* sortInSteps(this.#entries, order)).slice(0, this.#limit);
     this.#heldBytes = this.#entries.reduce((bytes, entry) => bytes + bytesOf(entry), 0);
+    yield 0;
   }
+}
+
+/** What a comparison costs beside the values that it looks at, and what one step may cost. */
+const COMPARISON_BYTES = 64;
+const STEP_BYTES = 32 * KEY_BYTES;
+
+/** A merge sort, because the built-in one cannot pause. It reuses `entries`. */
+export function* sortInSteps(entries: Selected[], order: ListOrder): Pausable<Selected[]> {
+  const { length } = entries;
+  let [from, to] = [entries, entries.slice()];
+  let bytes = 0;
+  for (let width = 1; width < length; width *= 2) {
+    for (let start = 0; start < length; start += 2 * width) {
+      const middle = Math.min(length, start + width);
+      const end = Math.min(length, middle + width);
+      for (let at = start, left = start, right = middle; at < end; at += 1) {
+        const a = left < middle ? from[left] : undefined;
+        const b = right < end ? from[right] : undefined;
+        const isLeft = b === undefined || (a !== undefined && compareInOrder(order, a, b) < 0);
+        const next = isLeft ? a : b;
+        if (next === undefined) break;
+        to[at] = next;
+        if (isLeft) left += 1;
+        else right += 1;
+        bytes += COMPARISON_BYTES + (order.by === 'value' ? next.item.value.length : 0);
+        if (bytes < STEP_BYTES) continue;
+        yield bytes;
+        bytes = 0;
+      }
+    }
+    [from, to] = [to, from];
+  }
+  return from;
 }
 
 function bytesOf({ item, key }: Selected): number {

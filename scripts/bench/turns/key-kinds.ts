@@ -82,7 +82,7 @@ const ONE_KEY: readonly Kind[] = [
     'add to a number, delete the largest value',
     ['POST /v1/kv/{key}', 'DELETE /v1/kv/{key}'],
     async (v1) => {
-      expectAt(await v1.json('POST /v1/kv/number?incr=3'), 'value', 3);
+      expectThat(await v1.json('POST /v1/kv/number?incr=3'), 3, 'the sum');
       await v1.json('PUT /v1/kv/gone', { body: Buffer.alloc(LARGEST_VALUE.length, 1) });
       expectAt(await v1.json('DELETE /v1/kv/gone?prev'), 'deleted', 1);
     },

@@ -52,12 +52,18 @@ export function isTokenName(text: string): boolean {
   return /^[a-z0-9-]{1,64}$/.test(text) && text !== ADMIN;
 }
 
+/** The keys that some rules allow: sorted, with gaps between them. */
+type Spans = readonly { readonly start: Key; readonly end: Key }[];
+
+/** A transaction asks about up to 10,000 keys, so each list of rules is sorted only once. */
+const SPANS = new WeakMap<Rules, Readonly<Record<Right, Spans>>>();
+
 export function mayReadKey(rules: Rules, key: Key): boolean {
-  return rules.some((rule) => 'keys' in rule && hasPrefix(key, rule.keys));
+  return key < endOfSpanAt(spansOf(rules).read, key);
 }
 
 export function mayWriteKey(rules: Rules, key: Key): boolean {
-  return rules.some((rule) => 'keys' in rule && isWrite(rule) && hasPrefix(key, rule.keys));
+  return key < endOfSpanAt(spansOf(rules).write, key);
 }
 
 /** Whether the token may write every key with this prefix, also those that do not exist yet. */
@@ -67,35 +73,59 @@ export function mayWritePrefix(rules: Rules, prefix: Key): boolean {
 
 /** Whether the token may write every key of the range, also those that do not exist yet. */
 export function mayWriteRange(rules: Rules, range: KeyRange): boolean {
-  return mayReadRange(rules.filter(isWrite), range) === 'all';
+  return isCovered(spansOf(rules).write, range);
 }
 
 export function mayReadRange(rules: Rules, range: KeyRange): 'all' | 'some' | 'none' {
-  if (isEmpty(range)) return 'all';
-  const [first] = readableParts(rules, range);
-  if (first === undefined) return 'none';
-  const isWhole =
-    first.start === range.start && (first.end ?? END_OF_KEYS) === (range.end ?? END_OF_KEYS);
-  return isWhole ? 'all' : 'some';
+  if (isCovered(spansOf(rules).read, range)) return 'all';
+  return readableParts(rules, range).length === 0 ? 'none' : 'some';
 }
 
 /** The parts of the range that the token may read, in order, with gaps between them. */
 export function readableParts(
   rules: Rules,
-  { end: givenEnd, start }: KeyRange,
+  { end = END_OF_KEYS, start }: KeyRange,
 ): readonly KeyRange[] {
-  const end = givenEnd ?? END_OF_KEYS;
-  const prefixes = rules.flatMap((rule) => ('keys' in rule ? [rule.keys] : []));
-  const parts: { start: Key; end: Key }[] = [];
-  for (const prefix of prefixes.toSorted()) {
-    const from = prefix > start ? prefix : start;
-    const prefixesEnd = prefixEnd(prefix) ?? END_OF_KEYS;
-    const to = prefixesEnd < end ? prefixesEnd : end;
-    const last = parts.at(-1);
-    if (last !== undefined && from <= last.end) last.end = to > last.end ? to : last.end;
-    else if (from < to) parts.push({ start: from, end: to });
+  return spansOf(rules).read.flatMap((span) => {
+    const from = span.start > start ? span.start : start;
+    const to = span.end < end ? span.end : end;
+    return from < to ? [{ start: from, end: to === END_OF_KEYS ? undefined : to }] : [];
+  });
+}
+
+function isCovered(spans: Spans, { end = END_OF_KEYS, start }: KeyRange): boolean {
+  return start >= end || end <= endOfSpanAt(spans, start);
+}
+
+/** The end of the last span that starts at the key or before it; empty if there is none. */
+function endOfSpanAt(spans: Spans, key: Key): Key {
+  let [low, high] = [0, spans.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((spans[middle]?.start ?? '') <= key) low = middle + 1;
+    else high = middle;
   }
-  return parts.map((part) => (part.end === END_OF_KEYS ? { ...part, end: undefined } : part));
+  return low === 0 ? '' : (spans[low - 1]?.end ?? '');
+}
+
+function spansOf(rules: Rules): Readonly<Record<Right, Spans>> {
+  const known = SPANS.get(rules);
+  if (known !== undefined) return known;
+  const spans = { read: joined(rules), write: joined(rules.filter(isWrite)) };
+  SPANS.set(rules, spans);
+  return spans;
+}
+
+function joined(rules: Rules): Spans {
+  const prefixes = rules.flatMap((rule) => ('keys' in rule ? [rule.keys] : []));
+  const spans: { start: Key; end: Key }[] = [];
+  for (const start of prefixes.toSorted()) {
+    const end = prefixEnd(start) ?? END_OF_KEYS;
+    const last = spans.at(-1);
+    if (last === undefined || start > last.end) spans.push({ start, end });
+    else if (end > last.end) last.end = end;
+  }
+  return spans;
 }
 
 export function mayReadLock(rules: Rules, name: Key): boolean {
@@ -134,8 +164,4 @@ export function mayWriteAccess(rules: Rules): boolean {
 
 function isWrite(rule: Rule): boolean {
   return rule.allow === 'write';
-}
-
-function isEmpty({ end, start }: KeyRange): boolean {
-  return start >= (end ?? END_OF_KEYS);
 }

@@ -241,15 +241,16 @@ class Actions {
     yield* budget.walk({ start: list.start, end: list.end }, overlay.scan.bind(overlay), (key) => {
       if (isTooLarge()) return 0;
       const item = this.#existing(key);
-      selection.add({ key, item: isByValue ? readItem(item) : withoutValue(item) });
-      return overlay.pace.take();
+      const bytes = overlay.pace.take();
+      const entry = { key, item: isByValue ? readItem(item) : withoutValue(item) };
+      return selection.addInSteps(entry) ?? bytes;
     });
     if (budget.isExceeded) return this.#refuse(tooManyScanned(budget));
     const { count, heldBytes, more } = selection;
     if (isTooLarge()) {
       return this.#refuse({ type: 'resultTooLarge', max: MAX_SUPERSEDED_BYTES, actual: heldBytes });
     }
-    const keys = selection.entries().map(({ key }) => key);
+    const keys = (yield* selection.entriesInSteps()).map(({ key }) => key);
     return list.count === true ? { keys, more, count } : { keys, more };
   }
 

@@ -27,9 +27,12 @@ export function* chooseBranch(
   const failed: number[] = [];
   for (const [at, guard] of transaction.guards.entries()) {
     const { end, key } = guard;
+    const item = end === undefined ? view.item(key) : undefined;
     const isMet =
-      end === undefined ? holds(guard, view.item(key)) : yield* holdsUpTo(view, guard, end, budget);
+      end === undefined ? holds(guard, item) : yield* holdsUpTo(view, guard, end, budget);
     if (!isMet) failed.push(at);
+    budget.pace.add(guard.type === 'value' ? valueLength(item) : 0);
+    if (budget.pace.isPauseDue) yield budget.pace.take();
   }
   const actions = failed.length === 0 ? transaction.whenMet : (transaction.otherwise ?? []);
   const steps: Step[] = [];

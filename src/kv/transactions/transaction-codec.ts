@@ -219,7 +219,7 @@ function readMembers(
 ): Action {
   switch (type) {
     case 'put':
-      return options === 0 ? readPut(reader) : { ...readPut(reader), ...putOptions(options) };
+      return readPut(reader, options);
     case 'delete':
       return { type, key: readKey(reader, MIN_KEY_BYTES), ...prevOption(options) };
     case 'get':
@@ -241,14 +241,6 @@ function prevOption(options: number): { readonly prev?: boolean } {
   return hasBit(options, 0) ? { prev: true } : {};
 }
 
-function putOptions(options: number): Pick<PutAction, 'prev' | 'keepValue' | 'keepLifetime'> {
-  return {
-    ...prevOption(options),
-    ...(hasBit(options, 1) ? { keepValue: true } : {}),
-    ...(hasBit(options, 2) ? { keepLifetime: true } : {}),
-  };
-}
-
 function writePut(sink: ByteSink, { contentType, key, lifetime, value }: PutAction): void {
   writeKey(sink, key, MIN_KEY_BYTES);
   if (contentType.length > MAX_CONTENT_TYPE_BYTES) {
@@ -260,11 +252,18 @@ function writePut(sink: ByteSink, { contentType, key, lifetime, value }: PutActi
   writeBytes(sink, value);
 }
 
-function readPut(reader: ByteReader): PutAction {
+/** Spreading the optional members would take several times as long, for up to 10,000 puts. */
+function readPut(reader: ByteReader, options: number): PutAction {
   const key = readKey(reader, MIN_KEY_BYTES);
   const contentType = reader.readString(MAX_CONTENT_TYPE_BYTES, USUAL_CONTENT_TYPES);
-  const lifetime = reader.readFlag() ? { lifetime: readWish(reader) } : {};
-  return { type: 'put', key, contentType, value: readBytes(reader), ...lifetime };
+  const lifetime = reader.readFlag() ? readWish(reader) : undefined;
+  const value = readBytes(reader);
+  const put: { -readonly [Name in keyof PutAction]: PutAction[Name] } = { type: 'put', key, contentType, value };
+  if (lifetime !== undefined) put.lifetime = lifetime;
+  if (hasBit(options, 0)) put.prev = true;
+  if (hasBit(options, 1)) put.keepValue = true;
+  if (hasBit(options, 2)) put.keepLifetime = true;
+  return put;
 }
 
 function writeList(sink: ByteSink, { end, filter, keysOnly, limit, order, start }: List): void {
