@@ -92,6 +92,9 @@ interface Reading extends RangeRead {
  */
 type Pause = 'command' | number | Reading;
 
+/** To decode and check a transaction of more than this size may use up a turn. */
+const LONG_BYTES = 64 * 1024;
+
 /** What the commands of one slot have changed so far. */
 class SlotWork {
   readonly timeMs: number;
@@ -303,6 +306,7 @@ export class Applier {
         work.answers.push({ id: decoded.id, answer });
         continue;
       }
+      if (decoded.operation.type === 'transaction' && bytes.length > LONG_BYTES) yield Infinity;
       const readBytes = applyPlain(work, decoded);
       if (readBytes === undefined) yield* this.#applyCommand(work, decoded);
       else yield readBytes;

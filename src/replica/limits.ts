@@ -102,7 +102,7 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
   flushMs: 100,
   unflushedBytes: 32 * 1024 * 1024,
   applyCommands: 256,
-  applyKeys: 2_000,
+  applyKeys: 500,
   changedKeys: MAX_CHANGED_KEYS,
   once: DEFAULT_ONCE_LIMITS,
   leases: DEFAULT_LEASE_LIMITS,

@@ -45,10 +45,15 @@ export interface RefusedSender {
   readonly id: ReplicaId | undefined;
 }
 
+/** To read such a line and to act on it would together hold the event loop too long. */
+const LONG_LINE_BYTES = 2 * 1024 * 1024;
+
 export class IncomingStream {
   readonly #options: IncomingStreamOptions;
   readonly #splitter = new LineSplitter();
   #sender: Sender | undefined;
+  /** Messages that wait for the next turn of the event loop, in their order. */
+  #held: Received<StreamMessage>[] | undefined;
   #ended = false;
   #silentPeriods = 0;
   #cancelTimer: () => void;
@@ -76,6 +81,7 @@ export class IncomingStream {
   end(): void {
     if (this.#ended) return;
     this.#ended = true;
+    this.#release();
     this.#cancelTimer();
     this.#options.request.destroy();
     this.#options.onEnd(this);
@@ -94,8 +100,18 @@ export class IncomingStream {
   };
 
   #onLine(line: Buffer): boolean {
+    if (line.length >= LONG_LINE_BYTES && this.#sender !== undefined && this.#held === undefined) {
+      this.#held = [];
+      this.#options.timers.after(0, () => this.#release());
+    }
     if (line.length > 0) this.#onFrame(this.#options.signer.verify(line));
     return !this.#ended;
+  }
+
+  #release(): void {
+    const held = this.#held ?? [];
+    this.#held = undefined;
+    for (const received of held) this.#options.onReceived(received);
   }
 
   #onFrame(received: Received<StreamMessage> | RefusalReason): void {
@@ -103,7 +119,8 @@ export class IncomingStream {
     const { id, incarnation } = this.#sender ?? this.#welcome(received);
     const { from, fromIncarnation } = received.frame;
     if (id !== from || incarnation !== fromIncarnation) return this.#drop('senderChanged');
-    return this.#options.onReceived(received);
+    if (this.#held === undefined) this.#options.onReceived(received);
+    else this.#held.push(received);
   }
 
   #drop(reason: RefusalReason): void {
@@ -151,6 +168,7 @@ export class IncomingStream {
   #refuse(reason: RefusalReason): void {
     if (this.#ended) return;
     this.#ended = true;
+    this.#release();
     this.#cancelTimer();
     this.#options.counters.count(reason);
     answerProblem(this.#options.response, reason);

@@ -21,12 +21,15 @@ export interface CountLimits {
   /** The records of the database that one step reads. */
   readonly stepRecords: number;
   readonly journalBytes: number;
+  /** To follow a slot that creates or deletes more keys would hold the event loop. */
+  readonly slotKeys: number;
 }
 
 export const COUNT_LIMITS: CountLimits = {
   stretchKeys: 128,
   stepRecords: 1000,
   journalBytes: 16 * 1024 * 1024,
+  slotKeys: 10_000,
 };
 
 /** `undefined` if the journal does not reach back to the revision, or the state could not be read. */
@@ -41,8 +44,8 @@ interface Stretch {
 export class KeyCounts {
   readonly source: KeySource;
   readonly #limits: CountLimits;
-  readonly #journal: KeyJournal;
-  /** In order. Only `tidy` adds and removes them. */
+  #journal: KeyJournal;
+  /** In order. Only `tidy` and `#forget` add and remove them. */
   #stretches: Stretch[] = [{ start: '', count: Infinity }];
   #isUneven = true;
   #isTidying = false;
@@ -52,9 +55,7 @@ export class KeyCounts {
     this.source = source;
     this.#limits = limits;
     this.#journal = new KeyJournal(source.revision, limits.journalBytes);
-    source.onChanges = (changes) => {
-      for (const change of changes) this.#note(change);
-    };
+    source.onChanges = (changes) => this.#onChanges(changes);
   }
 
   /** `revision` is at most that of the store. */
@@ -93,8 +94,27 @@ export class KeyCounts {
     this.source.onChanges = undefined;
   }
 
-  #note({ isDeleted, key, revision, superseded }: Change): void {
-    if ((superseded !== undefined && !isDeleted) || isSystemKey(key)) return;
+  #onChanges(changes: readonly Change[]): void {
+    const counted = changes.filter(isCounted);
+    if (counted.length > this.#limits.slotKeys) return this.#forget(counted);
+    for (const change of counted) this.#note(change);
+  }
+
+  /** The stretches that the changes touch become one, which `tidy` counts again. */
+  #forget(changes: readonly Change[]): void {
+    let [first, last] = [END_OF_KEYS, ''];
+    for (const { key } of changes) {
+      if (key > last) last = key;
+      if (key < first) first = key;
+    }
+    const at = this.#indexOf(first);
+    const whole = { start: this.#startOf(at), count: Infinity };
+    this.#stretches = this.#stretches.toSpliced(at, this.#indexOf(last) + 1 - at, whole);
+    this.#journal = new KeyJournal(this.source.revision, this.#limits.journalBytes);
+    this.#isUneven = true;
+  }
+
+  #note({ isDeleted, key, revision }: Change): void {
     const growth = isDeleted ? -1 : 1;
     this.#journal.add({ revision, key, growth });
     const stretch = this.#stretches[this.#indexOf(key)];
@@ -188,4 +208,9 @@ export class KeyCounts {
     }
     return low;
   }
+}
+
+/** Whether a client's key was created or deleted. */
+function isCounted({ isDeleted, key, superseded }: Change): boolean {
+  return (superseded === undefined || isDeleted) && !isSystemKey(key);
 }

@@ -1,5 +1,6 @@
 /** etcd's KV service. */
 import { RESULT_BYTES, returnsValues } from '../../api/write-results.ts';
+import type { Steps } from '../../api/turns.ts';
 import { mayDo } from '../../kv/access/access-check.ts';
 import { mayReadRange, type Rules } from '../../kv/access/rules.ts';
 import {
@@ -33,12 +34,15 @@ const OLD_RANGE = ofServer(
   'a txn that writes cannot read at a revision: leave the revision out',
 );
 
+/** A larger transaction is checked and sent in several turns of the event loop. */
+const PARTS_AT_ONCE = 1_000;
+
 export function kvService(counter: RangeCounter): Handlers {
   return {
     Range: (request, call) => range(request, call, counter),
     Put: put,
     DeleteRange: deleteRange,
-    Txn: (request, call) => txn(request, call, counter),
+    Txn: (request, call) => call.port.capacity.turns.run(txn(request, call, counter), ignore),
     Compact: compact,
   };
 }
@@ -89,11 +93,15 @@ function deleteRange(request: RequestOf<'DeleteRange'>, call: CallOf<'DeleteRang
   });
 }
 
-function txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>, counter: RangeCounter): void {
+function ignore(): void {}
+
+function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>, counter: RangeCounter): Steps<void> {
   const plan = planOf(request, call.port.limits);
   if (plan instanceof Failure) return call.fail(plan);
   const operation = transactionOf(plan);
-  if (countParts(operation) > MAX_TRANSACTION_PARTS) return call.fail(FAILURES.tooLarge);
+  const parts = countParts(operation);
+  if (parts > MAX_TRANSACTION_PARTS) return call.fail(FAILURES.tooLarge);
+  if (parts > PARTS_AT_ONCE) yield;
   const leaves = leavesOf(plan);
   const ranges = leaves.filter((step) => step.type === 'range');
   if (ranges.length === leaves.length) {
@@ -110,6 +118,8 @@ function txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>, counter: RangeCount
   if (leaves.length > 1 && hasDuplicates(plan)) return call.fail(FAILURES.duplicateKey);
   if (ranges.some(({ query }) => query.revision > 0)) return call.fail(OLD_RANGE);
   if (countRanges(operation) > MAX_TRANSACTION_RANGES) return call.fail(FAILURES.tooLarge);
+  if (parts > PARTS_AT_ONCE) yield;
+  if (call.isOver) return undefined;
   write(call, operation, (answer) => {
     assert(answer.type === 'transaction', 'a transaction with both branches is done');
     const { revision, succeeded } = answer;

@@ -1,9 +1,9 @@
 /** Reads a range without a slot in the log. */
-import { mapInSteps, sortInSteps } from '../../api/list-steps.ts';
+import { mapInSteps } from '../../api/list-steps.ts';
 import { withoutValue } from '../../kv/item.ts';
 import { keyAfter, type KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
-import { ListSelection, passes, type Selected } from '../../kv/list-selection.ts';
+import { ListSelection, passes, type Selected, sortInSteps } from '../../kv/list-selection.ts';
 import type { ItemPage } from '../../host/api.ts';
 import { EMPTY_RANGE, keyValueOf } from '../keys.ts';
 import type { Sent } from '../protocol/messages.ts';

@@ -43,6 +43,15 @@ const CUT_OFF = ofServer('invalidArgument', 'the request is incomplete');
 const NOT_ONE = ofServer('invalidArgument', 'this method takes exactly one request');
 const TOO_SLOW = ofServer('deadlineExceeded', 'the request took too long to arrive');
 
+/** A request that is half read. The rest may be done in a later turn of the event loop. */
+export class Unfinished {
+  readonly finish: () => Message | Failure;
+
+  constructor(finish: () => Message | Failure) {
+    this.finish = finish;
+  }
+}
+
 export abstract class Exchange implements Wire<Message> {
   readonly share: Share;
   protected readonly port: PortContext;
@@ -61,6 +70,7 @@ export abstract class Exchange implements Wire<Message> {
   #isWaiting = false;
   #rateTimer: NodeJS.Timeout | undefined;
   #hasStreamed = false;
+  #rest: Unfinished | undefined;
   #input: 'open' | 'ended' | 'delivered' = 'open';
   #heldBytes = 0;
   /** Made for the first message that is not written at once. */
@@ -85,7 +95,7 @@ export abstract class Exchange implements Wire<Message> {
   }
 
   abstract get remoteAddress(): string | undefined;
-  /** Takes the next request from `arrived`, if it is complete. `isLast`: no more bytes will come. */
+  /** Takes the next request from `arrived`, if it is complete, or gives `Unfinished`. `isLast`: no more bytes will come. */
   protected abstract nextRequest(maxBytes: number, isLast: boolean): Message | Failure | undefined;
   /** Writes the only response and ends, or writes one message of a stream. */
   protected abstract writeAnswer(response: Message): void;
@@ -263,8 +273,12 @@ export abstract class Exchange implements Wire<Message> {
   /** Builds one request, or ends the input. Returns whether there may be more to do now. */
   #step(call: Call<Message>): boolean {
     if (this.#input === 'delivered') return false;
-    const request = this.nextRequest(requestBytesOf(call), this.#input === 'ended');
-    if (request instanceof Failure) call.fail(request);
+    const rest = this.#rest;
+    this.#rest = undefined;
+    const request =
+      rest?.finish() ?? this.nextRequest(requestBytesOf(call), this.#input === 'ended');
+    if (request instanceof Unfinished) this.#rest = request;
+    else if (request instanceof Failure) call.fail(request);
     else if (request !== undefined) this.#onRequest(call, request);
     else if (this.#input === 'ended') this.#onLastByte(call);
     else return false;
@@ -285,7 +299,7 @@ export abstract class Exchange implements Wire<Message> {
 
   /** A stream holds a request only until its handler has it. */
   #holdOnlyArrived(): void {
-    if (this.#listener === undefined || this.#isClosed) return;
+    if (this.#listener === undefined || this.#rest !== undefined || this.#isClosed) return;
     this.#hold(this.arrived.length - this.#heldBytes);
   }
 
@@ -324,6 +338,7 @@ export abstract class Exchange implements Wire<Message> {
     this.#receivingSinceMs = Infinity;
     this.#count(failure?.code ?? CODE.ok);
     this.#request = undefined;
+    this.#rest = undefined;
     this.arrived.clear();
     this.#hold(-this.#heldBytes);
     // Discards what the client still sends.

@@ -11,7 +11,7 @@ import { cancelSoon } from '../http2-teardown.ts';
 import { countBinary, PREFIX_BYTES } from '../protocol/binary.ts';
 import { BadRequest, PartCount } from '../protocol/part-count.ts';
 import { binaryPieces, type Pieces } from '../protocol/pieces.ts';
-import { Exchange, type Surroundings } from './exchange.ts';
+import { Exchange, type Surroundings, Unfinished } from './exchange.ts';
 import { sliced } from './outbox.ts';
 import type { Message, Route } from './routes.ts';
 
@@ -70,12 +70,21 @@ export class GrpcExchange extends Exchange {
       const plain = isCompressed ? gunzipSync(bytes, { maxOutputLength: maxBytes }) : bytes;
       countBinary(this.route.method.request, plain, count);
       const unpackedBytes = isCompressed ? plain.length : 0;
-      return this.holdMore(unpackedBytes + count.builtBytes) ?? this.route.decode(plain);
+      const failure = this.holdMore(unpackedBytes + count.builtBytes);
+      return failure ?? new Unfinished(() => this.#decode(plain));
     } catch (error) {
       if (error instanceof BadRequest) return new Failure(CODE.invalidArgument, error.message);
       const isTooLarge =
         error instanceof Error && 'code' in error && error.code === 'ERR_BUFFER_TOO_LARGE';
       return isTooLarge ? FAILURES.tooLarge : MALFORMED;
+    }
+  }
+
+  #decode(bytes: Uint8Array): Message | Failure {
+    try {
+      return this.route.decode(bytes);
+    } catch {
+      return MALFORMED;
     }
   }
 

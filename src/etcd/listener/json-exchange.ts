@@ -7,7 +7,7 @@ import { fromJson } from '../protocol/json-reader.ts';
 import { toJson } from '../protocol/json.ts';
 import { BadRequest, PartCount } from '../protocol/part-count.ts';
 import { jsonPieces, type Pieces } from '../protocol/pieces.ts';
-import { Exchange, type Surroundings } from './exchange.ts';
+import { Exchange, type Surroundings, Unfinished } from './exchange.ts';
 import {
   errorJson,
   type HttpRequest,
@@ -97,8 +97,11 @@ export class JsonExchange extends Exchange {
     const count = new PartCount();
     try {
       const request = fromJson(name, bytes, count);
-      const isTooLarge = bytes.length > maxBytes && binaryBytes(name, request) > maxBytes;
-      return isTooLarge ? FAILURES.tooLarge : (this.holdMore(count.builtBytes) ?? request);
+      const failure = this.holdMore(count.builtBytes);
+      if (failure !== undefined || bytes.length <= maxBytes) return failure ?? request;
+      return new Unfinished(() =>
+        binaryBytes(name, request) > maxBytes ? FAILURES.tooLarge : request,
+      );
     } catch (error) {
       if (error instanceof BadRequest) return new Failure(CODE.invalidArgument, error.message);
       throw error;

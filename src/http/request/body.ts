@@ -42,7 +42,7 @@ export function readBody(
     const isWhole = first !== null && first.length === headers.contentLength;
     if (!isWhole || !exchange.hold(first.length)) return readPieces(exchange, limit, first, done);
     exchange.endBody();
-    deliver(exchange, first, done);
+    soon(exchange, first, done);
   });
 }
 
@@ -79,12 +79,13 @@ function readPieces(
     if (exchange.isDone) return;
     exchange.endReading();
     const only = pieces.length === 1 ? pieces[0] : undefined;
-    deliver(exchange, only ?? Buffer.concat(pieces, bytes), done);
+    soon(exchange, only ?? Buffer.concat(pieces, bytes), done);
   });
   if (first !== null) take(first);
 }
 
-function deliver(exchange: HttpExchange, body: Uint8Array, done: (body: Uint8Array) => void): void {
+/** Passes the body to the next step of the work on it, in a later turn if this one is used up. */
+function soon(exchange: HttpExchange, body: Uint8Array, done: (body: Uint8Array) => void): void {
   if (body.length <= SMALL_BYTES) return done(body);
   exchange.context.intake.run(exchange.request.socket, () => {
     if (!exchange.isDone) done(body);
@@ -140,14 +141,18 @@ export function readJson<Schema extends z.ZodType>(
     const { jsonDepth } = limits;
     const json = parseJson(body, { jsonDepth, jsonMembers: bounds?.members ?? limits.jsonMembers });
     if (json instanceof Problem) return exchange.refuse(json);
-    const parsed = schema.safeParse(json.value, { reportInput: true });
-    if (parsed.success) return done(parsed.data, body);
-    const [issue] = parsed.error.issues;
-    exchange.refuse(
-      invalidJson(
-        issue === undefined ? 'the body does not match the schema in /docs' : describeIssue(issue),
-      ),
-    );
+    soon(exchange, body, () => {
+      const parsed = schema.safeParse(json.value, { reportInput: true });
+      if (parsed.success) return soon(exchange, body, () => done(parsed.data, body));
+      const [issue] = parsed.error.issues;
+      exchange.refuse(
+        invalidJson(
+          issue === undefined
+            ? 'the body does not match the schema in /docs'
+            : describeIssue(issue),
+        ),
+      );
+    });
   });
 }
 

@@ -2,7 +2,6 @@
  * One page of a list that is not in the order of its keys. The store has no other order, so each
  * page reads the whole range and keeps the first entries after the last one of the previous page.
  */
-import { sortInSteps } from '../../api/list-steps.ts';
 import { ENTRY_BYTES } from '../../api/memory-budget.ts';
 import type { Steps } from '../../api/turns.ts';
 import { withoutValue } from '../../kv/item.ts';
@@ -12,6 +11,7 @@ import {
   passes,
   type RevisionFilter,
   type Selected,
+  sortInSteps,
 } from '../../kv/list-selection.ts';
 
 interface SortedPageOptions {

@@ -2,6 +2,7 @@
  * Commands on their way from a follower to the leader, at both ends. The leader's answer is only a
  * shortcut: the follower also finds the result when it applies the slot itself.
  */
+import type { ActionResult, ListedItem } from '../../kv/answer.ts';
 import { decodeCommand } from '../../kv/command-codec.ts';
 import type { CommandId } from '../../kv/command-id.ts';
 import { type ClientCommand, grows } from '../../kv/operation.ts';
@@ -16,6 +17,10 @@ import type { WriteTraces } from '../traces/write-traces.ts';
 import { ForwardFilter } from './forward-filter.ts';
 import type { Attempt, PendingWrite, PendingWrites } from './pending-writes.ts';
 import { isBelow, isSameStamp, type MarkedStore, markOf, type Stamp, stampOf } from './stamp.ts';
+
+/** What a result or an item costs in a message beside its key and value, and what all may cost. */
+const PART_BYTES = 512;
+const LONG_BYTES = 1024 * 1024;
 
 /** How much of a command travels and is written in a millisecond, on a slow network or disk. */
 const BYTES_PER_MS = 1024;
@@ -151,6 +156,7 @@ export class Forwarding {
     if (isRefused && FINAL_REFUSALS.includes(outcome.reason))
       this.#filter.refuse(id, outcome.reason);
     // If it is too long, or too much is queued for the peer, the peer applies the slot and knows.
+    if (trace === undefined && isLong(outcome)) return;
     network.send(from, {
       type: 'forwarded',
       id,
@@ -196,4 +202,25 @@ function commandOf(message: Forward): ClientCommand | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** To write and to read such an answer as a message would each hold an event loop. */
+function isLong(outcome: WriteOutcome): boolean {
+  if (outcome.type !== 'applied' || outcome.answer.type !== 'transaction') return false;
+  return outcome.answer.results.reduce((sum, result) => sum + costOf(result), 0) > LONG_BYTES;
+}
+
+function costOf(result: ActionResult | ListedItem): number {
+  const parts = partsOf(result);
+  const item = 'item' in result ? result.item : 'prev' in result ? result.prev : undefined;
+  const bytes = item !== undefined && item !== null && 'value' in item ? item.value.length : 0;
+  const own = PART_BYTES + bytes + ('key' in result ? result.key.length : 0);
+  return parts.reduce((sum, part) => sum + costOf(part), own);
+}
+
+function partsOf(result: ActionResult | ListedItem): readonly (ActionResult | ListedItem)[] {
+  if (!('type' in result)) return [];
+  if (result.type === 'transaction') return result.results;
+  if (result.type === 'listed') return result.items;
+  return result.type === 'deleted' ? (result.prev ?? []) : [];
 }

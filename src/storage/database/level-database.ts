@@ -71,8 +71,8 @@ const MAX_SCAN_MS = 50;
 const SCAN_STEP_BYTES = 128 * 1024;
 const NO_VALUE = new Uint8Array();
 /** How much of a batch is assembled in one turn of the event loop. */
-const TURN_WRITES = 5_000;
-const TURN_WRITTEN_BYTES = 4 * MIB;
+const TURN_WRITES = 2_000;
+const TURN_WRITTEN_BYTES = MIB;
 
 /**
  * A file is missing, or shorter than LevelDB expects. A damaged file name may contain a line break.

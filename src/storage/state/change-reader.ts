@@ -20,7 +20,7 @@ import {
   scanKey,
   supersededKey,
 } from './state-records.ts';
-import type { StateSource } from './state-layer.ts';
+import { changesOf, type StateSource } from './state-layer.ts';
 import { revisionOf } from './long-items.ts';
 import { readWhole } from './whole-items.ts';
 import { inTurns } from './event-loop-turns.ts';
@@ -130,8 +130,8 @@ class ChangeReader {
   #select(listed: readonly Change[]): readonly Change[] {
     const last = listed.at(-1)?.revision ?? 0;
     const after = Math.max(last, this.#query.after);
-    const above = this.#at.layers.flatMap((layer) => layer.changesAfter(after));
-    return this.#within([...listed, ...above]);
+    const above = changesOf(this.#at.layers, after);
+    return this.#within(listed.concat(above));
   }
 
   #within(changes: readonly Change[]): readonly Change[] {

@@ -219,7 +219,7 @@ function firstKeys(
   let left: Key | undefined;
   let more: Key[] = [];
   for (const layer of layers) {
-    for (const key of layer.keys(start, end)) {
+    for (const { key } of layer.changesIn(start, left ?? end)) {
       if (left !== undefined && key >= left) continue;
       more.push(key);
       if (more.length < MAX_STEP_KEYS) continue;

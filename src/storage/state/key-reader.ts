@@ -1,5 +1,5 @@
 /** Reads which keys exist now, without their items. */
-import { isInRange, keyAfter, type KeyRange } from '../../kv/key-range.ts';
+import { keyAfter, type KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import type { Entry } from '../database/database.ts';
 import { caught } from '../database/storage-error.ts';
@@ -42,10 +42,9 @@ export function readFirstKeys(
     const stored = error ?? caught(() => keysIn(entries, more));
     if (stored instanceof Error) return done(stored);
     const { keys, next } = stored;
-    const range = { start, end: next ?? end };
     for (const layer of layers) {
-      for (const change of layer.changes) {
-        if (change.revision > revision || !isInRange(change.key, range)) continue;
+      for (const change of layer.changesIn(start, next ?? end)) {
+        if (change.revision > revision) continue;
         if (change.isDeleted) keys.delete(change.key);
         else keys.add(change.key);
       }

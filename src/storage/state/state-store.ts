@@ -25,7 +25,7 @@ import { ContentSum } from './content-sum.ts';
 import type { Database, DatabaseWrite } from '../database/database.ts';
 import type { HistoryPruner } from './history-pruner.ts';
 import { ItemCache } from './item-cache.ts';
-import { type Held, heldOf, StateLayer, type StateSource } from './state-layer.ts';
+import { changesOf, type Held, heldOf, StateLayer, type StateSource } from './state-layer.ts';
 import { itemInHead, valueLengthIn } from './long-items.ts';
 import type { LongItemMover } from './long-item-mover.ts';
 import { RevisionView } from './revision-view.ts';
@@ -416,7 +416,7 @@ export class StateStore extends StateReader {
     position: DatabaseWrite | undefined,
   ): Iterable<DatabaseWrite> {
     const { revision, timeMs } = this.#meta;
-    const changes = layers.flatMap((layer) => layer.changes);
+    const changes = changesOf(layers);
     if (changes.length > 0) this.#history.hasMore();
     const superseded = layers.reduce((bytes, layer) => bytes + layer.supersededBytes, 0);
     const historyBytes = this.#meta.historyBytes + superseded;

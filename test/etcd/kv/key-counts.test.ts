@@ -76,9 +76,10 @@ const step = fc.oneof(
 );
 
 test.each([
-  ['a long journal', COUNT_LIMITS.journalBytes],
-  ['a journal that overflows', 2000],
-])('counts are exact while the store changes, with %s', (_, journalBytes) => {
+  ['a long journal', {}],
+  ['a journal that overflows', { journalBytes: 2000 }],
+  ['slots that are too large to follow', { slotKeys: 3 }],
+])('counts are exact while the store changes, with %s', (_, lower) => {
   const seen = { exact: 0, unknown: 0 };
   const limits = fc.record({
     stretchKeys: fc.integer({ min: 1, max: 4 }),
@@ -89,7 +90,11 @@ test.each([
     const world = new CountedStore();
     for (const one of earlier) world.change(new Map(one.change));
     const first = world.store.revision;
-    const counts = new KeyCounts(world.store, { ...sizes, journalBytes } satisfies CountLimits);
+    const counts = new KeyCounts(world.store, {
+      ...COUNT_LIMITS,
+      ...sizes,
+      ...lower,
+    } satisfies CountLimits);
     const errors: number[] = [];
     let open = 0;
     for (const one of all) {
@@ -112,7 +117,7 @@ test.each([
   });
   fc.assert(property, { numRuns: 60 });
   expect(seen.exact).toBeGreaterThan(150);
-  expect(seen.unknown > 0).toBe(journalBytes < COUNT_LIMITS.journalBytes);
+  expect(seen.unknown > 0).toBe(Object.keys(lower).length > 0);
 });
 
 test('a count reads only the ends of its range, however many keys are between them', () => {
