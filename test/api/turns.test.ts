@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { sortInSteps } from '../../src/api/list-steps.ts';
+import { sortInSteps } from '../../src/kv/list-selection.ts';
 import { type Steps, Turns } from '../../src/api/turns.ts';
 import { compareInOrder, ORDERS, type Selected } from '../../src/kv/list-selection.ts';
 import { runToEnd } from '../../src/kv/pausable.ts';

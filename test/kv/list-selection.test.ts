@@ -34,3 +34,14 @@ it('a selection chooses what the model does, and holds at most twice its limit',
     { numRuns: 300 },
   );
 });
+
+it('a selection pauses while it sorts long values', () => {
+  const selection = new ListSelection(8, { order: { by: 'value', descending: false } });
+  const value = new Uint8Array(100_000);
+  const item = { value, contentType: '', createRevision: 1, revision: 1, version: 1 };
+  const pauses = Array.from({ length: 16 }, (_, at) => [
+    ...(selection.addInSteps({ key: `k${at}`, item }) ?? []),
+  ]);
+  expect(pauses.flat().length).toBeGreaterThan(16);
+  expect([...selection.entriesInSteps()].length).toBeGreaterThan(8);
+});

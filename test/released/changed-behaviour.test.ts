@@ -5,6 +5,7 @@
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { FIRST_LEVEL, NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
+import { bytes, servePort } from '../etcd/served-port.ts';
 import { type HttpFixture, startHttp } from '../http/http-fixture.ts';
 import { JsonCalls } from '../http/json-calls.ts';
 
@@ -44,4 +45,18 @@ test('a lease with an `id` was a 400', async () => {
 
 test.each(['start=a&end=b', 'prefix=a&prev'])('DELETE /v1/kv?%s was a 400', async (query) => {
   expect(await statusesOf('DELETE', `/v1/kv?${query}`)).toEqual([409, 200]);
+});
+
+test('etcd port: a token without a right to any key could use a range without keys', async () => {
+  const { ask, createToken } = await servePort({ isGuarded: true });
+  await createToken({ name: 'none', rules: [] });
+  const request = { key: bytes('b'), range_end: bytes('a') };
+  for (const name of ['Range', 'DeleteRange'] as const) {
+    await expect(ask(name, request, { token: 'secret-none' })).rejects.toThrow('permission denied');
+  }
+});
+
+test('etcd port: a call that needs no token could have 1.5 MiB', async () => {
+  const { ask } = await servePort({ isGuarded: true });
+  await expect(ask('Authenticate', { password: 'x'.repeat(20_000) })).rejects.toThrow('too large');
 });

@@ -372,6 +372,15 @@ describe('a command of many keys', () => {
     expect(most).toBeLessThanOrEqual(4 * KEYS_PER_TURN);
   });
 
+  test('the guards of a transaction are judged a few per turn', () => {
+    const guards = Array.from({ length: KEYS }, (__, at) => {
+      return { type: 'exists', key: `k${at}`, operand: true } as const;
+    });
+    const whenMet = [{ type: 'deletePrefix', prefix: 'k' } as const];
+    const { most } = applyLast(filled(), { type: 'transaction', guards, whenMet });
+    expect(most).toBeLessThanOrEqual(4 * KEYS_PER_TURN);
+  });
+
   /** Applies an operation that deletes all keys. `most`: how many keys one turn touched. */
   function applyLast(bench: Bench, operation: Operation): { most: number; turns: number } {
     const { store } = bench;

@@ -1,6 +1,6 @@
 /** A token that is revoked or changed loses what it has open, as soon as the replica knows. */
 import type { Socket } from 'node:net';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { ADMIN_RULES } from '../../../src/kv/access/rules.ts';
 import { lockOf } from '../../../src/kv/leases/lease-draft.ts';
 import type { Backup } from '../../../src/host/api.ts';
@@ -222,4 +222,19 @@ test('a renewed token keeps its name and rules, but the old text ends', async ()
   expect(await ends(watch)).toBe(true);
   const answer = await call(http.port, 'GET', '/v1/kv/k1', { fields: bearer('mine') });
   expect(answer.status).toBe(401);
+});
+
+test('a token that loses all rules while its body arrives takes no slot', async () => {
+  const body = '{"then":[]}';
+  const socket = await openSocket(http.port);
+  socket.write(
+    `POST /v1/txn HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer ${textOf('mine')}\r\n` +
+      `Content-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n`,
+  );
+  await until(() => http.server.load().requests === 1);
+  await changeToken(http.replica, 'mine', []);
+  const write = vi.spyOn(http.replica, 'write');
+  const answer = await new Promise((resolve) => socket.once('data', resolve).end(body));
+  expect(String(answer)).toMatch(/^HTTP\/1.1 403/);
+  expect(write).not.toHaveBeenCalled();
 });
