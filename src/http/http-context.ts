@@ -8,6 +8,7 @@ import {
 import { AccessControl } from '../api/access/access-control.ts';
 import { Capacity } from '../api/capacity.ts';
 import type { Clock } from '../api/deadline.ts';
+import type { Steps } from '../api/turns.ts';
 import { Intake } from '../api/intake.ts';
 import { Audit } from '../api/access/audit.ts';
 import type { AuditEntry } from '../api/access/audit-entry.ts';
@@ -74,6 +75,8 @@ export type Caching = 'no-store' | 'no-cache' | 'max-age=31536000, immutable';
 
 /** The documentation of the API, ready to be served. */
 export interface ApiPages {
+  /** Without these steps, the first use of a page does all their work at once. */
+  readonly preparation?: Steps<void>;
   readonly openApi: string;
   readonly docs: string;
   /** The `Content-Security-Policy` of `docs`. */

@@ -18,6 +18,7 @@ import { randomUUID } from 'node:crypto';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import fastify, { type FastifyInstance } from 'fastify';
+import type { Steps } from '../api/turns.ts';
 import type { PortTls } from '../certificates/port-tls.ts';
 import { speakTls, type TlsRefusal } from '../certificates/tls-server.ts';
 import { admit } from './admission.ts';
@@ -26,7 +27,7 @@ import { type ApiPages, HttpContext, type HttpOptions } from './http-context.ts'
 import { refuseRequest } from './http-exchange.ts';
 import type { HttpLimits } from './limits.ts';
 import { DOCS_POLICY, renderDocs } from './openapi/docs-page.ts';
-import { describeApi } from './openapi/document.ts';
+import { describeApi, describeApiInSteps } from './openapi/document.ts';
 import { endIdle, refuseBrokenStream, refuseConnect } from './parser-errors.ts';
 import { Problem, PROBLEM_TYPE, renderProblem } from './problem.ts';
 import { parseTarget } from './request/target.ts';
@@ -130,9 +131,13 @@ export function pagesOf({ limits, version }: Pick<HttpOptions, 'limits' | 'versi
   let document: ReturnType<typeof describeApi> | undefined;
   let openApi: string | undefined;
   let docs: string | undefined;
+  const describing = (function* (): Steps<void> {
+    document = yield* describeApiInSteps(ROUTES, limits, version);
+  })();
   const describe = (): ReturnType<typeof describeApi> =>
     (document ??= describeApi(ROUTES, limits, version));
   return {
+    preparation: describing,
     get openApi() {
       return (openApi ??= JSON.stringify(describe()));
     },

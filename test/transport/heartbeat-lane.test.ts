@@ -66,7 +66,7 @@ test('the end of the sender is reported once', async () => {
 });
 
 test('a message that waits for the next turn because it is long is not overtaken', async () => {
-  const { receiver, sender, types } = await linkedPair(CALM_CLUSTER - 1);
+  const { sender, types } = await linkedPair(CALM_CLUSTER - 1);
   sender.network.send(2, accept(1, Buffer.alloc(2_000_000)));
   sender.network.send(2, heartbeat(0));
   await until(() => types().length === 2);

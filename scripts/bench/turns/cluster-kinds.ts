@@ -78,9 +78,9 @@ export const CLUSTER_KINDS: readonly Kind[] = [
     },
     '?dryRun',
   ),
-  plainRow('refused: promote a voter, raise the highest level', {
+  plainRow('promote a voter (refused), finish an upgrade again', {
     'POST /v1/cluster/members/{id}/promote': { status: 409 },
-    'POST /v1/cluster/level': { status: 409 },
+    'POST /v1/cluster/level': {},
   }),
   ...etcdRows('refused: calls that are not offered', NOT_OFFERED, async (client) => {
     for (const name of NOT_OFFERED)

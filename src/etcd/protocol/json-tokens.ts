@@ -10,7 +10,7 @@ const SPACES = /[ \t\n\r]*/y;
 const PLAIN = /[\x20\x21\x23-\x5b\x5d-\x7f]*/y;
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 /** A string with escapes costs about as much as this many fields. */
-const FIELDS_OF_ESCAPED = 2;
+const FIELDS_OF_ESCAPED = 4;
 
 export class JsonTokens {
   /** Counts each member and element. */
@@ -86,7 +86,8 @@ export class JsonTokens {
     if (text.charCodeAt(this.#at) === QUOTE) return text.slice(from, this.#at++);
     this.count.addFields(FIELDS_OF_ESCAPED);
     const bytes = this.#bytes;
-    let end = this.#at;
+    const quote = text.indexOf('"', from);
+    let end = quote !== -1 && bytes[quote - 1] !== BACKSLASH ? quote : this.#at;
     while (end < bytes.length && bytes[end] !== QUOTE) end += bytes[end] === BACKSLASH ? 2 : 1;
     this.#at = end + 1;
     try {

@@ -1,4 +1,6 @@
 /** Generates `/openapi.json` from the routes and from the schemas that check their requests. */
+import type { Steps } from '../../api/turns.ts';
+import { runToEnd } from '../../kv/pausable.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import { isPublic, type RouteRule } from '../access/route-rule.ts';
 import type { HttpLimits } from '../limits.ts';
@@ -57,11 +59,22 @@ export function describeApi(
   limits: HttpLimits,
   version: string,
 ): OpenApiDocument {
+  return runToEnd(describeApiInSteps(routes, limits, version));
+}
+
+export function* describeApiInSteps(
+  routes: readonly Route[],
+  limits: HttpLimits,
+  version: string,
+): Steps<OpenApiDocument> {
   const paths: Record<string, Record<string, OperationJson>> = {};
   for (const route of routes) {
     const path = (paths[route.path] ??= {});
     path[route.method.toLowerCase()] = operationOf(route, limits);
+    yield;
   }
+  const components = makeComponents();
+  yield;
   return {
     openapi: '3.1.0',
     info: {
@@ -75,7 +88,7 @@ export function describeApi(
       .map(([name, description]) => ({ name, description })),
     paths,
     components: {
-      ...makeComponents(),
+      ...components,
       responses: {
         RouteNotFound: problemResponse(404, ['route_not_found']),
         MethodNotAllowed: problemResponse(405, ['method_not_allowed']),

@@ -1,9 +1,10 @@
 /** Reads the body of a request, and checks JSON against the schema of the route. */
 import type { z } from 'zod';
+import type { Steps } from '../../api/turns.ts';
 import type { HttpExchange } from '../http-exchange.ts';
 import { Problem, tooLarge } from '../problem.ts';
 import { quoteName, describeValue, quoteText } from './quoting.ts';
-import { parseJson } from './strict-json.ts';
+import { type JsonLimits, parseJsonInSteps } from './strict-json.ts';
 
 const NO_BYTES = new Uint8Array(0);
 /** Such a body costs no more than the headers did, so it never waits for a later turn. */
@@ -42,7 +43,7 @@ export function readBody(
     const isWhole = first !== null && first.length === headers.contentLength;
     if (!isWhole || !exchange.hold(first.length)) return readPieces(exchange, limit, first, done);
     exchange.endBody();
-    soon(exchange, first, done);
+    soon(exchange, first.length, () => done(first));
   });
 }
 
@@ -79,16 +80,16 @@ function readPieces(
     if (exchange.isDone) return;
     exchange.endReading();
     const only = pieces.length === 1 ? pieces[0] : undefined;
-    soon(exchange, only ?? Buffer.concat(pieces, bytes), done);
+    soon(exchange, bytes, () => done(only ?? Buffer.concat(pieces, bytes)));
   });
   if (first !== null) take(first);
 }
 
-/** Passes the body to the next step of the work on it, in a later turn if this one is used up. */
-function soon(exchange: HttpExchange, body: Uint8Array, done: (body: Uint8Array) => void): void {
-  if (body.length <= SMALL_BYTES) return done(body);
+/** Does the next step on a body of this size: in a later turn, if this one is used up. */
+function soon(exchange: HttpExchange, bytes: number, step: () => void): void {
+  if (bytes <= SMALL_BYTES) return step();
   exchange.context.intake.run(exchange.request.socket, () => {
-    if (!exchange.isDone) done(body);
+    if (!exchange.isDone) step();
   });
 }
 
@@ -138,22 +139,38 @@ export function readJson<Schema extends z.ZodType>(
   }
   const { limits } = context;
   readBody(exchange, bounds ?? { name: 'jsonBytes', maxBytes: limits.jsonBytes }, (body) => {
-    const { jsonDepth } = limits;
-    const json = parseJson(body, { jsonDepth, jsonMembers: bounds?.members ?? limits.jsonMembers });
-    if (json instanceof Problem) return exchange.refuse(json);
-    soon(exchange, body, () => {
-      const parsed = schema.safeParse(json.value, { reportInput: true });
-      if (parsed.success) return soon(exchange, body, () => done(parsed.data, body));
-      const [issue] = parsed.error.issues;
-      exchange.refuse(
-        invalidJson(
-          issue === undefined
-            ? 'the body does not match the schema in /docs'
-            : describeIssue(issue),
-        ),
-      );
-    });
+    const jsonMembers = bounds?.members ?? limits.jsonMembers;
+    const steps = checkJson(body, schema, { jsonDepth: limits.jsonDepth, jsonMembers });
+    const take = (json: Checked<Schema>): void => {
+      if (json instanceof Problem) exchange.refuse(json);
+      else done(json.data, body);
+    };
+    const step = (): void => {
+      const next = steps.next();
+      if (next.done === true) take(next.value);
+      else soon(exchange, body.length, step);
+    };
+    step();
   });
+}
+
+type Checked<Schema extends z.ZodType> = { readonly data: z.infer<Schema> } | Problem;
+
+function* checkJson<Schema extends z.ZodType>(
+  body: Uint8Array,
+  schema: Schema,
+  limits: JsonLimits,
+): Steps<Checked<Schema>> {
+  const json = yield* parseJsonInSteps(body, limits);
+  if (json instanceof Problem) return json;
+  yield;
+  const parsed = schema.safeParse(json.value, { reportInput: true });
+  yield;
+  if (parsed.success) return parsed;
+  const [issue] = parsed.error.issues;
+  return invalidJson(
+    issue === undefined ? 'the body does not match the schema in /docs' : describeIssue(issue),
+  );
 }
 
 function unsupported(contentType: string | undefined): Problem {

@@ -8,10 +8,12 @@
  * reads the text token by token, and says what it is.
  */
 import { isUtf8 } from 'node:buffer';
+import type { Steps } from '../../api/turns.ts';
+import { runToEnd } from '../../kv/pausable.ts';
 import { Problem } from '../problem.ts';
 import { quoteName } from './quoting.ts';
 
-interface JsonLimits {
+export interface JsonLimits {
   readonly jsonDepth: number;
   readonly jsonMembers: number;
 }
@@ -25,19 +27,27 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 /** UTF-8 has no surrogates, so they can only come from such an escape. */
 const SURROGATE_ESCAPE = /\\u[dD][89a-fA-F]/;
 
+type Parsed = { readonly value: unknown } | Problem;
+
 /** `value` is what JSON.parse returns. In particular, `__proto__` is a member like any other. */
-export function parseJson(
-  bytes: Uint8Array,
-  limits: JsonLimits,
-): { readonly value: unknown } | Problem {
+export function parseJson(bytes: Uint8Array, limits: JsonLimits): Parsed {
+  return runToEnd(parseJsonInSteps(bytes, limits));
+}
+
+/** Each step goes through the text once. */
+export function* parseJsonInSteps(bytes: Uint8Array, limits: JsonLimits): Steps<Parsed> {
   if (!isUtf8(bytes)) return refusal('the body is not UTF-8');
   if (bytes.length === 0) return refusal('the body is empty: send JSON');
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8');
+  yield;
   const names = countNames(text, limits);
+  yield;
   const value = names === undefined ? undefined : parsed(text);
+  yield;
   const isStrict =
     value !== undefined && countMembers(value) === names && !SURROGATE_ESCAPE.test(text);
   if (isStrict) return { value };
+  yield;
   try {
     new JsonChecker(text, limits).check();
   } catch (error) {
@@ -45,6 +55,7 @@ export function parseJson(
       return refusal(`the body is not valid JSON: ${error.message}`);
     throw error;
   }
+  yield;
   return { value: value ?? JSON.parse(text) };
 }
 
@@ -56,6 +67,9 @@ const OPEN_BRACKET = 0x5b;
 const CLOSE_BRACKET = 0x5d;
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
+/** The pattern is much faster on a long run, but slower on a short one, so it is only tried at times. */
+const RUN = /[^",:[\]{}]+/y;
+const RUN_CHARS = 256;
 
 /**
  * The number of members in all objects, counted before anything is made of the text. `undefined` if
@@ -79,10 +93,19 @@ function countNames(text: string, { jsonDepth, jsonMembers }: JsonLimits): numbe
       depth += 1;
     } else if (code === CLOSE_BRACE || code === CLOSE_BRACKET) {
       depth -= 1;
+    } else if (at % RUN_CHARS === 0) {
+      at = endOfRun(text, at);
     }
-    if (depth > jsonDepth || parts > jsonMembers) return undefined;
+    if (depth < 0 || depth > jsonDepth || Math.max(names, parts) > jsonMembers) return undefined;
   }
   return names;
+}
+
+/** The last of the spaces, digits or letters that start at `from`. */
+function endOfRun(text: string, from: number): number {
+  RUN.lastIndex = from;
+  RUN.test(text);
+  return RUN.lastIndex - 1;
 }
 
 /** Where the string that starts at `from` has its last quote, or the end of the text. */

@@ -231,7 +231,7 @@ export function serveOpenApi(exchange: HttpExchange): void {
   if (refusesQueryOrBody(exchange, OPENAPI)) return;
   exchange.allowCaching();
   const { pages, replica } = exchange.context;
-  exchange.answerJson(200, replica.store.revision, pages.openApi);
+  withPages(exchange, () => exchange.answerJson(200, replica.store.revision, pages.openApi));
 }
 
 export function serveDocs(exchange: HttpExchange): void {
@@ -246,7 +246,12 @@ export function serveDocs(exchange: HttpExchange): void {
     'X-Content-Type-Options',
     'nosniff',
   ];
-  exchange.answer(200, replica.store.revision, fields, pages.docs);
+  withPages(exchange, () => exchange.answer(200, replica.store.revision, fields, pages.docs));
+}
+
+function withPages({ context: { capacity, pages } }: HttpExchange, answer: () => void): void {
+  if (pages.preparation === undefined) answer();
+  else capacity.turns.run(pages.preparation, answer);
 }
 
 function refusesQueryOrBody(
