@@ -131,7 +131,7 @@ class ChangeReader {
     const last = listed.at(-1)?.revision ?? 0;
     const after = Math.max(last, this.#query.after);
     const above = changesOf(this.#at.layers, after);
-    return this.#within(listed.concat(above));
+    return this.#within([...listed, ...above]);
   }
 
   #within(changes: readonly Change[]): readonly Change[] {

@@ -225,6 +225,7 @@ test('a renewed token keeps its name and rules, but the old text ends', async ()
 });
 
 test('a token that loses all rules while its body arrives takes no slot', async () => {
+  await turnOn(http.replica);
   const body = '{"then":[]}';
   const socket = await openSocket(http.port);
   socket.write(
