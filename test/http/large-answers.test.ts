@@ -5,7 +5,7 @@ import type { HttpLimits } from '../../src/http/limits.ts';
 import { addToken } from './access/tokens.ts';
 import { type HttpFixture, startHttp, until } from './http-fixture.ts';
 
-const VALUE = '\u0001ü'.repeat(20_000);
+const VALUE = '\u0001😀'.repeat(25_000);
 const PAGE = z.looseObject({ next: z.string().nullish() });
 
 async function start(limits: Partial<HttpLimits>): Promise<HttpFixture> {
@@ -47,6 +47,14 @@ test('answers that are larger than the budget together all reach clients that re
   ]);
   expect(await ask(http, 'DELETE', '/v1/kv?start=a&prev')).toMatchObject({ prev: items });
   await until(() => http.server.shared.capacity.memory.bytes === 0);
+});
+
+test('a long value that is not UTF-8 comes back whole as `prev`', async () => {
+  const http = await start({});
+  const body = Buffer.alloc(200_000, Uint8Array.of(255, 1, 2, 3, 4));
+  await fetch(`${http.url}/v1/kv/a`, { method: 'PUT', body });
+  const prev = { value: body.toString('base64'), encoding: 'base64' };
+  expect(await ask(http, 'PUT', '/v1/kv/a?prev', '')).toMatchObject({ prev });
 });
 
 test('watches that are behind a large revision take turns with the memory, and miss nothing', async () => {

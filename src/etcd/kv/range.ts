@@ -18,25 +18,21 @@ export interface RangeTools {
 }
 
 interface Found {
-  readonly entries: readonly Selected[];
+  readonly kvs: readonly Sent<'KeyValue'>[];
   readonly count: number;
   readonly more: boolean;
 }
 
-const NOTHING: Found = { entries: [], count: 0, more: false };
+const NOTHING: Found = { kvs: [], count: 0, more: false };
 
 export function* readRange(query: RangeQuery, tools: RangeTools): Work<Sent<'RangeResponse'>> {
-  const { count, entries, more } = yield* find(
-    query,
-    yield* tools.reading.revisionFor(query.revision),
-    tools,
-  );
-  const kvs = yield* tools.reading.inTurns(
-    mapInSteps(entries, ({ item, key }) =>
-      keyValueOf(key, query.keysOnly ? withoutValue(item) : item),
-    ),
-  );
+  const revision = yield* tools.reading.revisionFor(query.revision);
+  const { count, kvs, more } = yield* find(query, revision, tools);
   return { header: tools.header, kvs, more: more && query.limit > 0, count };
+}
+
+function sentOf({ item, key }: Selected, keysOnly: boolean): Sent<'KeyValue'> {
+  return keyValueOf(key, keysOnly ? withoutValue(item) : item);
 }
 
 function* find(query: RangeQuery, revision: number, tools: RangeTools): Work<Found> {
@@ -55,7 +51,8 @@ function* find(query: RangeQuery, revision: number, tools: RangeTools): Work<Fou
   yield* tools.reading.checkSize();
   const selection = new ListSelection(limit, wishes);
   selection.add({ key, item });
-  return { entries: selection.entries(), count: 1, more: false };
+  const kvs = selection.entries().map((entry) => sentOf(entry, query.keysOnly));
+  return { kvs, count: 1, more: false };
 }
 
 /** Reads only as many keys as the limit allows, and counts the others. */
@@ -67,25 +64,26 @@ function* readFirst(
   const { counter, reading } = tools;
   const { end } = range;
   const keeps = keysOnly ? 'keys' : 'items';
-  const entries: Selected[] = [];
+  const kvs: Sent<'KeyValue'>[] = [];
+  let last: Selected | undefined;
   let start: Key | undefined = range.start;
-  while (start !== undefined && entries.length < limit) {
-    const query = { start, end, revision, limit: limit - entries.length };
+  while (start !== undefined && kvs.length < limit) {
+    const query = { start, end, revision, limit: limit - kvs.length };
     const page: ItemPage = yield* reading.page(query, keeps);
     reading.add(page.entries, keeps);
     yield* reading.checkSize();
-    for (const entry of page.entries) entries.push(keysOnly ? keyOnly(entry) : entry);
+    for (const entry of page.entries) kvs.push(sentOf(entry, keysOnly));
+    last = page.entries.at(-1) ?? last;
     start = page.next;
   }
-  if (start === undefined) return { entries, count: entries.length, more: false };
+  if (start === undefined) return { kvs, count: kvs.length, more: false };
   const count =
     counter.recall(range, revision) ??
-    entries.length + (yield* countKeys({ start, end }, revision, tools));
-  const last = entries.at(-1);
+    kvs.length + (yield* countKeys({ start, end }, revision, tools));
   // This is where clients begin the next page.
   if (last !== undefined)
-    counter.remember({ start: keyAfter(last.key), end }, revision, count - entries.length);
-  return { entries, count, more: true };
+    counter.remember({ start: keyAfter(last.key), end }, revision, count - kvs.length);
+  return { kvs, count, more: true };
 }
 
 function* countKeys(
@@ -135,7 +133,8 @@ function* select(
     }
     yield* reading.checkSize();
   }
-  return { entries, count, more: passed > limit };
+  const kvs = yield* reading.inTurns(mapInSteps(entries, (entry) => sentOf(entry, keysOnly)));
+  return { kvs, count, more: passed > limit };
 }
 
 function keyOnly({ item, key }: Selected): Selected {

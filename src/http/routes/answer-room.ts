@@ -29,7 +29,7 @@ export function readPageWhenRoom(
   const { capacity, limits } = exchange.context;
   const ended = (then: () => void): void => {
     capacity.endPage();
-    capacity.turns.soon(then);
+    capacity.turns.later(then);
   };
   whenRoom(exchange, { bytes: limits.listBytes, deadlineMs }, () =>
     capacity.beginPage(() => read(ended)),

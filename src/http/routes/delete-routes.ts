@@ -171,8 +171,7 @@ function remove(
     if (answer.type !== 'deleted') throw new Error(`unexpected answer: ${answer.type}`);
     const { deleted, revision, prev } = answer;
     const before = jsonPrevMember(key, prev, exchange.context.ttlOf);
-    const json = `{"deleted":${deleted},"revision":${revision}${before}}`;
-    exchange.answerJson(200, revision, json);
+    answerTexts(exchange, revision, [`{"deleted":${deleted},"revision":${revision}`, before, '}']);
   });
 }
 

@@ -25,7 +25,8 @@ import { parseQuery, READ_PARAMETERS, REVISION } from '../request/query.ts';
 import { parseKey } from '../request/target.ts';
 import { waitForChange } from '../request/waiting.ts';
 import { itemSchema } from '../schemas/keys.ts';
-import { jsonItem } from './item-json.ts';
+import { itemTexts } from './item-json.ts';
+import { answerTexts } from './json-texts.ts';
 import {
   CONSISTENCY_FIELDS,
   OF_CONDITION,
@@ -260,7 +261,7 @@ function answerItem(
   if (!isMet(get.condition, item)) {
     exchange.answerEmpty(304, revision, fields);
   } else if (get.meta) {
-    exchange.answerJson(200, revision, jsonItem(get.key, item, exchange.context.ttlOf), fields);
+    answerTexts(exchange, revision, itemTexts(get.key, item, exchange.context.ttlOf), fields);
   } else {
     answerValue(exchange, revision, fields, item);
   }

@@ -24,8 +24,8 @@ import { CURSOR, LIMIT, parseQuery, READ_PARAMETERS } from '../request/query.ts'
 import { parseKey } from '../request/target.ts';
 import { historyPageSchema } from '../schemas/keys.ts';
 import { readPageWhenRoom } from './answer-room.ts';
-import { jsonItem } from './item-json.ts';
-import { answerTexts, withCommas } from './json-texts.ts';
+import { itemTexts } from './item-json.ts';
+import { answerTexts, type Texts, withCommas } from './json-texts.ts';
 import { CONSISTENCY_FIELDS, OF_KEY, OF_READ, type Operation, READ_FIELDS } from './operation.ts';
 
 export const HISTORY = {
@@ -139,7 +139,7 @@ function answerPage(exchange: HttpExchange, history: HistoryRequest, grant: Gran
   );
 }
 
-function jsonEntry(key: Key, { item, revision }: HistoryEntry, ttl: TtlOf): string {
+function jsonEntry(key: Key, { item, revision }: HistoryEntry, ttl: TtlOf): Texts {
   if (item === undefined) return `{"revision":${revision},"deleted":true}`;
-  return jsonItem(key, item, ttl);
+  return itemTexts(key, item, ttl);
 }

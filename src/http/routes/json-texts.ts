@@ -18,12 +18,13 @@ export function* withCommas<One>(
   }
 }
 
-/** Answers with 200 and the JSON object in `texts`; before it returns, if that is short. */
+/** Answers with the JSON object in `texts`; before it returns, if that is short. */
 export function answerTexts(
   exchange: HttpExchange,
   revision: number,
   texts: Texts,
   fields: readonly string[] = [],
+  status = 200,
 ): void {
   const { capacity, unsent } = exchange.context;
   const pieces: Uint8Array[] = [];
@@ -31,10 +32,11 @@ export function answerTexts(
   let bytes = 0;
   const goOn = (): void => {
     const step = steps.next();
-    if (step.done === true) return exchange.answerJson(200, revision, step.value, fields, pieces);
+    if (step.done === true)
+      return exchange.answerJson(status, revision, step.value, fields, pieces);
     const share = unsent.shareOf(exchange.response);
     // The client has gone, but the request must still end, and a write be audited.
-    if (share.isClosed) return exchange.answerJson(200, revision, '{}');
+    if (share.isClosed) return exchange.answerJson(status, revision, '{}');
     bytes += pieces.at(-1)?.length ?? 0;
     const missingBytes = bytes - share.keptBytes;
     if (missingBytes <= 0 || share.take(missingBytes)) capacity.turns.later(goOn);

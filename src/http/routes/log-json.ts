@@ -22,7 +22,7 @@ import { unreachable } from '../../kv/unreachable.ts';
 import { maySee } from '../access/visible-commands.ts';
 import { jsonBytesMember, jsonKeyMember, jsonOfUtf8 } from '../request/key-encoding.ts';
 import { formatDuration } from '../request/numbers-and-durations.ts';
-import { jsonValueMembers } from './item-json.ts';
+import { jsonValueMembers, valueTexts } from './item-json.ts';
 import { type Texts, withCommas } from './json-texts.ts';
 
 /** `,"ttl":...` or `,"lease":...` of a put, or an empty string. */
@@ -109,12 +109,13 @@ function jsonOperationMembers(operation: Operation): Texts {
   if (isLeaseOperation(operation)) return jsonLeaseOperation(operation);
   switch (operation.type) {
     case 'put':
-      return (
-        `"op":"put",${jsonKeyMember(operation.key)},${jsonValueMembers(operation.value)},` +
-        `"contentType":${JSON.stringify(operation.contentType)}${jsonLifetime(operation.lifetime)}` +
-        jsonCondition(operation.condition) +
-        jsonWantsPrev(operation)
-      );
+      return [
+        `"op":"put",${jsonKeyMember(operation.key)},`,
+        valueTexts(operation.value),
+        `,"contentType":${JSON.stringify(operation.contentType)}${jsonLifetime(operation.lifetime)}`,
+        jsonCondition(operation.condition),
+        jsonWantsPrev(operation),
+      ];
     case 'delete':
       return (
         `"op":"delete",${jsonKeyMember(operation.key)}${jsonCondition(operation.condition)}` +

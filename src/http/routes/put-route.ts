@@ -1,7 +1,6 @@
 /**
  * `PUT /v1/kv/{key}`: puts a value, creates a key, or compares and sets. This is the busiest route.
  */
-import type { PutDone } from '../../kv/answer.ts';
 import type { Key } from '../../kv/key.ts';
 import type { LifetimeWish } from '../../kv/lifetime.ts';
 import type { Condition } from '../../kv/operation.ts';
@@ -12,7 +11,7 @@ import { readBody } from '../request/body.ts';
 import { entityTag, parseCondition } from '../request/conditions.ts';
 import { DEFAULT_CONTENT_TYPE, isMediaType } from '../request/headers.ts';
 import { jsonKeyMember } from '../request/key-encoding.ts';
-import { parseLifetime, type TtlOf } from '../request/lifetime.ts';
+import { parseLifetime } from '../request/lifetime.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { LIFETIME_PARAMETERS, parseQuery, PREV, WRITE_PARAMETERS } from '../request/query.ts';
 import { wrongHeader } from '../request/quoting.ts';
@@ -21,6 +20,7 @@ import { parseWriteOptions, type WriteOptions } from '../request/write.ts';
 import { putAnswerSchema } from '../schemas/keys.ts';
 import { writeWhenRoom } from './answer-room.ts';
 import { jsonPrevMember } from './item-json.ts';
+import { answerTexts } from './json-texts.ts';
 import {
   KEY_WRITE_FIELDS,
   OF_BODY,
@@ -120,17 +120,11 @@ function parseContentType(field: string | undefined, maxBytes: number): string |
 
 function answerPut(exchange: HttpExchange, answer: Done): void {
   if (answer.type !== 'put') throw new Error(`unexpected answer: ${answer.type}`);
-  exchange.answerJson(
-    answer.created ? 201 : 200,
-    answer.revision,
-    jsonPut(answer, exchange.context.ttlOf),
-    ['ETag', entityTag(answer.revision)],
-  );
-}
-
-function jsonPut(answer: PutDone, ttl: TtlOf): string {
-  return (
-    `{${jsonKeyMember(answer.key)},"revision":${answer.revision},"version":${answer.version},` +
-    `"created":${answer.created}${jsonPrevMember(answer.key, answer.prev, ttl)}}`
-  );
+  const { created, key, prev, revision, version } = answer;
+  const status = created ? 201 : 200;
+  const fields = ['ETag', entityTag(revision)];
+  const head = `{${jsonKeyMember(key)},"revision":${revision},"version":${version},"created":${created}`;
+  if (prev === undefined) return exchange.answerJson(status, revision, `${head}}`, fields);
+  const texts = [head, jsonPrevMember(key, prev, exchange.context.ttlOf), '}'];
+  answerTexts(exchange, revision, texts, fields, status);
 }

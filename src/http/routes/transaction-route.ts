@@ -14,7 +14,7 @@ import { parseWriteOptions } from '../request/write.ts';
 import { transactionAnswerSchema } from '../schemas/keys.ts';
 import { type TransactionJson, transactionSchema } from '../schemas/transaction.ts';
 import { writeWhenRoom } from './answer-room.ts';
-import { jsonItem, jsonListed, jsonPrevMember } from './item-json.ts';
+import { itemTexts, jsonListed, jsonPrevMember } from './item-json.ts';
 import { answerTexts, type Texts, withCommas } from './json-texts.ts';
 import { JSON_TYPE, OF_JSON, OF_WRITE, type Operation, WRITE_FIELDS } from './operation.ts';
 
@@ -107,10 +107,12 @@ function jsonResult(action: Action | undefined, result: ActionResult, moment: Mo
   const { revision, ttl } = moment;
   switch (result.type) {
     case 'put':
-      return (
-        `{${jsonKeyMember(result.key)},"revision":${revision},"version":${result.version},` +
-        `"created":${result.created}${jsonPrevMember(result.key, result.prev, ttl)}}`
-      );
+      return [
+        `{${jsonKeyMember(result.key)},"revision":${revision},"version":${result.version},`,
+        `"created":${result.created}`,
+        jsonPrevMember(result.key, result.prev, ttl),
+        '}',
+      ];
     case 'incremented':
       return (
         `{${jsonKeyMember(result.key)},"value":${result.number},"revision":${revision},` +
@@ -126,7 +128,7 @@ function jsonResult(action: Action | undefined, result: ActionResult, moment: Mo
         '}',
       ];
     case 'got':
-      return result.item === null ? 'null' : jsonItem(result.key, result.item, ttl);
+      return result.item === null ? 'null' : itemTexts(result.key, result.item, ttl);
     case 'listed': {
       const count = result.count === undefined ? '' : `,"count":${result.count}`;
       return ['{"items":', jsonListed(result.items, ttl), `,"more":${result.more}${count}}`];

@@ -6,7 +6,7 @@ import type { WatchResult } from '../../host/watches/watches.ts';
 import { jsonKeyMember } from '../request/key-encoding.ts';
 import type { TtlOf } from '../request/lifetime.ts';
 import { eventText, type StreamFormat } from './event-stream.ts';
-import { jsonItem, jsonPrevMember } from './item-json.ts';
+import { jsonItem } from './item-json.ts';
 
 export type Change = Extract<WatchResult, { type: 'changes' }>['changes'][number];
 
@@ -75,7 +75,9 @@ export class WatchEventTexts {
 function jsonOf(change: Change, withPrev: boolean, ttl: TtlOf): string {
   const { before, item, key, revision } = change;
   const event = eventOf(change);
-  const prev = withPrev ? jsonPrevMember(key, before ?? null, ttl) : '';
+  const prev = withPrev
+    ? `,"prev":${before === undefined ? 'null' : jsonItem(key, before, ttl)}`
+    : '';
   if (item === undefined) {
     return `{"event":"${event}","revision":${revision},${jsonKeyMember(key)}${prev}}`;
   }
