@@ -94,6 +94,8 @@ type Pause = 'command' | number | Reading;
 
 /** To decode and check a transaction of more than this size may use up a turn. */
 const LONG_BYTES = 64 * 1024;
+/** A change of one token goes through all. With more than these, each gets a turn of its own. */
+const MANY_TOKENS = 256;
 
 /** What the commands of one slot have changed so far. */
 class SlotWork {
@@ -340,6 +342,7 @@ export class Applier {
     else work.note(deferred);
     if (isAccessOperation(command.operation) && writes.length > 0) {
       work.access = accessAfter(work.access, writes);
+      if (work.access.tokens.size > MANY_TOKENS) yield Infinity;
     }
     if (answer.type === 'compacted') work.isCompaction = true;
     work.answers.push({ id: command.id, answer });

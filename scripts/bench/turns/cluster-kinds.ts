@@ -90,10 +90,10 @@ export const CLUSTER_KINDS: readonly Kind[] = [
     expectAt(await client.ask('Authenticate', { name: 'admin', password: token }), 'token', token);
     expectAt(await client.ask('AuthStatus', {}), 'enabled', true);
   }),
-  v1Row('list 4,096 tokens', ['GET /v1/access'], TOKENS, ALL_TOKENS, async (v1) => {
+  v1Row('list many tokens', ['GET /v1/access'], TOKENS, ALL_TOKENS, async (v1) => {
     expectAt(await v1.json('GET /v1/access'), 'tokens.0.rules.length', 0);
   }),
-  v1Row('change one of 4,096 tokens', TOKEN_CHANGES, TOKENS, ALL_TOKENS, async (v1) => {
+  v1Row('change one of many tokens', TOKEN_CHANGES, TOKENS, ALL_TOKENS, async (v1) => {
     await v1.json('PUT /v1/access/tokens/t-0', { body: { rules: RULES, ratePerSecond: 1 } });
     await v1.json('POST /v1/access/tokens/t-0/renew');
     await v1.json('DELETE /v1/access/tokens/t-0');

@@ -94,9 +94,9 @@ export const TOKENS: Data = {
 };
 
 export const ALL_TOKENS: Data = {
-  what: 'create 4,096 tokens with 100 rules each, 16 at a time',
-  make: ({ v1 }) =>
-    many(MAX_TOKENS - 2, 16, (n) =>
+  what: 'create many tokens with 100 rules each, 16 at a time',
+  make: ({ keys, v1 }) =>
+    many(Math.min(MAX_TOKENS - 2, keys / 10), 16, (n) =>
       v1.json('POST /v1/access/tokens', { body: { name: `t-${n}`, rules: RULES } }),
     ),
 };

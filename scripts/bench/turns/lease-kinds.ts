@@ -12,7 +12,7 @@ import { etcdRows, type Kind, many, v1Row } from './site.ts';
 import { at, expectAt, expectThat, linesOf, textAt } from './turn-clients.ts';
 
 const ID = HELD_LEASE;
-const WAITERS = 256;
+const WAITERS = 100;
 const V1_LOCK = [
   'POST /v1/locks/{name}',
   'GET /v1/locks/{name}',
@@ -86,7 +86,7 @@ export const LEASE_KINDS: readonly Kind[] = [
     const listed = Number(at(await client.ask('LeaseLeases', {}), 'leases.length'));
     expectThat(listed >= keys / 10, true, 'all leases');
   }),
-  v1Row('256 clients take one lock in turn', V1_LOCK, (v1) =>
+  v1Row('100 clients take one lock in turn', V1_LOCK, (v1) =>
     many(WAITERS, WAITERS, async () => {
       const fence = textAt(
         await v1.json('POST /v1/locks/lock', { body: { ttl: '60s', wait: '60s' } }),
@@ -98,7 +98,7 @@ export const LEASE_KINDS: readonly Kind[] = [
       await v1.json('DELETE /v1/locks/lock', { headers });
     }),
   ),
-  ...etcdRows('256 clients take one lock in turn', ['LeaseGrant', 'Lock', 'Unlock'], (client) =>
+  ...etcdRows('100 clients take one lock in turn', ['LeaseGrant', 'Lock', 'Unlock'], (client) =>
     many(WAITERS, WAITERS, async () => {
       const lease = Number(at(await client.ask('LeaseGrant', { TTL: 3600 }), 'ID'));
       const held = await client.ask('Lock', { name: Buffer.from('lock'), lease });

@@ -21,7 +21,7 @@ export interface CountLimits {
   /** The records of the database that one step reads. */
   readonly stepRecords: number;
   readonly journalBytes: number;
-  /** To follow a slot that creates or deletes more keys would hold the event loop. */
+  /** To follow a slot with more changes would hold the event loop. */
   readonly slotKeys: number;
 }
 
@@ -95,18 +95,21 @@ export class KeyCounts {
   }
 
   #onChanges(changes: readonly Change[]): void {
-    const counted = changes.filter(isCounted);
-    if (counted.length > this.#limits.slotKeys) return this.#forget(counted);
-    for (const change of counted) this.#note(change);
+    if (changes.length > this.#limits.slotKeys) return this.#forget(changes);
+    for (const change of changes) if (isCounted(change)) this.#note(change);
   }
 
   /** The stretches that the changes touch become one, which `tidy` counts again. */
   #forget(changes: readonly Change[]): void {
-    let [first, last] = [END_OF_KEYS, ''];
-    for (const { key } of changes) {
-      if (key > last) last = key;
-      if (key < first) first = key;
+    let first = END_OF_KEYS;
+    let last = '';
+    for (const change of changes) {
+      if (!isCounted(change)) continue;
+      if (change.key > last) last = change.key;
+      else if (change.key < first) first = change.key;
+      if (first === END_OF_KEYS) first = last;
     }
+    if (last === '') return;
     const at = this.#indexOf(first);
     const whole = { start: this.#startOf(at), count: Infinity };
     this.#stretches = this.#stretches.toSpliced(at, this.#indexOf(last) + 1 - at, whole);

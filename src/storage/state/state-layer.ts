@@ -152,6 +152,7 @@ export class StateLayer {
 
   /** Ascending by revision. */
   changesAfter(revision: number): readonly Change[] {
+    if ((this.changes[0]?.revision ?? 0) > revision) return this.changes.slice();
     const last = this.changes.findLastIndex((change) => change.revision <= revision);
     return this.changes.slice(last + 1);
   }

@@ -12,7 +12,7 @@
  */
 import type { Write } from '../../kv/apply-context.ts';
 import { type DeferredWrites, NO_DEFERRED_WRITES } from '../../kv/deferred-writes.ts';
-import { encodeItem, type Item, unreadItem } from '../../kv/item.ts';
+import { encodeItem, type Item, unreadItem, valueLength } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import { type Pausable, runToEnd } from '../../kv/pausable.ts';
 import { compactedRevisionIn, COMPACTION_KEY } from '../../kv/revisions.ts';
@@ -301,9 +301,9 @@ export class StateStore extends StateReader {
     const all: Held[] = [];
     let bytes = 0;
     for (const { writes } of revisions) {
-      for (const { key } of writes) {
+      for (const { item, key } of writes) {
         const held = this.#held(key);
-        bytes += held.whole?.length ?? 0;
+        bytes += (held.whole?.length ?? 0) + valueLength(item);
         if (bytes > TURN_BYTES) return undefined;
         all.push(held);
       }
