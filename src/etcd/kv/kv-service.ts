@@ -120,7 +120,7 @@ function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>, counter: RangeCoun
   if (countRanges(operation) > MAX_TRANSACTION_RANGES) return call.fail(FAILURES.tooLarge);
   if (parts > PARTS_AT_ONCE) yield;
   if (call.isOver) return undefined;
-  write(call, operation, (answer) => {
+  return write(call, operation, (answer) => {
     assert(answer.type === 'transaction', 'a transaction with both branches is done');
     const { revision, succeeded } = answer;
     call.port.capacity.turns.run(responsesOf(plan, answer), (responses) =>
