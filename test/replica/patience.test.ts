@@ -214,6 +214,7 @@ describe.each([150, 400])('links of %i ms each way', (oneWayMs) => {
       return status?.ready === true && status.epoch > 1;
     };
     world.until(isBack, 'readmission', 60_000);
+    expect(world.host(suspect).replica?.suspicion).toBeUndefined();
   });
 
   test('a cluster whose links become so long settles again', () => {
