@@ -115,7 +115,7 @@ test.each([
     world.work(Infinity);
     expect([open, errors.filter((error) => error !== 0)]).toEqual([0, []]);
   });
-  fc.assert(property, { numRuns: 60 });
+  fc.assert(property, { numRuns: 150 });
   expect(seen.exact).toBeGreaterThan(150);
   expect(seen.unknown > 0).toBe(Object.keys(lower).length > 0);
 });
