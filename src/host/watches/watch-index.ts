@@ -112,13 +112,15 @@ export class WatchIndex<Watch extends Indexed> {
     return concerned;
   }
 
-  *#watching(key: Key): Generator<ReadonlySet<Watch>> {
-    const watches = this.#byKey.get(key);
-    if (watches !== undefined) yield watches;
+  /** Runs for each of up to 100,000 changes, so it is not a generator. */
+  #watching(key: Key): readonly ReadonlySet<Watch>[] {
+    const watches = this.#byKey.size === 0 ? undefined : this.#byKey.get(key);
+    const found = watches === undefined ? [] : [watches];
     for (const length of this.#lengths.keys()) {
       const those = length <= key.length ? this.#byPrefix.get(key.slice(0, length)) : undefined;
-      if (those !== undefined) yield those;
+      if (those !== undefined) found.push(those);
     }
+    return found;
   }
 }
 

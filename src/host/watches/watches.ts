@@ -59,6 +59,8 @@ export interface WatchesOptions {
 /** The limits of one read. It always includes all changes of its last revision. */
 const CHANGES = 256;
 const CHANGED_BYTES = 1024 * 1024;
+/** To find the watches for more changes than these uses up a turn. */
+const MANY_CHANGES = 10_000;
 const NO_CHANGES: WatchResult = { type: 'changes', changes: [] };
 const EVERYTHING: KeyRange = rangeOfPrefix('');
 /** No history reaches back so far. A store answers at once, and says where its own begins. */
@@ -243,6 +245,7 @@ export class Watches {
     const concerned = this.#waiting.take(changes.changes);
     for (const { watches } of concerned) for (const watch of watches) watch.hasSeen(this.#upTo);
     this.#upTo = changes.upTo;
+    if (changes.changes.length > MANY_CHANGES) yield Infinity;
     for (const { watches, changes: theirs } of concerned) {
       const bytes = bytesOf(theirs);
       for (const watch of watches) {

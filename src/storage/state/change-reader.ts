@@ -131,6 +131,7 @@ class ChangeReader {
     const last = listed.at(-1)?.revision ?? 0;
     const after = Math.max(last, this.#query.after);
     const above = changesOf(this.#at.layers, after);
+    if (listed.length === 0) return this.#within(above);
     return this.#within([...listed, ...above]);
   }
 
