@@ -227,7 +227,7 @@ export const LEADERSHIP: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/campaign.ts',
-        find: 'withBackoff(core.election, 2 * core.limits.leaderTimeoutTicks)',
+        find: 'withBackoff(core.election, 2 * core.limits.leaderTimeoutTicks) + core.extraTicks',
         replace: '2 * core.limits.leaderTimeoutTicks',
       },
     ],
