@@ -34,8 +34,10 @@ export function handOver(options: HandOverOptions, done: () => void): () => void
   let isWaiting = false;
   const isOver = (): boolean => {
     const { core, peers } = replica;
-    if (replica.isStopped || core.role.name !== 'leader' || clock.nowMs() >= untilMs) return true;
+    if (replica.isStopped || clock.nowMs() >= untilMs) return true;
+    // Also while the successor campaigns: closing would take the processor and the disk from it.
     if (isWaiting) return false;
+    if (core.role.name !== 'leader') return true;
     const to = bestSuccessor(core, peers, ({ id }) => !asked.has(id));
     if (to === undefined) return true;
     asked.add(to);
