@@ -1,9 +1,9 @@
 /**
- * Requests that release 1af4307 refused, and that now have a meaning. Its OpenAPI document cannot
- * show this. A client that relied on one of these refusals has to change.
+ * Requests that a release answered in another way. Its OpenAPI document cannot show this. A client
+ * that relied on one of these responses has to change.
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { FIRST_LEVEL, NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
 import { bytes, servePort } from '../etcd/served-port.ts';
 import { type HttpFixture, startHttp } from '../http/http-fixture.ts';
@@ -59,4 +59,23 @@ test('etcd port: a token without a right to any key could use a range without ke
 test('etcd port: a call that needs no token could have 1.5 MiB', async () => {
   const { ask } = await servePort({ isGuarded: true });
   await expect(ask('Authenticate', { password: 'x'.repeat(20_000) })).rejects.toThrow('too large');
+});
+
+test('a replica without a leader refused at once, and now does so only if the client prefers it', async () => {
+  const write = vi.spyOn(http.replica, 'write');
+  for (const fields of [{}, { Prefer: 'wait=1, require-leader' }]) {
+    const calls = new JsonCalls(http, fields);
+    await calls.put(['a', '1']);
+    await calls.get('/v1/kv/a?meta');
+  }
+  const reads = http.replica.readOptions.slice(-2);
+  expect(write.mock.calls.map(([, options]) => options.requiresLeader)).toEqual([false, true]);
+  expect(reads.map((options) => options.requiresLeader)).toEqual([false, true]);
+  write.mockRestore();
+});
+
+test('a write whose own replica stopped was a `leader_lost` or `stepped_down`', async () => {
+  http.replica.plannedWrites.push({ type: 'unknown', reason: 'interrupted' });
+  const response = await new JsonCalls(http).ask('DELETE', '/v1/kv/a');
+  expect(response).toMatchObject({ status: 504, code: 'interrupted', outcome: 'unknown' });
 });

@@ -258,7 +258,12 @@ function readPut(reader: ByteReader, options: number): PutAction {
   const contentType = reader.readString(MAX_CONTENT_TYPE_BYTES, USUAL_CONTENT_TYPES);
   const lifetime = reader.readFlag() ? readWish(reader) : undefined;
   const value = readBytes(reader);
-  const put: { -readonly [Name in keyof PutAction]: PutAction[Name] } = { type: 'put', key, contentType, value };
+  const put: { -readonly [Name in keyof PutAction]: PutAction[Name] } = {
+    type: 'put',
+    key,
+    contentType,
+    value,
+  };
   if (lifetime !== undefined) put.lifetime = lifetime;
   if (hasBit(options, 0)) put.prev = true;
   if (hasBit(options, 1)) put.keepValue = true;

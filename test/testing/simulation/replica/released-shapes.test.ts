@@ -22,6 +22,9 @@ function acceptOf(command: Accept['command']): Accept {
   return { type: 'accept', epoch: 1, ballot, slot: 1, command, chosenUpTo: 0 };
 }
 
+const readMeta = (record: object) => (): void =>
+  new ReleasedReader('0.3.0').meta(sealRecord(META_KEY, Buffer.from(JSON.stringify(record))));
+
 describe('a replica of version 0.1.0', () => {
   test('knows the messages that it was released with', () => {
     const fresh = { nonce: 1, ageMs: 2 };
@@ -79,9 +82,7 @@ describe('a replica of version 0.3.0', () => {
 
   test('never finds a further member in the meta record of a state', () => {
     const meta = { clusterId: 'a', replicaId: 1, incarnation: 'b', ...EMPTY_META };
-    const read = (record: object) => (): void =>
-      new ReleasedReader('0.3.0').meta(sealRecord(META_KEY, Buffer.from(JSON.stringify(record))));
-    expect(read(meta)).not.toThrow();
-    expect(read({ ...meta, later: 1 })).toThrow(/^I27: .*"meta" with .*later/);
+    expect(readMeta(meta)).not.toThrow();
+    expect(readMeta({ ...meta, later: 1 })).toThrow(/^I27: .*"meta" with .*later/);
   });
 });
