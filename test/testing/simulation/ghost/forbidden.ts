@@ -43,13 +43,14 @@ export function promiseOf(ballot = FIRST, more: Partial<PromiseMessage> = {}): P
 
 let commands = 0;
 
-/** A batch for one slot. Every command has its own id. */
+/** A batch for one slot. Every command has its own id, and no `NOOP` makes it void. */
 export function batchOf(...operations: readonly Operation[]): Command {
   const bytes = encodeBatch(
     operations.map((operation) => {
       commands += 1;
       return encodeCommand({ id: commands.toString(16).padStart(32, '0'), operation });
     }),
+    ballotOf(1_000, 1),
   );
   return { type: 'batch', timeMs: 0, bytes };
 }
