@@ -230,13 +230,13 @@ export class Host implements ReplicaApi, NetworkHandlers {
     else done({ type: 'refused', reason: 'notReady' });
   }
 
-  #timed<Outcome>(done: (outcome: Outcome) => void): (outcome: Outcome) => void {
+  #timed<Result extends unknown[]>(done: (...result: Result) => void): (...result: Result) => void {
     const { clock, meter } = this.#options;
     if (meter === undefined) return done;
     const sinceMs = clock.nowMs();
-    return (outcome) => {
+    return (...result) => {
       meter.waited(sinceMs);
-      done(outcome);
+      done(...result);
     };
   }
 
