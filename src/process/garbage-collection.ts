@@ -16,10 +16,10 @@ export function tuneGarbageCollection(): void {
 /**
  * Few young objects survive, so collecting them is too little work to share with other threads. The
  * main thread would wait for helpers that have no free core, or that spin while they wait for work.
+ * Buffers are still freed by another thread: after a large range, that takes longer than a turn may.
  */
 function collectYoungObjectsAlone(): void {
   setFlagsFromString('--no-parallel-scavenge');
-  setFlagsFromString('--no-concurrent-array-buffer-sweeping');
 }
 
 /**
