@@ -84,7 +84,7 @@ export function reportText(report: Report): string {
   if (report.port !== undefined) parts.push(portText(report.port));
   if (report.paging !== undefined) parts.push(pagingText(report.paging));
   if (report.comparisons !== undefined) parts.push(comparisonText(report.comparisons));
-  else parts.push(targetsTable(report));
+  else if (parts.length === 1 || isAnyMeasured(report)) parts.push(targetsTable(report));
   return parts.join('\n\n');
 }
 
@@ -300,6 +300,10 @@ function manyKeysTable(many: ManyKeys): string {
     ]),
   ];
   return table(['many keys, Synod alone', 'few', 'many'], rows);
+}
+
+function isAnyMeasured(report: Report): boolean {
+  return judge(report).some(({ measured }) => measured !== undefined);
 }
 
 function targetsTable(report: Report): string {
