@@ -57,6 +57,11 @@ export const OMISSIONS: readonly Omission[] = [
     reason:
       'the simulator neither changes a mark behind the log nor runs `recover`; unit tests plant both',
   },
+  {
+    ids: 'O203, stamps are compared by ballot alone; O205, the refusal of an earlier attempt counts',
+    reason:
+      'the same replica must lead twice while one write waits, or an epoch begin with a lower ballot, which is rare; unit tests plant both',
+  },
   { ids: 'M89', reason: 'it is the same bug as M107' },
   {
     ids: 'M93',

@@ -127,7 +127,7 @@ export const BALLOTS: readonly Mutant[] = [
 /** For each open slot, the reported`,
       },
     ],
-    hints: [90],
+    hints: [30],
   },
   {
     id: 'M06b',

@@ -28,7 +28,7 @@ export const DISKS: readonly Mutant[] = [
         replace: "answer({ type: 'notApplied', reason: 'diskFull' });",
       },
     ],
-    hints: [190],
+    hints: [21],
   },
   {
     id: 'O124',

@@ -161,7 +161,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: 'return origin === 0;',
       },
     ],
-    hints: [10],
+    hints: [8],
   },
   {
     id: 'M109',

@@ -80,7 +80,7 @@ export const LOG: readonly Mutant[] = [
     else proposeCommand(turn, role, command);`,
       },
     ],
-    hints: [166],
+    hints: [69],
   },
   {
     id: 'M31b',

@@ -58,7 +58,7 @@ export const QUORUMS: readonly Mutant[] = [
   }`,
       },
     ],
-    hints: [26],
+    hints: [3],
   },
   {
     id: 'M21b',

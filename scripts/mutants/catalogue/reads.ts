@@ -32,7 +32,7 @@ export const READS: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [86],
+    hints: [30],
   },
   {
     id: 'M51a',

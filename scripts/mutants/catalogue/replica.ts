@@ -48,7 +48,7 @@ export const REPLICA: readonly Mutant[] = [
       if (sent?.to !== to || sent.stamp !== undefined) continue;`,
       },
     ],
-    hints: [1],
+    hints: [3],
   },
   {
     id: 'O23',
@@ -62,7 +62,7 @@ export const REPLICA: readonly Mutant[] = [
         replace: 'if (this.#filter.refusalOf(id) !== undefined) {',
       },
     ],
-    hints: [21],
+    hints: [3],
   },
   {
     id: 'O24',
@@ -76,7 +76,7 @@ export const REPLICA: readonly Mutant[] = [
         replace: "if (role.name !== 'leader') return;",
       },
     ],
-    hints: [29],
+    hints: [314],
   },
   {
     id: 'O25',
@@ -94,7 +94,7 @@ export const REPLICA: readonly Mutant[] = [
     }`,
       },
     ],
-    hints: [10],
+    hints: [3],
   },
   {
     id: 'O26',

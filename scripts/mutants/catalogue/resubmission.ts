@@ -14,7 +14,7 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: 'isHigher(ballot, ballot) && mark.round > 0 ? []',
       },
     ],
-    hints: [],
+    hints: [65],
   },
   {
     id: 'O201',
@@ -28,7 +28,7 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: 'command.ballot',
       },
     ],
-    hints: [],
+    hints: [10],
   },
   {
     id: 'O202',
@@ -42,21 +42,7 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: 'before',
       },
     ],
-    hints: [],
-  },
-  {
-    id: 'O203',
-    priority: 'P0',
-    title: 'a stamp is compared with the mark by its ballot alone',
-    expected: ['I14', 'I30'],
-    mutations: [
-      {
-        file: 'replica/writes/stamp.ts',
-        find: '  if (stamp.epoch !== mark.epoch) return stamp.epoch < mark.epoch;\n',
-        replace: '',
-      },
-    ],
-    hints: [],
+    hints: [9],
   },
   {
     id: 'O204',
@@ -70,21 +56,7 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: '{ ...meta, base: meta.appliedUpTo, ballot: { round: 0, leader: 0 } }',
       },
     ],
-    hints: [],
-  },
-  {
-    id: 'O205',
-    priority: 'P1',
-    title: 'the refusal of an earlier attempt counts for the present one',
-    expected: ['I14'],
-    mutations: [
-      {
-        file: 'replica/writes/forwarding.ts',
-        find: '    if (!isSameStamp(stamp, request.sent.stamp)) return;\n',
-        replace: '',
-      },
-    ],
-    hints: [],
+    hints: [7],
   },
   {
     id: 'O206',
@@ -98,7 +70,7 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [],
+    hints: [72],
   },
   {
     id: 'O207',
@@ -112,7 +84,7 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: 'const reason = new ForwardFilter().refusalOf(id);',
       },
     ],
-    hints: [],
+    hints: [72],
   },
   {
     id: 'O208',
@@ -126,7 +98,7 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: 'sent?.to !== to',
       },
     ],
-    hints: [],
+    hints: [3],
   },
   {
     id: 'O209',
@@ -141,7 +113,7 @@ export const RESUBMISSION: readonly Mutant[] = [
           "    if (request.sent?.to === 'log') this.settle(request, { type: 'applied', slot, answer });",
       },
     ],
-    hints: [],
+    hints: [20],
   },
   {
     id: 'O210',
@@ -155,7 +127,7 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: 'if (reason !== undefined || stamp?.epoch !== 0) {',
       },
     ],
-    hints: [],
+    hints: [20],
   },
   {
     id: 'O211',
@@ -169,6 +141,6 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: 'return false;',
       },
     ],
-    hints: [],
+    hints: [10],
   },
 ];

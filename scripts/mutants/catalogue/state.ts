@@ -26,7 +26,7 @@ ${FLUSH.replace('writes,', 'position,')}
     });`,
       },
     ],
-    hints: [24],
+    hints: [13],
   },
   {
     id: 'M67b',
@@ -61,7 +61,7 @@ ${FLUSH.replace('writes,', 'items,')}
   if (isIdle) acceptor.promised = { round: 0, leader: 0 };`,
       },
     ],
-    hints: [24],
+    hints: [13],
   },
   {
     id: 'M75a',
