@@ -216,14 +216,19 @@ export class Replica {
     const isAllowed = level === 'local' && reason !== 'closing' && reason !== 'removed';
     if (reason !== undefined && !isAllowed) return done({ type: 'refused', reason });
     const deadlineAtMs = this.#options.clock.nowMs() + options.deadlineMs;
-    const request = { minRevision, deadlineAtMs, requiresLeader };
     if (level === 'local') {
       const settle = this.peers.withStaleness(this.#loop, done);
-      return this.#reads.addLocal({ ...request, level, settle });
+      return this.#reads.addLocal({ level, minRevision, deadlineAtMs, requiresLeader, settle });
     }
     const grant = level === 'lease' ? this.readLease.grant(minRevision) : undefined;
     if (grant !== undefined) return done(grant);
-    this.#reads.add({ ...request, level: 'linearizable', settle: done });
+    this.#reads.add({
+      level: 'linearizable',
+      minRevision,
+      deadlineAtMs,
+      requiresLeader,
+      settle: done,
+    });
     this.#loop.wake();
   }
 
