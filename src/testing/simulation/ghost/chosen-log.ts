@@ -215,8 +215,6 @@ export class ChosenLog {
     }
     if (ballot === undefined || rankOf(ballot) >= rankOf(this.#ballot)) return false;
     this.#probes.reached('voidBatch');
-    const ids = decodeBatch(bytes).map((command) => decodeCommand(command).id);
-    if (ids.some((id) => this.#slotOf.has(id))) this.#probes.reached('voidAfterApplied');
     return true;
   }
 

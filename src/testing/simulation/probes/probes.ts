@@ -159,7 +159,6 @@ export const PROBES = {
   deadlineBeforeProposal: 'a deadline passed before the command left its replica',
   deadlineUnknown: 'a deadline passed after the command had left its replica',
   voidBatch: 'a batch was void, because a later leader had announced itself before it',
-  voidAfterApplied: 'a void batch held a write that a later attempt had applied already',
   lowerNoop: "an inherited NOOP followed a later leader's",
   lowerBallotInEpoch: 'an epoch began with a lower ballot than the one before had reached',
   unknownInterrupted: 'the outcome of a command is unknown because its replica stopped',
