@@ -68,7 +68,7 @@ export function stepAcceptor(acceptor: Acceptor, input: AcceptorInput): readonly
   }
 }
 
-/** 1a -> 1b (PMS 2.2, phase 1 b). Promises, and reports the last accepted proposal. */
+/** 1a -> 1b (PMS 2.2, phase 1 b). Promises, and reports the vote with the highest ballot. */
 function onPrepare(acceptor: Acceptor, { ballot }: Prepare): readonly AcceptorEffect[] {
   if (!mayPromise(acceptor.record.promised, ballot)) return reject(acceptor, ballot);
   const { accepted } = acceptor.record;

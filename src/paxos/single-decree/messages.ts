@@ -2,7 +2,7 @@
  * The messages with which proposers, acceptors and learners choose one value (PMS 2).
  *
  *   phase 1    proposer --prepare (1a)--> acceptors
- *              proposer <--promise (1b)-- each        what it accepted last, or <--rejected--
+ *              proposer <--promise (1b)-- each        its highest vote, or <--rejected--
  *
  *   phase 2    proposer --accept (2a)--> acceptors    its own value, or the one it inherited
  *              proposer <--accepted (2b)-- each       or <--rejected--
