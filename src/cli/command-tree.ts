@@ -1,12 +1,13 @@
 /** How a command is declared. Its code is only loaded when it runs, so that each one starts quickly. */
 import type { Command, OptionValues } from 'commander';
+import { programOf } from './coordination/program-words.ts';
 import type { Session, SessionOptions } from './session.ts';
 
 /** One call of a command, as the user typed it. */
 export interface Call<Options> {
   readonly session: Session;
   readonly args: readonly string[];
-  /** What comes after `--`, if that is a program to run; otherwise empty. */
+  /** The program to run, with its arguments; empty if there is none. */
   readonly program: readonly string[];
   readonly options: Options;
 }
@@ -55,7 +56,7 @@ export function runs<Options extends OptionValues>(
   return command.action(async () => {
     await refuseUnknown(command);
     const [run, { openSession }] = await Promise.all([load(), import('./session.ts')]);
-    const program = command.registeredArguments.at(-1)?.name() === PROGRAM ? afterDashes() : [];
+    const program = programOf(command, process.argv);
     const args = command.args.slice(0, command.args.length - program.length);
     process.exitCode = await openSession(command.optsWithGlobals<SessionOptions>(), (session) =>
       run({ session, args, program, options: command.opts<Options>() }),
@@ -76,12 +77,4 @@ async function refuseUnknown({ args, commands, parent }: Command): Promise<void>
     commands.map((command) => command.name()),
   );
   parent?.error(`error: unknown command '${name}'${nearest}`);
-}
-
-/** The name of the last argument of a command that runs a program. */
-const PROGRAM = 'command';
-
-function afterDashes(): readonly string[] {
-  const at = process.argv.indexOf('--');
-  return at < 0 ? [] : process.argv.slice(at + 1);
 }

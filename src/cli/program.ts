@@ -4,6 +4,7 @@ import { Command, CommanderError, Help } from 'commander';
 import { addClusterCommands } from './cluster-commands.ts';
 import { declare } from './command-tree.ts';
 import { addCoordinationCommands } from './coordination-commands.ts';
+import { withDashes } from './coordination/program-words.ts';
 import { EXIT } from './exit-status.ts';
 import { addKeyCommands } from './key-commands.ts';
 import { addLearningCommands, addServerCommands } from './server-commands.ts';
@@ -93,9 +94,9 @@ function addGlobalOptions(program: Command): void {
     .option('--endpoints <urls>', 'URLs of replicas, with commas (SYNOD_ENDPOINTS)')
     .option('--token-file <file>', 'the file with your token (SYNOD_TOKEN_FILE)')
     .option('--timeout <time>', 'when to give up, such as 10s (SYNOD_TIMEOUT)')
-    .option('--cacert <file>', 'the authority that signed their certificates')
-    .option('--cert <file>', 'your own certificate, if they ask for one')
-    .option('--key <file>', 'the key of your certificate')
+    .option('--cacert <file>', 'the CA of their certificates (SYNOD_CACERT)')
+    .option('--cert <file>', 'your own certificate, if they ask (SYNOD_CERT)')
+    .option('--key <file>', 'the key of your certificate (SYNOD_CERT_KEY)')
     .option('--json', 'print the JSON of the API')
     .option('--curl', 'print the request for curl instead of sending it')
     .option('-V, --version', 'print the version')
@@ -113,7 +114,7 @@ export async function runCommand(words: readonly string[]): Promise<void> {
       return await completeWith(program, words);
     }
     if (words.length === 0) program.help();
-    await program.parseAsync(words, { from: 'user' });
+    await program.parseAsync(withDashes(program, words), { from: 'user' });
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     process.exitCode = error.exitCode === 0 ? EXIT.done : EXIT.usage;
