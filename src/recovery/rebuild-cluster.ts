@@ -24,7 +24,7 @@ import type { Closers } from './surviving-directory.ts';
 import type { SurvivorsRead } from './survivors.ts';
 import { openReplay, type ReplayOptions } from './replay.ts';
 
-export interface RebuildOptions extends Omit<NewClusterOptions, 'epoch'> {
+export interface RebuildOptions extends Omit<NewClusterOptions, 'epoch' | 'nowMs'> {
   /** In ISO 8601. */
   readonly at: string;
   /** An empty state is created here if none survived. */
@@ -52,7 +52,8 @@ export async function rebuildCluster(
   for (const { directory } of read.survivors) writeFence(directory.root, { clusterId, at });
   try {
     const source = { meta, records: recordsOf(target) };
-    const made = await makeNewCluster(source, { ...options, epoch: plan.highestEpoch + 1 });
+    const epoch = plan.highestEpoch + 1;
+    const made = await makeNewCluster(source, { ...options, epoch, nowMs: Date.parse(at) });
     return { ...made, appliedUpTo: meta.appliedUpTo };
   } catch (cause) {
     const detail = cause instanceof Error ? cause.message : String(cause);

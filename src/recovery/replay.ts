@@ -9,11 +9,10 @@ import type { Command, Slot } from '../paxos/command.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import { Applier } from '../replica/applier.ts';
 import { DEFAULT_REPLICA_LIMITS } from '../replica/limits.ts';
-import type { Database } from '../storage/database/database.ts';
-import { REVISION_GAP } from '../storage/directory/new-cluster.ts';
+import type { Database, DatabaseWrite } from '../storage/database/database.ts';
+import { REVISION_GAP, skipNumbers } from '../storage/directory/unused-numbers.ts';
 import {
   EMPTY_META,
-  metaAt,
   readMeta,
   type StateIdentity,
   type StateMeta,
@@ -70,13 +69,14 @@ export class Replay {
   }
 
   /**
-   * Skips slots from which nothing is recovered. If something in them is lost, revisions continue
-   * after a gap, so that no new item gets a revision that a client has seen on another one.
+   * Skips slots from which nothing is recovered. If something in them is lost, revisions and lease
+   * ids continue after a gap, so that no new item or lease gets a number that another one had.
    */
   async pass(upTo: Slot, isLost: boolean): Promise<void> {
-    const meta = await this.finish();
-    const revision = meta.revision + (isLost ? REVISION_GAP : 0);
-    await this.#continueFrom({ ...metaAt(meta, revision), appliedUpTo: upTo });
+    const meta = { ...(await this.finish()), appliedUpTo: upTo };
+    if (!isLost) return this.#continueFrom(meta);
+    const skipped = skipNumbers(this.#options.database, meta, meta.revision + REVISION_GAP);
+    await this.#continueFrom(skipped.meta, skipped.write);
   }
 
   /** Ballots start again in each epoch, also if the stop that began it is lost. */
@@ -84,10 +84,14 @@ export class Replay {
     await this.#continueFrom({ ...(await this.finish()), ballot: ZERO_BALLOT });
   }
 
-  async #continueFrom(meta: StateMeta): Promise<void> {
+  async #continueFrom(meta: StateMeta, ...writes: DatabaseWrite[]): Promise<void> {
     const { database, identity } = this.#options;
     await new Promise<void>((resolve, reject) => {
-      database.write([writeMeta(identity, meta)], { sync: true }, settle(resolve, reject));
+      database.write(
+        [...writes, writeMeta(identity, meta)],
+        { sync: true },
+        settle(resolve, reject),
+      );
     });
     this.#store = await openStore(this.#options);
     this.#applier = this.#applierOf(this.#store);

@@ -1,7 +1,6 @@
 /** The report of a recovery for the operator, in lines of text. */
 import { formatBallot } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
-import { REVISION_GAP } from '../storage/directory/new-cluster.ts';
 import type { Held } from './evidence.ts';
 import type { Plan } from './plan.ts';
 import type { ReadSurvivor, SurvivorsRead } from './survivors.ts';
@@ -164,7 +163,7 @@ function missingLines(plan: Plan, { best, leftOut }: SurvivorsRead): readonly st
         'has seen; there is no way to find out'
       : `nothing was chosen above slot ${highestSlot}: too few replicas are missing for that`,
     `revisions: ${revision} in the state, at most ${atMost} with the recovered slots. Any ` +
-      `acknowledged write with a higher revision is missing${lost}. New revisions start ${REVISION_GAP} higher`,
+      `acknowledged write with a higher revision is missing${lost}. New revisions start above all of these`,
   ];
 }
 

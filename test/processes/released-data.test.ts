@@ -22,7 +22,7 @@ async function start(replica: ReplicaProcess): Promise<void> {
 /** Restores the backup of a release as a cluster of one. */
 async function restored(release: string, environment: Readonly<Record<string, string>> = {}) {
   const directory = makeFolder();
-  const cluster = await layOutCluster({ directory, founders: 1 });
+  const cluster = await layOutCluster({ directory, founders: 1, etcd: true });
   const backup = `test/released/${release}/release.backup`;
   const config = join(directory, 'replica-1.json');
   const restore = ['dist/src/restore.js', '--file', backup, '--config', config];
@@ -100,6 +100,32 @@ describe('release 73bd81f6', () => {
     expect(await putAt(replica)).toBe(201);
   });
 });
+
+it.each(['1af4307', '73bd81f6'])('two restores of %s give out no number twice', async (release) => {
+  const first = await numbersAfterRestore(release);
+  expect(Math.min(...first)).toBeGreaterThan(1_000_000_000);
+  expect(Math.min(...(await numbersAfterRestore(release)))).toBeGreaterThan(Math.max(...first));
+});
+
+/** A lease id from each port, a fence and a revision. */
+async function numbersAfterRestore(release: string): Promise<readonly number[]> {
+  const { replica } = await restored(release, { SYNOD_ADMIN_TOKEN: TOKENS.admin });
+  const { clientUrl, etcdUrl } = replica;
+  const headers = { ...bearer(TOKENS.admin), 'Content-Type': 'application/json' };
+  const numbers: number[] = [];
+  for (const [url, body, field] of [
+    [`${clientUrl}/v1/leases`, '{"ttl":"1m"}', 'id'],
+    [`${etcdUrl}/v3/lease/grant`, '{"TTL":60}', 'ID'],
+    [`${clientUrl}/v1/locks/new`, '{"ttl":"1m"}', 'fence'],
+    [`${clientUrl}/v1/txn`, '{"then":[{"op":"put","key":"new","value":"x"}]}', 'revision'],
+  ] as const) {
+    const answer = JSON.parse(await (await fetch(url, { method: 'POST', headers, body })).text());
+    expect(answer).toHaveProperty(field);
+    numbers.push(Number(answer[field]));
+  }
+  await replica.kill();
+  return numbers;
+}
 
 async function metricsOf({ clientUrl }: ReplicaProcess): Promise<readonly unknown[]> {
   const text = await (

@@ -7,13 +7,15 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { encodeBatch } from '../../src/kv/batch-codec.ts';
 import { encodeCommand } from '../../src/kv/command-codec.ts';
+import { livingLease } from '../../src/kv/leases/lease-draft.ts';
+import { decodeLeaseCounters, LEASE_COUNTERS } from '../../src/kv/leases/lease-records.ts';
 import type { Command } from '../../src/paxos/command.ts';
 import type { LogRecord } from '../../src/paxos/effects.ts';
 import { rebuildCluster } from '../../src/recovery/rebuild-cluster.ts';
 import { planRecovery } from '../../src/recovery/plan.ts';
 import { openReplay } from '../../src/recovery/replay.ts';
 import { slotLines, summaryLines, survivorLines } from '../../src/recovery/report.ts';
-import { REVISION_GAP } from '../../src/storage/directory/new-cluster.ts';
+import { REVISION_GAP } from '../../src/storage/directory/unused-numbers.ts';
 import { currentKey } from '../../src/storage/state/state-records.ts';
 import type { StateStore } from '../../src/storage/state/state-store.ts';
 import { openLog, openState, write } from '../storage/calls.ts';
@@ -35,6 +37,8 @@ import {
 const NEW_CLUSTER = 'e'.repeat(32);
 const ADDRESS = { peerUrl: 'http://127.0.0.1:7601', clientUrl: 'http://127.0.0.1:7600' };
 const AT = '2030-01-02T03:04:05.678Z';
+/** The microseconds from 2020 until then. */
+const FIRST = 315_716_645_678_000;
 
 const puts = (...slots: readonly number[]): LogRecord[][] =>
   slots.map((slot) => [accepted(slot, put(`key ${slot}`, `value ${slot}`))]);
@@ -74,14 +78,14 @@ describe('from one remaining directory', () => {
       appliedUpTo: 2,
     });
     const { dataDir, made } = await recover([root]);
-    expect(made).toMatchObject({ appliedUpTo: 5, revision: 5 + REVISION_GAP });
+    expect(made).toMatchObject({ appliedUpTo: 5, revision: FIRST });
     expect(made.membership).toMatchObject({
       clusterId: NEW_CLUSTER,
       epoch: 2,
       members: [{ id: 7 }],
     });
     await openNew(dataDir, (store) => {
-      expect([store.appliedUpTo, store.revision]).toEqual([5, 5 + REVISION_GAP]);
+      expect([store.appliedUpTo, store.revision]).toEqual([5, FIRST]);
       expect(store.item('key 1')).toMatchObject({ createRevision: 1, revision: 5, version: 2 });
       expect([1, 2, 4].map((slot) => valueOf(store, `key ${slot}`))).toEqual([
         'again',
@@ -108,17 +112,17 @@ describe('from one remaining directory', () => {
       appliedUpTo: 2,
     });
     const { dataDir, made } = await recover([root]);
-    expect(made.revision).toBe(1 + REVISION_GAP);
+    expect(made.revision).toBe(FIRST);
     await withDirectory(dataDir, 7, async ({ incarnation, state }) => {
       const identity = { clusterId: NEW_CLUSTER, replicaId: 7, incarnation };
       const applied = await openReplay({ database: state, identity, firstLevel: 2 });
       await applied.apply(3, keyed);
       expect((await applied.finish()).waiting?.answers).toBe(1);
       await applied.apply(4, put('key 4', 'next'));
-      expect(await applied.finish()).toMatchObject({ revision: 2 + REVISION_GAP });
+      expect(await applied.finish()).toMatchObject({ revision: FIRST + 1 });
       await applied.apply(5, keyed);
       const meta = await applied.finish();
-      expect([meta.revision, meta.waiting]).toEqual([2 + REVISION_GAP, undefined]);
+      expect([meta.revision, meta.waiting]).toEqual([FIRST + 1, undefined]);
     });
   });
 
@@ -194,7 +198,7 @@ describe('from several directories', () => {
       appliedUpTo: 1,
     });
     const { dataDir, made, plan } = await recover([root]);
-    expect([plan.commands, made.revision]).toEqual([4, 4 + REVISION_GAP]);
+    expect([plan.commands, made.revision]).toEqual([4, FIRST]);
     await openNew(dataDir, (store) => {
       expect(['a/1', 'a/2', 'b/1'].map((key) => valueOf(store, key))).toEqual([
         undefined,
@@ -227,7 +231,7 @@ describe('from a state that was set aside because one record is damaged', () => 
     const root = await writeDamaged();
     rmSync(join(root, 'log'), { recursive: true });
     const { dataDir, made, plan, read } = await recover([root]);
-    expect(made).toMatchObject({ appliedUpTo: 3, revision: 3 + 2 * REVISION_GAP });
+    expect(made).toMatchObject({ appliedUpTo: 3, revision: FIRST });
     const said = summaryLines(plan, read).join('\n');
     expect(said).toContain(
       'slot 3, revision 3. It is damaged, but no intact state or log goes as far. 1 damaged record is',
@@ -270,10 +274,27 @@ describe('with a lost slot', () => {
 
   test('revisions after it start higher, so that none is given twice', async () => {
     const { dataDir, made } = await recover([await writeWithHole()], true);
-    expect(made).toMatchObject({ appliedUpTo: 6, revision: 4 + 2 * REVISION_GAP });
+    expect(made).toMatchObject({ appliedUpTo: 6, revision: FIRST });
     await openNew(dataDir, (store) => {
       expect(valueOf(store, 'key 6')).toBe('value 6');
       expect(store.item('key 5')?.revision).toBe(3 + REVISION_GAP);
+    });
+  });
+
+  test('a lease that is granted after it does not get the id of one that was lost', async () => {
+    const grant = batchOf({ type: 'leaseGrant', ttlMs: 60_000 });
+    const root = await writeDirectory(join(folder(), 'a'), {
+      genesis: { ...genesisOf(IDS), level: 2 },
+      batches: [1, 3].map((slot) => [accepted(slot, grant)]),
+      chosenUpTo: 1,
+      appliedUpTo: 1,
+    });
+    const { dataDir } = await recover([root], true);
+    await openNew(dataDir, (store) => {
+      const living = [1, 2, 2 + REVISION_GAP].map((id) => livingLease(store, id) !== undefined);
+      expect(living).toEqual([true, false, true]);
+      const counters = store.item(LEASE_COUNTERS)?.value ?? new Uint8Array();
+      expect(decodeLeaseCounters(counters)).toEqual({ leases: 2, last: FIRST });
     });
   });
 

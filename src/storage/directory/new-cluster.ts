@@ -1,9 +1,9 @@
 /**
  * Makes a new cluster of one replica from a state, in an empty data directory. The cluster gets its
  * own id and a higher epoch, so that no member of the old one is ever mistaken for one of it. Its
- * revisions start above any that the old cluster may have reached since. The history is left out,
- * so clients that watched the old cluster must start over. Other replicas are added afterwards, as
- * to any cluster.
+ * revisions and lease ids start above any that were given out before (unused-numbers.ts). The history
+ * is left out, so clients that watched the old cluster must start over. Other replicas are added
+ * afterwards, as to any cluster.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
@@ -11,13 +11,11 @@ import { levelPart, NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
 import { type Address, type Epoch, majorities, type Membership } from '../../paxos/membership.ts';
 import { openDataDirectory } from './data-directory.ts';
 import type { Database, DatabaseWrite, Entry } from '../database/database.ts';
-import { metaAt, type StateMeta, writeMeta } from '../state/state-meta.ts';
+import { type StateMeta, writeMeta } from '../state/state-meta.ts';
 import { isCurrentItem } from '../state/state-records.ts';
 import { StorageError } from '../database/storage-error.ts';
 import { markFinished } from './directory-marks.ts';
-
-/** More revisions than the old cluster can have made unseen: 200,000 s at 5,000 writes a second. */
-export const REVISION_GAP = 1_000_000_000;
+import { type FirstRevision, firstRevision, skipNumbers } from './unused-numbers.ts';
 
 export interface NewClusterOptions {
   readonly dataDir: string;
@@ -27,6 +25,8 @@ export interface NewClusterOptions {
   readonly clusterId: string;
   /** Higher than any epoch of the old cluster. */
   readonly epoch: Epoch;
+  /** By the wall clock. */
+  readonly nowMs: number;
 }
 
 export interface StateSource {
@@ -35,9 +35,8 @@ export interface StateSource {
   readonly records: AsyncIterable<readonly Entry[]>;
 }
 
-export interface NewCluster {
+export interface NewCluster extends FirstRevision {
   readonly membership: Membership;
-  readonly revision: number;
 }
 
 /** ext4 creates this in the top directory of each volume. */
@@ -53,7 +52,7 @@ export function refuseNonEmpty(dataDir: string, what: string): void {
 /** If this is interrupted, no replica starts on the directory (directory-marks.ts). */
 export async function makeNewCluster(
   { meta, records }: StateSource,
-  { address, clusterId, dataDir, epoch, replicaId }: NewClusterOptions,
+  { address, clusterId, dataDir, epoch, nowMs, replicaId }: NewClusterOptions,
 ): Promise<NewCluster> {
   const directory = await openDataDirectory(dataDir, { replicaId, isUnfinished: true });
   try {
@@ -70,20 +69,24 @@ export async function makeNewCluster(
       ...levelPart(NEWEST_LEVEL),
     };
     const { appliedUpTo } = meta;
-    const revision = meta.revision + REVISION_GAP;
+    const { isClockBehind, revision } = firstRevision(meta.revision, nowMs);
+    const skipped = skipNumbers(state, meta, revision);
     const made = {
-      ...metaAt(meta, revision),
+      ...skipped.meta,
       membership,
       ballot: ZERO_BALLOT,
       base: appliedUpTo,
     };
     const history = { oldestRevision: revision, historyBytes: 0 };
     const identity = { clusterId, replicaId, incarnation };
-    await write(state, [writeMeta(identity, { ...made, ...history, epochFrom: appliedUpTo + 1 })]);
+    await write(state, [
+      skipped.write,
+      writeMeta(identity, { ...made, ...history, epochFrom: appliedUpTo + 1 }),
+    ]);
     const stored = directory.storeGenesis(membership);
     if (stored.type === 'refused') throw new StorageError(stored.reason);
     markFinished(directory.path);
-    return { membership, revision };
+    return { membership, revision, isClockBehind };
   } finally {
     await directory.close();
   }

@@ -17,7 +17,7 @@ import {
 } from '../state/state-records.ts';
 import { StorageError } from '../database/storage-error.ts';
 
-export interface RestoreOptions extends Omit<NewClusterOptions, 'epoch'> {
+export interface RestoreOptions extends Omit<NewClusterOptions, 'epoch' | 'nowMs'> {
   readonly file: string;
 }
 
@@ -36,7 +36,7 @@ export async function restoreBackup({ file, ...options }: RestoreOptions): Promi
   const { head, keys, meta } = await checkBackup(file);
   const { frames: records } = await openFile(file);
   const epoch = head.epoch + 1;
-  const made = await makeNewCluster({ meta, records }, { ...options, epoch });
+  const made = await makeNewCluster({ meta, records }, { ...options, epoch, nowMs: Date.now() });
   return { ...made, head, keys };
 }
 

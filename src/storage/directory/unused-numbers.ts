@@ -1,0 +1,65 @@
+/**
+ * Where numbers continue when part of a cluster's past is lost. Clients still hold revisions and
+ * lease ids from that part, and must never meet them again with another meaning. Fencing tokens,
+ * places in a lock's queue and the numbers of access tokens are revisions.
+ */
+import {
+  decodeLeaseCounters,
+  encodeLeaseCounters,
+  LEASE_COUNTERS,
+} from '../../kv/leases/lease-records.ts';
+import { systemItem } from '../../kv/system-records.ts';
+import type { Database, DatabaseWrite } from '../database/database.ts';
+import { ContentSum } from '../state/content-sum.ts';
+import { metaAt, type StateMeta } from '../state/state-meta.ts';
+import { checkItem, currentKey, decodeValue, sealItem } from '../state/state-records.ts';
+
+/** More revisions than the old cluster can have made unseen: 200,000 s at 5,000 writes a second. */
+export const REVISION_GAP = 1_000_000_000;
+
+/** From here, microseconds have 15 digits until 2051, and stay below 2^53 until 2305. */
+const ORIGIN_MS = Date.UTC(2020, 0, 1);
+const REVISIONS_PER_MS = 1_000;
+
+export interface FirstRevision {
+  readonly revision: number;
+  /** The clock is wrong, or was at an earlier restore. Numbers are then only unlikely to repeat. */
+  readonly isClockBehind: boolean;
+}
+
+/**
+ * The revision at which a new cluster begins: the time in microseconds. No cluster makes revisions
+ * that fast, so this is above those of every earlier one. A fixed gap would not do, because the
+ * same backup can be restored twice, or an older one after a newer one.
+ */
+export function firstRevision(known: number, nowMs: number): FirstRevision {
+  const byClock = (nowMs - ORIGIN_MS) * REVISIONS_PER_MS;
+  if (byClock > known) return { revision: byClock, isClockBehind: false };
+  const scatter = (nowMs * REVISIONS_PER_MS) % REVISION_GAP;
+  return { revision: known + REVISION_GAP + scatter, isClockBehind: true };
+}
+
+/**
+ * The state with revisions and lease ids that continue above `revision`. The caller stores `meta`
+ * in one batch with `write`. Each lease costs a revision, so no id that a store chose is above its
+ * revision.
+ */
+export function skipNumbers(
+  state: Database,
+  meta: StateMeta,
+  revision: number,
+): { readonly meta: StateMeta; readonly write: DatabaseWrite } {
+  const key = currentKey(LEASE_COUNTERS);
+  const sum = new ContentSum(meta.contentSum);
+  const stored = state.get(key);
+  if (stored !== undefined) {
+    checkItem(key, LEASE_COUNTERS, stored);
+    sum.subtract(key, stored);
+  }
+  const before = stored === undefined ? undefined : decodeValue(stored);
+  const leases = before === undefined ? 0 : decodeLeaseCounters(before.value).leases;
+  const counters = encodeLeaseCounters({ leases, last: revision });
+  const value = sealItem(key, systemItem(before, counters, revision));
+  sum.add(key, value);
+  return { meta: { ...metaAt(meta, revision), contentSum: sum.hex }, write: { key, value } };
+}
