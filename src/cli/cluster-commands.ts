@@ -1,6 +1,6 @@
 /** The commands for the cluster, as the help shows them. */
 import type { Command } from 'commander';
-import { declare, runs } from './command-tree.ts';
+import { declare, runs, withoutCluster } from './command-tree.ts';
 
 export function addClusterCommands(program: Command): void {
   const status = declare(program, {
@@ -85,7 +85,7 @@ export function addClusterCommands(program: Command): void {
     .option('--name <name>', 'of the files for the replica', 'replica')
     .option('--days <N>', 'how long the certificates are valid', '365')
     .option('--force', 'replace certificates that exist; the CA stays');
-  runs(certs, async () => (await import('./cluster/certs.ts')).certs);
+  runs(withoutCluster(certs), async () => (await import('./cluster/certs.ts')).certs);
 }
 
 function addLeaderCommands(program: Command): void {

@@ -1,13 +1,14 @@
 /** How a command is declared. Its code is only loaded when it runs, so that each one starts quickly. */
 import type { Command, OptionValues } from 'commander';
-import { programOf } from './coordination/program-words.ts';
+import { type CommandLine, pathOf } from './command-line.ts';
 import type { Session, SessionOptions } from './session.ts';
+import { undecodedVariables } from './undecoded-words.ts';
 
 /** One call of a command, as the user typed it. */
 export interface Call<Options> {
   readonly session: Session;
   readonly args: readonly string[];
-  /** The program to run, with its arguments; empty if there is none. */
+  /** The program to run, with its arguments; otherwise empty. */
   readonly program: readonly string[];
   readonly options: Options;
 }
@@ -36,8 +37,6 @@ export function declare(
   const width = Math.max(...examples.map(([command]) => command.length));
   const lines = examples.map(([command, what]) => `  synod ${command.padEnd(width)}  ${what}`);
   const sentence = `${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`;
-  // Only a group has subcommands. `refuseUnknown` explains its arguments better.
-  if (parent.parent !== null) parent.allowExcessArguments();
   const command = parent
     .command(name)
     .usage(rest.join(' ') || ' ')
@@ -48,33 +47,49 @@ export function declare(
   return command;
 }
 
+/** How the words were read, for the action that commander calls. */
+const calls = new WeakMap<Command, CommandLine>();
+
+/** Lets commander check the options and arguments, and run the command. */
+export async function dispatch(root: Command, line: CommandLine): Promise<void> {
+  const { args, command, options } = line;
+  calls.set(command, line);
+  await root.parseAsync([...pathOf(command), ...options, '--', ...args], { from: 'user' });
+}
+
 /** `load` imports the module of the command. */
 export function runs<Options extends OptionValues>(
   command: Command,
   load: () => Promise<Run<Options>>,
 ): Command {
   return command.action(async () => {
-    await refuseUnknown(command);
+    const undecoded = undecodedVariables();
+    const own = undecoded.find((name) => name.startsWith('SYNOD_') && !PASSED_ON.test(name));
+    if (own !== undefined) command.error(`error: ${own} has bytes that are not UTF-8: correct it`);
     const [run, { openSession }] = await Promise.all([load(), import('./session.ts')]);
-    const program = programOf(command, process.argv);
-    const args = command.args.slice(0, command.args.length - program.length);
-    process.exitCode = await openSession(command.optsWithGlobals<SessionOptions>(), (session) =>
-      run({ session, args, program, options: command.opts<Options>() }),
-    );
+    const { args, program } = calls.get(command) ?? { args: command.args, program: [] };
+    process.exitCode = await openSession(command.optsWithGlobals<SessionOptions>(), (session) => {
+      for (const name of program.length > 0 ? undecoded : []) {
+        session.out.note(`Warning: ${name} is not UTF-8, so ${program[0]} gets it with U+FFFD.`);
+      }
+      return run({ session, args, program, options: command.opts<Options>() });
+    });
   });
 }
 
-/**
- * commander takes a mistyped subcommand for an argument if its group does something by itself, as
- * `synod leader` does.
- */
-async function refuseUnknown({ args, commands, parent }: Command): Promise<void> {
-  const [name] = args;
-  if (commands.length === 0 || name === undefined) return;
-  const { nearestOf } = await import('../config/nearest-name.ts');
-  const nearest = nearestOf(
-    name,
-    commands.map((command) => command.name()),
-  );
-  parent?.error(`error: unknown command '${name}'${nearest}`);
+/** Set for the programs that `synod` runs, and never read by it. */
+const PASSED_ON = /^SYNOD_(EVENT|KEY|VALUE|FENCE)$/;
+
+/** For a command that asks no replica. An alias may give `--endpoints` to all, so that is no error. */
+export function withoutCluster(command: Command): Command {
+  return command.hook('preAction', () => {
+    let root = command;
+    while (root.parent !== null) root = root.parent;
+    const given = root.options.filter((one) => root.getOptionValue(one.attributeName()));
+    for (const { long } of given.filter((one) => one.long !== '--json')) {
+      const text = `${long} has no effect: "${command.name()}" sends no request`;
+      if (long === '--curl') command.error(`error: ${text}`);
+      command.configureOutput().writeErr?.(`Warning: ${text}.\n`);
+    }
+  });
 }

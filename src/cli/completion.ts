@@ -4,6 +4,7 @@ import tab from '@bomb.sh/tab/commander';
 import type { RootCommand } from '@bomb.sh/tab';
 import type { Command } from 'commander';
 import { Client } from '../client/client.ts';
+import { printable } from '../process/terminal-text.ts';
 import { endpointsOf } from './session.ts';
 
 const SHELLS = ['bash', 'zsh', 'fish', 'powershell'];
@@ -22,14 +23,15 @@ const MOST_KEYS = 100;
 /** People wait for this with a finger on the key. */
 const ANSWER_MS = 500;
 
+export function printScript(program: Command, wanted: string | undefined): void {
+  const shell = SHELLS.find((one) => one === wanted);
+  if (shell === undefined) program.error(`error: name your shell: ${SHELLS.join(', ')}`);
+  tab(program).setup('synod', 'synod', shell);
+}
+
 /** Shells call `synod complete -- WORD...`, with what was typed so far. */
 export async function completeWith(program: Command, words: readonly string[]): Promise<void> {
   const completion = tab(program);
-  if (words[0] === 'completion') {
-    const shell = SHELLS.find((one) => one === words[1]);
-    if (shell === undefined) program.error(`error: name your shell: ${SHELLS.join(', ')}`);
-    return completion.setup('synod', 'synod', shell);
-  }
   await offerKeys(completion, words);
   completion.parse(words.slice(2));
 }
@@ -43,7 +45,8 @@ async function offerKeys(completion: RootCommand, words: readonly string[]): Pro
   if (argument === undefined) return;
   const keys = await keysWith(typed);
   argument.handler = (complete) => {
-    for (const key of keys) complete(key, '');
+    // The shell lists them on the terminal as they are.
+    for (const key of keys) if (printable(key) === key) complete(key, '');
   };
 }
 

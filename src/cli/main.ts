@@ -4,7 +4,9 @@
  * arguments. All other commands are clients, declared in `*-commands.ts`; each one loads its code
  * when it runs.
  */
+import { EXIT } from './exit-status.ts';
 import { outlivesReader, startProgram } from './programs.ts';
+import { undecodedArgument } from './undecoded-words.ts';
 
 const nodeModule = process.getBuiltinModule('module');
 // Node 20 has no compile cache. The folder is the project's own: other users must not write to it.
@@ -22,7 +24,12 @@ if (!outlivesReader(words)) {
   });
 }
 
-if (!(await startProgram(words))) {
+// What was typed so far for Tab may end inside a character.
+const refusal = words[0] === 'complete' ? [] : undecodedArgument(words);
+if (refusal.length > 0) {
+  process.stderr.write(`synod: ${refusal.join('\n  ')}\n`);
+  process.exitCode = EXIT.usage;
+} else if (!(await startProgram(words))) {
   const { runCommand } = await import('./program.ts');
   await runCommand(words);
 }

@@ -1,12 +1,14 @@
 /** The whole command as a tree, and how it shows help and mistakes. */
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError, Help } from 'commander';
+import { onTerminal } from '../process/terminal-text.ts';
 import { addClusterCommands } from './cluster-commands.ts';
-import { declare } from './command-tree.ts';
+import { type CommandLine, pathOf, readCommandLine } from './command-line.ts';
+import { declare, dispatch, withoutCluster } from './command-tree.ts';
 import { addCoordinationCommands } from './coordination-commands.ts';
-import { withDashes } from './coordination/program-words.ts';
 import { EXIT } from './exit-status.ts';
 import { addKeyCommands } from './key-commands.ts';
+import { isProgram } from './programs.ts';
 import { addLearningCommands, addServerCommands } from './server-commands.ts';
 
 const EXAMPLES = `
@@ -31,13 +33,13 @@ export function buildProgram(): Command {
         const text = Help.prototype.formatHelp.call(helper, command, helper);
         return command.parent === null ? withOptionsLast(text) : text;
       },
-      commandUsage: (command) => `${pathOf(command)} ${command.usage()}`.trim(),
+      commandUsage: (command) => ['synod', ...pathOf(command), command.usage()].join(' ').trim(),
       // Of several forms, the first is enough in a list.
       subcommandTerm: (command) => `${command.name()} ${command.usage().split(' | ')[0]}`.trim(),
       styleTitle: (title) => title.replace('Global Options', 'Options of every command'),
     })
     .configureOutput({
-      outputError: (text, write) => write(inOwnWords(text)),
+      outputError: (text, write) => write(onTerminal(text.replace(/^error: /, 'synod: '))),
     })
     .showHelpAfterError('("synod help" shows all commands)')
     .exitOverride()
@@ -54,28 +56,30 @@ export function buildProgram(): Command {
   program.commandsGroup('Learning:');
   addLearningCommands(program);
   program.commandsGroup('Other:');
-  declare(program, {
+  const versionCommand = declare(program, {
     usage: 'version',
     summary: 'print the version',
     examples: [['version', '']],
-  }).action(() => void process.stdout.write(`${version()}\n`));
-  declare(program, {
-    usage: 'completion bash|zsh|fish',
-    summary: 'print a script that completes words with Tab',
-    examples: [
-      ['completion bash > ~/.local/share/bash-completion/completions/synod', ''],
-      ['completion fish > ~/.config/fish/completions/synod.fish', ''],
-    ],
+  });
+  withoutCluster(versionCommand).action(() => printVersion(program));
+  const completion = declare(
+    program,
+    {
+      usage: 'completion bash|zsh|fish',
+      summary: 'print a script that completes words with Tab',
+      examples: [
+        ['completion bash > ~/.local/share/bash-completion/completions/synod', ''],
+        ['completion fish > ~/.config/fish/completions/synod.fish', ''],
+      ],
+    },
+    '[shell]',
+  );
+  withoutCluster(completion).action(async (shell: string | undefined) => {
+    if (program.opts()['json'] === true) program.error('error: --json: a script is not JSON');
+    (await import('./completion.ts')).printScript(program, shell);
   });
   program.helpCommand('help [command]', 'show the options and examples of a command');
   return program.addHelpText('after', EXAMPLES);
-}
-
-/** The form that all messages of Synod have. */
-function inOwnWords(error: string): string {
-  return error
-    .replace(/^error: /, 'synod: ')
-    .replace(/\n\(Did you mean (.+)\)/, '; did you mean $1');
 }
 
 /** Whoever asks for help wants to know the commands first. */
@@ -83,10 +87,6 @@ function withOptionsLast(help: string): string {
   const parts = help.trimEnd().split('\n\n');
   const at = parts.findIndex((part) => part.startsWith('Options:'));
   return `${[...parts.slice(0, at), ...parts.slice(at + 1), parts[at]].join('\n\n')}\n`;
-}
-
-function pathOf(command: Command): string {
-  return command.parent === null ? command.name() : `${pathOf(command.parent)} ${command.name()}`;
 }
 
 function addGlobalOptions(program: Command): void {
@@ -99,32 +99,44 @@ function addGlobalOptions(program: Command): void {
     .option('--key <file>', 'the key of your certificate (SYNOD_CERT_KEY)')
     .option('--json', 'print the JSON of the API')
     .option('--curl', 'print the request for curl instead of sending it')
-    .option('-V, --version', 'print the version')
-    .on('option:version', () => {
-      process.stdout.write(`${version()}\n`);
-      throw new CommanderError(EXIT.done, 'version', '');
-    });
+    .option('-V, --version', 'print the version');
 }
 
-export async function runCommand(words: readonly string[]): Promise<void> {
-  const program = buildProgram();
+export async function runCommand(
+  words: readonly string[],
+  program = buildProgram(),
+): Promise<void> {
   try {
-    if (completes(words)) {
-      const { completeWith } = await import('./completion.ts');
-      return await completeWith(program, words);
+    if (words[0] === 'complete') {
+      return await (await import('./completion.ts')).completeWith(program, words);
     }
-    if (words.length === 0) program.help();
-    await program.parseAsync(withDashes(program, words), { from: 'user' });
+    await runLine(program, readCommandLine(program, words));
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     process.exitCode = error.exitCode === 0 ? EXIT.done : EXIT.usage;
   }
 }
 
-/** Its help is shown like any other. */
-function completes(words: readonly string[]): boolean {
-  const [command, first = ''] = words;
-  return command === 'complete' || (command === 'completion' && !first.startsWith('-'));
+async function runLine(program: Command, line: CommandLine): Promise<void> {
+  const { command, options, wantsHelp } = line;
+  if (wantsHelp) return command.outputHelp();
+  if (options.includes('--version')) {
+    program.parseOptions([...options]);
+    return printVersion(program);
+  }
+  if (command === program) return program.help({ error: options.length > 0 });
+  if (command.parent === program && isProgram(command.name())) {
+    const name = command.name();
+    program.error(
+      `error: "${name}" must be the first word; "synod help ${name}" shows its options`,
+    );
+  }
+  await dispatch(program, line);
+}
+
+function printVersion(program: Command): void {
+  const isJson = program.opts()['json'] === true;
+  process.stdout.write(`${isJson ? JSON.stringify({ version: version() }) : version()}\n`);
 }
 
 function version(): string {

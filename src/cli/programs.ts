@@ -27,10 +27,16 @@ export function outlivesReader([name = '']: readonly string[]): boolean {
   return PROGRAMS.get(name)?.outlivesReader === true;
 }
 
+export function isProgram(name: string): boolean {
+  return PROGRAMS.has(name);
+}
+
 /** Resolves with false if the command is none of these. */
 export async function startProgram([name = '', ...given]: readonly string[]): Promise<boolean> {
   const [topic = ''] = given;
-  if (name === 'help' && PROGRAMS.has(topic)) return startProgram([topic, '--help']);
+  if (name === 'help' && isProgram(topic) && given.length === 1) {
+    return startProgram([topic, '--help']);
+  }
   const program = PROGRAMS.get(name);
   if (program === undefined) return false;
   if (name === 'serve' && given.some((word) => word === '--help' || word === '-h')) {

@@ -1,6 +1,7 @@
 /** Somebody with a terminal and `synod --help` finds what they need. */
 import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
+import { readCommandLine } from '../../src/cli/command-line.ts';
 import { buildProgram } from '../../src/cli/program.ts';
 
 function helpOf(command: Command): string {
@@ -54,13 +55,12 @@ test.each([
   ['members ad 4', 'add'],
   ['access slef', 'self'],
   ['lease shwo', 'show'],
-])('a mistyped command gets the one that was probably meant: %s', async (typed, meant) => {
+])('a mistyped command gets the one that was probably meant: %s', (typed, meant) => {
   let said = '';
   const misled = buildProgram();
   for (const command of all(misled)) {
     command.configureOutput({ writeErr: (text) => void (said += text) });
   }
-  const parsed = misled.parseAsync(typed.split(' '), { from: 'user' });
-  await expect(parsed).rejects.toThrow('unknown command');
+  expect(() => readCommandLine(misled, typed.split(' '))).toThrow('unknown command');
   expect(said).toMatch(new RegExp(`^synod: unknown command '\\w+'; did you mean ${meant}\\?`));
 });

@@ -11,17 +11,12 @@ export interface KeyOptions {
 }
 
 const BASE64URL = /^[\w-]+$/;
-/** What Node puts in place of bytes that are not UTF-8. */
-const REPLACEMENT = '\uFFFD';
 
 export function keyArgument(text: string | undefined, { key64 = false }: KeyOptions): Key {
   if (text === undefined || text === '') throw usageError('the key is missing');
   if (key64) {
     if (BASE64URL.test(text)) return fromBase64(text);
     throw usageError(`--key64: "${text}" is not base64url`);
-  }
-  if (text.includes(REPLACEMENT)) {
-    throw usageError('the key has bytes that are not UTF-8; write it in base64url, with --key64');
   }
   return text;
 }

@@ -1,0 +1,51 @@
+/**
+ * Finds arguments and variables that are not UTF-8. Node puts U+FFFD in place of such bytes, so only
+ * the system can tell them from a U+FFFD that was meant.
+ */
+import { isUtf8 } from 'node:buffer';
+import { readFileSync } from 'node:fs';
+
+const REPLACEMENT = '\uFFFD';
+const ADVICE = [
+  'give such a value on standard input or as @FILE, and such a key in base64url with --key64',
+  'put such an argument of a COMMAND into a script, and rename such a file',
+];
+
+/** The lines of a refusal, or none. `words` are the last arguments of this process. */
+export function undecodedArgument(words: readonly string[]): readonly string[] {
+  if (!words.some((word) => word.includes(REPLACEMENT))) return [];
+  const given = isFromNpx() ? undefined : originals('cmdline')?.slice(-words.length);
+  const at = words.findIndex((word, index) => isChanged(word, given?.[index]));
+  if (at < 0) return [];
+  const what = given === undefined ? 'U+FFFD, which may stand for bytes' : 'bytes';
+  return [`argument ${at + 1} has ${what} that are not UTF-8, and nothing was done`, ...ADVICE];
+}
+
+/** Their names. */
+export function undecodedVariables(): readonly string[] {
+  const suspects = Object.entries(process.env).filter(([, text]) => text?.includes(REPLACEMENT));
+  const given = suspects.length === 0 ? [] : originals('environ');
+  const bytesOf = (name: string) => given?.find((one) => one.indexOf(`${name}=`) === 0);
+  return suspects.filter(([name, text]) => isChanged(text, bytesOf(name))).map(([name]) => name);
+}
+
+function isChanged(text: string | undefined, original: Buffer | undefined): boolean {
+  // Windows has text, not bytes.
+  if (text?.includes(REPLACEMENT) !== true || process.platform === 'win32') return false;
+  return original === undefined || !isUtf8(original);
+}
+
+/** npx runs on Node too, and has replaced the bytes already. */
+function isFromNpx(): boolean {
+  return /^"?synod\b/.test(process.env['npm_lifecycle_script'] ?? '');
+}
+
+/** `undefined` where there is no /proc. */
+function originals(file: 'cmdline' | 'environ'): readonly Buffer[] | undefined {
+  try {
+    const all = readFileSync(`/proc/self/${file}`, 'latin1').split('\0').slice(0, -1);
+    return all.map((one) => Buffer.from(one, 'latin1'));
+  } catch {
+    return undefined;
+  }
+}
