@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
+import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { reportEarlyEnd } from './early-end.ts';
 import { measureCalm } from './bench/calm.ts';
 import { compareBuilds } from './bench/compare-builds.ts';
@@ -25,6 +26,7 @@ import type { System } from './bench/system.ts';
 import { measureStream, measureWatchers } from './bench/watchers.ts';
 import { atExit } from './processes/at-exit.ts';
 
+keepDebuggerClosed();
 reportEarlyEnd();
 
 const REPLICAS = 3;

@@ -4,6 +4,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { readCommandLine, wholeNumber } from './command-line.ts';
 import { checkBank } from '../src/testing/verify/bank/bank.ts';
 import { checkCounter } from '../src/testing/verify/counter.ts';
@@ -24,6 +25,8 @@ import type { Report } from '../src/testing/verify/report.ts';
 import { checkSet } from '../src/testing/verify/set.ts';
 import { checkStaleness } from '../src/testing/verify/staleness/staleness.ts';
 import { checkWatch } from '../src/testing/verify/watch/watch.ts';
+
+keepDebuggerClosed();
 
 /** The result for one file. */
 interface Outcome {

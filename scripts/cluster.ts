@@ -1,6 +1,7 @@
 /** `npm run cluster`: runs replicas on this machine, restarts them, and prints their logs. */
 import { mkdirSync } from 'node:fs';
 import { isatty } from 'node:tty';
+import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { onEndSignals } from '../src/process/signals.ts';
 import { LogOutput, openStandardOutput } from '../src/process/log-output.ts';
 import { UsageError } from './command-line.ts';
@@ -25,6 +26,7 @@ import { endOrphans } from './local-cluster/orphans.ts';
 import { portsInUse } from './local-cluster/ports-in-use.ts';
 import { joinOthers, restoreInto } from './local-cluster/restored-cluster.ts';
 
+keepDebuggerClosed();
 reportEarlyEnd();
 
 const READY_MS = 60_000;

@@ -2,6 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { oneOf, readCommandLine, UsageError, wholeNumber } from './command-line.ts';
 import { Checks } from './compatibility/checks.ts';
 import { ETCDCTL } from './compatibility/etcdctl.ts';
@@ -13,6 +14,7 @@ import { Stage, type StageOptions } from './compatibility/stage.ts';
 import { TRAEFIK } from './compatibility/traefik.ts';
 import { reportEarlyEnd } from './early-end.ts';
 
+keepDebuggerClosed();
 reportEarlyEnd();
 
 const NAMES = ['etcdctl', 'answers', 'patroni', 'move', 'traefik', 'kubernetes'] as const;

@@ -6,6 +6,7 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { readCommandLine, UsageError } from './command-line.ts';
 import { reportEarlyEnd } from './early-end.ts';
 import { findMembers } from './faults/members.ts';
@@ -19,6 +20,7 @@ import { launcherCluster, type RunningCluster } from './local-cluster/running-cl
 import { clusterStatus, findLeader, isReady } from './processes/replica-status.ts';
 import { poll, withinMs } from './processes/wait.ts';
 
+keepDebuggerClosed();
 reportEarlyEnd();
 
 const HELP = `usage: scripts/demo [--data DIR | --compose]

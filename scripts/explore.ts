@@ -2,6 +2,7 @@
  * `npm run explore`: visits every state that a small system can reach. The system is either the
  * core or the example that validates the explorer itself. See docs/testing.md.
  */
+import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { CoreSystem } from '../src/testing/exploration/core/core-system.ts';
 import {
   type ExplorationOptions,
@@ -12,6 +13,8 @@ import {
 import { PaxosExample } from '../src/testing/exploration/paxos-example/example-system.ts';
 import { type Order, readOrder, USAGE } from './explore/options.ts';
 import { describe, STATUS, statusOf } from './explore/summary.ts';
+
+keepDebuggerClosed();
 
 function main(): void {
   const order = orderOf(process.argv.slice(2));

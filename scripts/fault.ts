@@ -1,6 +1,7 @@
 /**
  * `scripts/fault`: causes a fault in a running cluster, and prints what it did and how to undo it.
  */
+import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { unreachable } from '../src/kv/unreachable.ts';
 import { UsageError } from './command-line.ts';
 import { reportEarlyEnd } from './early-end.ts';
@@ -30,6 +31,7 @@ import {
 import { findLeader } from './processes/replica-status.ts';
 import { poll } from './processes/wait.ts';
 
+keepDebuggerClosed();
 reportEarlyEnd();
 
 const LEADER_MS = 5_000;

@@ -1,6 +1,7 @@
 /** `npm run lab`: exercises in which the reader repairs a broken acceptor, proposer or learner. */
 import { copyFileSync, existsSync, mkdirSync, renameSync } from 'node:fs';
 import path from 'node:path';
+import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { type Lab, LABS, LABS_FOLDER } from '../src/ui/labs/catalogue.ts';
 import type { Language } from '../src/ui/theatre/words.ts';
 import { readCommandLine, UsageError } from './command-line.ts';
@@ -8,6 +9,8 @@ import { type Job, testInIsolation } from './lab/isolation.ts';
 import { WORDS } from './lab/words.ts';
 import { languageOf } from './learn/language.ts';
 import { wrap } from './learn/transcript.ts';
+
+keepDebuggerClosed();
 
 const HELP = `usage: npm run lab -- [NUMBER] [options]
 

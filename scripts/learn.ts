@@ -1,4 +1,5 @@
 /** `synod learn`: opens, saves or prints the Paxos course, or runs a live demo. */
+import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { UsageError } from './command-line.ts';
 import { reportEarlyEnd } from './early-end.ts';
 import { unreachable } from '../src/paxos/assert.ts';
@@ -9,6 +10,7 @@ import { HELP, type LearnRequest, readOptions } from './learn/options.ts';
 import { playScript } from './learn/script-player.ts';
 import { SYNOD } from './local-cluster/called-as.ts';
 
+keepDebuggerClosed();
 reportEarlyEnd();
 
 async function learn(request: LearnRequest): Promise<void> {

@@ -3,6 +3,7 @@
  * they are told through a Unix socket. The launcher runs this as a child process, and
  * docker-compose.yml as a service.
  */
+import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { readCommandLine, UsageError } from './command-line.ts';
 import { reportEarlyEnd } from './early-end.ts';
 import { linksRequestSchema } from './links/link-rules.ts';
@@ -10,6 +11,7 @@ import { LinkService } from './links/link-service.ts';
 import { Links, type LinkTarget } from './links/links.ts';
 import { askAt, listenAt } from './local-cluster/unix-socket.ts';
 
+keepDebuggerClosed();
 reportEarlyEnd();
 
 const SOCKET = 'links.sock';

@@ -2,6 +2,7 @@
  * `npm run mutants`: plants bugs in copies of the source, and runs the simulator until it finds
  * them. See docs/testing.md.
  */
+import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { UsageError } from './command-line.ts';
 import { reportEarlyEnd } from './early-end.ts';
 import { CATALOGUE, OMISSIONS } from './mutants/catalogue.ts';
@@ -12,6 +13,7 @@ import { killAllProcesses } from './mutants/seed-runner.ts';
 import { PlantingError } from './mutants/source-copy.ts';
 import { formatList } from './mutants/table.ts';
 
+keepDebuggerClosed();
 reportEarlyEnd();
 
 /** The exit status of an interrupted command. */

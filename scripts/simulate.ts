@@ -2,6 +2,7 @@
  * `npm run simulate`: runs simulated clusters on all processors, one for each seed. Exits with 1 if
  * one violates an invariant, after printing the command that replays it and a smaller version.
  */
+import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { unreachable } from '../src/paxos/assert.ts';
 import { UsageError } from './command-line.ts';
 import { reportEarlyEnd } from './early-end.ts';
@@ -9,6 +10,7 @@ import { runMany } from './simulate/many.ts';
 import { runOne, runReplay } from './simulate/one.ts';
 import { type RunRequest, parseOptions, USAGE } from './simulate/options.ts';
 
+keepDebuggerClosed();
 reportEarlyEnd();
 
 async function main(): Promise<void> {

@@ -1,4 +1,5 @@
 /** `npm run torture`: real replicas under real faults, and a check of what the clients saw. */
+import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { UsageError } from './command-line.ts';
 import { reportEarlyEnd } from './early-end.ts';
 import { tryCell } from './torture/cell.ts';
@@ -12,6 +13,7 @@ import { requestedRun } from './torture/plan.ts';
 import { describeTried } from './torture/summary.ts';
 import { WORKLOADS } from './torture/workloads/catalogue.ts';
 
+keepDebuggerClosed();
 reportEarlyEnd();
 
 const STATUS = { asExpected: 0, notAsExpected: 1, usage: 2, skipped: 4 } as const;

@@ -11,6 +11,9 @@ const { existsSync } = process.getBuiltinModule('fs');
 const { fileURLToPath } = process.getBuiltinModule('url');
 const nodeModule = process.getBuiltinModule('module');
 
+// Before the server is loaded, which takes a while: process/debugger-signal.ts says why.
+process.on('SIGUSR1', () => undefined);
+
 /** A start is over by then, and has compiled what the next one needs. */
 const FLUSH_MS = 3_000;
 

@@ -13,6 +13,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { keepDebuggerClosed } from './process/debugger-signal.ts';
 import { unknownFlag } from './config/config.ts';
 import type { OwnMember } from './config/sole-member.ts';
 import { FLAGS, parseArguments, type RecoveryArguments } from './recovery/arguments.ts';
@@ -30,6 +31,8 @@ import {
 } from './recovery/surviving-directory.ts';
 import { readSurvivors, refuseMixedDirectories } from './recovery/survivors.ts';
 import { refuseNonEmpty } from './storage/directory/new-cluster.ts';
+
+keepDebuggerClosed();
 
 /** `synod recover` runs this file with its own name in place of the path. */
 const isCommand = process.argv[1]?.startsWith('synod ') === true;

@@ -10,8 +10,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import type { Logger } from 'pino';
 import { z } from 'zod';
+import type { Logger } from './api/logger.ts';
 import { type Config, describeConfig, loadConfig, type RunnableConfig } from './config/config.ts';
 import { type ConfigSources, secretVariablesOf } from './config/setting-sources.ts';
 import { Credentials, openTls, ownAddresses, tlsComplaints } from './process/credentials.ts';
@@ -27,6 +27,9 @@ import { openServer, type Server, type ServerOptions } from './server.ts';
 /** The longest time that an exit at once takes, even if the disk hangs. */
 const END_NOW_MS = 1800;
 const KILLED = 'the disk does not respond, so the process kills itself\n';
+const NO_REOPENING =
+  'SIGUSR1 is ignored: the log is standard output, which cannot be opened again; with logrotate, ' +
+  'use copytruncate';
 
 /** Beside the folder of the bundle. */
 const PAGE_FOLDER = fileURLToPath(new URL('../ui', import.meta.url));
@@ -88,6 +91,7 @@ async function run(loaded: RunnableConfig, sources: ConfigSources): Promise<void
   const variables = secretVariablesOf(sources);
   const credentials = new Credentials({ loaded, variables, tls: opened.tls, logger });
   process.on('SIGHUP', () => reload(sources, { started: loaded, logger, credentials }));
+  process.on('SIGUSR1', () => logger.info(NO_REOPENING));
   logWarnings(logger);
   tuneGarbageCollection();
   const version = versionOfThis();

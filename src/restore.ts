@@ -7,10 +7,13 @@
  *   status 2   an option or the configuration is wrong
  */
 import { randomBytes } from 'node:crypto';
+import { keepDebuggerClosed } from './process/debugger-signal.ts';
 import { amount } from './cli/progress.ts';
 import { outliveReader } from './recovery/early-reader.ts';
 import { loadNewMember } from './recovery/new-member.ts';
 import { restoreBackup } from './storage/directory/restore-backup.ts';
+
+keepDebuggerClosed();
 
 /** `synod restore` runs this file with its own name in place of the path. */
 const isCommand = process.argv[1]?.startsWith('synod ') === true;

@@ -3,7 +3,7 @@
  * port in this order, and closes them in reverse.
  */
 import { randomBytes } from 'node:crypto';
-import type { Logger } from 'pino';
+import type { Logger } from './api/logger.ts';
 import { Monitor } from './api/metrics/monitor.ts';
 import { runningMetrics } from './api/metrics/replica-metrics.ts';
 import { MAX_TTL_MS } from './kv/lifetime.ts';

@@ -12,6 +12,7 @@
  */
 import { createServer, request, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createInterface } from 'node:readline';
+import { keepDebuggerClosed } from '../../src/process/debugger-signal.ts';
 import { draw } from '../../src/paxos/random.ts';
 import { instanceOf, type Envelope } from '../../src/paxos/single-decree/instances.ts';
 import type { Party } from '../../src/paxos/single-decree/messages.ts';
@@ -23,6 +24,8 @@ import {
   type Report,
 } from './messages.ts';
 import { Player } from './player.ts';
+
+keepDebuggerClosed();
 
 const REQUEST_TIMEOUT_MS = 1000;
 const MAX_BODY_BYTES = 16 * 1024;

@@ -4,9 +4,12 @@
  * arguments. All other commands are clients, declared in `*-commands.ts`; each one loads its code
  * when it runs.
  */
+import { keepDebuggerClosed } from '../process/debugger-signal.ts';
 import { EXIT } from './exit-status.ts';
 import { outlivesReader, startProgram } from './programs.ts';
 import { undecodedArgument } from './undecoded-words.ts';
+
+keepDebuggerClosed();
 
 const nodeModule = process.getBuiltinModule('module');
 // Node 20 has no compile cache. The folder is the project's own: other users must not write to it.

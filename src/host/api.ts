@@ -129,7 +129,7 @@ export type LogResult =
    */
   | { readonly type: 'entries'; readonly entries: readonly LogEntry[] }
   | { readonly type: 'compacted'; readonly oldestSlot: Slot }
-  | { readonly type: 'failed' };
+  | { readonly type: 'failed'; readonly error: Error };
 
 export interface LogRange {
   readonly from: Slot;

@@ -31,7 +31,7 @@ export function logEntries(
   const { from, maxBytes } = range;
   log.read({ from, maxSlots: fromDisk, maxBytes }, (error, proposals) => {
     if (error !== undefined) {
-      done({ type: 'failed' });
+      done({ type: 'failed', error });
       return;
     }
     const entries = proposals.map((proposal) => entryOf(core, proposal));

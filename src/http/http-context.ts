@@ -10,7 +10,8 @@ import { Capacity } from '../api/capacity.ts';
 import type { Clock } from '../api/deadline.ts';
 import type { Steps } from '../api/turns.ts';
 import { Intake } from '../api/intake.ts';
-import { Audit } from '../api/access/audit.ts';
+import type { WriteLine } from '../api/logger.ts';
+import { Audit, type AuditLog } from '../api/access/audit.ts';
 import type { AuditEntry } from '../api/access/audit-entry.ts';
 import type { HttpExchange } from './http-exchange.ts';
 import { ttlOf, type TtlOf } from './request/lifetime.ts';
@@ -22,11 +23,8 @@ import { PageFiles } from './page/page-files.ts';
 import { WatchEventTexts } from './routes/watch-events.ts';
 import { Traffic } from './traffic.ts';
 
-interface HttpLogger {
-  info(fields: Readonly<Record<string, unknown>>, message: string): void;
-  /** The same log with a level of its own. */
-  child?(fields: object, options: { readonly level: string }): Pick<HttpLogger, 'info'>;
-  error(fields: Readonly<Record<string, unknown>>, message: string): void;
+interface HttpLogger extends AuditLog {
+  readonly error: WriteLine;
 }
 
 export interface HttpOptions {

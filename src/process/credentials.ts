@@ -4,7 +4,7 @@
  * keeps what it has, and says so in its log and its warnings.
  */
 import { stat } from 'node:fs/promises';
-import type { Logger } from 'pino';
+import type { Logger } from '../api/logger.ts';
 import type { Validity } from '../api/metrics/replica-metrics.ts';
 import {
   chainComplaint,

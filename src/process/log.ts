@@ -3,7 +3,10 @@
  * requests, so it contains no values of keys and no secrets.
  */
 import { isatty } from 'node:tty';
-import { type Logger, pino } from 'pino';
+import { inspect } from 'node:util';
+// oxlint-disable-next-line no-restricted-imports
+import { pino } from 'pino';
+import type { Logger } from '../api/logger.ts';
 import type { Config } from '../config/config.ts';
 import { LogOutput, openStandardOutput } from './log-output.ts';
 import { nameAllSources } from './stack-traces.ts';
@@ -52,7 +55,9 @@ export async function openLog(config: Config['log'], replica: number): Promise<L
   };
 }
 
-function errorFields(error: Error): object {
+/** Anything can be thrown. */
+function errorFields(error: unknown): object {
+  if (!(error instanceof Error)) return { message: inspect(error) };
   const fields = pino.stdSerializers.err(error);
   return { ...fields, stack: nameAllSources(fields.stack) };
 }

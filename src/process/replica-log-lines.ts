@@ -3,12 +3,13 @@ import { unreachable } from '../kv/unreachable.ts';
 import { formatBallot } from '../paxos/ballot.ts';
 import { diskWarning } from '../replica/disk-pressure.ts';
 import { SUSPECT_ADVICE } from '../replica/lost-writes.ts';
+import type { LogFields } from '../api/logger.ts';
 import type { ReplicaEvent } from '../replica/ports.ts';
 import type { LinkChange } from '../transport/http-network.ts';
 
 interface LogLine {
   readonly level: 'info' | 'warn' | 'error';
-  readonly fields: Readonly<Record<string, unknown>>;
+  readonly fields: LogFields;
   readonly text: string;
 }
 

@@ -2,7 +2,7 @@
  * What the process does on a signal: SIGTERM and SIGINT end it, and SIGHUP reads the configuration
  * again.
  */
-import type { Logger } from 'pino';
+import type { Logger } from '../api/logger.ts';
 import {
   type Config,
   loadConfig,

@@ -51,6 +51,15 @@ test('SIGHUP reloads the log level, unless the configuration is wrong', async ()
   expect(replica.lines.map(({ msg }) => msg)).toContain('shut down');
 });
 
+test('SIGUSR1 does not open the debugger', async () => {
+  const replica = await new SingleReplica(makeFolder(), await freeBasePort()).ready();
+  replica.signal('SIGUSR1');
+  await replica.says('SIGUSR1 is ignored');
+  replica.signal('SIGTERM');
+  expect(await replica.child.ended).toBe(0);
+  expect(replica.wholeLog()).not.toMatch(/debugger|inspector/i);
+});
+
 test('SIGTERM to `npm start` ends the replica gracefully', async () => {
   const place = makePlace();
   for (const name of ['lib', 'node_modules'])

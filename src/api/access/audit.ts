@@ -4,6 +4,7 @@
  * how many are missing.
  */
 import type { Token } from '../../kv/access/rules.ts';
+import type { WriteLine } from '../logger.ts';
 import type { AuditEntry } from './audit-entry.ts';
 
 export interface AuditedRequest {
@@ -17,16 +18,16 @@ export interface AuditedRequest {
   readonly isReplayed?: boolean;
 }
 
-interface Log {
-  info(fields: Readonly<Record<string, unknown>>, message: string): void;
+export interface AuditLog {
+  readonly info: WriteLine;
   /** The same log with a level of its own. */
-  child?(fields: object, options: { readonly level: string }): Pick<Log, 'info'>;
+  child?(fields: object, options: { readonly level: string }): Pick<AuditLog, 'info'>;
 }
 
 interface AuditOptions {
   /** Takes the entries. If it is absent, they go to `logger`. */
   readonly audit?: ((entry: AuditEntry) => void) | undefined;
-  readonly logger?: Log;
+  readonly logger?: AuditLog;
   readonly clock: { nowMs(): number };
 }
 

@@ -1,7 +1,7 @@
 /** Log lines about one subject, at a bounded rate. It says how many it has left out. */
+import type { LogFields } from '../logger.ts';
 
-type Fields = Readonly<Record<string, unknown>>;
-export type WriteLine = (fields: Fields, text: string) => void;
+export type WriteLine = (fields: LogFields, text: string) => void;
 
 export const LINES_PER_PERIOD = 10;
 export const PERIOD_MS = 60_000;
@@ -20,7 +20,7 @@ export class BoundedLog {
   }
 
   /** `line` is only called if it is written. */
-  add(nowMs: number, line: () => { readonly fields: Fields; readonly text: string }): void {
+  add(nowMs: number, line: () => { readonly fields: LogFields; readonly text: string }): void {
     this.tick(nowMs);
     if (this.#lines === 0) this.#endsAtMs = nowMs + PERIOD_MS;
     this.#lines += 1;

@@ -108,7 +108,7 @@ function answerFile(exchange: HttpExchange, file: PageFile): void {
   file.coded(coding).then(
     (bytes) => exchange.answer(200, context.replica.store.revision, fields, bytes),
     (error: unknown) => {
-      context.logger?.error({ error }, 'a file of the page could not be compressed');
+      context.logger?.error({ err: error }, 'a file of the page could not be compressed');
       exchange.refuse(new Problem('internal', 'the file could not be compressed'));
     },
   );

@@ -222,7 +222,7 @@ export function serveMetrics(exchange: HttpExchange): void {
     exchange.answer(200, replica.store.revision, fields, text);
   };
   metrics.text().then(answer, (error: unknown) => {
-    context.logger?.error({ error }, 'the metrics could not be read');
+    context.logger?.error({ err: error }, 'the metrics could not be read');
     exchange.refuse(new Problem('internal', 'the metrics could not be read'));
   });
 }

@@ -104,7 +104,7 @@ const broken = (replica: MemoryReplica): void => {
   const page = { type: 'ahead', revision: 0 } as const;
   replica.store.page = (_, done) => done(error, page);
   replica.store.keyHistory = (_, done) => done(error, { entries: [], more: false });
-  replica.logEntries = (_, done) => done({ type: 'failed' });
+  replica.logEntries = (_, done) => done({ type: 'failed', error: new Error('damaged') });
 };
 
 /** An empty backup. */
