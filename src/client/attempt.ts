@@ -47,6 +47,12 @@ export interface Failed extends Failure {
   readonly retryAfterMs: number;
 }
 
+/**
+ * The signals of the attempts that have no connection yet, so that nothing of them was sent. Only the
+ * `fetch` of tls.ts tells this.
+ */
+export const unsent = new WeakSet<AbortSignal>();
+
 /** Nothing was sent if a connection failed with one of these. Browsers do not tell. */
 const NEVER_CONNECTED: ReadonlySet<unknown> = new Set([
   'ECONNREFUSED',
@@ -57,7 +63,9 @@ const NEVER_CONNECTED: ReadonlySet<unknown> = new Set([
   'UND_ERR_CONNECT_TIMEOUT',
   'ConnectionRefused',
 ]);
-const BAD_CERTIFICATE = /^(CERT_|DEPTH_ZERO_|SELF_SIGNED_|UNABLE_TO_|ERR_TLS_|ERR_SSL_)/;
+/** These two only happen in a handshake. Other errors of TLS can also come after the request. */
+const BAD_CERTIFICATE = /^(CERT_|DEPTH_ZERO_|SELF_SIGNED_|UNABLE_TO_|ERR_TLS_CERT_)/;
+const OWN_CERTIFICATE = /alert (certificate|bad certificate|unsupported certificate|unknown ca)/;
 /** OpenSSL says this of an answer in plain text. Its code depends on who opened the connection. */
 const NO_TLS = /:wrong version number:/;
 const MS_PER_S = 1000;
@@ -68,22 +76,27 @@ export function failureOf(
   { cutoff, endpoint, limitMs }: { cutoff: Cutoff; endpoint: string; limitMs: number },
 ): Failed {
   const common = { isSilent: true, retryAfterMs: 0, cause: error, retryable: true } as const;
+  const isUnsent = unsent.has(cutoff.signal);
   if (cutoff.signal.aborted) {
     const detail = `${endpoint} did not answer within ${Math.round(limitMs)} ms`;
-    return { ...common, code: 'no_answer', detail, outcome: 'unknown' };
+    return { ...common, code: 'no_answer', detail, outcome: isUnsent ? 'not_applied' : 'unknown' };
   }
   const reason = error instanceof Error && error.cause instanceof Error ? error.cause : error;
   const code = isObject(reason) ? reason['code'] : undefined;
   const why = reason instanceof Error && reason.message !== '' ? reason.message : String(code);
-  if (NO_TLS.test(why)) {
-    const detail = `${endpoint} does not speak TLS: use http://`;
-    return { ...common, code: 'no_tls', detail, outcome: 'not_applied', retryable: false };
+  const hopeless = { ...common, outcome: 'not_applied', retryable: false } as const;
+  if (isUnsent && NO_TLS.test(why)) {
+    return { ...hopeless, code: 'no_tls', detail: `${endpoint} does not speak TLS: use http://` };
   }
-  if (BAD_CERTIFICATE.test(String(code))) {
+  if (OWN_CERTIFICATE.test(why)) {
+    const detail = `${endpoint} wants a valid certificate of this client: ${why.trim()}`;
+    return { ...hopeless, code: 'certificate', detail };
+  }
+  if (BAD_CERTIFICATE.test(String(code)) || (isUnsent && /^ERR_(SSL|TLS)_/.test(String(code)))) {
     const detail = `${endpoint} has no certificate that is trusted here: ${why}`;
-    return { ...common, code: 'certificate', detail, outcome: 'not_applied', retryable: false };
+    return { ...hopeless, code: 'certificate', detail };
   }
-  if (NEVER_CONNECTED.has(code) && !isLater(reason)) {
+  if (isUnsent || (NEVER_CONNECTED.has(code) && !isLater(reason))) {
     const detail = `${endpoint} cannot be reached: ${why}`;
     return { ...common, code: 'no_connection', detail, outcome: 'not_applied' };
   }
@@ -92,7 +105,7 @@ export function failureOf(
 }
 
 /** An open connection can end with `EHOSTUNREACH` too, if the machine at its other end is gone. */
-export function isLater(error: unknown): boolean {
+function isLater(error: unknown): boolean {
   const call = isObject(error) ? error['syscall'] : undefined;
   return call === 'read' || call === 'write';
 }

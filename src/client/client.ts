@@ -7,7 +7,21 @@
  *         Endpoints     which replica is next
  *         fetch         that of the platform
  */
-import type { Answer, Fetch } from './attempt.ts';
+import {
+  check,
+  checkOptions,
+  FUNCTION,
+  jsonOf,
+  KEY,
+  kind,
+  NAME,
+  NUMBER,
+  TEXT,
+  VALUE,
+  WHOLE,
+} from './arguments.ts';
+import type { Answer } from './attempt.ts';
+
 import { LeaseLost, SynodError } from './errors.ts';
 import { deletedItemsIn, Item, itemOrUndefined } from './item.ts';
 import { isObject, type JsonObject, numberIn, objectOf } from './json.ts';
@@ -33,8 +47,35 @@ import {
 } from './listing.ts';
 import { type Key, type Keyed, keyMember, placeOf } from './names.ts';
 import type { OpenAnswer } from './open-answer.ts';
+import {
+  checkRange,
+  CONDITION,
+  CONNECT,
+  DELETE,
+  DELETE_PREFIX,
+  DELETE_RANGE,
+  GRANT,
+  LOCK,
+  OPEN,
+  PATH,
+  PUT,
+  RANGE,
+  READ,
+  READ_AT,
+  REQUEST,
+  WATCH,
+  WRITE,
+  type ConditionOptions,
+  type ConnectOptions,
+  type DeleteOptions,
+  type DeleteRangeOptions,
+  type PutOptions,
+  type ReadOptions,
+  type RequestOptions,
+  type RevisionOptions,
+} from './options.ts';
 import { type CallOptions, isWriting, type Query, Requests } from './requests.ts';
-import { nodeFetch, type TlsOptions } from './tls.ts';
+import { nodeFetch } from './tls.ts';
 import {
   type Transaction,
   transactionDone,
@@ -62,6 +103,16 @@ export type { Answer, CallOptions, HistoryEntry, Key, Keyed, Listing, Query, Ran
 export type { Action, ActionResult, Guard } from './transaction.ts';
 export type { Transaction, TransactionDone };
 export type {
+  ConditionOptions,
+  ConnectOptions,
+  DeleteOptions,
+  DeleteRangeOptions,
+  PutOptions,
+  ReadOptions,
+  RequestOptions,
+  RevisionOptions,
+};
+export type {
   Fence,
   GrantOptions,
   Lease,
@@ -74,55 +125,6 @@ export type {
   WatchOptions,
   WriteOptions,
 };
-
-/** `ca`, `cert` and `key` are for Node. */
-export interface ConnectOptions extends TlsOptions {
-  /** The text of a token, or a function that is asked for it before each request. */
-  readonly token?: string | (() => string | Promise<string>) | undefined;
-  /** How long a call may take, with all its attempts; 10 s unless given. */
-  readonly timeoutMs?: number | undefined;
-  /** Used in place of the platform's. */
-  readonly fetch?: Fetch | undefined;
-}
-
-export interface ReadOptions extends CallOptions {
-  /** `linearizable` unless given. */
-  readonly consistency?: 'linearizable' | 'lease' | 'local' | undefined;
-  /** Waits until the replica has applied this revision. */
-  readonly minRevision?: number | undefined;
-  /** For `local` reads: how old the answer may be. */
-  readonly maxStalenessMs?: number | undefined;
-}
-
-export interface RevisionOptions extends ReadOptions {
-  /** Reads the store as it was at this revision. */
-  readonly revision?: number | undefined;
-}
-
-export interface ConditionOptions extends WriteOptions {
-  /**
-   * The write is carried out only if the key is still at this revision, else `ConditionFailed` is
-   * thrown. 0 or `undefined` stand for a key that does not exist, so that `item?.revision` always
-   * means "as I have seen it". Leave the member out for a write without a condition.
-   */
-  readonly ifRevision?: number | undefined;
-}
-
-export interface PutOptions extends ConditionOptions {
-  /** `text/plain` for text and `application/octet-stream` for bytes, unless given. */
-  readonly contentType?: string | undefined;
-  /** The key is deleted after this time. */
-  readonly ttlMs?: number | undefined;
-  /** The key is deleted when this lease ends: its id. */
-  readonly lease?: string | undefined;
-  /** Adds `prev` to the result. */
-  readonly prev?: boolean | undefined;
-}
-
-export interface DeleteOptions extends ConditionOptions {
-  /** Adds `prev` to the result. */
-  readonly prev?: boolean | undefined;
-}
 
 export interface PutDone {
   readonly revision: number;
@@ -140,13 +142,6 @@ export interface DeleteDone {
   readonly prev: Item | undefined;
 }
 
-export interface DeleteRangeOptions extends WriteOptions {
-  /** Needed with an empty `prefix` or `start`, which every key passes. */
-  readonly all?: boolean | undefined;
-  /** Fills `prev` of the result. */
-  readonly prev?: boolean | undefined;
-}
-
 export interface DeleteRangeDone {
   /** How many keys there were. */
   readonly deleted: number;
@@ -155,16 +150,13 @@ export interface DeleteRangeDone {
   readonly prev: readonly Item[];
 }
 
-export interface RequestOptions extends CallOptions {
-  readonly query?: Query | undefined;
-  readonly headers?: Readonly<Record<string, string | undefined>> | undefined;
-  readonly body?: string | Uint8Array | undefined;
-  /** How long the first attempt may take; 2 s unless given. Later ones get more. */
-  readonly attemptMs?: number | undefined;
-  /** As for the other writes. Changes to the cluster have none, and are repeated less. */
-  readonly idempotencyKey?: string | false | undefined;
-}
+/** What `elect` resolves to. */
+export type Elected = Lock & {
+  /** What the key of the election was before, if it existed. */
+  readonly prev: Item | undefined;
+};
 
+const URLS = kind('a URL such as "http://127.0.0.1:7600", or an array of them', Array.isArray);
 const TIMEOUT_MS = 10_000;
 /** The server remembers the answers to writes of these routes. */
 const REMEMBERED = /^\/v1\/(kv|txn|compact|leases|locks)\b/;
@@ -181,7 +173,15 @@ export class Client implements AsyncDisposable {
   readonly #requests: Requests;
 
   constructor(endpoints: readonly string[], options: ConnectOptions) {
-    const { timeoutMs = TIMEOUT_MS, token } = options;
+    check('connect: the first argument', endpoints, URLS);
+    checkOptions('connect', options, CONNECT);
+    if (Boolean(options.cert) !== Boolean(options.key)) {
+      throw new TypeError('connect: cert and key belong together: give both');
+    }
+    if (options.fetch !== undefined && (options.ca ?? options.cert)) {
+      throw new TypeError('connect: ca, cert and key do not reach your own fetch: set them there');
+    }
+    const { timeoutMs = TIMEOUT_MS, token, tokenGraceMs = 0 } = options;
     const node = options.fetch === undefined ? nodeFetch(options) : undefined;
     // Not called as a method: a browser's `fetch` refuses to belong to an object.
     const { fetch = node?.fetch ?? globalThis.fetch } = options;
@@ -189,12 +189,15 @@ export class Client implements AsyncDisposable {
       fetch: (url, init) => fetch(url, init),
       timeoutMs,
       token,
+      tokenGraceMs,
       close: node?.close,
     });
   }
 
   /** `undefined` if there is no such key. */
   async get(key: Key, options: RevisionOptions = {}): Promise<Item | undefined> {
+    check('get: the key', key, KEY);
+    checkOptions('get', options, READ_AT);
     const { path, query } = placeOf('/v1/kv', key);
     const answer = await this.#read(path, { ...query, revision: options.revision }, options);
     return answer === undefined ? undefined : itemFrom(key, answer);
@@ -202,21 +205,29 @@ export class Client implements AsyncDisposable {
 
   /** All items of a range, or with a prefix, in the order of their keys unless you give another. */
   list(range: string | Selection = {}, options: RevisionOptions = {}): Listing<Item> {
+    checkRange('list', range);
+    checkOptions('list', options, READ_AT);
     return itemsOf(this.#pagesOf(selectionQuery(range), options));
   }
 
   /** Like `list`, without the values. */
   keys(range: string | Selection = {}, options: RevisionOptions = {}): Listing<Keyed> {
+    checkRange('keys', range);
+    checkOptions('keys', options, READ_AT);
     return keysOf(this.#pagesOf({ ...selectionQuery(range), keys: true }, options));
   }
 
   async count(range: string | Range = {}, options: RevisionOptions = {}): Promise<number> {
+    checkRange('count', range);
+    checkOptions('count', options, READ_AT);
     const page = this.#pagesOf(selectionQuery(range), options);
     return numberIn(objectOf(await page({ count: true })), 'count');
   }
 
   /** What the key was, the newest first, as far back as the history is kept. */
   history(key: Key, options: ReadOptions = {}): Listing<HistoryEntry> {
+    check('history: the key', key, KEY);
+    checkOptions('history', options, READ);
     const { path, query } = placeOf('/v1/history', key);
     return historyOf(async (page) => {
       const answer = await this.#read(path, { ...query, ...page }, options);
@@ -224,15 +235,18 @@ export class Client implements AsyncDisposable {
     });
   }
 
-  put(key: Key, value: string | Uint8Array, options: PutOptions = {}): Promise<PutDone> {
+  async put(key: Key, value: string | Uint8Array, options: PutOptions = {}): Promise<PutDone> {
+    check('put: the key', key, KEY);
+    check('put: the value', value, VALUE);
+    checkOptions('put', options, PUT);
     const type = typeof value === 'string' ? 'text/plain; charset=utf-8' : undefined;
     return this.#put(key, value, type ?? 'application/octet-stream', options);
   }
 
   async putJson(key: Key, value: unknown, options: PutOptions = {}): Promise<PutDone> {
-    const text = JSON.stringify(value);
-    if (text === undefined) throw new TypeError('this value cannot be written as JSON');
-    return this.#put(key, text, 'application/json', options);
+    check('putJson: the key', key, KEY);
+    checkOptions('putJson', options, PUT);
+    return this.#put(key, jsonOf(value), 'application/json', options);
   }
 
   async #put(
@@ -254,6 +268,8 @@ export class Client implements AsyncDisposable {
 
   /** `deleted` is 0 if there was no such key. */
   async delete(key: Key, options: DeleteOptions = {}): Promise<DeleteDone> {
+    check('delete: the key', key, KEY);
+    checkOptions('delete', options, DELETE);
     const { path, query } = placeOf('/v1/kv', key);
     try {
       const headers = conditionHeaders(options);
@@ -270,12 +286,16 @@ export class Client implements AsyncDisposable {
     prefix: string,
     options: WriteOptions & { readonly all?: boolean } = {},
   ): Promise<DeleteDone> {
+    check('deletePrefix: the prefix', prefix, NAME);
+    checkOptions('deletePrefix', options, DELETE_PREFIX);
     const query = { prefix, all: options.all };
     return deletedOf(await this.#write('DELETE', '/v1/kv', options, { query }));
   }
 
   /** Deletes all keys of the range, in one revision. */
   async deleteRange(range: Range, options: DeleteRangeOptions = {}): Promise<DeleteRangeDone> {
+    checkRange('deleteRange', range, RANGE);
+    checkOptions('deleteRange', options, DELETE_RANGE);
     const query = { ...rangeQuery(range), all: options.all, prev: options.prev };
     const json = answerJson(await this.#write('DELETE', '/v1/kv', options, { query }));
     const prev = deletedItemsIn(json);
@@ -284,6 +304,9 @@ export class Client implements AsyncDisposable {
 
   /** Resolves to the sum. A key that does not exist counts as 0. */
   async increment(key: Key, by = 1, options: ConditionOptions = {}): Promise<number> {
+    check('increment: the key', key, KEY);
+    check('increment: the amount', by, NUMBER);
+    checkOptions('increment', options, CONDITION);
     const { path, query } = placeOf('/v1/kv', key);
     const headers = conditionHeaders(options);
     const parts = { query: { ...query, incr: by }, headers };
@@ -296,6 +319,7 @@ export class Client implements AsyncDisposable {
     transaction: Transaction,
     options: WriteOptions = {},
   ): Promise<TransactionDone> {
+    checkOptions('transaction', options, WRITE);
     const headers = { 'content-type': 'application/json' };
     const body = transactionJson(transaction);
     const answer = await this.#write('POST', '/v1/txn', options, { headers, body });
@@ -307,6 +331,8 @@ export class Client implements AsyncDisposable {
    * already compacted that far.
    */
   async compact(revision: number, options: WriteOptions = {}): Promise<void> {
+    check('compact: the revision', revision, WHOLE);
+    checkOptions('compact', options, WRITE);
     const headers = { 'content-type': 'application/json' };
     const body = JSON.stringify({ revision });
     await this.#write('POST', '/v1/compact', options, { headers, body });
@@ -316,7 +342,10 @@ export class Client implements AsyncDisposable {
    * Any request of the API. `path` is percent-encoded and has no query. Throws for every status from
    * 400 on, and moves on to another replica as all other calls do.
    */
-  request(method: string, path: string, options: RequestOptions = {}): Promise<Answer> {
+  async request(method: string, path: string, options: RequestOptions = {}): Promise<Answer> {
+    check('request: the method', method, TEXT);
+    check('request: the path', path, PATH);
+    checkOptions('request', options, REQUEST);
     if (!isWriting({ method })) {
       const { idempotencyKey: _, ...parts } = options;
       return this.#requests.ask({ ...parts, method, path, isRepeatable: true });
@@ -327,25 +356,31 @@ export class Client implements AsyncDisposable {
   }
 
   /** The answer as it arrives, for long ones. The time limits end with its headers. */
-  open(path: string, options: RequestOptions = {}): Promise<OpenAnswer> {
-    const { headers, query, signal, timeoutMs } = options;
-    const parts = { headers, query, signal, timeoutMs };
-    const request = { ...parts, method: 'GET', path, isRepeatable: true };
-    return this.#requests.open(request);
+  async open(path: string, options: RequestOptions = {}): Promise<OpenAnswer> {
+    check('open: the path', path, PATH);
+    checkOptions('open', options, OPEN);
+    return this.#requests.open({ ...options, method: 'GET', path, isRepeatable: true });
   }
 
   /** Changes as they happen. See `Watch` for what it promises. */
   watch(options: WatchOptions): Watch {
+    checkOptions('watch', options, WATCH);
+    if (arguments[1] !== undefined) {
+      throw new TypeError('watch: all options go into one object; read it with `for await`');
+    }
     return new Watch(this.#requests, options);
   }
 
   /** A lease that is renewed until it is released. */
-  lease(options: GrantOptions = {}): Promise<Lease> {
+  async lease(options: GrantOptions = {}): Promise<Lease> {
+    checkOptions('lease', options, GRANT);
     return grantLease(this.#requests, options);
   }
 
   /** Waits for the lock, and holds it until it is released. */
-  lock(name: string, options: LockOptions = {}): Promise<Lock> {
+  async lock(name: string, options: LockOptions = {}): Promise<Lock> {
+    check('lock: the name', name, NAME);
+    checkOptions('lock', options, LOCK);
     return acquireLock(this.#requests, name, options);
   }
 
@@ -358,6 +393,7 @@ export class Client implements AsyncDisposable {
     work: (fence: Fence, signal: AbortSignal) => T | Promise<T>,
     options: LockOptions = {},
   ): Promise<T> {
+    check('withLock: the second argument', work, FUNCTION);
     const lock = await this.lock(name, options);
     try {
       const result = await work(lock.fence, lock.signal);
@@ -373,15 +409,29 @@ export class Client implements AsyncDisposable {
    * Waits until this client is elected. It holds the lock `name`, and a key of the same name has
    * `value`, until it resigns with `release`, or disappears.
    */
-  async elect(name: string, value: string | Uint8Array, options: LockOptions = {}): Promise<Lock> {
+  async elect(
+    name: string,
+    value: string | Uint8Array,
+    options: LockOptions = {},
+  ): Promise<Elected> {
+    check('elect: the name', name, TEXT);
+    check('elect: the value', value, VALUE);
     for (;;) {
       const lock = await this.lock(name, options);
       const { fence, lease } = lock;
       const { signal, timeoutMs } = options;
       try {
-        await this.put(name, value, { fence, lease, signal, timeoutMs });
-        return lock;
+        const { prev } = await this.put(name, value, {
+          fence,
+          lease,
+          prev: true,
+          signal,
+          timeoutMs,
+        });
+        return Object.assign(lock, { prev });
       } catch (error) {
+        const isWritten = error instanceof SynodError && error.code === 'answer_lost';
+        if (isWritten) return Object.assign(lock, { prev: undefined });
         await lock.release().catch(() => undefined);
         if (!(error instanceof LeaseLost)) throw error;
       }
@@ -430,7 +480,7 @@ export class Client implements AsyncDisposable {
 function conditionHeaders(options: ConditionOptions): Readonly<Record<string, string>> {
   if (!('ifRevision' in options)) return {};
   const { ifRevision = 0 } = options;
-  return ifRevision === 0 ? { 'if-none-match': '*' } : { 'if-match': `"${ifRevision}"` };
+  return String(ifRevision) === '0' ? { 'if-none-match': '*' } : { 'if-match': `"${ifRevision}"` };
 }
 
 function itemFrom(key: Key, { body, headers, revision }: Answer): Item {
@@ -443,6 +493,7 @@ function itemFrom(key: Key, { body, headers, revision }: Answer): Item {
     createRevision: Number(header('synod-create-revision')),
     version: Number(header('synod-version')),
     ttl: header('synod-ttl'),
+    lease: header('synod-lease'),
   };
   return new Item(json, body);
 }

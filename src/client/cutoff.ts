@@ -16,10 +16,18 @@ export class Cutoff {
     return this.#controller.signal;
   }
 
-  /** From now on. Replaces the limit that was set before; `undefined` removes it. */
-  limit(ms: number | undefined): void {
+  /**
+   * From now on. Replaces the limit that was set before; `undefined` removes it. `longerMs` is asked
+   * when the time is over, and can add to it once.
+   */
+  limit(ms: number | undefined, longerMs?: () => number): void {
     clearTimeout(this.#timer);
-    this.#timer = ms === undefined ? undefined : setTimeout(this.#abort, ms);
+    const over = (): void => {
+      const moreMs = longerMs?.() ?? 0;
+      if (moreMs > 0) this.limit(moreMs);
+      else this.#abort();
+    };
+    this.#timer = ms === undefined ? undefined : setTimeout(over, ms);
   }
 
   /** Rejects when this ends, even if the work does not notice: see tls.ts. */

@@ -14,7 +14,7 @@ export class Item extends Keyed {
   readonly version: number;
   /** How long it still lives; `undefined` if it stays. */
   readonly ttlMs: number | undefined;
-  /** The id of its lease, if it has one and the item comes from a list or a watch. */
+  /** The id of its lease, if it has one. */
   readonly lease: string | undefined;
   readonly #bytes: Uint8Array | undefined;
 

@@ -27,8 +27,6 @@ export interface LockOptions extends LeaseOptions {
 const TTL_MS = 10_000;
 /** Clients are served in order. One that has waited for so long asks again, as the last. */
 const WAIT_MS = 30_000;
-/** For the answer, after the wait. */
-const ANSWER_MS = 2_000;
 const AGAIN_MS = 100;
 const JSON_TYPE = { 'content-type': 'application/json' } as const;
 
@@ -109,7 +107,7 @@ export class Lock extends Held {
 
 export async function grantLease(requests: Requests, options: GrantOptions): Promise<Lease> {
   const { ttlMs = TTL_MS } = options;
-  const body = JSON.stringify({ ttl: `${ttlMs}ms`, id: options.id });
+  const body = JSON.stringify({ ttl: `${ttlMs}ms`, id: options.id?.toString() });
   const parts = { headers: JSON_TYPE, body };
   const answer = await requests.ask(writeRequest('POST', '/v1/leases', options, parts));
   const id = textIn(objectOf(answer.json()), 'id');
@@ -143,13 +141,12 @@ async function acquireOnce(
   name: string,
   options: LockOptions & { readonly ttlMs: number; readonly waitMs: number },
 ): Promise<Lock> {
-  const { timeoutMs = requests.timeoutMs, ttlMs } = options;
+  const { signal, timeoutMs, ttlMs } = options;
   const path = lockPath(name);
   const waitMs = Math.floor(Math.min(options.waitMs, WAIT_MS));
   const body = JSON.stringify({ ttl: `${ttlMs}ms`, wait: `${waitMs}ms` });
-  const parts = { headers: JSON_TYPE, body, attemptMs: waitMs + ANSWER_MS };
-  const times = { signal: options.signal, timeoutMs: waitMs + timeoutMs };
-  const answer = await requests.ask(writeRequest('POST', path, times, parts));
+  const parts = { headers: JSON_TYPE, body, waitMs };
+  const answer = await requests.ask(writeRequest('POST', path, { signal, timeoutMs }, parts));
   const json: JsonObject = objectOf(answer.json());
   const fence = { name, number: numberIn(json, 'fence') };
   const place = { path, headers: fenceHeader(fence), ttlMs };
@@ -175,14 +172,15 @@ async function confirm(
 ): Promise<number> {
   const isFresh = performance.now() - sentAtMs < place.ttlMs / 3;
   if (isFresh && headers.get('idempotency-replayed') === null) return sentAtMs;
-  return renewOnce(requests, place, { signal, timeoutMs });
+  // It was granted, so a failure must not say that nothing happened.
+  return renewOnce(requests, place, { signal, timeoutMs, isContinued: true });
 }
 
 /** Without a key, so that each attempt renews. */
 async function renewOnce(
   requests: Requests,
   { headers, path }: Omit<Place, 'sentAtMs'>,
-  options: Pick<Request, 'attemptMs' | 'signal' | 'timeoutMs'>,
+  options: Pick<Request, 'attemptMs' | 'isContinued' | 'signal' | 'timeoutMs'>,
 ): Promise<number> {
   const request = { method: 'POST', path: `${path}/keepalive`, headers, isRepeatable: true };
   return (await requests.ask({ ...request, ...options })).sentAtMs;

@@ -24,7 +24,7 @@ export interface Selection extends Range {
   readonly maxCreateRevision?: number | undefined;
 }
 
-/** A string is a prefix. Other members that the object may have are left out. */
+/** A string is a prefix. Other members, such as the options of a watch, are left out. */
 export function rangeQuery(range: string | Range): Query {
   const { end, prefix, start } = typeof range === 'string' ? { prefix: range } : range;
   return { prefix, start, end };

@@ -4,7 +4,7 @@
  * What has no effect twice is repeated: reads, and writes with an `Idempotency-Key`. Any other write
  * is only repeated if the attempt before certainly did nothing.
  */
-import { Answer, type Failed, failureOf, type Fetch, refusalOf } from './attempt.ts';
+import { Answer, type Failed, failureOf, type Fetch, refusalOf, unsent } from './attempt.ts';
 import { Cutoff, pause } from './cutoff.ts';
 import { Endpoints } from './endpoints.ts';
 import { Aborted, errorOf, type Outcome } from './errors.ts';
@@ -33,6 +33,8 @@ export interface Request extends CallOptions {
   readonly isContinued?: boolean | undefined;
   /** How long the first attempt may take. Each one gets twice the time of the one before. */
   readonly attemptMs?: number | undefined;
+  /** How long a replica may keep it on purpose. That time is added to the limits. */
+  readonly waitMs?: number | undefined;
 }
 
 export interface RequestsOptions {
@@ -41,6 +43,7 @@ export interface RequestsOptions {
   readonly close: (() => void) | undefined;
   readonly timeoutMs: number;
   readonly token: string | (() => string | Promise<string>) | undefined;
+  readonly tokenGraceMs: number;
 }
 
 const ATTEMPT_MS = 2_000;
@@ -70,7 +73,16 @@ interface Sent {
   readonly cutoff: Cutoff;
 }
 
+type Endings = readonly (AbortSignal | undefined)[];
+
 type Read<T> = (response: Response, sent: Sent) => Promise<T>;
+
+interface Attempt<T> {
+  readonly endpoint: string;
+  readonly headers: Headers;
+  readonly limitMs: number;
+  readonly read: Read<T>;
+}
 
 type Tried<T> =
   | { readonly type: 'answered'; readonly value: T }
@@ -80,6 +92,8 @@ export class Requests {
   readonly #endpoints: Endpoints;
   readonly #options: RequestsOptions;
   readonly #closing = new AbortController();
+  /** Until when a refused token may be replaced. `undefined` while it is accepted. */
+  #graceEndsMs: number | undefined = 0;
   /** Leases and locks that have not been released. */
   readonly held = new Set<{ release(): Promise<void> }>();
 
@@ -90,10 +104,6 @@ export class Requests {
 
   get isClosed(): boolean {
     return this.#closing.signal.aborted;
-  }
-
-  get timeoutMs(): number {
-    return this.#options.timeoutMs;
   }
 
   /** Releases what is held, and ends everything that is under way. */
@@ -123,22 +133,31 @@ export class Requests {
 
   async #untilAnswered<T>(request: Request, read: Read<T>): Promise<T> {
     const { isRepeatable, signal, timeoutMs = this.#options.timeoutMs } = request;
+    const { token } = this.#options;
     const isWrite = isWriting(request);
     const isKeyed = request.headers?.['idempotency-key'] !== undefined;
-    const untilMs = performance.now() + (isKeyed ? Math.min(timeoutMs, REPEATED_MS) : timeoutMs);
-    let isDoubtful = request.isContinued === true;
+    let untilMs = performance.now() + (isKeyed ? Math.min(timeoutMs, REPEATED_MS) : timeoutMs);
+    const latestMs = untilMs + (request.waitMs ?? 0);
+    let outcome: Outcome = request.isContinued === true ? 'unknown' : 'not_applied';
     const endings = [signal, this.#closing.signal];
     for (let tries = 1; ; tries += 1) {
+      const asked = typeof token === 'function' ? token() : token;
+      const text = isPending(asked) ? await inTime(asked, { endings, outcome, untilMs }) : asked;
       // Also after a pause, which ends early then. Nothing more is sent.
-      throwIfEnded(endings, isDoubtful ? 'unknown' : 'not_applied');
+      throwIfEnded(endings, outcome);
       const endpoint = this.#endpoints.current;
-      const limitMs = Math.min(attemptMs(request, tries), untilMs - performance.now());
-      const tried = await this.#try(request, { endpoint, limitMs, read });
+      const beganMs = performance.now();
+      const limitMs = Math.max(0, Math.min(attemptMs(request, tries), untilMs - beganMs));
+      const headers = headersOf(request, text);
+      const tried = await this.#try(request, { endpoint, headers, limitMs, read });
       if (tried.type === 'answered') return tried.value;
       const { failed } = tried;
-      const outcome = isWrite ? outcomeOfAll(failed, isDoubtful) : 'not_applied';
+      if (isWrite) outcome = outcomeOfAll(failed, outcome);
       throwIfEnded(endings, outcome);
-      if (!TEMPORARY.has(failed.status)) throw errorOf({ ...failed, outcome });
+      const isTemporary = TEMPORARY.has(failed.status) || this.#awaitsToken(failed);
+      if (!isTemporary) throw errorOf({ ...failed, outcome });
+      const hasArrived = !failed.isSilent || failed.outcome !== 'not_applied';
+      if (hasArrived) untilMs = Math.min(latestMs, untilMs + performance.now() - beganMs);
       this.#endpoints.leave(endpoint, failed.isSilent);
       const wasEverywhere = tries >= this.#endpoints.all.length;
       const waitMs = wasEverywhere || failed.status === 429 ? pauseAfter(failed, tries) : 0;
@@ -147,21 +166,25 @@ export class Requests {
       if (!mayRepeat || isHopeless || performance.now() + waitMs >= untilMs) {
         throw errorOf({ ...failed, outcome });
       }
-      isDoubtful = outcome === 'unknown';
       if (waitMs > 0) await pause(waitMs, ...endings);
     }
   }
 
-  async #try<T>(
-    request: Request,
-    { endpoint, limitMs, read }: { endpoint: string; limitMs: number; read: Read<T> },
-  ): Promise<Tried<T>> {
-    const { body, isContinued, method, signal } = request;
-    // Outside of `try`: it is a mistake of the caller if these cannot be made.
-    const headers = await this.#headersOf(request);
+  /** A token is replaced in the cluster first, and then in its file. */
+  #awaitsToken({ status }: Failed): boolean {
+    if (status !== 401) return false;
+    this.#graceEndsMs ??= performance.now() + this.#options.tokenGraceMs;
+    return performance.now() < this.#graceEndsMs;
+  }
+
+  async #try<T>(request: Request, attempt: Attempt<T>): Promise<Tried<T>> {
+    const { body, isContinued, method, signal, waitMs = 0 } = request;
+    const { endpoint, headers, read } = attempt;
+    // Outside of `try`: it is a mistake of the caller if this cannot be made.
     const url = `${endpoint}${request.path}${queryText(request.query)}`;
     const cutoff = new Cutoff(signal, this.#closing.signal);
-    cutoff.limit(Math.max(0, limitMs));
+    const longerMs = (): number => (unsent.has(cutoff.signal) ? 0 : waitMs);
+    cutoff.limit(attempt.limitMs, longerMs);
     const sent = { endpoint, sentAtMs: performance.now(), cutoff };
     try {
       const options = { method, headers, body: bodyOf(body), signal: cutoff.signal } as const;
@@ -170,27 +193,52 @@ export class Requests {
       this.#endpoints.follow(response.headers.get('synod-leader'));
       // A redirect is none of the answers that a replica gives.
       if (response.status < 300 || response.status === 304) {
+        this.#graceEndsMs = undefined;
         return { type: 'answered', value: await read(response, sent) };
       }
+      if (DECIDED.has(response.status)) this.#graceEndsMs = undefined;
       const answer = await readWhole(response, sent);
       return { type: 'failed', failed: refusalOf(answer, endpoint, isContinued !== true) };
     } catch (error) {
       cutoff.release();
+      const limitMs = attempt.limitMs + longerMs();
       return { type: 'failed', failed: failureOf(error, { cutoff, endpoint, limitMs }) };
     }
   }
+}
 
-  async #headersOf(request: Request): Promise<Headers> {
-    const headers = new Headers();
-    for (const [name, value] of Object.entries(request.headers ?? {})) {
-      if (value !== undefined) headers.set(name, value);
-    }
-    // This client moves on to another replica, so one that is cut off need not keep it waiting.
-    headers.append('prefer', 'require-leader');
-    const { token } = this.#options;
-    const text = typeof token === 'function' ? await token() : token;
-    if (text !== undefined) headers.set('authorization', `Bearer ${text.trim()}`);
-    return headers;
+function headersOf(request: Request, token: unknown): Headers {
+  const headers = new Headers();
+  for (const [name, value] of Object.entries(request.headers ?? {})) {
+    if (value !== undefined) headers.set(name, value);
+  }
+  // This client moves on to another replica, so one that is cut off need not keep it waiting.
+  headers.append('prefer', 'require-leader');
+  if (typeof token === 'string') headers.set('authorization', `Bearer ${token.trim()}`);
+  else if (token !== undefined) throw new TypeError('the function `token` must return a string');
+  return headers;
+}
+
+function isPending(token: unknown): token is PromiseLike<unknown> {
+  return typeof token === 'object' && token !== null && 'then' in token;
+}
+
+/** A lease must be reported as lost in time, whatever the caller's function does. */
+async function inTime(
+  token: PromiseLike<unknown>,
+  { endings, outcome, untilMs }: { endings: Endings; outcome: Outcome; untilMs: number },
+): Promise<unknown> {
+  const cutoff = new Cutoff(...endings);
+  cutoff.limit(Math.max(0, Math.min(untilMs - performance.now(), REPEATED_MS)));
+  try {
+    return await cutoff.race(Promise.resolve(token));
+  } catch (error) {
+    if (!cutoff.signal.aborted) throw error;
+    throwIfEnded(endings, outcome);
+    const detail = 'the function `token` did not return in time';
+    throw errorOf({ code: 'no_token', detail, outcome, retryable: true });
+  } finally {
+    cutoff.release();
   }
 }
 
@@ -237,11 +285,14 @@ function pauseAfter({ retryAfterMs, status }: Failed, tries: number): number {
   return mostMs * (0.5 + Math.random() / 2);
 }
 
-function outcomeOfAll(failed: Failed, isDoubtful: boolean): Outcome {
-  return isDoubtful && !DECIDED.has(failed.status) ? 'unknown' : failed.outcome;
+function outcomeOfAll({ outcome, problem, status }: Failed, before: Outcome): Outcome {
+  if (before === 'not_applied' || outcome === 'applied') return outcome;
+  // A proxy sends these statuses too, and knows nothing of the log.
+  const isDecided = DECIDED.has(status) && problem?.['outcome'] !== undefined;
+  return before === 'unknown' && isDecided ? outcome : before;
 }
 
-function throwIfEnded(signals: readonly (AbortSignal | undefined)[], outcome: Outcome): void {
+function throwIfEnded(signals: Endings, outcome: Outcome): void {
   const ended = signals.find((signal) => signal?.aborted);
   if (ended === undefined) return;
   const detail =

@@ -7,8 +7,8 @@
  *
  * Node's modules are asked for here and not imported, so that a bundle for browsers has none.
  */
-import type { IncomingMessage } from 'node:http';
-import type { Fetch } from './attempt.ts';
+import type { ClientRequest, IncomingMessage } from 'node:http';
+import { type Fetch, unsent } from './attempt.ts';
 
 /** PEM texts. */
 export interface TlsOptions {
@@ -25,6 +25,12 @@ export interface NodeFetch {
   readonly close: () => void;
 }
 
+/**
+ * A request that meets the server's closing of an idle connection has an unknown outcome. Replicas
+ * and most proxies close them after 60 s; Node shortens this time if `Keep-Alive` announces less.
+ */
+const KEPT_OPEN = { keepAlive: true, timeout: 30_000 } as const;
+
 /** `undefined` where the platform's own is better, or the only one. */
 export function nodeFetch({ ca, cert, key }: TlsOptions): NodeFetch | undefined {
   const hasTls = ca !== undefined || cert !== undefined || key !== undefined;
@@ -37,16 +43,18 @@ export function nodeFetch({ ca, cert, key }: TlsOptions): NodeFetch | undefined 
   }
   const http = process.getBuiltinModule('node:http');
   const https = process.getBuiltinModule('node:https');
-  const trusted = ca === undefined ? {} : { ca: typeof ca === 'string' ? ca : [...ca] };
+  // As in Go and curl, an intermediate CA can be trusted without its root.
+  const trusted = ca === undefined ? {} : { ca: [ca].flat(), allowPartialTrustChain: true };
   const own = { ...(cert === undefined ? {} : { cert }), ...(key === undefined ? {} : { key }) };
-  const plain = new http.Agent({ keepAlive: true });
-  const secure = new https.Agent({ ...trusted, ...own, keepAlive: true });
+  const plain = new http.Agent(KEPT_OPEN);
+  const secure = new https.Agent({ ...trusted, ...own, ...KEPT_OPEN });
   const send: Fetch = (url, { body, headers, method = 'GET', signal }) =>
     new Promise((resolve, reject) => {
       const options = { method, headers: Object.fromEntries(new Headers(headers)) };
       const request = url.startsWith('https:')
         ? https.request(url, { ...options, agent: secure })
         : http.request(url, { ...options, agent: plain });
+      if (signal) markUntilConnected(request, signal);
       const abort = (): void => void request.destroy(new Error('the request was ended'));
       if (signal?.aborted === true) abort();
       signal?.addEventListener('abort', abort);
@@ -61,6 +69,17 @@ export function nodeFetch({ ca, cert, key }: TlsOptions): NodeFetch | undefined 
     secure.destroy();
   };
   return { fetch: send, close };
+}
+
+function markUntilConnected(request: ClientRequest, signal: AbortSignal): void {
+  if (request.reusedSocket) return;
+  unsent.add(signal);
+  const connected = (): void => void unsent.delete(signal);
+  const event = request.protocol === 'https:' ? 'secureConnect' : 'connect';
+  request.once('socket', (socket) => {
+    if (socket.connecting) socket.once(event, connected);
+    else if (!socket.destroyed) connected();
+  });
 }
 
 /** Throws where there is no such `fetch`. */

@@ -1,9 +1,22 @@
 /** Transactions as the caller writes them, and as the API does. */
+import {
+  check,
+  checkOptions,
+  KEY,
+  kind,
+  type Kinds,
+  NUMBER,
+  oneOf,
+  TEXT,
+  VALUE,
+  WHOLE,
+} from './arguments.ts';
 import { toBase64 } from './bytes.ts';
 import { deletedItemsIn, Item, itemOrUndefined, keyedOf } from './item.ts';
 import { type JsonObject, listIn, numberIn, objectOf, wrongAnswer } from './json.ts';
 import type { Range, Selection } from './listing.ts';
 import { type Key, type Keyed, keyMember } from './names.ts';
+import { ORDER } from './options.ts';
 
 interface KeyPart {
   readonly key: Key;
@@ -105,21 +118,92 @@ export interface TransactionDone {
   readonly results: readonly ActionResult[];
 }
 
+const LIST = kind('an array', Array.isArray);
+const FLAG = kind('true or false', (value) => typeof value === 'boolean');
+const LEASE = kind('the id of a lease (lease.id)', (id) => id === null || TEXT.accepts(id));
+// The API's own forms, such as `key64` and `ttl: '30s'`, are passed on.
+const KEYED = { key: KEY, key64: TEXT };
+const PREFIXED = { prefix: TEXT, prefix64: TEXT };
+const RANGED = { ...PREFIXED, start: TEXT, start64: TEXT, end: TEXT, end64: TEXT };
+const VALUED = { value: VALUE, encoding: oneOf('utf8', 'base64'), lease: LEASE };
+const BRANCH = kind('an array', (list) => list === null || Array.isArray(list));
+// oxlint-disable-next-line no-thenable -- the name is the API's
+const BRANCHES = { if: BRANCH, then: LIST, else: BRANCH };
+const GUARD: Kinds = {
+  ...KEYED,
+  ...RANGED,
+  op: oneOf('=', '!=', '<', '>'),
+  revision: WHOLE,
+  version: WHOLE,
+  createRevision: WHOLE,
+  exists: FLAG,
+  ...VALUED,
+};
+const ACTIONS: Readonly<Record<Action['op'], Kinds>> = {
+  put: {
+    ...KEYED,
+    ...VALUED,
+    contentType: TEXT,
+    ttlMs: NUMBER,
+    ttl: kind('a string such as "30s" (ttlMs takes a number)', TEXT.accepts),
+    keepValue: FLAG,
+    keepLifetime: FLAG,
+    prev: FLAG,
+  },
+  delete: { ...KEYED, prev: FLAG },
+  get: KEYED,
+  incr: { ...KEYED, incr: WHOLE },
+  deletePrefix: { ...PREFIXED, all: FLAG, prev: FLAG },
+  deleteRange: { ...RANGED, all: FLAG, prev: FLAG },
+  list: {
+    ...RANGED,
+    limit: WHOLE,
+    keys: FLAG,
+    count: FLAG,
+    order: ORDER,
+    descending: FLAG,
+    minRevision: WHOLE,
+    maxRevision: WHOLE,
+    minCreateRevision: WHOLE,
+    maxCreateRevision: WHOLE,
+  },
+  txn: BRANCHES,
+};
+const OP = oneOf(...Object.keys(ACTIONS));
+
 export function transactionJson(transaction: Transaction): string {
-  return JSON.stringify(branchesJson(transaction));
+  checkOptions('transaction', transaction, { ...BRANCHES, op: oneOf('txn') }, 'field');
+  return JSON.stringify(branchesJson(transaction, 'transaction: '));
 }
 
-function branchesJson(transaction: Transaction): JsonObject {
-  return {
-    if: transaction.if?.map(partJson),
-    // oxlint-disable-next-line no-thenable -- the name is the API's
-    then: transaction.then.map(actionJson),
-    else: transaction.else?.map(actionJson),
-  };
+/** `place` begins the message of a `TypeError`. */
+function branchesJson(transaction: Transaction, place: string): JsonObject {
+  check(`${place}then`, transaction.then, LIST);
+  const actions = (name: 'then' | 'else') =>
+    transaction[name]?.map((action, at) => actionJson(action, `${place}${name}[${at}]`));
+  const guards = transaction.if?.map((guard, at) => {
+    checkOptions(`${place}if[${at}]`, guard, GUARD, 'field');
+    return partJson(guard);
+  });
+  // oxlint-disable-next-line no-thenable -- the name is the API's
+  return { if: guards, then: actions('then'), else: actions('else') };
 }
 
-function actionJson(action: Action): JsonObject {
-  return action.op === 'txn' ? { op: 'txn', ...branchesJson(action) } : partJson(action);
+function actionJson(action: Action, place: string): JsonObject {
+  check(`${place}.op`, action?.op, OP);
+  checkOptions(place, action, { op: OP, ...ACTIONS[action.op] }, 'field');
+  if (action.op === 'txn') return { op: 'txn', ...branchesJson(action, `${place}.`) };
+  if (action.op === 'put' && !('keepValue' in action))
+    check(`${place}: value`, action.value, VALUE);
+  if (
+    'ttl' in action &&
+    action.ttl !== undefined &&
+    'ttlMs' in action &&
+    action.ttlMs !== undefined
+  ) {
+    throw new TypeError(`${place}: give either ttlMs or ttl`);
+  }
+  return partJson(action);
 }
 
 function partJson({ key, ttlMs, value, ...others }: PartMembers): JsonObject {
@@ -139,7 +223,8 @@ interface PartMembers {
 }
 
 function valueMembers(value: string | Uint8Array): JsonObject {
-  return typeof value === 'string' ? { value } : { value: toBase64(value), encoding: 'base64' };
+  if (typeof value === 'string') return { value };
+  return { value: toBase64(new Uint8Array(value)), encoding: 'base64' };
 }
 
 export function transactionDone(transaction: Transaction, answer: unknown): TransactionDone {

@@ -19,7 +19,7 @@ export interface WriteOptions extends CallOptions {
   readonly idempotencyKey?: string | false | undefined;
 }
 
-export type WriteParts = Pick<Request, 'attemptMs' | 'body' | 'headers' | 'query'>;
+export type WriteParts = Pick<Request, 'attemptMs' | 'body' | 'headers' | 'query' | 'waitMs'>;
 
 const KEY_BYTES = 16;
 
@@ -37,7 +37,7 @@ export function writeRequest(
     ...(fence === undefined ? {} : fenceHeader(fence)),
   };
   const isRepeatable = key !== false;
-  const isContinued = typeof idempotencyKey === 'string';
+  const isContinued = isRepeatable && key === idempotencyKey;
   return { ...parts, method, path, headers, signal, timeoutMs, isRepeatable, isContinued };
 }
 

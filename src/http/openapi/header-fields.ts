@@ -134,6 +134,7 @@ export const ANSWER_FIELDS = {
     schema: { type: 'string', enum: ['linearizable', 'lease', 'local'] },
   },
   'Synod-Create-Revision': { about: 'The revision that created the key.', schema: WHOLE },
+  'Synod-Lease': { about: 'The id of the lease that the key ends with.', schema: WHOLE },
   'Synod-Staleness': {
     about: 'The age of the data of a local read: a duration, or `unknown`.',
     schema: { type: 'string', pattern: '^(\\d+ms|unknown)$' },

@@ -64,7 +64,7 @@ export const GET = {
     200: {
       about: 'The value; with `meta`, JSON.',
       fields: ITEM_FIELDS,
-      optionalFields: ['Synod-Staleness', 'Synod-Ttl'],
+      optionalFields: ['Synod-Lease', 'Synod-Staleness', 'Synod-Ttl'],
       content: {
         'application/json': { type: 'json', schema: itemSchema },
         '*/*': { type: 'bytes', about: 'The value, with the content type that it was put with.' },
@@ -73,7 +73,7 @@ export const GET = {
     304: {
       about: 'The key has not changed.',
       fields: ITEM_FIELDS,
-      optionalFields: ['Synod-Staleness', 'Synod-Ttl'],
+      optionalFields: ['Synod-Lease', 'Synod-Staleness', 'Synod-Ttl'],
     },
   },
   problems: [
@@ -255,6 +255,7 @@ function answerItem(
   const fields = fieldsOf(grant, item);
   const ttlMs = item.lifetime === undefined ? undefined : exchange.context.ttlOf(item);
   if (ttlMs !== undefined) fields.push('Synod-Ttl', formatDuration(ttlMs));
+  if (item.lifetime?.type === 'lease') fields.push('Synod-Lease', `${item.lifetime.lease}`);
   // The `ETag` belongs to the value. It does not change while the remaining time in the JSON counts
   // down.
   if (!get.meta || ttlMs === undefined) exchange.allowCaching();

@@ -1,0 +1,129 @@
+/**
+ * Checks what JavaScript passes, where no compiler does. Nothing is converted by a guess, and no
+ * option is ignored. Whether a number is in range is left to the server.
+ */
+import { textOf } from './bytes.ts';
+
+export interface Kind {
+  /** Completes "it must be ...". */
+  readonly wanted: string;
+  readonly accepts: (value: unknown) => boolean;
+}
+
+/** The kind of each option. */
+export type Kinds<Options = Record<string, unknown>> = Readonly<Record<keyof Options, Kind>>;
+
+export function kind(wanted: string, accepts: Kind['accepts']): Kind {
+  return { wanted, accepts };
+}
+
+/** Unlike `instanceof`, this is also right for objects of another frame, or of Jest. */
+function classOf(value: unknown): string {
+  return Object.prototype.toString.call(value).slice('[object '.length, -1);
+}
+
+export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return classOf(value) === 'Object';
+}
+
+export function isBytes(value: unknown): value is Uint8Array {
+  return classOf(value) === 'Uint8Array';
+}
+
+/** UTF-8 has no form for half a surrogate pair. */
+export function isText(value: unknown): value is string {
+  return typeof value === 'string' && !/\p{Surrogate}/u.test(value);
+}
+
+/** Digits in a string count, as they come from the environment or a URL. */
+export function isNumeric(value: unknown): boolean {
+  if (typeof value === 'string') return /^[-+]?\d+$/.test(value);
+  return typeof value === 'bigint' || Number.isFinite(value);
+}
+
+/** A name goes into a URL as `String` writes it, which is also right for numbers and most Buffers. */
+function isName(value: unknown): boolean {
+  if (!isBytes(value)) return isText(value) || isNumeric(value);
+  return String(value) === textOf(value) && !textOf(value).includes('\uFFFD');
+}
+
+export const TEXT = kind('a string', isText);
+export const NAME = kind('a string', isName);
+export const NUMBER = kind('a number', isNumeric);
+export const WHOLE = kind('a whole number', Number.isInteger);
+export const FUNCTION = kind('a function', (value) => typeof value === 'function');
+export const KEY = kind('a string or a Uint8Array', (value) => isText(value) || isBytes(value));
+export const VALUE = kind(
+  'a string or a Uint8Array (putJson and JSON.stringify take other values)',
+  (value) => KEY.accepts(value) || /^(Shared)?ArrayBuffer$/.test(classOf(value)),
+);
+
+export function oneOf(...words: readonly string[]): Kind {
+  return kind(`one of ${words.join(' ')}`, (value) => words.some((word) => word === value));
+}
+
+/** `what` begins the message: `put: the value`. */
+export function check(what: string, value: unknown, { accepts, wanted }: Kind): void {
+  if (!accepts(value)) throw new TypeError(`${what} must be ${wanted}, not ${described(value)}`);
+}
+
+/** An option that is `undefined` counts as absent. */
+export function checkOptions(call: string, options: unknown, kinds: Kinds, noun = 'option'): void {
+  const names = Object.keys(kinds);
+  if (!isRecord(options)) {
+    const wanted = `an object with ${names.join(', ')}`;
+    throw new TypeError(`${call}: expected ${wanted}, not ${described(options)}`);
+  }
+  for (const [name, value] of Object.entries(options)) {
+    if (value === undefined) continue;
+    const known = Object.hasOwn(kinds, name) ? kinds[name] : undefined;
+    if (known === undefined) {
+      const all = `The ${noun}s are ${names.join(', ')}`;
+      throw new TypeError(`${call}: unknown ${noun} "${name}"${adviceFor(name, names)}. ${all}`);
+    }
+    check(`${call}: ${name}`, value, known);
+  }
+}
+
+/** The words of etcd, Consul and Redis, and ours for them. */
+const FOREIGN: readonly (readonly [RegExp, string])[] = [
+  [/^(ifabsent|ifnotexists|nx)$/i, 'ifRevision: 0'],
+  [/^(cas|ifmatch|(mod)?revision)$/i, 'ifRevision'],
+  [/^(ex|px|expir.*)$/i, 'ttlMs'],
+  [/^((start|from)?revision|index)$/i, 'since'],
+  [/^compare$/i, 'if'],
+  [/^success$/i, 'then'],
+  [/^failure$/i, 'else'],
+];
+
+function adviceFor(name: string, names: readonly string[]): string {
+  const stem = name.toLowerCase().replaceAll('_', '');
+  const foreign = FOREIGN.filter(([words]) => words.test(stem)).map(([, ours]) => ours);
+  const right =
+    foreign.find((ours) => names.includes(ours.replace(/:.*/, ''))) ??
+    names.find((one) => [stem, `${stem}ms`].includes(one.toLowerCase()));
+  if (right === undefined) return '';
+  return `; use ${right}${right.endsWith('Ms') ? ', in milliseconds' : ''}`;
+}
+
+/** Never shows a string, which may be a secret. */
+function described(value: unknown): string {
+  if (typeof value === 'string') {
+    return isText(value) ? 'this string' : 'text that is not valid Unicode (half a surrogate pair)';
+  }
+  if (typeof value === 'number' || typeof value === 'boolean') return `${value}`;
+  if (value === undefined || value === null) return String(value);
+  return `a value of type ${classOf(value)}`;
+}
+
+/** Refuses what `JSON.stringify` would turn into `null` or `{}`. */
+export function jsonOf(value: unknown): string {
+  const text = JSON.stringify(value, (_, part: unknown) => {
+    const isLost =
+      typeof part === 'number' ? !Number.isFinite(part) : /^(Map|Set|Promise)$/.test(classOf(part));
+    if (isLost) throw new TypeError(`putJson: ${described(part)} cannot be written as JSON`);
+    return part;
+  });
+  if (text !== undefined) return text;
+  throw new TypeError(`putJson: ${described(value)} cannot be written as JSON`);
+}

@@ -1,0 +1,195 @@
+/** The options of the calls: their types, and the same for the checks at run time. */
+import {
+  checkOptions,
+  FUNCTION,
+  isBytes,
+  isNumeric,
+  isRecord,
+  KEY,
+  kind,
+  type Kinds,
+  NAME,
+  NUMBER,
+  oneOf,
+  TEXT,
+  VALUE,
+} from './arguments.ts';
+import type { Fetch } from './attempt.ts';
+import type { GrantOptions, LockOptions } from './lease.ts';
+import type { Range, Selection } from './listing.ts';
+import type { CallOptions, Query } from './requests.ts';
+import type { TlsOptions } from './tls.ts';
+import type { WatchOptions } from './watch.ts';
+import type { WriteOptions } from './write.ts';
+
+/** `ca`, `cert` and `key` are for Node. */
+export interface ConnectOptions extends TlsOptions {
+  /** The text of a token, or a function that is asked for it before each request. */
+  readonly token?: string | (() => string | Promise<string>) | undefined;
+  /**
+   * How long calls are repeated once a token is refused that was accepted before, so that the
+   * function has time to find its successor; 0 unless given.
+   */
+  readonly tokenGraceMs?: number | undefined;
+  /** How long a call may take, with all its attempts; 10 s unless given. */
+  readonly timeoutMs?: number | undefined;
+  /** Used in place of the platform's. */
+  readonly fetch?: Fetch | undefined;
+}
+
+export interface ReadOptions extends CallOptions {
+  /** `linearizable` unless given. */
+  readonly consistency?: 'linearizable' | 'lease' | 'local' | undefined;
+  /** Waits until the replica has applied this revision. */
+  readonly minRevision?: number | undefined;
+  /** For `local` reads: how old the answer may be. */
+  readonly maxStalenessMs?: number | undefined;
+}
+
+export interface RevisionOptions extends ReadOptions {
+  /** Reads the store as it was at this revision. */
+  readonly revision?: number | undefined;
+}
+
+export interface ConditionOptions extends WriteOptions {
+  /**
+   * The write is carried out only if the key is still at this revision, else `ConditionFailed` is
+   * thrown. 0 or `undefined` stand for a key that does not exist, so that `item?.revision` always
+   * means "as I have seen it". Leave the member out for a write without a condition.
+   */
+  readonly ifRevision?: number | undefined;
+}
+
+export interface PutOptions extends ConditionOptions {
+  /** `text/plain` for text and `application/octet-stream` for bytes, unless given. */
+  readonly contentType?: string | undefined;
+  /** The key is deleted after this time. */
+  readonly ttlMs?: number | undefined;
+  /** The key is deleted when this lease ends: its id. */
+  readonly lease?: string | undefined;
+  /** Adds `prev` to the result. */
+  readonly prev?: boolean | undefined;
+}
+
+export interface DeleteOptions extends ConditionOptions {
+  /** Adds `prev` to the result. */
+  readonly prev?: boolean | undefined;
+}
+
+export interface DeleteRangeOptions extends WriteOptions {
+  /** Needed with an empty `prefix` or `start`, which every key passes. */
+  readonly all?: boolean | undefined;
+  /** Fills `prev` of the result. */
+  readonly prev?: boolean | undefined;
+}
+
+export interface RequestOptions extends CallOptions {
+  readonly query?: Query | undefined;
+  readonly headers?: Readonly<Record<string, string | undefined>> | undefined;
+  readonly body?: string | Uint8Array | undefined;
+  /** How long the first attempt may take; 2 s unless given. Later ones get more. */
+  readonly attemptMs?: number | undefined;
+  /** As for the other writes. Changes to the cluster have none, and are repeated less. */
+  readonly idempotencyKey?: string | false | undefined;
+}
+
+const FLAG = kind('true or false', (value) => /^(true|false)$/.test(String(value)));
+/** For the client's own timers. It may be `Infinity`. */
+const TIME = kind('a number', (value) => typeof value === 'number' && !Number.isNaN(value));
+const LEASE = kind('the id of a lease (lease.id)', (id) => TEXT.accepts(id) || isNumeric(id));
+const PEM = kind('the content of a PEM file', (value) =>
+  [value]
+    .flat()
+    .every((one) =>
+      typeof one === 'string'
+        ? /^$|-----BEGIN/.test(one)
+        : one === null || isBytes(one) || isRecord(one),
+    ),
+);
+const FIELDS = kind(
+  'a plain object of strings',
+  (fields) =>
+    fields === null ||
+    (isRecord(fields) && Object.values(fields).every((one) => one !== null && !isRecord(one))),
+);
+
+export const CONNECT: Kinds<ConnectOptions> = {
+  token: kind('a string or a function', (token) => TEXT.accepts(token) || FUNCTION.accepts(token)),
+  tokenGraceMs: TIME,
+  timeoutMs: TIME,
+  ca: PEM,
+  cert: PEM,
+  key: PEM,
+  fetch: FUNCTION,
+};
+
+const CALL: Kinds<CallOptions> = {
+  timeoutMs: TIME,
+  signal: kind('an AbortSignal', (signal) => 'aborted' in Object(signal)),
+};
+
+export const READ: Kinds<ReadOptions> = {
+  consistency: oneOf('linearizable', 'lease', 'local'),
+  minRevision: NUMBER,
+  maxStalenessMs: NUMBER,
+  ...CALL,
+};
+export const READ_AT: Kinds<RevisionOptions> = { revision: NUMBER, ...READ };
+
+export const WRITE: Kinds<WriteOptions> = {
+  fence: kind(
+    'the fence of a lock (lock.fence)',
+    (fence) => isRecord(fence) && NAME.accepts(fence['name']) && isNumeric(fence['number']),
+  ),
+  idempotencyKey: kind(
+    'a string or false',
+    (key) => key === false || key === null || NAME.accepts(key),
+  ),
+  ...CALL,
+};
+export const CONDITION: Kinds<ConditionOptions> = { ifRevision: NUMBER, ...WRITE };
+export const DELETE: Kinds<DeleteOptions> = { prev: FLAG, ...CONDITION };
+export const PUT: Kinds<PutOptions> = { ttlMs: NUMBER, lease: LEASE, contentType: TEXT, ...DELETE };
+export const DELETE_PREFIX: Kinds = { all: FLAG, ...WRITE };
+export const DELETE_RANGE: Kinds<DeleteRangeOptions> = { all: FLAG, prev: FLAG, ...WRITE };
+
+export const GRANT: Kinds<GrantOptions & WriteOptions> = { ttlMs: NUMBER, id: LEASE, ...WRITE };
+export const LOCK: Kinds<LockOptions> = { ttlMs: NUMBER, waitMs: TIME, ...CALL };
+
+export const OPEN: Kinds = { query: FIELDS, headers: FIELDS, attemptMs: TIME, ...CALL };
+export const REQUEST: Kinds<RequestOptions & WriteOptions> = {
+  query: FIELDS,
+  headers: FIELDS,
+  body: kind('a string or a Uint8Array', (body) => body === null || VALUE.accepts(body)),
+  attemptMs: TIME,
+  ...WRITE,
+};
+/** Anything else would become a part of the replica's address. */
+export const PATH = kind(
+  'a string that begins with /',
+  (path) => typeof path === 'string' && /^([/?]|$)/.test(path),
+);
+
+export const ORDER = oneOf('key', 'version', 'createRevision', 'revision', 'value');
+export const RANGE: Kinds<Range> = { prefix: NAME, start: NAME, end: NAME };
+const SELECTION: Kinds<Selection> = {
+  ...RANGE,
+  order: ORDER,
+  descending: FLAG,
+  minRevision: NUMBER,
+  maxRevision: NUMBER,
+  minCreateRevision: NUMBER,
+  maxCreateRevision: NUMBER,
+};
+export const WATCH: Kinds<WatchOptions> = {
+  key: KEY,
+  ...RANGE,
+  since: NUMBER,
+  prev: FLAG,
+  ...CALL,
+};
+
+/** A string is a prefix. */
+export function checkRange(call: string, range: unknown, kinds: Kinds = SELECTION): void {
+  checkOptions(call, typeof range === 'string' ? { prefix: range } : range, kinds, 'range option');
+}

@@ -1,0 +1,105 @@
+/** The client as JavaScript calls it, without a compiler. */
+/* oxlint-disable no-thenable, typescript/no-explicit-any -- the API's name; calls without types */
+import { runInNewContext } from 'node:vm';
+import { expect, test } from 'vitest';
+import { connect } from '../../src/client/client.ts';
+import { A, replicas, written } from './replicas.ts';
+import { startStore } from './store.ts';
+
+type Call = (store: any) => unknown;
+const open: (...args: readonly any[]) => unknown = (...args) => connect(args[0], args[1]);
+const PUT = { op: 'put', key: 'a', value: '1' };
+const PEM = '-----BEGIN CERTIFICATE-----';
+
+test.each<[Call, string]>([
+  [(s) => s.put('n', 5), 'put: the value must be a string or a Uint8Array (putJson'],
+  [(s) => s.put('n', { a: 1 }), 'not a value of type Object'],
+  [(s) => s.put('n'), 'not undefined'],
+  [(s) => s.put('n', null), 'not null'],
+  [(s) => s.put('n', ['a']), 'not a value of type Array'],
+  [(s) => s.put('n', new Uint16Array(2)), 'not a value of type Uint16Array'],
+  [(s) => s.put('n', '\uD83D'), 'half a surrogate pair'],
+  [(s) => s.put('n', '1', { ifAbsent: true }), 'unknown option "ifAbsent"; use ifRevision: 0'],
+  [(s) => s.put('n', '1', { ttl: 1000 }), 'unknown option "ttl"; use ttlMs, in milliseconds'],
+  [(s) => s.put('n', '1', { EX: 60 }), 'use ttlMs'],
+  [(s) => s.put('n', '1', 'EX', 60), 'put: expected an object with ttlMs, lease'],
+  [(s) => s.put('n', '1', { ttlMs: '1s' }), 'put: ttlMs must be a number'],
+  [(s) => s.put('n', '1', { ifRevision: null }), 'ifRevision must be a number, not null'],
+  [(s) => s.put('n', '1', { lease: { id: '1' } }), 'lease.id'],
+  [(s) => s.put('n', '1', { fence: 'job=3' }), 'lock.fence'],
+  [(s) => s.put('n', '1', { toString: 1 }), 'unknown option "toString"'],
+  [(s) => s.putJson('n', { seen: new Set([1]) }), 'a value of type Set cannot be written'],
+  [(s) => s.putJson('n', [Number.NaN]), 'NaN cannot be written'],
+  [(s) => s.putJson('n', 1, { ttl: 1 }), 'putJson: unknown option'],
+  [(s) => s.get(), 'get: the key must be a string or a Uint8Array, not undefined'],
+  [(s) => s.get('a', AbortSignal.abort()), 'not a value of type AbortSignal'],
+  [(s) => s.get('a', { signal: new AbortController() }), 'signal must be an AbortSignal'],
+  [(s) => s.get('a', { timeoutMs: '500' }), 'timeoutMs must be a number'],
+  [(s) => s.get('a', { consistency: 'stale' }), 'one of linearizable lease local'],
+  [(s) => s.history('a', { revision: 3 }), 'history: unknown option "revision"'],
+  [(s) => s.list({ prefix: 'a', limit: 1 }), 'list: unknown range option "limit"'],
+  [(s) => s.keys(Buffer.from('a')), 'keys: expected an object with prefix'],
+  [(s) => s.count({ prefix: Uint8Array.of(1) }), 'count: prefix must be a string'],
+  [(s) => s.delete('a', 'b'), 'delete: expected an object'],
+  [(s) => s.delete('a', { prefix: true }), 'unknown option "prefix"'],
+  [(s) => s.deletePrefix(undefined, { all: true }), 'the prefix must be a string'],
+  [(s) => s.deleteRange({ prefix: 'a', maxRevision: 3 }), 'unknown range option "maxRevision"'],
+  [(s) => s.increment('a', { ifRevision: 1 }), 'the amount must be a number'],
+  [(s) => s.compact(), 'the revision must be a whole number'],
+  [(s) => s.transaction({ compare: [], then: [PUT] }), 'unknown field "compare"; use if'],
+  [(s) => s.transaction({ if: [] }), 'transaction: then must be an array, not undefined'],
+  [(s) => s.transaction({ then: [{ ...PUT, value: 5 }] }), 'then[0]: value must be a string'],
+  [(s) => s.transaction({ then: [{ ...PUT, value: undefined }] }), 'then[0]: value must be'],
+  [(s) => s.transaction({ then: [{ ...PUT, ttl: 5 }] }), 'ttlMs takes a number'],
+  [(s) => s.transaction({ then: [], else: [PUT, null] }), 'else[1].op must be one of put'],
+  [(s) => s.transaction({ if: [{ key: 'a', value: 5 }], then: [] }), 'if[0]: value must be'],
+  [(s) => s.transaction({ then: [{ op: 'txn', iff: [], then: [] }] }), 'unknown field "iff"'],
+  [(s) => s.watch(), 'watch: expected an object with key, prefix'],
+  [(s) => s.watch({ key: 'a', startRevision: 3 }), 'use since'],
+  [(s) => s.watch({ key: 'a' }, { since: 3 }), 'all options go into one object'],
+  [(s) => s.lease(30), 'lease: expected an object with ttlMs'],
+  [(s) => s.lock(), 'lock: the name must be a string'],
+  [(s) => s.lock('a', { wait: 0 }), 'use waitMs'],
+  [(s) => s.withLock('a', {}, () => 1), 'the second argument must be a function'],
+  [(s) => s.elect('a'), 'elect: the value must be'],
+  [(s) => s.request('PUT', '/v1/kv/a', { body: {} }), 'body must be a string or a Uint8Array'],
+  [(s) => s.request('GET', '/v1/kv', { headers: new Headers() }), 'a plain object'],
+  [(s) => s.request('GET', 'v1/kv'), 'begins with /'],
+  [(s) => s.open('/v1/kv', { body: 'a' }), 'open: unknown option "body"'],
+  [() => open(), 'connect: the first argument must be a URL such as'],
+  [() => open({ hosts: A }), 'not a value of type Object'],
+  [() => open(A, { timeout: 5 }), 'use timeoutMs'],
+  [() => open(A, { ca: '/etc/ca.pem' }), 'ca must be the content of a PEM file'],
+  [() => open(A, { cert: PEM }), 'cert and key belong together'],
+  [() => open(A, { ca: PEM, fetch }), 'do not reach your own fetch'],
+])('%s throws a TypeError, and sends nothing', async (call, message) => {
+  const { seen, store } = replicas({ [A]: written });
+  const called = (async () => call(store))();
+  await expect(called).rejects.toBeInstanceOf(TypeError);
+  await expect(called).rejects.toThrow(message);
+  expect(seen).toEqual([]);
+});
+
+test('what has only one meaning is taken', async () => {
+  const store: any = (await startStore()).store;
+  const bytes = [Uint8Array.of(104, 105).buffer, runInNewContext('Uint8Array.of(104, 105)')];
+  for (const value of [...bytes, Buffer.from('hi')]) {
+    await store.put('a', value, { ttlMs: '60000', ttl: undefined, idempotencyKey: null });
+    await store.transaction({ then: [{ op: 'put', key: 'b', value, ttl: '1m' }] });
+    expect([(await store.get('a')).text, (await store.get('b')).text]).toEqual(['hi', 'hi']);
+  }
+  expect([await store.increment('n', '2'), await store.increment('n', 3n)]).toEqual([2, 5]);
+  expect(await store.count({ prefix: Buffer.from('n') })).toBe(1);
+  const lock = await store.lock(17);
+  await store.put('c', '1', { lease: Number(lock.lease), fence: lock.fence, ifRevision: '0' });
+  await store.close();
+});
+
+test('`get` knows the lease of a key, as `list` does', async () => {
+  const { store } = await startStore();
+  await using lease = await store.lease();
+  await store.put('leased', '1', { lease: lease.id });
+  await store.put('timed', '1', { ttlMs: 60_000 });
+  const items = [await store.get('leased'), await store.get('timed')];
+  expect(items.map((item) => item?.lease)).toEqual([lease.id, undefined]);
+});
