@@ -1,8 +1,7 @@
 /**
  * What every client command shares: the connection to the cluster, the output, and what becomes of
- * errors. Its settings come from options, and from three variables of the environment.
+ * errors. Its settings come from options, and from variables of the environment.
  */
-import path from 'node:path';
 import {
   type Answer,
   type Client,
@@ -11,21 +10,18 @@ import {
   type Query,
   SynodError,
 } from '../client/client.ts';
-import { type Fetch, isLater } from '../client/attempt.ts';
+import { type Fetch, unsent } from '../client/attempt.ts';
 import { type JsonObject, listIn, objectOf } from '../client/json.ts';
-import { fetchWith } from '../client/tls.ts';
+import { type CredentialFiles, Credentials } from './credentials.ts';
 import { curlCommand } from './curl.ts';
 import { parseDuration } from './durations.ts';
 import { CommandError, EXIT, usageError } from './exit-status.ts';
 import { Output } from './output.ts';
-import { readNamed } from './named-file.ts';
 import { shellCommand } from './shell-words.ts';
-import { readTlsFiles, type TlsFiles } from './tls-files.ts';
 
 /** The options of `synod` itself, which each client command takes. */
-export interface SessionOptions extends TlsFiles {
+export interface SessionOptions extends CredentialFiles {
   readonly endpoints?: string;
-  readonly tokenFile?: string;
   readonly timeout?: string;
   readonly json?: boolean;
   readonly curl?: boolean;
@@ -84,6 +80,7 @@ export class Session {
   readonly endpoints: readonly string[];
   readonly timeoutMs: number;
   readonly tokenFile: string | undefined;
+  readonly #credentials: Credentials;
   #client: Client | undefined;
   /** Gives up early if every replica refuses connections. */
   #asker: Client | undefined;
@@ -94,12 +91,14 @@ export class Session {
   /** The endpoints that refused a connection, after the last one that did not. */
   readonly #unreachable = new Set<string>();
   #refusedUntilMs = 0;
+  /** `#refusedUntilMs` of the last outage that was reported. */
+  #notedMs = 0;
   /** An attempt of the present request got further than a refused connection. */
   #mayHaveArrived = false;
   #nobodyAnswers = new AbortController();
 
   constructor(options: SessionOptions, out: Output, environment: NodeJS.ProcessEnv) {
-    const { SYNOD_ENDPOINTS, SYNOD_TIMEOUT, SYNOD_TOKEN_FILE } = environment;
+    const { SYNOD_ENDPOINTS, SYNOD_TIMEOUT } = environment;
     this.options = options;
     this.out = out;
     this.endpoints = endpointsOf(options.endpoints ?? SYNOD_ENDPOINTS);
@@ -107,7 +106,12 @@ export class Session {
     const timeout = options.timeout ?? SYNOD_TIMEOUT;
     this.timeoutMs =
       timeout === undefined || timeout === '' ? DEFAULT_TIMEOUT_MS : parseDuration(source, timeout);
-    this.tokenFile = options.tokenFile ?? (SYNOD_TOKEN_FILE === '' ? undefined : SYNOD_TOKEN_FILE);
+    this.#credentials = new Credentials(options, environment, (text) => out.note(text));
+    this.tokenFile = this.#credentials.files.tokenFile;
+    const isPlain = !this.endpoints.some((one) => /^https:/i.test(one));
+    if (isPlain && (options.cacert ?? options.cert) !== undefined) {
+      out.note('synod: --cacert and --cert have no effect on http://; for TLS, write https://');
+    }
   }
 
   get isJson(): boolean {
@@ -132,14 +136,15 @@ export class Session {
 
   /** `givesUp`: if every replica refuses connections for a while. */
   connectTo(endpoints: readonly string[], { givesUp = false } = {}): Client {
-    // To load the platform's `fetch` takes longer than all the rest of a command.
-    const send = fetchWith(readTlsFiles(this.options));
+    const credentials = this.#credentials.open();
     return connect(endpoints, {
       timeoutMs: this.timeoutMs,
-      token: this.#token(),
+      token: credentials.token,
+      tokenGraceMs: this.timeoutMs,
       fetch: (url, init) => {
-        if (givesUp) this.#endIfNobodyIsThere();
-        return this.#fetch(send, url, init);
+        if (givesUp) this.#endIfNobodyIsThere(init);
+        else if (endpoints === this.endpoints) this.#noteIfNobodyIsThere();
+        return this.#fetch(credentials.fetch, url, init);
       },
     });
   }
@@ -149,19 +154,8 @@ export class Session {
     return {
       SYNOD_ENDPOINTS: this.endpoints.join(','),
       SYNOD_TIMEOUT: `${this.timeoutMs}ms`,
-      ...(this.tokenFile !== undefined && { SYNOD_TOKEN_FILE: path.resolve(this.tokenFile) }),
+      ...this.#credentials.environment,
     };
-  }
-
-  #token(): string | undefined {
-    if (this.tokenFile === undefined) return undefined;
-    const token = readNamed('--token-file', this.tokenFile).trim();
-    if (token === '') throw usageError(`the token file ${this.tokenFile} is empty`);
-    // Whoever mixes up two files must not find a secret key in the error of `fetch`.
-    if (!/^[!-~]+$/.test(token)) {
-      throw usageError(`${this.tokenFile} is no token file: a token is one word of ASCII`);
-    }
-    return token;
   }
 
   read(path: string, ask: Ask = {}): Promise<Answer> {
@@ -218,11 +212,11 @@ export class Session {
       const { signal: own } = this.#nobodyAnswers;
       const signal = ask.signal === undefined ? own : AbortSignal.any([own, ask.signal]);
       return this.#asking().request(method, path, { ...ask, signal });
-    });
+    }, ask.idempotencyKey !== undefined);
   }
 
-  /** Explains it if no replica can be reached. */
-  async reach<T>(send: () => Promise<T>): Promise<T> {
+  /** Explains it if no replica can be reached. `hasKey`: the user gave an `Idempotency-Key`. */
+  async reach<T>(send: () => Promise<T>, hasKey = false): Promise<T> {
     this.#mayHaveArrived = false;
     if (this.#nobodyAnswers.signal.aborted) {
       // The next backup of a schedule may find the replicas again.
@@ -232,7 +226,10 @@ export class Session {
     try {
       return await send();
     } catch (error) {
-      if (this.#isNobodyThere() && !this.#mayHaveArrived) throw this.#nobody();
+      if (!(error instanceof SynodError) || !this.#isNobodyThere()) throw error;
+      // With the user's key, the client also doubts what earlier commands did.
+      const isUndone = error.outcome === 'not_applied' || (hasKey && !this.#mayHaveArrived);
+      if (isUndone) throw this.#nobody();
       throw error;
     }
   }
@@ -263,18 +260,31 @@ export class Session {
       this.#mayHaveArrived = true;
       return response;
     } catch (error) {
-      if (!isRefused(error)) this.#mayHaveArrived = true;
-      else if (this.#unreachable.size === 0) this.#refusedUntilMs = performance.now() + REFUSED_MS;
-      if (isRefused(error)) this.#unreachable.add(endpoint);
+      if (!init.signal || !unsent.has(init.signal)) this.#mayHaveArrived = true;
+      else if (isRefused(error)) this.#countRefusal(endpoint);
       throw error;
     }
   }
 
-  /** Called between two attempts, so that no request is under way. */
-  #endIfNobodyIsThere(): void {
+  #countRefusal(endpoint: string): void {
+    if (this.#unreachable.size === 0) this.#refusedUntilMs = performance.now() + REFUSED_MS;
+    this.#unreachable.add(endpoint);
+  }
+
+  /** Called instead of an attempt. */
+  #endIfNobodyIsThere({ signal }: RequestInit): void {
     if (!this.#isNobodyThere() || performance.now() < this.#refusedUntilMs) return;
+    if (signal) unsent.add(signal);
     this.#nobodyAnswers.abort();
     throw new Error('every replica refuses connections');
+  }
+
+  /** A command that would wait for ever must not look as if it worked. */
+  #noteIfNobodyIsThere(): void {
+    if (!this.#isNobodyThere() || performance.now() < this.#refusedUntilMs) return;
+    if (this.#notedMs !== this.#refusedUntilMs)
+      this.out.note(`synod: ${this.#nobody().message}; trying again`);
+    this.#notedMs = this.#refusedUntilMs;
   }
 
   #isNobodyThere(): boolean {
@@ -294,8 +304,7 @@ export class Session {
 
   /** Prints the request, and ends the command. */
   #print(url: string, init: RequestInit): Promise<Response> {
-    const { tokenFile, options } = this;
-    const text = curlCommand(url, init, { tokenFile, ...options });
+    const text = curlCommand(url, init, this.#credentials.files);
     return new Promise(() => {
       process.stdout.write(`${text}\n`, () => process.exit(EXIT.done));
     });
@@ -359,10 +368,8 @@ export function endpointsOf(text: string | undefined): readonly string[] {
 }
 
 function isRefused(error: unknown): boolean {
-  // `fetch` wraps the error of the connection, and the one for certificates does not.
-  const reason = error instanceof Error ? (error.cause ?? error) : undefined;
-  if (!(reason instanceof Error && 'code' in reason) || isLater(reason)) return false;
-  return REFUSALS.has(String(reason.code));
+  const reason = error instanceof Error ? error.cause : undefined;
+  return reason instanceof Error && 'code' in reason && REFUSALS.has(String(reason.code));
 }
 
 /** `undone` begins the message. */
@@ -372,12 +379,13 @@ export function failureOf(error: SynodError, undone: string): CommandError {
   const failed = (exit: number, text = `${undone}: ${detail}`, hints: readonly string[] = []) =>
     new CommandError(exit, text, hints, error);
   if (code === 'key_not_found') return failed(EXIT.noKey);
+  if (outcome === 'unknown') return failed(EXIT.unknown, `unknown: ${detail}`);
+  if (outcome === 'applied') return failed(EXIT.failed, detail);
   if (isFromOtherPort(error)) {
     return failed(EXIT.failed, `${undone}: ${detail}: this is no client port of a replica`, [
       'replicas have another port for each other; name the one for clients:  --endpoints URL',
     ]);
   }
-  if (outcome === 'unknown') return failed(EXIT.unknown, `unknown: ${detail}`);
   if (status === 401) {
     const hint = 'name the file with your token:  --token-file FILE, or SYNOD_TOKEN_FILE';
     return failed(EXIT.notAllowed, `not allowed: ${detail}`, [hint]);
@@ -386,7 +394,10 @@ export function failureOf(error: SynodError, undone: string): CommandError {
   if (status === 412 || code === 'lock_held') return failed(EXIT.conditionFailed);
   if (status === 400) return failed(EXIT.usage);
   if (code === 'certificate') {
-    return failed(EXIT.failed, undefined, ['name the authority that signed it:  --cacert FILE']);
+    const hint = detail.includes('of this client')
+      ? 'name yours:  --cert FILE --key FILE, or SYNOD_CERT and SYNOD_CERT_KEY'
+      : 'name the authority that signed it:  --cacert FILE, or SYNOD_CACERT';
+    return failed(EXIT.failed, undefined, [hint]);
   }
   return retryable ? failed(EXIT.notDone, undefined, [SAFE]) : failed(EXIT.failed);
 }

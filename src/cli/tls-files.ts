@@ -8,6 +8,9 @@ export interface TlsFiles {
   readonly key?: string | undefined;
 }
 
+/** How the user named each file. */
+export type TlsNames = Readonly<Record<keyof TlsFiles, string>>;
+
 interface TlsTexts {
   readonly ca?: string;
   readonly cert?: string;
@@ -16,15 +19,19 @@ interface TlsTexts {
 
 /**
  * Refuses files that cannot be used. A connection would fail later with an error that names no
- * file, or that blames the certificate of the replica. `lead` begins the names of the options.
+ * file, or that blames the certificate of the replica. A string for `named` begins the options.
  */
-export function readTlsFiles({ cacert, cert, key }: TlsFiles, lead = '--'): TlsTexts {
+export function readTlsFiles({ cacert, cert, key }: TlsFiles, named: string | TlsNames): TlsTexts {
+  const names =
+    typeof named === 'string'
+      ? { cacert: `${named}cacert`, cert: `${named}cert`, key: `${named}key` }
+      : named;
   if ((cert === undefined) !== (key === undefined)) {
-    throw usageError(`${lead}cert and ${lead}key belong together: give both`);
+    throw usageError(`${names.cert} and ${names.key} belong together: give both`);
   }
   return {
-    ...(cacert !== undefined && { ca: readCertificate(`${lead}cacert`, cacert) }),
-    ...(cert !== undefined && key !== undefined && readOwn(cert, key, lead)),
+    ...(cacert !== undefined && { ca: readCertificate(names.cacert, cacert) }),
+    ...(cert !== undefined && key !== undefined && readOwn(cert, key, names)),
   };
 }
 
@@ -39,16 +46,16 @@ function readCertificate(option: string, file: string): string {
   }
 }
 
-function readOwn(certFile: string, keyFile: string, lead: string): TlsTexts {
+function readOwn(certFile: string, keyFile: string, names: TlsNames): TlsTexts {
   const own = {
-    cert: readCertificate(`${lead}cert`, certFile),
-    key: readNamed(`${lead}key`, keyFile),
+    cert: readCertificate(names.cert, certFile),
+    key: readNamed(names.key, keyFile),
   };
   try {
     process.getBuiltinModule('node:tls').createSecureContext(own);
     return own;
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw usageError(`${lead}key: ${keyFile} is not the private key of ${certFile}: ${why}`);
+    throw usageError(`${names.key}: ${keyFile} is not the private key of ${certFile}: ${why}`);
   }
 }

@@ -1,0 +1,134 @@
+/**
+ * The token and the certificates of a command. Their files are read again when they have changed, so
+ * that a command can run for longer than any of them is valid.
+ */
+import { statSync } from 'node:fs';
+import path from 'node:path';
+import type { Fetch } from '../client/attempt.ts';
+import { fetchWith } from '../client/tls.ts';
+import { usageError } from './exit-status.ts';
+import { readNamed } from './named-file.ts';
+import { readTlsFiles, type TlsFiles, type TlsNames } from './tls-files.ts';
+
+export interface CredentialFiles extends TlsFiles {
+  readonly tokenFile?: string | undefined;
+}
+
+/** As `connect` takes them. */
+interface Opened {
+  readonly token: (() => string) | undefined;
+  readonly fetch: Fetch;
+}
+
+/** `SYNOD_KEY` is taken: `watch` gives it to its program. */
+const VARIABLES = {
+  tokenFile: 'SYNOD_TOKEN_FILE',
+  cacert: 'SYNOD_CACERT',
+  cert: 'SYNOD_CERT',
+  key: 'SYNOD_CERT_KEY',
+} as const;
+
+export class Credentials {
+  readonly files: CredentialFiles;
+  readonly #options: CredentialFiles;
+  readonly #note: (text: string) => void;
+  #opened: Opened | undefined;
+
+  constructor(
+    options: CredentialFiles,
+    environment: NodeJS.ProcessEnv,
+    note: (text: string) => void,
+  ) {
+    const file = (name: keyof CredentialFiles): string | undefined =>
+      options[name] ?? (environment[VARIABLES[name]] || undefined);
+    this.files = {
+      tokenFile: file('tokenFile'),
+      cacert: file('cacert'),
+      cert: file('cert'),
+      key: file('key'),
+    };
+    this.#options = options;
+    this.#note = note;
+  }
+
+  /** For a program that the command runs, which may change its directory. */
+  get environment(): Readonly<Record<string, string>> {
+    const names = ['tokenFile', 'cacert', 'cert', 'key'] as const;
+    return Object.fromEntries(
+      names.flatMap((name) => {
+        const file = this.files[name];
+        return file === undefined ? [] : [[VARIABLES[name], path.resolve(file)]];
+      }),
+    );
+  }
+
+  /** Throws if the files cannot be used now. */
+  open(): Opened {
+    this.#opened ??= this.#open();
+    return this.#opened;
+  }
+
+  #open(): Opened {
+    const { cacert, cert, key, tokenFile } = this.files;
+    const options = this.#options;
+    const own =
+      (options.cert ?? options.key) === undefined ? VARIABLES : { cert: '--cert', key: '--key' };
+    const names: TlsNames = {
+      ...own,
+      cacert: options.cacert === undefined ? VARIABLES.cacert : '--cacert',
+    };
+    const tokenName = options.tokenFile === undefined ? VARIABLES.tokenFile : '--token-file';
+    // To load the platform's `fetch` takes longer than all the rest of a command.
+    const send = this.#latest([cacert, cert, key], () =>
+      fetchWith(readTlsFiles(this.files, names)),
+    );
+    return {
+      token:
+        tokenFile === undefined
+          ? undefined
+          : this.#latest([tokenFile], () => readToken(tokenName, tokenFile)),
+      fetch: (url, init) => send()(url, init),
+    };
+  }
+
+  /** A file that is half written, or a new certificate beside the old key, changes nothing. */
+  #latest<T>(named: readonly (string | undefined)[], read: () => T): () => T {
+    const files = named.filter((file) => file !== undefined);
+    let seen = versionOf(files);
+    let value = read();
+    return () => {
+      const version = versionOf(files);
+      if (version === seen) return value;
+      seen = version;
+      try {
+        value = read();
+      } catch (error) {
+        const why = error instanceof Error ? error.message : String(error);
+        this.#note(`synod: ${why}; what was read before stays in use`);
+      }
+      return value;
+    };
+  }
+}
+
+/** Changes whenever one of the files does. It never changes if one is a pipe, which can be read once. */
+function versionOf(files: readonly string[]): string {
+  try {
+    const all = files.map((file) => statSync(file, { bigint: true }));
+    if (!all.every((one) => one.isFile())) return 'pipe';
+    return all.map(({ ctimeNs, ino, mtimeNs, size }) => [ino, size, mtimeNs, ctimeNs]).join();
+  } catch {
+    // Reading them says why.
+    return 'missing';
+  }
+}
+
+function readToken(name: string, file: string): string {
+  const token = readNamed(name, file).trim();
+  if (token === '') throw usageError(`the token file ${file} is empty`);
+  // Whoever mixes up two files must not find a secret key in the error of `fetch`.
+  if (!/^[!-~]+$/.test(token)) {
+    throw usageError(`${file} is no token file: a token is one word of ASCII`);
+  }
+  return token;
+}
