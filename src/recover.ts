@@ -17,8 +17,8 @@ import { keepDebuggerClosed } from './process/debugger-signal.ts';
 import { unknownFlag } from './config/config.ts';
 import type { OwnMember } from './config/sole-member.ts';
 import { FLAGS, parseArguments, type RecoveryArguments } from './recovery/arguments.ts';
-import { outliveReader } from './recovery/early-reader.ts';
-import { loadNewMember } from './recovery/new-member.ts';
+import { guardOutput } from './process/lost-output.ts';
+import { loadNewMember, warningsOn } from './recovery/new-member.ts';
 import { rebuildCluster } from './recovery/rebuild-cluster.ts';
 import { planRecovery } from './recovery/plan.ts';
 import { slotLines, summaryLines, survivorLines } from './recovery/report.ts';
@@ -144,6 +144,7 @@ async function recover({ closers, own, parsed, roots, scratch }: Recovery): Prom
       `with everything up to slot ${made.appliedUpTo}; its revisions start above ${made.revision}`,
     `start this replica, then add others with ${ADD}`,
   ]);
+  process.stderr.write(warningsOn(own, made));
 }
 
 function removeOnSignals(scratch: Scratch): void {
@@ -155,7 +156,7 @@ function removeOnSignals(scratch: Scratch): void {
   }
 }
 
-outliveReader();
+guardOutput();
 try {
   await main(process.argv.slice(2));
 } catch (error) {

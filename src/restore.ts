@@ -9,8 +9,8 @@
 import { randomBytes } from 'node:crypto';
 import { keepDebuggerClosed } from './process/debugger-signal.ts';
 import { amount } from './cli/progress.ts';
-import { outliveReader } from './recovery/early-reader.ts';
-import { loadNewMember } from './recovery/new-member.ts';
+import { guardOutput } from './process/lost-output.ts';
+import { loadNewMember, warningsOn } from './recovery/new-member.ts';
 import { restoreBackup } from './storage/directory/restore-backup.ts';
 
 keepDebuggerClosed();
@@ -20,13 +20,14 @@ const isCommand = process.argv[1]?.startsWith('synod ') === true;
 const EXAMPLES = `
 Examples:
   synod restore today.backup --config replica-1.json
+  ssh vault cat today.backup.gz | synod restore - --config replica-1.json
 `;
 const HELP = `usage: ${isCommand ? 'synod restore BACKUP' : 'npm run restore -- --file BACKUP'} --config FILE [--SETTING VALUE ...]
 
 Restores a backup made with GET /v1/snapshot into the data directory of a new replica. Started on
 it, the replica is a new cluster of its own, to which others can be added.
 
-  --file BACKUP    the backup
+  --file BACKUP    the backup: a file, a pipe, or - for standard input; it may be gzipped
   --config FILE    the configuration of the new replica; its dataDir must be empty or missing
   --SETTING VALUE  any setting of a replica: ${isCommand ? 'synod serve' : 'npm start --'} --help lists them
   --help
@@ -52,7 +53,10 @@ function readArguments(argv: readonly string[]): Arguments {
   const rest: string[] = [];
   const left = [...argv];
   for (let arg = left.shift(); arg !== undefined; arg = left.shift()) {
-    if (arg === '--file') files.push(left.shift() ?? '');
+    // All options have a value, so any other word is the backup.
+    const isValue = /^--[^=]+$/.test(rest.at(-1) ?? '');
+    if (!isValue && (arg === '-' || !arg.startsWith('-'))) files.push(arg);
+    else if (arg === '--file') files.push(left.shift() ?? '');
     else if (arg.startsWith('--file=')) files.push(arg.slice('--file='.length));
     else rest.push(arg);
   }
@@ -60,30 +64,34 @@ function readArguments(argv: readonly string[]): Arguments {
 }
 
 async function main(argv: readonly string[]): Promise<void> {
-  if (argv.includes('--help') || argv.includes('-h')) return void process.stdout.write(HELP);
+  const asksHelp = argv.includes('--help') || argv.includes('-h');
+  if (asksHelp || (isCommand && argv.length === 0)) return void process.stdout.write(HELP);
   const { files, rest } = readArguments(argv);
   const own = loadNewMember(rest, ['--file']);
   if (own.type === 'refused') return refuse(...own.problems);
   const [file, another] = files;
   if (file === undefined || file === '') return refuse('--file: name the backup (--help explains)');
-  if (another !== undefined) return refuse('--file: is given twice');
+  if (another !== undefined)
+    return refuse(`--file: is given twice: name one backup, not ${files.join(' and ')}`);
   const { address, dataDir, replicaId } = own;
   const clusterId = randomBytes(CLUSTER_ID_BYTES).toString('hex');
-  const { head, keys, membership, revision } = await restoreBackup({
+  const made = await restoreBackup({
     file,
     dataDir,
     replicaId,
     address,
     clusterId,
   });
+  const { head, keys, membership, revision } = made;
   process.stdout.write(
     `restored ${amount(keys, 'keys')} as of slot ${head.slot} of cluster ${head.clusterId}, epoch ${head.epoch}, ` +
       `into ${dataDir}\nnew cluster ${clusterId}, epoch ${membership.epoch}: only replica ${replicaId}; ` +
       `its revisions start above ${revision}\nstart this replica, then add others with ${ADD}\n`,
   );
+  process.stderr.write(warningsOn(own, made));
 }
 
-outliveReader();
+guardOutput();
 try {
   await main(process.argv.slice(2));
 } catch (error) {

@@ -48,6 +48,9 @@ export function addClusterCommands(program: Command): void {
       summary: 'take a backup, once or by schedule, and verify it',
       examples: [
         ['backup today.backup', ''],
+        ['backup today.backup.gz', 'gzipped'],
+        ['backup - | ssh vault "cat > today.backup"', 'to standard output'],
+        ['backup verify today.backup', 'check one that you have'],
         ['backup --every 1h --keep 24 /var/backups/synod', 'runs until it is stopped'],
       ],
     },
@@ -57,6 +60,18 @@ export function addClusterCommands(program: Command): void {
     .option('--keep <N>', 'with --every: delete the oldest beyond this many (default: 24)')
     .option('--force', 'replace FILE if it exists');
   runs(backup, async () => (await import('./cluster/backup.ts')).backup);
+
+  const verify = declare(
+    backup,
+    {
+      usage: 'verify FILE|-',
+      summary: 'check that a backup is whole',
+      about: 'It may be gzipped, or come from a pipe. Needs no cluster.',
+      examples: [['backup verify today.backup', '']],
+    },
+    '<file>',
+  );
+  runs(withoutCluster(verify), async () => (await import('./cluster/backup.ts')).verifyBackup);
 
   const compact = declare(
     program,

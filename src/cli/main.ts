@@ -5,11 +5,13 @@
  * when it runs.
  */
 import { keepDebuggerClosed } from '../process/debugger-signal.ts';
+import { guardOutput } from '../process/lost-output.ts';
 import { EXIT } from './exit-status.ts';
-import { outlivesReader, startProgram } from './programs.ts';
+import { startProgram } from './programs.ts';
 import { undecodedArgument } from './undecoded-words.ts';
 
 keepDebuggerClosed();
+guardOutput();
 
 const nodeModule = process.getBuiltinModule('module');
 // Node 20 has no compile cache. The folder is the project's own: other users must not write to it.
@@ -19,14 +21,6 @@ if ('enableCompileCache' in nodeModule && typeof nodeModule.enableCompileCache =
 }
 
 const words = process.argv.slice(2);
-// A reader such as `head` may leave before the end.
-if (!outlivesReader(words)) {
-  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EPIPE') throw error;
-    process.exit();
-  });
-}
-
 // What was typed so far for Tab may end inside a character.
 const refusal = words[0] === 'complete' ? [] : undecodedArgument(words);
 if (refusal.length > 0) {

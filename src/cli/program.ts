@@ -1,6 +1,7 @@
 /** The whole command as a tree, and how it shows help and mistakes. */
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError, Help } from 'commander';
+import { endWithReader } from '../process/lost-output.ts';
 import { onTerminal } from '../process/terminal-text.ts';
 import { addClusterCommands } from './cluster-commands.ts';
 import { type CommandLine, pathOf, readCommandLine } from './command-line.ts';
@@ -23,6 +24,9 @@ Examples:
 "synod help COMMAND" shows the options and examples of a command.
 The cluster is found at --endpoints or SYNOD_ENDPOINTS, else on this machine.`;
 
+/** These only print, so they have nothing left to do when a reader such as `head` has left. */
+const PRINTERS = new Set(['get', 'ls', 'history', 'watch', 'log', 'events']);
+
 export function buildProgram(): Command {
   const program = new Command('synod')
     .usage('COMMAND [ARGUMENTS] [OPTIONS]')
@@ -42,6 +46,9 @@ export function buildProgram(): Command {
       outputError: (text, write) => write(onTerminal(text.replace(/^error: /, 'synod: '))),
     })
     .showHelpAfterError('("synod help" shows all commands)')
+    .hook('preAction', (_root, command) => {
+      if (PRINTERS.has(command.name())) endWithReader();
+    })
     .exitOverride()
     .helpCommand(false);
   addGlobalOptions(program);

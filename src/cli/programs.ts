@@ -3,17 +3,13 @@
 interface Program {
   /** Beside this folder, in the build. */
   readonly file: string;
-  /** A reader such as `head` may leave before the end. This program does its work all the same. */
-  readonly outlivesReader?: boolean;
-  /** Turns the arguments of the command into those of the program. */
-  readonly argumentsOf?: (given: readonly string[]) => readonly string[];
 }
 
 const PROGRAMS: ReadonlyMap<string, Program> = new Map<string, Program>([
   ['serve', { file: '../main.js' }],
   ['dev', { file: '../../scripts/cluster.js' }],
-  ['restore', { file: '../restore.js', outlivesReader: true, argumentsOf: namedFile }],
-  ['recover', { file: '../recover.js', outlivesReader: true }],
+  ['restore', { file: '../restore.js' }],
+  ['recover', { file: '../recover.js' }],
   ['fault', { file: '../../scripts/fault.js' }],
   ['learn', { file: '../../scripts/learn.js' }],
 ]);
@@ -22,10 +18,6 @@ const SERVE_EXAMPLES = `Examples:
   synod serve --config replica-1.json
   synod serve --config replica-1.json --check
 `;
-
-export function outlivesReader([name = '']: readonly string[]): boolean {
-  return PROGRAMS.get(name)?.outlivesReader === true;
-}
 
 export function isProgram(name: string): boolean {
   return PROGRAMS.has(name);
@@ -47,23 +39,8 @@ export async function startProgram([name = '', ...given]: readonly string[]): Pr
   }
   // As with `node --disable-proto=delete`, which the npm scripts use: no JSON can change prototypes.
   Reflect.deleteProperty(Object.prototype, '__proto__');
-  const { argumentsOf = (all: readonly string[]) => all, file } = program;
   // The program finds its name in place of its file, for its messages.
-  process.argv.splice(1, Infinity, `synod ${name}`, ...argumentsOf(given));
-  await import(new URL(file, import.meta.url).href);
+  process.argv.splice(1, Infinity, `synod ${name}`, ...given);
+  await import(new URL(program.file, import.meta.url).href);
   return true;
-}
-
-/** `restore FILE` is short for `restore --file FILE`. The file may also come after the options. */
-function namedFile(given: readonly string[]): readonly string[] {
-  if (given.length === 0) return ['--help'];
-  const at = given.findIndex(
-    (word, index) => !word.startsWith('-') && !takesNext(given[index - 1]),
-  );
-  return at < 0 ? given : [...given.slice(0, at), '--file', ...given.slice(at)];
-}
-
-/** All options of `restore` have a value. */
-function takesNext(word = ''): boolean {
-  return word.startsWith('--') && !word.includes('=');
 }

@@ -4,7 +4,7 @@
  * from a variable. It never comes from an argument, which all users of the machine can see, and it
  * has no default. Errors never contain any part of it. Line breaks at the end are ignored.
  */
-import { closeSync, fstatSync, openSync, readSync, type Stats } from 'node:fs';
+import { closeSync, constants, fstatSync, openSync, readSync, type Stats } from 'node:fs';
 
 const MIN_SECRET_BYTES = 16;
 const MAX_SECRET_BYTES = 4096;
@@ -100,14 +100,16 @@ function readSecretFile(file: string, { setting }: SecretNames): SecretRead {
   });
   let descriptor;
   try {
-    descriptor = openSync(file, 'r');
+    // Otherwise a named pipe would be waited for.
+    descriptor = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
   } catch (error) {
     return refused(error instanceof Error ? error.message : `${file} cannot be read`);
   }
   try {
     // Checks the open file, because the path may refer to another one by now.
     const stat = fstatSync(descriptor);
-    if (!stat.isFile()) return refused(`${file} is not a file`);
+    if (!stat.isFile())
+      return refused(`${file} is not a file: a reload reads it again, so name a regular file`);
     if (process.platform !== 'win32' && !isPrivate(stat)) {
       return refused(
         `other users can read or write ${file}; run: chmod 600 ${file} ` +

@@ -35,6 +35,10 @@ export function parseArguments(
     else if (!WITH_VALUE.has(name)) {
       const problem = name.startsWith('-') ? unknownFlag(name) : undefined;
       if (problem !== undefined) return refused(problem);
+      // All settings have a value.
+      if (!arg.startsWith('-') && !/^--[^=]+$/.test(rest.at(-1) ?? '')) {
+        return refused(`${arg}: write --dir before each data directory`);
+      }
       rest.push(arg);
     } else {
       const value = at < 0 ? left.shift() : arg.slice(at + 1);

@@ -58,7 +58,9 @@ export function rootOf(path: string): string {
     const detail = error instanceof Error ? error.message : String(error);
     throw new StorageError(`cannot read ${path}: ${detail}`, { cause: error });
   }
-  throw new StorageError(`${path} is not a directory`);
+  throw new StorageError(
+    `${path} is not a directory: name the data directory of a replica. A backup is for a restore`,
+  );
 }
 
 /**

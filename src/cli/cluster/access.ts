@@ -1,6 +1,7 @@
 /** `synod access`: tokens, and what each of them may do. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { isObject, type JsonObject, listIn, objectOf, textIn } from '../../client/json.ts';
+import { needWholeOutput } from '../../process/lost-output.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { CommandError, EXIT, usageError } from '../exit-status.ts';
@@ -120,8 +121,8 @@ export async function removeToken({ args, options, session }: Call<RemoveOptions
 
 /** Before anything is changed: the old text of a token ends when there is a new one. */
 function refuseExisting({ output }: TokenFileOptions): void {
-  if (output === undefined || !existsSync(output)) return;
-  throw usageError(`--output: ${output} exists: name a new file`);
+  if (output === undefined || output === '-' || !existsSync(output)) return;
+  throw usageError(`--output: ${output} exists: name a new file, or - for standard output`);
 }
 
 /** The server knows only its hash, so this is the only time that the text can be seen. */
@@ -132,7 +133,8 @@ async function showToken(
   const json = objectOf(answer.json());
   const token = textIn(json, 'token');
   const { output } = options;
-  if (output !== undefined) {
+  needWholeOutput('the new token is lost: get another with "synod access renew NAME"');
+  if (output !== undefined && output !== '-') {
     try {
       writeFileSync(output, `${token}\n`, { mode: 0o600, flag: 'wx' });
     } catch (error) {

@@ -1,29 +1,21 @@
-/**
- * `synod backup`. A backup arrives under another name, is read again and checked, and only then gets
- * its own name. So a file with that name is always a good backup.
- */
-import { createWriteStream } from 'node:fs';
-import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
+/** `synod backup`: takes a backup, once or by schedule, or verifies one. */
+import { mkdir, readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { checkBackup } from '../../storage/directory/restore-backup.ts';
+import { asBuffer } from '../../storage/database/bytes.ts';
+import { inputStream } from '../../storage/directory/input-stream.ts';
+import { checkBackup, type CheckedBackup } from '../../storage/directory/restore-backup.ts';
 import type { Call } from '../command-tree.ts';
 import { parseDuration, parseWhole } from '../durations.ts';
 import { CommandError, EXIT, usageError } from '../exit-status.ts';
 import { amount, Progress } from '../progress.ts';
 import { carryOut, type Session } from '../session.ts';
+import { PARTIAL, type Target, targetOf, writeBackup } from './backup-target.ts';
 
 export interface BackupOptions {
   readonly every?: string;
   readonly keep?: string;
   readonly force?: boolean;
-}
-
-interface Taken {
-  readonly keys: number;
-  readonly bytes: number;
-  readonly revision: number;
 }
 
 const DEFAULT_KEPT = '24';
@@ -34,102 +26,102 @@ const SCHEDULED = /^synod-\d{8}T\d{6}Z\.backup$/;
 
 export async function backup(call: Call<BackupOptions>): Promise<void> {
   const { args, options, session } = call;
-  const [place] = args;
+  const [place = ''] = args;
   if (options.every !== undefined) return backupBySchedule(call);
   if (options.keep !== undefined) throw usageError('--keep belongs to --every');
-  if (place === undefined) throw usageError('name the file: synod backup FILE');
+  if (place === '') throw usageError('name the file, or - for standard output: synod backup FILE');
   if (session.isCurl) return void (await session.read('/v1/snapshot'));
-  if (options.force !== true && (await exists(place))) {
-    throw usageError(`${place} exists: choose another name, or replace it with --force`);
-  }
-  const taken = await takeBackup(session, place);
-  if (session.isJson) session.out.json({ file: place, ...taken });
-  else session.out.fields(place, ...described(taken));
+  await takeBackup(session, targetOf(place, options.force === true));
+}
+
+export async function verifyBackup({ args, session }: Call<object>): Promise<void> {
+  const [name = ''] = args;
+  const size = { bytes: 0 };
+  const checked = await checkBackup(counted(inputStream(name), session, size));
+  report(session, { type: 'file', name }, { ...checked, ...size });
 }
 
 /** Ends only with a signal. A backup that fails is reported, and the next one is taken in time. */
 async function backupBySchedule({ args, options, session }: Call<BackupOptions>): Promise<void> {
   const everyMs = parseDuration('--every', options.every ?? '');
   const keep = parseWhole('--keep', options.keep ?? DEFAULT_KEPT, 1);
-  const [folder] = args;
-  if (folder === undefined) throw usageError('name the folder: synod backup --every 1h DIR');
-  await mkdir(folder, { recursive: true, mode: 0o700 });
+  const [folder = ''] = args;
+  if (folder === '' || folder === '-') {
+    throw usageError('name the folder: synod backup --every 1h DIR');
+  }
+  if (session.isCurl) return void (await session.read('/v1/snapshot'));
+  if (options.force === true) {
+    session.out.note('Warning: --force has no effect with --every: each backup has a new name.');
+  }
+  await mkdir(folder, { recursive: true, mode: 0o700 }).catch((error: Error) => {
+    throw new CommandError(EXIT.failed, `--every needs a folder to write to: ${error.message}`);
+  });
   for (let dueMs = Date.now(); ; dueMs += everyMs) {
     while (Date.now() < dueMs) await sleep(Math.min(dueMs - Date.now(), LONGEST_SLEEP_MS));
     const name = `synod-${new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')}.backup`;
-    const file = path.join(folder, name);
-    const status = await carryOut(session.out, async () => {
-      const taken = await takeBackup(session, file);
-      session.out.fields(file, ...described(taken));
-    });
-    if (status === EXIT.done) await removeOldest(folder, keep);
+    const target = { type: 'file', name: path.join(folder, name) } as const;
+    const status = await carryOut(session.out, () => takeBackup(session, target));
+    if (status === EXIT.done) await removeOldest(folder, keep, name);
     else session.out.note(`no backup was taken; the next one is due in ${options.every}`);
     // After a pause of the machine, one backup is enough.
     dueMs = Math.max(dueMs, Date.now() - everyMs);
   }
 }
 
-async function removeOldest(folder: string, keep: number): Promise<void> {
-  const names = (await readdir(folder)).filter((name) => SCHEDULED.test(name)).toSorted();
-  for (const name of names.slice(0, -keep)) await rm(path.join(folder, name));
+/** Also removes what a SIGKILL or a power cut left of backups before the `newest`. */
+async function removeOldest(folder: string, keep: number, newest: string): Promise<void> {
+  const names = (await readdir(folder)).toSorted();
+  const old = names.filter((name) => SCHEDULED.test(name)).slice(0, -keep);
+  const cut = names.filter(
+    (name) => name < newest && name.endsWith(PARTIAL) && SCHEDULED.test(path.parse(name).name),
+  );
+  for (const name of [...old, ...cut]) await rm(path.join(folder, name), { force: true });
 }
 
-function described({ bytes, keys, revision }: Taken): readonly string[] {
-  const count = amount(keys, keys === 1 ? 'key' : 'keys');
-  return [count, `revision ${revision}`, amount(bytes, 'bytes'), 'verified'];
+async function takeBackup(session: Session, target: Target): Promise<void> {
+  const size = { bytes: 0 };
+  const checked = await writeBackup(target, counted(download(session), session, size));
+  report(session, target, { ...checked, ...size });
 }
 
-async function takeBackup(session: Session, file: string): Promise<Taken> {
-  const partial = `${file}.partial`;
-  const progress = new Progress(session.out, { unit: 'bytes' });
+async function* download(session: Session): AsyncGenerator<Uint8Array, void, undefined> {
+  const answer = await session.stream('/v1/snapshot');
   try {
-    let bytes = 0;
-    await pipeline(
-      await session.stream('/v1/snapshot'),
-      async function* count(chunks: AsyncIterable<Uint8Array>) {
-        for await (const chunk of chunks) {
-          bytes += chunk.length;
-          progress.at(bytes);
-          yield chunk;
-        }
-      },
-      createWriteStream(partial, { mode: 0o600, flush: true }),
-    );
-    const checked = await verify(partial);
-    await rename(partial, file);
-    await syncFolder(path.dirname(file));
-    return { ...checked, bytes };
+    yield* answer;
   } catch (error) {
-    await rm(partial, { force: true });
-    throw error;
+    const why = error instanceof Error ? error.message : String(error);
+    throw new CommandError(EXIT.notDone, `the backup from ${answer.endpoint} broke off: ${why}`, [
+      'take another; if that fails too, see the log of the replica',
+    ]);
+  }
+}
+
+async function* counted(
+  chunks: AsyncIterable<Uint8Array>,
+  { out }: Session,
+  size: { bytes: number },
+): AsyncGenerator<Buffer, void, undefined> {
+  const progress = new Progress(out, { unit: 'bytes' });
+  try {
+    for await (const chunk of chunks) {
+      size.bytes += chunk.length;
+      progress.at(size.bytes);
+      yield asBuffer(chunk);
+    }
   } finally {
     progress.end();
   }
 }
 
-async function verify(file: string): Promise<Omit<Taken, 'bytes'>> {
-  try {
-    const { head, keys } = await checkBackup(file);
-    return { keys, revision: head.revision };
-  } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    throw new CommandError(EXIT.notDone, `the backup that arrived is not whole: ${why}`);
-  }
-}
-
-async function exists(file: string): Promise<boolean> {
-  return stat(file).then(
-    () => true,
-    () => false,
-  );
-}
-
-/** The new name must survive a power cut too. */
-async function syncFolder(folder: string): Promise<void> {
-  const handle = await open(folder);
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+function report(
+  { isJson, out }: Session,
+  { name, type }: Target,
+  { bytes, head: { revision }, keys }: CheckedBackup & { readonly bytes: number },
+): void {
+  const count = amount(keys, keys === 1 ? 'key' : 'keys');
+  const fields = [count, `revision ${revision}`, amount(bytes, 'bytes'), 'verified'];
+  const json = { file: name, keys, revision, bytes };
+  if (type === 'output') out.note(isJson ? JSON.stringify(json) : fields.join(', '));
+  else if (isJson) out.json(json);
+  else out.fields(name, ...fields);
 }

@@ -1,5 +1,6 @@
 /** `synod export`: one line of JSON for each key, which `synod import` reads. */
 import { listIn, numberIn } from '../../client/json.ts';
+import { needWholeOutput } from '../../process/lost-output.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { amount, Progress } from '../progress.ts';
@@ -13,6 +14,7 @@ export async function exportKeys({ args, options, session }: Call<ExportOptions>
   const { out } = session;
   const revision =
     options.revision === undefined ? undefined : parseWhole('--revision', options.revision);
+  needWholeOutput('the export is incomplete: do not import what was written');
   const progress = new Progress(out, { unit: 'keys' });
   let keys = 0;
   let at = 0;

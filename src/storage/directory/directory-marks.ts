@@ -39,7 +39,7 @@ export function markBegun(root: string): void {
  * Marks a data directory while a restore or a recovery fills it. If that is interrupted, part of
  * the state is missing. A replica that started on it would found an empty cluster.
  */
-const UNFINISHED = 'unfinished';
+export const UNFINISHED = 'unfinished';
 
 /** Durable once it returns. Throws if the disk fails. */
 export function markUnfinished(root: string): void {

@@ -5,7 +5,8 @@
  * is left out, so clients that watched the old cluster must start over. Other replicas are added
  * afterwards, as to any cluster.
  */
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
 import { levelPart, NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
 import { type Address, type Epoch, majorities, type Membership } from '../../paxos/membership.ts';
@@ -14,7 +15,7 @@ import type { Database, DatabaseWrite, Entry } from '../database/database.ts';
 import { type StateMeta, writeMeta } from '../state/state-meta.ts';
 import { isCurrentItem } from '../state/state-records.ts';
 import { StorageError } from '../database/storage-error.ts';
-import { markFinished } from './directory-marks.ts';
+import { markFinished, UNFINISHED } from './directory-marks.ts';
 import { type FirstRevision, firstRevision, skipNumbers } from './unused-numbers.ts';
 
 export interface NewClusterOptions {
@@ -30,6 +31,7 @@ export interface NewClusterOptions {
 }
 
 export interface StateSource {
+  /** Is read after the records. */
   readonly meta: StateMeta;
   /** The whole state in key order. Only current items are copied. */
   readonly records: AsyncIterable<readonly Entry[]>;
@@ -49,15 +51,23 @@ export function refuseNonEmpty(dataDir: string, what: string): void {
   throw new StorageError(`${dataDir} is not empty: ${what}`);
 }
 
+/** Removes what `makeNewCluster` wrote before it failed. The mark goes last. */
+export function emptyAgain(dataDir: string): void {
+  const names = readdirSync(dataDir).filter((name) => name !== MADE_BY_FILE_SYSTEM);
+  for (const name of [...names.filter((one) => one !== UNFINISHED), UNFINISHED]) {
+    rmSync(join(dataDir, name), { recursive: true, force: true });
+  }
+}
+
 /** If this is interrupted, no replica starts on the directory (directory-marks.ts). */
 export async function makeNewCluster(
-  { meta, records }: StateSource,
+  source: StateSource,
   { address, clusterId, dataDir, epoch, nowMs, replicaId }: NewClusterOptions,
 ): Promise<NewCluster> {
   const directory = await openDataDirectory(dataDir, { replicaId, isUnfinished: true });
   try {
     const { incarnation, state } = directory;
-    for await (const entries of records) {
+    for await (const entries of source.records) {
       const writes = entries.filter(([key]) => isCurrentItem(key)).map(writeOf);
       if (writes.length > 0) await write(state, writes);
     }
@@ -68,6 +78,7 @@ export async function makeNewCluster(
       quorums: majorities(1),
       ...levelPart(NEWEST_LEVEL),
     };
+    const { meta } = source;
     const { appliedUpTo } = meta;
     const { isClockBehind, revision } = firstRevision(meta.revision, nowMs);
     const skipped = skipNumbers(state, meta, revision);

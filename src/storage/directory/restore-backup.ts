@@ -1,8 +1,11 @@
 /** Checks backups, and restores them as a new cluster of one replica (new-cluster.ts). */
-import { createReadStream } from 'node:fs';
-import { type BackupHead, readBackup } from '../state/backup-file.ts';
+import { existsSync, rmdirSync, statSync } from 'node:fs';
+import { type BackupHead, type BackupReader, readBackup } from '../state/backup-file.ts';
 import { ContentSum } from '../state/content-sum.ts';
+import type { Entry } from '../database/database.ts';
+import { inputStream, isStandardInput } from './input-stream.ts';
 import {
+  emptyAgain,
   makeNewCluster,
   type NewCluster,
   type NewClusterOptions,
@@ -18,62 +21,107 @@ import {
 import { StorageError } from '../database/storage-error.ts';
 
 export interface RestoreOptions extends Omit<NewClusterOptions, 'epoch' | 'nowMs'> {
+  /** As `inputStream` takes it. */
   readonly file: string;
 }
 
-export interface Restored extends NewCluster {
+export interface CheckedBackup {
   readonly head: BackupHead;
   /** How many keys of clients there are. */
   readonly keys: number;
 }
 
-/**
- * Checks the whole backup before it writes anything. Rejects with a `StorageError` that says what
- * is wrong.
- */
-export async function restoreBackup({ file, ...options }: RestoreOptions): Promise<Restored> {
-  refuseNonEmpty(options.dataDir, 'a backup can only be restored into an empty directory');
-  const { head, keys, meta } = await checkBackup(file);
-  const { frames: records } = await openFile(file);
-  const epoch = head.epoch + 1;
-  const made = await makeNewCluster({ meta, records }, { ...options, epoch, nowMs: Date.now() });
-  return { ...made, head, keys };
-}
+const MISMATCH = 'damaged backup: its content does not match its last record';
+const NEEDS_EMPTY = 'a backup can only be restored into an empty directory';
 
-interface Checked {
-  readonly head: BackupHead;
-  readonly meta: StateMeta;
-  readonly keys: number;
+/**
+ * A file is checked before anything is written. A pipe can be read only once, so it is checked on
+ * the way, and what was written is removed if it fails. Rejects with an error that says what is
+ * wrong.
+ */
+export async function restoreBackup({
+  file,
+  ...options
+}: RestoreOptions): Promise<NewCluster & CheckedBackup> {
+  const { dataDir } = options;
+  refuseNonEmpty(dataDir, NEEDS_EMPTY);
+  const isFile = !isStandardInput(file) && statSync(file, { throwIfNoEntry: false })?.isFile();
+  if (isFile === true) await checkBackup(inputStream(file));
+  const stream = inputStream(file);
+  const isNew = !existsSync(dataDir);
+  let content: CheckedContent | undefined;
+  try {
+    content = new CheckedContent(await readBackup(stream));
+    // A pipe may have been silent for long.
+    refuseNonEmpty(dataDir, NEEDS_EMPTY);
+    const { head } = content;
+    const place = { ...options, epoch: head.epoch + 1, nowMs: Date.now() };
+    const made = await makeNewCluster(content, place);
+    return { ...made, head, keys: content.keys };
+  } catch (error) {
+    // Before the first record, the directory may be that of another process.
+    if (content?.isBegun === true) emptyAgain(dataDir);
+    if (content?.isBegun === true && isNew) rmdirSync(dataDir);
+    throw error;
+  } finally {
+    await stream.return();
+  }
 }
 
 /** Reads all of it. Rejects with a `StorageError` if anything is wrong or missing. */
-export async function checkBackup(file: string): Promise<Checked> {
-  const { frames, head } = await openFile(file);
-  const sum = new ContentSum();
-  let keys = 0;
-  let meta: StateMeta | undefined;
-  for await (const entries of frames) {
-    for (const [key, value] of entries) {
-      if (meta !== undefined)
-        throw new StorageError('damaged backup: there are records after its last one');
-      if (META_KEY.equals(key)) {
-        meta = parseMeta(value).meta;
-      } else {
-        checkStateRecord([key, value]);
-        if (!isCurrentItem(key)) continue;
-        sum.add(key, value);
-        // The server's own records come in the same form.
-        if (key[0] === FIRST_ITEM_KEY[0]) keys += 1;
-      }
-    }
+export async function checkBackup(stream: AsyncGenerator<Buffer, void>): Promise<CheckedBackup> {
+  try {
+    const content = new CheckedContent(await readBackup(stream));
+    while ((await content.records.next()).done !== true);
+    return { head: content.head, keys: content.keys };
+  } finally {
+    await stream.return();
   }
-  if (meta === undefined || meta.appliedUpTo !== head.slot || meta.contentSum !== sum.hex) {
-    throw new StorageError('damaged backup: its content does not match its last record');
-  }
-  return { head, meta, keys };
 }
 
-function openFile(file: string) {
-  const stream: AsyncIterable<Buffer> = createReadStream(file);
-  return readBackup(stream);
+/** The records of a backup, checked while they are read. */
+class CheckedContent {
+  readonly head: BackupHead;
+  readonly records: AsyncGenerator<readonly Entry[], void, undefined>;
+  keys = 0;
+  isBegun = false;
+  readonly #sum = new ContentSum();
+  #meta: StateMeta | undefined;
+
+  constructor({ frames, head }: BackupReader) {
+    this.head = head;
+    this.records = this.#read(frames);
+  }
+
+  get meta(): StateMeta {
+    if (this.#meta === undefined) throw new StorageError(MISMATCH);
+    return this.#meta;
+  }
+
+  async *#read(frames: BackupReader['frames']): AsyncGenerator<readonly Entry[], void, undefined> {
+    this.isBegun = true;
+    for await (const entries of frames) {
+      for (const entry of entries) this.#check(entry);
+      yield entries;
+    }
+    const { appliedUpTo, contentSum } = this.meta;
+    if (appliedUpTo !== this.head.slot || contentSum !== this.#sum.hex) {
+      throw new StorageError(MISMATCH);
+    }
+  }
+
+  #check([key, value]: Entry): void {
+    if (this.#meta !== undefined) {
+      throw new StorageError('damaged backup: there are records after its last one');
+    }
+    if (META_KEY.equals(key)) {
+      this.#meta = parseMeta(value).meta;
+      return;
+    }
+    checkStateRecord([key, value]);
+    if (!isCurrentItem(key)) return;
+    this.#sum.add(key, value);
+    // The server's own records come in the same form.
+    if (key[0] === FIRST_ITEM_KEY[0]) this.keys += 1;
+  }
 }

@@ -37,12 +37,23 @@ const MAX_HEAD_BYTES = 4_096;
 const MAX_FRAME_BYTES = 16 * 1024 * 1024;
 const DIGEST_BYTES = 32;
 const NEWLINE = 0x0a;
-const NO_HEAD = 'not a backup: it does not start with a line of JSON';
+const OPENING_BRACE = 0x7b;
+const IMPORT = 'Synod cannot restore it: "synod import" copies the keys of a running';
+/** What people take for a backup, by its first bytes in hexadecimal. */
+const OTHER_FORMATS: readonly (readonly [RegExp, string])[] = [
+  [/^$/, 'it is empty'],
+  [/^.{32}edda0ced/, `it is a snapshot of etcd. ${IMPORT} etcd`],
+  [/^6d6574612e6a736f6e00/, `it is a snapshot of Consul. ${IMPORT} Consul`],
+  [/^(28b52ffd|fd377a58|425a68|504b0304|1f8b|.{514}7573746172)/, 'it is packed: unpack it first'],
+  [/^(fffe|feff|efbbbf)/, 'it was saved as text. In PowerShell, name the file instead of using >'],
+  [/^7b226b6579/, 'it looks like an export, which "synod import" reads'],
+];
 
 const OTHER_VERSION = `is not from ${FIRST_VERSION} to ${NEWEST_VERSION}: another version wrote it`;
 
+const formatSchema = z.object({ format: z.literal(FORMAT) });
 const headSchema = z.strictObject({
-  format: z.literal(FORMAT),
+  ...formatSchema.shape,
   version: z.int().min(FIRST_VERSION, OTHER_VERSION).max(NEWEST_VERSION, OTHER_VERSION),
   clusterId: z.string().regex(/^[0-9a-f]{32}$/),
   epoch: z.int().positive(),
@@ -95,11 +106,21 @@ export async function readBackup(stream: AsyncIterable<Buffer>): Promise<BackupR
   const bytes = new ByteReader(stream);
   const line = await bytes.line(MAX_HEAD_BYTES);
   const json = parseJson(line.toString());
-  if (json === undefined) throw new StorageError(NO_HEAD);
+  if (!formatSchema.safeParse(json).success) throw noBackup(line);
   const parsed = headSchema.safeParse(json);
   if (!parsed.success) throw new StorageError(`not a backup: ${z.prettifyError(parsed.error)}`);
   const { clusterId, epoch, revision, slot } = parsed.data;
   return { head: { clusterId, epoch, slot, revision }, frames: framesOf(bytes) };
+}
+
+function noBackup(start: Buffer): StorageError {
+  if (start.includes(`{"format":"${FORMAT}"`) && start[0] === OPENING_BRACE) {
+    return new StorageError('damaged backup: its first line is truncated or damaged');
+  }
+  const hex = start.toString('hex', 0, MAX_HEAD_BYTES);
+  const [, what = 'name a file that "synod backup" or GET /v1/snapshot wrote'] =
+    OTHER_FORMATS.find(([pattern]) => pattern.test(hex)) ?? [];
+  return new StorageError(`not a backup: ${what}`);
 }
 
 async function* framesOf(bytes: ByteReader): AsyncIterable<readonly Entry[]> {
@@ -150,7 +171,7 @@ class ByteReader {
       const end = this.#held.indexOf(NEWLINE);
       if (end >= 0 && end < maxBytes) return this.#take(end + 1);
       if (end >= 0 || this.#held.length >= maxBytes || !(await this.#more())) {
-        throw new StorageError(NO_HEAD);
+        throw noBackup(this.#held);
       }
     }
   }

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { systemKey } from '../../../src/kv/system-records.ts';
 import type { Entry } from '../../../src/storage/database/database.ts';
+import { inputStream } from '../../../src/storage/directory/input-stream.ts';
 import { checkBackup } from '../../../src/storage/directory/restore-backup.ts';
 import { BackupWriter } from '../../../src/storage/state/backup-file.ts';
 import { ContentSum } from '../../../src/storage/state/content-sum.ts';
@@ -40,5 +41,5 @@ test('only the keys of clients count, each of them once', async () => {
   const { key, value = new Uint8Array() } = writeMeta(identity, meta);
   const parts = [writer.head(HEAD, 1), writer.frame(records), writer.lastFrame([[key, value]])];
   writeFileSync(file, Buffer.concat(parts));
-  expect(await checkBackup(file)).toMatchObject({ head: HEAD, keys: 2 });
+  expect(await checkBackup(inputStream(file))).toMatchObject({ head: HEAD, keys: 2 });
 });

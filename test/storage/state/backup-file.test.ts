@@ -81,10 +81,17 @@ describe('a backup', () => {
   test.each([
     ['another version', '{"format":"synod-backup","version":6}\n', /another version wrote it/],
     ['something else', 'PK\u0003\u0004 and no line at all', /not a backup/],
-    ['text', 'a line of text\n', /does not start with a line of JSON/],
+    ['text', 'a line of text\n', /not a backup: name a file that "synod backup"/],
+    ['nothing', '', /it is empty/],
+    ['half a head', '{"format":"synod-backup","ver', /first line is truncated/],
+    ['an export', '{"key":"a","value":"b"}\n', /"synod import" reads/],
+    ['a snapshot of etcd', `${'\0'.repeat(16)}\xed\xda\x0c\xed`, /snapshot of etcd/],
+    ['a snapshot of Consul', 'meta.json\0\0', /snapshot of Consul/],
+    ['zstd', '\x28\xb5\x2f\xfd', /unpack it first/],
+    ['UTF-16', '\xff\xfe{\0', /saved as text/],
     ['an endless line', '{'.repeat(10_000), /not a backup/],
   ])('cannot be read from %s', async (_, text, reason) => {
-    await expect(read(Buffer.from(text))).rejects.toThrow(reason);
+    await expect(read(Buffer.from(text, 'latin1'))).rejects.toThrow(reason);
   });
 });
 

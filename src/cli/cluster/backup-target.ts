@@ -1,0 +1,157 @@
+/**
+ * Where a backup is written. A file arrives under another name, is read again and checked, and only
+ * then gets its own name, so a file with that name is always a good backup. A pipe or a device
+ * cannot be read again: what it gets is checked on the way.
+ */
+import { once } from 'node:events';
+import {
+  createWriteStream,
+  fstatSync,
+  lstatSync,
+  openSync,
+  readlinkSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  type Stats,
+  statSync,
+} from 'node:fs';
+import { constants } from 'node:os';
+import path from 'node:path';
+import { PassThrough, type Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { isatty } from 'node:tty';
+import { createGzip } from 'node:zlib';
+import { needWholeOutput, writeProblem } from '../../process/lost-output.ts';
+import { StorageError } from '../../storage/database/storage-error.ts';
+import { syncDirectory } from '../../storage/directory/durable-file.ts';
+import { inputStream } from '../../storage/directory/input-stream.ts';
+import { checkBackup, type CheckedBackup } from '../../storage/directory/restore-backup.ts';
+import { CommandError, EXIT, usageError } from '../exit-status.ts';
+
+export interface Target {
+  readonly type: 'output' | 'stream' | 'file';
+  /** As the user named it. */
+  readonly name: string;
+}
+
+/** Sends the request when it is first read. Fails only with a `CommandError` or a `SynodError`. */
+type Download = AsyncGenerator<Buffer, void, undefined>;
+
+export const PARTIAL = '.partial';
+const STDOUT = 1;
+/** What the shell has opened already, even if that is a file. */
+const DESCRIPTOR = /^\/(dev\/stderr|(dev|proc\/self)\/fd\/\d+)$/;
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
+const SIGNALLED = 128;
+const CUT = 'the backup is incomplete: delete what was written, and take another';
+
+/** Refuses a place that cannot take a backup. */
+export function targetOf(name: string, mayReplace: boolean): Target {
+  const found = name === '-' ? undefined : statSync(name, { throwIfNoEntry: false });
+  if (name === '-' || (found !== undefined && isSameFile(found, fstatSync(STDOUT)))) {
+    refuseTerminal(STDOUT);
+    return { type: 'output', name };
+  }
+  if (found?.isDirectory() === true || name.endsWith(path.sep)) {
+    const example = `synod backup ${path.join(name, 'today.backup')}`;
+    throw usageError(`${name} is a folder: name a file in it, as in "${example}"`);
+  }
+  if (found === undefined) return { type: 'file', name };
+  if (found.isFIFO() || found.isCharacterDevice() || DESCRIPTOR.test(name)) {
+    return { type: 'stream', name };
+  }
+  if (!found.isFile()) throw usageError(`${name} is a disk or a socket: name a file or a pipe`);
+  if (mayReplace) return { type: 'file', name };
+  throw usageError(`${name} exists: choose another name, or replace it with --force`);
+}
+
+/** A name that ends in `.gz` gets the backup gzipped. */
+export async function writeBackup(target: Target, download: Download): Promise<CheckedBackup> {
+  const { name, type } = target;
+  try {
+    if (type === 'file') return await writeFile(name, download);
+    if (type === 'output') needWholeOutput(CUT);
+    return await writeStream(name, download, type === 'output' ? process.stdout : openStream(name));
+  } catch (error) {
+    if (!(error instanceof Error && 'syscall' in error)) throw error;
+    const hint = type === 'file' ? 'no backup was taken, and no file was changed' : CUT;
+    const message = `cannot write ${name}: ${writeProblem(error)}`;
+    throw new CommandError(EXIT.failed, message, [hint], error);
+  }
+}
+
+async function writeFile(name: string, download: Download): Promise<CheckedBackup> {
+  const file = behindLinks(name);
+  const partial = file + PARTIAL;
+  const remove = (): void => rmSync(partial, { force: true });
+  const stop = (signal: (typeof SIGNALS)[number]): void => {
+    remove();
+    process.kill(process.pid, signal);
+    // The first process of a container survives that.
+    process.exit(SIGNALLED + constants.signals[signal]);
+  };
+  for (const signal of SIGNALS) process.once(signal, stop);
+  try {
+    // One that SIGKILL left may have other permissions, or be a link.
+    remove();
+    const sink = createWriteStream('', { fd: openSync(partial, 'wx', 0o600), flush: true });
+    await pipeline(download, packerFor(name), sink);
+    const checked = await verified(inputStream(partial));
+    renameSync(partial, file);
+    syncDirectory(path.dirname(file));
+    return checked;
+  } finally {
+    for (const signal of SIGNALS) process.off(signal, stop);
+    remove();
+  }
+}
+
+async function writeStream(name: string, from: Download, sink: Writable): Promise<CheckedBackup> {
+  const packer = packerFor(name);
+  // The end of standard output is that of the process.
+  const written = pipeline(packer, sink, { end: sink !== process.stdout });
+  async function* forwarded(): Download {
+    for await (const chunk of from) {
+      yield chunk;
+      if (!packer.write(chunk)) await Promise.race([once(packer, 'drain'), written]);
+    }
+  }
+  const checked = verified(forwarded()).finally(() => packer.end());
+  return (await Promise.all([checked, written]))[0];
+}
+
+/** Waits for the reader of a named pipe. */
+function openStream(name: string): Writable {
+  const fd = openSync(name, 'a');
+  refuseTerminal(fd);
+  return createWriteStream('', { fd });
+}
+
+function packerFor(name: string): PassThrough {
+  return name.endsWith('.gz') ? createGzip() : new PassThrough();
+}
+
+async function verified(stream: Download): Promise<CheckedBackup> {
+  try {
+    return await checkBackup(stream);
+  } catch (error) {
+    if (!(error instanceof StorageError)) throw error;
+    throw new CommandError(EXIT.notDone, `the backup that arrived is not whole: ${error.message}`);
+  }
+}
+
+/** A link stays, and its target is written, even if there is none yet. */
+function behindLinks(name: string): string {
+  if (lstatSync(name, { throwIfNoEntry: false })?.isSymbolicLink() !== true) return name;
+  return behindLinks(path.resolve(realpathSync(path.dirname(name)), readlinkSync(name)));
+}
+
+function isSameFile(one: Stats, other: Stats): boolean {
+  return one.dev === other.dev && one.ino === other.ino;
+}
+
+function refuseTerminal(fd: number): void {
+  if (!isatty(fd)) return;
+  throw usageError('a backup is not written to a terminal: name a FILE, or pipe it to a program');
+}

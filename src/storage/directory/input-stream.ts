@@ -1,0 +1,49 @@
+/** Reads what a user names as input: a file, a pipe, or `-` for standard input; gzipped or not. */
+import { createReadStream } from 'node:fs';
+import { pipeline, type Readable } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+import { StorageError } from '../database/storage-error.ts';
+
+/** The paths cannot be opened if standard input is a socket, as under Node or systemd. */
+const STANDARD_INPUT = new Set(['-', '/dev/stdin', '/dev/fd/0']);
+const GZIP = Buffer.of(0x1f, 0x8b);
+
+export function isStandardInput(path: string): boolean {
+  return STANDARD_INPUT.has(path);
+}
+
+/** Reads it once, and unpacks it if it begins as gzip does. Throws a `StorageError`. */
+export async function* inputStream(path: string): AsyncGenerator<Buffer, void, undefined> {
+  const name = isStandardInput(path) ? 'standard input' : path;
+  if (isStandardInput(path) && process.stdin.isTTY) {
+    throw new StorageError('standard input is a terminal: name a file, or pipe one in');
+  }
+  const source: Readable = isStandardInput(path) ? process.stdin : createReadStream(path);
+  try {
+    yield* unpacked(source[Symbol.asyncIterator]());
+  } catch (cause) {
+    if (!(cause instanceof Error && 'code' in cause)) throw cause;
+    const problem = String(cause.code).startsWith('Z_')
+      ? `${name} is gzipped, and truncated or damaged`
+      : `cannot read ${name}`;
+    throw new StorageError(`${problem}: ${cause.message}`, { cause });
+  } finally {
+    source.destroy();
+  }
+}
+
+async function* unpacked(source: AsyncIterator<Buffer>): AsyncGenerator<Buffer, void, undefined> {
+  let start = Buffer.alloc(0);
+  // A pipe may deliver a single byte first.
+  while (start.length < GZIP.length) {
+    const next = await source.next();
+    if (next.done === true) break;
+    start = Buffer.concat([start, next.value]);
+  }
+  async function* all(): AsyncGenerator<Buffer, void, undefined> {
+    if (start.length > 0) yield start;
+    yield* { [Symbol.asyncIterator]: () => source };
+  }
+  // An error also ends the loop over the last stream.
+  yield* start.indexOf(GZIP) === 0 ? pipeline(all, createGunzip(), () => undefined) : all();
+}
