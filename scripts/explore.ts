@@ -1,9 +1,11 @@
 /**
- * `npm run explore`: visits every state that a small system can reach. The system is either the
- * core or the example that validates the explorer itself. See docs/testing.md.
+ * `npm run explore`: visits every state that a small system can reach. The system is the
+ * core, the rules of the course, or the example that validates the explorer itself. See docs/testing.md.
  */
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { CoreSystem } from '../src/testing/exploration/core/core-system.ts';
+import { CourseSystem } from '../src/testing/exploration/course/course-system.ts';
+import { ALL_CLAUSES, CLAUSES, clausesIn } from '../src/testing/exploration/course/wording.ts';
 import {
   type ExplorationOptions,
   type ExplorationProgress,
@@ -49,10 +51,17 @@ function run(order: Extract<Order, { type: 'explore' }>): void {
 }
 
 function search(
-  { model, scope }: Extract<Order, { type: 'explore' }>,
+  { model, scope, text }: Extract<Order, { type: 'explore' }>,
   options: Pick<ExplorationOptions<unknown>, 'limits' | 'onProgress'>,
 ): ExplorationReport {
   if (model === 'paxos-example') return explore(new PaxosExample(), options);
+  if (model === 'course') {
+    const clauses = clausesIn(text);
+    for (const name of ALL_CLAUSES.filter((one) => !clauses.has(one))) {
+      process.stdout.write(`not in the text, so not obeyed: ${CLAUSES[name][0]}\n`);
+    }
+    return explore(new CourseSystem(clauses), options);
+  }
   const system = new CoreSystem(scope);
   const report = explore(system, options);
   const { machines, parcels, ghosts } = system.table;

@@ -1,4 +1,5 @@
 /** The options of `npm run explore`. */
+import { readFileSync } from 'node:fs';
 import { readCommandLine, wholeNumber } from '../command-line.ts';
 import {
   ALL_REDUCTIONS,
@@ -14,6 +15,7 @@ export const USAGE = `usage: npm run explore -- [--model core] [--replicas N] [-
                           [--next-voters IDS] [--non-voting IDS]
                           [--heartbeats] [--no-reductions] [--without NAME] [--paths]
                           [--max-states N] [--max-memory-mb N]
+       npm run explore -- --model course [--text FILE]
        npm run explore -- --model paxos-example
 
 Visits every state that a small cluster can reach, and checks the invariants in each.
@@ -32,6 +34,7 @@ Visits every state that a small cluster can reach, and checks the invariants in 
   --heartbeats       also deliver the heartbeats that a new leader sends at once
   --no-reductions    also visit states that are known to make no difference
   --without NAME     turn off one reduction: chosenVictim, selfAtOnce or deadMessages
+  --text FILE        the text whose rules --model course follows; docs/paxos.md
   --paths            print a shortest path to everything that must be reached
   --max-states N     maximum number of states; 1000000000
   --max-memory-mb N  maximum memory for visited and pending states; 8192
@@ -41,12 +44,15 @@ that must be reached is not, 2 if an option is invalid, 3 if a limit ended the s
 `;
 
 const MEBIBYTE = 1024 ** 2;
+const OF_CORE = /^--(?!model|text|paths|max-)/;
 
 export type Order =
   | { readonly type: 'help' }
   | {
       readonly type: 'explore';
-      readonly model: 'core' | 'paxos-example';
+      readonly model: 'core' | 'course' | 'paxos-example';
+      /** Only used for the course: the text that states the rules. */
+      readonly text: string;
       /** Only used for the core. */
       readonly scope: CoreScope;
       readonly limits: Partial<ExplorationLimits>;
@@ -59,6 +65,7 @@ export function readOrder(args: readonly string[]): Order {
     args: [...args],
     options: {
       model: { type: 'string', default: 'core' },
+      text: { type: 'string' },
       replicas: { type: 'string' },
       proposers: { type: 'string' },
       slots: { type: 'string' },
@@ -79,8 +86,13 @@ export function readOrder(args: readonly string[]): Order {
   });
   if (values.help) return { type: 'help' };
   const { model } = values;
-  if (model !== 'core' && model !== 'paxos-example')
-    throw new Error(`--model: must be core or paxos-example, not "${model}"`);
+  if (model !== 'core' && model !== 'course' && model !== 'paxos-example')
+    throw new Error(`--model: must be core, course or paxos-example, not "${model}"`);
+  if (model !== 'course' && values.text !== undefined)
+    throw new Error('--text: needs --model course');
+  const ofCore = args.find((word) => OF_CORE.test(word));
+  if (model !== 'core' && ofCore !== undefined) throw new Error(`${ofCore}: needs --model core`);
+  const text = model === 'course' ? readFileSync(values.text ?? 'docs/paxos.md', 'utf8') : '';
   const known = DEFAULT_CORE_SCOPE;
   const scope: CoreScope = {
     replicas: count('--replicas', values.replicas, { from: 1, or: known.replicas }),
@@ -97,7 +109,7 @@ export function readOrder(args: readonly string[]): Order {
   };
   if (scope.proposers > scope.replicas) throw new Error('--proposers: must not exceed --replicas');
   const limits = limitsOf(values);
-  return { type: 'explore', model, scope, limits, printsPaths: values.paths };
+  return { type: 'explore', model, text, scope, limits, printsPaths: values.paths };
 }
 
 function reductionsWithout(names: readonly string[]): Reductions {

@@ -17,7 +17,7 @@ const PAGES: readonly (readonly [string, Language])[] = [
   ['docs/paxos.zh-CN.md', 'zh-CN'],
 ];
 /** The scenarios that the course draws. It links the others. */
-const DRAWN = ['single', 'many', 'livelock', 'blackbox', 'multi', 'forgetful'];
+const DRAWN = ['single', 'many', 'livelock', 'blackbox', 'multi', 'forgetful', 'late-accept'];
 /** ```` ```text NAME ````: the drawing of a scenario. */
 const DRAWING = /^```text (?!explore\n)(\S+)\n([^]*?)^```$/gm;
 
@@ -134,6 +134,16 @@ describe('the scenarios show', () => {
     expect(text).toContain("CHOSEN 'dog' AS WELL");
     const careful = script('forgetful').replace('forget A2', '');
     expect(play(careful).text).toContain("P2 must propose 'cat', not 'dog'");
+  });
+
+  it('late-accept: two values are chosen unless accepting a ballot also promises it', () => {
+    const { text } = play(script('late-accept'));
+    expect(text).toContain("A3 promised 1, accepted (2,'cat') -- CHOSEN 'cat'");
+    expect(text).toContain("CHOSEN 'bird' AS WELL");
+    const careful = play(script('late-accept').replace('break bind', '')).text;
+    expect(careful).toMatch(/accept\(1,'bird'\) .*A3 refuses/);
+    expect(careful).toContain("P3 must propose 'cat', not 'dog'");
+    expect(careful).not.toContain('AS WELL');
   });
 });
 

@@ -34,23 +34,29 @@ export const ENGLISH = {
   },
   phases: {
     title: 'Two phases',
-    before: ['A proposer first asks what has happened so far. Only then does it ask for votes.'],
+    before: [
+      'A proposer first asks what has happened so far. Only then does it ask for votes. Promises, votes, and the ballots that a proposer has used are on disk before any other process hears of them.',
+    ],
     rules: [
-      ['1a', 'prepare', 'The proposer picks a new, higher ballot and sends it to the acceptors.'],
+      [
+        '1a',
+        'prepare',
+        'The proposer picks a new, higher ballot and sends it to the acceptors. No two proposers share a ballot, and a ballot asks for votes for one value only.',
+      ],
       [
         '1b',
         'promise',
-        'Unless it has promised a higher ballot, an acceptor promises to refuse all lower ones. It reports its last vote.',
+        'Unless it has promised a higher ballot, an acceptor promises to refuse all lower ones. A promise reports the vote with the highest ballot that the acceptor has given, if any.',
       ],
       [
         '2a',
         'accept',
-        'With promises from a quorum, the proposer asks for votes. **It may use its own value only if no vote was reported.**',
+        'A proposer asks for votes only when a quorum has promised its ballot. It must propose the value of the reported vote with the highest ballot. **It may use its own value only if no vote was reported.**',
       ],
       [
         '2b',
         'accepted',
-        'Unless it has promised a higher ballot, an acceptor accepts the value. It tells the proposer and the learners.',
+        'Unless it has promised a higher ballot, an acceptor accepts the value. **Accepting a ballot also promises it.** The acceptor tells the proposer and the learners.',
       ],
     ],
     reading:
@@ -68,7 +74,7 @@ export const ENGLISH = {
     point:
       'A reported value **may already be chosen**, and the proposer cannot tell. Proposing another value could get two values chosen. Proposing the same one does no harm.',
     proof: [
-      'Could you miss a chosen value? No. A quorum voted for it, your quorum overlaps that one, and the acceptor in both reports its vote. Could an older ballot win behind your back, with a value that nobody reported? No. Your quorum has promised to refuse it.',
+      'Could you miss a chosen value? No. A quorum voted for it, your quorum overlaps that one, and the acceptor in both reports that vote, or one from a higher ballot. Could an older ballot win behind your back, with a value that nobody reported? No. Your quorum has promised to refuse it.',
       'If several votes are reported, take the one from the **highest ballot**. Once a value is chosen, every later ballot obeys this rule and carries the same value. Only older votes can differ.',
       'Here is the rule in a whole run. This time it is P1 that comes too late. It wants `cat`, is refused, and starts a new ballot (a campaign). In line 21 it hears of `dog`.',
     ],
@@ -91,7 +97,7 @@ export const ENGLISH = {
   broken: {
     title: 'Break a rule',
     before: [
-      'That argument needs four things. Proposers respect reported votes, acceptors remember, quorums overlap, and promises are kept. Take away any one of them, and two values can be chosen. Each drawing shows the first moment at which that happens.',
+      'That argument needs five things. Proposers respect reported votes, acceptors remember, quorums overlap, promises are kept, and a vote never gives way to one from a lower ballot. Take away any one of them, and two values can be chosen. Each drawing shows the first moment at which that happens.',
     ],
   },
   livelock: {
@@ -111,7 +117,7 @@ export const ENGLISH = {
       'A prepare contains no value, so a leader can run phase 1 once for all open slots. After that, each command takes one round trip, and many can be under way at once. The leader begins with `NOOP`, a command that does nothing.',
     ],
     after: [
-      'A new leader obeys the rule that you know, slot by slot: it proposes again what the promises report. That is why a change of leader loses no chosen command.',
+      'A new leader obeys the rule that you know, slot by slot: it proposes again the reported vote with the highest ballot. That is why a change of leader loses no chosen command.',
     ],
   },
   machine: {

@@ -43,6 +43,7 @@ const MIDDLES: Readonly<Partial<Record<ChapterName, ComponentType>>> = {
         { name: 'forgetful', step: 17 },
         { name: 'one-is-enough', step: 10 },
         { name: 'broken-promise', step: 17 },
+        { name: 'late-accept' },
       ]}
     />
   ),

@@ -23,7 +23,7 @@ export const LABS: readonly Lab[] = [
     number: 1,
     file: '1-strict-acceptor.ts',
     role: 'acceptor',
-    scenario: 'broken-promise',
+    scenario: 'late-accept',
     title: { en: 'An acceptor that refuses too much', 'zh-CN': '过于严格的接受者' },
     task: {
       en: 'This acceptor accepts only the ballot that it promised, so one lost prepare costs its vote. Make it accept whatever its promise allows.',
@@ -63,8 +63,9 @@ export const LABS: readonly Lab[] = [
       'zh-CN': '这个提议者收齐承诺后总是提议自己的值，哪怕别的值已被选定。请让它挑出一个安全的值。',
     },
     hint: {
-      en: 'Each promise reports the last vote of its acceptor. If the votes differ, look at their ballots, and not at which came first or which is most common.',
-      'zh-CN': '每个承诺都带着接受者最近投的票。票不一致时，要看提案编号，而不是到达顺序或票数。',
+      en: 'Each promise reports the highest vote of its acceptor. If the votes differ, look at their ballots, and not at which came first or which is most common.',
+      'zh-CN':
+        '每个承诺都带着接受者编号最大的一票。票不一致时，要看提案编号，而不是到达顺序或票数。',
     },
   },
   {

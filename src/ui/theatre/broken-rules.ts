@@ -2,7 +2,7 @@
  * The rules that a reader can break. Each is a small change around the real code: what a machine is
  * told, or what it finds in its memory. The machine itself is the one of the server.
  *
- * The fourth one, `remember`, needs no code here: the acceptor's writes do not reach its disk.
+ * `remember` needs no code here: the acceptor's writes do not reach its disk.
  */
 import { isHigher } from '../../paxos/ballot.ts';
 import type { CoreState } from '../../paxos/core-state.ts';
@@ -21,7 +21,10 @@ import type { Reason } from './why.ts';
 
 type Broken = ReadonlySet<Rule>;
 
-/** `promise`: while it accepts, the acceptor believes that it promised no higher ballot. */
+/**
+ * `promise`: while it accepts, the acceptor believes that it promised no higher ballot. `bind`:
+ * after it has accepted, it finds the promise that it had before.
+ */
 export function tellAcceptor(
   broken: Broken,
   acceptor: Acceptor,
@@ -29,11 +32,11 @@ export function tellAcceptor(
 ): ReturnType<typeof stepAcceptor> {
   const { message } = input;
   const { promised } = acceptor.record;
-  const isBelow = message.type === 'accept' && isHigher(promised, message.ballot);
-  if (!broken.has('promise') || !isBelow) return stepAcceptor(acceptor, input);
-  acceptor.record = { ...acceptor.record, promised: message.ballot };
+  if (message.type !== 'accept') return stepAcceptor(acceptor, input);
+  const isIgnored = broken.has('promise') && isHigher(promised, message.ballot);
+  if (isIgnored) acceptor.record = { ...acceptor.record, promised: message.ballot };
   const effects = stepAcceptor(acceptor, input);
-  acceptor.record = { ...acceptor.record, promised };
+  if (isIgnored || broken.has('bind')) acceptor.record = { ...acceptor.record, promised };
   return effects;
 }
 
@@ -83,7 +86,8 @@ export function tellReplica(
   const isBelow = message?.type === 'accept' && isHigher(promised, message.ballot);
   if (broken.has('promise') && isBelow) acceptor.promised = message.ballot;
   const effects = step(told, 0, broken.has('inherit') ? withoutReport(input) : input);
-  if (isHigher(promised, acceptor.promised)) acceptor.promised = promised;
+  const isUnbound = broken.has('bind') && message?.type === 'accept';
+  if (isUnbound || isHigher(promised, acceptor.promised)) acceptor.promised = promised;
   return { core: { ...told, membership }, effects };
 }
 
@@ -108,6 +112,8 @@ export function whyBroken(broken: Broken, reason: Reason): Reason {
   if (broken.has('inherit') && (name === 'isFree' || name === 'logLeads')) {
     return { ...reason, name: 'ignoresReports' };
   }
+  if (broken.has('bind') && name === 'accepts') return { ...reason, name: 'acceptsUnbound' };
+  if (broken.has('bind') && name === 'logAccepts') return { ...reason, name: 'breaksBind' };
   if (broken.has('majority') && BY_A_MAJORITY.has(name)) return { ...reason, name: 'decidesAlone' };
   return reason;
 }

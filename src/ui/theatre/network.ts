@@ -19,6 +19,7 @@ const BREAKING = {
   majority: 'breaksMajority',
   inherit: 'breaksInherit',
   promise: 'breaksPromise',
+  bind: 'breaksBind',
 } as const;
 
 interface InFlight<Message> extends Link {

@@ -16,7 +16,7 @@
  *   crash A2 | restart A2 | pause A2 | resume A2
  *   forget A2                       A2 restarts with an empty disk, which the protocol forbids
  *   cut P1 > A1 | heal P1 > A1      one direction of a link
- *   break inherit | mend inherit    a rule: remember, majority, inherit or promise
+ *   break inherit | mend inherit    a rule: remember, majority, inherit, promise or bind
  *   deliver prepare P1 > A1 A2      from one process to several, or from several to one
  *   deliver accept@3 R1 > R2        the one for slot 3
  *   deliver rest                    everything in flight arrives, oldest first

@@ -4,6 +4,7 @@ import { BLACKBOX } from './scenarios/blackbox.ts';
 import { BROKEN_PROMISE } from './scenarios/broken-promise.ts';
 import { FORGETFUL } from './scenarios/forgetful.ts';
 import { GAP } from './scenarios/gap.ts';
+import { LATE_ACCEPT } from './scenarios/late-accept.ts';
 import { LATE_DUPLICATE } from './scenarios/late-duplicate.ts';
 import { LEFT_BEHIND } from './scenarios/left-behind.ts';
 import { LIVELOCK } from './scenarios/livelock.ts';
@@ -29,6 +30,7 @@ export const STORIES: readonly Story[] = [
   ONE_IS_ENOUGH,
   OWN_VALUE,
   BROKEN_PROMISE,
+  LATE_ACCEPT,
   MULTI,
   GAP,
   TWO_LEADERS,

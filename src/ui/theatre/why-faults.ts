@@ -118,6 +118,21 @@ export const WHY_FAULTS = {
     en: () => 'From now on, acceptors accept whatever they are sent, also below their promise.',
     'zh-CN': () => '从现在起，接受者来者不拒，编号低于承诺也照样接受。',
   },
+  breaksBind: {
+    paper: 'PMS 2.2',
+    source: SOURCE_LINES.accept,
+    en: () =>
+      'From now on, accepting a ballot does not promise it, and acceptors keep only their last vote.',
+    'zh-CN': () => '从现在起，接受一个编号不再算作承诺它，而且接受者只记得最后投的一票。',
+  },
+  acceptsUnbound: {
+    paper: 'PMS 2.2',
+    source: SOURCE_LINES.accept,
+    en: ({ ballot, value, who }) =>
+      `${who} accepts '${value}' in ballot ${ballot}, in place of any earlier vote. The rule is broken, so its promise stays as it was.`,
+    'zh-CN': ({ ballot, value, who }) =>
+      `${who} 在编号 ${ballot} 下接受 '${value}'，先前若投过票，就此被覆盖。规则已被破坏，所以它的承诺保持不变。`,
+  },
   decidesAlone: {
     paper: MODEL,
     source: SOURCE_LINES.countPromises,

@@ -53,9 +53,9 @@ export const WHY_LOG = {
     paper: 'PMS 3, P2c',
     source: SOURCE_LINES.logInherit,
     en: ({ who }) =>
-      `The promises report proposals that may be chosen. ${who} must propose them again, and fills every gap between them with an empty command (NOOP), so that later slots can be executed.`,
+      `The promises report proposals that may be chosen. ${who} must propose the highest one of each slot again, and fills every gap between them with an empty command (NOOP), so that later slots can be executed.`,
     'zh-CN': ({ who }) =>
-      `承诺里报告了可能已被选定的提案。${who} 必须重新提议它们，并用空命令（NOOP）填补中间的空缺，这样后面的槽位才能执行。`,
+      `承诺里报告了可能已被选定的提案。${who} 必须在每个槽位上重新提议编号最大的那个，并用空命令（NOOP）填补中间的空缺，这样后面的槽位才能执行。`,
   },
   logProposes: {
     rule: '2a',
@@ -70,8 +70,10 @@ export const WHY_LOG = {
     rule: '2b',
     paper: LOG,
     source: SOURCE_LINES.logAccept,
-    en: ({ who }) => `${who} has promised nothing higher, so it accepts the command for this slot.`,
-    'zh-CN': ({ who }) => `${who} 没有承诺过更大的编号，所以接受这个槽位的命令。`,
+    en: ({ who }) =>
+      `${who} has promised nothing higher, so it accepts the command for this slot, which also promises the ballot.`,
+    'zh-CN': ({ who }) =>
+      `${who} 没有承诺过更大的编号，所以接受这个槽位的命令，同时也就承诺了这个编号。`,
   },
   logRefusesAccept: {
     rule: '2b',

@@ -29,9 +29,9 @@ export const WHY_SINGLE = {
     paper: PHASES,
     source: SOURCE_LINES.promise,
     en: ({ ballot, value, who }) =>
-      `${who} promises to refuse every ballot below ${ballot}, and reports that it has accepted '${value}'. The proposer must know, because '${value}' may be chosen.`,
+      `${who} promises to refuse every ballot below ${ballot}, and reports its vote with the highest ballot, which is for '${value}'. The proposer must know, because '${value}' may be chosen.`,
     'zh-CN': ({ ballot, value, who }) =>
-      `${who} 承诺拒绝一切小于 ${ballot} 的编号，并报告自己接受过 '${value}'。提议者必须知道这一点，因为 '${value}' 可能已被选定。`,
+      `${who} 承诺拒绝一切小于 ${ballot} 的编号，并报告自己编号最大的一票投给了 '${value}'。提议者必须知道这一点，因为 '${value}' 可能已被选定。`,
   },
   refusesPrepare: {
     rule: '1b',
@@ -65,27 +65,27 @@ export const WHY_SINGLE = {
     paper: 'PMS 2.2, P2c',
     source: SOURCE_LINES.chooseValue,
     en: ({ own, value, who }) =>
-      `An acceptor of this majority has accepted '${value}', so '${value}' may already be chosen. ${who} cannot find out, so it must give up '${own}' and propose '${value}'.`,
+      `The highest vote that this majority reports is for '${value}', so '${value}' may already be chosen. ${who} cannot find out, so it must give up '${own}' and propose '${value}'.`,
     'zh-CN': ({ own, value, who }) =>
-      `这个多数派里有接受者接受过 '${value}'，它可能已被选定。${who} 无从确认，所以必须放弃 '${own}'，改为提议 '${value}'。`,
+      `这个多数派报告的票中，编号最大的投给了 '${value}'，它可能已被选定。${who} 无从确认，所以必须放弃 '${own}'，改为提议 '${value}'。`,
   },
   inheritsOwn: {
     rule: '2a',
     paper: 'PMS 2.2, P2c',
     source: SOURCE_LINES.chooseValue,
     en: ({ value, who }) =>
-      `An acceptor of this majority has accepted '${value}'. ${who} must propose that value, and it is the one that it wants anyway.`,
+      `The highest vote that this majority reports is for '${value}'. ${who} must propose that value, and it is the one that it wants anyway.`,
     'zh-CN': ({ value, who }) =>
-      `这个多数派里有接受者接受过 '${value}'。${who} 必须提议它，而这正好也是它自己想要的值。`,
+      `这个多数派报告的票中，编号最大的投给了 '${value}'。${who} 必须提议它，而这正好也是它自己想要的值。`,
   },
   accepts: {
     rule: '2b',
     paper: PHASES,
     source: SOURCE_LINES.accept,
     en: ({ ballot, value, who }) =>
-      `${who} has promised nothing higher than ${ballot}, so it accepts '${value}', and tells the proposer and the learners.`,
+      `${who} has promised nothing higher than ${ballot}, so it accepts '${value}', which also promises ballot ${ballot}. It tells the proposer and the learners.`,
     'zh-CN': ({ ballot, value, who }) =>
-      `${who} 没有承诺过比 ${ballot} 更大的编号，所以接受 '${value}'，并通知提议者和学习者。`,
+      `${who} 没有承诺过比 ${ballot} 更大的编号，所以接受 '${value}'，同时也就承诺了编号 ${ballot}。随后它通知提议者和学习者。`,
   },
   refusesAccept: {
     rule: '2b',
@@ -170,8 +170,8 @@ export const WHY_SINGLE = {
   repeatsVote: {
     paper: LEARNING,
     source: SOURCE_LINES.repeatVote,
-    en: ({ who }) => `${who} repeats what it accepted last. This changes nothing.`,
-    'zh-CN': ({ who }) => `${who} 重发自己最近接受的提案。这不会改变任何东西。`,
+    en: ({ who }) => `${who} repeats its vote with the highest ballot. This changes nothing.`,
+    'zh-CN': ({ who }) => `${who} 重发自己编号最大的一票。这不会改变任何东西。`,
   },
   hasNoVote: {
     paper: LEARNING,

@@ -20,7 +20,7 @@ type RowName =
 
 export interface Words {
   readonly language: Language;
-  /** `vote`: the proposal that the acceptor accepted last, or none. */
+  /** `vote`: the vote that the acceptor holds, or none. */
   readonly record: (acceptor: string, promised: string, vote: string | undefined) => string;
   readonly refuses: (acceptor: string) => string;
   readonly hasPromised: (ballot: string) => string;
@@ -51,6 +51,7 @@ const ENGLISH_RULES: Readonly<Record<Rule, string>> = {
   majority: 'a majority decides',
   inherit: 'a proposer gives up its value',
   promise: 'a promise is kept',
+  bind: 'accepting also promises',
 };
 
 const ENGLISH: Words = {
@@ -110,6 +111,7 @@ const CHINESE_RULES: Readonly<Record<Rule, string>> = {
   majority: '由多数派决定',
   inherit: '提议者放弃自己的值',
   promise: '承诺必须遵守',
+  bind: '接受即承诺',
 };
 
 const CHINESE: Words = {

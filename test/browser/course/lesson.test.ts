@@ -50,7 +50,7 @@ describe.skipIf(!hasBrowser)('the course', () => {
     expect(await figure('roles').innerText()).toContain('too small');
     await button(figure('roles'), 'A1').last().click();
     expect(await figure('roles').innerText()).toContain('In both quorums: A1.');
-    for (const rule of [0, 1, 2, 3]) {
+    for (const rule of [0, 1, 2, 3, 4]) {
       await figure('broken').getByRole('button').nth(rule).click();
       expect(await figure('broken').getByRole('listitem').last().textContent()).toContain(
         'chosen as well',

@@ -42,7 +42,7 @@ describe('a scenario of the page', () => {
 
   it.each(SCENARIOS)('$name chooses a second value only if a rule is broken', (scenario) => {
     const { moments } = sceneAfter(scenario.setting, scenario.acts);
-    const isBroken = ['forgetful', 'one-is-enough', 'own-value', 'broken-promise'];
+    const isBroken = ['forgetful', 'one-is-enough', 'own-value', 'broken-promise', 'late-accept'];
     expect(moments.some(({ isSecondValue }) => isSecondValue === true)).toBe(
       isBroken.includes(scenario.name),
     );

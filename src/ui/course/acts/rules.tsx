@@ -10,6 +10,7 @@ const TEXT = texts(
     majority: 'One acceptor is a quorum',
     inherit: 'Proposers keep their own value',
     promise: 'Acceptors ignore their promises',
+    bind: 'Accepting a ballot does not promise it',
   },
   {
     hint: '破坏一条规则，再试着让两个值都被选定。',
@@ -17,6 +18,7 @@ const TEXT = texts(
     majority: '一个接受者就算多数派',
     inherit: '提议者坚持自己的值',
     promise: '接受者不守承诺',
+    bind: '接受一个编号不算承诺它',
   },
 );
 
