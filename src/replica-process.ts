@@ -14,7 +14,8 @@ import { z } from 'zod';
 import type { Logger } from './api/logger.ts';
 import { type Config, describeConfig, loadConfig, type RunnableConfig } from './config/config.ts';
 import { type ConfigSources, secretVariablesOf } from './config/setting-sources.ts';
-import { Credentials, openTls, ownAddresses, tlsComplaints } from './process/credentials.ts';
+import { Credentials } from './process/credentials.ts';
+import { openTls, ownAddresses, tlsComplaints } from './process/port-certificates.ts';
 import { onEndSignals, reload } from './process/signals.ts';
 import { complain } from './process/log-output.ts';
 import { type Log, openLog } from './process/log.ts';
@@ -70,10 +71,10 @@ function refuse(problems: readonly string[]): void {
 }
 
 /** A certificate that others will refuse is a mistake here, although a replica starts with it. */
-function check(config: Config): void {
-  const opened = openTls(config);
+async function check(config: Config): Promise<void> {
+  const opened = await openTls(config);
   if (opened.type === 'refused') return refuse(opened.problems);
-  const complaints = tlsComplaints(opened.tls, ownAddresses(config));
+  const complaints = tlsComplaints(opened.ports, ownAddresses(config));
   const broken = complaints.filter(({ isBroken }) => isBroken);
   if (broken.length > 0) return refuse(broken.map(({ text }) => text));
   process.stdout.write(`the configuration of replica ${config.replicaId} is valid\n`);
@@ -82,14 +83,14 @@ function check(config: Config): void {
 
 async function run(loaded: RunnableConfig, sources: ConfigSources): Promise<void> {
   const { adminToken, config, secrets } = loaded;
-  const opened = openTls(config);
+  const opened = await openTls(config);
   if (opened.type === 'refused') return refuse(opened.problems);
   const log = await openLog(config.log, config.replicaId);
   const { logger } = log;
   const fatal = (error: unknown): never => endNow(log, error, 'fatal error');
   process.on('uncaughtException', fatal);
   const variables = secretVariablesOf(sources);
-  const credentials = new Credentials({ loaded, variables, tls: opened.tls, logger });
+  const credentials = new Credentials({ loaded, variables, ports: opened.ports, logger });
   process.on('SIGHUP', () => reload(sources, { started: loaded, logger, credentials }));
   process.on('SIGUSR1', () => logger.info(NO_REOPENING));
   logWarnings(logger);

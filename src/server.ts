@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import type { Logger } from './api/logger.ts';
 import { Monitor } from './api/metrics/monitor.ts';
 import { runningMetrics } from './api/metrics/replica-metrics.ts';
+import { tlsFailureLog } from './certificates/failure-log.ts';
 import { MAX_TTL_MS } from './kv/lifetime.ts';
 import type { Config } from './config/config.ts';
 import { etcdAddressOf, etcdUrlOf } from './config/etcd-settings.ts';
@@ -123,6 +124,7 @@ export async function openServer(options: ServerOptions): Promise<Server> {
       adminToken: options.adminToken,
       logger,
       tls: tls.client,
+      onTlsFailure: tlsFailureLog('client', (text) => logger.warn(text)),
     });
     const etcd = await openEtcdPort(parts, { host, http, network });
     await http.listen(config.listen.client).catch(async (error: unknown) => {
@@ -173,6 +175,7 @@ async function openEtcdPort(
     clock: CLOCK,
     dataDir: parts.directory.path,
     tls: credentials.tls.client,
+    onTlsFailure: tlsFailureLog('etcd', (text) => parts.options.logger.warn(text)),
     ownUrl: () => ownEtcdUrl(parts),
     askPeer: (peer, done) => network.fetchEtcdUrl(peer, done),
   });
@@ -195,6 +198,7 @@ function openNetwork(parts: Parts): Promise<HttpNetwork> {
     self: { replicaId: config.replicaId, incarnation },
     ...credentials.peerSecrets,
     tls: credentials.tls.peer,
+    onTlsFailure: tlsFailureLog('peer', (text) => logger.warn(text)),
     listen: config.listen.peer,
     peers: config.members,
     extraMs: () => parts.host?.replica?.patience.extraMs ?? 0,

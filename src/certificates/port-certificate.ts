@@ -1,12 +1,10 @@
 /**
- * Reads the certificate of a port with its key and authorities, and says what is wrong with them.
- * What makes a certificate useless at all times is a problem, and the port does not take it. What
- * depends on the date or on the addresses of the replica is a complaint: the port works on, and the
- * replica reports it.
+ * Reads the certificate of a port with its key and authorities. What makes them useless at all
+ * times is a problem, and the port does not take them. What depends on the date or on the other
+ * side of a connection is a complaint (complaints.ts).
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFileSync, type Stats, statSync } from 'node:fs';
-import { isIP } from 'node:net';
 import { isPrivate } from '../config/secret.ts';
 
 /** The settings of a port that name its files. */
@@ -22,8 +20,12 @@ export interface PortCertificate {
   readonly key: string;
   /** `undefined`: the authorities that this machine trusts. */
   readonly ca: string | undefined;
-  readonly validFromMs: number;
-  readonly validUntilMs: number;
+  /** What `cert` holds: the certificate of the port, and those that it sends along. */
+  readonly chain: Certificates;
+  /** What `ca` holds. */
+  readonly authorities: readonly X509Certificate[];
+  /** Who has signed the certificate of the port, who has signed that, and so on, in both files. */
+  readonly signers: readonly X509Certificate[];
 }
 
 export type CertificateRead =
@@ -42,7 +44,8 @@ export function readCertificate(port: string, files: CertificateFiles): Certific
   const { caFile, certFile, keyFile } = files;
   try {
     const cert = textOf(`${port}.certFile`, certFile);
-    const [leaf] = certificatesIn(`${port}.certFile: ${certFile}`, cert);
+    const chain = certificatesIn(`${port}.certFile: ${certFile}`, cert);
+    const [leaf] = chain;
     const key = textOf(`${port}.keyFile`, keyFile);
     if (process.platform !== 'win32' && !isPrivate(statOf(`${port}.keyFile`, keyFile))) {
       throw new Refusal(
@@ -63,18 +66,35 @@ export function readCertificate(port: string, files: CertificateFiles): Certific
       );
     }
     const ca = caFile === undefined ? undefined : textOf(`${port}.caFile`, caFile);
-    if (ca !== undefined) certificatesIn(`${port}.caFile: ${caFile}`, ca);
+    const authorities = ca === undefined ? [] : certificatesIn(`${port}.caFile: ${caFile}`, ca);
     const problem = opensslProblem({ cert, key, ca });
     if (problem !== undefined) {
       throw new Refusal(`${port}.certFile: OpenSSL does not take ${certFile}: ${problem}`);
     }
-    const validFromMs = Date.parse(leaf.validFrom);
-    const validUntilMs = Date.parse(leaf.validTo);
-    return { type: 'certificate', certificate: { cert, key, ca, validFromMs, validUntilMs } };
+    const signers = signersOf(leaf, [...authorities, ...chain.slice(1)]);
+    return { type: 'certificate', certificate: { cert, key, ca, chain, authorities, signers } };
   } catch (error) {
     if (error instanceof Refusal) return { type: 'refused', problem: error.message };
     throw error;
   }
+}
+
+/** Of an authority that was renewed, the certificate that lasts longest counts. */
+function signersOf(
+  signed: X509Certificate,
+  others: readonly X509Certificate[],
+): readonly X509Certificate[] {
+  // `checkIssued` alone would hide a signer that may not sign, which the handshake must see.
+  const isSigner = (one: X509Certificate): boolean =>
+    (signed.checkIssued(one) || one.subject === signed.issuer) && signed.verify(one.publicKey);
+  const signer = isSigner(signed) ? undefined : lastToExpire(others.filter(isSigner));
+  if (signer === undefined) return [];
+  const rest = others.filter((one) => one !== signer);
+  return [signer, ...signersOf(signer, rest)];
+}
+
+export function lastToExpire(all: readonly X509Certificate[]): X509Certificate | undefined {
+  return all.toSorted((one, other) => Date.parse(one.validTo) - Date.parse(other.validTo)).at(-1);
 }
 
 /** It has rules of its own, such as for the length of keys, which differ between versions of Node. */
@@ -142,88 +162,4 @@ function keyIn(where: string, text: string): KeyObject {
 function purposesOf(certificate: X509Certificate): readonly string[] {
   const usage: readonly string[] | undefined = certificate.keyUsage;
   return usage ?? [];
-}
-
-const DAY_MS = 86_400_000;
-/** Earlier than this before its end, a certificate causes no warning. */
-const WARN_BEFORE_MS = 14 * DAY_MS;
-/** Certificates that live for hours are renewed when less than this of their life is left. */
-const WARN_SHARE = 0.2;
-
-export interface Complaint {
-  readonly text: string;
-  /** Whether connections fail because of it already. */
-  readonly isBroken: boolean;
-}
-
-/** What is wrong with the date of the certificate. */
-export function dateComplaint(
-  port: string,
-  { certFile }: CertificateFiles,
-  { validFromMs, validUntilMs }: PortCertificate,
-  nowMs: number,
-): Complaint | undefined {
-  const what = `${port}.certFile: the certificate in ${certFile}`;
-  if (nowMs < validFromMs) {
-    const from = dateText(validFromMs);
-    const text = `${what} is not valid before ${from}: wait, or correct the clock of this machine`;
-    return { text, isBroken: true };
-  }
-  const leftMs = validUntilMs - nowMs;
-  const until = dateText(validUntilMs);
-  if (leftMs <= 0) return { text: `${what} expired on ${until}: replace it`, isBroken: true };
-  const isSoon = leftMs < Math.min(WARN_BEFORE_MS, WARN_SHARE * (validUntilMs - validFromMs));
-  return isSoon ? { text: `${what} expires on ${until}: replace it`, isBroken: false } : undefined;
-}
-
-/** In UTC, to the minute: `2026-12-24 07:00 UTC`. */
-export function dateText(atMs: number): string {
-  return `${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
-}
-
-/** `url` is where others reach this port. Only `https://` needs a certificate with its name. */
-export function nameComplaint(
-  port: string,
-  { certFile }: CertificateFiles,
-  { cert }: PortCertificate,
-  url: string,
-): Complaint | undefined {
-  const { hostname, protocol } = new URL(url);
-  if (protocol !== 'https:') return undefined;
-  const host = hostname.replace(/^\[(.*)\]$/, '$1');
-  const [leaf] = certificatesIn(certFile, cert);
-  const isNamed = isIP(host) === 0 ? leaf.checkHost(host) : leaf.checkIP(host);
-  if (isNamed !== undefined) return undefined;
-  const names = leaf.subjectAltName ?? 'no name at all';
-  const text =
-    `${port}.certFile: the certificate in ${certFile} is for ${names}, but others connect to ` +
-    `${host}: make one with this name`;
-  return { text, isBroken: true };
-}
-
-/** Whether one of the authorities in `caFile` has signed the certificate, perhaps through others. */
-export function chainComplaint(
-  port: string,
-  { caFile, certFile }: CertificateFiles,
-  { ca, cert }: PortCertificate,
-): Complaint | undefined {
-  if (ca === undefined || caFile === undefined) return undefined;
-  const trusted = certificatesIn(caFile, ca);
-  const [leaf, ...between] = certificatesIn(certFile, cert);
-  let at: X509Certificate | undefined = leaf;
-  for (let steps = 0; at !== undefined && steps <= between.length; steps += 1) {
-    const signed: X509Certificate = at;
-    const isSigner = (one: X509Certificate): boolean =>
-      signed.checkIssued(one) && signed.verify(one.publicKey);
-    const isTrusted = trusted.some(
-      (one) => one.fingerprint256 === signed.fingerprint256 || isSigner(one),
-    );
-    if (isTrusted) return undefined;
-    at = between.find(isSigner);
-  }
-  const issuer = leaf.issuer.replaceAll('\n', ', ');
-  const text =
-    `${port}.certFile: no authority in ${caFile} has signed the certificate in ${certFile}, which ` +
-    `comes from ${issuer}: other replicas with the same caFile will refuse it`;
-  return { text, isBroken: true };
 }

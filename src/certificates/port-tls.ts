@@ -2,7 +2,7 @@
  * How a port uses TLS. The certificate can be replaced while the port is in use: connections keep
  * the one that they began with, and new ones get the new one.
  */
-import type { SecureContextOptions } from 'node:tls';
+import type { SecureContextOptions, Server, TlsOptions } from 'node:tls';
 import type { CertificateFiles, PortCertificate } from './port-certificate.ts';
 
 export interface PortTlsSettings extends CertificateFiles {
@@ -30,10 +30,14 @@ export class PortTls {
     return this.#certificate;
   }
 
-  /** For both ends of a connection. */
+  /**
+   * For both ends of a connection. Every certificate in `caFile` is trusted, as in Go and curl.
+   * OpenSSL by itself trusts only a root.
+   */
   get context(): SecureContextOptions {
     const { ca, cert, key } = this.#certificate;
-    return { cert, key, minVersion: 'TLSv1.2', ...(ca === undefined ? {} : { ca }) };
+    const trusted = ca === undefined ? {} : { ca, allowPartialTrustChain: true };
+    return { cert, key, minVersion: 'TLSv1.2', ...trusted };
   }
 
   replace(settings: PortTlsSettings, certificate: PortCertificate): void {
@@ -47,4 +51,33 @@ export class PortTls {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
+}
+
+/**
+ * The end of connections that accepts them. It completes a handshake whatever certificate a client
+ * shows, so that the client can be told the reason: Node would close the connection silently.
+ */
+export function createTerminator(tls: PortTls, options: TlsOptions): Server {
+  const { createServer } = process.getBuiltinModule('node:tls');
+  const terminator = createServer({ ...tls.context, ...options, rejectUnauthorized: false });
+  keepPartialTrust(terminator, tls);
+  return terminator;
+}
+
+/** New connections get the certificate that `tls` has now. */
+export function renewTerminator(terminator: Server, tls: PortTls): void {
+  terminator.setSecureContext(tls.context);
+  keepPartialTrust(terminator, tls);
+}
+
+/**
+ * Node's server makes its context from a fixed list of options, which lacks
+ * `allowPartialTrustChain` (Node 20 to 24), and it cannot be given a context. So this replaces the
+ * one that it has made.
+ */
+function keepPartialTrust(terminator: Server, { context }: PortTls): void {
+  if (context.ca === undefined) return;
+  const { createSecureContext } = process.getBuiltinModule('node:tls');
+  const ofServers = { honorCipherOrder: true, sessionIdContext: 'synod' };
+  Object.assign(terminator, { _sharedCreds: createSecureContext({ ...context, ...ofServers }) });
 }

@@ -1,25 +1,28 @@
 /**
  * Lets an HTTP server speak TLS, and plain text on the same port if that is allowed. The first byte
- * of a connection tells which of the two it is: a TLS handshake begins with 0x16, and no HTTP
- * request does.
+ * of a connection tells which of the two it is.
  *
  * Without TLS, a server is never passed to this file, and Node's TLS is not even loaded.
  */
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import type { PortTls } from './port-tls.ts';
-
-export type TlsRefusal =
-  /** `beginning` is what the client sent, for the caller to recognize it. */
-  | { readonly type: 'plainText'; readonly beginning: string }
-  /** `why` says what is wrong with the client's certificate. */
-  | { readonly type: 'badCertificate'; readonly why: string };
+import { createTerminator, type PortTls, renewTerminator } from './port-tls.ts';
+import {
+  addressOf,
+  beginsTls,
+  certificateTrouble,
+  NO_CERTIFICATE,
+  type OnTlsFailure,
+  type TlsRefusal,
+} from './tls-failures.ts';
 
 export interface TlsServerOptions {
   readonly tls: PortTls;
   /** Returns a whole HTTP answer. `address` is that of the client. */
   readonly refuse: (refusal: TlsRefusal, address: string) => string;
+  /** Hears of each refusal, and of each handshake that fails. */
+  readonly onFailure?: OnTlsFailure | undefined;
   /**
    * How many connections may not have finished their handshake; 1,024 unless given. A new one
    * displaces the oldest, so this must be less than what the server accepts at all.
@@ -29,7 +32,6 @@ export interface TlsServerOptions {
   readonly protocols?: readonly string[];
 }
 
-const HANDSHAKE = 0x16;
 const HANDSHAKE_MS = 10_000;
 const MAX_HANDSHAKES = 1_024;
 /** Closing a connection with unread bytes at once could lose the answer. */
@@ -41,38 +43,59 @@ const BEGINNING_CHARS = 64;
  * connections that are not yet the server's own.
  */
 export function speakTls(server: Server, options: TlsServerOptions): () => void {
-  const { maxHandshakes = MAX_HANDSHAKES, protocols = ['http/1.1'], refuse, tls } = options;
+  const { maxHandshakes = MAX_HANDSHAKES, protocols = ['http/1.1'] } = options;
+  const { onFailure, refuse, tls } = options;
   // Node asks for certificates either always or never, so SIGHUP cannot change this.
   const { requireCertificate } = tls.settings;
   const listeners = server.listeners('connection');
   const serve = (socket: Socket): void => {
     for (const listener of listeners) listener.call(server, socket);
   };
+  const refuseWith = (socket: Socket, refusal: TlsRefusal): void => {
+    onFailure?.(refusal, addressOf(socket));
+    answer(socket, refuse(refusal, addressOf(socket)));
+  };
   const opening = new Map<string, Socket>();
-  const terminator = process.getBuiltinModule('node:tls').createServer({
-    ...tls.context,
+  const terminator = createTerminator(tls, {
     ALPNProtocols: [...protocols],
     handshakeTimeout: HANDSHAKE_MS,
     requestCert: requireCertificate,
-    // Answered with a reason instead. Node would close the connection silently.
-    rejectUnauthorized: false,
   });
-  const stopListening = tls.onReplaced(() => terminator.setSecureContext(tls.context));
-  terminator.on('tlsClientError', (_error, socket) => socket.destroy());
+  const stopListening = tls.onReplaced(() => renewTerminator(terminator, tls));
+  /** Why a handshake has failed, by connection, until that has closed. */
+  const errors = new WeakMap<Socket, string | undefined>();
+  terminator.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
+    const connection = opening.get(nameOf(socket));
+    if (connection !== undefined) errors.set(connection, error.code);
+    socket.destroy();
+  });
   terminator.on('secureConnection', (socket) => {
     opening.delete(nameOf(socket));
+    // As every connection of an HTTP server.
+    socket.allowHalfOpen = true;
     const why = requireCertificate ? certificateProblem(socket) : undefined;
     if (why === undefined) serve(socket);
-    else answer(socket, refuse({ type: 'badCertificate', why }, addressOf(socket)));
+    else refuseWith(socket, { type: 'badCertificate', why });
   });
+
+  const shakeHands = (socket: Socket): void => {
+    const [name, address] = [nameOf(socket), addressOf(socket)];
+    socket.prependOnceListener('close', () => {
+      if (opening.get(name) !== socket) return;
+      onFailure?.({ type: 'handshake', code: errors.get(socket) ?? 'ECONNRESET' }, address);
+    });
+    // Otherwise a client that hangs up in the handshake would keep its connection until the timeout.
+    socket.allowHalfOpen = false;
+    terminator.emit('connection', socket);
+  };
 
   const sort = (socket: Socket, first: Buffer): void => {
     socket.unshift(first);
-    if (first[0] === HANDSHAKE) return void terminator.emit('connection', socket);
+    if (beginsTls(first)) return shakeHands(socket);
     opening.delete(nameOf(socket));
     if (tls.settings.allowPlainText) return serve(socket);
     const beginning = first.toString('latin1', 0, BEGINNING_CHARS);
-    answer(socket, refuse({ type: 'plainText', beginning }, addressOf(socket)));
+    refuseWith(socket, { type: 'plainText', beginning });
   };
 
   server.removeAllListeners('connection');
@@ -104,6 +127,7 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
   return () => {
     stopListening();
     for (const socket of opening.values()) socket.destroy();
+    opening.clear();
   };
 }
 
@@ -112,16 +136,12 @@ function nameOf({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress} ${remotePort}`;
 }
 
-function addressOf({ remoteAddress }: Socket): string {
-  return remoteAddress?.replace(/^::ffff:(?=\d+\.)/, '') ?? 'an unknown address';
-}
-
 /**
  * A client without a certificate counts as authorized once it resumes an earlier session, so the
  * certificate itself must be there too.
  */
 function certificateProblem(socket: TLSSocket): string | undefined {
-  if (socket.getPeerX509Certificate() === undefined) return 'there is none';
+  if (socket.getPeerX509Certificate() === undefined) return NO_CERTIFICATE;
   if (socket.authorized) return undefined;
   // Node's types call it an error, but it is the code.
   return certificateTrouble(String(socket.authorizationError));
@@ -133,32 +153,4 @@ function answer(socket: Socket, text: string): void {
   socket.end(text);
   const timer = setTimeout(() => socket.destroy(), LINGER_MS);
   socket.once('close', () => clearTimeout(timer));
-}
-
-/** What OpenSSL's codes mean for the certificate of the other side. */
-const TROUBLES: Readonly<Record<string, string>> = {
-  CERT_HAS_EXPIRED: 'it has expired',
-  CERT_NOT_YET_VALID: 'it is not valid yet; perhaps a clock is wrong',
-  INVALID_PURPOSE: 'it is for another purpose',
-  CERT_SIGNATURE_FAILURE: 'its signature is wrong',
-  CERT_REVOKED: 'it has been revoked',
-  UNABLE_TO_GET_ISSUER_CERT: 'no known authority has signed it',
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: 'no known authority has signed it',
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: 'no known authority has signed it',
-  SELF_SIGNED_CERT_IN_CHAIN: 'no known authority has signed it',
-  DEPTH_ZERO_SELF_SIGNED_CERT: 'it is signed by itself, and not a known one',
-};
-
-/** To follow `the certificate of ... is refused: `. */
-export function certificateTrouble(code: string): string {
-  return TROUBLES[code] ?? code;
-}
-
-/** Why a client refuses the certificate of a server; `undefined` if the error has another cause. */
-export function serverCertificateTrouble(error: NodeJS.ErrnoException): string | undefined {
-  const { code = '' } = error;
-  if (code in TROUBLES) return certificateTrouble(code);
-  if (code !== 'ERR_TLS_CERT_ALTNAME_INVALID') return undefined;
-  const reason = 'reason' in error ? String(error.reason) : error.message;
-  return `it has another name (${reason.replace(/\.$/, '')})`;
 }

@@ -8,6 +8,7 @@
  *     services.ts                 the handler of the method, which sees only a `Call` (call.ts)
  */
 import type { PortTls } from '../certificates/port-tls.ts';
+import type { OnTlsFailure } from '../certificates/tls-failures.ts';
 import type { HttpLimits } from '../http/limits.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { MemberUrls, type UrlOptions } from './cluster/member-urls.ts';
@@ -27,6 +28,7 @@ export interface EtcdPortOptions extends Omit<PortOptions, 'limits'>, Omit<UrlOp
   readonly limits: HttpLimits & Partial<EtcdLimits> & Pick<EtcdLimits, 'leaderlessMs'>;
   readonly dataDir: string;
   readonly tls?: PortTls | undefined;
+  readonly onTlsFailure?: OnTlsFailure;
 }
 
 const TICK_MS = 100;
@@ -57,6 +59,7 @@ export class EtcdPort {
     this.#listener = new Listener(
       { port, load, metrics, routes: routesOf(handlersOf(port, parts)) },
       tls,
+      options.onTlsFailure,
     );
     metrics.add(metricsOf(port, load, this.#listener));
     access.onChange(() => this.#endLasting(FAILURES.invalidToken, (call) => call.hasLostAccess()));

@@ -20,7 +20,14 @@ import type { AddressInfo, Socket } from 'node:net';
 import fastify, { type FastifyInstance } from 'fastify';
 import type { Steps } from '../api/turns.ts';
 import type { PortTls } from '../certificates/port-tls.ts';
-import { speakTls, type TlsRefusal } from '../certificates/tls-server.ts';
+import {
+  addressOf,
+  isTlsForParser,
+  type OnTlsFailure,
+  type TlsFailure,
+  type TlsRefusal,
+} from '../certificates/tls-failures.ts';
+import { speakTls } from '../certificates/tls-server.ts';
 import { admit } from './admission.ts';
 import { Connections, type RequestListener } from './connections.ts';
 import { type ApiPages, HttpContext, type HttpOptions } from './http-context.ts';
@@ -60,10 +67,12 @@ const ANSWER_MARGIN_MS = 1000;
 /** What fastify looks up if no route has the path: it matches no route either. */
 const NO_ROUTE = '/-';
 
-export function buildHttpServer({
-  tls,
-  ...options
-}: HttpOptions & { readonly tls?: PortTls | undefined }): HttpServer {
+interface ServerOptions extends HttpOptions {
+  readonly tls?: PortTls | undefined;
+  readonly onTlsFailure?: OnTlsFailure;
+}
+
+export function buildHttpServer({ onTlsFailure, tls, ...options }: ServerOptions): HttpServer {
   const context = new HttpContext(options, options.pages ?? pagesOf(options));
   let closeTls: (() => void) | undefined;
   const connections = new Connections(context.limits);
@@ -71,11 +80,19 @@ export function buildHttpServer({
     serverFactory: (serve) => {
       const server = buildNodeServer(context, connections, serve);
       if (tls !== undefined) {
-        closeTls = speakTls(server, { tls, refuse: (refusal) => refuseTls(context, refusal) });
+        closeTls = speakTls(server, {
+          tls,
+          refuse: (refusal) => refuseTls(context, refusal),
+          onFailure: (failure, address) => {
+            if (probeIn(failure) === undefined) onTlsFailure?.(failure, address);
+          },
+        });
       }
       return server;
     },
     clientErrorHandler: (error, socket) => {
+      if (tls === undefined && isTlsForParser(error))
+        onTlsFailure?.({ type: 'noTls' }, addressOf(socket));
       refuseBrokenStream(context, connections.of(socket), socket, error.code);
     },
     rewriteUrl: ({ socket, url = '' }) => {
@@ -239,12 +256,16 @@ function buildNodeServer(
 
 const PROBE = /^(?:GET|HEAD) \/(livez|readyz) HTTP\/1\.[01]\r\n/;
 
+function probeIn(failure: TlsFailure): string | undefined {
+  return failure.type === 'plainText' ? PROBE.exec(failure.beginning)?.[1] : undefined;
+}
+
 /**
  * The whole answer to a client that cannot be served because of TLS. Health checks get their status
  * nevertheless, and nothing else: those of Kubernetes and Docker cannot show a certificate.
  */
 function refuseTls(context: HttpContext, refusal: TlsRefusal): string {
-  const probe = refusal.type === 'plainText' ? PROBE.exec(refusal.beginning)?.[1] : undefined;
+  const probe = probeIn(refusal);
   if (probe !== undefined) {
     const isWell = probe === 'livez' || (context.replica.status().ready && !context.isClosing);
     const status = isWell ? '200 OK' : '503 Service Unavailable';

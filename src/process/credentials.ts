@@ -5,75 +5,27 @@
  */
 import { stat } from 'node:fs/promises';
 import type { Logger } from '../api/logger.ts';
-import type { Validity } from '../api/metrics/replica-metrics.ts';
-import {
-  chainComplaint,
-  type Complaint,
-  dateComplaint,
-  dateText,
-  nameComplaint,
-  readCertificate,
-} from '../certificates/port-certificate.ts';
+import { dateText, firstToExpire, type Validity } from '../certificates/complaints.ts';
+import { readCertificate } from '../certificates/port-certificate.ts';
 import { PortTls } from '../certificates/port-tls.ts';
 import type { Config, RunnableConfig } from '../config/config.ts';
 import { readSecrets, type Secrets, type SecretVariables } from '../config/secret.ts';
 import type { PeerSecrets } from '../transport/peer-keys.ts';
+import {
+  type Addresses,
+  ownAddresses,
+  type Port,
+  PORTS,
+  tlsComplaints,
+  type TriedPorts,
+  type TriedTls,
+  tryTls,
+} from './port-certificates.ts';
 
 const LOOK_MS = 5_000;
 /** A file that has changed is read once it stays the same for this long: it may be half written. */
 const SETTLE_MS = 1_000;
 const MAX_REPLACED = 4;
-
-const PORTS = ['client', 'peer'] as const;
-type Port = (typeof PORTS)[number];
-
-type Tls = Readonly<Partial<Record<Port, PortTls>>>;
-
-export type TlsOpened =
-  | { readonly type: 'tls'; readonly tls: Tls }
-  | { readonly type: 'refused'; readonly problems: readonly string[] };
-
-/** Reads the certificates of the ports that have one. */
-export function openTls(config: Config): TlsOpened {
-  const tls: Partial<Record<Port, PortTls>> = {};
-  const problems: string[] = [];
-  for (const port of PORTS) {
-    const settings = config.tls[port];
-    if (settings === undefined) continue;
-    const read = readCertificate(`tls.${port}`, settings);
-    if (read.type === 'refused') problems.push(read.problem);
-    else tls[port] = new PortTls(settings, read.certificate);
-  }
-  return problems.length > 0 ? { type: 'refused', problems } : { type: 'tls', tls };
-}
-
-/** Where others reach the ports of this replica. */
-interface Addresses {
-  readonly peerUrl: string;
-  readonly clientUrl: string;
-}
-
-/** What is wrong with certificates that the ports can use nevertheless. */
-export function tlsComplaints(tls: Tls, addresses: Addresses | undefined): readonly Complaint[] {
-  return PORTS.flatMap((port) => {
-    const of = tls[port];
-    if (of === undefined) return [];
-    const { certificate, settings } = of;
-    const url = port === 'client' ? addresses?.clientUrl : addresses?.peerUrl;
-    const name = `tls.${port}`;
-    const found = [
-      dateComplaint(name, settings, certificate, Date.now()),
-      url === undefined ? undefined : nameComplaint(name, settings, certificate, url),
-      // The authorities of the client port sign the certificates of clients, not its own.
-      port === 'peer' ? chainComplaint(name, settings, certificate) : undefined,
-    ];
-    return found.filter((complaint) => complaint !== undefined);
-  });
-}
-
-export function ownAddresses({ members, replicaId }: Config): Addresses | undefined {
-  return members.find(({ id }) => id === replicaId);
-}
 
 /** The part of the network between replicas that follows the secrets. */
 interface SecretUser {
@@ -84,14 +36,17 @@ interface SecretUser {
 export interface CredentialsOptions {
   readonly loaded: RunnableConfig;
   readonly variables: SecretVariables;
-  readonly tls: Tls;
+  readonly ports: TriedPorts;
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
 }
 
 type Files = Pick<Config, 'secretFile' | 'previousSecretFile' | 'tls'>;
 
 export class Credentials {
-  readonly tls: Tls;
+  readonly tls: Readonly<Record<Port, PortTls | undefined>>;
+  readonly #ports: Partial<Record<Port, TriedTls>>;
+  /** Ends when the certificates that are being read have been tried, one reading after the other. */
+  #reading = Promise.resolve();
   readonly #logger: CredentialsOptions['logger'];
   readonly #variables: SecretVariables;
   #files: Files;
@@ -101,15 +56,16 @@ export class Credentials {
    * one: a peer may have missed the latest change, and even the one before.
    */
   #replaced: readonly Uint8Array[] = [];
-  #addresses: Addresses | undefined;
+  #addresses: Addresses;
   #user: SecretUser | undefined;
   /** Problems with files that were read again, by what they are for. */
   readonly #refused = new Map<string, string>();
   #warnings: readonly string[] = [];
   #stamps: Promise<string>;
 
-  constructor({ loaded, logger, tls, variables }: CredentialsOptions) {
-    this.tls = tls;
+  constructor({ loaded, logger, ports, variables }: CredentialsOptions) {
+    this.tls = { client: ports.client?.tls, peer: ports.peer?.tls };
+    this.#ports = { ...ports };
     this.#logger = logger;
     this.#variables = variables;
     this.#files = loaded.config;
@@ -129,9 +85,7 @@ export class Credentials {
     return Object.fromEntries(
       PORTS.flatMap((port) => {
         const tls = this.tls[port];
-        if (tls === undefined) return [];
-        const { validFromMs, validUntilMs } = tls.certificate;
-        return [[port, { validFromMs, validUntilMs }]];
+        return tls === undefined ? [] : [[port, firstToExpire(tls)]];
       }),
     );
   }
@@ -157,16 +111,16 @@ export class Credentials {
 
   /** The membership names these addresses, so the certificates must have them. */
   setAddresses(addresses: Addresses | undefined): void {
-    this.#addresses = addresses;
+    this.#addresses = { ...addresses, etcdUrl: this.#addresses.etcdUrl };
     this.#report();
   }
 
   /** After SIGHUP: the settings may name other files now. */
-  reload({ config, secrets }: Pick<RunnableConfig, 'config' | 'secrets'>): void {
+  reload({ config, secrets }: Pick<RunnableConfig, 'config' | 'secrets'>): Promise<void> {
     this.#files = config;
     this.#takeSecrets(secrets);
-    this.#readCertificates();
     this.#stamps = this.#readStamps();
+    return this.#inTurn((port) => this.#readCertificate(port));
   }
 
   #plan(): void {
@@ -185,11 +139,14 @@ export class Credentials {
       if (isSettled && this.#stamps === known) {
         this.#stamps = Promise.resolve(found);
         this.#readSecrets();
-        this.#readCertificates();
+        await this.#inTurn((port) => this.#readCertificate(port));
       }
     }
     this.#forgetReplaced();
-    this.#report();
+    // A date has passed, so a handshake may end differently now.
+    if (this.#currentWarnings().join() !== this.#warnings.join()) {
+      await this.#inTurn((port) => this.#tryAgain(port));
+    }
     this.#plan();
   }
 
@@ -238,35 +195,52 @@ export class Credentials {
     this.#logger.info('every replica uses the new secret: the previous one is not accepted now');
   }
 
-  #readCertificates(): void {
-    for (const port of PORTS) {
-      const tls = this.tls[port];
-      const settings = this.#files.tls[port];
-      if (tls === undefined || settings === undefined) continue;
-      const read = readCertificate(`tls.${port}`, settings);
-      if (read.type === 'refused') {
-        this.#refuse(port, `${read.problem}; the port keeps its certificate`);
-        continue;
-      }
-      const { certificate } = read;
-      const trouble = this.#brokenBy(port, new PortTls(settings, certificate));
-      if (trouble !== undefined && this.#brokenBy(port, tls) === undefined) {
-        this.#refuse(port, `${trouble}; until then, the port keeps its certificate`);
-        continue;
-      }
-      this.#refused.delete(port);
-      const { ca, cert, key } = tls.certificate;
-      tls.replace(settings, certificate);
-      if (certificate.cert === cert && certificate.key === key && certificate.ca === ca) continue;
-      const until = dateText(certificate.validUntilMs);
-      this.#logger.info(`tls.${port}: using the new certificate, valid until ${until}`);
+  #inTurn(work: (port: Port) => Promise<void>): Promise<void> {
+    this.#reading = this.#reading.then(async () => {
+      for (const port of PORTS) await work(port);
+      return this.#report();
+    });
+    return this.#reading;
+  }
+
+  async #tryAgain(port: Port): Promise<void> {
+    const tls = this.tls[port];
+    if (tls !== undefined) this.#ports[port] = await tryTls(port, tls);
+  }
+
+  async #readCertificate(port: Port): Promise<void> {
+    const current = this.#ports[port];
+    const wanted = this.#files.tls[port];
+    if (current === undefined || wanted === undefined) return;
+    const { tls } = current;
+    // The port asks for certificates as it did when it opened.
+    const settings = { ...wanted, requireCertificate: tls.settings.requireCertificate };
+    if (settings.requireCertificate && settings.caFile === undefined) {
+      const problem = `tls.${port}.caFile: is needed until a restart ends requireCertificate`;
+      return this.#refuse(port, `${problem}; the port keeps its certificate`);
     }
-    this.#report();
+    const read = readCertificate(`tls.${port}`, settings);
+    if (read.type === 'refused') {
+      return this.#refuse(port, `${read.problem}; the port keeps its certificate`);
+    }
+    const { certificate } = read;
+    const next = await tryTls(port, new PortTls(settings, certificate));
+    const trouble = this.#brokenBy(port, next);
+    if (trouble !== undefined && this.#brokenBy(port, current) === undefined) {
+      return this.#refuse(port, `${trouble}; until then, the port keeps its certificate`);
+    }
+    this.#refused.delete(port);
+    const { ca, cert, key } = tls.certificate;
+    tls.replace(settings, certificate);
+    this.#ports[port] = { tls, failure: next.failure };
+    if (certificate.cert === cert && certificate.key === key && certificate.ca === ca) return;
+    const until = dateText(Date.parse(certificate.chain[0].validTo));
+    this.#logger.info(`tls.${port}: using the new certificate, valid until ${until}`);
   }
 
   /** Why connections to the port would fail with this certificate. */
-  #brokenBy(port: Port, tls: PortTls): string | undefined {
-    return tlsComplaints({ [port]: tls }, this.#addresses).find(({ isBroken }) => isBroken)?.text;
+  #brokenBy(port: Port, tried: TriedTls): string | undefined {
+    return tlsComplaints({ [port]: tried }, this.#addresses).find(({ isBroken }) => isBroken)?.text;
   }
 
   #refuse(what: string, problem: string): void {
@@ -274,10 +248,14 @@ export class Credentials {
     this.#report();
   }
 
+  #currentWarnings(): readonly string[] {
+    const complaints = tlsComplaints(this.#ports, this.#addresses).map(({ text }) => text);
+    return [...this.#refused.values(), ...complaints];
+  }
+
   /** Logs each warning when it begins, and when it is over. */
   #report(): void {
-    const complaints = tlsComplaints(this.tls, this.#addresses).map(({ text }) => text);
-    const now = [...this.#refused.values(), ...complaints];
+    const now = this.#currentWarnings();
     for (const text of now) if (!this.#warnings.includes(text)) this.#logger.warn(text);
     for (const text of this.#warnings) {
       if (!now.includes(text)) this.#logger.info(`resolved: ${text}`);

@@ -51,7 +51,7 @@ export function reload(sources: ConfigSources, { credentials, logger, started }:
     return;
   }
   setLevel(logger, loaded.config.log.level);
-  credentials.reload(loaded);
+  void credentials.reload(loaded);
   const isFixedPartSame =
     fixedText(loaded.config) === fixedText(started.config) &&
     loaded.adminToken === started.adminToken;

@@ -35,6 +35,7 @@ import { PeerServer } from './peer-server.ts';
 import { PROBE } from './messages/probe-messages.ts';
 import { RequestClient } from './request-client.ts';
 import type { PortTls } from '../certificates/port-tls.ts';
+import type { OnTlsFailure } from '../certificates/tls-failures.ts';
 import { isPeerUrl } from '../config/member-url.ts';
 import { RefusalCounters, type RefusalReason } from './refusal.ts';
 import { HEARTBEATS_PATH } from './routes.ts';
@@ -63,6 +64,8 @@ export interface HttpNetworkOptions extends PeerSecrets {
   readonly onLinkChange: (change: LinkChange) => void;
   /** A peer cannot work with this replica, or can again. */
   readonly onPeerWarning: (news: PeerWarning) => void;
+  /** A connection to the peer port failed because of TLS, and no warning says so. */
+  readonly onTlsFailure?: OnTlsFailure;
   readonly timers: Timers;
   /** Returns a number from 0 up to, not including, 1. */
   readonly random: () => number;
@@ -153,6 +156,7 @@ export class HttpNetwork implements Network {
       onTlsRefused: (why, address) => {
         if (!this.#isClosed) this.#warnings.say(`a peer at ${address}`, why);
       },
+      onTlsFailure: options.onTlsFailure,
       onReceived: (received) => this.#onReceived(received),
       onLink: (sender) => this.#onLinkFrom(sender, true),
       onLinkClosed: (sender) => this.#onLinkFrom(sender, false),

@@ -4,7 +4,7 @@
  */
 import { type Agent, type ClientRequest, request, type RequestOptions } from 'node:http';
 import type { PortTls } from '../certificates/port-tls.ts';
-import { serverCertificateTrouble } from '../certificates/tls-server.ts';
+import { serverCertificateTrouble } from '../certificates/tls-failures.ts';
 
 /** `tls` is that of our own peer port: its certificate also proves who we are to the peer. */
 export function requestTo(

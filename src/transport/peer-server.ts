@@ -14,7 +14,14 @@ import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { PortTls } from '../certificates/port-tls.ts';
-import { speakTls, type TlsRefusal } from '../certificates/tls-server.ts';
+import {
+  addressOf,
+  isTlsForParser,
+  type OnTlsFailure,
+  type TlsFailure,
+  type TlsRefusal,
+} from '../certificates/tls-failures.ts';
+import { speakTls } from '../certificates/tls-server.ts';
 import { CHOSEN } from './messages/chosen-messages.ts';
 import type { MessageSigner, Received } from './message-signer.ts';
 import { isBeat } from './heartbeat-lane.ts';
@@ -57,6 +64,8 @@ export interface PeerServerOptions {
   readonly tls: PortTls | undefined;
   /** A peer could not connect because of TLS. `why` follows its name in a sentence. */
   readonly onTlsRefused: (why: string, address: string) => void;
+  /** Any other connection that fails because of TLS. */
+  readonly onTlsFailure?: OnTlsFailure | undefined;
   readonly onLink: (sender: Sender) => void;
   readonly onLinkClosed: (sender: Sender) => void;
   readonly serveChosen: NetworkHandlers['serveChosen'];
@@ -187,26 +196,35 @@ export class PeerServer {
     }
     const { tls } = this.#options;
     if (tls !== undefined) {
-      const refuse = (refusal: TlsRefusal, address: string): string =>
-        this.#refuseTls(refusal, address);
-      this.#closeTls = speakTls(server, { tls, refuse, maxHandshakes: limits.strangers });
+      this.#closeTls = speakTls(server, {
+        tls,
+        refuse: (refusal) => this.#refuseTls(refusal),
+        onFailure: (failure, address) => this.#onTlsFailure(failure, address),
+        maxHandshakes: limits.strangers,
+      });
     }
     return server;
   }
 
-  #refuseTls(refusal: TlsRefusal, address: string): string {
-    const { counters, onTlsRefused } = this.#options;
+  #refuseTls(refusal: TlsRefusal): string {
     const reason = refusal.type === 'plainText' ? 'needsTls' : 'badCertificate';
-    counters.count(reason);
-    if (refusal.type === 'badCertificate') {
-      onTlsRefused(`has no valid certificate: ${refusal.why}. Check tls.peer there`, address);
-    } else if (refusal.beginning.startsWith(`POST ${STREAM_PATH}`)) {
+    this.#options.counters.count(reason);
+    return answerText(reason);
+  }
+
+  #onTlsFailure(failure: TlsFailure, address: string): void {
+    const { onTlsFailure, onTlsRefused } = this.#options;
+    if (failure.type === 'badCertificate') {
+      onTlsRefused(`has no valid certificate: ${failure.why}. Check tls.peer there`, address);
+    } else if (
+      failure.type === 'plainText' &&
+      failure.beginning.startsWith(`POST ${STREAM_PATH}`)
+    ) {
       onTlsRefused(
         'connects without TLS: set tls.peer.allowPlainText here, or change the peerUrl of this replica to https://',
         address,
       );
-    }
-    return answerText(reason);
+    } else onTlsFailure?.(failure, address);
   }
 
   #onConnection(socket: Duplex): void {
@@ -265,6 +283,8 @@ export class PeerServer {
 
   #onClientError(error: NodeJS.ErrnoException, socket: Duplex): void {
     if (error.code === 'ECONNRESET') return void socket.destroy();
+    if (this.#options.tls === undefined && isTlsForParser(error))
+      this.#onTlsFailure({ type: 'noTls' }, addressOf(socket));
     if (error.code === 'HPE_HEADER_OVERFLOW') return this.#refuseRaw(socket, 'headersTooLong');
     const isSlow = error.code === 'ERR_HTTP_REQUEST_TIMEOUT';
     return this.#refuseRaw(socket, isSlow ? 'tooSlow' : 'badRequest');

@@ -7,7 +7,8 @@ import { connect, type TLSSocket } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { type CertificateFiles, readCertificate } from '../../src/certificates/port-certificate.ts';
 import { PortTls, type PortTlsSettings } from '../../src/certificates/port-tls.ts';
-import { speakTls, type TlsRefusal } from '../../src/certificates/tls-server.ts';
+import type { TlsRefusal } from '../../src/certificates/tls-failures.ts';
+import { speakTls } from '../../src/certificates/tls-server.ts';
 import { TestAuthority } from '../support/certificates.ts';
 
 function portTls(files: CertificateFiles, settings: Partial<PortTlsSettings> = {}): PortTls {
@@ -113,6 +114,26 @@ test('refuses clients whose certificate is missing, expired or of a stranger, wi
     'no known authority has signed it',
     'it is for another purpose',
   ]);
+});
+
+test('trusts an intermediate CA without its root, also after a renewal, and none of its siblings', async () => {
+  const signer = await TestAuthority.create('Root');
+  const between = await TestAuthority.create('Between', { signer });
+  const sibling = await TestAuthority.create('Sibling', { signer });
+  const tls = portTls(await between.certify(), { requireCertificate: true });
+  const { port } = await open(tls);
+  const askWith = ({ certFile, keyFile }: CertificateFiles): Promise<string> =>
+    ask('https', {
+      port,
+      ...tls.context,
+      cert: readFileSync(certFile),
+      key: readFileSync(keyFile),
+      agent: false,
+    });
+  expect(await askWith(await between.certify())).toBe('200 hello');
+  tls.replace(tls.settings, portTls(await between.certify()).certificate);
+  expect(await askWith(await between.certify({ chain: [between, signer] }))).toBe('200 hello');
+  expect(await askWith(await sibling.certify({ chain: [sibling, signer] }))).toBe('400 ');
 });
 
 test('a client without a certificate cannot get in by resuming its session', async () => {

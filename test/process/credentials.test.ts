@@ -1,10 +1,12 @@
 /** What a replica says about its secrets and certificates while it runs. */
+import { X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { loadConfig, type RunnableConfig } from '../../src/config/config.ts';
-import { Credentials, openTls } from '../../src/process/credentials.ts';
+import { Credentials } from '../../src/process/credentials.ts';
 import { openPortWarning } from '../../src/process/open-port.ts';
+import { openTls } from '../../src/process/port-certificates.ts';
 import type { PeerSecrets } from '../../src/transport/peer-keys.ts';
 import { TestAuthority } from '../support/certificates.ts';
 import { makeFolder } from '../support/pipe.ts';
@@ -22,20 +24,20 @@ function configOf(settings: object): RunnableConfig {
   return loaded;
 }
 
-function open(loaded: RunnableConfig) {
+async function open(loaded: RunnableConfig) {
   const log: string[] = [];
   const write = (text: unknown): void => void log.push(String(text));
-  const opened = openTls(loaded.config);
+  const opened = await openTls(loaded.config);
   if (opened.type === 'refused') throw new Error(opened.problems.join());
   const variables = { secret: undefined, previousSecret: undefined };
   const logger = { info: write, warn: write, error: write };
-  return { log, credentials: new Credentials({ loaded, variables, tls: opened.tls, logger }) };
+  return { log, credentials: new Credentials({ loaded, variables, ports: opened.ports, logger }) };
 }
 
 test('a certificate that expires soon, or lacks the name of the replica, causes one warning until it is replaced', async () => {
   const authority = await TestAuthority.create();
   const before = configOf({ tls: { peer: await authority.certify({ from: -2000, until: 24 }) } });
-  const { credentials, log } = open(before);
+  const { credentials, log } = await open(before);
   expect(log).toEqual([expect.stringMatching(/^tls\.peer\.certFile: .* expires on .*replace it$/)]);
   expect(credentials.warnings).toEqual(log);
 
@@ -44,7 +46,7 @@ test('a certificate that expires soon, or lacks the name of the replica, causes 
   expect(log.slice(1)).toEqual([expect.stringMatching(/others connect to kv\.example/)]);
 
   const host = 'kv.example';
-  credentials.reload(configOf({ tls: { peer: await authority.certify({ host }) } }));
+  await credentials.reload(configOf({ tls: { peer: await authority.certify({ host }) } }));
   expect(credentials.warnings).toEqual([]);
   expect(log.filter((line) => line.startsWith('resolved: '))).toHaveLength(2);
   expect(log).toContainEqual(expect.stringMatching(/^tls\.peer: using the new certificate/));
@@ -52,36 +54,67 @@ test('a certificate that expires soon, or lacks the name of the replica, causes 
 
 test('a certificate that works is not replaced by one that has expired', async () => {
   const authority = await TestAuthority.create();
-  const { credentials } = open(configOf({ tls: { peer: await authority.certify() } }));
+  const { credentials } = await open(configOf({ tls: { peer: await authority.certify() } }));
   const before = credentials.certificates;
   const expired = await authority.certify({ from: -2, until: -1 });
-  credentials.reload(configOf({ tls: { peer: expired } }));
+  await credentials.reload(configOf({ tls: { peer: expired } }));
   expect(credentials.certificates).toEqual(before);
   expect(credentials.warnings).toEqual([
     expect.stringMatching(/expired on .*the port keeps its certificate$/),
   ]);
-  credentials.reload(configOf({ tls: { peer: await authority.certify({ until: 2000 }) } }));
+  await credentials.reload(configOf({ tls: { peer: await authority.certify({ until: 2000 }) } }));
   expect(credentials.certificates).not.toEqual(before);
   expect(credentials.warnings).toEqual([]);
 });
 
-test('the secret before a change is accepted until every replica uses the new one', () => {
+test('a peer certificate that works is not replaced by one without `clientAuth`', async () => {
+  const authority = await TestAuthority.create();
+  const peer = { ...(await authority.certify()), requireCertificate: true };
+  const { credentials } = await open(configOf({ tls: { peer } }));
+  credentials.tls.peer?.onReplaced(() => expect.unreachable());
+  const renewed = await authority.certify({ purpose: 'serverAuth' });
+  // Until it restarts, the port asks for certificates whatever the setting says now.
+  for (const requireCertificate of [true, false]) {
+    await credentials.reload(configOf({ tls: { peer: { ...renewed, requireCertificate } } }));
+    expect(credentials.warnings).toEqual([
+      expect.stringMatching(/lacks the purpose `clientAuth`.*the port keeps its certificate$/),
+    ]);
+  }
+});
+
+test('a port that asks for certificates never falls back to the CAs of the machine', async () => {
+  const { caFile, ...own } = await (await TestAuthority.create()).certify();
+  const client = { ...own, caFile, requireCertificate: true };
+  const { credentials } = await open(configOf({ tls: { client } }));
+  await credentials.reload(configOf({ tls: { client: own } }));
+  expect(credentials.tls.client?.context.ca).toContain('BEGIN CERTIFICATE');
+  expect(credentials.warnings).toEqual([expect.stringContaining('is needed until a restart')]);
+});
+
+test('the metrics have the end of the CA if that comes first', async () => {
+  const authority = await TestAuthority.create('Old', { until: 48 });
+  const { credentials } = await open(configOf({ tls: { peer: await authority.certify() } }));
+  const { validTo } = new X509Certificate(authority.pem);
+  expect(credentials.certificates['peer']?.validUntilMs).toBe(Date.parse(validTo));
+});
+
+test('the secret before a change is accepted until every replica uses the new one', async () => {
   const secretFile = path.join(makeFolder(), 'secret');
   const configured = (secret: string): RunnableConfig => {
     writeFileSync(secretFile, secret, { mode: 0o600 });
     return configOf({ secretFile });
   };
-  const { credentials, log } = open(configured('canary-canary-old'));
+  const { credentials, log } = await open(configured('canary-canary-old'));
   const told: PeerSecrets[] = [];
   credentials.follow({ isSecretEverywhere: false, setSecrets: (next) => void told.push(next) });
-  credentials.reload(configured('canary-canary-new'));
+  await credentials.reload(configured('canary-canary-new'));
   const expected = { secret: 'canary-canary-new', previousSecret: 'canary-canary-old' };
   const texts = told.map((one) => ({
     secret: String(one.secret),
     previousSecret: String(one.previousSecret),
   }));
   expect(texts).toEqual([expected]);
-  credentials.reload(configured('canary-canary-new'));
+  await credentials.reload(configured('canary-canary-new'));
   expect(told).toHaveLength(1);
   expect(log.join()).toContain('accepting the new one, and the previous one');
   expect(log.join()).not.toContain('canary');
@@ -89,15 +122,15 @@ test('the secret before a change is accepted until every replica uses the new on
 
 test('a certificate that OpenSSL does not take leaves the port as it is', async () => {
   const authority = await TestAuthority.create();
-  const { credentials } = open(configOf({ tls: { peer: await authority.certify() } }));
+  const { credentials } = await open(configOf({ tls: { peer: await authority.certify() } }));
   credentials.tls.peer?.onReplaced(() => expect.unreachable());
-  credentials.reload(configOf({ tls: { peer: await authority.certify({ isWeak: true }) } }));
+  await credentials.reload(configOf({ tls: { peer: await authority.certify({ isWeak: true }) } }));
   expect(credentials.warnings).toEqual([
     expect.stringMatching(/OpenSSL .*: ee key too small; the/),
   ]);
 });
 
-test('a secret that was changed twice is accepted too, whatever previousSecretFile says', () => {
+test('a secret that was changed twice is accepted too, whatever previousSecretFile says', async () => {
   const folder = makeFolder();
   const [secretFile, previousSecretFile] = [path.join(folder, 'a'), path.join(folder, 'b')];
   const configured = (secret: string): RunnableConfig => {
@@ -105,9 +138,9 @@ test('a secret that was changed twice is accepted too, whatever previousSecretFi
     writeFileSync(previousSecretFile, 'long before that', { mode: 0o600 });
     return configOf({ secretFile, previousSecretFile });
   };
-  const { credentials } = open(configured('the first secret'));
-  credentials.reload(configured('a wrong secret!!'));
-  credentials.reload(configured('the second secret'));
+  const { credentials } = await open(configured('the first secret'));
+  await credentials.reload(configured('a wrong secret!!'));
+  await credentials.reload(configured('the second secret'));
   const { olderSecrets = [], previousSecret, secret } = credentials.peerSecrets;
   expect([secret, previousSecret, ...olderSecrets].map(String)).toEqual([
     'the second secret',

@@ -1,6 +1,7 @@
 /** Certificates of any kind, also wrong ones, in a folder that ends with the test. */
 import { webcrypto } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { isIP } from 'node:net';
 import path from 'node:path';
 import type { CertificateFiles } from '../../src/certificates/port-certificate.ts';
 import { makeFolder } from './pipe.ts';
@@ -17,6 +18,18 @@ export interface Wish {
   readonly purpose?: 'serverAuth' | 'clientAuth';
   /** With a key that is too short for OpenSSL. */
   readonly isWeak?: boolean;
+  /** Its key may only encrypt, and so cannot sign a handshake. */
+  readonly cannotSign?: boolean;
+  /** Names the host as its common name only. */
+  readonly hasNoAltName?: boolean;
+  /** The certificates of these follow it in its file. */
+  readonly chain?: readonly TestAuthority[];
+}
+
+export interface AuthorityWish extends Pick<Wish, 'from' | 'purpose' | 'until'> {
+  /** Makes it an intermediate CA. */
+  readonly signer?: TestAuthority;
+  readonly isCa?: boolean;
 }
 
 export class TestAuthority {
@@ -31,18 +44,35 @@ export class TestAuthority {
     this.#subject = subject;
   }
 
-  static async create(name = 'Test'): Promise<TestAuthority> {
-    const x509 = await library();
-    const keys = await newKeys();
-    const authority = new TestAuthority(keys, `CN=${name} CA`);
-    const certificate = await x509.X509CertificateGenerator.createSelfSigned({
-      name: authority.#subject,
-      keys,
-      signingAlgorithm: ALGORITHM,
-      extensions: [new x509.BasicConstraintsExtension(true, undefined, true)],
-    });
-    writeFileSync(authority.caFile, certificate.toString('pem'));
+  static async create(name = 'Test', wish: AuthorityWish = {}): Promise<TestAuthority> {
+    const authority = new TestAuthority(await newKeys(), `CN=${name} CA`);
+    await authority.renew(wish);
     return authority;
+  }
+
+  get pem(): string {
+    return readFileSync(this.caFile, 'utf8');
+  }
+
+  /** Replaces its certificate by one with the same name and key. */
+  async renew(wish: AuthorityWish = {}): Promise<void> {
+    const { from = -24 * 365, isCa = true, purpose, signer = this, until = 24 * 3650 } = wish;
+    const x509 = await library();
+    const usages = purpose === undefined ? [] : [x509.ExtendedKeyUsage[purpose]];
+    const certificate = await x509.X509CertificateGenerator.create({
+      subject: this.#subject,
+      issuer: signer.#subject,
+      publicKey: this.#keys.publicKey,
+      signingKey: signer.#keys.privateKey,
+      notBefore: new Date(Date.now() + from * HOUR_MS),
+      notAfter: new Date(Date.now() + until * HOUR_MS),
+      signingAlgorithm: ALGORITHM,
+      extensions: [
+        new x509.BasicConstraintsExtension(isCa, undefined, true),
+        ...(usages.length === 0 ? [] : [new x509.ExtendedKeyUsageExtension(usages)]),
+      ],
+    });
+    writeFileSync(this.caFile, `${certificate.toString('pem')}\n`);
   }
 
   /** Returns the settings of a port with a new certificate. */
@@ -50,7 +80,7 @@ export class TestAuthority {
     const { from = -1, host = '127.0.0.1', name = 'test', purpose, until = 24 * 365 } = wish;
     const x509 = await library();
     const keys = await (wish.isWeak === true ? shortKeys() : newKeys());
-    const type = /^[\d.]+$/.test(host) ? 'ip' : 'dns';
+    const type = isIP(host) === 0 ? 'dns' : 'ip';
     const usages = purpose === undefined ? [] : [x509.ExtendedKeyUsage[purpose]];
     const certificate = await x509.X509CertificateGenerator.create({
       subject: `CN=${name}`,
@@ -61,7 +91,12 @@ export class TestAuthority {
       notAfter: new Date(Date.now() + until * HOUR_MS),
       signingAlgorithm: ALGORITHM,
       extensions: [
-        new x509.SubjectAlternativeNameExtension([{ type, value: host }]),
+        ...(wish.hasNoAltName === true
+          ? []
+          : [new x509.SubjectAlternativeNameExtension([{ type, value: host }])]),
+        ...(wish.cannotSign === true
+          ? [new x509.KeyUsagesExtension(x509.KeyUsageFlags.dataEncipherment, true)]
+          : []),
         ...(usages.length === 0 ? [] : [new x509.ExtendedKeyUsageExtension(usages)]),
       ],
     });
@@ -70,7 +105,8 @@ export class TestAuthority {
     this.#made += 1;
     const certFile = path.join(this.folder, `${this.#made}.crt`);
     const keyFile = path.join(this.folder, `${this.#made}.key`);
-    writeFileSync(certFile, `${certificate.toString('pem')}\n`);
+    const chain = (wish.chain ?? []).map(({ pem }) => pem).join('');
+    writeFileSync(certFile, `${certificate.toString('pem')}\n${chain}`);
     writeFileSync(keyFile, key, { mode: 0o600 });
     return { certFile, keyFile, caFile: this.caFile };
   }

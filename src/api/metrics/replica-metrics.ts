@@ -1,5 +1,5 @@
 /** The metrics that are read from a replica and its process at each scrape. */
-import type { PortCertificate } from '../../certificates/port-certificate.ts';
+import type { Validity } from '../../certificates/complaints.ts';
 import type { ReplicaApi } from '../../host/api.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { counter, gauge, labelled, type MetricTable, MS_PER_S } from './metrics.ts';
@@ -58,14 +58,14 @@ export function statusMetrics(replica: ReplicaApi): MetricTable {
   };
 }
 
-export type Validity = Pick<PortCertificate, 'validFromMs' | 'validUntilMs'>;
+export type { Validity };
 
 /** `read` gives the certificates by port. The etcd port uses that of the client port. */
 export function certificateMetrics(read: () => Readonly<Record<string, Validity>>): MetricTable {
   const date = (field: keyof Validity, what: string) =>
     labelled(
       { type: 'gauge', label: 'port' },
-      `When the certificate of a port ${what}, in seconds since 1970.`,
+      `When the certificate of a port ${what}, in seconds since 1970. If that of a CA that the port needs expires earlier, its date.`,
       () => Object.entries(read()).map(([port, dates]) => [port, dates[field] / MS_PER_S]),
     );
   return {

@@ -15,7 +15,13 @@ import {
 } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { PortTls } from '../../certificates/port-tls.ts';
-import { speakTls, type TlsRefusal } from '../../certificates/tls-server.ts';
+import {
+  addressOf,
+  beginsTls,
+  type OnTlsFailure,
+  type TlsRefusal,
+} from '../../certificates/tls-failures.ts';
+import { speakTls } from '../../certificates/tls-server.ts';
 import { CODE, Failure } from '../failures.ts';
 import { destroySoon } from '../http2-teardown.ts';
 import { GrpcExchange, isGrpc, refuseGrpc } from './grpc-exchange.ts';
@@ -44,8 +50,10 @@ export class Listener {
   readonly #sessions = new Set<ServerHttp2Session>();
   readonly #streams = new Set<ServerHttp2Stream>();
   readonly #closeTls: (() => void) | undefined;
+  readonly #onTlsFailure: OnTlsFailure | undefined;
 
-  constructor(around: HttpSurroundings, tls: PortTls | undefined) {
+  constructor(around: HttpSurroundings, tls: PortTls | undefined, onFailure?: OnTlsFailure) {
+    this.#onTlsFailure = onFailure;
     this.#around = around;
     this.#http2 = this.#buildHttp2();
     const server = this.#buildHttp1();
@@ -57,7 +65,12 @@ export class Listener {
     server.removeAllListeners('connection');
     server.on('connection', (socket: Socket) => this.#sort(socket, serveHttp1));
     if (tls === undefined) return;
-    this.#closeTls = speakTls(server, { tls, protocols: ['h2', 'http/1.1'], refuse: refuseTls });
+    this.#closeTls = speakTls(server, {
+      tls,
+      protocols: ['h2', 'http/1.1'],
+      refuse: refuseTls,
+      onFailure,
+    });
   }
 
   get connections(): number {
@@ -113,6 +126,7 @@ export class Listener {
       clearTimeout(timer);
       socket.off('end', end);
       socket.unshift(first);
+      if (beginsTls(first)) this.#onTlsFailure?.({ type: 'noTls' }, addressOf(socket));
       if (first.toString('latin1') === PREFACE) this.#serveHttp2(socket);
       else serveHttp1(socket);
     };

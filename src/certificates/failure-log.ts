@@ -1,0 +1,81 @@
+/**
+ * Logs why connections to a port fail because of TLS: many clients show only a timeout. Anybody can
+ * cause such a failure, so each cause gets one line at once, and then at most one a minute. No line
+ * quotes what a client has sent, so there are only few causes.
+ */
+import { unreachable } from '../paxos/assert.ts';
+import { NO_CERTIFICATE, type OnTlsFailure, type TlsFailure } from './tls-failures.ts';
+
+export const REPEAT_MS = 60_000;
+
+type Port = 'client' | 'etcd' | 'peer';
+
+interface Repeats {
+  count: number;
+  address: string;
+}
+
+export function tlsFailureLog(port: Port, warn: (text: string) => void): OnTlsFailure {
+  const settings = port === 'peer' ? 'tls.peer' : 'tls.client';
+  /** By cause, since its last line. */
+  const held = new Map<string, Repeats>();
+  const hold = (cause: string): void => {
+    const repeats = { count: 0, address: '' };
+    held.set(cause, repeats);
+    setTimeout(() => {
+      held.delete(cause);
+      if (repeats.count === 0) return;
+      const more = `${repeats.count} more in the last minute, from any address`;
+      warn(`${port} port: a client at ${repeats.address} ${cause} (${more})`);
+      hold(cause);
+    }, REPEAT_MS).unref();
+  };
+  return (failure, address) => {
+    const cause = causeOf(failure, settings);
+    const repeats = held.get(cause);
+    if (repeats === undefined) {
+      warn(`${port} port: a client at ${address} ${cause}`);
+      return hold(cause);
+    }
+    repeats.count += 1;
+    repeats.address = address;
+  };
+}
+
+/** To follow `a client `. */
+function causeOf(failure: TlsFailure, settings: string): string {
+  switch (failure.type) {
+    case 'noTls':
+      return `begins a TLS handshake, but this port has no TLS: use http:// there, or set ${settings} here`;
+    case 'plainText': {
+      const protocol = failure.beginning.startsWith('PRI ') ? 'gRPC or HTTP/2' : 'plain text';
+      return `connects without TLS (${protocol}): use https:// there, or set ${settings}.allowPlainText here`;
+    }
+    case 'badCertificate': {
+      const advice = `give it one with the purpose clientAuth, from a CA in ${settings}.caFile`;
+      // Go's clients hold back a certificate that is not from one of the CAs that the port names.
+      return failure.why === NO_CERTIFICATE
+        ? `shows no certificate, which ${settings}.requireCertificate demands: ${advice}`
+        : `has no valid certificate, as ${failure.why}: ${advice}`;
+    }
+    case 'handshake':
+      return `fails in the TLS handshake (${failure.code}): ${handshakeAdvice(failure.code, settings)}`;
+    default:
+      return unreachable(failure);
+  }
+}
+
+function handshakeAdvice(code: string, settings: string): string {
+  const check = `check its CA file, and the names and dates in ${settings}.certFile`;
+  if (/ALERT_.*(CERTIFICATE|UNKNOWN_CA|DECRYPT_ERROR)/.test(code)) {
+    return `it refuses the certificate of this port; ${check}`;
+  }
+  if (code === 'ECONNRESET' || code.includes('EOF')) {
+    return `it hangs up, as clients do that refuse the certificate of this port; ${check}`;
+  }
+  if (code.includes('TIMEOUT')) return 'it does not finish in time; check the network';
+  if (code.includes('APPLICATION_PROTOCOL')) {
+    return 'it asks for a protocol that this port does not speak; gRPC needs the etcd port';
+  }
+  return 'it must speak TLS 1.2 or 1.3, with a cipher that suits the key of this port';
+}

@@ -1,0 +1,73 @@
+/** The ways in which a connection fails because of TLS, and what they mean. */
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+
+/** The client can still be told why. */
+export type TlsRefusal =
+  /** `beginning` is what the client sent, for the caller to recognize it. */
+  | { readonly type: 'plainText'; readonly beginning: string }
+  /** `why` says what is wrong with the client's certificate. */
+  | { readonly type: 'badCertificate'; readonly why: string };
+
+export type TlsFailure =
+  | TlsRefusal
+  /** `code` is that of Node's error. */
+  | { readonly type: 'handshake'; readonly code: string }
+  /** The client begins a handshake, but the port has no certificate. */
+  | { readonly type: 'noTls' };
+
+/** `address` is that of the client. */
+export type OnTlsFailure = (failure: TlsFailure, address: string) => void;
+
+const HANDSHAKE = 0x16;
+
+/** A TLS handshake begins with 0x16, and no HTTP request does. */
+export function beginsTls(first: Uint8Array): boolean {
+  return first[0] === HANDSHAKE;
+}
+
+/** Whether Node's HTTP parser gave up because it was given a handshake. */
+export function isTlsForParser(error: Error): boolean {
+  const isFirstByte = 'code' in error && error.code === 'HPE_INVALID_METHOD';
+  const packet = 'rawPacket' in error ? error.rawPacket : undefined;
+  return isFirstByte && packet instanceof Uint8Array && beginsTls(packet);
+}
+
+export function addressOf(socket: Duplex & Partial<Pick<Socket, 'remoteAddress'>>): string {
+  return socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/, '') ?? 'an unknown address';
+}
+
+export const NO_CERTIFICATE = 'there is none';
+export const UNKNOWN_AUTHORITY = 'no known authority has signed it';
+
+/** What OpenSSL's codes mean for the certificate of the other side. */
+const TROUBLES: Readonly<Record<string, string>> = {
+  CERT_HAS_EXPIRED: 'it has expired',
+  CERT_NOT_YET_VALID: 'it is not valid yet; perhaps a clock is wrong',
+  INVALID_PURPOSE: 'it is for another purpose',
+  CERT_SIGNATURE_FAILURE: 'its signature is wrong',
+  CERT_REVOKED: 'it has been revoked',
+  INVALID_CA: 'a certificate that has signed it is not that of a CA',
+  PATH_LENGTH_EXCEEDED: 'its chain is longer than one of its CAs allows',
+  UNABLE_TO_GET_ISSUER_CERT: UNKNOWN_AUTHORITY,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNKNOWN_AUTHORITY,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN_AUTHORITY,
+  SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_AUTHORITY,
+  DEPTH_ZERO_SELF_SIGNED_CERT: 'it is signed by itself, and not a known one',
+  // Node has no code for the rest, such as a constraint on names or a weak signature.
+  UNSPECIFIED: 'it breaks a rule for certificates; `openssl verify` says which',
+};
+
+/** To follow `the certificate of ... is refused: `. */
+export function certificateTrouble(code: string): string {
+  return TROUBLES[code] ?? code;
+}
+
+/** Why a client refuses the certificate of a server; `undefined` if the error has another cause. */
+export function serverCertificateTrouble(error: NodeJS.ErrnoException): string | undefined {
+  const { code = '' } = error;
+  if (code in TROUBLES) return certificateTrouble(code);
+  if (code !== 'ERR_TLS_CERT_ALTNAME_INVALID') return undefined;
+  const reason = 'reason' in error ? String(error.reason) : error.message;
+  return `it has another name (${reason.replace(/\.$/, '')})`;
+}

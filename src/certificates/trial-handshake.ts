@@ -1,0 +1,66 @@
+/**
+ * Lets a port shake hands with itself, in memory. OpenSSL has more rules for certificates than are
+ * worth repeating, and they differ between its versions, so it is asked.
+ */
+import { Duplex, PassThrough } from 'node:stream';
+import type { ConnectionOptions } from 'node:tls';
+import { createTerminator, type PortTls } from './port-tls.ts';
+
+export interface HandshakeFailure {
+  /** The role in which the certificate was refused. */
+  readonly role: 'server' | 'client';
+  /** Those of Node's error. */
+  readonly code: string;
+  readonly message: string;
+}
+
+/** As two replicas with these settings do. Names are not checked. */
+export function tryAsPeers(tls: PortTls) {
+  return shakeHands(tls, tls.context, tls.settings.requireCertificate);
+}
+
+/** As a client does that trusts the last known signer of the certificate. Names are not checked. */
+export function tryAsClient(tls: PortTls) {
+  const { authorities, chain, signers } = tls.certificate;
+  const trusted = [
+    signers.at(-1) ?? chain[0],
+    ...signers.filter((one) => authorities.includes(one)),
+  ];
+  return shakeHands(tls, { ca: trusted.map(String), allowPartialTrustChain: true }, false);
+}
+
+async function shakeHands(
+  tls: PortTls,
+  options: ConnectionOptions,
+  requestCert: boolean,
+): Promise<HandshakeFailure | undefined> {
+  const [there, back] = [new PassThrough(), new PassThrough()];
+  const near = Duplex.from({ readable: back, writable: there }).on('error', ignore);
+  const far = Duplex.from({ readable: there, writable: back }).on('error', ignore);
+  const terminator = createTerminator(tls, { requestCert });
+  const client = process.getBuiltinModule('node:tls').connect({
+    ...options,
+    socket: near,
+    rejectUnauthorized: true,
+    checkServerIdentity: () => undefined,
+  });
+  const failure = await new Promise<HandshakeFailure | undefined>((resolve) => {
+    const fail = ({ code = '', message }: NodeJS.ErrnoException): void =>
+      resolve({ role: 'server', code, message });
+    client.on('error', fail);
+    terminator.on('tlsClientError', fail);
+    // With TLS 1.3, the server is the last to finish.
+    terminator.on('secureConnection', (socket) => {
+      socket.on('error', ignore);
+      const code = String(socket.authorizationError);
+      resolve(
+        requestCert && !socket.authorized ? { role: 'client', code, message: code } : undefined,
+      );
+    });
+    terminator.emit('connection', far);
+  });
+  for (const end of [client, near, far]) end.destroy();
+  return failure;
+}
+
+function ignore(): void {}

@@ -1,0 +1,68 @@
+/** The certificates of the ports of a replica, as its configuration names them, and their checks. */
+import { type Complaint, complaintsAbout } from '../certificates/complaints.ts';
+import { readCertificate } from '../certificates/port-certificate.ts';
+import { PortTls } from '../certificates/port-tls.ts';
+import { type HandshakeFailure, tryAsClient, tryAsPeers } from '../certificates/trial-handshake.ts';
+import type { Config } from '../config/config.ts';
+
+/** The etcd port uses the certificate of the client port. */
+export const PORTS = ['client', 'peer'] as const;
+export type Port = (typeof PORTS)[number];
+
+export interface TriedTls {
+  readonly tls: PortTls;
+  /** Of its trial handshake. */
+  readonly failure: HandshakeFailure | undefined;
+}
+
+export type TriedPorts = Readonly<Partial<Record<Port, TriedTls>>>;
+
+export type TlsOpened =
+  | { readonly type: 'tls'; readonly ports: TriedPorts }
+  | { readonly type: 'refused'; readonly problems: readonly string[] };
+
+/** Reads and tries the certificates of the ports that have one. */
+export async function openTls(config: Config): Promise<TlsOpened> {
+  const ports: Partial<Record<Port, TriedTls>> = {};
+  const problems: string[] = [];
+  for (const port of PORTS) {
+    const settings = config.tls[port];
+    if (settings === undefined) continue;
+    const read = readCertificate(`tls.${port}`, settings);
+    if (read.type === 'refused') problems.push(read.problem);
+    else ports[port] = await tryTls(port, new PortTls(settings, read.certificate));
+  }
+  return problems.length > 0 ? { type: 'refused', problems } : { type: 'tls', ports };
+}
+
+/** The authorities of the client port sign the certificates of clients, not its own. */
+export async function tryTls(port: Port, tls: PortTls): Promise<TriedTls> {
+  return { tls, failure: await (port === 'peer' ? tryAsPeers(tls) : tryAsClient(tls)) };
+}
+
+/** Where others reach the ports of this replica. */
+export interface Addresses {
+  readonly peerUrl?: string;
+  readonly clientUrl?: string;
+  readonly etcdUrl?: string | undefined;
+}
+
+export function ownAddresses({ listen, members, replicaId }: Config): Addresses {
+  return { ...members.find(({ id }) => id === replicaId), etcdUrl: listen.etcd.url };
+}
+
+/** What is wrong with certificates that the ports can use nevertheless. */
+export function tlsComplaints(ports: TriedPorts, addresses: Addresses): readonly Complaint[] {
+  const { clientUrl, etcdUrl, peerUrl } = addresses;
+  return PORTS.flatMap((port) => {
+    const tried = ports[port];
+    if (tried === undefined) return [];
+    const urls = port === 'peer' ? [peerUrl] : [clientUrl, etcdUrl];
+    return complaintsAbout(tried.tls, {
+      port: `tls.${port}`,
+      urls: urls.filter((url) => url !== undefined),
+      failure: tried.failure,
+      nowMs: Date.now(),
+    });
+  });
+}
