@@ -166,10 +166,10 @@ class RestartableServer {
     const { closeMs } = this.#options.config.timing;
     const text = `rejoined the cluster, but did not shut down within ${closeMs} ms`;
     const timer = setTimeout(() => this.#onFailed(new Error(text)), closeMs);
-    const cancelKill = killLater(closeMs + END_NOW_MS, `${text}: ${KILLED}`);
+    const watchdog = killLater(closeMs + END_NOW_MS, `${text}: ${KILLED}`);
     await server.close();
     clearTimeout(timer);
-    cancelKill();
+    watchdog.cancel();
   }
 }
 
@@ -184,9 +184,10 @@ function endOnSignals(server: RestartableServer, config: Config, log: Log): void
     const late = `did not shut down within ${closeMs} ms`;
     setTimeout(() => endNow(log, new Error(late), 'exiting at once'), closeMs).unref();
     // The timer above does not fire while this thread waits for the disk.
-    killLater(closeMs + END_NOW_MS, `${late}: ${KILLED}`);
-    server
-      .close()
+    const watchdog = killLater(closeMs + END_NOW_MS, `${late}: ${KILLED}`);
+    // Writes pause while leadership is handed over, so that must not share the processor with it.
+    watchdog.started
+      .then(() => server.close())
       .then(() => {
         log.logger.info('shut down');
         log.finish();
