@@ -32,6 +32,8 @@ const ROOT = path.join(import.meta.dirname, '..');
 const DIST = path.join(ROOT, 'dist');
 const LIB = path.join(ROOT, 'lib');
 const BUNDLE = path.join(LIB, 'bundle');
+/** The server finds this program of a thread at the same place in `dist/src` and in the bundle. */
+const BATCH_THREAD = 'storage/database/batch-thread';
 const COMMAND = 'src/cli/main.js';
 const PROGRAMS = [
   'src/cli/main',
@@ -158,6 +160,12 @@ async function bundleServer() {
     writeFileSync(mapFile, JSON.stringify({ ...map, sourcesContent: [] }));
   }
   writeFileSync(path.join(BUNDLE, 'package.json'), JSON.stringify({ type: 'commonjs' }));
+  const thread = await rolldown({
+    input: path.join(ROOT, 'src', `${BATCH_THREAD}.ts`),
+    platform: 'node',
+    plugins: [nativePartIn("require('node:path').join(__dirname, '../../../native')")],
+  });
+  await thread.write({ ...output, entryFileNames: `${BATCH_THREAD}.js` });
   // Few processes load it.
   const input = 'pino-pretty';
   const pretty = await rolldown({ input, platform: 'node', plugins: [notePackages] });

@@ -85,7 +85,8 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     const { dataDir, limits, replicaId } = config;
     // The reserve file may or may not have been deleted already.
     const minFreeBytes = limits.diskHardBytes - limits.diskReserveBytes;
-    const directory = await openDataDirectory(dataDir, { replicaId, minFreeBytes });
+    const batchThread = new URL('storage/database/batch-thread.js', import.meta.url);
+    const directory = await openDataDirectory(dataDir, { replicaId, minFreeBytes, batchThread });
     opened.push(() => directory.close());
     const diskSpace = await watchDisk(options, directory);
     opened.push(() => diskSpace.close());

@@ -34,6 +34,7 @@ import { lockDatabase, isLockedError, LOCK } from './closed-database.ts';
 import { bytesAfter } from './scans.ts';
 import { checkTables } from './damage-check/damaged-tables.ts';
 import { asWriteError, StorageError } from './storage-error.ts';
+import { ThreadedBatch } from './threaded-batch.ts';
 
 export interface LevelOptions {
   /** Size at which LevelDB turns its log into a table. It may hold two such buffers in memory. */
@@ -52,6 +53,8 @@ export interface LevelOptions {
   readonly isStrict?: boolean;
   /** Makes the error that is reported when LevelDB finds damage. By default it is LevelDB's own. */
   readonly damageOf?: DamageOf;
+  /** The built batch-thread.ts. Without it, the largest batches are assembled like all others. */
+  readonly batchThread?: URL | undefined;
 }
 
 type DamageOf = (cause: Error) => Error;
@@ -72,7 +75,9 @@ const SCAN_STEP_BYTES = 128 * 1024;
 const NO_VALUE = new Uint8Array();
 /** How much of a batch is assembled in one turn of the event loop. */
 const TURN_WRITES = 2_000;
-const TURN_WRITTEN_BYTES = MIB;
+const TURN_WRITTEN_BYTES = MIB / 2;
+/** A larger batch moves to a thread, which takes about 50 ms of processor time to start. */
+const THREADED_BYTES = 12 * MIB;
 
 /**
  * A file is missing, or shorter than LevelDB expects. A damaged file name may contain a line break.
@@ -101,7 +106,7 @@ export async function openLevelDatabase(
   const { damageOf } = options;
   try {
     const isIntact = await refuseDamagedTables(path, options);
-    return new LevelDatabase(await openLevel(path, options), damageOf, isIntact);
+    return new LevelDatabase(await openLevel(path, options), options, isIntact);
   } catch (error) {
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
     throw damaged(cause, damageOf) ?? openError(path, cause);
@@ -117,6 +122,7 @@ async function openLevel(path: string, options: LevelOptions): Promise<ByteLevel
     cacheSize: options.blockCacheBytes ?? DEFAULT_BLOCK_CACHE_BYTES,
     blockSize: options.blockBytes ?? DEFAULT_BLOCK_BYTES,
     compression: options.compression ?? true,
+    multithreading: options.batchThread !== undefined,
   });
   await level.open();
   return level;
@@ -162,16 +168,19 @@ export class LevelDatabase implements Database {
   readonly #level: ByteLevel;
   readonly #underWay = new Set<Promise<unknown>>();
   readonly #damageOf: DamageOf | undefined;
+  readonly #batchThread: URL | undefined;
   readonly isIntact: boolean;
 
-  constructor(level: ByteLevel, damageOf?: DamageOf, isIntact = false) {
+  constructor(level: ByteLevel, { batchThread, damageOf }: LevelOptions = {}, isIntact = false) {
+    this.#batchThread = batchThread;
     this.#level = level;
     this.#damageOf = damageOf;
     this.isIntact = isIntact;
   }
 
   write(writes: Iterable<DatabaseWrite>, options: WriteOptions, done: WriteDone): void {
-    this.#own(this.#finishWrite(writeBatch(this.#level, writes, options), done));
+    const written = writeBatch(this.#level, writes, options, this.#batchThread);
+    this.#own(this.#finishWrite(written, done));
   }
 
   defer(run: () => void): void {
@@ -303,20 +312,51 @@ async function writeBatch(
   level: ByteLevel,
   writes: Iterable<DatabaseWrite>,
   { sync }: WriteOptions,
+  batchThread?: URL,
 ): Promise<void> {
   const batch = level.batch();
-  let [count, bytes] = [0, 0];
-  for (const { key, value } of writes) {
-    if (count >= TURN_WRITES || bytes >= TURN_WRITTEN_BYTES) {
-      await nextTurn();
-      [count, bytes] = [0, 0];
+  const added: (readonly DatabaseWrite[])[] = [];
+  let [program, bytes] = [batchThread, 0];
+  let threaded: ThreadedBatch | undefined;
+  for (const part of partsOf(writes)) {
+    if (bytes > 0) await nextTurn();
+    bytes += part.bytes;
+    if (program !== undefined && bytes > THREADED_BYTES) {
+      threaded = await ThreadedBatch.open(program, level.location);
+      program = undefined;
+      for (const earlier of added.splice(0)) {
+        threaded?.add(earlier);
+        await nextTurn();
+      }
     }
-    if (value === undefined) batch.del(key);
-    else batch.put(key, value);
-    count += 1;
-    bytes += key.length + (value?.length ?? 0);
+    if (program !== undefined) added.push(part.writes);
+    if (threaded !== undefined) {
+      threaded.add(part.writes);
+      continue;
+    }
+    for (const { key, value } of part.writes) {
+      if (value === undefined) batch.del(key);
+      else batch.put(key, value);
+    }
   }
-  await batch.write({ sync });
+  if (threaded !== undefined) await batch.close();
+  await (threaded ?? batch).write({ sync });
+}
+
+/** Divides writes into those of one turn. */
+function* partsOf(
+  all: Iterable<DatabaseWrite>,
+): Generator<{ readonly writes: readonly DatabaseWrite[]; readonly bytes: number }> {
+  let writes: DatabaseWrite[] = [];
+  let bytes = 0;
+  for (const write of all) {
+    writes.push(write);
+    bytes += write.key.length + (write.value?.length ?? 0);
+    if (writes.length < TURN_WRITES && bytes < TURN_WRITTEN_BYTES) continue;
+    yield { writes, bytes };
+    [writes, bytes] = [[], 0];
+  }
+  if (writes.length > 0) yield { writes, bytes };
 }
 
 /**

@@ -85,6 +85,8 @@ export interface DirectoryOptions {
    * never is.
    */
   readonly minFreeBytes?: number;
+  /** As in `LevelOptions`, for the state. */
+  readonly batchThread?: URL;
 }
 
 /**
@@ -131,6 +133,7 @@ export async function openDataDirectory(
       writeBufferBytes: staggeredBufferBytes(STATE_WRITE_BUFFER_BYTES),
       blockBytes: STATE_BLOCK_BYTES,
       compression: false,
+      batchThread: options.batchThread,
       ...(wasReading ? {} : { maxCheckedBytes: MAX_CHECKED_BYTES }),
     });
     try {

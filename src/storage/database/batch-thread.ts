@@ -1,0 +1,44 @@
+/** The program of a `ThreadedBatch`: collects one batch, writes it, reports, and ends. */
+import { parentPort, workerData } from 'node:worker_threads';
+import { Level } from 'level';
+import { assert } from '../../paxos/assert.ts';
+import type { BatchPart, BatchReport } from './threaded-batch.ts';
+
+async function main(port: NonNullable<typeof parentPort>, path: string): Promise<void> {
+  const level = new Level<Uint8Array, Uint8Array>(path, {
+    keyEncoding: 'view',
+    valueEncoding: 'view',
+    multithreading: true,
+    // These count only if the database is not open already. Then it must not be opened here.
+    createIfMissing: false,
+    errorIfExists: true,
+  });
+  await level.open();
+  const batch = level.batch();
+  const report = (what: BatchReport): void => port.postMessage(what);
+  const write = async (sync: boolean): Promise<void> => {
+    try {
+      await batch.write({ sync });
+      report({ type: 'written' });
+    } catch (error) {
+      assert(error instanceof Error, 'level rejects with errors');
+      const code = 'code' in error ? String(error.code) : undefined;
+      report({ type: 'failed', message: error.message, code });
+    }
+    await level.close();
+    port.close();
+  };
+  port.on('message', (part: BatchPart) => {
+    if (part.type === 'write') return void write(part.sync);
+    let at = 0;
+    const next = (length: number): Uint8Array => part.bytes.subarray(at, (at += length));
+    for (const [keyBytes, valueBytes] of part.lengths) {
+      if (valueBytes === undefined) batch.del(next(keyBytes));
+      else batch.put(next(keyBytes), next(valueBytes));
+    }
+  });
+  report({ type: 'ready' });
+}
+
+assert(parentPort !== null, 'this file runs in a worker thread');
+void main(parentPort, String(workerData));
