@@ -46,7 +46,7 @@ export interface RefusedSender {
 }
 
 /** To read such a line and to act on it would together hold the event loop too long. */
-const LONG_LINE_BYTES = 2 * 1024 * 1024;
+const LONG_LINE_BYTES = 1024 * 1024;
 
 export class IncomingStream {
   readonly #options: IncomingStreamOptions;
@@ -102,7 +102,12 @@ export class IncomingStream {
   #onLine(line: Buffer): boolean {
     if (line.length >= LONG_LINE_BYTES && this.#sender !== undefined && this.#held === undefined) {
       this.#held = [];
-      this.#options.timers.after(0, () => this.#release());
+      const { request, timers } = this.#options;
+      request.pause();
+      timers.after(0, () => {
+        this.#release();
+        timers.after(0, () => request.resume());
+      });
     }
     if (line.length > 0) this.#onFrame(this.#options.signer.verify(line));
     return !this.#ended;

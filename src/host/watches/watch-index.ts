@@ -100,8 +100,17 @@ export class WatchIndex<Watch extends Indexed> {
   /** Removes and returns the watches that the changes concern, grouped by what they watch. */
   take(changes: readonly ChangedItem[]): readonly Concerned<Watch>[] {
     const found = new Map<ReadonlySet<Watch>, ChangedItem[]>();
+    // Neighbours among very many changes mostly concern the same watches.
+    const deciding = this.#byKey.size === 0 ? Math.max(0, ...this.#lengths.keys()) : Infinity;
+    let start: Key | undefined;
+    let watching: readonly ReadonlySet<Watch>[] = [];
     for (const change of changes) {
-      for (const watches of this.#watching(change.key)) {
+      const { key } = change;
+      if (start?.length !== deciding || !key.startsWith(start)) {
+        start = key.slice(0, deciding);
+        watching = this.#watching(key);
+      }
+      for (const watches of watching) {
         const theirs = found.get(watches);
         if (theirs === undefined) found.set(watches, [change]);
         else theirs.push(change);

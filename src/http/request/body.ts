@@ -64,6 +64,9 @@ function readPieces(
       refuse(exchange, tooManyBytes(limit, bytes));
     } else if (exchange.hold(piece.length)) {
       pieces.push(piece);
+      // Node reads up to 2 MB of each connection in one turn.
+      request.pause();
+      exchange.context.intake.run(request.socket, () => request.resume());
     } else {
       refuse(
         exchange,

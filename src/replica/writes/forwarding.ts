@@ -56,7 +56,7 @@ export class Forwarding {
     this.#filter.clear();
   }
 
-  /** Sends the waiting commands to the leader, if one is known. */
+  /** Sends the waiting commands to the leader, if one is known. Long ones take several turns. */
   run(nowMs: number): void {
     const { limits, loop, writes } = this.#options;
     const { heard, leader } = loop.core.election;
@@ -64,8 +64,11 @@ export class Forwarding {
     const stamp = stampOf(loop.core.membership, heard);
     if (this.#isOver(heard, stamp)) return;
     const attempt: Attempt = { to: leader, stamp, sentAtMs: nowMs, repeats: 0 };
+    let bytes = 0;
     for (let request = writes.peek(); request !== undefined; request = writes.peek()) {
+      if (bytes >= LONG_BYTES) return loop.wake();
       if (!this.#send(request, heard, attempt)) return;
+      bytes += request.bytes.length;
       request.trace?.forward();
       writes.take(attempt);
     }
