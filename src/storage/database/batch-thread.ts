@@ -28,14 +28,17 @@ async function main(port: NonNullable<typeof parentPort>, path: string): Promise
     await level.close();
     port.close();
   };
-  port.on('message', (part: BatchPart) => {
-    if (part.type === 'write') return void write(part.sync);
+  const add = (part: Extract<BatchPart, { type: 'records' }>): void => {
     let at = 0;
     const next = (length: number): Uint8Array => part.bytes.subarray(at, (at += length));
     for (const [keyBytes, valueBytes] of part.lengths) {
       if (valueBytes === undefined) batch.del(next(keyBytes));
       else batch.put(next(keyBytes), next(valueBytes));
     }
+  };
+  port.on('message', (part: BatchPart) => {
+    if (part.type === 'write') void write(part.sync);
+    else add(part);
   });
   report({ type: 'ready' });
 }
