@@ -1,10 +1,10 @@
 /** `synod completion`: the script for a shell, and the answers to the questions that it asks. */
-import { readFileSync } from 'node:fs';
 import tab from '@bomb.sh/tab/commander';
 import type { RootCommand } from '@bomb.sh/tab';
 import type { Command } from 'commander';
 import { Client } from '../client/client.ts';
 import { printable } from '../process/terminal-text.ts';
+import { Credentials } from './credentials.ts';
 import { endpointsOf } from './session.ts';
 
 const SHELLS = ['bash', 'zsh', 'fish', 'powershell'];
@@ -54,7 +54,8 @@ async function offerKeys(completion: RootCommand, words: readonly string[]): Pro
 async function keysWith(prefix: string): Promise<readonly string[]> {
   try {
     const endpoints = endpointsOf(process.env['SYNOD_ENDPOINTS']);
-    const client = new Client(endpoints, { timeoutMs: ANSWER_MS, token: tokenText() });
+    const credentials = new Credentials({}, process.env, () => undefined).open();
+    const client = new Client(endpoints, { timeoutMs: ANSWER_MS, ...credentials });
     const query = { prefix, keys: true, limit: MOST_KEYS, consistency: 'local' };
     const answer = await client.request('GET', '/v1/kv', { query });
     const { items } = JSON.parse(answer.text);
@@ -62,9 +63,4 @@ async function keysWith(prefix: string): Promise<readonly string[]> {
   } catch {
     return [];
   }
-}
-
-function tokenText(): string | undefined {
-  const file = process.env['SYNOD_TOKEN_FILE'] ?? '';
-  return file === '' ? undefined : readFileSync(file, 'utf8').trim();
 }

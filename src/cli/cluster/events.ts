@@ -1,8 +1,10 @@
 /** `synod events`: elections, changes of the members and more, as they happen. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isObject } from '../../client/json.ts';
 import type { Call } from '../command-tree.ts';
 import { lines } from '../input.ts';
 import { printable } from '../output.ts';
+import type { Session } from '../session.ts';
 
 export interface EventsOptions {
   readonly messages?: boolean;
@@ -10,16 +12,34 @@ export interface EventsOptions {
 
 /** These are shown by their own column, or in words. */
 const SHOWN = new Set(['event', 'at']);
+const AGAIN_MS = 100;
 
 export async function events({ options, session }: Call<EventsOptions>): Promise<void> {
-  const headers = { accept: 'application/x-ndjson' };
-  for await (const line of lines(await session.stream('/v1/events', { headers }))) {
+  for await (const line of linesOf(session)) {
     if (line === '') continue;
     const event: unknown = JSON.parse(line);
     if (!isObject(event) || event['event'] === 'heartbeat') continue;
     if (event['event'] === 'message' && options.messages !== true) continue;
     if (session.isJson) session.out.line(line);
     else session.out.fields(String(event['at']), String(event['event']), details(event));
+  }
+}
+
+/** A stream ends when its replica stops, or when its token is replaced. */
+async function* linesOf(session: Session): AsyncGenerator<string, never, undefined> {
+  const headers = { accept: 'application/x-ndjson' };
+  for (;;) {
+    const stream = await session.stream('/v1/events', { headers });
+    let why = 'have ended';
+    try {
+      yield* lines(stream);
+    } catch (error) {
+      why = `broke off (${error instanceof Error ? error.message : String(error)})`;
+    }
+    session.out.note(
+      `synod: the events of ${stream.endpoint} ${why}; connecting again, some may be missed`,
+    );
+    await sleep(AGAIN_MS);
   }
 }
 
