@@ -6,13 +6,13 @@ export function addCoordinationCommands(program: Command): void {
   const lock = declare(
     program,
     {
-      usage: 'lock NAME [-- COMMAND]',
+      usage: 'lock NAME [[--] COMMAND]',
       summary: 'hold a lock while COMMAND runs, or until Ctrl-C',
       about:
         'COMMAND gets SYNOD_FENCE, which "synod put --fence" and the API take. If the lock is lost, ' +
-        'COMMAND is stopped. Its exit status is passed on.',
+        'COMMAND is stopped with all that it has started. Its exit status is passed on.',
       examples: [
-        ['lock migration -- ./migrate.sh', 'one machine at a time'],
+        ['lock migration ./migrate.sh', 'one machine at a time'],
         ['lock migration --wait 0s -- ./migrate.sh', 'not at all if another one has it'],
       ],
     },
@@ -26,7 +26,7 @@ export function addCoordinationCommands(program: Command): void {
   const elect = declare(
     program,
     {
-      usage: 'elect NAME [-- COMMAND]',
+      usage: 'elect NAME [[--] COMMAND]',
       summary: 'keep COMMAND running on one machine at a time',
       about:
         'Like "lock", but it stands for election again if it lost the lock. The key NAME says who is ' +

@@ -95,6 +95,7 @@ export class Session {
   #notedMs = 0;
   /** An attempt of the present request got further than a refused connection. */
   #mayHaveArrived = false;
+  #wasReached = false;
   #nobodyAnswers = new AbortController();
 
   constructor(options: SessionOptions, out: Output, environment: NodeJS.ProcessEnv) {
@@ -121,6 +122,11 @@ export class Session {
   /** The command only prints its request. */
   get isCurl(): boolean {
     return this.options.curl === true;
+  }
+
+  /** Any request of this command got as far as a connection. */
+  get wasReached(): boolean {
+    return this.#wasReached || this.#mayHaveArrived;
   }
 
   /** For what goes on for long, such as a watch or a lock. It survives the restart of a cluster. */
@@ -217,6 +223,7 @@ export class Session {
 
   /** Explains it if no replica can be reached. `hasKey`: the user gave an `Idempotency-Key`. */
   async reach<T>(send: () => Promise<T>, hasKey = false): Promise<T> {
+    this.#wasReached = this.wasReached;
     this.#mayHaveArrived = false;
     if (this.#nobodyAnswers.signal.aborted) {
       // The next backup of a schedule may find the replicas again.

@@ -25,7 +25,7 @@ beforeEach(async () => {
 
 /** The exit status, and everything that was printed. */
 async function run<Options>(
-  command: (call: Call<Options>) => Promise<void>,
+  command: (call: Call<Options>) => Promise<number | void>,
   options: NoInfer<Options>,
   ...args: readonly string[]
 ): Promise<string> {

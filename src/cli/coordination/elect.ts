@@ -1,11 +1,13 @@
 /** `synod elect`: a lock that is asked for again whenever it is lost. */
 import { hostname } from 'node:os';
-import type { Lock } from '../../client/client.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Elected, SynodError } from '../../client/client.ts';
 import type { Call } from '../command-tree.ts';
 import { parseDuration } from '../durations.ts';
-import { EXIT } from '../exit-status.ts';
-import { fenceOf, lostBy, untilSignal } from './lock.ts';
-import { runProgram } from './run-program.ts';
+import { CommandError, EXIT } from '../exit-status.ts';
+import { shellCommand } from '../shell-words.ts';
+import { fenceOf, heldJson, lostBy, untilSignal } from './lock.ts';
+import { NOT_FOUND, type Program, type Ran, withPrograms } from './run-program.ts';
 
 export interface ElectOptions {
   readonly ttl: string;
@@ -13,28 +15,71 @@ export interface ElectOptions {
   readonly value?: string;
 }
 
-export async function elect(call: Call<ElectOptions>): Promise<number> {
-  const { args, options, session } = call;
+const AGAIN_MS = 1_000;
+
+export function elect(call: Call<ElectOptions>): Promise<number> {
+  const { program, session } = call;
+  if (program.length > 0) return withPrograms(session.out, (run) => stand(call, run));
+  return stand(call, async ({ lost }) => {
+    await untilSignal(lost);
+    return { status: EXIT.done, endedBy: undefined };
+  });
+}
+
+async function stand(
+  call: Call<ElectOptions>,
+  serve: (program: Program & { readonly lost: AbortSignal }) => Promise<Ran>,
+): Promise<number> {
+  const { program, session } = call;
+  const { out } = session;
+  for (;;) {
+    const held = await win(call);
+    announce(call, held);
+    const environment = { ...session.environment, SYNOD_FENCE: fenceOf(held) };
+    const { endedBy, status } = await serve({ words: program, environment, lost: held.signal });
+    if (!held.signal.aborted) {
+      // There the word after the name is the value.
+      if (status === NOT_FOUND && program.length === 1)
+        out.note("  etcdctl's proposal is --value TEXT");
+      await held[Symbol.asyncDispose]();
+      return status;
+    }
+    if (endedBy !== undefined) throw lostBy(held);
+    out.note(`synod: ${lostBy(held).message}; standing for election again`);
+  }
+}
+
+/** Once it has reached the cluster, a candidate outlasts every outage. */
+async function win({ args, options, session }: Call<ElectOptions>): Promise<Elected> {
   const [name = ''] = args;
   const { value = hostname() } = options;
   const ttlMs = parseDuration('--ttl', options.ttl);
   for (;;) {
-    const held = await session.reach(() => session.client.elect(name, value, { ttlMs }));
-    session.out.note(`elected: ${fenceOf(held)}`);
-    const status = await serve(call, held);
-    if (!held.signal.aborted) {
-      await held[Symbol.asyncDispose]();
-      return status;
+    try {
+      return await session.reach(() => session.client.elect(name, value, { ttlMs }));
+    } catch (error) {
+      if (!session.wasReached || !isOutage(error)) throw error;
+      session.out.note(`synod: ${error.message}; standing for election again`);
+      await sleep(AGAIN_MS);
     }
-    session.out.note(`synod: ${lostBy(held).message}; standing for election again`);
   }
 }
 
-async function serve({ program, session }: Call<ElectOptions>, held: Lock): Promise<number> {
-  if (program.length === 0) {
-    await untilSignal(held.signal);
-    return EXIT.done;
+function isOutage(error: unknown): error is Error {
+  if (error instanceof CommandError) return error.status === EXIT.notDone;
+  return error instanceof SynodError && (error.retryable || (error.status ?? 0) >= 500);
+}
+
+function announce({ session }: Call<ElectOptions>, held: Elected): void {
+  const { isJson, out } = session;
+  const { prev } = held;
+  if (prev !== undefined && prev.lease === undefined) {
+    const old = shellCommand(['synod', 'get', prev.key, '--revision', `${prev.revision}`]);
+    out.note(
+      `Warning: the key "${prev.key}" had no lease; the election has replaced it, and deletes it at its end`,
+    );
+    out.note(`  its old value, while the history keeps it:  ${old}`);
   }
-  const environment = { ...session.environment, SYNOD_FENCE: fenceOf(held) };
-  return runProgram({ words: program, environment, signal: held.signal });
+  if (isJson) out.json(heldJson(held));
+  out.note(`elected: ${fenceOf(held)}`);
 }

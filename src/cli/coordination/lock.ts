@@ -3,7 +3,7 @@ import type { Lock } from '../../client/client.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWait, parseDuration } from '../durations.ts';
 import { CommandError, EXIT } from '../exit-status.ts';
-import { runProgram } from './run-program.ts';
+import { withPrograms } from './run-program.ts';
 
 export interface LockOptions {
   readonly ttl: string;
@@ -23,17 +23,16 @@ export async function lock({
   const ttlMs = parseDuration('--ttl', options.ttl);
   const waitMs = options.wait === undefined ? undefined : parseWait('--wait', options.wait);
   const held = await session.reach(() => session.client.lock(name, { ttlMs, waitMs }));
-  const fence = fenceOf(held);
+  const environment = { ...session.environment, SYNOD_FENCE: fenceOf(held) };
+  let status: number = EXIT.done;
   if (program.length === 0) {
-    out.line(session.isJson ? JSON.stringify({ ...held.fence, lease: held.lease }) : fence);
+    out.line(session.isJson ? JSON.stringify(heldJson(held)) : fenceOf(held));
     out.note('Locked until you press Ctrl-C. Writes can be tied to it with --fence.');
     await untilSignal(held.signal);
+  } else {
+    const toRun = { words: program, environment, lost: held.signal };
+    ({ status } = await withPrograms(out, (run) => run(toRun)));
   }
-  const environment = { ...session.environment, SYNOD_FENCE: fence };
-  const status =
-    program.length === 0
-      ? EXIT.done
-      : await runProgram({ words: program, environment, signal: held.signal });
   if (held.signal.aborted) throw lostBy(held);
   await held[Symbol.asyncDispose]();
   return status;
@@ -41,6 +40,10 @@ export async function lock({
 
 export function fenceOf({ fence }: Lock): string {
   return `${fence.name}=${fence.number}`;
+}
+
+export function heldJson({ fence, lease }: Lock): object {
+  return { ...fence, lease };
 }
 
 export function lostBy({ fence, signal }: Lock): CommandError {

@@ -1,86 +1,178 @@
 /**
  * Runs the user's program for `lock`, `elect` and `watch`: with its own input and output, and with
- * the signals that this process gets.
+ * the signals that this process gets. If it is stopped, nothing that it started is left.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
-import { usageError } from '../exit-status.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Output } from '../output.ts';
+import { shellCommand } from '../shell-words.ts';
+import { ProcessFamily } from './process-family.ts';
 
 export interface Program {
   readonly words: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   /** Standard input; that of this process unless given. */
   readonly input?: Uint8Array;
-  /** Stops the program. */
-  readonly signal?: AbortSignal | undefined;
+  /**
+   * Aborts when its lock is lost, which stops it. While it has a lock, it may take its time after a
+   * SIGTERM. A program without one is stopped by that too.
+   */
+  readonly lost?: AbortSignal;
+}
+
+export interface Ran {
+  readonly status: number;
+  /** The signal that told this process to end meanwhile. */
+  readonly endedBy: NodeJS.Signals | undefined;
 }
 
 /** How long a program may take to end after SIGTERM. */
 const STOP_MS = 5_000;
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
-/** Shells report the end by a signal as this plus the signal's number. */
-const SIGNALLED = 128;
-const NOT_FOUND = 127;
+const LOOK_AGAIN_MS = 50;
+const ENDING: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'];
+const SIGNALS: readonly NodeJS.Signals[] = [...ENDING, 'SIGUSR1', 'SIGUSR2'];
+export const NOT_FOUND = 127;
 const NOT_EXECUTABLE = 126;
 
-/** Resolves with the exit status of the program when it has ended. */
-export async function runProgram(program: Program): Promise<number> {
-  const { environment, input, signal, words } = program;
-  const [command, ...args] = words;
-  if (command === undefined) throw usageError('the command after -- is missing');
-  // On a terminal, the program must stay in the foreground, and Ctrl-C reaches it without our help.
-  const isForeground = process.stdin.isTTY;
-  const child = spawn(command, args, {
-    env: { ...process.env, ...environment },
-    stdio: [input === undefined ? 'inherit' : 'pipe', 'inherit', 'inherit'],
-    detached: !isForeground,
-  });
-  child.stdin?.on('error', () => undefined);
-  child.stdin?.end(input);
-  const forward = (name: NodeJS.Signals): void => {
-    if (!isForeground || (name !== 'SIGINT' && name !== 'SIGQUIT')) send(child, name, isForeground);
+/** As shells report the end by a signal. */
+export function statusOf(signal: NodeJS.Signals): number {
+  return 128 + constants.signals[signal];
+}
+
+/**
+ * `work` may run one program after another. The listeners stay for all of them, because Node drops a
+ * signal that arrives while its listener is removed.
+ */
+export async function withPrograms<T>(
+  out: Output,
+  work: (run: (program: Program) => Promise<Ran>) => Promise<T>,
+): Promise<T> {
+  let running: Run | undefined;
+  const leave = (): void => SIGNALS.forEach((name) => process.off(name, take));
+  const take = (signal: NodeJS.Signals): void => {
+    if (running !== undefined) return running.take(signal);
+    if (!ENDING.includes(signal)) return;
+    leave();
+    process.kill(process.pid, signal);
   };
-  let killer: NodeJS.Timeout | undefined;
-  const stop = (): void => {
-    send(child, 'SIGTERM', isForeground);
-    killer = setTimeout(() => send(child, 'SIGKILL', isForeground), STOP_MS);
-  };
-  for (const name of SIGNALS) process.on(name, forward);
-  if (signal?.aborted === true) stop();
-  signal?.addEventListener('abort', stop);
+  for (const name of SIGNALS) process.on(name, take);
   try {
-    return await ended(child, command);
+    return await work(async (program) => {
+      running = new Run(program, out);
+      return running.toItsEnd().finally(() => (running = undefined));
+    });
   } finally {
-    clearTimeout(killer);
-    signal?.removeEventListener('abort', stop);
-    for (const name of SIGNALS) process.off(name, forward);
+    leave();
   }
 }
 
-function ended(child: ChildProcess, command: string): Promise<number> {
-  return new Promise((resolve, reject) => {
-    child.once('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') {
-        resolve(NOT_FOUND);
-        process.stderr.write(`synod: there is no command "${command}"\n`);
-      } else if (error.code === 'EACCES') {
-        resolve(NOT_EXECUTABLE);
-        process.stderr.write(`synod: "${command}" cannot be run: it is not executable\n`);
-      } else reject(error);
-    });
-    child.once('exit', (code, signal) => {
-      resolve(code ?? SIGNALLED + (signal === null ? 0 : constants.signals[signal]));
-    });
-  });
-}
+class Run {
+  readonly #program: Program;
+  readonly #out: Output;
+  readonly #family: ProcessFamily;
+  #endedBy: NodeJS.Signals | undefined;
+  #wasTerminated = false;
+  #stopped: Promise<void> | undefined;
 
-/** To the program and what it started, if they have a process group of their own. */
-function send(child: ChildProcess, signal: NodeJS.Signals, isForeground: boolean): void {
-  if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
-  try {
-    process.kill(isForeground ? child.pid : -child.pid, signal);
-  } catch (error) {
-    // It has just ended.
-    if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error;
+  constructor(program: Program, out: Output) {
+    const { environment, input, words } = program;
+    this.#program = program;
+    this.#out = out;
+    this.#family = new ProcessFamily(words, environment, input !== undefined);
+    this.#family.child.stdin?.on('error', () => undefined).end(input);
+  }
+
+  take(signal: NodeJS.Signals): void {
+    if (ENDING.includes(signal)) this.#endedBy = signal;
+    const isTyped = this.#family.isForeground && (signal === 'SIGINT' || signal === 'SIGQUIT');
+    if (signal === 'SIGTERM') {
+      this.#terminate();
+      if (this.#program.lost === undefined) this.#stop();
+    } else if (!isTyped) this.#family.forward(signal);
+  }
+
+  async toItsEnd(): Promise<Ran> {
+    const { lost } = this.#program;
+    const dismissGuard = lost === undefined ? undefined : this.#family.guard(STOP_MS);
+    if (lost?.aborted === true) this.#stop();
+    lost?.addEventListener('abort', this.#stop);
+    if (!this.#family.isForeground) process.on('SIGTSTP', this.#suspend);
+    try {
+      const status = await this.#exit();
+      // What a program leaves behind on purpose, such as a server that it started, stays.
+      if (this.#endedBy !== undefined || this.#family.child.signalCode !== null) {
+        // Ctrl-C has reached the others too, and they may be tidying up.
+        if (this.#endedBy !== undefined && !this.#wasTerminated) await this.#allEnd();
+        this.#stop();
+      }
+      await this.#stopped;
+      return { status, endedBy: this.#endedBy };
+    } finally {
+      dismissGuard?.();
+      lost?.removeEventListener('abort', this.#stop);
+      process.off('SIGTSTP', this.#suspend);
+    }
+  }
+
+  /** Ctrl-Z must not leave the program running while nobody renews its lock. */
+  readonly #suspend = (): void => {
+    this.#family.signalAll('SIGSTOP');
+    process.once('SIGCONT', () => this.#family.signalAll('SIGCONT'));
+    process.kill(process.pid, 'SIGSTOP');
+  };
+
+  #terminate(): void {
+    this.#wasTerminated = true;
+    this.#family.signalAll('SIGTERM');
+    // A process that is suspended cannot obey.
+    this.#family.signalAll('SIGCONT');
+  }
+
+  readonly #stop = (): void => {
+    this.#stopped ??= this.#endAll();
+  };
+
+  async #endAll(): Promise<void> {
+    // Many programs take a second SIGTERM as an order to end without tidying up.
+    if (!this.#wasTerminated) this.#terminate();
+    if (await this.#allEnd()) return;
+    this.#out.note(
+      `synod: the command did not end within ${STOP_MS / 1000} s of SIGTERM; killing it`,
+    );
+    if (await this.#allEnd('SIGKILL')) return;
+    const left = this.#family.members().join(' ');
+    this.#out.note(`synod: these processes of the command could not be killed; end them: ${left}`);
+  }
+
+  /** Whether they do so in time. `signal` is repeated, for those that are started meanwhile. */
+  async #allEnd(signal?: NodeJS.Signals): Promise<boolean> {
+    const untilMs = performance.now() + STOP_MS;
+    for (;;) {
+      if (signal !== undefined) this.#family.signalAll(signal);
+      if (this.#family.members().length === 0) return true;
+      if (performance.now() >= untilMs) return false;
+      await sleep(LOOK_AGAIN_MS);
+    }
+  }
+
+  #exit(): Promise<number> {
+    const { child } = this.#family;
+    const [command = ''] = this.#program.words;
+    return new Promise((resolve, reject) => {
+      child.once('exit', (code, signal) =>
+        resolve(signal === null ? (code ?? 0) : statusOf(signal)),
+      );
+      child.once('error', (error: NodeJS.ErrnoException) => {
+        if (error.code === 'ENOENT') {
+          this.#out.note(`synod: there is no command "${command}"`);
+          const shell = shellCommand(['sh', '-c', command]);
+          if (/\s/.test(command)) this.#out.note(`  a line for the shell needs one:  ${shell}`);
+          resolve(NOT_FOUND);
+        } else if (error.code === 'EACCES') {
+          this.#out.note(`synod: "${command}" cannot be run: it is not executable`);
+          resolve(NOT_EXECUTABLE);
+        } else reject(error);
+      });
+    });
   }
 }

@@ -4,7 +4,7 @@ import type { Item, Range, WatchEvent } from '../../client/client.ts';
 import type { JsonObject } from '../../client/json.ts';
 import type { Key } from '../../client/names.ts';
 import type { Call } from '../command-tree.ts';
-import { runProgram } from '../coordination/run-program.ts';
+import { type Program, statusOf, withPrograms } from '../coordination/run-program.ts';
 import { parseWhole } from '../durations.ts';
 import { CommandError, EXIT, usageError } from '../exit-status.ts';
 import { shownValue } from './get.ts';
@@ -31,17 +31,25 @@ interface Change {
 /** Linux allows 128 kB for a variable of the environment. */
 const MOST_VALUE_BYTES = 100_000;
 
-export async function watch(call: Call<WatchOptions>): Promise<void> {
+export async function watch(call: Call<WatchOptions>): Promise<number> {
   const { options, program, session } = call;
-  let left = options.count === undefined ? Infinity : parseWhole('--count', options.count, 1);
-  for await (const change of changesOf(call)) {
-    if (program.length > 0) await runFor(call, change);
-    else if (session.isJson) session.out.json(change.json);
+  const count = options.count === undefined ? Infinity : parseWhole('--count', options.count, 1);
+  const changes = firstOf(changesOf(call), count);
+  if (program.length > 0) return runForEach(call, changes);
+  for await (const change of changes) {
+    if (session.isJson) session.out.json(change.json);
     else session.out.fields(...fieldsOf(change));
-    left -= 1;
-    if (left === 0) break;
   }
-  await session.client.close();
+  return EXIT.done;
+}
+
+async function* firstOf(changes: AsyncIterable<Change>, count: number): AsyncIterable<Change> {
+  let left = count;
+  for await (const change of changes) {
+    yield change;
+    left -= 1;
+    if (left === 0) return;
+  }
 }
 
 async function* changesOf(call: Call<WatchOptions>): AsyncGenerator<Change, void, undefined> {
@@ -60,7 +68,10 @@ async function* changesOf(call: Call<WatchOptions>): AsyncGenerator<Change, void
   const range = isRange ? { prefix, start, end } : { key: keyArgument(args[0], options) };
   let since = options.since === undefined ? undefined : parseWhole('--since', options.since);
   if (initial) since = yield* presentOf(call, range);
-  for await (const event of session.client.watch({ ...range, since })) yield changeOf(event);
+  // Not the variable, which is meant for commands that end by themselves.
+  const timeoutMs = session.options.timeout === undefined ? undefined : session.timeoutMs;
+  for await (const event of session.client.watch({ ...range, since, timeoutMs }))
+    yield changeOf(event);
 }
 
 /** Returns the revision from which a watch goes on. */
@@ -125,11 +136,25 @@ function keyText(json: JsonObject): string {
 }
 
 /** The watch ends with the first failure, so that nobody overlooks it. */
-async function runFor({ program, session }: Call<WatchOptions>, change: Change): Promise<void> {
+function runForEach(call: Call<WatchOptions>, changes: AsyncIterable<Change>): Promise<number> {
+  return withPrograms(call.session.out, async (run) => {
+    for await (const change of changes) {
+      const { endedBy, status } = await run(programFor(call, change));
+      if (endedBy !== undefined) return statusOf(endedBy);
+      if (status === EXIT.done) continue;
+      throw new CommandError(status, `the command ended with status ${status}`, [
+        `go on behind this change:  --since ${change.revision}`,
+      ]);
+    }
+    return EXIT.done;
+  });
+}
+
+function programFor({ program, session }: Call<WatchOptions>, change: Change): Program {
   const { item, json, revision, type } = change;
   const value = item?.bytes ?? new Uint8Array();
   const isShort = value.length <= MOST_VALUE_BYTES && isUtf8(value) && !value.includes(0);
-  const status = await runProgram({
+  return {
     words: program,
     input: value,
     environment: {
@@ -139,9 +164,5 @@ async function runFor({ program, session }: Call<WatchOptions>, change: Change):
       SYNOD_REVISION: String(revision),
       ...(isShort && { SYNOD_VALUE: item?.text ?? '' }),
     },
-  });
-  if (status === EXIT.done) return;
-  throw new CommandError(status, `the command ended with status ${status}`, [
-    `go on behind this change:  --since ${revision}`,
-  ]);
+  };
 }

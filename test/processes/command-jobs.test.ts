@@ -1,0 +1,82 @@
+/** The programs that `lock`, `elect` and `watch` run. Those that take long are in test/long. */
+import { existsSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { processesOfPs } from '../../src/cli/coordination/process-family.ts';
+import { sharedCluster } from '../support/cluster.ts';
+import { revokeLock, startJob, stateOf, until } from './jobs.ts';
+import { SynodCommand } from './synod-command.ts';
+
+const cluster = sharedCluster({ replicas: 1 });
+const url = (): string => cluster().replica(1).clientUrl;
+const synod = (...words: readonly string[]) => new SynodCommand([url()]).run(words);
+/** The worker has another session, and no parent. */
+const ESCAPES = '(setsid sh worker &); sleep 100';
+
+test.each(['lock', 'elect'])('%s runs a program without --, with its options', async (name) => {
+  const ran = await synod(name, 'job', '--ttl', '5s', 'sh', '-c', 'echo "$0"; exit 3', '-V');
+  expect(ran).toMatchObject({ status: 3, stdout: '-V\n' });
+  expect(ran.stderr).not.toContain('Warning');
+});
+
+test('elect warns when it replaces a key without a lease, and says where the value is', async () => {
+  await synod('put', 'chief', 'precious');
+  const { stderr } = await synod('elect', 'chief', 'true');
+  expect(stderr).toContain('the key "chief" had no lease');
+  const [, words = ''] = /synod (get .*)/.exec(stderr) ?? [];
+  expect(await synod(...words.split(' '))).toMatchObject({ stdout: 'precious' });
+});
+
+test.skipIf(!existsSync('/bin/ps'))('without /proc, ps finds the parent of a process', () => {
+  expect(processesOfPs().find(({ pid }) => pid === process.pid)?.parent).toBe(process.ppid);
+});
+
+describe.skipIf(!existsSync('/proc/self') || !existsSync('/usr/bin/script'))(
+  'no worker is left',
+  () => {
+    test.each([
+      ['on a terminal', 'env -i sh worker; echo', true],
+      ['outside of its group', ESCAPES, false],
+    ])('when the lock is lost: %s', async (name, line, isTerminal) => {
+      const job = await startJob(url(), ['lock', name, '--ttl', '2s'], line, isTerminal);
+      await revokeLock(url(), name);
+      await job.printed('status 1');
+      expect(stateOf(job.worker)).toBe('');
+    });
+
+    test('when watch gets SIGTERM, though its program ends with 0', async () => {
+      await synod('put', 'watched', '1');
+      const line = 'trap "exit 0" TERM; sh worker & wait';
+      const job = await startJob(url(), ['watch', 'watched', '--initial'], line, true);
+      process.kill(job.pid, 'SIGTERM');
+      await job.printed('status 143');
+      expect(stateOf(job.worker)).toBe('');
+    });
+
+    test('when synod is killed', async () => {
+      const job = await startJob(url(), ['lock', 'killed'], ESCAPES);
+      process.kill(job.pid, 'SIGKILL');
+      await until('the end of the worker', () => stateOf(job.worker) === '');
+      expect(stateOf(job.pid)).toBe('');
+    });
+
+    test('after Ctrl-C; until then the program has the terminal', async () => {
+      const line =
+        'echo $$ > new; mv new worker.pid; read word < /dev/tty; echo "got $word"; exec sleep 100';
+      const job = await startJob(url(), ['lock', 'typed'], line, true);
+      job.type('this\n');
+      await job.printed('got this');
+      job.type('\u0003');
+      await job.printed('status 130');
+      expect(await synod('lock', 'typed', '--wait', '0s', 'true')).toMatchObject({ status: 0 });
+    });
+
+    test('running while synod is suspended', async () => {
+      const job = await startJob(url(), ['lock', 'suspended'], 'sh worker; echo');
+      process.kill(job.pid, 'SIGTSTP');
+      await until('both suspended', () => stateOf(job.worker) + stateOf(job.pid) === 'TT');
+      process.kill(job.pid, 'SIGCONT');
+      await until('the worker awake', () => stateOf(job.worker) === 'S');
+      expect(stateOf(job.pid)).not.toBe('T');
+    });
+  },
+);
