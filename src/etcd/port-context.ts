@@ -6,6 +6,7 @@ import type { AccessControl } from '../api/access/access-control.ts';
 import type { Audit } from '../api/access/audit.ts';
 import type { Capacity } from '../api/capacity.ts';
 import type { Intake } from '../api/intake.ts';
+import { PlaceKeeper } from '../api/place-keeper.ts';
 import type { Clock } from '../api/deadline.ts';
 import type { KeySource } from '../storage/state/key-reader.ts';
 import type { Failure } from './failures.ts';
@@ -50,6 +51,7 @@ export class PortContext {
   readonly capacity: Capacity;
   readonly intake: Intake;
   readonly metrics: Metrics;
+  readonly places: PlaceKeeper;
   readonly lasting = new Set<LastingCall>();
   /** Calls in flight that are not lasting. */
   requests = 0;
@@ -69,6 +71,7 @@ export class PortContext {
     this.capacity = capacity;
     this.intake = intake;
     this.metrics = metrics;
+    this.places = new PlaceKeeper(replica, capacity.turns);
     this.leaderSeenAtMs = clock.nowMs();
   }
 

@@ -52,6 +52,8 @@ export interface StoreReader {
   readonly compactedRevision: number;
   /** Changes after this revision are still in memory. */
   readonly flushedRevision: number;
+  /** Changes up to this revision are gone, or have used up half of a limit of the history. */
+  agingRevision(clusterTimeMs: number): number;
   item(key: Key): Item | undefined;
   page(query: PageQuery, done: PageDone): void;
   changes(query: ChangesQuery, done: ChangesDone): void;

@@ -84,6 +84,7 @@ const EMPTY_STORE: StoreReader = {
   oldestRevision: 0,
   compactedRevision: 0,
   flushedRevision: 0,
+  agingRevision: () => 0,
   item: () => undefined,
   page({ revision }, done) {
     // A list that the client began before a snapshot replaced the state has not reached its end.

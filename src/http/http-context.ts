@@ -12,6 +12,7 @@ import type { Steps } from '../api/turns.ts';
 import { Intake } from '../api/intake.ts';
 import type { WriteLine } from '../api/logger.ts';
 import { Audit, type AuditLog } from '../api/access/audit.ts';
+import { PlaceKeeper } from '../api/place-keeper.ts';
 import type { AuditEntry } from '../api/access/audit-entry.ts';
 import type { HttpExchange } from './http-exchange.ts';
 import { ttlOf, type TtlOf } from './request/lifetime.ts';
@@ -113,6 +114,7 @@ export class HttpContext {
   /** Gives the remaining time to live of an item. */
   readonly ttlOf: TtlOf;
   readonly watchEventTexts: WatchEventTexts;
+  readonly places: PlaceKeeper;
   /** Requests that are waiting. Each one stops waiting when the server closes. */
   readonly waits = new Set<{ readonly exchange: HttpExchange; end(): void }>();
   /** All answers that are streams, until they end. */
@@ -137,6 +139,7 @@ export class HttpContext {
     this.droppedLogLines = options.droppedLogLines ?? (() => 0);
     this.load = new Load(options.limits);
     this.capacity = new Capacity(options.limits, options.clock);
+    this.places = new PlaceKeeper(options.replica, this.capacity.turns);
     this.unsent = new UnsentAnswers(options.limits, options.clock, this.capacity.memory);
     this.traffic = new Traffic(options.clock.nowMs());
     this.metrics = options.metrics ?? new Metrics();

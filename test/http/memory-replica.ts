@@ -143,6 +143,11 @@ class MemoryStore implements StoreReader {
   }
 
   readonly flushedRevision = 0;
+  agingUpTo = 0;
+
+  agingRevision(): number {
+    return this.agingUpTo;
+  }
 
   /** Returns one revision at a time, so that readers have to continue. */
   changes(query: ChangesQuery, done: ChangesDone): void {

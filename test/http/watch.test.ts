@@ -396,6 +396,18 @@ describe('a watch without events', () => {
     watching.close();
   });
 
+  test('sends a bookmark before its heartbeat if the last id is about to leave the history', async () => {
+    await http.server.close();
+    http = await startHttp({ watchHeartbeatMs: 3_600_000 });
+    const watching = await open('prefix=a/');
+    await put('b');
+    await put('c');
+    http.replica.store.agingUpTo = 1;
+    const events = await watching.untilEvents(1);
+    expect(events).toMatchObject([{ event: 'bookmark', id: '2' }]);
+    watching.close();
+  });
+
   test('sends only bookmarks as lines of JSON', async () => {
     await put('b');
     const watching = await open('prefix=a/', { Accept: 'application/x-ndjson' });

@@ -4,12 +4,14 @@
  */
 import { mapInSteps } from '../../api/list-steps.ts';
 import { SMALL_BYTES } from '../../api/memory-budget.ts';
+import type { Placed } from '../../api/place-keeper.ts';
 import { memoryOfChanges } from '../../api/watched-changes.ts';
 import type { Watch, WatchResult } from '../../host/watches/watches.ts';
 import type { ChangedItem } from '../../storage/state/change-reader.ts';
 import { FAILURES } from '../failures.ts';
 import type { Sent } from '../protocol/messages.ts';
 import { eventOf, fragmentsOf } from './events.ts';
+import { KeyWatch, needsNoHistory } from './key-watch.ts';
 import type { WatchOutput } from './watch-output.ts';
 import type { WatchWish } from './watch-wish.ts';
 
@@ -18,7 +20,7 @@ interface StreamWatchOptions {
   readonly after: number;
   readonly wish: WatchWish;
   readonly output: WatchOutput;
-  /** It has sent nothing for `progressMs`. Called only if the client has asked for progress. */
+  /** Its client has asked for progress and heard nothing for `progressMs`, or needs a new place. */
   readonly onSilent: (watch: StreamWatch) => void;
   /** It has told its client that the history is gone. */
   readonly onCompacted: (watch: StreamWatch) => void;
@@ -26,7 +28,7 @@ interface StreamWatchOptions {
 
 type Events = readonly Sent<'Event'>[];
 
-export class StreamWatch {
+export class StreamWatch implements Placed {
   readonly id: number;
   /** It tells changes above this revision. */
   readonly after: number;
@@ -37,6 +39,12 @@ export class StreamWatch {
   #source: Watch;
   /** While changes wait to be sent: the revision before the first of them. */
   #stoppedAt: number | undefined;
+  /** The revision of the last event or header that tells the client where to resume. */
+  #known: number;
+  /** The same, or one less: a Go client resumes with the revision of a header, not after it. */
+  #resumesAfter: number;
+  /** Up to this revision, the client can resume without any history (key-watch.ts). */
+  #unchangedUpTo = 0;
   #isClosed = false;
 
   constructor(options: StreamWatchOptions) {
@@ -44,6 +52,9 @@ export class StreamWatch {
     const { port, replica } = output.call;
     this.id = id;
     this.after = after;
+    this.#known = after;
+    this.#resumesAfter = wish.after ?? after - 1;
+    port.places.add(this);
     this.#options = options;
     this.#compactedRevision = replica.store.compactedRevision;
     if (wish.wantsProgress) {
@@ -58,21 +69,55 @@ export class StreamWatch {
     return this.#stoppedAt ?? this.#source.upTo;
   }
 
+  get place(): number {
+    return this.#isCompacted
+      ? this.#resumesAfter
+      : Math.max(this.#resumesAfter, this.#unchangedUpTo);
+  }
+
+  get #isCompacted(): boolean {
+    return this.#resumesAfter < this.#options.output.call.replica.store.compactedRevision - 1;
+  }
+
   /** Only for the running step of the queue. */
   tellProgress(revision: number): void {
     this.#silence?.refresh();
+    this.notePromise(revision);
     this.#options.output.send(revision, { watch_id: this.id });
+  }
+
+  /** The client is told that it has every event up to this revision. */
+  notePromise(revision: number): void {
+    this.#known = revision;
+    this.#resumesAfter = revision - 1;
+  }
+
+  /** etcdctl prints a notification that it has not asked for, so none is sent without need. */
+  keepPlace(): void {
+    const { onSilent, output, wish } = this.#options;
+    const { store } = output.call.replica;
+    const { toldUpTo } = this;
+    if (toldUpTo <= this.#known || this.#stoppedAt !== undefined) return;
+    const { wantsPrev: withBefore, watched } = wish;
+    const item = watched.type === 'key' && !this.#isCompacted ? store.item(watched.key) : undefined;
+    if (needsNoHistory(item, { after: this.#resumesAfter, withBefore }))
+      this.#unchangedUpTo = toldUpTo;
+    else onSilent(this);
   }
 
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#silence);
+    this.#options.output.call.port.places.delete(this);
     this.#source.close();
   }
 
   #open(after: number): Watch {
     const { output, wish } = this.#options;
-    return output.call.replica.watch({ watched: wish.watched, after, withBefore: wish.wantsPrev });
+    const { replica } = output.call;
+    const { wantsPrev: withBefore, watched } = wish;
+    if (watched.type === 'key') return new KeyWatch(replica, watched.key, { after, withBefore });
+    return replica.watch({ watched, after, withBefore });
   }
 
   #pull(done: (result: WatchResult) => void): void {
@@ -172,6 +217,8 @@ export class StreamWatch {
     const parts = wish.wantsFragments ? fragmentsOf(events, maxBytes) : [events];
     const { upTo } = this.#source;
     this.#silence?.refresh();
+    this.#known = events.at(-1)?.kv?.mod_revision ?? this.#known;
+    this.#resumesAfter = this.#known;
     for (const [at, part] of parts.entries()) {
       // An answer without events would be a promise of progress.
       if (part.length === 0) continue;

@@ -50,7 +50,7 @@ export class EventStream {
     this.#source = source;
     this.#options = options;
     const { watchHeartbeatMs } = exchange.context.limits;
-    this.#heartbeat = setInterval(() => this.#beat(), watchHeartbeatMs);
+    this.#heartbeat = setInterval(() => this.beat(), watchHeartbeatMs);
     this.#heartbeat.unref();
   }
 
@@ -93,6 +93,13 @@ export class EventStream {
     if (this.#write(text)) this.#source.pull(this);
   }
 
+  /** Sends a heartbeat, unless the client is behind with reading. */
+  beat(): void {
+    if (this.#isOver || this.#isStalled) return;
+    const comment = this.format === 'events' ? ':\n\n' : '';
+    this.#exchange.response.write(`${comment}${this.#source.beat(this.format)}`);
+  }
+
   /** Sends a last event, and ends the stream. */
   finish(text: string): void {
     this.#write(text);
@@ -123,12 +130,6 @@ export class EventStream {
       if (!this.#isOver) this.#source.pull(this);
     });
     return false;
-  }
-
-  #beat(): void {
-    if (this.#isOver || this.#isStalled) return;
-    const comment = this.format === 'events' ? ':\n\n' : '';
-    this.#exchange.response.write(`${comment}${this.#source.beat(this.format)}`);
   }
 
   #leave(): void {

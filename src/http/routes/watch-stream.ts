@@ -7,6 +7,7 @@
  * revision therefore gets the whole revision again.
  */
 import { mapInSteps } from '../../api/list-steps.ts';
+import type { Placed } from '../../api/place-keeper.ts';
 import { memoryOfChanges } from '../../api/watched-changes.ts';
 import { mayReadKey } from '../../kv/access/rules.ts';
 import type { WatchOptions } from '../../host/watches/watch-index.ts';
@@ -128,10 +129,11 @@ function endOfPiece(changes: readonly Change[], from: number): number {
   return at;
 }
 
-class WatchedChanges implements StreamSource {
+class WatchedChanges implements StreamSource, Placed {
   readonly #exchange: HttpExchange;
   readonly #options: WatchOptions;
   #watch: Watch;
+  #stream: EventStream | undefined;
   /** The revision up to which the client has received everything. */
   #sentUpTo: number;
   /** The changes that are being sent, piece by piece: one revision can change 100,000 keys. */
@@ -142,9 +144,20 @@ class WatchedChanges implements StreamSource {
     this.#watch = exchange.context.replica.watch(options);
     this.#options = options;
     this.#sentUpTo = options.after;
+    exchange.context.places.add(this);
+  }
+
+  get place(): number {
+    return this.#sentUpTo;
+  }
+
+  /** The next heartbeat may come too late for a short history. */
+  keepPlace(): void {
+    if (this.#sending === undefined && this.#watch.upTo > this.#sentUpTo) this.#stream?.beat();
   }
 
   pull(stream: EventStream): void {
+    this.#stream = stream;
     if (this.#sending !== undefined) {
       this.#exchange.context.capacity.turns.later(() => this.#sendNext(stream));
       return;
@@ -233,6 +246,7 @@ class WatchedChanges implements StreamSource {
   }
 
   close(): void {
+    this.#exchange.context.places.delete(this);
     this.#watch.close();
   }
 }

@@ -31,6 +31,7 @@ import {
   historyListKey,
   LAST_PLACE,
   openRecord,
+  revisionOfList,
   sealRecord,
   supersededKey,
 } from './state-records.ts';
@@ -116,11 +117,13 @@ function encode(changes: readonly Change[], timeMs: number, length: number): Buf
 export class OpenList {
   readonly recordKey: Uint8Array;
   readonly timeMs: number;
+  readonly lastRevision: number | undefined;
   readonly #content: Buffer;
   #at = TIME_BYTES;
 
   constructor(recordKey: Uint8Array, value: Uint8Array) {
     this.recordKey = recordKey;
+    this.lastRevision = revisionOfList(recordKey);
     this.#content = openRecord(recordKey, value, 'a list of changes');
     this.timeMs = this.#content.readDoubleBE(0);
   }

@@ -8,6 +8,7 @@
 import { OpenList } from './change-list.ts';
 import type { Database, DatabaseWrite, Entry } from '../database/database.ts';
 import { bytesAfter } from '../database/scans.ts';
+import { HistoryAges } from './history-ages.ts';
 import { END_OF_HISTORY, continuesInNextList, historyListKey } from './state-records.ts';
 import { StorageError } from '../database/storage-error.ts';
 
@@ -54,10 +55,13 @@ const MAX_OPEN_BYTES = 512 * 1024;
 
 /** Compacted changes stay this long after they were made, so that open watches still report them. */
 const COMPACTED_MS = 5_000;
+/** A history up to this size is worth more than the disk space that it takes. */
+const SMALL_HISTORY_BYTES = 16 * 1024 * 1024;
 
 export class HistoryPruner {
   readonly #database: Database;
   readonly #limits: HistoryLimits;
+  readonly #ages: HistoryAges;
   #open: OpenList[] = [];
   /** Lists up to this key have been read. */
   #after: Uint8Array = historyListKey(0);
@@ -70,12 +74,25 @@ export class HistoryPruner {
   constructor(database: Database, limits: HistoryLimits, oldestRevision: number) {
     this.#database = database;
     this.#limits = limits;
+    this.#ages = new HistoryAges(limits);
     this.#deletedUpTo = oldestRevision;
   }
 
-  /** A list was written. */
-  hasMore(): void {
+  /** Call it once, after the first `load`, with the state as it was found. */
+  begin({ historyBytes, revision, timeMs }: Omit<HistoryNow, 'compactedRevision'>): void {
+    this.#ages.add(this.#open[0]?.timeMs ?? timeMs, revision, historyBytes);
+  }
+
+  /** Changes up to the result are deleted, or have used up half of a limit. */
+  agingUpTo(nowMs: number, revision: number): number {
+    const byNumber = revision - Math.ceil(this.#limits.historyRevisions / 2);
+    return Math.max(this.#deletedUpTo, this.#ages.agingUpTo(nowMs), byNumber);
+  }
+
+  /** A list was written, whose changes superseded so many bytes. */
+  hasMore({ revision, timeMs }: Pick<HistoryNow, 'revision' | 'timeMs'>, bytes: number): void {
     this.#mayHaveMore = true;
+    this.#ages.add(timeMs, revision, bytes);
   }
 
   /**
@@ -119,19 +136,28 @@ export class HistoryPruner {
   }
 
   /** `freed`: bytes of history that this flush already deletes. */
-  #isDue({ timeMs }: OpenList, change: number, now: HistoryNow, freed: number): boolean {
+  #isDue(
+    { lastRevision, timeMs }: OpenList,
+    change: number,
+    now: HistoryNow,
+    freed: number,
+  ): boolean {
     const { historyBytes, historyMs, historyRevisions } = this.#limits;
-    if (now.timeMs - timeMs > historyMs) return true;
+    // etcd's Go client resumes a watch with the last revision that it was told, not after it. While
+    // nothing changes there is no newer one to tell, so a revision ages only from the next one on.
+    const isSpared = change === lastRevision && now.historyBytes - freed <= SMALL_HISTORY_BYTES;
+    const sinceMs = isSpared ? (this.#open[1]?.timeMs ?? now.timeMs) : timeMs;
+    if (now.timeMs - sinceMs > historyMs) return true;
     if (change < now.compactedRevision && now.timeMs - timeMs > COMPACTED_MS) return true;
     return now.revision - change >= historyRevisions || now.historyBytes - freed > historyBytes;
   }
 
   /**
-   * Reads the next lists if none is in memory, until the last revision is complete. Only call it
+   * Reads the next lists if at most one is in memory, until the last revision is complete. Only call it
    * while no flush is in progress.
    */
   load(done: (error: Error | undefined) => void): void {
-    if (this.#open.length > 0 || !this.#mayHaveMore || this.#loading) return done(undefined);
+    if (this.#open.length > 1 || !this.#mayHaveMore || this.#loading) return done(undefined);
     this.#loading = true;
     this.#mayHaveMore = false;
     this.#read((error) => {

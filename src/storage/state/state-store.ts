@@ -139,6 +139,7 @@ export class StateStore extends StateReader {
     this.#identity = identity;
     this.#limits = limits;
     this.#history = history;
+    history.begin(meta);
     this.#cache = new ItemCache(limits.cacheBytes);
     this.#mover = mover;
     this.#sum = new ContentSum(meta.contentSum);
@@ -212,6 +213,11 @@ export class StateStore extends StateReader {
   /** Size of the superseded items that are kept, as of the last flush. */
   get historyBytes(): number {
     return this.#meta.historyBytes;
+  }
+
+  /** Changes up to this revision are gone, or have used up half of a limit of the history. */
+  agingRevision(nowMs: number): number {
+    return Math.max(this.#history.agingUpTo(nowMs, this.revision), this.#compactedRevision - 1);
   }
 
   /** Approximate memory that the next flush will free. */
@@ -417,8 +423,8 @@ export class StateStore extends StateReader {
   ): Iterable<DatabaseWrite> {
     const { revision, timeMs } = this.#meta;
     const changes = changesOf(layers);
-    if (changes.length > 0) this.#history.hasMore();
     const superseded = layers.reduce((bytes, layer) => bytes + layer.supersededBytes, 0);
+    if (changes.length > 0) this.#history.hasMore(this.#meta, superseded);
     const historyBytes = this.#meta.historyBytes + superseded;
     const max = Math.max(this.#limits.historyDeletions, 2 * changes.length);
     const now = { timeMs, revision, historyBytes, compactedRevision: this.#compactedRevision };

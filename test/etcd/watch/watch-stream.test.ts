@@ -307,7 +307,7 @@ test.each([0, 7])(
     if (revision > 0) world.write({ type: 'compact', revision });
     const stream = watch(
       world,
-      [2, 7, 8].map((start) => create('a', '', { start_revision: start })),
+      [2, 7, 8].map((start) => create('a', 'b', { start_revision: start })),
     );
     const ended = stream.responses.filter(({ canceled }) => canceled);
     expect(ended.map(({ compact_revision }) => compact_revision)).toEqual([8, 8]);
@@ -375,5 +375,94 @@ describe('progress', () => {
     world.put('b');
     world.settle();
     expect([promisesOf(stream, -1), promisesOf(stream, 0)[0]]).toEqual([[3], 3]);
+  });
+});
+
+/** Another key changes for 4 s. */
+function outlastHistory(world: ServiceWorld): void {
+  for (let count = 0; count < 20; count += 1) {
+    world.put('busy', 'x'.repeat(1_000));
+    world.settle();
+  }
+}
+
+/** Creates the watch again at another replica, where etcd's Go client 3.5 would. */
+function resume(world: ServiceWorld, { responses }: Stream, request: Request): Stream {
+  const last = responses.at(-1);
+  const event = last?.events?.at(-1)?.kv?.mod_revision;
+  const start = event === undefined ? (last?.header?.revision ?? 0) : event + 1;
+  const again = request.create_request && { ...request.create_request, start_revision: start };
+  return watch(world, [{ ...NOTHING, create_request: again }], { at: world.cluster.leader });
+}
+
+describe('a quiet watch', () => {
+  const history = { historyMs: 2_000 };
+
+  test.each([
+    { what: 'a prefix', request: create('q', 'r'), limits: history },
+    { what: 'an absent key', request: create('q'), limits: history },
+    { what: 'few revisions', request: create('q', 'r'), limits: { historyRevisions: 10 } },
+    { what: 'few bytes', request: create('q', 'r'), limits: { historyBytes: 10_000 } },
+  ])('is told a revision to resume from: $what', ({ limits, request }) => {
+    const world = new ServiceWorld({ history: limits });
+    const stream = watch(world, [request]);
+    outlastHistory(world);
+    expect(world.cluster.host(world.cluster.leader).store.oldestRevision).toBeGreaterThan(5);
+    expect(promisesOf(stream, 0).length).toBeLessThan(8);
+    const resumed = resume(world, stream, request);
+    const revision = world.put('q');
+    world.settle();
+    expect(eventsOf(resumed)).toEqual([`q@${revision}`]);
+    expectHonest(stream);
+  });
+
+  test.each([false, true])('of a key that exists is told nothing, with prev_kv %s', (prev_kv) => {
+    const world = new ServiceWorld({ history });
+    const request = create('q', '', { prev_kv });
+    const stream = watch(world, [request]);
+    world.put('q');
+    outlastHistory(world);
+    expect(stream.responses).toHaveLength(2);
+    stream.call.abandon();
+    const revision = world.put('q');
+    expect(eventsOf(resume(world, stream, request))).toEqual([`q@${revision}`]);
+  });
+
+  test('of a key begins before the history only if no event is missing', () => {
+    const world = new ServiceWorld({ history });
+    for (const key of ['q', 'q', 'gone']) world.put(key);
+    world.delete('gone');
+    outlastHistory(world);
+    const stream = watch(world, [
+      ...[2, 3, 4].map((start) => create('q', '', { start_revision: start })),
+      create('q', '', { start_revision: 3, prev_kv: true }),
+      create('gone', '', { start_revision: 5 }),
+    ]);
+    const ended = stream.responses.filter(({ canceled }) => canceled);
+    expect(new Set(ended.map(({ watch_id }) => watch_id))).toEqual(new Set([0, 3, 4]));
+    expect([eventsOf(stream, 1), eventsOf(stream, 2)]).toEqual([['q@3'], []]);
+  });
+
+  test('is told a revision after a compaction', () => {
+    const world = new ServiceWorld();
+    world.put('q');
+    const stream = watch(world, [create('q')]);
+    world.put('busy');
+    const { revision } = world.write({ type: 'compact', revision: world.put('busy') });
+    world.runMs(500);
+    expect(promisesOf(stream, 0)).toEqual([revision]);
+  });
+
+  test('is told nothing while nothing changes, and resumes after that', () => {
+    const world = new ServiceWorld({ history });
+    for (let count = 0; count < 3; count += 1) world.put('busy');
+    const stream = watch(world, [create('q', 'r')]);
+    world.runMs(2 * history.historyMs);
+    expect(stream.responses).toHaveLength(1);
+    stream.call.abandon();
+    const revision = world.put('q');
+    world.settle();
+    expect(world.cluster.host(world.cluster.leader).store.oldestRevision).toBe(3);
+    expect(eventsOf(resume(world, stream, create('q', 'r')))).toEqual([`q@${revision}`]);
   });
 });

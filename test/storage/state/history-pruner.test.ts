@@ -86,6 +86,38 @@ describe('history', () => {
     },
   );
 
+  it.each([{ historyMs: 32 }, { historyRevisions: 32 }, { historyBytes: 42 * VALUE_BYTES }])(
+    'says which half of it is aging, with %o',
+    async (options) => {
+      await write(options);
+      const young = SLOTS - store.agingRevision(SLOTS);
+      expect(Math.abs(young - (SLOTS - store.oldestRevision) / 2)).toBeLessThanOrEqual(LAG);
+    },
+  );
+
+  it('ages without writes, and from its oldest change after a restart', async () => {
+    await write({ historyMs: 1000 });
+    store = await openState(database, IDENTITY, { historyMs: 1000 });
+    expect([501, 502].map((nowMs) => store.agingRevision(nowMs))).toEqual([0, SLOTS]);
+  });
+
+  it.each([
+    { valueBytes: 100, oldest: [1, 1, 2] },
+    { valueBytes: 17_000_000, oldest: [2, 2, 2] },
+  ])('keeps a small last revision until the next is old: %o', async ({ oldest, valueBytes }) => {
+    store = await openState(database, IDENTITY, { historyMs: 20 });
+    const seen = [];
+    for (const [at, timeMs] of [1, 2, 3, 100, 120, 121].entries()) {
+      const revision = [1, 2, undefined, 3, 4, 5][at];
+      const value = at === 0 ? 'x'.repeat(valueBytes) : 'v';
+      const revisions = revision === undefined ? [] : [put('k', value, revision)];
+      store.apply({ slot: at + 1, timeMs, revisions });
+      await flush(store);
+      if (timeMs >= 100) seen.push(store.oldestRevision);
+    }
+    expect(seen).toEqual(oldest);
+  });
+
   it('is limited in age', async () => {
     await write({ historyMs: 20 });
     const kept = SLOTS - store.oldestRevision;

@@ -133,6 +133,7 @@ const storeAt = (revision: number, number?: number): StoreReader => ({
   oldestRevision: 0,
   compactedRevision: 0,
   flushedRevision: 0,
+  agingRevision: () => 0,
   item: () =>
     number === undefined
       ? undefined

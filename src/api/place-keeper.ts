@@ -1,0 +1,56 @@
+/**
+ * The client of a watch resumes after the last revision that it was told. If only other keys change,
+ * that revision leaves the history, although the client has missed nothing. So both ports tell it a
+ * newer one in time.
+ */
+import type { ReplicaApi } from '../host/api.ts';
+import type { Steps, Turns } from './turns.ts';
+
+export interface Placed {
+  /** The client would resume with the changes above this revision. */
+  readonly place: number;
+  /** Tells the client how far the watch is. Called again and again while its place is aging. */
+  keepPlace(): void;
+}
+
+const CHECK_MS = 200;
+
+export class PlaceKeeper {
+  readonly #replica: Pick<ReplicaApi, 'store' | 'clusterTimeMs'>;
+  readonly #turns: Turns;
+  readonly #watches = new Set<Placed>();
+  #isScheduled = false;
+
+  constructor(replica: Pick<ReplicaApi, 'store' | 'clusterTimeMs'>, turns: Turns) {
+    this.#replica = replica;
+    this.#turns = turns;
+  }
+
+  add(watch: Placed): void {
+    this.#watches.add(watch);
+    this.#schedule();
+  }
+
+  delete(watch: Placed): void {
+    this.#watches.delete(watch);
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled || this.#watches.size === 0) return;
+    this.#isScheduled = true;
+    const again = (): void => {
+      this.#isScheduled = false;
+      this.#schedule();
+    };
+    setTimeout(() => this.#turns.run(this.#check(), again), CHECK_MS).unref();
+  }
+
+  *#check(): Steps<void> {
+    const aging = this.#replica.store.agingRevision(this.#replica.clusterTimeMs());
+    for (const watch of this.#watches) {
+      if (watch.place >= aging) continue;
+      watch.keepPlace();
+      yield;
+    }
+  }
+}

@@ -1,0 +1,81 @@
+/**
+ * A watch of one key that may begin before the history does. If the key had the same item all the
+ * time, nothing is missing. Its client therefore needs no newer revision to resume from, and is spared
+ * the progress notifications that it has not asked for.
+ */
+import type { ReplicaApi } from '../../host/api.ts';
+import type { WatchOptions } from '../../host/watches/watch-index.ts';
+import type { PullDone, Watch, WatchResult } from '../../host/watches/watches.ts';
+import type { Item } from '../../kv/item.ts';
+import { keyAfter } from '../../kv/key-range.ts';
+import type { Key } from '../../kv/key.ts';
+
+type Start = Pick<WatchOptions, 'after' | 'withBefore'>;
+
+/**
+ * Whether a key that has this item needs no history for its changes since `after`. A Go client
+ * resumes with the revision of the last header, not after it, and that may be the item's.
+ */
+export function needsNoHistory(item: Item | undefined, { after, withBefore }: Start): item is Item {
+  return item !== undefined && item.revision <= (withBefore ? after : after + 1);
+}
+
+export class KeyWatch implements Watch {
+  readonly #replica: ReplicaApi;
+  readonly #key: Key;
+  readonly #withBefore: boolean;
+  #source: Watch;
+  #isClosed = false;
+
+  constructor(replica: ReplicaApi, key: Key, { after, withBefore }: Start) {
+    this.#replica = replica;
+    this.#key = key;
+    this.#withBefore = withBefore;
+    this.#source = this.#open(after);
+  }
+
+  get upTo(): number {
+    return this.#source.upTo;
+  }
+
+  pull(done: PullDone): void {
+    this.#source.pull((error, result) => {
+      if (error === undefined && result.type === 'compacted') this.#bridge(result, done);
+      else done(error, result);
+    });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#source.close();
+  }
+
+  #open(after: number): Watch {
+    const watched = { type: 'key', key: this.#key } as const;
+    return this.#replica.watch({ watched, after, withBefore: this.#withBefore });
+  }
+
+  /** Continues where the history begins. What a client has compacted stays refused, as in etcd. */
+  #bridge(compacted: WatchResult, done: PullDone): void {
+    const { store } = this.#replica;
+    const { oldestRevision: revision } = store;
+    const key = this.#key;
+    const after = this.upTo;
+    if (after < store.compactedRevision - 1) return done(undefined, compacted);
+    const query = { start: key, end: keyAfter(key), revision, limit: 1, maxBytes: 1 };
+    store.page(query, (error, page) => {
+      if (this.#isClosed) return;
+      if (error !== undefined) return done(error, compacted);
+      // More history was deleted meanwhile.
+      if (page.type !== 'page') return this.#bridge(compacted, done);
+      const item = page.entries[0]?.item;
+      const start = { after, withBefore: this.#withBefore };
+      if (!needsNoHistory(item, start)) return done(undefined, compacted);
+      this.#source.close();
+      this.#source = this.#open(revision);
+      if (item.revision <= after) return this.pull(done);
+      const change = { revision: item.revision, key, item, before: undefined, isExpired: false };
+      done(undefined, { type: 'changes', changes: [change] });
+    });
+  }
+}

@@ -1,0 +1,63 @@
+/**
+ * Tells which changes have used up half of the time or of the room that the history gives them. A
+ * client that would resume a watch with these changes needs a newer revision soon.
+ */
+
+/** The changes of several flushes. All of them count as being as old as the first. */
+interface Span {
+  readonly timeMs: number;
+  /** Total size of the items that were superseded before it. */
+  readonly bytesBefore: number;
+  revision: number;
+}
+
+interface AgeLimits {
+  readonly historyMs: number;
+  readonly historyBytes: number;
+}
+
+/** A span takes changes until it has used this part of a limit. */
+const SPAN_SHARE = 1 / 16;
+const AGING_SHARE = 1 / 2;
+
+export class HistoryAges {
+  readonly #limits: AgeLimits;
+  /** Oldest first. */
+  readonly #spans: Span[] = [];
+  #revision = 0;
+  #bytes = 0;
+  #agingUpTo = 0;
+
+  constructor(limits: AgeLimits) {
+    this.#limits = limits;
+  }
+
+  /** The changes up to `revision` were made at `timeMs` or later, and superseded so many bytes. */
+  add(timeMs: number, revision: number, bytes: number): void {
+    if (revision === this.#revision) return;
+    const last = this.#spans.at(-1);
+    if (last !== undefined && !this.#hasUsed(SPAN_SHARE, last, timeMs)) last.revision = revision;
+    else this.#spans.push({ timeMs, bytesBefore: this.#bytes, revision });
+    this.#revision = revision;
+    this.#bytes += bytes;
+    this.#dropAging(timeMs);
+  }
+
+  agingUpTo(nowMs: number): number {
+    this.#dropAging(nowMs);
+    return this.#agingUpTo;
+  }
+
+  #dropAging(nowMs: number): void {
+    for (let [span] = this.#spans; span !== undefined; [span] = this.#spans) {
+      if (!this.#hasUsed(AGING_SHARE, span, nowMs)) return;
+      this.#agingUpTo = span.revision;
+      this.#spans.shift();
+    }
+  }
+
+  #hasUsed(share: number, { bytesBefore, timeMs }: Span, nowMs: number): boolean {
+    const { historyBytes, historyMs } = this.#limits;
+    return nowMs - timeMs > share * historyMs || this.#bytes - bytesBefore > share * historyBytes;
+  }
+}
