@@ -77,7 +77,7 @@ const NO_VALUE = new Uint8Array();
 const TURN_WRITES = 2_000;
 const TURN_WRITTEN_BYTES = MIB / 2;
 /** A larger batch moves to a thread, which takes about 50 ms of processor time to start. */
-const THREADED_BYTES = 12 * MIB;
+const THREADED_BYTES = 8 * MIB;
 
 /**
  * A file is missing, or shorter than LevelDB expects. A damaged file name may contain a line break.
