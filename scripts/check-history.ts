@@ -5,6 +5,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
+import { guardOutput } from '../src/process/lost-output.ts';
 import { readCommandLine, wholeNumber } from './command-line.ts';
 import { checkBank } from '../src/testing/verify/bank/bank.ts';
 import { checkCounter } from '../src/testing/verify/counter.ts';
@@ -27,6 +28,7 @@ import { checkStaleness } from '../src/testing/verify/staleness/staleness.ts';
 import { checkWatch } from '../src/testing/verify/watch/watch.ts';
 
 keepDebuggerClosed();
+guardOutput();
 
 /** The result for one file. */
 interface Outcome {

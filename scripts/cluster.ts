@@ -2,6 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
+import { guardOutput } from '../src/process/lost-output.ts';
 import { onEndSignals } from '../src/process/signals.ts';
 import { LogOutput, openStandardOutput } from '../src/process/log-output.ts';
 import { UsageError } from './command-line.ts';
@@ -170,8 +171,10 @@ function fail(error: unknown): void {
 
 try {
   const options = parseClusterOptions(process.argv.slice(2));
-  if (options.isHelp) print(CLUSTER_HELP);
-  else await run(options);
+  if (options.isHelp) {
+    guardOutput();
+    console.log(CLUSTER_HELP);
+  } else await run(options);
 } catch (error) {
   fail(error);
 }

@@ -2,6 +2,7 @@
  * `scripts/fault`: causes a fault in a running cluster, and prints what it did and how to undo it.
  */
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
+import { guardOutput } from '../src/process/lost-output.ts';
 import { unreachable } from '../src/kv/unreachable.ts';
 import { UsageError } from './command-line.ts';
 import { reportEarlyEnd } from './early-end.ts';
@@ -32,6 +33,7 @@ import { findLeader } from './processes/replica-status.ts';
 import { poll } from './processes/wait.ts';
 
 keepDebuggerClosed();
+guardOutput();
 reportEarlyEnd();
 
 const LEADER_MS = 5_000;

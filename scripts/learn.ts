@@ -1,5 +1,6 @@
 /** `synod learn`: opens, saves or prints the Paxos course, or runs a live demo. */
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
+import { guardOutput } from '../src/process/lost-output.ts';
 import { UsageError } from './command-line.ts';
 import { reportEarlyEnd } from './early-end.ts';
 import { unreachable } from '../src/paxos/assert.ts';
@@ -11,6 +12,7 @@ import { playScript } from './learn/script-player.ts';
 import { SYNOD } from './local-cluster/called-as.ts';
 
 keepDebuggerClosed();
+guardOutput();
 reportEarlyEnd();
 
 async function learn(request: LearnRequest): Promise<void> {
@@ -21,6 +23,7 @@ async function learn(request: LearnRequest): Promise<void> {
       return open(courseUrl(request.fragment));
     case 'save':
       saveCourse(request);
+      if (request.file === '-') return;
       return console.log(`Saved ${request.file}. It opens in a browser, and needs no network.`);
     case 'print':
       return console.log(playScript(request.script, request.language).text.trimEnd());

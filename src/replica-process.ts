@@ -19,6 +19,7 @@ import { openTls, ownAddresses, tlsComplaints } from './process/port-certificate
 import { onEndSignals, reload } from './process/signals.ts';
 import { complain } from './process/log-output.ts';
 import { type Log, openLog } from './process/log.ts';
+import { guardOutput } from './process/lost-output.ts';
 import { etcdAddressOf } from './config/etcd-settings.ts';
 import { mostConnectionsOf } from './config/connection-limit.ts';
 import { closePorts, exitInTime, killLater } from './process/forced-exit.ts';
@@ -49,6 +50,8 @@ async function main(): Promise<void> {
   delete process.env['SYNOD_SECRET'];
   delete process.env['SYNOD_PREVIOUS_SECRET'];
   delete process.env['SYNOD_ADMIN_TOKEN'];
+  // The log of a running replica looks after its own output.
+  if (loaded.type !== 'config') guardOutput();
   switch (loaded.type) {
     case 'help':
       process.stdout.write(`${describeConfig()}\n`);

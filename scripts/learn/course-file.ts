@@ -28,6 +28,7 @@ export function saveCourse({ file, fragment, replaces }: SaveOptions): void {
   // The page replaces the script with this id when the reader saves another story from it.
   const start = `<script id="story">if (location.hash === '') history.replaceState(null, '', '${fragment}');</script>`;
   const html = fragment === '' ? course : course.replace('<title>', `${start}<title>`);
+  if (file === '-') return void process.stdout.write(html);
   try {
     writeFileSync(file, html, { flag: replaces ? 'w' : 'wx' });
   } catch (error) {

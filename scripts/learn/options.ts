@@ -23,7 +23,7 @@ export const HELP = `usage: synod learn [SCENARIO | PAGE] [--save FILE [--force]
 Opens the Paxos course in your browser. It needs no cluster and no network. The variable BROWSER
 can name the program to open it with; BROWSER=none only prints the address.
 
-  --save FILE    save the course as one HTML file instead
+  --save FILE    save the course as one HTML file instead; - prints it
   --force        replace FILE if it exists
   --print        print the messages of a scenario in the terminal instead
   --lang en|zh   the language of --print (default: that of your locale)

@@ -20,7 +20,7 @@ export async function restoreInto(
   [first]: readonly ReplicaAddress[],
 ): Promise<string> {
   if (first === undefined) throw new Error('a cluster needs a replica');
-  if (!existsSync(file)) throw new Error(`there is no backup ${file}`);
+  if (file !== '-' && !existsSync(file)) throw new Error(`there is no backup ${file}`);
   const { clientUrl, id, peerUrl } = first;
   const { head } = await restoreBackup({
     file,

@@ -9,7 +9,7 @@
  * Only this file and what it imports load the library for certificates, which no replica needs.
  */
 import { createPrivateKey, randomBytes, webcrypto, X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import path from 'node:path';
 
@@ -84,7 +84,7 @@ export async function makeCertificates(
     return { type: 'made', files: written, hosts, validUntil };
   } catch (error) {
     if (!(error instanceof Error) || !('code' in error)) throw error;
-    return { type: 'refused', problem: error.message };
+    return { type: 'refused', problem: `cannot make certificates in ${folder}: ${error.message}` };
   }
 }
 
@@ -275,6 +275,10 @@ function filesOf(name: string, { certificate, key }: Made, whom: string): readon
 /** Replaces a file in one step, because a running replica may read it at any time. */
 function write(file: string, { mode, text }: NewFile): void {
   const draft = `${file}.${process.pid}.new`;
-  writeFileSync(draft, text, { mode, flag: 'wx' });
-  renameSync(draft, file);
+  try {
+    writeFileSync(draft, text, { mode, flag: 'wx' });
+    renameSync(draft, file);
+  } finally {
+    rmSync(draft, { force: true });
+  }
 }

@@ -22,7 +22,8 @@ export function guardOutput(): void {
   process.once('exit', (status) => {
     if (hasFailed && status === 0) process.exitCode = FAILED;
   });
-  if (fstatSync(STDOUT).isFile()) noticeShortWrites();
+  // After a plain `fstatSync` of a pipe, Node's `require` no longer resolves the next link.
+  if (fstatSync(STDOUT, { bigint: true }).isFile()) noticeShortWrites();
 }
 
 /** For a command that only prints, perhaps for ever. */

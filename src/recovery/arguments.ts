@@ -32,6 +32,7 @@ export function parseArguments(
     const at = arg.indexOf('=');
     const name = at < 0 ? arg : arg.slice(0, at);
     if (SWITCHES.has(arg)) switches.add(arg);
+    else if (SWITCHES.has(name)) return refused(`${name}: takes no value`);
     else if (!WITH_VALUE.has(name)) {
       const problem = name.startsWith('-') ? unknownFlag(name) : undefined;
       if (problem !== undefined) return refused(problem);

@@ -130,6 +130,7 @@ describe('restore', () => {
   test.each([
     ['head -c -1 good | synod restore - --config new.json', 1, /truncated/],
     ['synod restore good again --config new.json', 2, /not good and again/],
+    ['synod recover --dir . --write=no', 2, /--write: takes no value/],
     ['synod recover --dir . again', 2, /again: write --dir before each/],
   ])('%s fails, and leaves nothing', async (script, status, message) => {
     expect(await shell(script)).toMatchObject(failure(status, message));
@@ -146,6 +147,11 @@ describe('restore', () => {
   });
 });
 
+test('certificates that do not fit on the disk leave no draft', async () => {
+  const ended = await shell('ulimit -f 0; synod certs . --host a');
+  expect([ended.stderr, newFiles()]).toEqual([expect.stringContaining('EFBIG'), []]);
+});
+
 describe('standard output', () => {
   test.each(['get a', 'watch --prefix "" --initial'])(
     '%s ends quietly with its reader',
@@ -159,6 +165,11 @@ describe('standard output', () => {
     expect(await shell(`echo '${transaction}' | synod txn 2>&1 | true`)).toMatchObject({
       status: 4,
     });
+  });
+
+  test('in a checkout, a replica is started with a pipe as its output', async () => {
+    const serve = `"${process.execPath}" "${path.resolve('dist/src/cli/main.js')}" serve`;
+    expect(await shell(`${serve} --config new.json --check | cat`)).toMatchObject({ status: 0 });
   });
 
   test('an export that is cut fails', async () => {

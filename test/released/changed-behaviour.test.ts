@@ -5,6 +5,7 @@
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { FIRST_LEVEL, NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
+import { firstRevision } from '../../src/storage/directory/unused-numbers.ts';
 import { bytes, servePort } from '../etcd/served-port.ts';
 import { type HttpFixture, startHttp } from '../http/http-fixture.ts';
 import { JsonCalls } from '../http/json-calls.ts';
@@ -78,4 +79,9 @@ test('a write whose own replica stopped was a `leader_lost` or `stepped_down`', 
   http.replica.plannedWrites.push({ type: 'unknown', reason: 'interrupted' });
   const response = await new JsonCalls(http).ask('DELETE', '/v1/kv/a');
   expect(response).toMatchObject({ status: 504, code: 'interrupted', outcome: 'unknown' });
+});
+
+test('after a restore, revisions began 1,000,000,000 higher, and lease ids where they were', () => {
+  // test/processes/released-data.test.ts restores the backups of the releases.
+  expect(firstRevision(7, Date.UTC(2027, 0, 1)).revision).toBe(220_924_800_000_000);
 });

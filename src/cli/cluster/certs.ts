@@ -13,6 +13,7 @@ export interface CertsOptions {
 
 export async function certs({ args, options, session }: Call<CertsOptions>): Promise<void> {
   const { out } = session;
+  if (args[0] === '-') throw usageError('certificates are several files: name a folder, not -');
   const made = await makeCertificates(args[0] ?? '', {
     hosts: options.host ?? [],
     name: options.name,

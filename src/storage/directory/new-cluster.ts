@@ -15,7 +15,7 @@ import type { Database, DatabaseWrite, Entry } from '../database/database.ts';
 import { type StateMeta, writeMeta } from '../state/state-meta.ts';
 import { isCurrentItem } from '../state/state-records.ts';
 import { StorageError } from '../database/storage-error.ts';
-import { markFinished, UNFINISHED } from './directory-marks.ts';
+import { markFinished, refuseUnfinished, UNFINISHED } from './directory-marks.ts';
 import { type FirstRevision, firstRevision, skipNumbers } from './unused-numbers.ts';
 
 export interface NewClusterOptions {
@@ -48,7 +48,8 @@ const MADE_BY_FILE_SYSTEM = 'lost+found';
 export function refuseNonEmpty(dataDir: string, what: string): void {
   if (!existsSync(dataDir)) return;
   if (readdirSync(dataDir).every((name) => name === MADE_BY_FILE_SYSTEM)) return;
-  throw new StorageError(`${dataDir} is not empty: ${what}`);
+  refuseUnfinished(dataDir);
+  throw new StorageError(`${dataDir} is not empty: ${what}. Name another with --data-dir`);
 }
 
 /** Removes what `makeNewCluster` wrote before it failed. The mark goes last. */
