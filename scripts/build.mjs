@@ -49,6 +49,11 @@ const SETTINGS = [
 const LOOK_MS = 100;
 const ADVICE = 'Run this, and then repeat your command:\n  npm ci --include=dev && npm run build';
 
+const unknown = process.argv.slice(2).find((word) => !/^--if-(possible|needed)$/.test(word));
+if (unknown !== undefined) {
+  console.error(`build: unknown option ${unknown}; the options are --if-needed and --if-possible`);
+  process.exit(2);
+}
 const isOnlyIfPossible = process.argv.includes('--if-possible');
 const isOnlyIfNeeded = isOnlyIfPossible || process.argv.includes('--if-needed');
 const source = hashOfSource();

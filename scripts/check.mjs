@@ -35,6 +35,12 @@ if (unknown !== undefined) {
   console.error(`check: unknown option ${unknown}; the options are --all, --long and --help`);
   process.exit(2);
 }
+if (options.includes('--all') && options.includes('--long')) {
+  console.error(
+    'check: --long runs only the long tests; run npm test and npm run test:long in turn',
+  );
+  process.exit(2);
+}
 
 const reports = mkdtempSync(path.join(tmpdir(), 'synod-check-'));
 /** @type {{ passed: number, failed: number, skipped: string[] }} */

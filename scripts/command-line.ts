@@ -7,10 +7,40 @@ export class UsageError extends Error {
   override readonly name = 'UsageError';
 }
 
-/** Like `parseArgs`, but suggests the nearest option for one that does not exist. */
+/**
+ * Like `parseArgs`, but suggests the nearest option for one that does not exist, and does not let
+ * the last of two values win. `given` has the names of the options that were typed.
+ */
 export function readCommandLine<T extends ParseArgsConfig>(
   config: T,
-): ReturnType<typeof parseArgs<T>> {
+): ReturnType<typeof parseArgs<T>> & { readonly given: readonly string[] } {
+  const parsed = parse(config);
+  const plain: ParseArgsConfig = config;
+  const given = new Map<string, string | undefined>();
+  for (const token of parseArgs({ ...plain, tokens: true }).tokens) {
+    if (token.kind !== 'option') continue;
+    const { name, value } = token;
+    const earlier = given.get(name) ?? value;
+    if (earlier !== value && config.options?.[name]?.multiple !== true) {
+      throw new UsageError(`--${name} is given twice, as "${earlier}" and as "${value}": keep one`);
+    }
+    given.set(name, value);
+  }
+  return { ...parsed, given: [...given.keys()] };
+}
+
+/** Refuses the first of the `given` options that is unused. `when`: `with --list`. */
+export function refuseUnused(
+  given: readonly string[],
+  isUnused: (name: string) => boolean,
+  when: string,
+): void {
+  const name = given.find(isUnused);
+  if (name === undefined || given.includes('help')) return;
+  throw new UsageError(`--${name} has no effect ${when}`);
+}
+
+function parse<T extends ParseArgsConfig>(config: T): ReturnType<typeof parseArgs<T>> {
   try {
     return parseArgs(config);
   } catch (error) {

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
-import { oneOf, readCommandLine, UsageError, wholeNumber } from './command-line.ts';
+import { oneOf, readCommandLine, refuseUnused, UsageError, wholeNumber } from './command-line.ts';
 import { Checks } from './compatibility/checks.ts';
 import { ETCDCTL } from './compatibility/etcdctl.ts';
 import { ANSWERS } from './compatibility/answers/answers.ts';
@@ -61,7 +61,7 @@ async function runPart(name: (typeof NAMES)[number], options: StageOptions): Pro
 }
 
 async function run(): Promise<number> {
-  const { positionals, values } = readCommandLine({
+  const { given, positionals, values } = readCommandLine({
     allowPositionals: true,
     options: {
       seed: { type: 'string', default: '1' },
@@ -74,6 +74,9 @@ async function run(): Promise<number> {
     return 0;
   }
   const asked = positionals.map((text) => oneOf('PART', text, NAMES));
+  if (asked.length > 0 && !asked.includes('answers')) {
+    refuseUnused(given, () => true, 'without the part answers');
+  }
   const seed = wholeNumber('--seed', values.seed);
   const requests = wholeNumber('--requests', values.requests);
   const checks = new Checks(console.log);

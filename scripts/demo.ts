@@ -231,6 +231,9 @@ try {
       help: { type: 'boolean', short: 'h', default: false },
     },
   });
+  if (values.compose && values.data !== undefined) {
+    throw new UsageError('--data and --compose cannot be used together');
+  }
   if (values.help) console.log(HELP);
   else await run(values.data, values.compose);
 } catch (error) {

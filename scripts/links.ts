@@ -4,7 +4,7 @@
  * docker-compose.yml as a service.
  */
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
-import { readCommandLine, UsageError } from './command-line.ts';
+import { readCommandLine, refuseUnused, UsageError } from './command-line.ts';
 import { reportEarlyEnd } from './early-end.ts';
 import { linksRequestSchema } from './links/link-rules.ts';
 import { LinkService } from './links/link-service.ts';
@@ -26,7 +26,7 @@ const HELP = `usage: node dist/scripts/links.js --door DIR [--host HOST] --link 
 "ask" sends a request to the process that runs the links: {"do":"show"} or {"do":"set","links":[...]}.`;
 
 function parseOptions(argv: readonly string[]) {
-  const { values, positionals } = readCommandLine({
+  const { given, values, positionals } = readCommandLine({
     args: [...argv],
     allowPositionals: true,
     options: {
@@ -36,6 +36,7 @@ function parseOptions(argv: readonly string[]) {
       help: { type: 'boolean', short: 'h', default: false },
     },
   });
+  if (positionals[0] === 'ask') refuseUnused(given, (name) => name !== 'door', 'with ask');
   return { ...values, positionals };
 }
 

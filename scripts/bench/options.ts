@@ -1,5 +1,5 @@
 /** The command line of `npm run bench`. */
-import { oneOf, readCommandLine, wholeNumber } from '../command-line.ts';
+import { oneOf, readCommandLine, refuseUnused, wholeNumber } from '../command-line.ts';
 import { SYSTEM_NAMES, type SystemName } from './system.ts';
 
 const MEASURES = [
@@ -26,6 +26,18 @@ const USUAL_MEASURES = 'load,restart,five,transactions,failover';
 /** If nothing else is measured, there are fewer and shorter rounds. */
 const PORT_MEASURES: ReadonlySet<Measure> = new Set(['etcd-port', 'paging']);
 type Measure = (typeof MEASURES)[number];
+
+/** The options that only some measures use. */
+const MEASURES_OF_OPTION: Readonly<Record<string, readonly Measure[]>> = {
+  failovers: ['failover', 'calm'],
+  calm: ['calm'],
+  'many-keys': ['many'],
+  'rewrite-minutes': ['rewrites'],
+  'snapshot-mib': ['snapshot'],
+  watchers: ['watchers'],
+  'stream-keys': ['stream'],
+  rows: ['turns'],
+};
 
 const CALM_PARTS = ['killed', 'frozen', 'cut', 'stop', 'transfer', 'busy'] as const;
 export type CalmPart = (typeof CALM_PARTS)[number];
@@ -108,7 +120,7 @@ over its HTTP gateway, and over gRPC.
   --help                 print this help`;
 
 export function parseOptions(args: readonly string[]): BenchOptions {
-  const { values } = readCommandLine({
+  const { given, values } = readCommandLine({
     args: [...args],
     options: {
       rounds: { type: 'string' },
@@ -136,6 +148,12 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     },
   });
   const measures = values.only.split(',').map((one) => oneOf('--only', one, MEASURES));
+  const isAgainst = values.against !== undefined;
+  if (isAgainst) refuseUnused(given, (name) => name === 'only', 'with --against');
+  for (const [option, needed] of Object.entries(MEASURES_OF_OPTION)) {
+    if (!isAgainst && needed.some((one) => measures.includes(one))) continue;
+    refuseUnused(given, (name) => name === option, `without --only ${needed.join(' or ')}`);
+  }
   const usual = usualFor(measures);
   return {
     rounds: wholeNumber('--rounds', values.rounds ?? (values.quick ? '2' : usual.rounds)),

@@ -1,6 +1,11 @@
 /** The options of `npm run mutants`. */
 import { availableParallelism } from 'node:os';
-import { optionalWholeNumber, readCommandLine, wholeNumber } from '../command-line.ts';
+import {
+  optionalWholeNumber,
+  readCommandLine,
+  refuseUnused,
+  wholeNumber,
+} from '../command-line.ts';
 
 export const HELP = `usage: npm run mutants -- [--only M01,M33] [--seeds N] [--from SEED] [--quick] [--jobs N]
                            [--baseline N] [--json FILE] [--markdown FILE] [--keep]
@@ -45,7 +50,11 @@ export interface Options {
 }
 
 export function readOptions(args: readonly string[]): Options {
-  const values = parse(args);
+  const { given, values } = parse(args);
+  if (values.list) refuseUnused(given, (name) => name !== 'list', 'with --list');
+  if (values.patch.length > 0) {
+    refuseUnused(given, (name) => /^(only|quick|json|markdown)$/.test(name), 'with --patch');
+  }
   return {
     isHelp: values.help,
     isList: values.list,
@@ -81,5 +90,5 @@ function parse(args: readonly string[]) {
       markdown: { type: 'string' },
       keep: { type: 'boolean', default: false },
     },
-  }).values;
+  });
 }

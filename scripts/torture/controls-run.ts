@@ -9,6 +9,7 @@ import type { Fault } from './fault.ts';
 import { LEADER_APART } from './faults/leader-apart.ts';
 import { LYING_DISKS, POWER_CUT_OF_ALL } from './faults/lying-disk.ts';
 import { OVERDUE_LEASE } from './faults/overdue-lease.ts';
+import { oneOf } from '../command-line.ts';
 import type { TortureOptions } from './options.ts';
 import { faultsOf, workloadsOf } from './plan.ts';
 import { plantedServer } from './planted.ts';
@@ -31,6 +32,7 @@ export async function runControls(options: TortureOptions, say: Say): Promise<bo
     if (wrong !== undefined) areRed = false;
   };
   const { name: only } = options;
+  if (only !== undefined) oneOf('--name', only, [...CONTROLS.map(({ name }) => name), DAMAGED]);
   for (const control of CONTROLS.filter(({ name }) => only === undefined || name === only)) {
     const tried = await runControl(control, options, say);
     say(describeTried(tried));

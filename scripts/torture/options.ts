@@ -1,5 +1,5 @@
 /** The options of `npm run torture`. */
-import { oneOf, readCommandLine, UsageError, wholeNumber } from '../command-line.ts';
+import { oneOf, readCommandLine, refuseUnused, UsageError, wholeNumber } from '../command-line.ts';
 import { ETCD_SHARES, type EtcdShare } from './etcd/share.ts';
 import type { NetworkChoice } from './network.ts';
 
@@ -63,9 +63,20 @@ export const MAX_SEED = 2 ** 31 - 1;
 const MAX_JOBS = 16;
 const REPLICAS: readonly number[] = [3, 5, 7];
 const NETWORKS = ['auto', 'loopback', 'namespaces'] as const;
+/** By profile. */
+const UNUSED: Readonly<Record<string, readonly string[]>> = {
+  matrix: ['name'],
+  controls: ['workload', 'fault', 'jobs', 'again'],
+};
 
 export function readOptions(args: readonly string[]): TortureOptions {
-  const values = parse(args);
+  const { given, values } = parse(args);
+  const unused = UNUSED[values.profile ?? ''] ?? ['jobs', 'again'];
+  if (values.list) refuseUnused(given, (name) => name !== 'list', 'with --list');
+  if (values.table) refuseUnused(given, (name) => !/^(table|profile)$/.test(name), 'with --table');
+  const when =
+    values.profile === undefined ? 'without --profile matrix' : `with --profile ${values.profile}`;
+  refuseUnused(given, (name) => unused.includes(name), when);
   return {
     isHelp: values.help,
     isList: values.list,
@@ -109,7 +120,7 @@ function parse(args: readonly string[]) {
       jobs: { type: 'string', default: '1' },
       again: { type: 'string' },
     },
-  }).values;
+  });
 }
 
 function listOf(text: string | undefined): readonly string[] | undefined {

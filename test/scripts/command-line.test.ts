@@ -1,6 +1,29 @@
 /** How the scripts read their command lines. */
 import { expect, test } from 'vitest';
 import { oneOf, readCommandLine, UsageError, wholeNumber } from '../../scripts/command-line.ts';
+import { parseOptions as bench } from '../../scripts/bench/options.ts';
+import { readOrder as explore } from '../../scripts/explore/options.ts';
+import { parseFaultCommand as fault } from '../../scripts/faults/fault-command.ts';
+import { readOptions as learn } from '../../scripts/learn/options.ts';
+import { readOptions as mutants } from '../../scripts/mutants/options.ts';
+import { parseOptions as simulate } from '../../scripts/simulate/options.ts';
+import { readOptions as torture } from '../../scripts/torture/options.ts';
+
+test.each([
+  ['--seed 1 --seed 2', simulate, '--seed is given twice, as "1" and as "2"'],
+  ['--slots 1 --slots=2', explore, '--slots is given twice'],
+  ['heal --data a --data b', fault, '--data is given twice'],
+  ['--save a --save b', learn, '--save is given twice'],
+  ['--fault N1 --fault N5', torture, '--fault is given twice'],
+  ['--jobs 2', torture, '--jobs has no effect without --profile matrix'],
+  ['--profile controls --fault N1', torture, '--fault has no effect with --profile controls'],
+  ['--list --minutes 1', torture, '--minutes has no effect with --list'],
+  ['--patch a --patch b --only M01', mutants, '--only has no effect with --patch'],
+  ['--many-keys 5', bench, '--many-keys has no effect without --only many'],
+  ['--against . --only idle', bench, '--only has no effect with --against'],
+] as const)('no word is ignored: %s', (line, read, refusal) => {
+  expect(() => read(line.split(' '))).toThrow(refusal);
+});
 
 test('an option that does not exist is refused with the nearest one', () => {
   const options = { seeds: { type: 'string' }, 'no-shrink': { type: 'boolean' } } as const;
