@@ -17,7 +17,7 @@ const LONG_UNITS = [
 ] as const;
 
 /** `NaN` if the text is no duration. */
-function msIn(text: string): number {
+export function msIn(text: string): number {
   const [, amount = '', unit = ''] = /^(\d{1,12})(ms|s|m|h|d)$/.exec(text) ?? [];
   return Number(amount) * (MS[unit] ?? Number.NaN);
 }
@@ -38,6 +38,11 @@ export function roundedDuration(text: string): string {
   const first = parts.findIndex(({ count }) => count > 0);
   const shown = parts.slice(first, first + 2).filter(({ count }) => count > 0);
   return shown.map(({ count, unit }) => `${count} ${unit}`).join(' ');
+}
+
+/** The API takes nine digits, which are eleven days in ms. A longer time is rounded up to seconds. */
+export function apiDuration(ms: number): string {
+  return ms < 1e9 ? `${ms}ms` : `${Math.ceil(ms / 1000)}s`;
 }
 
 /** `option` is named if the text is wrong. */

@@ -11,20 +11,25 @@ export async function readInput(): Promise<Buffer> {
 
 /** `-` or nothing is standard input. */
 export async function readTextFile(file: string | undefined): Promise<string> {
-  if (file !== undefined && file !== '-') {
+  if (file !== undefined && file !== '-' && file !== '/dev/stdin') {
     try {
       return decodeText(readFileSync(file));
     } catch (error) {
       throw usageError(error instanceof Error ? error.message : String(error));
     }
   }
-  if (process.stdin.isTTY)
+  if (file === undefined && process.stdin.isTTY) {
     throw usageError('a file is missing: give a FILE, or - for standard input');
+  }
   return decodeText(await readInput());
 }
 
 export function decodeText(bytes: Uint8Array): string {
-  return decoderFor(bytes).decode(bytes);
+  try {
+    return decoderFor(bytes).decode(bytes);
+  } catch {
+    throw usageError('the text is not UTF-8: save it as UTF-8');
+  }
 }
 
 /**
@@ -32,9 +37,9 @@ export function decodeText(bytes: Uint8Array): string {
  * some write UTF-16.
  */
 export function decoderFor([first, second]: Uint8Array): TextDecoder {
-  if (first === 0xff && second === 0xfe) return new TextDecoder('utf-16le');
-  if (first === 0xfe && second === 0xff) return new TextDecoder('utf-16be');
-  return new TextDecoder('utf-8', { fatal: true });
+  const isLittle = (first === 0xff && second === 0xfe) || second === 0;
+  const isBig = (first === 0xfe && second === 0xff) || first === 0;
+  return new TextDecoder(isLittle ? 'utf-16le' : isBig ? 'utf-16be' : 'utf-8', { fatal: true });
 }
 
 /** The lines of a stream of UTF-8, without their ends. */

@@ -31,6 +31,7 @@ export function addKeyCommands(program: Command): void {
         ["put greeting 'hello world'", ''],
         ['put config @app.json --type application/json', 'the content of a file'],
         ['put session/7 anna --ttl 30m', 'deleted after half an hour'],
+        ['put flags -- -Xmx1g', 'a value that begins with a dash'],
         ['put greeting hi --if-revision 42', 'only if nobody else changed it'],
       ],
     },
@@ -177,7 +178,8 @@ export function addKeyCommands(program: Command): void {
       usage: 'import [FILE|-] | --from-etcd URL | --from-consul URL',
       summary: 'write keys from "export", etcd or Consul',
       about:
-        'From a file, keys that exist are replaced; others stay as they are. From etcd or Consul, ' +
+        'FILE is from "synod export", "consul kv export" or "etcdctl get -w json". Keys that exist ' +
+        'are replaced; others stay as they are. From a running etcd or Consul, ' +
         'a repeated import writes what differs and deletes the copies of deleted keys. It leaves ' +
         'alone what clients of Synod wrote.',
       examples: [
@@ -190,6 +192,7 @@ export function addKeyCommands(program: Command): void {
     '[file]',
   )
     .option('--dry-run', 'check and count, and write nothing')
+    .option('--leased <how>', 'keys in FILE with a lease of etcd: skip, keep, or a TTL')
     .option('--from-etcd <url>', 'copy the keys and leases of a running etcd')
     .option('--from-consul <url>', 'copy the keys of a running Consul')
     .option('--prefix <prefix>', 'copy only the keys that begin with this')

@@ -1,10 +1,13 @@
 /** Files that an option names. */
 import { readFileSync } from 'node:fs';
 import { usageError } from './exit-status.ts';
+import { decoderFor } from './input.ts';
 
 export function readNamed(option: string, file: string): string {
   try {
-    return readFileSync(file, 'utf8');
+    const bytes = readFileSync(file);
+    // The comments in a PEM file may be in any encoding.
+    return new TextDecoder(decoderFor(bytes).encoding).decode(bytes);
   } catch (error) {
     throw usageError(`${option}: ${error instanceof Error ? error.message : String(error)}`);
   }

@@ -1,18 +1,43 @@
 /**
- * A JSON parser for people: configuration files, and lists in variables and flags. Errors have a
- * line and a column, and say what to do. Unlike JSON.parse, it refuses repeated names.
+ * A JSON parser for people: configuration files, lists in variables and flags, and the files that
+ * the CLI reads. Errors have a line and a column, and say what to do. Unlike JSON.parse, it refuses
+ * repeated names.
  *
  * `http/request/strict-json.ts` parses requests, with limits on their size. Errors here never
  * contain a value, which could be a secret.
  */
 
-type ReadJson =
-  | { readonly type: 'json'; readonly value: unknown }
+type ReadJson<T = unknown> =
+  | { readonly type: 'json'; readonly value: T }
   | { readonly type: 'wrong'; readonly why: string };
 
 export function readJson(text: string): ReadJson {
+  return attempt(() => new JsonReader(text).readAll());
+}
+
+/**
+ * Values that follow each other, in a part of a file that begins with `firstLine`. A whole number
+ * above 2^53 becomes a `bigint`.
+ */
+export function readJsonValues(text: string, firstLine: number): ReadJson<readonly unknown[]> {
+  return attempt(() => [...new JsonReader(text, { firstLine, isExact: true }).readEach()]);
+}
+
+/** The line of what is at `path` in the value number `index` that `readJsonValues` found. */
+export function lineOfValue(text: string, index: number, path: readonly string[]): number {
+  const places: number[] = [];
+  let current = -1;
+  const onValue = (here: readonly string[], at: number): void => {
+    if (here.length === 0) current += 1;
+    if (current === index && here.every((name, depth) => name === path[depth])) places.push(at);
+  };
+  Array.from(new JsonReader(text, { onValue }).readEach());
+  return text.slice(0, places.at(-1)).split(LINE_BREAK).length;
+}
+
+function attempt<T>(read: () => T): ReadJson<T> {
   try {
-    return { type: 'json', value: new JsonReader(text).readAll() };
+    return { type: 'json', value: read() };
   } catch (error) {
     if (error instanceof WrongJson) return { type: 'wrong', why: error.message };
     throw error;
@@ -23,7 +48,8 @@ class WrongJson extends Error {}
 
 const MAX_DEPTH = 32;
 const SPACE = /[ \t\n\r]*/y;
-const STRING = /"(?:[^"\\\n\r]|\\[^\n\r])*"/y;
+/** Inside a string. One pattern for all of it would run out of stack with some megabytes. */
+const STRING_MARK = /["\n\r]|\\[^\n\r]/g;
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?(?![\w.+-])/y;
 const WORD = /(?:true|false|null)(?!\w)/y;
 const WORDS: Readonly<Record<string, boolean | null>> = { true: true, false: false, null: null };
@@ -42,12 +68,24 @@ const MISWRITTEN: readonly (readonly [pattern: RegExp, problem: string])[] = [
   [/\w/y, 'a string needs double quotes; only true, false and null have none'],
 ];
 
+interface ReaderOptions {
+  readonly firstLine?: number;
+  readonly isExact?: boolean;
+  readonly onValue?: (path: readonly string[], at: number) => void;
+}
+
 class JsonReader {
   readonly #text: string;
+  readonly #options: ReaderOptions;
   #at = 0;
 
-  constructor(text: string) {
+  constructor(text: string, options: ReaderOptions = {}) {
     this.#text = text;
+    this.#options = options;
+  }
+
+  *readEach(): Generator {
+    for (this.#skipSpace(); !this.#isAtEnd; this.#skipSpace()) yield this.#readValue([]);
   }
 
   readAll(): unknown {
@@ -66,6 +104,7 @@ class JsonReader {
   #readValue(path: readonly string[]): unknown {
     this.#skipSpace();
     if (path.length > MAX_DEPTH) return this.#refuse(`more than ${MAX_DEPTH} levels deep`);
+    this.#options.onValue?.(path, this.#at);
     const first = this.#text.charAt(this.#at);
     if (first === '{') return this.#readObject(path);
     if (first === '[') return this.#readList(path);
@@ -73,7 +112,10 @@ class JsonReader {
     const word = this.#match(WORD);
     if (word !== undefined) return WORDS[word];
     const number = this.#match(NUMBER);
-    if (number !== undefined) return Number(number);
+    if (number !== undefined) {
+      const isLarge = !Number.isSafeInteger(Number(number)) && /^-?\d+$/.test(number);
+      return isLarge && this.#options.isExact === true ? BigInt(number) : Number(number);
+    }
     return this.#refuse(this.#found(MISWRITTEN) ?? 'a value is missing');
   }
 
@@ -136,12 +178,16 @@ class JsonReader {
   }
 
   #readString(): string {
-    const begin = this.#at;
-    const token = this.#match(STRING);
-    if (token === undefined) return this.#refuse('a string without its closing double quote');
-    const text = parseString(token);
-    if (text !== undefined) return text;
-    this.#at = begin;
+    STRING_MARK.lastIndex = this.#at + 1;
+    let mark = STRING_MARK.exec(this.#text)?.[0];
+    while (mark?.length === 2) mark = STRING_MARK.exec(this.#text)?.[0];
+    if (mark !== '"') return this.#refuse('a string without its closing double quote');
+    const end = STRING_MARK.lastIndex;
+    const text = parseString(this.#text.slice(this.#at, end));
+    if (text !== undefined) {
+      this.#at = end;
+      return text;
+    }
     return this.#refuse(
       'a string with a tab or a single \\: write \\t for a tab, and \\\\ for each \\',
     );
@@ -191,7 +237,8 @@ class JsonReader {
 
   #placeOf(at: number): { readonly line: number; readonly column: number } {
     const lines = this.#text.slice(0, at).split(LINE_BREAK);
-    return { line: lines.length, column: (lines.at(-1)?.length ?? 0) + 1 };
+    const { firstLine = 1 } = this.#options;
+    return { line: firstLine - 1 + lines.length, column: (lines.at(-1)?.length ?? 0) + 1 };
   }
 }
 

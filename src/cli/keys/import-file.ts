@@ -1,135 +1,189 @@
-/**
- * Reads what `synod export` wrote, also after an editor or a shell has saved it again: with a byte
- * order mark, with the line ends of Windows, in UTF-16, or as one list of JSON.
- */
-import { TextDecoder } from 'node:util';
+/** Turns an export of Synod, Consul or etcd into puts. What it cannot keep, it refuses or tells. */
 import { isObject, type JsonObject } from '../../client/json.ts';
-import { CommandError, EXIT } from '../exit-status.ts';
-import { decoderFor } from '../input.ts';
+import { MAX_KEY_BYTES } from '../../kv/key.ts';
+import { apiDuration, msIn } from '../durations.ts';
+import {
+  checked,
+  FIELDS,
+  type Format,
+  formatOf,
+  inside,
+  isExactly,
+  refusal,
+} from './import-formats.ts';
+import { jsonIn, type Located } from './import-json.ts';
 
 /** A put as `POST /v1/txn` takes it. */
 export interface ImportedPut {
   readonly op: 'put';
-  readonly key?: string;
-  readonly key64?: string;
+  readonly key64: string;
   readonly value: string;
-  readonly encoding?: 'utf8' | 'base64';
+  readonly encoding: 'utf8' | 'base64';
   readonly contentType?: string;
   readonly ttl?: string;
 }
 
-export interface ImportedLine {
-  /** For messages: `line 3`. */
-  readonly where: string;
+export interface ImportedKey {
   readonly put: ImportedPut;
-  /** How much of the input has been read. */
-  readonly bytes: number;
+  readonly place: Located;
 }
 
-export async function* readImport(
-  source: AsyncIterable<Uint8Array>,
-): AsyncGenerator<ImportedLine, void, undefined> {
-  let number = 0;
-  /** `undefined` unless the file is one list, which can only be read as a whole. */
-  let whole: string | undefined;
-  let isFirst = true;
-  for await (const { bytes, text } of textLines(source)) {
-    number += 1;
-    if (whole !== undefined) whole += `\n${text}`;
-    if (whole !== undefined || text.trim() === '') continue;
-    const json = parseJson(text);
-    if (isFirst && (json === undefined || listOf(json) !== undefined)) whole = text;
-    else if (json === undefined) throw notJson(`line ${number}`);
-    else yield { where: `line ${number}`, put: putOf(json, `line ${number}`), bytes };
-    isFirst = false;
+/** What becomes of keys with a lease of etcd, whose time is not in the file. A number is in ms. */
+export type Leased = 'skip' | 'keep' | number;
+
+/** Reads one file once. */
+export class ImportFile {
+  readonly #leased: Leased | undefined;
+  readonly #notes = new Set<string>();
+  /** The first key decides, because the same `value` is text in one format and base64 in another. */
+  #first: { readonly format: Format; readonly place: Located } | undefined;
+  #leasedKeys = 0;
+  #hasValue = false;
+  #keys = 0;
+  /** The last answer of etcd, if it says that keys are left. */
+  #unfinished: Located | undefined;
+  #hasNextPage = false;
+
+  constructor(leased?: Leased) {
+    this.#leased = leased;
   }
-  if (whole === undefined) return;
-  const json = parseJson(whole);
-  if (json === undefined) throw notJson('the first line');
-  for (const [at, item] of (listOf(json) ?? [json]).entries()) {
-    const where = `entry ${at + 1}`;
-    yield { where, put: putOf(item, where), bytes: whole.length };
+
+  /** What the user should know, once all keys are read. */
+  get notes(): readonly string[] {
+    return [...this.#notes];
+  }
+
+  async *keys(
+    source: AsyncIterable<Buffer> | Iterable<Buffer>,
+  ): AsyncGenerator<ImportedKey, void, undefined> {
+    for await (const value of jsonIn(source)) {
+      const { format, list } = this.#unwrap(value);
+      const entries = Array.isArray(list.json)
+        ? list.json.map((_, at) => inside(list, `${at}`))
+        : [list];
+      for (const place of entries) {
+        const put = this.#putOf(place, format ?? formatOf(place.json));
+        if (put !== undefined) yield { put, place };
+      }
+    }
+    this.#finish();
+  }
+
+  #unwrap(value: Located): { readonly list: Located; readonly format?: Format } {
+    const { json } = value;
+    if (!isObject(json) || 'key' in json || 'key64' in json) return { list: value };
+    if ('items' in json) {
+      this.#hasNextPage = typeof checked(value, FIELDS.page)['next'] === 'string';
+      return { list: inside(value, 'items') };
+    }
+    if (!('kvs' in json || 'header' in json)) return { list: value };
+    const { count, kvs, more } = checked(value, FIELDS.range);
+    this.#unfinished = more === true ? inside(value, 'more') : undefined;
+    if (Array.isArray(kvs)) return { list: inside(value, 'kvs'), format: 'etcd' };
+    if (Number(count ?? 0) === 0) return { list: { ...value, json: [] } };
+    throw refusal(value, 'etcd only counted the keys', ['export them without --count-only']);
+  }
+
+  #putOf(place: Located, format: Format): ImportedPut | undefined {
+    const json = checked(place, FIELDS[format]);
+    this.#first ??= { format, place };
+    if (format !== this.#first.format) {
+      const first = `the one in line ${this.#first.place.line()} as ${this.#first.format} does`;
+      throw refusal(place, `this key is written as ${format} exports it, but ${first}`, [
+        'import each format from a file of its own; every key of Consul needs its "flags"',
+      ]);
+    }
+    if (format === 'Consul') return this.#fromConsul(json, place);
+    return format === 'etcd' ? this.#fromEtcd(json, place) : fromSynod(json, place);
+  }
+
+  /** Flags go where a copy from a running Consul has them. */
+  #fromConsul(json: JsonObject, place: Located): ImportedPut {
+    if (!('value' in json)) throw refusal(place, '"value" is missing');
+    for (const name of ['namespace', 'partition']) {
+      const text = textOf(json[name]);
+      if (text !== '' && text !== 'default') this.#notes.add(`the ${name} "${text}" is not kept`);
+    }
+    const flags = textOf(json['flags']);
+    const contentType = `application/octet-stream; flags=${flags}`;
+    const put = decoded(Buffer.from(textOf(json['key'])), json, place);
+    return Number(flags) === 0 ? put : { ...put, contentType };
+  }
+
+  #fromEtcd(json: JsonObject, place: Located): ImportedPut | undefined {
+    const put = decoded(Buffer.from(textOf(json['key']), 'base64'), json, place);
+    this.#keys += 1;
+    this.#hasValue ||= 'value' in json;
+    if (Number(json['lease'] ?? 0) === 0) return put;
+    this.#leasedKeys += 1;
+    if (typeof this.#leased === 'number') return { ...put, ttl: apiDuration(this.#leased) };
+    if (this.#leased !== undefined) return this.#leased === 'keep' ? put : undefined;
+    const problem = `this key ends with lease ${textOf(json['lease'])} of etcd, but the file does not say when`;
+    throw refusal(inside(place, 'lease'), problem, [
+      'give such keys a time to live:   --leased 60s',
+      'leave them out, or keep them for ever:  --leased skip, --leased keep',
+      'or copy them with their leases:  --from-etcd URL',
+    ]);
+  }
+
+  #finish(): void {
+    if (this.#unfinished !== undefined) {
+      throw refusal(this.#unfinished, 'etcd has more keys than the file', [
+        'export them without --limit; to import only these, remove "more"',
+      ]);
+    }
+    // etcd leaves an empty value out, so a single key may well be right.
+    if (this.#first !== undefined && this.#keys > 1 && !this.#hasValue) {
+      throw refusal(this.#first.place, 'no key has a value, as after "etcdctl get --keys-only"', [
+        'export them without it; if all values are empty, add "value":"" to one key',
+      ]);
+    }
+    if (this.#keys === 1 && !this.#hasValue)
+      this.#notes.add('the key has no value, so it is empty');
+    if (this.#hasNextPage) this.#notes.add('the file is one page of a list, and more keys follow');
+    if (this.#leased === 'skip') this.#notes.add(`left out for their leases: ${this.#leasedKeys}`);
+    else if (this.#leased !== undefined && this.#leasedKeys === 0) {
+      this.#notes.add('--leased has no effect: no key has a lease of etcd');
+    }
   }
 }
 
-/** A list, or a page as `GET /v1/kv` answers it. */
-function listOf(json: unknown): readonly unknown[] | undefined {
-  const list = isObject(json) && json['value'] === undefined ? json['items'] : json;
-  return Array.isArray(list) ? list : undefined;
-}
-
-function notJson(where: string): CommandError {
-  const form = 'each line must be an object with "key" and "value", as "synod export" writes it';
-  return new CommandError(EXIT.failed, `${where} is not JSON: ${form}`);
-}
-
-function putOf(json: unknown, where: string): ImportedPut {
-  const refuse = (problem: string): never => {
-    throw new CommandError(EXIT.failed, `${where}: ${problem}`);
-  };
-  if (!isObject(json)) return refuse('expected an object with "key" and "value"');
-  const { contentType, encoding, key, key64, ttl, value } = json;
-  if (typeof value !== 'string') return refuse('"value" must be a string');
-  if (encoding !== undefined && encoding !== 'utf8' && encoding !== 'base64') {
-    return refuse('"encoding" must be utf8 or base64');
+function fromSynod(json: JsonObject, place: Located): ImportedPut {
+  const { contentType, encoding, key, key64, lease, ttl, value } = json;
+  if (typeof key === 'string' && typeof key64 === 'string') {
+    throw refusal(place, '"key" and "key64" both name the key: keep one');
   }
+  if (typeof value !== 'string') throw refusal(place, '"value" must be a string');
+  if (encoding === 'base64' && !isExactly(value, 'base64')) {
+    throw refusal(inside(place, 'value'), '"value" must be base64, as "encoding" says');
+  }
+  if (textOf(lease) !== '' && typeof ttl !== 'string') {
+    throw refusal(inside(place, 'lease'), 'a lease is not imported: give the key a "ttl" instead');
+  }
+  const name =
+    typeof key64 === 'string' ? Buffer.from(key64, 'base64url') : Buffer.from(textOf(key));
   return {
     op: 'put',
-    ...nameOf(key, key64, refuse),
+    key64: key64Of(name, place),
     value,
-    ...(encoding === 'base64' && { encoding }),
+    encoding: encoding === 'base64' ? encoding : 'utf8',
     ...(typeof contentType === 'string' && { contentType }),
-    ...(typeof ttl === 'string' && { ttl }),
+    ...(typeof ttl === 'string' && { ttl: apiDuration(Math.max(1, msIn(ttl))) }),
   };
 }
 
-function nameOf(key: unknown, key64: unknown, refuse: (problem: string) => never): JsonObject {
-  if (typeof key64 === 'string' && key64 !== '') return { key64 };
-  if (typeof key === 'string' && key !== '') return { key };
-  return refuse('"key" must be a string that is not empty');
+function decoded(key: Buffer, { value }: JsonObject, place: Located): ImportedPut {
+  return { op: 'put', key64: key64Of(key, place), value: textOf(value), encoding: 'base64' };
 }
 
-interface TextLine {
-  readonly text: string;
-  readonly bytes: number;
+function key64Of(key: Buffer, place: Located): string {
+  if (key.length === 0) throw refusal(place, '"key" must be a string that is not empty');
+  if (key.length <= MAX_KEY_BYTES) return key.toString('base64url');
+  throw refusal(place, `the key has ${key.length} bytes; at most ${MAX_KEY_BYTES} are allowed`);
 }
 
-/** Lines end with LF or CRLF; the last one may have no end. */
-async function* textLines(
-  source: AsyncIterable<Uint8Array>,
-): AsyncGenerator<TextLine, void, undefined> {
-  let decoder: TextDecoder | undefined;
-  let head = Buffer.alloc(0);
-  let rest = '';
-  let bytes = 0;
-  for await (const chunk of source) {
-    bytes += chunk.length;
-    if (decoder === undefined) {
-      head = Buffer.concat([head, chunk]);
-      if (head.length < 2) continue;
-      decoder = decoderFor(head);
-    }
-    const lines = (rest + decode(decoder, head.length > 0 ? head : chunk, true)).split('\n');
-    head = Buffer.alloc(0);
-    rest = lines.pop() ?? '';
-    for (const text of lines) yield { text, bytes };
-  }
-  rest += decode(decoder ?? new TextDecoder(), head, false);
-  if (rest !== '') yield { text: rest, bytes };
-}
-
-function decode(decoder: TextDecoder, bytes: Uint8Array, stream: boolean): string {
-  try {
-    return decoder.decode(bytes, { stream });
-  } catch {
-    throw new CommandError(EXIT.failed, 'the file is not UTF-8 text');
-  }
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
+/** Of a field that was checked: a string, a number, or nothing. */
+function textOf(value: unknown): string {
+  if (typeof value === 'number' || typeof value === 'bigint') return String(value);
+  return typeof value === 'string' ? value : '';
 }

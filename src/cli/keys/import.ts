@@ -1,105 +1,185 @@
-/** `synod import`: writes the keys of a file, several hundred in each transaction. */
-import { createReadStream, statSync } from 'node:fs';
+/** `synod import`: checks a whole file, and then writes its keys, several hundred at a time. */
+import { SynodError } from '../../client/client.ts';
+import { numberIn } from '../../client/json.ts';
 import type { Call } from '../command-tree.ts';
-import { CommandError, usageError } from '../exit-status.ts';
+import { msIn, parseDuration } from '../durations.ts';
+import { CommandError, EXIT, usageError } from '../exit-status.ts';
+import { flagOf } from '../option-pairs.ts';
 import { amount, Progress } from '../progress.ts';
 import type { Session } from '../session.ts';
 import type { CopyOptions } from './copy/copy-options.ts';
-import { type ImportedPut, readImport } from './import-file.ts';
+import { type ImportedKey, type ImportedPut, ImportFile, type Leased } from './import-file.ts';
+import { refusal } from './import-formats.ts';
+import { type ImportInput, openImportInput } from './import-input.ts';
+
+export interface ImportOptions extends CopyOptions {
+  readonly leased?: string;
+}
 
 /** Well below the limits of a transaction. */
 const BATCH_ITEMS = 500;
 const BATCH_CHARS = 1_000_000;
+/** Of `limits.valueBytes`. */
+const USUAL_VALUE_BYTES = 1_048_576;
 
-export async function importKeys(call: Call<CopyOptions>): Promise<number | void> {
-  const { fromConsul, fromEtcd } = call.options;
+export async function importKeys(call: Call<ImportOptions>): Promise<number | void> {
+  const { args, options, session } = call;
+  const { dryRun = false, fromConsul, fromEtcd } = options;
   if (fromEtcd !== undefined || fromConsul !== undefined) {
+    if (options.leased !== undefined) throw usageError('--leased is only for a FILE: leave it out');
     return (await import('./copy/copy.ts')).copyKeys(call);
   }
-  const stray = Object.keys(call.options).find((name) => name !== 'dryRun');
-  if (stray === undefined) return importFile(call);
-  const option = stray.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-  throw usageError(`--${option} needs --from-etcd or --from-consul`);
+  const stray = Object.keys(options).find((name) => name !== 'dryRun' && name !== 'leased');
+  if (stray !== undefined) throw usageError(`${flagOf(stray)} needs --from-etcd or --from-consul`);
+  if (dryRun && session.isCurl) throw usageError('--curl has no effect with --dry-run: keep one');
+  const job = { session, leased: leasedOf(options.leased), input: await openImportInput(args[0]) };
+  try {
+    const count = await check(job, dryRun);
+    if (!dryRun) await write(job, count);
+    if (session.isJson) session.out.json({ keys: count, dryRun });
+    else session.out.fields(keys(count), dryRun ? 'can be imported' : 'imported');
+  } finally {
+    await job.input.close();
+  }
 }
 
-async function importFile({ args, options, session }: Call<CopyOptions>): Promise<void> {
-  const [file] = args;
-  const { source, total } = openSource(file);
-  const progress = new Progress(session.out, { unit: 'bytes', total });
-  const batch = new Batch(session, options.dryRun === true);
+function leasedOf(text: string | undefined): Leased | undefined {
+  if (text === undefined || text === 'skip' || text === 'keep') return text;
+  if (msIn(text) > 0) return parseDuration('--leased', text);
+  throw usageError(`--leased: "${text}" is not skip, keep or a duration such as 60s`);
+}
+
+interface Job {
+  readonly session: Session;
+  readonly input: ImportInput;
+  readonly leased: Leased | undefined;
+}
+
+/** Resolves with the number of keys. */
+async function check({ input, leased, session }: Job, isDry: boolean): Promise<number> {
+  const file = new ImportFile(leased);
+  const progress = new Progress(session.out, { unit: 'keys checked' });
+  let count = 0;
+  let largest: { readonly bytes: number; readonly key?: ImportedKey } = { bytes: 0 };
   try {
-    for await (const { bytes, put, where } of readImport(source)) {
-      await batch.add(put, where);
-      progress.at(bytes);
+    for await (const key of file.keys(input.read())) {
+      const bytes = Buffer.byteLength(key.put.value, key.put.encoding);
+      if (bytes > largest.bytes) largest = { bytes, key };
+      progress.at((count += 1));
+    }
+    // A dry run of an ordinary file needs no cluster.
+    const asks = !session.isCurl && (!isDry || largest.bytes > USUAL_VALUE_BYTES);
+    const most = asks ? await mostValueBytes(session) : Infinity;
+    if (largest.key !== undefined && largest.bytes > most) {
+      const problem = `the value has ${largest.bytes} bytes; at most ${most} are allowed`;
+      throw refusal(largest.key.place, problem, ['remove the key, or raise limits.valueBytes']);
+    }
+  } catch (error) {
+    throw withHint(error, 'nothing was written');
+  } finally {
+    progress.end();
+  }
+  if (count === 0) session.out.note('Warning: there are no keys to import.');
+  for (const note of file.notes) session.out.note(`Warning: ${note}.`);
+  return count;
+}
+
+/** A token that may write keys need not be one that may read the limits. */
+async function mostValueBytes(session: Session): Promise<number> {
+  try {
+    return numberIn(await session.readJson('/v1/limits'), 'valueBytes');
+  } catch (error) {
+    if (error instanceof SynodError && error.status === 403) return Infinity;
+    throw error;
+  }
+}
+
+async function write({ input, leased, session }: Job, total: number): Promise<void> {
+  const progress = new Progress(session.out, { unit: 'keys written', total });
+  const batch = new Batch(session, total);
+  try {
+    for await (const key of new ImportFile(leased).keys(input.read())) {
+      await batch.add(key);
+      progress.at(batch.written);
     }
     await batch.flush();
   } catch (error) {
+    if (batch.written === 0) throw error;
+    throw withHint(
+      error,
+      `${keys(batch.written)} of the file were written before; importing it again is safe`,
+    );
+  } finally {
     progress.end();
-    if (!(error instanceof CommandError) || batch.written === 0) throw error;
-    const hint = `${keys(batch.written)} of the file were written before; importing it again is safe`;
-    throw new CommandError(error.status, error.message, [...error.hints, hint], error);
   }
-  progress.end();
-  session.out.fields(keys(batch.written), options.dryRun === true ? 'can be imported' : 'imported');
+}
+
+function withHint(error: unknown, hint: string): unknown {
+  if (!(error instanceof CommandError)) return error;
+  return new CommandError(error.status, error.message, [...error.hints, hint], error);
 }
 
 function keys(count: number): string {
   return amount(count, count === 1 ? 'key' : 'keys');
 }
 
-interface Source {
-  readonly source: AsyncIterable<Buffer>;
-  readonly total?: number;
-}
-
-function openSource(file: string | undefined): Source {
-  if (file !== undefined && file !== '-') {
-    const { size } = statSync(file, { throwIfNoEntry: false }) ?? {};
-    if (size === undefined) throw usageError(`there is no file ${file}`);
-    return { source: createReadStream(file), total: size };
-  }
-  if (process.stdin.isTTY) {
-    throw usageError('a file is missing: give a FILE, or - for standard input');
-  }
-  return { source: process.stdin };
-}
-
 /** Collects puts until a transaction is full. A key can be written only once in each. */
 class Batch {
   readonly #session: Session;
-  readonly #isDry: boolean;
-  readonly #puts = new Map<string, ImportedPut>();
+  readonly #total: number;
+  readonly #keys = new Map<string, ImportedKey>();
   #chars = 0;
-  #first = '';
   written = 0;
 
-  constructor(session: Session, isDry: boolean) {
+  constructor(session: Session, total: number) {
     this.#session = session;
-    this.#isDry = isDry;
+    this.#total = total;
   }
 
-  async add(put: ImportedPut, where: string): Promise<void> {
-    const name = JSON.stringify([put.key, put.key64]);
-    const chars = JSON.stringify(put).length;
-    const isFull = this.#puts.size >= BATCH_ITEMS || this.#chars + chars > BATCH_CHARS;
-    if (isFull || this.#puts.has(name)) await this.flush();
-    if (this.#puts.size === 0) this.#first = where;
-    this.#puts.set(name, put);
+  async add(key: ImportedKey): Promise<void> {
+    const chars = JSON.stringify(key.put).length;
+    const isFull = this.#keys.size >= BATCH_ITEMS || this.#chars + chars > BATCH_CHARS;
+    if (isFull || this.#keys.has(key.put.key64)) await this.flush();
+    this.#keys.set(key.put.key64, key);
     this.#chars += chars;
   }
 
   async flush(): Promise<void> {
-    if (this.#puts.size === 0) return;
-    if (!this.#isDry) {
-      await this.#session.write('POST', '/v1/txn', {
-        headers: { 'content-type': 'application/json' },
-        // oxlint-disable-next-line no-thenable -- the name is the API's
-        body: JSON.stringify({ then: [...this.#puts.values()] }),
-        undone: `from ${this.#first} on, nothing was written`,
+    const all = [...this.#keys.values()];
+    const [first] = all;
+    if (first === undefined) return;
+    if (this.#session.isCurl && all.length < this.#total) {
+      throw usageError('--curl shows one request, and this file needs several');
+    }
+    try {
+      await this.#send(first.put, all);
+    } catch (error) {
+      if (!(error instanceof CommandError) || error.status === EXIT.unknown) throw error;
+      const message = `from line ${first.place.line()} on, ${error.message}`;
+      throw new CommandError(error.status, message, error.hints, error);
+    }
+    this.written += all.length;
+    this.#keys.clear();
+    this.#chars = 0;
+  }
+
+  /** The largest values do not fit into a transaction, and come alone. */
+  #send(first: ImportedPut, all: readonly ImportedKey[]): Promise<unknown> {
+    const undone = 'nothing was written';
+    if (this.#chars > BATCH_CHARS) {
+      const { contentType = 'application/octet-stream', encoding, key64, ttl, value } = first;
+      return this.#session.write('PUT', '/v1/kv', {
+        query: { key64, ttl },
+        headers: { 'content-type': contentType },
+        body: Buffer.from(value, encoding),
+        undone,
       });
     }
-    this.written += this.#puts.size;
-    this.#puts.clear();
-    this.#chars = 0;
+    return this.#session.write('POST', '/v1/txn', {
+      headers: { 'content-type': 'application/json' },
+      // oxlint-disable-next-line no-thenable -- the name is the API's
+      body: JSON.stringify({ then: all.map(({ put }) => put) }),
+      undone,
+    });
   }
 }

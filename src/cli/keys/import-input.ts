@@ -1,0 +1,82 @@
+/** The input of `synod import`, which is read twice: to check all of it, and then to write it. */
+import { type FileHandle, mkdtemp, open, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { CommandError, EXIT, usageError } from '../exit-status.ts';
+
+/** More than this of a pipe waits in a temporary file. */
+const HELD_BYTES = 64 * 1024 * 1024;
+const CHUNK_BYTES = 256 * 1024;
+
+export interface ImportInput {
+  readonly bytes: number;
+  /** From the beginning, each time. */
+  read(): AsyncIterable<Buffer> | Iterable<Buffer>;
+  close(): Promise<void>;
+}
+
+/** `-` or nothing is standard input. */
+export async function openImportInput(file: string | undefined): Promise<ImportInput> {
+  if (file === undefined && process.stdin.isTTY) {
+    throw usageError('a file is missing: give a FILE, or - for standard input');
+  }
+  if (file === undefined || file === '-' || file === '/dev/stdin') return kept(process.stdin);
+  const handle = await open(file).catch((error: NodeJS.ErrnoException) => {
+    throw usageError(error.code === 'ENOENT' ? `there is no file ${file}` : error.message);
+  });
+  const stat = await handle.stat();
+  if (stat.isFile()) return inFile(handle, stat.size);
+  if (!stat.isDirectory()) return kept(handle.createReadStream());
+  await handle.close();
+  throw usageError(`${file} is a folder: name a file in it`);
+}
+
+function inFile(handle: FileHandle, bytes: number): ImportInput {
+  async function* read(): AsyncGenerator<Buffer, void, undefined> {
+    for (let position = 0; position < bytes;) {
+      const buffer = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, bytes - position));
+      const { bytesRead } = await handle.read({ buffer, position });
+      if (bytesRead === 0) throw new CommandError(EXIT.failed, 'the file shrank while it was read');
+      position += bytesRead;
+      yield buffer.subarray(0, bytesRead);
+    }
+  }
+  return { bytes, read, close: () => handle.close() };
+}
+
+/** Keeps what can be read only once. */
+export async function kept(
+  pipe: AsyncIterable<Buffer>,
+  heldBytes = HELD_BYTES,
+): Promise<ImportInput> {
+  const held: Buffer[] = [];
+  let bytes = 0;
+  let spool: FileHandle | undefined;
+  for await (const chunk of pipe) {
+    held.push(chunk);
+    bytes += chunk.length;
+    if (bytes <= heldBytes) continue;
+    try {
+      spool ??= await namelessFile();
+      await spool.appendFile(Buffer.concat(held.splice(0)));
+    } catch (error) {
+      await spool?.close();
+      const why = error instanceof Error ? error.message : String(error);
+      throw new CommandError(EXIT.failed, `cannot keep the input in ${tmpdir()}: ${why}`, [
+        'import from a file, or name another folder in TMPDIR',
+      ]);
+    }
+  }
+  if (spool !== undefined) return inFile(spool, bytes);
+  return { bytes, read: () => held, close: () => Promise.resolve() };
+}
+
+/** It is gone with the process, however that ends. */
+async function namelessFile(): Promise<FileHandle> {
+  const folder = await mkdtemp(path.join(tmpdir(), 'synod-import-'));
+  try {
+    return await open(path.join(folder, 'input'), 'w+', 0o600);
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+}

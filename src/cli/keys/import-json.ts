@@ -1,0 +1,159 @@
+/**
+ * The values of JSON in a file, also after an editor, a shell or jq has saved it again: with a byte
+ * order mark, with the line ends of Windows, in UTF-16, compressed, or spread over many lines.
+ */
+import { constants, isUtf8 } from 'node:buffer';
+import { pipeline, Readable } from 'node:stream';
+import type { TextDecoder } from 'node:util';
+import { createGunzip } from 'node:zlib';
+import { lineOfValue, readJsonValues } from '../../config/handwritten-json.ts';
+import { CommandError, EXIT } from '../exit-status.ts';
+import { decoderFor } from '../input.ts';
+
+type Chunks = AsyncIterable<Buffer> | Iterable<Buffer>;
+
+/** A value, and where it stands in the file. */
+export interface Located {
+  readonly json: unknown;
+  /** Of this value, or of one inside it. It reads the text again, so it is only for messages. */
+  readonly line: (...path: readonly string[]) => number;
+}
+
+const NEWLINE = 10;
+const OPENS = /^\s*[[{]\s*$/;
+const FORMS =
+  'import reads what "synod export", "consul kv export" and "etcdctl get -w json" write';
+
+/** A value on each line is read line by line. Any other layout is read as a whole. */
+export async function* jsonIn(source: Chunks): AsyncGenerator<Located, void, undefined> {
+  let number = 0;
+  let isFirst = true;
+  let whole: { readonly from: number; readonly lines: string[]; chars: number } | undefined;
+  for await (const lines of linesOf(asUtf8(unpacked(source)))) {
+    for (const bytes of lines) {
+      number += 1;
+      const text = textOf(bytes, number);
+      if (whole === undefined && text.trim() === '') continue;
+      if (whole === undefined && (OPENS.test(text) || (isFirst && parsed(text) === undefined))) {
+        whole = { from: number, lines: [], chars: 0 };
+      }
+      isFirst = false;
+      if (whole === undefined) yield* valuesOf(text, number);
+      else refuseAbove((whole.chars += text.length + 1));
+      whole?.lines.push(text);
+    }
+  }
+  if (whole !== undefined) yield* valuesOf(whole.lines.splice(0).join('\n'), whole.from);
+}
+
+function valuesOf(text: string, firstLine: number): readonly Located[] {
+  // Several times as fast. If it can be written as it was, nothing was repeated or rounded.
+  const quick = parsed(text);
+  if (JSON.stringify(quick) === text) return [{ json: quick, line: () => firstLine }];
+  const read = readJsonValues(text, firstLine);
+  if (read.type === 'wrong') {
+    const isSyntax = read.why.startsWith('is not JSON');
+    const why = isSyntax ? `the file ${read.why}` : read.why;
+    throw new CommandError(EXIT.failed, why, isSyntax ? [FORMS] : []);
+  }
+  return read.value.map((json, at) => ({
+    json,
+    line: (...path) => firstLine - 1 + lineOfValue(text, at, path),
+  }));
+}
+
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Files that were joined have a byte order mark each. */
+function textOf(bytes: Buffer, line: number): string {
+  refuseAbove(bytes.length);
+  if (isUtf8(bytes))
+    return bytes
+      .toString()
+      .replace(/^\uFEFF/, '')
+      .replace(/\r$/, '');
+  throw new CommandError(EXIT.failed, `line ${line} is not UTF-8: save the file as UTF-8`, [FORMS]);
+}
+
+function refuseAbove(chars: number): void {
+  if (chars <= constants.MAX_STRING_LENGTH) return;
+  throw new CommandError(EXIT.failed, 'a list or a line of the file is above 500 MB', [
+    'export a prefix at a time, or copy from the server:  --from-etcd URL, --from-consul URL',
+  ]);
+}
+
+/** The lines that each chunk completes, without their LF. The last line may have none. */
+async function* linesOf(source: Chunks): AsyncGenerator<readonly Buffer[], void, undefined> {
+  const begun: Buffer[] = [];
+  for await (const chunk of source) {
+    const lines: Buffer[] = [];
+    let from = 0;
+    for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, from)) {
+      lines.push(Buffer.concat([...begun.splice(0), chunk.subarray(from, end)]));
+      from = end + 1;
+    }
+    if (from < chunk.length) begun.push(chunk.subarray(from));
+    yield lines;
+  }
+  if (begun.length > 0) yield [Buffer.concat(begun)];
+}
+
+async function* unpacked(source: Chunks): AsyncGenerator<Buffer, void, undefined> {
+  const { all, head } = await withHead(source);
+  yield* head[0] === 0x1f && head[1] === 0x8b ? gunzipped(all) : all;
+}
+
+async function* gunzipped(all: Chunks): AsyncGenerator<Buffer, void, undefined> {
+  try {
+    // An error of either stream also ends the reading of the last.
+    yield* pipeline(Readable.from(all), createGunzip(), () => undefined);
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    throw new CommandError(EXIT.failed, `the compressed file is not whole: ${why}`);
+  }
+}
+
+async function* asUtf8(source: Chunks): AsyncGenerator<Buffer, void, undefined> {
+  const { all, head } = await withHead(source);
+  const decoder = decoderFor(head);
+  yield* decoder.encoding === 'utf-8' ? all : transcoded(all, decoder);
+}
+
+async function* transcoded(
+  all: Chunks,
+  decoder: TextDecoder,
+): AsyncGenerator<Buffer, void, undefined> {
+  const decoded = (chunk?: Buffer): Buffer => {
+    try {
+      return Buffer.from(decoder.decode(chunk, { stream: chunk !== undefined }));
+    } catch {
+      throw new CommandError(EXIT.failed, 'the file begins as UTF-16, but is not', [FORMS]);
+    }
+  };
+  for await (const chunk of all) yield decoded(chunk);
+  yield decoded();
+}
+
+/** `head` has at least the first two bytes, if there are that many. `all` includes it. */
+async function withHead(source: Chunks): Promise<{ head: Buffer; all: AsyncIterable<Buffer> }> {
+  const rest = (async function* chunks() {
+    yield* source;
+  })();
+  let head = Buffer.alloc(0);
+  while (head.length < 2) {
+    const next = await rest.next();
+    if (next.done === true) break;
+    head = Buffer.concat([head, next.value]);
+  }
+  async function* all(): AsyncGenerator<Buffer, void, undefined> {
+    yield head;
+    yield* rest;
+  }
+  return { head, all: all() };
+}

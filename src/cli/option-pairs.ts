@@ -1,0 +1,18 @@
+/** Options that cannot be honoured together. */
+import { usageError } from './exit-status.ts';
+
+/** `dryRun` is `--dry-run`. */
+export function flagOf(name: string): string {
+  return `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+}
+
+/** Refuses `name` beside any of `others`. */
+export function refuseBeside<Options extends object>(
+  options: Options,
+  name: keyof Options & string,
+  others: readonly (keyof Options & string)[],
+): void {
+  const other = others.find((one) => options[one] !== undefined);
+  if (options[name] === undefined || other === undefined) return;
+  throw usageError(`${flagOf(name)} has no effect with ${flagOf(other)}: leave out one of them`);
+}
