@@ -1,5 +1,6 @@
 /** Turns the JSON log lines of replicas into short text. Other lines stay as they are. */
 import { z } from 'zod';
+import { onTerminal, printable } from '../../src/process/terminal-text.ts';
 
 const COLOURS = [36, 33, 35, 32, 34, 96, 93, 95, 92];
 const WARN = 40;
@@ -30,7 +31,7 @@ export function logView(colours: boolean, now: () => Date = () => new Date()): L
   return {
     ofReplica(id, line) {
       const parsed = lineSchema.safeParse(parseJson(line));
-      if (!parsed.success) return `${head(now(), id)}  ${printable(line)}`;
+      if (!parsed.success) return `${head(now(), id)}  ${onTerminal(line)}`;
       const { level, time, msg, why } = parsed.data;
       const fields = Object.entries(parsed.data)
         .filter(([name]) => !HIDDEN.has(name))
@@ -47,12 +48,6 @@ export function logView(colours: boolean, now: () => Date = () => new Date()): L
 
 function show(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
-}
-
-/** Replaces control characters, which a terminal would obey. */
-function printable(text: string): string {
-  // oxlint-disable-next-line no-control-regex
-  return text.replaceAll(/[\u0000-\u0008\u000B-\u001F\u007F-\u009F]/g, '\uFFFD');
 }
 
 function parseJson(line: string): unknown {

@@ -22,6 +22,8 @@ const HELP = ['-h', '--help'];
 const NEGATIVE = /^-(\d+|\d*\.\d+)(e[+-]?\d+)?$/;
 /** Given twice, they add up. */
 const LISTS = ['--endpoints'];
+/** For any other, an empty value is a variable of the shell that was not set. */
+const MAY_BE_EMPTY = ['--prefix', '--start', '--end', '--value'];
 
 /** Refuses with `error` of the command. */
 export function readCommandLine(root: Command, words: readonly string[]): CommandLine {
@@ -154,7 +156,10 @@ class WordReader {
     const { long = '', variadic } = option;
     const values = this.#given.get(option) ?? [];
     const isList = LISTS.includes(long);
-    if (isList && /^[\s,]*$/.test(value)) this.#refuse(`${long} is empty: name at least one`);
+    const isEmpty = isList ? /^[\s,]*$/.test(value) : value === '' && option.required;
+    if (isEmpty && !MAY_BE_EMPTY.includes(long)) {
+      this.#refuse(`${long} is empty: give it a value, or leave it out`);
+    }
     if (values.includes(value)) return;
     if (values.length > 0 && !variadic && !isList) {
       this.#refuse(`${long} is given twice, as "${values[0]}" and as "${value}": keep one`);

@@ -1,5 +1,7 @@
 /** A request as a command for curl, for those who want to see or to keep it. */
 import { isUtf8 } from 'node:buffer';
+import { onTerminal } from '../process/terminal-text.ts';
+import { msIn } from './durations.ts';
 import { shellCommand, shellWord } from './shell-words.ts';
 
 export interface CurlOptions {
@@ -8,6 +10,9 @@ export interface CurlOptions {
   readonly cacert?: string | undefined;
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
+  /** These two only if the user gave them. */
+  readonly timeout?: string | undefined;
+  readonly idempotencyKey?: string | undefined;
 }
 
 const TOKEN = 'authorization';
@@ -22,8 +27,10 @@ export function curlCommand(url: string, init: RequestInit, options: CurlOptions
     const file = options[name];
     if (file !== undefined) words.push(`--${name}`, file);
   }
+  if (options.timeout !== undefined) words.push('--max-time', `${msIn(options.timeout) / 1000}`);
   for (const [name, value] of new Headers(init.headers)) {
-    if (name !== TOKEN && name !== IDEMPOTENCY_KEY) words.push('-H', `${name}: ${value}`);
+    const isDrawn = name === IDEMPOTENCY_KEY && options.idempotencyKey === undefined;
+    if (name !== TOKEN && !isDrawn) words.push('-H', `${name}: ${value}`);
   }
   const token =
     options.tokenFile === undefined
@@ -31,7 +38,7 @@ export function curlCommand(url: string, init: RequestInit, options: CurlOptions
       : ` -H "Authorization: Bearer $(cat ${shellWord(options.tokenFile)})"`;
   const bytes = bytesOf(body);
   if (bytes === undefined) return `${shellCommand(words)}${token} ${shellWord(url)}`;
-  if (isUtf8(bytes) && !bytes.includes(0)) {
+  if (isUtf8(bytes) && onTerminal(bytes.toString()) === bytes.toString()) {
     return `${shellCommand([...words, '--data-raw', bytes.toString()])}${token} ${shellWord(url)}`;
   }
   const source = `echo ${bytes.toString('base64')} | base64 -d | `;

@@ -1,7 +1,9 @@
 /**
  * Data goes to standard output, everything else to standard error. A terminal gets aligned columns
- * and colours, a pipe gets text separated by tabs.
+ * and colours, and never a control character of a name or a value. A pipe gets the exact text,
+ * separated by tabs.
  */
+import { onTerminal, printable } from '../process/terminal-text.ts';
 import { displayWidth, padEnd } from './display-width.ts';
 import { roundedDuration } from './durations.ts';
 
@@ -11,7 +13,7 @@ const GREEN = '\u001B[32m';
 const PLAIN = '\u001B[0m';
 const GAP = '  ';
 
-export type Colour = 'bold' | 'red' | 'green';
+type Colour = 'bold' | 'red' | 'green';
 const CODES: Readonly<Record<Colour, string>> = { bold: BOLD, red: RED, green: GREEN };
 
 /** What is written to: `process.stdout`, or a test. */
@@ -47,19 +49,31 @@ export class Output {
 
   /** Resolves when there is room for more, so that a slow reader does not fill the memory. */
   async bytes(bytes: string | Uint8Array): Promise<void> {
-    if (this.#data.write(bytes)) return;
+    if (this.#data.write(this.isTerminal ? onTerminal(Buffer.from(bytes).toString()) : bytes))
+      return;
     await new Promise<void>((resolve) => {
       this.#data.once('drain', resolve);
     });
   }
 
   line(text: string): void {
-    this.#data.write(`${text}\n`);
+    this.#data.write(`${this.isTerminal ? onTerminal(text) : text}\n`);
+  }
+
+  /** A name or a value in a list, where it must not begin another line or column. */
+  cell(text: string): string {
+    return this.isTerminal ? printable(text) : text.replaceAll(/[\t\n]/g, printable);
   }
 
   /** One line: columns for a program, or parts of a sentence for people. */
   fields(...fields: readonly string[]): void {
-    this.line(fields.join(this.isTerminal ? GAP : '\t'));
+    this.line(this.#joined(fields));
+  }
+
+  /** The result of a check, in colour. */
+  verdict(isGood: boolean, ...fields: readonly string[]): void {
+    const word = isGood ? this.#paint('green', 'ok') : this.#paint('red', 'failed');
+    this.#data.write(`${word}${this.#joined(['', ...fields])}\n`);
   }
 
   json(value: unknown): void {
@@ -80,8 +94,7 @@ export class Output {
 
   /** Names and values, one pair a line. */
   pairs(pairs: readonly (readonly [string, string])[]): void {
-    const lines = this.isTerminal ? alignedRows(pairs) : pairs.map((pair) => pair.join('\t'));
-    for (const line of lines) this.line(line);
+    for (const line of this.#lines(pairs)) this.line(line);
   }
 
   /** `hasHead: false` is for the further pages of a long table. */
@@ -90,20 +103,27 @@ export class Output {
     rows: readonly (readonly string[])[],
     { hasHead = true }: { readonly hasHead?: boolean } = {},
   ): void {
-    const all = [head, ...rows];
-    const lines = this.isTerminal ? alignedRows(all) : all.map((row) => row.join('\t'));
-    const [first = '', ...others] = lines;
-    if (hasHead) this.line(this.paint('bold', first));
+    const [first = '', ...others] = this.#lines([head, ...rows]);
+    if (hasHead) this.#data.write(`${this.#paint('bold', first)}\n`);
     for (const line of others) this.line(line);
   }
 
-  paint(colour: Colour, text: string): string {
+  #joined(fields: readonly string[]): string {
+    return fields.map((field) => this.cell(field)).join(this.isTerminal ? GAP : '\t');
+  }
+
+  #lines(rows: readonly (readonly string[])[]): readonly string[] {
+    if (!this.isTerminal) return rows.map((row) => this.#joined(row));
+    return alignedRows(rows.map((row) => row.map(printable)));
+  }
+
+  #paint(colour: Colour, text: string): string {
     return this.#isColoured ? `${CODES[colour]}${text}${PLAIN}` : text;
   }
 
   /** For people, and no part of the data. */
   note(text: string): void {
-    this.#notes.write(`${text}\n`);
+    this.#notes.write(`${this.hasNotesOnTerminal ? onTerminal(text) : text}\n`);
   }
 
   /** Replaces the last progress line. To be used on a terminal only. */
@@ -131,15 +151,4 @@ export function alignedRows(rows: readonly (readonly string[])[]): readonly stri
 /** A value of the API's JSON as text. */
 export function wordOf(value: unknown): string {
   return typeof value === 'string' ? value : (JSON.stringify(value) ?? '');
-}
-
-/** Control characters would move the cursor, or worse. */
-export function printable(text: string): string {
-  // oxlint-disable-next-line no-control-regex
-  return text.replaceAll(/[\u0000-\u001F\u007F-\u009F]/g, (character) => {
-    const escaped = JSON.stringify(character).slice(1, -1);
-    return escaped.length > 1
-      ? escaped
-      : `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
-  });
 }

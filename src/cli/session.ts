@@ -13,6 +13,7 @@ import {
 import { type Fetch, unsent } from '../client/attempt.ts';
 import { type JsonObject, listIn, objectOf } from '../client/json.ts';
 import { type CredentialFiles, Credentials } from './credentials.ts';
+import { onTerminal, printable } from '../process/terminal-text.ts';
 import { curlCommand } from './curl.ts';
 import { parseDuration } from './durations.ts';
 import { CommandError, EXIT, usageError } from './exit-status.ts';
@@ -25,6 +26,8 @@ export interface SessionOptions extends CredentialFiles {
   readonly timeout?: string;
   readonly json?: boolean;
   readonly curl?: boolean;
+  /** Only of the commands that write. */
+  readonly idempotencyKey?: string;
 }
 
 export interface Ask {
@@ -250,7 +253,7 @@ export class Session {
     if (!process.stdin.isTTY) throw usageError(`${question} Confirm it with --yes.`);
     const { createInterface } = await import('node:readline/promises');
     const terminal = createInterface({ input: process.stdin, output: process.stderr });
-    const answer = await terminal.question(`${question} [y/N] `);
+    const answer = await terminal.question(`${printable(question)} [y/N] `);
     terminal.close();
     if (!/^y(es)?$/i.test(answer.trim()))
       throw new CommandError(EXIT.failed, 'nothing was changed');
@@ -311,9 +314,12 @@ export class Session {
 
   /** Prints the request, and ends the command. */
   #print(url: string, init: RequestInit): Promise<Response> {
-    const text = curlCommand(url, init, this.#credentials.files);
+    const { idempotencyKey, timeout } = this.options;
+    const text = curlCommand(url, init, { ...this.#credentials.files, idempotencyKey, timeout });
     return new Promise(() => {
-      process.stdout.write(`${text}\n`, () => process.exit(EXIT.done));
+      process.stdout.write(`${this.out.isTerminal ? onTerminal(text) : text}\n`, () =>
+        process.exit(EXIT.done),
+      );
     });
   }
 
@@ -337,7 +343,12 @@ export class Session {
     const where = await this.#nameOf(this.#lastEndpoint);
     const why = error.code === 'no_answer' ? `no answer within ${this.timeoutMs} ms` : error.detail;
     const key = takesKey ? ['--idempotency-key', this.#lastKey] : [];
-    const repeat = [...process.argv.slice(2), ...key];
+    const words = process.argv.slice(2);
+    const repeat = words.toSpliced(
+      words.includes('--') ? words.indexOf('--') : Infinity,
+      0,
+      ...key,
+    );
     return new CommandError(
       EXIT.unknown,
       `unknown: sent to ${where}, ${why}; the write may have happened`,

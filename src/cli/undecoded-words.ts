@@ -37,7 +37,7 @@ function isChanged(text: string | undefined, original: Buffer | undefined): bool
 
 /** npx runs on Node too, and has replaced the bytes already. */
 function isFromNpx(): boolean {
-  return /^"?synod\b/.test(process.env['npm_lifecycle_script'] ?? '');
+  return /^["']?synod\b/.test(process.env['npm_lifecycle_script'] ?? '');
 }
 
 /** `undefined` where there is no /proc. */

@@ -131,6 +131,7 @@ test.each([
   ['put k v --tll 5s', 'did you mean --ttl?'],
   ['put k v --ttl', '--ttl needs a value'],
   ['ls -5', "unknown option '-5'"],
+  ['put k v --type=', '--type is empty'],
   ['get k --endpoints=', '--endpoints is empty'],
   ['lock job ./run --ttl 30s', '--ttl could be an option of synod or of "./run"'],
   ['lock job --', 'the command after -- is missing'],

@@ -24,6 +24,13 @@ test('a request for curl never shows the token, and has no key that would make a
   );
 });
 
+test('it has the key and the timeout that the user gave, and no escape sequence', () => {
+  const init = { method: 'PUT', headers: { 'idempotency-key': 'abc' }, body: '\u001B' };
+  expect(curlCommand('http://h/', init, { idempotencyKey: 'abc', timeout: '500ms' })).toMatch(
+    /^echo Gw== .* --max-time 0.5 -H 'idempotency-key: abc' /,
+  );
+});
+
 test('bytes that are not text reach curl through a pipe', () => {
   const text = curlCommand('http://h/', { method: 'PUT', body: new Uint8Array([0, 255]) }, {});
   expect(text).toMatch(/^echo AP8= \| base64 -d \| curl .*--data-binary @- http:\/\/h\/$/);

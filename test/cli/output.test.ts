@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { displayWidth } from '../../src/cli/display-width.ts';
-import { Output, printable, type Sink } from '../../src/cli/output.ts';
+import { Output, type Sink } from '../../src/cli/output.ts';
 import { amount, Progress } from '../../src/cli/progress.ts';
 
 class Paper implements Sink {
@@ -57,8 +57,35 @@ describe('output', () => {
     expect(print(true, { NO_COLOR: '' })).toContain('\u001B');
   });
 
-  test('a key cannot send control characters to the terminal', () => {
-    expect(printable('a\u001B[2Jb\n\u0085c')).toBe(String.raw`a\u001b[2Jb\n\u0085c`);
+  const HARMFUL = 'a\u001B[2J\u009B\u202E\r\b\u007F世';
+  const ways: Readonly<Record<string, (out: Output) => unknown>> = {
+    bytes: (out) => out.bytes(Buffer.from(HARMFUL)),
+    line: (out) => out.line(HARMFUL),
+    fields: (out) => out.fields('x', HARMFUL),
+    verdict: (out) => out.verdict(true, HARMFUL),
+    pairs: (out) => out.pairs([['x', HARMFUL]]),
+    table: (out) => out.table(['X'], [[HARMFUL]]),
+    note: (out) => out.note(HARMFUL),
+  };
+
+  test.each(Object.entries(ways))('%s: a terminal gets text, a pipe the bytes', async (_, way) => {
+    const [terminal, pipe] = [new Paper(true), new Paper(false)];
+    for (const paper of [terminal, pipe]) await way(new Output(paper, paper, {}));
+    expect(terminal.text).toContain(String.raw`a\u001b[2J\u009b\u202e\r\b\u007f` + '世');
+    expect(pipe.text).toContain(HARMFUL);
+  });
+
+  test('JSON on a terminal keeps its meaning', () => {
+    const paper = new Paper(true);
+    new Output(paper, paper, {}).json({ key: HARMFUL });
+    expect(paper.text).toMatch(/^[ -~世]+\n$/);
+    expect(JSON.parse(paper.text)).toEqual({ key: HARMFUL });
+  });
+
+  test.each([true, false])('a name cannot add a line or a column to a list', (isTTY) => {
+    const paper = new Paper(isTTY);
+    new Output(paper, paper, {}).fields('a\nb\tc');
+    expect(paper.text).toBe('a\\nb\\tc\n');
   });
 });
 

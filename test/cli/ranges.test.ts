@@ -1,4 +1,4 @@
-/** The commands for ranges, inner transactions and compaction, against the real HTTP layer. */
+/** The commands for ranges, files, inner transactions and compaction, against the real HTTP layer. */
 /* oxlint-disable no-thenable -- the name is the API's */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,6 +9,8 @@ import { log } from '../../src/cli/cluster/log.ts';
 import type { Call } from '../../src/cli/command-tree.ts';
 import { grant } from '../../src/cli/coordination/lease.ts';
 import { del } from '../../src/cli/keys/delete.ts';
+import { importKeys } from '../../src/cli/keys/import.ts';
+import { put } from '../../src/cli/keys/put.ts';
 import { list } from '../../src/cli/keys/list.ts';
 import { transaction } from '../../src/cli/keys/transaction.ts';
 import { watch } from '../../src/cli/keys/watch.ts';
@@ -60,14 +62,57 @@ test('watch prints the keys of a range', async () => {
   expect(await run(watch, { start: 'b', initial: true, count: '1' })).toMatch(/^0: put\tb\t/);
 });
 
-test('txn indents what belongs to an action', async () => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'synod-txn-'));
+test('an option that would have no effect is refused', async () => {
+  const refusals = [
+    await run(list, { count: true, limit: '1' }),
+    await run(list, { count: true, delimiter: '/' }),
+    await run(list, { null: true, long: true }),
+    await run(del, { prefix: 'YQ', key64: true, yes: true }),
+    await run(watch, { start: 'YQ', key64: true }),
+  ];
+  for (const said of refusals) expect(said).toMatch(/^2: synod: --\w+ has no effect with --\w+/);
+  expect(await run(put, { literal: true }, 'a')).toMatch(/^2: .*--literal needs a VALUE/);
+  expect(await run(put, { ifRevision: '00' }, 'a', 'new')).toMatch(/^4: /);
+});
+
+function fileWith(text: string): string {
+  const folder = mkdtempSync(path.join(tmpdir(), 'synod-file-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  const file = path.join(folder, 'txn.json');
+  writeFileSync(path.join(folder, 'file'), text);
+  return path.join(folder, 'file');
+}
+
+const keyLine = (key: string, value: string) => `${JSON.stringify({ key, value })}\n`;
+
+test.each([
+  ['"ttl" must be', '{"key":"z","value":"","ttl":600}'],
+  ['the value has 1048577 bytes', keyLine('z', 'x'.repeat(1_048_577))],
+])('import writes nothing if a late line is wrong: %s', async (problem, last) => {
+  const good = Array.from({ length: 600 }, (_, at) => keyLine(`new/${at}`, '')).join('');
+  expect(await run(importKeys, {}, fileWith(good + last))).toContain(
+    `1: synod: line 601: ${problem}`,
+  );
+  expect(await run(list, { count: true })).toBe('0: 3\n');
+});
+
+test('import writes a value whose JSON is too large for a transaction', async () => {
+  const value = '\u0001'.repeat(1_048_576);
+  const file = fileWith(keyLine('a', '1') + keyLine('b', value) + keyLine('a', '2'));
+  expect(await run(importKeys, {}, file)).toBe('0: 3 keys\timported\n');
+  expect((await fixture.store.get('a'))?.text).toBe('2');
+  expect((await fixture.store.get('b'))?.text === value).toBe(true);
+});
+
+test('txn names the lines of a repeated field', async () => {
+  const file = fileWith('{"then":[],\n"then":[]}');
+  expect(await run(transaction, {}, file)).toContain('then is given twice, in line 1 and line 2');
+});
+
+test('txn indents what belongs to an action', async () => {
   const otherwise = [{ op: 'deleteRange', start: 'b', prev: true }];
   const inner = { op: 'txn', if: [{ prefix: '', exists: false }], then: [], else: otherwise };
   const then = [{ op: 'list', keys: true, limit: 1, count: true }, inner, { op: 'get', key: 'b' }];
-  writeFileSync(file, JSON.stringify({ then }));
+  const file = fileWith(JSON.stringify({ then }));
   expect((await run(transaction, {}, file)).split('\n')).toEqual([
     '0: ok\tthen\trevision 4',
     'list\t["a"] of 3',

@@ -319,6 +319,35 @@ describe('the cluster', () => {
   });
 });
 
+/** `$bad` is not UTF-8. */
+function inShell(line: string) {
+  const env = { PATH: process.env['PATH'], SYNOD_ENDPOINTS: command().endpoints };
+  const script = `synod() { "$0" "${MAIN}" "$@"; }; bad=$(printf 'a\\377'); ${line}`;
+  return spawnSync('sh', ['-c', script, process.execPath], { env, encoding: 'utf8' });
+}
+
+describe('input is never changed unnoticed', () => {
+  test.each([
+    ['synod put undecoded "$bad"', 'argument 3 has'],
+    ['export SYNOD_TOKEN_FILE="$bad"; synod put undecoded 1', 'SYNOD_TOKEN_FILE has bytes'],
+    [`export npm_lifecycle_script="'synod'"; synod put undecoded \uFFFD`, 'may stand for bytes'],
+  ])('what may not be UTF-8 is refused: %s', (line, why) => {
+    expect(inShell(line)).toMatchObject({ status: 2, stderr: expect.stringContaining(why) });
+  });
+
+  test('a U+FFFD that was meant is stored', async ({ skip }) => {
+    skip(!existsSync('/proc/self/cmdline'), '/proc is missing');
+    await command().output('put', 'meant\uFFFD', '\uFFFD');
+    expect(await command().output('get', 'meant\uFFFD')).toBe('\uFFFD');
+  });
+
+  test('an empty standard input is written, with a warning', async () => {
+    const warned = { status: 0, stderr: expect.stringContaining('standard input was empty') };
+    expect(await synod('put', 'emptied')).toMatchObject(warned);
+    expect(await synod('put', 'emptied', '')).toMatchObject(done);
+  });
+});
+
 describe('on a terminal', () => {
   test('output is for people, and deleting more than one key asks first', async ({ skip }) => {
     skip(spawnSync('script', ['--version']).status !== 0, 'script is missing');
@@ -337,6 +366,31 @@ describe('on a terminal', () => {
     expect(await terminal('n\n', 'del', '--prefix', 'seen/')).toContain(question);
     expect(await synod('ls', 'seen/', '--count')).toMatchObject({ stdout: '2\n' });
     expect(await terminal('y\n', 'del', '--prefix', 'seen/')).toContain('2 deleted');
+  });
+
+  test('names and values stay text, and a pipe gets their bytes', async ({ skip }) => {
+    skip(spawnSync('script', ['--version']).status !== 0, 'script is missing');
+    const name = 'odd\u001B]0;x\u0007\u009B\u202E';
+    const lease = (await command().output('lease', 'grant', '30d')).trim();
+    await command().output('put', name, name, '--lease', lease);
+    const file = path.join(makeFolder(), 'txn.json');
+    writeFileSync(file, `{"then":[{"op":"list","prefix":"odd"}]}`);
+    const lines = [
+      ['get', name],
+      ['get', name, '--json'],
+      ['get', `${name}!`],
+      ['get', 'a', name],
+      ['ls', 'odd', '-0'],
+      ['export', 'odd'],
+      ['lease', 'show', lease],
+      ['txn', file],
+    ];
+    for (const shown of await Promise.all(lines.map((line) => terminal('', ...line)))) {
+      expect(shown).toContain(String.raw`odd\u001b]0;x\u0007\u009b\u202e`);
+      expect(shown).toMatch(/^[ -~\n]+$/);
+    }
+    expect(await command().output('get', name)).toBe(name);
+    expect(await command().output('ls', 'odd')).toBe(`${name}\n`);
   });
 });
 

@@ -169,7 +169,7 @@ describe('the log on the screen', () => {
 
   test('shows other lines unchanged, except for control characters', () => {
     expect(view.ofReplica(1, 'Error: \u001B[2Jboom')).toBe(
-      '12:00:00 replica 1  Error: \uFFFD[2Jboom',
+      '12:00:00 replica 1  Error: \\u001b[2Jboom',
     );
     expect(view.ofReplica(1, '{"msg":3}')).toBe('12:00:00 replica 1  {"msg":3}');
   });

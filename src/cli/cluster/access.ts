@@ -5,7 +5,6 @@ import { needWholeOutput } from '../../process/lost-output.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { CommandError, EXIT, usageError } from '../exit-status.ts';
-import { printable } from '../output.ts';
 import type { Session } from '../session.ts';
 
 export interface TokenFileOptions {
@@ -144,6 +143,7 @@ async function showToken(
       throw new CommandError(EXIT.failed, `there is a new token, but no file: ${why}`, [hint]);
     }
     session.out.note(`The token is in ${output}. Use it with --token-file or SYNOD_TOKEN_FILE.`);
+    if (session.isJson) session.out.json({ ...json, token: undefined, file: output });
     return;
   }
   session.out.line(session.isJson ? answer.text : token);
@@ -189,6 +189,6 @@ function rulesIn({ rules }: JsonObject): string {
 
 function tellRule({ allow, ...what }: JsonObject): string {
   const [[kind, prefix] = ['', '']] = Object.entries(what);
-  const which = typeof prefix === 'string' && prefix !== '' ? `${kind}:${printable(prefix)}` : kind;
+  const which = typeof prefix === 'string' && prefix !== '' ? `${kind}:${prefix}` : kind;
   return `${String(allow)} ${which}`;
 }

@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isObject } from '../../client/json.ts';
 import type { Call } from '../command-tree.ts';
 import { lines } from '../input.ts';
-import { printable } from '../output.ts';
 import type { Session } from '../session.ts';
 
 export interface EventsOptions {
@@ -53,5 +52,5 @@ function details(event: Readonly<Record<string, unknown>>): string {
 function told(value: unknown): string {
   if (isObject(value) && 'round' in value)
     return `${String(value['round'])}.${String(value['leader'])}`;
-  return printable(typeof value === 'string' ? value : JSON.stringify(value));
+  return typeof value === 'string' ? value : JSON.stringify(value);
 }

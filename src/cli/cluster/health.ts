@@ -35,8 +35,7 @@ export async function health({ session }: Call<object>): Promise<number> {
   if (session.isJson) {
     out.json({ healthy: isHealthy, checks, warnings });
   } else {
-    const colour = (ok: boolean) => out.paint(ok ? 'green' : 'red', ok ? 'ok' : 'failed');
-    for (const { check, detail, ok } of checks) out.fields(colour(ok), check, detail);
+    for (const { check, detail, ok } of checks) out.verdict(ok, check, detail);
     for (const warning of warnings) out.note(`Warning: ${warning}`);
   }
   return isHealthy ? EXIT.done : EXIT.unhealthy;

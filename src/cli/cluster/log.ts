@@ -3,7 +3,6 @@ import { commandText } from '../../client/command-text.ts';
 import { isObject, listIn, objectOf } from '../../client/json.ts';
 import type { Call } from '../command-tree.ts';
 import { usageError } from '../exit-status.ts';
-import { printable } from '../output.ts';
 
 const HEAD = ['SLOT', 'BALLOT', 'STATE', 'ACCEPTED BY', 'COMMANDS'];
 /** Without a range, the last slots are shown. */
@@ -60,5 +59,5 @@ function told(json: unknown): string {
   const commands = Array.isArray(command['commands']) ? command['commands'] : [];
   if (command['type'] === 'stop') return '(new members)';
   if (commands.length === 0) return '(nothing)';
-  return printable(commands.filter(isObject).map(commandText).join('; '));
+  return commands.filter(isObject).map(commandText).join('; ');
 }

@@ -1,7 +1,7 @@
 /** `synod lease`: keys that live only as long as somebody renews them. */
 import { type JsonObject, listIn, numberIn, objectOf, textIn } from '../../client/json.ts';
 import type { Call } from '../command-tree.ts';
-import { parseDuration, parseWhole } from '../durations.ts';
+import { apiDuration, parseDuration, parseWhole } from '../durations.ts';
 import { CommandError, EXIT, usageError } from '../exit-status.ts';
 import { shownKey } from '../keys/key-argument.ts';
 import type { Output } from '../output.ts';
@@ -16,7 +16,7 @@ export async function grant({
   session,
 }: Call<{ readonly id?: string }>): Promise<void> {
   const id = options.id === undefined ? undefined : `${parseWhole('--id', options.id, 1)}`;
-  const ttl = `${parseDuration('TTL', args[0] ?? '')}ms`;
+  const ttl = apiDuration(parseDuration('TTL', args[0] ?? ''));
   const answer = await session.write('POST', LEASES, {
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ ttl, id }),

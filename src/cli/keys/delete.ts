@@ -4,6 +4,7 @@ import { isObject, listIn, numberIn, objectOf } from '../../client/json.ts';
 import { keyMember } from '../../client/names.ts';
 import type { Call } from '../command-tree.ts';
 import { CommandError, EXIT, usageError } from '../exit-status.ts';
+import { refuseBeside } from '../option-pairs.ts';
 import { Progress } from '../progress.ts';
 import { type KeyOptions, keyArgument, keyPlace, keyWords } from './key-argument.ts';
 import { explained } from './explained-refusal.ts';
@@ -26,6 +27,7 @@ export async function del(call: Call<DeleteOptions>): Promise<void> {
   const flag = (['prefix', 'start', 'end'] as const).find((name) => options[name] !== undefined);
   if (flag !== undefined) {
     if (args.length > 0) throw usageError(`give keys or --${flag}, not both`);
+    refuseBeside(options, 'key64', [flag]);
     if (options.ifRevision !== undefined || options.ifAbsent === true) {
       throw usageError(`a condition needs a single key; --${flag} has none`);
     }

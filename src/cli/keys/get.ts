@@ -4,7 +4,7 @@ import { isObject, type JsonObject, objectOf } from '../../client/json.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { CommandError, EXIT } from '../exit-status.ts';
-import { type Output, printable, wordOf } from '../output.ts';
+import { type Output, wordOf } from '../output.ts';
 import { shellCommand } from '../shell-words.ts';
 import { type KeyOptions, keyPlace, keyWords, shownKey } from './key-argument.ts';
 import { explained } from './explained-refusal.ts';
@@ -44,8 +44,7 @@ export async function get({ args, options, session }: Call<GetOptions>): Promise
 }
 
 function isText(value: Buffer): boolean {
-  // oxlint-disable-next-line no-control-regex
-  return isUtf8(value) && !/[\u0000-\u0006\u000E-\u001F]/.test(value.toString());
+  return isUtf8(value) && !value.includes(0);
 }
 
 function describeItem(item: JsonObject, out: Output): readonly (readonly [string, string])[] {
@@ -58,16 +57,15 @@ function describeItem(item: JsonObject, out: Output): readonly (readonly [string
     ['type', String(contentType)],
     ...(ttl === undefined ? [] : [['ends in', out.duration(ttl)] as const]),
     ...(lease === undefined ? [] : [['lease', wordOf(lease)] as const]),
-    ['value', shownValue(item)],
+    ['value', shownValue(item, out)],
   ];
 }
 
-/** On one line, and shortened. */
-export function shownValue(item: unknown): string {
+/** Shortened for a terminal. */
+export function shownValue(item: unknown, { isTerminal }: Output): string {
   if (!isObject(item)) return '';
   const { encoding, value } = item;
   if (typeof value !== 'string') return '';
   if (encoding === 'base64') return `(${Buffer.from(value, 'base64').length} bytes)`;
-  const text = printable(value.length > MOST_SHOWN ? `${value.slice(0, MOST_SHOWN)}...` : value);
-  return text;
+  return isTerminal && value.length > MOST_SHOWN ? `${value.slice(0, MOST_SHOWN)}...` : value;
 }

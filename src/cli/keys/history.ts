@@ -3,6 +3,7 @@ import { isObject, listIn } from '../../client/json.ts';
 import { placeOf } from '../../client/names.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
+import type { Output } from '../output.ts';
 import { shownValue } from './get.ts';
 import { type KeyOptions, keyArgument } from './key-argument.ts';
 import { explained } from './explained-refusal.ts';
@@ -16,6 +17,7 @@ const PAGE_ITEMS = 100;
 
 export async function history({ args, options, session }: Call<HistoryOptions>): Promise<void> {
   const [key = ''] = args;
+  const { out } = session;
   const { path, query } = placeOf('/v1/history', keyArgument(key, options));
   let left = options.limit === undefined ? Infinity : parseWhole('--limit', options.limit, 1);
   const limit = Math.min(left, PAGE_ITEMS);
@@ -24,17 +26,22 @@ export async function history({ args, options, session }: Call<HistoryOptions>):
     for await (const page of session.pages(path, { query: { ...query, limit } })) {
       const entries = listIn(page, 'items').slice(0, left);
       left -= entries.length;
-      if (session.isJson) for (const entry of entries) session.out.json(entry);
-      else session.out.table(HEAD, entries.map(rowOf), { hasHead });
+      if (session.isJson) for (const entry of entries) out.json(entry);
+      else
+        out.table(
+          HEAD,
+          entries.map((entry) => rowOf(entry, out)),
+          { hasHead },
+        );
       hasHead = false;
       if (left === 0) return;
     }
   });
 }
 
-function rowOf(entry: unknown): readonly string[] {
+function rowOf(entry: unknown, out: Output): readonly string[] {
   if (!isObject(entry)) return [];
   const { deleted, revision, version } = entry;
   if (deleted === true) return [String(revision), '-', '(deleted)'];
-  return [String(revision), String(version), shownValue(entry)];
+  return [String(revision), String(version), shownValue(entry, out)];
 }

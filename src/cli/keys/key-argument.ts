@@ -3,7 +3,6 @@ import { isObject } from '../../client/json.ts';
 import { fromBase64 } from '../../client/bytes.ts';
 import { type Key, type KeyPlace, placeOf } from '../../client/names.ts';
 import { usageError } from '../exit-status.ts';
-import { printable } from '../output.ts';
 
 export interface KeyOptions {
   /** The keys are written in base64url. */
@@ -30,9 +29,9 @@ export function keyWords(text: string, { key64 = false }: KeyOptions): readonly 
   return key64 ? ['--key64', text] : [text];
 }
 
-/** A key of the API's JSON as one line of text. */
+/** A key of the API's JSON as text. */
 export function shownKey(json: unknown): string {
-  if (!isObject(json)) return printable(String(json));
+  if (!isObject(json)) return String(json);
   const { key, key64 } = json;
-  return typeof key64 === 'string' ? `key64:${key64}` : printable(String(key));
+  return typeof key64 === 'string' ? `key64:${key64}` : String(key);
 }

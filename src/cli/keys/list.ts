@@ -3,7 +3,7 @@ import type { Query } from '../../client/client.ts';
 import { isObject, type JsonObject, listIn } from '../../client/json.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
-import { usageError } from '../exit-status.ts';
+import { refuseBeside } from '../option-pairs.ts';
 import type { Output } from '../output.ts';
 import { shownKey } from './key-argument.ts';
 
@@ -40,6 +40,11 @@ export async function list({ args, options, session }: Call<ListOptions>): Promi
     order,
     start,
   } = options;
+  const given = { ...options, json: session.options.json };
+  for (const name of ['limit', 'delimiter', 'long', 'null'] as const) {
+    refuseBeside(given, name, ['count']);
+  }
+  refuseBeside(given, 'null', ['long', 'json']);
   const [prefix = ''] = args;
   const revision =
     options.revision === undefined ? undefined : parseWhole('--revision', options.revision);
@@ -58,7 +63,6 @@ export async function list({ args, options, session }: Call<ListOptions>): Promi
     const { count: number } = JSON.parse(answer.text);
     return session.out.line(session.isJson ? answer.text : String(number));
   }
-  if (delimiter === '') throw usageError('--delimiter: must not be empty');
   let left = options.limit === undefined ? Infinity : parseWhole('--limit', options.limit, 1);
   const isShort = !long && !session.isJson;
   const limit = Math.min(left, PAGE_ITEMS);
@@ -122,7 +126,7 @@ async function print(
   } else if (options.null === true) {
     for (const entry of entries) await out.bytes(Buffer.concat([keyBytes(entry), Buffer.of(0)]));
   } else {
-    await out.bytes(entries.map((entry) => `${shownKey(entry)}\n`).join(''));
+    await out.bytes(entries.map((entry) => `${out.cell(shownKey(entry))}\n`).join(''));
   }
 }
 

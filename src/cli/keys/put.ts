@@ -29,6 +29,11 @@ export async function put({ args, options, session }: Call<PutOptions>): Promise
   const headers = conditionHeaders(options);
   const lifetime = { ...ttlQuery(ttl), lease };
   const value = await valueOf(text, options);
+  if (value.isInput === true && value.body.length === 0) {
+    session.out.note(
+      `Warning: standard input was empty, so the value is empty. If you mean that, give '' as VALUE.`,
+    );
+  }
   const startMs = performance.now();
   const answer = await explained({ key, undone: 'not written', options }, () =>
     session.write('PUT', path, {
@@ -47,12 +52,14 @@ export async function put({ args, options, session }: Call<PutOptions>): Promise
 interface Value {
   readonly body: string | Uint8Array;
   readonly type: string;
+  readonly isInput?: boolean;
 }
 
 async function valueOf(text: string | undefined, { literal = false }: PutOptions): Promise<Value> {
+  if (literal && text === undefined) throw usageError('--literal needs a VALUE');
   if (literal && text !== undefined) return { body: text, type: TEXT };
-  if (text === '-' || (text === undefined && !process.stdin.isTTY)) {
-    return { body: await readInput(), type: BYTES };
+  if (text === '-' || text === '@/dev/stdin' || (text === undefined && !process.stdin.isTTY)) {
+    return { body: await readInput(), type: BYTES, isInput: true };
   }
   if (text === undefined) {
     throw usageError('the value is missing: give a VALUE, - for standard input, or @FILE');

@@ -2,10 +2,11 @@
 import { ConditionFailed } from '../../client/client.ts';
 import { subjectOf } from '../../client/command-text.ts';
 import { isObject, type JsonObject, listIn, numberIn, objectOf } from '../../client/json.ts';
+import { readJson } from '../../config/handwritten-json.ts';
 import type { Call } from '../command-tree.ts';
 import { CommandError, EXIT, usageError } from '../exit-status.ts';
 import { readTextFile } from '../input.ts';
-import { printable } from '../output.ts';
+import type { Output } from '../output.ts';
 import { shownValue } from './get.ts';
 import { shownKey } from './key-argument.ts';
 import { fenceHeader, type WriteOptions } from './write-options.ts';
@@ -26,16 +27,13 @@ export async function transaction(call: Call<WriteOptions>): Promise<void> {
   if (session.isJson) return session.out.line(answer.text);
   const json = objectOf(answer.json());
   session.out.done(numberIn(json, 'revision'), startMs, branchOf(json));
-  session.out.pairs(linesOf(wanted, json));
+  session.out.pairs(linesOf(wanted, json, session.out));
 }
 
 function parse(text: string): JsonObject {
-  try {
-    const json: unknown = JSON.parse(text);
-    if (isObject(json)) return json;
-  } catch (error) {
-    throw usageError(`this is not JSON: ${error instanceof Error ? error.message : String(error)}`);
-  }
+  const read = readJson(text);
+  if (read.type === 'wrong') throw usageError(read.why.replace(/^is not/, 'this is not'));
+  if (isObject(read.value)) return read.value;
   throw usageError('a transaction is a JSON object: {"if":[...],"then":[...],"else":[...]}');
 }
 
@@ -63,27 +61,27 @@ function branchOf(done: JsonObject): 'then' | 'else' {
 }
 
 /** A line for each action. What belongs to an action follows it, indented. */
-function linesOf(wanted: JsonObject, done: JsonObject): readonly Line[] {
+function linesOf(wanted: JsonObject, done: JsonObject, out: Output): readonly Line[] {
   const actions = wanted[branchOf(done)];
   return listIn(done, 'results').flatMap((result, at): readonly Line[] => {
     const action = objectOf(Array.isArray(actions) ? actions[at] : undefined);
     if (result === null) return [[nameOf(action), 'does not exist']];
     const json = objectOf(result);
-    const inner = action['op'] === 'txn' ? linesOf(action, json) : previousLines(json);
+    const inner = action['op'] === 'txn' ? linesOf(action, json, out) : previousLines(json, out);
     const indented = inner.map(([what, text]): Line => [`  ${what}`, text]);
-    return [[nameOf(action), resultText(action['op'], json)], ...indented];
+    return [[nameOf(action), resultText(action['op'], json, out)], ...indented];
   });
 }
 
 function nameOf(action: JsonObject): string {
   const op = String(action['op']);
   if ('key' in action || 'key64' in action) return `${op} ${shownKey(action)}`;
-  return `${op} ${printable(subjectOf(action) ?? '')}`.trimEnd();
+  return `${op} ${subjectOf(action) ?? ''}`.trimEnd();
 }
 
-function resultText(op: unknown, json: JsonObject): string {
+function resultText(op: unknown, json: JsonObject, out: Output): string {
   if (op === 'txn') return branchOf(json);
-  if (op === 'get') return shownValue(json);
+  if (op === 'get') return shownValue(json, out);
   if (op === 'incr') return String(json['value']);
   if (op === 'put') return json['created'] === true ? 'created' : 'replaced';
   if (op !== 'list') return `${String(json['deleted'])} deleted`;
@@ -91,7 +89,7 @@ function resultText(op: unknown, json: JsonObject): string {
   return JSON.stringify(items) + (typeof count === 'number' ? ` of ${count}` : '');
 }
 
-function previousLines({ prev }: JsonObject): readonly Line[] {
+function previousLines({ prev }: JsonObject, out: Output): readonly Line[] {
   const items = [prev].flat().filter(isObject);
-  return items.map((item) => [`was ${shownKey(item)}`, shownValue(item)]);
+  return items.map((item) => [`was ${shownKey(item)}`, shownValue(item, out)]);
 }

@@ -3,10 +3,13 @@ import { isUtf8 } from 'node:buffer';
 import type { Item, Range, WatchEvent } from '../../client/client.ts';
 import type { JsonObject } from '../../client/json.ts';
 import type { Key } from '../../client/names.ts';
+import { printable } from '../../process/terminal-text.ts';
 import type { Call } from '../command-tree.ts';
 import { type Program, statusOf, withPrograms } from '../coordination/run-program.ts';
 import { parseWhole } from '../durations.ts';
 import { CommandError, EXIT, usageError } from '../exit-status.ts';
+import { refuseBeside } from '../option-pairs.ts';
+import type { Output } from '../output.ts';
 import { shownValue } from './get.ts';
 import { type KeyOptions, keyArgument, shownKey } from './key-argument.ts';
 
@@ -38,7 +41,7 @@ export async function watch(call: Call<WatchOptions>): Promise<number> {
   if (program.length > 0) return runForEach(call, changes);
   for await (const change of changes) {
     if (session.isJson) session.out.json(change.json);
-    else session.out.fields(...fieldsOf(change));
+    else session.out.fields(...fieldsOf(change, session.out));
   }
   return EXIT.done;
 }
@@ -62,6 +65,7 @@ async function* changesOf(call: Call<WatchOptions>): AsyncGenerator<Change, void
       'for a range, give --start, --end or both',
     );
   }
+  refuseBeside(options, 'key64', ['prefix', 'start', 'end']);
   if (initial && options.since !== undefined) {
     throw usageError('--initial and --since contradict each other');
   }
@@ -124,15 +128,15 @@ function keyJson({ key, keyBytes }: Pick<Item, 'key' | 'keyBytes'>): JsonObject 
   return isUtf8(keyBytes) ? { key } : { key64: Buffer.from(keyBytes).toString('base64url') };
 }
 
-function fieldsOf({ json, revision, type }: Change): readonly string[] {
+function fieldsOf({ json, revision, type }: Change, out: Output): readonly string[] {
   const fields = [type, shownKey(json), `revision ${revision}`];
-  return type === 'put' ? [...fields, shownValue(json)] : fields;
+  return type === 'put' ? [...fields, shownValue(json, out)] : fields;
 }
 
 /** A variable of the environment cannot have a zero byte. */
 function keyText(json: JsonObject): string {
   const { key } = json;
-  return typeof key === 'string' && !key.includes('\0') ? key : shownKey(json);
+  return typeof key === 'string' && !key.includes('\0') ? key : printable(shownKey(json));
 }
 
 /** The watch ends with the first failure, so that nobody overlooks it. */

@@ -1,6 +1,6 @@
 /** Options that several writes share. */
 import { encodeName } from '../../client/names.ts';
-import { parseDuration, parseWhole } from '../durations.ts';
+import { apiDuration, parseDuration, parseWhole } from '../durations.ts';
 import { usageError } from '../exit-status.ts';
 
 export interface WriteOptions {
@@ -17,11 +17,11 @@ export function conditionHeaders({ fence, ifAbsent, ifRevision }: WriteOptions):
   if (ifAbsent === true && ifRevision !== undefined) {
     throw usageError('--if-absent and --if-revision contradict each other');
   }
-  const revision = ifRevision === undefined ? 0 : parseWhole('--if-revision', ifRevision);
+  const revision = ifRevision === undefined ? undefined : parseWhole('--if-revision', ifRevision);
   return {
     ...fenceHeader(fence),
-    ...((ifAbsent === true || ifRevision === '0') && { 'if-none-match': '*' }),
-    ...(revision > 0 && { 'if-match': `"${revision}"` }),
+    ...((ifAbsent === true || revision === 0) && { 'if-none-match': '*' }),
+    ...(revision !== undefined && revision > 0 && { 'if-match': `"${revision}"` }),
   };
 }
 
@@ -34,5 +34,5 @@ export function fenceHeader(fence: string | undefined): Headers {
 
 /** As the API writes it. */
 export function ttlQuery(ttl: string | undefined): { readonly ttl?: string } {
-  return ttl === undefined ? {} : { ttl: `${parseDuration('--ttl', ttl)}ms` };
+  return ttl === undefined ? {} : { ttl: apiDuration(parseDuration('--ttl', ttl)) };
 }

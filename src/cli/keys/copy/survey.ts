@@ -1,7 +1,7 @@
 /** What a comparison found, before anything is written. */
 import { isUtf8 } from 'node:buffer';
 import type { Key } from '../../../kv/key.ts';
-import { printable } from '../../output.ts';
+import { printable } from '../../../process/terminal-text.ts';
 import { bytesOf } from './change-writer.ts';
 import type { Change, Finding } from './differences.ts';
 
