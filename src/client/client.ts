@@ -156,7 +156,7 @@ export type Elected = Lock & {
   readonly prev: Item | undefined;
 };
 
-const URLS = kind('a URL such as "http://127.0.0.1:7600", or an array of them', Array.isArray);
+const URLS = kind('a string such as "http://127.0.0.1:7600", or an array of them', Array.isArray);
 const TIMEOUT_MS = 10_000;
 /** The server remembers the answers to writes of these routes. */
 const REMEMBERED = /^\/v1\/(kv|txn|compact|leases|locks)\b/;

@@ -50,7 +50,10 @@ function baseOf(text: string): string {
   if (!URL.canParse(text) || !/^https?:/i.test(text)) {
     throw new TypeError(`"${text}" is no URL of a replica: write it like http://127.0.0.1:7600`);
   }
-  const { origin, pathname } = new URL(text);
+  const { origin, password, pathname, username } = new URL(text);
+  if (username !== '' || password !== '') {
+    throw new TypeError(`the URL of ${origin} takes no user or password: give a token instead`);
+  }
   return `${origin}${pathname.replace(/\/+$/, '')}`;
 }
 
