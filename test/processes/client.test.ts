@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { type Client, connect } from '../../src/client/client.ts';
 import { sharedCluster } from '../support/cluster.ts';
@@ -51,6 +52,12 @@ test('a killed leader costs no write, no event and no lock', async () => {
   const expected = Array.from({ length: 60 }, (_, at) => at + 1);
   expect(sums).toEqual(expected);
   expect(await seen).toEqual(expected.map(String));
+});
+
+test('it has the size that docs/client.md states', () => {
+  const [, stated] = /(\d+) KB with gzip/.exec(readFileSync('docs/client.md', 'utf8')) ?? [];
+  const { length } = gzipSync(readFileSync('lib/client/client.js'));
+  expect(Math.abs(length / 1000 - Number(stated)), `it has ${length} bytes`).toBeLessThan(1);
 });
 
 describe('packed alone, in an empty folder', () => {
