@@ -9,6 +9,8 @@
 #
 # 3. kubectl apply -f kubernetes.yaml
 #
+# A change of the image or of the pods takes effect when you run kubernetes-update.sh.
+#
 # Clients in the same namespace use http://synod:7600.
 
 # One configuration for all pods. Only the id differs, which each pod gets from its name.
@@ -56,7 +58,7 @@ spec:
     - { name: client, port: 7600, targetPort: client }
     - { name: peer, port: 7601, targetPort: peer }
 ---
-# Nodes are drained one after the other. A cluster of three can lose one replica.
+# Nodes are drained, and pods updated, one after the other. A cluster of three can lose one replica.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -79,6 +81,9 @@ spec:
   ordinals: { start: 1 }
   # A single replica never becomes ready, so they cannot start one after the other.
   podManagementPolicy: Parallel
+  # With Parallel, a rolling update deletes a pod although another one is down, whatever the
+  # disruption budget says. kubernetes-update.sh restarts the pods instead.
+  updateStrategy: { type: OnDelete, rollingUpdate: null }
   selector:
     matchLabels: { app: synod }
   template:

@@ -82,6 +82,8 @@ const manifest = z.discriminatedUnion('kind', [
     spec: z.object({
       serviceName: z.string(),
       replicas: z.number(),
+      podManagementPolicy: z.string(),
+      updateStrategy: z.object({ type: z.string() }),
       ordinals: z.object({ start: z.number() }),
       template: z.object({
         spec: z.object({
@@ -159,6 +161,15 @@ describe('for Kubernetes,', () => {
     const clients = partOf('Service');
     expect(clients.spec).not.toHaveProperty('publishNotReadyAddresses');
     expect(clients.spec.ports).toEqual([expect.objectContaining({ port: 7600 })]);
+  });
+
+  test('pods start together, and an update restarts them only as the disruption budget allows', () => {
+    expect(set.spec.podManagementPolicy).toBe('Parallel');
+    expect(set.spec.updateStrategy.type).toBe('OnDelete');
+    const script = 'config/kubernetes-update.sh';
+    expect(readFileSync(script, 'utf8')).toMatch(/^(?![^]*\bdelete\b)[^]*\/eviction"/);
+    const { status, stderr } = spawnSync('sh', [script, '--help'], { encoding: 'utf8' });
+    expect([status, stderr]).toEqual([2, `usage: sh ${script} [NAMESPACE]\n`]);
   });
 
   test('one pod at a time is evicted, and has time to hand leadership over', () => {
