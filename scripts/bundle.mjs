@@ -55,6 +55,23 @@ const DATABASE = path.join(ROOT, 'node_modules', 'classic-level');
 /** Node is not published for these systems. */
 const WITHOUT_NODE = /^android|-ia32$/;
 const NATIVE_PART = '\0native-part.cjs';
+const MIT_TERMS = `Permission is hereby granted, free of charge, to any person obtaining a copy
+of this software and associated documentation files (the "Software"), to deal
+in the Software without restriction, including without limitation the rights
+to use, copy, modify, merge, publish, distribute, sublicense, and/or sell
+copies of the Software, and to permit persons to whom the Software is
+furnished to do so, subject to the following conditions:
+
+The above copyright notice and this permission notice shall be included in all
+copies or substantial portions of the Software.
+
+THE SOFTWARE IS PROVIDED "AS IS", WITHOUT WARRANTY OF ANY KIND, EXPRESS OR
+IMPLIED, INCLUDING BUT NOT LIMITED TO THE WARRANTIES OF MERCHANTABILITY,
+FITNESS FOR A PARTICULAR PURPOSE AND NONINFRINGEMENT. IN NO EVENT SHALL THE
+AUTHORS OR COPYRIGHT HOLDERS BE LIABLE FOR ANY CLAIM, DAMAGES OR OTHER
+LIABILITY, WHETHER IN AN ACTION OF CONTRACT, TORT OR OTHERWISE, ARISING FROM,
+OUT OF OR IN CONNECTION WITH THE SOFTWARE OR THE USE OR OTHER DEALINGS IN THE
+SOFTWARE.`;
 
 /** The folders of the packages whose code is in `lib`. */
 const packages = new Set([
@@ -234,9 +251,20 @@ async function bundleClient() {
 function licenseOf(folder) {
   const file = readdirSync(folder).find((name) => /^(licen[cs]e|copying)/i.test(name));
   const manifest = path.join(folder, 'package.json');
-  const { name, version, license } = existsSync(manifest)
+  const { name, version, license, author } = existsSync(manifest)
     ? JSON.parse(readFileSync(manifest, 'utf8'))
     : { name: path.basename(folder), version: '', license: '' };
-  const text = file === undefined ? license : readFileSync(path.join(folder, file), 'utf8').trim();
+  const text =
+    file === undefined
+      ? standardText({ name, license, author })
+      : readFileSync(path.join(folder, file), 'utf8').trim();
   return `--- ${name} ${version}\n\n${text}\n`;
+}
+
+/** For a package that only names its licence. */
+function standardText({ name, license, author }) {
+  if (license !== 'MIT' || author === undefined) {
+    throw new Error(`${name} has no file with its licence (${license}): add its text here`);
+  }
+  return `MIT License\n\nCopyright (c) ${author.name ?? author}\n\n${MIT_TERMS}`;
 }

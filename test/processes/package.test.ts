@@ -62,6 +62,9 @@ test('nothing else is installed with it, and nothing runs when it is installed',
   for (const name of ['fastify', 'classic-level', 'leveldb', 'snappy', 'commander', 'zod']) {
     expect(licenses).toMatch(new RegExp(`^--- ${name}\\b`, 'm'));
   }
+  // Each has its terms, and not only their name.
+  const texts = licenses.split(/^--- /m).slice(1);
+  expect(texts.filter((text) => !/copyright|license/i.test(text) || text.length < 400)).toEqual([]);
 });
 
 test('each program of the command starts from it alone', () => {
