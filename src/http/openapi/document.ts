@@ -14,6 +14,7 @@ import { LEASE_ID } from '../schemas/building-blocks.ts';
 import { problemSchema } from '../schemas/server.ts';
 import { headerRef, makeComponents, refOf } from './components.ts';
 import { type AnswerField, COMMON_FIELDS, LEADER_FIELD, PRIVATE_FIELDS } from './header-fields.ts';
+import { EXAMPLE_SERVER } from './example-server.ts';
 import type {
   BodyJson,
   ContentJson,
@@ -157,9 +158,6 @@ function operationOf(route: Route, limits: HttpLimits): OperationJson {
     'x-codeSamples': [{ lang: 'Shell', label: 'curl', source: curlOf(method, path, operation) }],
   };
 }
-
-/** The server in the curl examples: the first replica of a local cluster. */
-const EXAMPLE_SERVER = 'http://127.0.0.1:7600';
 
 const KEY = {
   description:

@@ -6,6 +6,7 @@ import { mayReadCluster } from '../../kv/access/rules.ts';
 import { NOBODY } from '../../api/access/access-control.ts';
 import { forbidden, unauthorized } from '../access/refusals.ts';
 import type { HttpExchange } from '../http-exchange.ts';
+import { forReader } from '../openapi/example-server.ts';
 import { Problem } from '../problem.ts';
 import { refusesBody } from '../request/body.ts';
 import { type Parameter, parseQuery } from '../request/query.ts';
@@ -231,7 +232,9 @@ export function serveOpenApi(exchange: HttpExchange): void {
   if (refusesQueryOrBody(exchange, OPENAPI)) return;
   exchange.allowCaching();
   const { pages, replica } = exchange.context;
-  withPages(exchange, () => exchange.answerJson(200, replica.store.revision, pages.openApi));
+  withPages(exchange, () =>
+    exchange.answerJson(200, replica.store.revision, forReader(pages.openApi, exchange)),
+  );
 }
 
 export function serveDocs(exchange: HttpExchange): void {
@@ -246,7 +249,9 @@ export function serveDocs(exchange: HttpExchange): void {
     'X-Content-Type-Options',
     'nosniff',
   ];
-  withPages(exchange, () => exchange.answer(200, replica.store.revision, fields, pages.docs));
+  withPages(exchange, () =>
+    exchange.answer(200, replica.store.revision, fields, forReader(pages.docs, exchange)),
+  );
 }
 
 function withPages({ context: { capacity, pages } }: HttpExchange, answer: () => void): void {

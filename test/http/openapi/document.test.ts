@@ -26,8 +26,9 @@ describe('the document', () => {
   test('is valid OpenAPI 3.1, and the same document that answers are checked against', async () => {
     const answer = await fetch(`${http.url}/openapi.json`);
     expect(answer.headers.get('content-type')).toBe('application/json');
-    const document: unknown = await answer.json();
-    expect(document).toEqual(API);
+    const text = await answer.text();
+    expect(text).not.toContain('127.0.0.1:7600/');
+    expect(JSON.parse(text.replaceAll(http.url, 'http://127.0.0.1:7600'))).toEqual(API);
     const validator = new Validator();
     expect(await validator.validate(JSON.parse(JSON.stringify(API)))).toEqual({ valid: true });
     expect(validator.version).toBe('3.1');
@@ -165,6 +166,15 @@ describe('the parameters of a route', () => {
 });
 
 describe('the page /docs', () => {
+  test('has examples for the address at which it was reached', async () => {
+    const html = await (await fetch(`${http.url}/docs`)).text();
+    expect(html).toContain(`${http.url}/v1/kv/`);
+    expect(html).not.toContain('127.0.0.1:7600');
+    const headers = { 'X-Forwarded-Proto': 'https' };
+    const proxied = await (await fetch(`${http.url}/docs`, { headers })).text();
+    expect(proxied).toContain(`${http.url.replace('http:', 'https:')}/v1/kv/`);
+  });
+
   test('has every route, runs no scripts and loads no other files', async () => {
     const answer = await fetch(`${http.url}/docs`);
     expect(answer.headers.get('content-type')).toBe('text/html; charset=utf-8');
