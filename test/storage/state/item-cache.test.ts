@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { configSchema } from '../../../src/config/settings-schema.ts';
@@ -5,7 +6,7 @@ import { systemKey } from '../../../src/kv/system-records.ts';
 import { ItemCache } from '../../../src/storage/state/item-cache.ts';
 import { sealHead } from '../../../src/storage/state/long-items.ts';
 import { type Held, heldOf } from '../../../src/storage/state/state-layer.ts';
-import { currentKey } from '../../../src/storage/state/state-records.ts';
+import { currentKey, sealItem } from '../../../src/storage/state/state-records.ts';
 import { bytes, textOf } from '../records.ts';
 
 function held(text?: string): Held {
@@ -36,6 +37,21 @@ describe('the cache of items', () => {
     const keys = Array.from({ length: 1_000_000 }, (_, n) => `services/instances/${n}`);
     for (const key of keys) cache.put(key, head);
     expect(keys.filter((key) => cache.get(key) === undefined).length).toBe(0);
+  });
+
+  it('holds as many items of 256 bytes by default as the docs say', () => {
+    const cache = new ItemCache(configSchema.shape.limits.parse({}).stateCacheBytes);
+    const revisions = { createRevision: 2 ** 20, revision: 2 ** 21, version: 10 };
+    const item = { ...revisions, value: new Uint8Array(256), contentType: 'application/json' };
+    const whole = heldOf(sealItem(currentKey('k'), item));
+    const keys = Array.from({ length: 500_000 }, (_, n) => `services/instances/${n}`);
+    for (const key of keys) cache.put(key, whole);
+    const count = keys.filter((key) => cache.get(key) !== undefined).length;
+    const about = (Math.round(count / 50_000) * 50_000).toLocaleString('en');
+    for (const page of ['README.md', 'docs/configuration.md', 'docs/performance.md']) {
+      const [, said] = /(\d+,000) (?:items )?of 256 bytes/.exec(readFileSync(page, 'utf8')) ?? [];
+      expect([page, said]).toEqual([page, about]);
+    }
   });
 
   it('keeps items that are used and drops others', () => {
