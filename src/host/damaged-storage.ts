@@ -13,6 +13,7 @@ import type { Replica } from '../replica/replica.ts';
 import { DamagedStateError, isLogDamage } from '../storage/database/storage-error.ts';
 import type { StateStore } from '../storage/state/state-store.ts';
 import { type HostOptions, runOrFail } from './host-options.ts';
+import { withoutKey } from './replica-events.ts';
 import type { ReplicaRun } from './replica-run.ts';
 import { type Scrub, startScrub } from './scrub.ts';
 import type { Snapshots } from './snapshots/snapshots.ts';
@@ -127,7 +128,7 @@ export class DamagedStorage {
       membership,
       onEnded: (reason) => {
         run.cancelDeferred();
-        run.waitsFor += `; peers cannot fetch its state either: ${reason}`;
+        run.waitsFor += `; peers cannot fetch its state either: ${withoutKey(reason)}`;
       },
     });
   }

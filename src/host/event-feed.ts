@@ -11,6 +11,7 @@ import {
   type SendingFact,
   type Standing,
   type TimedEvent,
+  withoutKey,
 } from './replica-events.ts';
 import type { ReplicaLimits } from '../replica/limits.ts';
 import { MessageSampler } from './message-sampler.ts';
@@ -52,6 +53,9 @@ export class EventFeed {
   }
 
   observe(event: ReplicaEvent): void {
+    if (event.type === 'damagedState') {
+      return this.#send({ ...event, reason: withoutKey(event.reason) });
+    }
     if (event.type !== 'role') return this.#send(event);
     const before = this.#role;
     this.#role = event.role;

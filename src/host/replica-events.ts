@@ -73,3 +73,8 @@ export function electionOf({ ballot, leader, role, why }: RoleEvent, before: Rol
   if (before === 'leader') return { type: 'steppedDown', ballot, why };
   return { type: before === 'candidate' ? 'campaignFailed' : 'leaderLost', ballot, why };
 }
+
+/** The report of a damaged item names its key, or a token. Only the log of the process may show it. */
+export function withoutKey(damage: string): string {
+  return damage.replace(/ of key "(?:[^"\\]|\\.)*"/, ' of a key');
+}

@@ -60,6 +60,18 @@ function read(reader: EventReader): (StreamedEvent | undefined)[] {
 const typesOf = (told: readonly (StreamedEvent | undefined)[]) => told.map((one) => one?.type);
 
 describe('a reader', () => {
+  test('is not told the key of a damaged item', () => {
+    const room = new Room();
+    const told = read(room.feed.open());
+    const reason = 'damaged record: the item of key "a \\"secret\\"": its checksum is wrong';
+    room.feed.observe({ type: 'damagedState', reason });
+    room.turn();
+    expect(told.at(-1)).toEqual({
+      type: 'damagedState',
+      reason: 'damaged record: the item of a key: its checksum is wrong',
+    });
+  });
+
   test('first gets the present situation, and then all later events', () => {
     const room = new Room();
     room.feed.observe({ type: 'disk', level: 'low' });
