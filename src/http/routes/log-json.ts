@@ -2,13 +2,13 @@
 import type { LogEntry } from '../../host/api.ts';
 import { ballotOfBatch, decodeBatch } from '../../kv/batch-codec.ts';
 import { decodeCommand } from '../../kv/command-codec.ts';
-import type { Rules } from '../../kv/access/rules.ts';
+import { ADMIN, mayReadAccess, type Rules } from '../../kv/access/rules.ts';
 import type { LeaseOperation } from '../../kv/leases/lease-operations.ts';
 import { isLeaseOperation } from '../../kv/leases/lease-codec.ts';
 import type { LifetimeWish } from '../../kv/lifetime.ts';
 import type { Once } from '../../kv/idempotency.ts';
 import type { Condition, Operation } from '../../kv/operation.ts';
-import type { AccessOperation } from '../../kv/access/access-operations.ts';
+import type { AccessOperation, Sender } from '../../kv/access/access-operations.ts';
 import type {
   Action,
   Guard,
@@ -91,10 +91,10 @@ function jsonCommand({ command }: LogEntry, rules: Rules | undefined): Texts {
     }
     case 'batch': {
       const commands = withCommas(decodeBatch(command.bytes), (bytes) => {
-        const { id, once, operation } = decodeCommand(bytes);
+        const { by, id, once, operation } = decodeCommand(bytes);
         const isHidden = rules !== undefined && !maySee(rules, operation);
         if (isHidden) return `{"id":"${id}","op":"hidden"}`;
-        return [`{"id":"${id}",`, jsonOperationMembers(operation), `${jsonOnce(once)}}`];
+        return [`{"id":"${id}",`, jsonOperationMembers(operation), `${jsonOnce(once, by, rules)}}`];
       });
       const ballot = ballotOfBatch(command.bytes);
       const stamp = ballot === undefined ? '' : `"ballot":${JSON.stringify(ballot)},`;
@@ -226,9 +226,21 @@ function jsonWantsPrev({ prev }: { readonly prev?: boolean }): string {
   return prev === true ? ',"prev":true' : '';
 }
 
-/** The key may contain quotes and backslashes, which need an escape. */
-function jsonOnce(once: Once | undefined): string {
-  return once === undefined ? '' : `,"idempotencyKey":${JSON.stringify(once.key)}`;
+/**
+ * The stored key of a token begins with its name (request/write.ts), which not everybody may read.
+ * While access control was off, a command did not say whether it came with a token.
+ */
+function jsonOnce(
+  once: Once | undefined,
+  by: Sender | undefined,
+  rules: Rules | undefined,
+): string {
+  if (once === undefined) return '';
+  const mayShowAll = rules === undefined || mayReadAccess(rules) || by?.name === ADMIN;
+  const key = mayShowAll ? once.key : once.key.replace(/^[a-z0-9-]+:/, '');
+  if (key !== once.key && by === undefined) return '';
+  // The key may contain quotes and backslashes, which need an escape.
+  return `,"idempotencyKey":${JSON.stringify(key)}`;
 }
 
 function jsonCondition(condition: Condition | undefined): string {

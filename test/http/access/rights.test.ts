@@ -129,6 +129,24 @@ test('the log hides the commands about other keys', async () => {
   expect(JSON.stringify(items)).not.toMatch(/[ace]\/1|tokenCreate|"some"/);
 });
 
+test('only those who may read the tokens find their names anywhere', async () => {
+  await addToken(http.replica, 'canary', [{ allow: 'write', keys: '' }]);
+  await addToken(http.replica, 'auditor', [...SOME, { allow: 'read', access: true }]);
+  const put = (key: string) =>
+    ask('PUT', '/v1/kv/b/3?trace', { body: 'x', fields: { 'Idempotency-Key': key } }, 'canary');
+  await put('order:1');
+  await order(http.replica, { type: 'accessSwitch', isOn: false });
+  await put('while-off');
+  await turnOn(http.replica);
+  const paths = ['log', 'cluster', 'traffic', 'limits', 'leases', 'history/b/3', 'kv', 'access'];
+  for (const target of [...paths.map((path) => `/v1/${path}`), '/metrics', '/readyz?verbose']) {
+    expect((await ask('GET', target)).body).not.toContain('canary');
+  }
+  expect((await ask('GET', '/v1/log')).body).toContain('"idempotencyKey":"order:1"');
+  const { body } = await ask('GET', '/v1/log', {}, 'auditor');
+  expect(body).toMatch(/"canary:order:1".*"canary:while-off"/);
+});
+
 test.each([
   ['hidden', { if: [{ start: 'b/', end: 'c/2', exists: true }], then: [] }],
   ['hidden', { if: [{ start: 'c/1', end: 'c/1', exists: false }], then: [] }],
