@@ -191,9 +191,11 @@ function endOnSignals(server: RestartableServer, config: Config, log: Log): void
     // Writes pause while leadership is handed over, so that must not share the processor with it.
     watchdog.started
       .then(() => server.close())
-      .then(() => {
+      .then(async () => {
         log.logger.info('shut down');
+        await log.drain(untilMs - performance.now() - END_NOW_MS);
         log.finish();
+        log.reportUnwritten();
         return exitInTime(0, untilMs - performance.now());
       })
       .catch((error: unknown) => endNow(log, error, 'could not shut down cleanly'));
@@ -218,6 +220,7 @@ function endNow(log: Log, error: unknown, text: string): never {
     log.finish();
     log.logger.fatal({ err }, `${text}: ${err.message}`);
     log.finish();
+    log.reportUnwritten();
   } finally {
     exitInTime(1);
   }

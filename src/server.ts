@@ -3,6 +3,7 @@
  * port in this order, and closes them in reverse.
  */
 import { randomBytes } from 'node:crypto';
+import { hostname } from 'node:os';
 import type { Logger } from './api/logger.ts';
 import { Monitor } from './api/metrics/monitor.ts';
 import { runningMetrics } from './api/metrics/replica-metrics.ts';
@@ -123,6 +124,7 @@ export async function openServer(options: ServerOptions): Promise<Server> {
       droppedLogLines: options.droppedLines,
       certificates: () => options.credentials.certificates,
       adminToken: options.adminToken,
+      hostNames: hostNamesOf(config),
       logger,
       tls: tls.client,
       onTlsFailure: tlsFailureLog('client', (text) => logger.warn(text)),
@@ -139,6 +141,7 @@ export async function openServer(options: ServerOptions): Promise<Server> {
         await new Promise<void>((done) => host.handOver(done));
         await Promise.all([http.close(), etcd?.close()]);
         await closeAll();
+        http.shared.audit.flush();
       },
     };
   } catch (error) {
@@ -400,6 +403,16 @@ function replicaLimitsShown(limits: ReplicaLimits): Readonly<Record<string, numb
   const idempotency = { idempotencyEntries: once.entries, idempotencyBytes: once.bytes };
   const locks = { leases: leases.leases, lockWaiters: leases.waiters, ttlMs: MAX_TTL_MS };
   return { sampledMessagesPerSecond, tracedWrites, untakenEvents, ...idempotency, ...locks };
+}
+
+function hostNamesOf({ allowedHosts = [], listen, members }: Config): readonly string[] {
+  const urls = [
+    ...members.flatMap(({ clientUrl, peerUrl }) => [clientUrl, peerUrl]),
+    listen.etcd.url,
+  ];
+  const inUrls = urls.map((url) => url && new URL(url).hostname);
+  const names = [hostname().toLowerCase(), listen.client.host, listen.etcd.host, ...inUrls];
+  return [...allowedHosts, ...names.filter((name) => name !== undefined)];
 }
 
 function httpLimits(config: Config): HttpLimits {

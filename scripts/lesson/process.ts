@@ -16,6 +16,7 @@ import { keepDebuggerClosed } from '../../src/process/debugger-signal.ts';
 import { draw } from '../../src/paxos/random.ts';
 import { instanceOf, type Envelope } from '../../src/paxos/single-decree/instances.ts';
 import type { Party } from '../../src/paxos/single-decree/messages.ts';
+import { isFromBrowser } from '../../src/transport/browser-requests.ts';
 import {
   parseCasting,
   parseCommand,
@@ -102,6 +103,7 @@ function post(envelope: Envelope): void {
 }
 
 function receive(incoming: IncomingMessage, response: ServerResponse): void {
+  if (isFromBrowser(incoming.headers)) return void response.writeHead(403).end();
   let body = '';
   incoming.setEncoding('utf8');
   incoming.on('data', (chunk: string) => {

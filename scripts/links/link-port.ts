@@ -2,6 +2,8 @@
  * The port of the link to one replica. It relays each request of a peer to the replica's peer port.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { isFromBrowser } from '../../src/transport/browser-requests.ts';
+import { answerProblem } from '../../src/transport/refusal.ts';
 import { CHOSEN_PATH, ORDER_PATH, PROBE_PATH, SNAPSHOT_PATH } from '../../src/transport/routes.ts';
 import { ExchangeRelay } from './exchange-relay.ts';
 import type { LinkTarget } from './links.ts';
@@ -67,6 +69,7 @@ export class LinkPort {
   }
 
   #onRequest(request: IncomingMessage, response: ServerResponse): void {
+    if (isFromBrowser(request.headers)) return answerProblem(response, 'fromBrowser');
     const options: RelayOptions = {
       request,
       response,

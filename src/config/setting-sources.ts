@@ -18,12 +18,12 @@ export interface ConfigSources {
   readonly otherFlags?: readonly string[];
 }
 
-/** A setting that can be given by a variable or a flag. Lists and booleans are written as JSON. */
+/** A setting that can be given by a variable or a flag. Lists and booleans are written as JSON, and names also with commas. */
 interface Setting {
   readonly path: readonly string[];
   readonly variable: string;
   readonly flag: string;
-  readonly kind: 'number' | 'text' | 'json';
+  readonly kind: 'number' | 'text' | 'names' | 'json';
   readonly description: string;
   readonly defaultsTo: string | undefined;
 }
@@ -93,6 +93,7 @@ export function settingsOf(schema: z.core.$ZodType, path: readonly string[] = []
 
 function kindOf(inner: z.core.$ZodType): Setting['kind'] {
   if (inner instanceof z.ZodNumber) return 'number';
+  if (inner instanceof z.ZodArray && inner.element instanceof z.ZodString) return 'names';
   return inner instanceof z.ZodArray || inner instanceof z.ZodBoolean ? 'json' : 'text';
 }
 
@@ -249,6 +250,10 @@ function take({ setting, text, from }: Written, given: Given[], problems: string
   if (setting.kind === 'text') return void given.push({ setting, value: text, from });
   if (setting.kind === 'number') {
     const value = /^\s*\d{1,16}\s*$/.test(text) ? Number(text) : text;
+    return void given.push({ setting, value, from });
+  }
+  if (setting.kind === 'names' && !/^\s*\[/.test(text)) {
+    const value = text.split(',').filter((name) => name.trim() !== '');
     return void given.push({ setting, value, from });
   }
   const json = readJson(text);

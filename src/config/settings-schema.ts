@@ -21,6 +21,14 @@ const host = z
       .replace(/^\[(.*)\]$/, '$1'),
   )
   .refine(isHost, 'must be a host name or an address without a port, which is a separate setting');
+const allowedHost = z
+  .string()
+  .trim()
+  .toLowerCase()
+  .regex(
+    /^(?:\*|(?:\*\.)?[\w-][\w.-]*)$/,
+    'must be a name without scheme and port, such as synod.example.com or *.example.com',
+  );
 const replicaId = z.int().min(1).max(65_535);
 /**
  * Stores each address in one spelling, because all replicas must found the cluster with the same
@@ -371,6 +379,13 @@ export const configSchema = z
       .describe(
         'file with the admin token, which turns on access control, readable only by its owner; ' +
           'or set SYNOD_ADMIN_TOKEN',
+      ),
+    allowedHosts: z
+      .array(allowedHost)
+      .exactOptional()
+      .describe(
+        'more names under which browsers may use this replica, such as that of a proxy, with ' +
+          'commas between them; *.example.com covers the names below it',
       ),
     tls: tlsSchema.prefault({}),
     quorums: quorumsSchema.describe('majorities unless given'),

@@ -6,7 +6,7 @@
  * it closes, when their token changes, and when they need a leader and there has long been none.
  */
 import { randomUUID } from 'node:crypto';
-import { namesIn } from '../api/access/audited-names.ts';
+import { namesIn, namesInRefused } from '../api/access/audited-names.ts';
 import type { AuditedRequest } from '../api/access/audit.ts';
 import type { Share } from '../api/memory-budget.ts';
 import type { Caller } from '../api/access/access-control.ts';
@@ -58,6 +58,7 @@ export class Call<Response = never> {
   readonly #token: Caller | undefined;
   #onEnd: Set<() => void> | undefined;
   #onDrain: (() => void) | undefined;
+  #subject: (() => readonly string[]) | undefined;
   #isOver = false;
   #isLasting = false;
 
@@ -193,12 +194,17 @@ export class Call<Response = never> {
     return this.#isLasting;
   }
 
+  /** Names for the audit what the call asks for, in case that it is refused. */
+  asksFor(names: () => readonly string[]): void {
+    this.#subject = names;
+  }
+
   /** Why the caller does not have this right, which is noted in the audit; else `undefined`. */
-  refusalOf(right: Right, names: readonly string[] = []): Failure | undefined {
+  refusalOf(right: Right, names = this.#subject): Failure | undefined {
     const { rules } = this;
     if (rules === undefined || right(rules)) return undefined;
     const failure = this.#denial();
-    this.recordRefusal(failure, names);
+    this.recordRefusal(failure, names?.());
     return failure;
   }
 
@@ -256,13 +262,14 @@ export class Call<Response = never> {
   ): void {
     const { rules } = this;
     if (rules !== undefined && !mayPropose(rules, { operation })) {
-      return done(this.refusalOf(() => false, namesIn(operation)) ?? FAILURES.permissionDenied);
+      const names = (): readonly string[] => namesInRefused(operation);
+      return done(this.refusalOf(() => false, names) ?? FAILURES.permissionDenied);
     }
     const options = { deadlineMs, by: this.sender, requiresLeader: this.needsLeader };
     this.replica.write(operation, options, (outcome) => {
       const found = resultOf(outcome);
       const result = found === FAILURES.permissionDenied ? this.#denial() : found;
-      if (this.#isAudited) this.record(namesIn(operation), result);
+      if (this.#isAudited) this.record(namesOf(operation, result), result);
       done(result);
     });
   }
@@ -320,6 +327,11 @@ export class Call<Response = never> {
     if (this.#onEnd !== undefined) for (const listener of this.#onEnd) listener();
     this.#onEnd = undefined;
   }
+}
+
+function namesOf(operation: Operation, result: Answer | Failure): readonly string[] {
+  const isGranted = !(result instanceof Failure) && result.type === 'leaseGranted';
+  return isGranted ? [`${result.lease}`] : namesIn(operation);
 }
 
 function resultOf(outcome: WriteOutcome): Answer | Failure {

@@ -1,13 +1,13 @@
 /**
- * The checks that a request must pass before its route sees it: its token, the version of HTTP, the
- * headers, the path, the method and the number of requests in flight.
+ * The checks that a request must pass before its route sees it: its host, its token, the version of
+ * HTTP, the headers, the path, the method and the number of requests in flight.
  */
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { NOBODY } from '../api/access/access-control.ts';
 import { admitCaller, tokenOf } from './access/bearer.ts';
 import { type Admitted, GuardedExchange } from './access/guarded-exchange.ts';
-import { namesInPath, type Place } from './access/route-rule.ts';
+import { namesInTarget, type Place } from './access/route-rule.ts';
 import { HttpExchange } from './http-exchange.ts';
 import type { HttpContext } from './http-context.ts';
 import { Problem } from './problem.ts';
@@ -29,9 +29,20 @@ export function admit(
   response: ServerResponse,
   target: Target | Problem | undefined,
 ): HttpExchange | Problem {
-  return context.isGuarded
+  const foreign = context.access.names.refusalOf(request);
+  // A page cannot know a token, so whoever has one may use any name.
+  if (foreign !== undefined && tokenOf(context.access, request) === undefined) {
+    return new Problem('invalid_host', foreign).privately(randomUUID());
+  }
+  return context.isGuarded || changesAccess(request, target)
     ? admitGuarded(context, request, response, target)
     : check(context, request, response, target, openExchange);
+}
+
+/** Recorded also while access control is off, because it decides who gets in later. */
+function changesAccess(request: IncomingMessage, target: Target | Problem | undefined): boolean {
+  if (target === undefined || target instanceof Problem) return false;
+  return target.route.startsWith('/v1/access') && request.method !== 'GET';
 }
 
 type NewExchange = (...admitted: Admitted) => HttpExchange;
@@ -99,7 +110,7 @@ function refuseAccess(
 ): Problem {
   const requestId = randomUUID();
   const caller = tokenOf(access, request);
-  const names = place === undefined ? [] : namesInPath(place.target);
+  const names = place === undefined ? [] : namesInTarget(place.target);
   const operation = place?.route.operation.id;
   const { status } = problem;
   audit.recordRefusal({ request, requestId, caller, operation, names, status });

@@ -8,6 +8,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { keepAddress } from '../api/access/audit.ts';
 import type { HttpExchange } from './http-exchange.ts';
 import type { HttpLimits } from './limits.ts';
 import type { Problem } from './problem.ts';
@@ -96,6 +97,7 @@ export class Connections {
    */
   #accept(socket: Socket): void {
     const connection = this.of(socket);
+    keepAddress(socket);
     this.#open.add(socket);
     this.#silent.add(socket);
     socket.once('close', () => {

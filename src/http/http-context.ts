@@ -57,6 +57,8 @@ export interface HttpOptions {
    * a token, unless an admin has turned access control off.
    */
   readonly adminToken?: string | undefined;
+  /** Under which browsers may use this replica, beside those of the members (own-names.ts). */
+  readonly hostNames?: readonly string[];
   /**
    * Takes one entry for each change and each refused request, ready to be written as a line of
    * JSON. If absent, changes are recorded in `logger`, and only while access control is on.
@@ -145,8 +147,8 @@ export class HttpContext {
     this.metrics = options.metrics ?? new Metrics();
     this.metrics.add({ ...statusMetrics(options.replica), ...metricsOf(this) });
     this.metrics.add(certificateMetrics(options.certificates ?? (() => ({}))));
-    const { adminToken, clock, replica } = options;
-    this.access = new AccessControl({ adminToken, clock, replica });
+    const { adminToken, clock, hostNames, replica } = options;
+    this.access = new AccessControl({ adminToken, clock, hostNames, replica });
     this.audit = new Audit(options);
     this.isGuarded = this.access.isOn || this.audit.isConfigured;
     this.access.onChange(() => {

@@ -118,7 +118,7 @@ export class HttpExchange {
     return true;
   }
 
-  /** Names what the request is about to change other than the store, for the audit. */
+  /** Names for the audit what the request changes, unless the operation of its write tells. */
   willChange(_names: readonly string[]): void {}
 
   /** Lets caches store the answer and revalidate it, by its `ETag` or its URL. */

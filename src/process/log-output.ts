@@ -4,16 +4,20 @@
  *
  * `write` to a pipe or a terminal blocks for as long as the reader is stopped, so those are opened
  * in non-blocking mode. That mode has no effect on files, whose disk may hang, so a thread writes
- * to them, one line at a time.
+ * to them: each time, all lines that have arrived since its last write.
  */
 import { constants, fstatSync, openSync, write, writeSync } from 'node:fs';
 
-/** Lines that are waiting for a slow reader. A line that does not fit is dropped. */
-const MOST_WAITING_BYTES = 262_144;
-/** How long to wait before trying again if the reader is slow. */
+/** What may wait for a slow reader: more than 100,000 lines of the audit. */
+const MOST_WAITING_BYTES = 33_554_432;
+/** Other processes that write to the same pipe cannot get into the middle of so many bytes. */
+const PIPE_BYTES = 4096;
+/** The longest wait before trying again if the reader is slow. */
 const ROOM_MS = 100;
 /** How long to wait before trying again after an error, such as a full disk. */
 const RETRY_MS = 1000;
+/** A reader that takes nothing for this long has stopped, and `drain` gives up. */
+const STOPPED_MS = 3000;
 /** The interval of attempts while the process ends. */
 const LOOK_MS = 10;
 const COMPLAINT_MS = 300;
@@ -24,18 +28,24 @@ interface LogTarget {
   readonly blocks: boolean;
 }
 
-interface Line {
-  readonly bytes: Buffer;
-  /** How many dropped lines this line reports; 0 for an ordinary line. */
+/** Whole lines that are written together. */
+interface Batch {
+  text: string;
+  /** Where each line ends, in bytes. */
+  readonly ends: number[];
+  /** From the first attempt to write it. No line is added then. */
+  bytes?: Buffer;
+  /** How many dropped lines its only line reports; 0 for ordinary lines. */
   readonly reports: number;
 }
 
 export class LogOutput {
   readonly #target: LogTarget;
   readonly #report: (dropped: number) => string;
-  readonly #waiting: Line[] = [];
+  readonly #mostBytes: number;
+  readonly #waiting: Batch[] = [];
   #waitingBytes = 0;
-  /** How much of the first waiting line was written. */
+  /** How much of the first waiting batch was written. */
   #writtenBytes = 0;
   /** Only a part of a line was written, and the rest was dropped. */
   #isTorn = false;
@@ -43,13 +53,20 @@ export class LogOutput {
   #isWriting = false;
   #isFinishing = false;
   #timer: NodeJS.Timeout | undefined;
+  /** The last wait for a slow reader; 0 if it has taken something since. */
+  #roomMs = 0;
   #dropped = 0;
   #unreported = 0;
 
   /** `report` makes the line that reports dropped ones. */
-  constructor(target: LogTarget, report: (dropped: number) => string) {
+  constructor(
+    target: LogTarget,
+    report: (dropped: number) => string,
+    mostWaitingBytes = MOST_WAITING_BYTES,
+  ) {
     this.#target = target;
     this.#report = report;
+    this.#mostBytes = mostWaitingBytes;
   }
 
   /** How many lines were dropped since the start. */
@@ -57,16 +74,47 @@ export class LogOutput {
     return this.#dropped;
   }
 
+  /** How many lines are neither written nor reported as missing. */
+  get unwritten(): number {
+    return this.#waiting.reduce(
+      (count, batch) => count + (batch.reports || this.#linesLeftIn(batch)),
+      this.#unreported,
+    );
+  }
+
   write(text: string): void {
-    const bytes = Buffer.from(text);
-    if (this.#waitingBytes + bytes.length > MOST_WAITING_BYTES) {
+    const bytes = Buffer.byteLength(text);
+    if (this.#waitingBytes + bytes > this.#mostBytes) {
       this.#dropped += 1;
       this.#unreported += 1;
       return;
     }
     this.#reportDropped();
-    this.#push({ bytes, reports: 0 });
+    this.#waitingBytes += bytes;
+    const last = this.#waiting.at(-1);
+    const end = (last?.ends.at(-1) ?? 0) + bytes;
+    const isOpen = last !== undefined && last.bytes === undefined && last.reports === 0;
+    if (isOpen && (this.#target.blocks || end <= PIPE_BYTES)) {
+      last.text += text;
+      last.ends.push(end);
+      return;
+    }
+    this.#waiting.push({ text, ends: [bytes], reports: 0 });
+    // One turn of the event loop may log more than a pipe holds, so a timer alone would fall behind.
+    if (this.#roomMs > 0) this.#stopTimer();
     this.#writeWaiting();
+  }
+
+  /** Resolves when no line waits any more, when the reader has stopped, or after `withinMs`. */
+  async drain(withinMs: number): Promise<void> {
+    const startMs = performance.now();
+    let [left, movedAtMs] = [Infinity, startMs];
+    for (let nowMs = startMs; this.#waiting.length > 0; nowMs = performance.now()) {
+      const now = this.#waitingBytes - this.#writtenBytes;
+      if (now !== left) [left, movedAtMs] = [now, nowMs];
+      if (nowMs - startMs >= withinMs || nowMs - movedAtMs >= STOPPED_MS) return;
+      await new Promise((resolve) => setTimeout(resolve, 1));
+    }
   }
 
   /**
@@ -76,39 +124,42 @@ export class LogOutput {
   finish(withinMs: number): void {
     const untilMs = performance.now() + withinMs;
     this.#isFinishing = true;
-    // The thread completes its line without the event loop.
+    // The thread completes its batch without the event loop.
     if (this.#isWriting) {
       sleep(LOOK_MS);
       this.#isWriting = false;
-      this.#wrote(this.#waiting[0]?.bytes.length ?? 0);
+      this.#wrote(this.#waiting[0]?.bytes?.length ?? 0);
     }
     for (;;) {
-      clearTimeout(this.#timer);
-      this.#timer = undefined;
+      this.#stopTimer();
       this.#writeWaiting();
       if (this.#waiting.length === 0 || performance.now() >= untilMs) return;
-      sleep(LOOK_MS);
+      sleep(1);
     }
+  }
+
+  #stopTimer(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
   }
 
   #reportDropped(): void {
     if (this.#unreported === 0) return;
     const reports = this.#unreported;
     this.#unreported = 0;
-    this.#push({ bytes: Buffer.from(this.#report(reports)), reports });
-  }
-
-  #push(line: Line): void {
-    this.#waiting.push(line);
-    this.#waitingBytes += line.bytes.length;
+    const text = this.#report(reports);
+    const bytes = Buffer.byteLength(text);
+    this.#waiting.push({ text, ends: [bytes], reports });
+    this.#waitingBytes += bytes;
   }
 
   #writeWaiting(): void {
     while (!this.#isWriting && this.#timer === undefined) {
       if (this.#waiting.length === 0) this.#reportDropped();
-      const [line] = this.#waiting;
-      if (line === undefined) return;
-      const bytes = line.bytes.subarray(this.#writtenBytes);
+      const [batch] = this.#waiting;
+      if (batch === undefined) return;
+      batch.bytes ??= Buffer.from(batch.text);
+      const bytes = batch.bytes.subarray(this.#writtenBytes);
       if (this.#target.blocks && !this.#isFinishing) this.#writeByThread(bytes);
       else this.#writeNow(bytes);
     }
@@ -143,34 +194,42 @@ export class LogOutput {
   }
 
   #wrote(count: number): void {
-    const [line] = this.#waiting;
-    if (line === undefined) return;
+    const bytes = this.#waiting[0]?.bytes;
+    if (bytes === undefined) return;
+    this.#roomMs = 0;
     this.#writtenBytes += count;
-    if (this.#writtenBytes < line.bytes.length) return;
+    if (this.#writtenBytes < bytes.length) return;
     this.#waiting.shift();
-    this.#waitingBytes -= line.bytes.length;
+    this.#waitingBytes -= bytes.length;
     this.#writtenBytes = 0;
   }
 
   #failed(error: unknown): void {
     const isFull = error instanceof Error && 'code' in error && error.code === 'EAGAIN';
     if (!isFull) this.#dropWaiting();
+    this.#roomMs = isFull ? Math.min(ROOM_MS, this.#roomMs + 1) : 0;
     const again = (): void => {
       this.#timer = undefined;
       this.#writeWaiting();
     };
-    this.#timer = setTimeout(again, isFull ? ROOM_MS : RETRY_MS).unref();
+    this.#timer = setTimeout(again, isFull ? this.#roomMs : RETRY_MS).unref();
   }
 
   #dropWaiting(): void {
-    for (const { reports } of this.#waiting) {
-      if (reports === 0) this.#dropped += 1;
-      this.#unreported += reports === 0 ? 1 : reports;
+    this.#unreported = this.unwritten;
+    for (const batch of this.#waiting) {
+      if (batch.reports === 0) this.#dropped += this.#linesLeftIn(batch);
     }
+    const written = this.#writtenBytes;
+    this.#isTorn ||= written > 0 && this.#waiting[0]?.ends.includes(written) === false;
     this.#waiting.length = 0;
     this.#waitingBytes = 0;
-    this.#isTorn ||= this.#writtenBytes > 0;
     this.#writtenBytes = 0;
+  }
+
+  #linesLeftIn(batch: Batch): number {
+    const written = batch === this.#waiting[0] ? this.#writtenBytes : 0;
+    return batch.ends.filter((end) => end > written).length;
   }
 }
 

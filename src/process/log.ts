@@ -8,7 +8,7 @@ import { inspect } from 'node:util';
 import { pino } from 'pino';
 import type { Logger } from '../api/logger.ts';
 import type { Config } from '../config/config.ts';
-import { LogOutput, openStandardOutput } from './log-output.ts';
+import { complain, LogOutput, openStandardOutput } from './log-output.ts';
 import { nameAllSources } from './stack-traces.ts';
 
 /** How long to wait for a slow reader when the process ends. */
@@ -27,6 +27,10 @@ export interface Log {
   droppedLines(): number;
   /** Writes all waiting lines before the process ends. Returns soon, even if the reader is slow. */
   finish(): void;
+  /** Waits for a slow reader as long as it reads, but at most `withinMs`. */
+  drain(withinMs: number): Promise<void>;
+  /** The last thing to do: says on standard error how many lines are missing, if any are. */
+  reportUnwritten(): void;
 }
 
 export async function openLog(config: Config['log'], replica: number): Promise<Log> {
@@ -52,6 +56,15 @@ export async function openLog(config: Config['log'], replica: number): Promise<L
     logger: pino(options, { write: (line: string) => output.write(format(line)) }),
     droppedLines: () => output.dropped,
     finish: () => output.finish(FINISH_MS),
+    drain: (withinMs) => output.drain(withinMs),
+    reportUnwritten() {
+      const { unwritten } = output;
+      if (unwritten === 0) return;
+      complain(
+        `the last ${unwritten} log lines are missing: the reader of the log has stopped, or its ` +
+          'disk is full\n',
+      );
+    },
   };
 }
 

@@ -22,6 +22,7 @@ import {
   type TlsRefusal,
 } from '../certificates/tls-failures.ts';
 import { speakTls } from '../certificates/tls-server.ts';
+import { isFromBrowser } from './browser-requests.ts';
 import { CHOSEN } from './messages/chosen-messages.ts';
 import type { MessageSigner, Received } from './message-signer.ts';
 import { isBeat } from './heartbeat-lane.ts';
@@ -342,6 +343,8 @@ function judgeRequest(request: IncomingMessage): RefusalReason | undefined {
     return 'badRequest';
   }
   const { headers } = request;
+  // Without a secret, a web page could pose as a peer. No name of this port is meant for browsers.
+  if (isFromBrowser(headers)) return 'fromBrowser';
   const encoding = headers['transfer-encoding'];
   if (encoding !== undefined && encoding.toLowerCase() !== 'chunked') return 'badRequest';
   if (headers.host === undefined || headers.host === '') return 'badRequest';

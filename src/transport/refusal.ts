@@ -13,6 +13,7 @@ export const REFUSAL_STATUS = {
   needsTls: 400,
   badMac: 401,
   badCertificate: 403,
+  fromBrowser: 403,
   wrongDestination: 403,
   unknownSender: 403,
   senderChanged: 403,

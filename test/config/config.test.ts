@@ -472,3 +472,14 @@ describe('the admin token', () => {
     expect(refused({ argv: [`--admin-token=${TOKEN}`] })).toMatch(/^--admin-token: other users/);
   });
 });
+
+test('allowedHosts takes names with commas or as JSON, and says what is wrong with a URL', () => {
+  const argv = ['--config', write('hosts.json', JSON.stringify(GOOD))];
+  const loaded = (text: string) => loadConfig({ argv, env: { SYNOD_ALLOWED_HOSTS: text } });
+  for (const text of ['A.example, *.b.example', '["a.example","*.b.example"]']) {
+    expect(loaded(text)).toMatchObject({ config: { allowedHosts: ['a.example', '*.b.example'] } });
+  }
+  expect(loaded('https://a.example')).toMatchObject({
+    problems: [expect.stringContaining('must be a name without scheme and port')],
+  });
+});

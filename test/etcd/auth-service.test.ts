@@ -1,4 +1,6 @@
+import { connect } from 'node:net';
 import { expect, test } from 'vitest';
+import { until } from '../http/http-fixture.ts';
 import { ADMIN_TOKEN, bytes, servePort } from './served-port.ts';
 
 const APP = {
@@ -10,6 +12,7 @@ const APP = {
 } as const;
 const AS_APP = { token: 'secret-app' };
 const key = bytes('app/a');
+const denied = (call: Promise<unknown>) => expect(call).rejects.toThrow('permission denied');
 
 test('without access control, nobody can authenticate, and a token does no harm', async () => {
   const { ask } = await servePort();
@@ -60,6 +63,47 @@ test('the name and secret of a token are user and password', async () => {
   expect([await metrics(''), await metrics(token), await metrics(`Bearer ${ADMIN_TOKEN}`)]).toEqual(
     [401, 403, 200],
   );
+});
+
+test('the audit names granted leases, refused keys, and refusals of the metrics', async () => {
+  const { ask, audited, createToken, post, url } = await servePort({ isGuarded: true });
+  await createToken(APP);
+  const { ID } = await ask('LeaseGrant', { TTL: 60 }, { token: ADMIN_TOKEN });
+  const other = { key: bytes('other') };
+  await denied(ask('Range', other, AS_APP));
+  await denied(ask('Range', { key: bytes('b/'), range_end: bytes('b0') }, AS_APP));
+  await denied(ask('Txn', { compare: [other] }, AS_APP));
+  await denied(ask('Txn', { compare: [other], success: [{ request_put: { key } }] }, AS_APP));
+  await denied(ask('Lock', { name: bytes('job') }, AS_APP));
+  const watch = await post('/v3/watch', '{"create_request":{"key":"dw=="}}', AS_APP);
+  await watch.body?.cancel();
+  await fetch(`${url}/metrics`, { headers: AS_APP });
+  expect(audited.map(({ client, on, operation }) => [client, operation, ...on].join(' '))).toEqual([
+    `127.0.0.1 etcd.LeaseGrant ${ID}`,
+    '127.0.0.1 etcd.Range other',
+    '127.0.0.1 etcd.Range b/*',
+    '127.0.0.1 etcd.Txn other',
+    '127.0.0.1 etcd.Txn app/a other',
+    '127.0.0.1 etcd.Lock job/*',
+    '127.0.0.1 etcd.Watch w',
+    '127.0.0.1 etcd.metrics',
+  ]);
+  expect(audited.at(-1)).toMatchObject({ token: 'app', status: 403 });
+});
+
+test('the audit names a client that has hung up', async () => {
+  const { audited, number, time, untilMetric, write } = await servePort({ isGuarded: true });
+  await write({ type: 'firstRevision' });
+  time.runs = false;
+  const socket = connect(number, '127.0.0.1');
+  const head = `Host: a\r\nToken: ${ADMIN_TOKEN}\r\nContent-Length: 14`;
+  socket.write(`POST /v3/kv/put HTTP/1.1\r\n${head}\r\n\r\n{"key":"YQ=="}`);
+  await untilMetric('requests', 1);
+  socket.resetAndDestroy();
+  await untilMetric('connections', 0);
+  time.runs = true;
+  await until(() => audited.length > 0);
+  expect(audited).toMatchObject([{ client: '127.0.0.1', on: ['a'], outcome: 'done' }]);
 });
 
 test('a token can do only what its rules allow', async () => {

@@ -208,7 +208,7 @@ export class ServiceWorld {
         ...this.#options.limits,
       },
       access: new AccessControl({ replica, clock, adminToken: undefined }),
-      audit: new Audit({ clock }),
+      audit: new Audit({}),
       capacity: new Capacity({ ...DEFAULT_HTTP_LIMITS, ...this.#options.limits }, clock),
       intake: new Intake(),
     });

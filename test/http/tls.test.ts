@@ -11,9 +11,9 @@ import { turnOn } from './access/tokens.ts';
 import { MemoryReplica } from './memory-replica.ts';
 import { call } from './raw-client.ts';
 
-async function start(settings: Partial<PortTlsSettings> = {}) {
+async function start(settings: Partial<PortTlsSettings> = {}, host = '127.0.0.1') {
   const authority = await TestAuthority.create();
-  const files = await authority.certify();
+  const files = await authority.certify({ host });
   const read = readCertificate('tls.client', files);
   if (read.type === 'refused') throw new Error(read.problem);
   const all = { ...files, requireCertificate: false, allowPlainText: false, ...settings };
@@ -53,6 +53,16 @@ test('serves reads and large writes over TLS', async () => {
   const key = { ca, port, path: '/v1/kv/a' };
   expect(await ask({ ...key, method: 'PUT' }, value)).toMatch(/^20[01] /);
   expect(await ask(key)).toBe(`200 ${value}`);
+});
+
+test('a browser may use the names of the certificate, and no others', async () => {
+  const { ca, port } = await start({}, 'synod.example');
+  const under = (host: string): Promise<string> => {
+    const headers = { host, 'sec-fetch-site': 'none' };
+    return ask({ ca, port, servername: 'synod.example', path: '/livez', headers });
+  };
+  expect(await under('synod.example:7600')).toMatch(/^200 /);
+  expect(await under('page.example')).toMatch(/^400 .*allowedHosts/);
 });
 
 test('explains to a client without TLS, or without the certificate that it needs, what is wrong', async () => {

@@ -5,7 +5,7 @@
  * These tests leave the descriptors of their logs open. A log keeps trying to report what is
  * missing, and would otherwise write that to a socket of the next test.
  */
-import { constants, openSync, readSync } from 'node:fs';
+import { constants, openSync, readFileSync, readSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { waitFor } from '../../scripts/processes/wait.ts';
@@ -13,11 +13,12 @@ import { LogOutput } from '../../src/process/log-output.ts';
 import { makeFolder, openPipe, type Pipe } from '../support/pipe.ts';
 
 const LINES = 10_000;
+const SMALL_BYTES = 262_144;
 const LIMIT_MS = 5000;
 
 test('a reader that has stopped blocks nobody, and later learns how many lines it has missed', async () => {
   const pipe = openPipe();
-  const output = new LogOutput({ fd: pipe.writer, blocks: false }, report);
+  const output = new LogOutput({ fd: pipe.writer, blocks: false }, report, SMALL_BYTES);
   for (let line = 0; line < LINES; line += 1) output.write(lineOf(line));
   const { dropped } = output;
   expect(dropped).toBeGreaterThan(0);
@@ -31,7 +32,7 @@ test('a reader that has stopped blocks nobody, and later learns how many lines i
 
 test('the lines after a gap follow the line that reports it', async () => {
   const pipe = openPipe();
-  const output = new LogOutput({ fd: pipe.writer, blocks: false }, report);
+  const output = new LogOutput({ fd: pipe.writer, blocks: false }, report, SMALL_BYTES);
   for (let line = 0; line < LINES; line += 1) output.write(lineOf(line));
   const { dropped } = output;
   pipe.read();
@@ -65,11 +66,38 @@ test.each([false, true])(
 
 test('finish waits for a slow reader, but not for long', () => {
   const pipe = openPipe();
-  const output = new LogOutput({ fd: pipe.writer, blocks: false }, report);
+  const output = new LogOutput({ fd: pipe.writer, blocks: false }, report, SMALL_BYTES);
   for (let line = 0; line < LINES; line += 1) output.write(lineOf(line));
   const startedAt = performance.now();
   output.finish(50);
   expect(performance.now() - startedAt).toBeLessThan(1000);
+  const written = pipe.read().split('\n').length - 1;
+  expect(written + output.unwritten).toBe(LINES);
+});
+
+test('a file gets all lines of a turn with one write', async () => {
+  const file = path.join(makeFolder(), 'log');
+  const output = new LogOutput({ fd: openSync(file, 'a'), blocks: true }, report);
+  for (let line = 0; line < LINES; line += 1) output.write(lineOf(line));
+  const left = new Set<number>();
+  while (output.unwritten > 0) {
+    left.add(output.unwritten);
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  expect([...left].filter((count) => count < LINES - 1)).toEqual([]);
+  expect(readFileSync(file, 'utf8')).toBe(allLines());
+});
+
+test('drain waits for a reader that is far behind, which gets whole lines', async () => {
+  const pipe = openPipe();
+  const output = new LogOutput({ fd: pipe.writer, blocks: false }, report);
+  for (let line = 0; line < LINES; line += 1) output.write(lineOf(line));
+  const pieces: string[] = [];
+  const reader = setInterval(() => pieces.push(pipe.read()), 1);
+  await output.drain(LIMIT_MS);
+  clearInterval(reader);
+  expect(pieces.filter((piece) => piece !== '' && !piece.endsWith('\n'))).toEqual([]);
+  expect(pieces.join('') + pipe.read()).toBe(allLines());
 });
 
 test('finish writes all lines to a file, in order', () => {
@@ -84,6 +112,10 @@ test('finish writes all lines to a file, in order', () => {
   const expected = Array.from({ length: 100 }, (_, line) => lineOf(line)).join('');
   expect(text).toBe(`${expected}last\n`);
 });
+
+function allLines(): string {
+  return Array.from({ length: LINES }, (_, line) => lineOf(line)).join('');
+}
 
 function lineOf(line: number): string {
   return `line ${line} ${'x'.repeat(100)}\n`;

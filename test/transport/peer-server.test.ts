@@ -375,6 +375,7 @@ describe('other HTTP requests', () => {
     ['TLS', '\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03', 400],
     ['no Host', post(`${TYPE}Content-Length: 0\r\n`), 400],
     ['two Hosts', post(`${HOST}Host: evil\r\n${TYPE}Content-Length: 0\r\n`), 400],
+    ['a web page', post(`${HOST}${TYPE}Origin: http://a\r\nContent-Length: 0\r\n`), 403],
     ['no Content-Type', post(`${HOST}Content-Length: 0\r\n`), 415],
     [
       'JSON as its type',

@@ -1,5 +1,5 @@
 /**
- * The tokens that this replica knows, and their rates. Both ports use the same object. While access
+ * The tokens that this replica knows, their rates, and its names. Both ports use the same object. While access
  * control is off, nobody is asked for a token.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
@@ -7,6 +7,7 @@ import type { IssuedToken } from '../../kv/access/access-records.ts';
 import { ADMIN, ADMIN_RULES, type Token } from '../../kv/access/rules.ts';
 import type { Access } from '../../host/access.ts';
 import type { ReplicaApi } from '../../host/api.ts';
+import { OwnNames } from './own-names.ts';
 import { RateLimits } from './rate-limits.ts';
 
 /** The token of a request. That of the admin is not in the store. */
@@ -16,17 +17,20 @@ export type Caller = Token & Pick<Partial<IssuedToken>, 'issuedRevision'>;
 export const NOBODY: Caller = { name: '', hash: '', rules: [] };
 
 interface AccessOptions {
-  readonly replica: Pick<ReplicaApi, 'access'>;
+  readonly replica: Pick<ReplicaApi, 'access' | 'status'>;
+  readonly hostNames?: readonly string[] | undefined;
   readonly adminToken: string | undefined;
   readonly clock: { nowMs(): number };
 }
 
 export class AccessControl {
+  readonly names: OwnNames;
   readonly #known: Access;
   readonly #admin: Caller | undefined;
   readonly #rates: RateLimits;
 
-  constructor({ adminToken, clock, replica }: AccessOptions) {
+  constructor({ adminToken, clock, hostNames, replica }: AccessOptions) {
+    this.names = new OwnNames(replica, hostNames);
     this.#known = replica.access();
     this.#rates = new RateLimits(clock);
     if (adminToken !== undefined) {

@@ -22,6 +22,6 @@ export interface AuditEntry {
   readonly revision?: number;
   /** The answer was the stored one of an earlier attempt, which made the change. */
   readonly replayed?: true;
-  /** How many refused requests before this one have no line, because there were too many. */
+  /** How many refusals of the same token before this one have no line, because there were too many. */
   readonly omitted?: number;
 }

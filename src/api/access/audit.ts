@@ -1,7 +1,7 @@
 /**
  * The audit: an entry for each change, and for requests that were refused for want of rights.
- * Anybody can cause refusals, so only a few of them a second get an entry, and the next one says
- * how many are missing.
+ * Anybody can cause refusals, so only some of them a second get an entry, and the last one of that
+ * second says how many are missing. Each token is counted by itself, so that none hides another.
  */
 import type { Token } from '../../kv/access/rules.ts';
 import type { WriteLine } from '../logger.ts';
@@ -28,24 +28,27 @@ interface AuditOptions {
   /** Takes the entries. If it is absent, they go to `logger`. */
   readonly audit?: ((entry: AuditEntry) => void) | undefined;
   readonly logger?: AuditLog;
-  readonly clock: { nowMs(): number };
 }
 
-const REFUSALS_PER_S = 10;
+/** The refusals of one token, or of those without one, in the current second. */
+interface Refusals {
+  count: number;
+  /** The latest one beyond the limit. */
+  last: AuditEntry | undefined;
+}
+
+const REFUSALS_PER_S = { stranger: 10, token: 100 };
 const MS_PER_S = 1000;
 
 export class Audit {
   /** Whether changes are recorded even while access control is off. */
   readonly isConfigured: boolean;
   readonly #write: (entry: AuditEntry) => void;
-  readonly #clock: AuditOptions['clock'];
-  #refusals = 0;
-  #refusalsSinceMs = 0;
-  #omitted = 0;
+  readonly #refusals = new Map<string | null, Refusals>();
+  #timer: NodeJS.Timeout | undefined;
 
-  constructor({ audit, clock, logger }: AuditOptions) {
+  constructor({ audit, logger }: AuditOptions) {
     this.isConfigured = audit !== undefined;
-    this.#clock = clock;
     // The level of the log is for other lines.
     const log = logger?.child?.({}, { level: 'info' }) ?? logger;
     this.#write = audit ?? ((entry) => log?.info(withoutTime(entry), textOf(entry)));
@@ -56,21 +59,35 @@ export class Audit {
   }
 
   recordRefusal(audited: AuditedRequest): void {
-    const nowMs = this.#clock.nowMs();
-    if (nowMs - this.#refusalsSinceMs >= MS_PER_S) {
-      this.#refusals = 0;
-      this.#refusalsSinceMs = nowMs;
-    }
-    this.#refusals += 1;
-    if (this.#refusals > REFUSALS_PER_S) {
-      this.#omitted += 1;
-      return;
-    }
-    const omitted = this.#omitted;
-    this.#omitted = 0;
     const entry = entryOf(audited);
-    this.#write(omitted === 0 ? entry : { ...entry, omitted });
+    const refusals = this.#refusals.get(entry.token) ?? { count: 0, last: undefined };
+    this.#refusals.set(entry.token, refusals);
+    this.#timer ??= setTimeout(() => this.flush(), MS_PER_S).unref();
+    refusals.count += 1;
+    if (refusals.count <= limitFor(entry)) this.#write(entry);
+    else refusals.last = entry;
   }
+
+  /** Ends the current second of refusals. Call it when the ports have closed. */
+  flush(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    for (const { count, last } of this.#refusals.values()) {
+      if (last === undefined) continue;
+      const omitted = count - limitFor(last) - 1;
+      this.#write(omitted === 0 ? last : { ...last, omitted });
+    }
+    this.#refusals.clear();
+  }
+}
+
+/** Call it for each new connection: Node keeps the address only if it was asked for in time. */
+export function keepAddress(socket: AuditedRequest['request']['socket']): void {
+  Reflect.get(socket, 'remoteAddress');
+}
+
+function limitFor({ token }: AuditEntry): number {
+  return token === null ? REFUSALS_PER_S.stranger : REFUSALS_PER_S.token;
 }
 
 /** The lines of the log have a time already. */

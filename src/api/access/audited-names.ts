@@ -1,8 +1,8 @@
-/** What a change is about, as the audit names it. */
+/** What a request is about, as the audit names it. */
 import { isUtf8 } from 'node:buffer';
-import { prefixEnd } from '../../kv/key-range.ts';
+import { type KeyRange, keyAfter, prefixEnd } from '../../kv/key-range.ts';
 import type { Operation } from '../../kv/operation.ts';
-import type { Action, DeleteKeys } from '../../kv/transactions/transaction.ts';
+import type { Action } from '../../kv/transactions/transaction.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 
 /** A transaction can change thousands of keys, but a line of a log should stay readable. */
@@ -46,6 +46,22 @@ export function namesIn(operation: Operation): readonly string[] {
   }
 }
 
+/** A transaction may have been refused for a key that it only reads, so those are named too. */
+export function namesInRefused(operation: Operation): readonly string[] {
+  if (operation.type !== 'transaction') return namesIn(operation);
+  return shortened([...new Set([...changedBy(operation), ...readBy(operation)])]);
+}
+
+function readBy(action: Action): readonly string[] {
+  if (action.type === 'get') return [nameOf(action.key)];
+  if (action.type === 'list') return [nameOfRange(action)];
+  if (action.type !== 'transaction') return [];
+  const guarded = action.guards.map(({ end, key }) =>
+    end === undefined ? nameOf(key) : nameOfRange({ start: key, end }),
+  );
+  return [...guarded, ...[...action.whenMet, ...(action.otherwise ?? [])].flatMap(readBy)];
+}
+
 function changedBy(action: Action): readonly string[] {
   switch (action.type) {
     case 'put':
@@ -66,7 +82,8 @@ function changedBy(action: Action): readonly string[] {
   }
 }
 
-function nameOfRange({ end, start }: DeleteKeys): string {
+export function nameOfRange({ end, start }: Pick<KeyRange, 'start'> & Partial<KeyRange>): string {
+  if (end === keyAfter(start)) return nameOf(start);
   return end === prefixEnd(start) ? `${nameOf(start)}*` : `${nameOf(start)}..${nameOf(end ?? '')}`;
 }
 

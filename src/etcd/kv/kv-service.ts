@@ -1,4 +1,5 @@
 /** etcd's KV service. */
+import { nameOfRange, namesInRefused } from '../../api/access/audited-names.ts';
 import { RESULT_BYTES, returnsValues } from '../../api/write-results.ts';
 import type { Steps } from '../../api/turns.ts';
 import { mayDo } from '../../kv/access/access-check.ts';
@@ -50,6 +51,7 @@ export function kvService(counter: RangeCounter): Handlers {
 function range(request: RequestOf<'Range'>, call: CallOf<'Range'>, counter: RangeCounter): void {
   const query = queryOf(request);
   if (query instanceof Failure) return call.fail(query);
+  call.asksFor(() => [nameOfRange(query.range)]);
   answerByReading(call, {
     level: request.serializable ? 'local' : 'linearizable',
     right: (rules) => mayReadRange(rules, query.range) === 'all',
@@ -106,6 +108,7 @@ function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>, counter: RangeCoun
   const ranges = leaves.filter((step) => step.type === 'range');
   if (ranges.length === leaves.length) {
     const isLocal = ranges.length > 0 && ranges.every(({ isSerializable }) => isSerializable);
+    call.asksFor(() => namesInRefused(operation));
     return answerByReading(call, {
       level: isLocal ? 'local' : 'linearizable',
       right: (rules: Rules) => mayDo(rules, { operation }),

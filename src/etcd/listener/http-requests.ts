@@ -1,5 +1,7 @@
 /** Everything on the etcd port that is not gRPC: calls in JSON, `/version`, `/health` and `/metrics`. */
+import { randomUUID } from 'node:crypto';
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
+import type { Caller } from '../../api/access/access-control.ts';
 import type { Metrics } from '../../api/metrics/metrics.ts';
 import { mayReadCluster } from '../../kv/access/rules.ts';
 import { EXTENDED_OPERATIONS } from '../../paxos/cluster-level.ts';
@@ -45,7 +47,9 @@ export function serveHttp(
     writeHead(response, page.status, page.body, page.headers);
     response.end(page.body);
   };
-  if (route !== undefined) {
+  const foreign = foreignHostOf(around.port, request);
+  if (foreign !== undefined) answer(pageOf(foreign));
+  else if (route !== undefined) {
     if (method !== 'POST') answer(wrongMethod('POST'));
     else if (isCrossSite(headers)) answer(pageOf(CROSS_SITE));
     else new JsonExchange(around, route, request, response).begin(headers);
@@ -53,7 +57,17 @@ export function serveHttp(
   else if (method !== 'GET' && method !== 'HEAD') answer(wrongMethod('GET, HEAD'));
   else if (path === '/version') answer({ status: 200, body: VERSION });
   else if (path === '/health') answer(healthOf(around.port));
-  else serveMetrics(around, headers, answer);
+  else serveMetrics(around, request, answer);
+}
+
+/** A page cannot know a token, so whoever has one may use any name. */
+export function foreignHostOf(
+  { access }: PortContext,
+  request: Pick<HttpRequest, 'headers' | 'socket'>,
+): Failure | undefined {
+  const refusal = access.names.refusalOf(request);
+  if (refusal === undefined || access.tokenWith(tokenIn(request.headers) ?? '')) return undefined;
+  return new Failure(CODE.permissionDenied, refusal);
 }
 
 function pageOf(failure: Failure): Page {
@@ -92,20 +106,28 @@ function illnessOf({ isClosing, replica }: PortContext): string {
 
 function serveMetrics(
   { metrics, port }: HttpSurroundings,
-  headers: IncomingHttpHeaders,
+  request: HttpRequest,
   answer: (page: Page) => void,
 ): void {
-  const refusal = refusalOfMetrics(port, tokenIn(headers));
-  if (refusal !== undefined) return answer(pageOf(refusal));
+  const token = tokenIn(request.headers);
+  const caller = token === undefined ? undefined : port.access.tokenWith(token);
+  const refusal = refusalOfMetrics(port, caller);
+  if (refusal !== undefined) {
+    const audited = { request, requestId: randomUUID(), caller, names: [] };
+    port.audit.recordRefusal({ ...audited, operation: 'etcd.metrics', status: refusal.httpStatus });
+    return answer(pageOf(refusal));
+  }
   metrics.text().then(
     (body) => answer({ status: 200, body, headers: { 'content-type': metrics.contentType } }),
     () => answer(pageOf(NO_METRICS)),
   );
 }
 
-function refusalOfMetrics({ access }: PortContext, token: string | undefined): Failure | undefined {
+function refusalOfMetrics(
+  { access }: PortContext,
+  caller: Caller | undefined,
+): Failure | undefined {
   if (!access.isOn) return undefined;
-  const caller = token === undefined ? undefined : access.tokenWith(token);
   if (caller === undefined) return FAILURES.invalidToken;
   if (access.countRequest(caller) > 0) return FAILURES.tooManyRequests;
   return mayReadCluster(caller.rules) ? undefined : FAILURES.permissionDenied;

@@ -25,21 +25,22 @@ const JSON_FACTOR = 2;
 const CHUNK_BYTES = 8 * 1024 * 1024;
 
 export class JsonExchange extends Exchange {
-  readonly #request: HttpRequest;
   readonly #response: HttpResponse;
   readonly #series: JsonSeries | undefined;
+  /** A closed stream of HTTP/2 no longer knows it. */
+  readonly #remoteAddress: string | undefined;
   #hasRequest = false;
 
   constructor(around: Surroundings, route: Route, request: HttpRequest, response: HttpResponse) {
     super(around, route, request, request.stream?.session ?? request.socket);
-    this.#request = request;
+    this.#remoteAddress = request.socket.remoteAddress;
     this.#response = response;
     if (route.method.streams === 'both') this.#series = new JsonSeries();
     response.on('close', () => this.closed());
   }
 
   override get remoteAddress(): string | undefined {
-    return this.#request.socket.remoteAddress;
+    return this.#remoteAddress;
   }
 
   protected override nextRequest(maxBytes: number, isLast: boolean): Message | Failure | undefined {

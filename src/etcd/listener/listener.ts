@@ -14,6 +14,7 @@ import {
   type ServerHttp2Stream,
 } from 'node:http2';
 import type { Socket } from 'node:net';
+import { keepAddress } from '../../api/access/audit.ts';
 import type { PortTls } from '../../certificates/port-tls.ts';
 import {
   addressOf,
@@ -26,7 +27,7 @@ import { CODE, Failure } from '../failures.ts';
 import { destroySoon } from '../http2-teardown.ts';
 import { GrpcExchange, isGrpc, refuseGrpc } from './grpc-exchange.ts';
 import { errorJson, JSON_TYPE } from './http-messages.ts';
-import { type HttpSurroundings, serveHttp } from './http-requests.ts';
+import { foreignHostOf, type HttpSurroundings, serveHttp } from './http-requests.ts';
 
 const PREFACE = 'PRI';
 const MIB = 1024 * 1024;
@@ -110,6 +111,7 @@ export class Listener {
 
   #sort(socket: Socket, serveHttp1: (socket: Socket) => void): void {
     const end = (): void => void socket.destroy();
+    keepAddress(socket);
     this.#sockets.add(socket);
     socket.on('error', end);
     socket.once('close', () => this.#sockets.delete(socket));
@@ -191,6 +193,8 @@ export class Listener {
       const request = new Http2ServerRequest(stream, headers, {}, []);
       return serveHttp(around, request, new Http2ServerResponse(stream));
     }
+    const foreign = foreignHostOf(around.port, { headers, socket: stream.session?.socket ?? {} });
+    if (foreign !== undefined) return refuseGrpc(stream, foreign);
     const route = around.routes.grpc.get(headers[':path'] ?? '');
     if (route === undefined || headers[':method'] !== 'POST') refuseGrpc(stream, UNKNOWN_METHOD);
     else new GrpcExchange(around, route, stream, headers).begin(headers);

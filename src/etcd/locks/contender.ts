@@ -7,6 +7,7 @@
  * keeps its place. The first call must not delete the key then, or two clients would hold the lock. So
  * every call writes the key, and deletes it only if nobody has written it since.
  */
+import { nameOf } from '../../api/access/audited-names.ts';
 import { mayUseLeases, mayWriteKey, type Rules } from '../../kv/access/rules.ts';
 import type { Answer } from '../../kv/answer.ts';
 import { prefixEnd } from '../../kv/key-range.ts';
@@ -60,6 +61,7 @@ export function contend(call: Call<unknown>, wish: Wish, onWon: (victory: Victor
     mayUseLeases(rules) &&
     mayReadQueue(prefix)(rules) &&
     mayWriteKey(rules, contenderKey(prefix, wish.lease));
+  call.asksFor(() => [`${nameOf(prefix)}*`]);
   if (!call.allows(right) || !call.last()) return;
   const contender = new Contender(call, prefix, onWon);
   if (wish.lease === 0) return contender.joinWithOwnLease(wish.value);

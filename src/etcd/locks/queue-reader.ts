@@ -1,4 +1,5 @@
 /** Reads and watches the queue of a lock or an election (queue-keys.ts) for a call that waits. */
+import { nameOf } from '../../api/access/audited-names.ts';
 import type { Watched } from '../../host/watches/watch-index.ts';
 import type { WatchResult } from '../../host/watches/watches.ts';
 import { rangeOfPrefix } from '../../kv/key-range.ts';
@@ -38,6 +39,7 @@ export function readQueue(
   done: (view: QueueView | Failure) => void,
 ): void {
   const right = mayReadQueue(query.prefix);
+  call.asksFor(() => [`${nameOf(query.prefix)}*`]);
   if (call.isOver || !call.allows(right)) return;
   call.replica.read({ level: 'linearizable', deadlineMs: call.deadlineMs }, (grant) => {
     if (call.isOver || !call.allows(right)) return;

@@ -5,6 +5,7 @@
  * knows of every write and compaction that any member has acknowledged. Without a leader it goes on
  * from what the replica has, as etcd does; a client that does not want this sends `hasleader`.
  */
+import { nameOfRange } from '../../api/access/audited-names.ts';
 import { rangeOfWatched } from '../../host/watches/watch-index.ts';
 import { mayReadRange } from '../../kv/access/rules.ts';
 import { unreachable } from '../../kv/unreachable.ts';
@@ -130,6 +131,7 @@ export class WatchStream implements StreamListener<Received<'WatchRequest'>> {
   /** The rights are checked only here, because the port ends the stream when they change. */
   #reasonAgainst({ id, watched }: WatchWish): string | undefined {
     const range = rangeOfWatched(watched);
+    this.#call.asksFor(() => [nameOfRange(range)]);
     const refusal = this.#call.refusalOf((rules) => mayReadRange(rules, range) === 'all');
     if (refusal !== undefined) return DENIED;
     if (id !== undefined && this.#watches.has(id)) return DUPLICATE_ID;

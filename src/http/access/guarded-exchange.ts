@@ -1,5 +1,5 @@
 /**
- * A request while access control is on, or while changes are recorded. It belongs to a token, which
+ * A request while access control is on, or one whose change is recorded. It belongs to a token, which
  * may lose rights before the answer. A read is refused then after all. A write was judged again when
  * it was applied, so its answer stays.
  */
@@ -14,9 +14,10 @@ import type { Problem } from '../problem.ts';
 import type { Route } from '../routes/routes.ts';
 import { type Caller, NOBODY, withoutRules } from '../../api/access/access-control.ts';
 import type { AuditedRequest } from '../../api/access/audit.ts';
-import { namesIn } from '../../api/access/audited-names.ts';
+import { namesIn, namesInRefused } from '../../api/access/audited-names.ts';
+import { tokenOf } from './bearer.ts';
 import { forbidden, isRefusedAccess, unauthorized } from './refusals.ts';
-import { isAllowed, isPublic, namesInPath } from './route-rule.ts';
+import { isAllowed, isPublic, namesInTarget } from './route-rule.ts';
 
 export type Admitted = ConstructorParameters<typeof HttpExchange>;
 
@@ -26,7 +27,8 @@ export class GuardedExchange extends HttpExchange {
   readonly #route: Route;
   /** As it was when the request arrived; `undefined` while access control was off. */
   readonly #token: Caller | undefined;
-  #names: (() => readonly string[]) | undefined;
+  #operation: Operation | undefined;
+  #names: readonly string[] | undefined;
   #isReplayed = false;
 
   constructor(admitted: Admitted, route: Route, token: Caller | undefined) {
@@ -56,13 +58,13 @@ export class GuardedExchange extends HttpExchange {
 
   override mayWrite(operation: Operation): boolean {
     const { caller, headers } = this;
-    this.#names = () => namesIn(operation);
+    this.#operation = operation;
     if (caller === undefined) return true;
     return mayPropose(caller.rules, { operation, fence: headers.fence });
   }
 
   override willChange(names: readonly string[]): void {
-    this.#names = () => names;
+    this.#names = names;
   }
 
   override replay(replay: Replay | undefined): void {
@@ -105,7 +107,7 @@ export class GuardedExchange extends HttpExchange {
   }
 
   #record(status: number, revision?: number): void {
-    const names = this.#names?.();
+    const names = this.#names ?? (this.#operation && namesIn(this.#operation));
     // A backup changes nothing, but it takes everything out of the house.
     const isBackup = this.isRead && this.#route.access === 'writeCluster';
     if (names === undefined && !isBackup) return;
@@ -117,11 +119,14 @@ export class GuardedExchange extends HttpExchange {
     const { request, requestId } = this;
     const operation = this.#route.operation.id;
     const isReplayed = this.#isReplayed;
-    return { request, requestId, caller: this.#token, operation, names, status, isReplayed };
+    // Changes of tokens need one also while access control is off.
+    const caller = this.#token ?? tokenOf(this.context.access, request);
+    return { request, requestId, caller, operation, names, status, isReplayed };
   }
 
   #recordRefusal(status: number): void {
-    const names = this.#names?.() ?? namesInPath(this.target);
+    const refused = this.#operation && namesInRefused(this.#operation);
+    const names = this.#names ?? refused ?? namesInTarget(this.target);
     this.context.audit.recordRefusal(this.#audited(status, names));
   }
 }

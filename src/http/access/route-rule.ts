@@ -3,7 +3,7 @@
  * read. Routes about several keys check the rest themselves: reads leave out what the token may not
  * read (readable-keys.ts), and writes are checked as a whole (request/write.ts).
  */
-import { nameOf } from '../../api/access/audited-names.ts';
+import { nameOf, nameOfRange } from '../../api/access/audited-names.ts';
 import { hasKeys } from '../../api/access/rights.ts';
 import {
   mayReadAccess,
@@ -22,6 +22,7 @@ import { MAX_KEY_BYTES } from '../../kv/key.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import { Problem } from '../problem.ts';
 import { percentDecode } from '../request/key-encoding.ts';
+import { rangeWithin } from '../request/range.ts';
 import { parseKey, parseKey64, type Target } from '../request/target.ts';
 import type { Route } from '../routes/routes.ts';
 
@@ -94,11 +95,21 @@ export function isAllowed(rule: RouteRule, rules: Rules, target: Target): boolea
   }
 }
 
-/** The key, lock, lease, member or slot in the path, for the audit. */
-export function namesInPath({ isKey64, rest }: Target): readonly string[] {
-  if (rest === '') return [];
+/** The key, range, lock, lease, member or slot that a refused request names, for the audit. */
+export function namesInTarget({ isKey64, query, rest, route }: Target): readonly string[] {
+  if (rest === '') return route === '/v1/kv' || route === '/v1/watch' ? [keysIn(query)] : [];
   const bytes = isKey64 ? parseKey64(rest) : percentDecode(rest, false);
   return bytes === undefined ? [] : [nameOf(bytes)];
+}
+
+/** Nobody has checked the query yet. What is not valid in it is left out. */
+function keysIn(query = ''): string {
+  const [key, prefix, start, end] = ['key', 'prefix', 'start', 'end'].map((name) => {
+    const [, is64, text = ''] = new RegExp(`(?:^|&)${name}(64)?=([^&]*)`).exec(query) ?? [];
+    if (text === '') return undefined;
+    return is64 === undefined ? percentDecode(text, true) : parseKey64(text);
+  });
+  return key === undefined ? nameOfRange(rangeWithin({ prefix, start, end })) : nameOf(key);
 }
 
 /** `undefined` if the path has no valid name, which the route will explain. */

@@ -176,6 +176,7 @@ export function serveGrant(exchange: HttpExchange): void {
       (answer) => {
         if (answer.type !== 'leaseGranted') throw new Error(`unexpected answer: ${answer.type}`);
         const { lease, revision } = answer;
+        exchange.willChange([`${lease}`]);
         const ttlText = formatDuration(answer.ttlMs);
         const json = `{"id":"${lease}","ttl":"${ttlText}","remaining":"${ttlText}","keys":[]}`;
         exchange.answerJson(201, revision, json, ['Location', `/v1/leases/${lease}`]);

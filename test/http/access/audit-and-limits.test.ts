@@ -1,8 +1,10 @@
 /** The audit says who changed what, and never a value. A token can have a rate. */
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { AuditEntry } from '../../../src/api/access/audit-entry.ts';
 import { ADMIN_RULES } from '../../../src/kv/access/rules.ts';
-import { type HttpFixture, startHttp } from '../http-fixture.ts';
+import { type HttpFixture, startHttp, until } from '../http-fixture.ts';
 import { call, type CallOptions } from '../raw-client.ts';
 import { addToken, bearer, textOf, turnOn } from './tokens.ts';
 
@@ -108,7 +110,9 @@ describe('the audit', () => {
     expect(entries.map(({ replayed }) => replayed)).toEqual([undefined, true]);
   });
 
-  test('has refused requests, but only some of many', async () => {
+  test('has refused requests, but only some of many, which it counts', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
     await turnOn(http.replica);
     const refused = await ask('reader', 'PUT', '/v1/kv/a%20key', { body: 'x' });
     expect(entries).toMatchObject([
@@ -116,11 +120,51 @@ describe('the audit', () => {
     ]);
     expect(entries[0]?.requestId).toBe(refused.fields.get('request-id'));
     for (let at = 0; at < 20; at += 1) await call(http.port, 'GET', '/v1/kv/secret');
-    expect(entries).toHaveLength(10);
+    expect(entries).toHaveLength(11);
     expect(entries[1]).toMatchObject({ token: null, operation: 'getKey', status: 401 });
-    nowMs += 1000;
     await call(http.port, 'GET', '/nowhere');
-    expect(entries.at(-1)).toMatchObject({ token: null, operation: null, omitted: 11 });
+    await ask('reader', 'GET', '/v1/kv/b');
+    expect(entries.slice(11)).toMatchObject([{ token: 'reader', on: ['b'] }]);
+    vi.advanceTimersByTime(1000);
+    expect(entries.slice(12)).toMatchObject([{ token: null, operation: null, omitted: 10 }]);
+  });
+
+  test('names the lease that was granted, and the keys of refused lists and transactions', async () => {
+    await turnOn(http.replica);
+    const post = (who: string, target: string, body: string) =>
+      ask(who, 'POST', target, { fields: JSON_TYPE, body });
+    const { id } = JSON.parse((await post('ci', '/v1/leases', '{"ttl":"1s"}')).body);
+    await ask('reader', 'GET', '/v1/kv?prefix=b%2F');
+    await ask('reader', 'GET', '/v1/watch?key64=_w');
+    await ask('reader', 'DELETE', '/v1/kv?start=a&end=c');
+    await post(
+      'reader',
+      '/v1/txn',
+      '{"if":[{"key":"g","exists":true}],"then":[{"op":"get","key":"h"}]}',
+    );
+    expect(entries.map(({ on }) => on)).toEqual([
+      [id],
+      ['b/*'],
+      ['base64url:_w'],
+      ['a..c'],
+      ['g', 'h'],
+    ]);
+  });
+
+  test('names a client that has hung up', async () => {
+    await turnOn(http.replica);
+    const write = http.replica.write.bind(http.replica);
+    const held: (() => void)[] = [];
+    http.replica.write = (...given) => void held.push(() => write(...given));
+    const socket = connect(http.port, '127.0.0.1');
+    const head = `Host: a\r\nAuthorization: Bearer ${textOf('ci')}\r\nContent-Length: 0`;
+    socket.write(`PUT /v1/kv/a HTTP/1.1\r\n${head}\r\n\r\n`);
+    await until(() => held.length > 0);
+    await once(socket.resetAndDestroy(), 'close');
+    await call(http.port, 'GET', '/livez');
+    held[0]?.();
+    await until(() => entries.length > 0);
+    expect(entries).toMatchObject([{ client: '127.0.0.1', on: ['a'], outcome: 'done' }]);
   });
 
   test('can be on without access control', async () => {
@@ -139,7 +183,11 @@ describe('the audit', () => {
     await addToken(other.replica, 'ci', ADMIN_RULES);
     await call(other.port, 'PUT', '/v1/kv/a', { body: 'x' });
     expect(lines).toEqual([]);
-    await turnOn(other.replica);
+    const on = { fields: { ...JSON_TYPE, ...bearer('ci') }, body: '{"enabled":true}' };
+    await call(other.port, 'PUT', '/v1/access', on);
+    expect(lines.splice(0)).toMatchObject([
+      [{ token: 'ci', on: ['on'] }, expect.stringMatching(/done$/)],
+    ]);
     await call(other.port, 'PUT', '/v1/kv/a', { body: 'x', fields: bearer('ci') });
     await other.server.close();
     const entry = expect.objectContaining({ audit: true, token: 'ci', on: ['a'] });

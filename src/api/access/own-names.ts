@@ -1,0 +1,67 @@
+/**
+ * The names under which a browser may use this replica. The owner of a web page can make its name
+ * point at 127.0.0.1 (DNS rebinding), and the browser then lets the page read and write here. Only
+ * `Host` gives that away. Programs may send any `Host`, as they do through a proxy.
+ */
+import type { IncomingHttpHeaders } from 'node:http';
+import { isIP } from 'node:net';
+import type { ReplicaApi } from '../../host/api.ts';
+import { isFromBrowser } from '../../transport/browser-requests.ts';
+
+interface RequestHead {
+  readonly headers: IncomingHttpHeaders;
+  readonly socket: object;
+}
+
+const SHOWN_CHARS = 253;
+
+export class OwnNames {
+  readonly #replica: Pick<ReplicaApi, 'status'>;
+  readonly #names: readonly string[];
+
+  /** `names` are in lower case. `*.example.com` covers all names below it, and `*` every name. */
+  constructor(replica: Pick<ReplicaApi, 'status'>, names: readonly string[] = []) {
+    this.#replica = replica;
+    this.#names = ['localhost', '*.localhost', ...names].map(withoutDot);
+  }
+
+  /** Why the request is refused, or `undefined`. */
+  refusalOf({ headers, socket }: RequestHead): string | undefined {
+    if (!isFromBrowser(headers)) return undefined;
+    const foreign = [headers[':authority'], headers.host]
+      .flatMap((host) => (typeof host === 'string' ? [nameIn(host)] : []))
+      .find((name) => !this.#has(name) && !isCertified(name, socket));
+    if (foreign === undefined) return undefined;
+    return (
+      `a browser may not use this replica under the name "${foreign.slice(0, SHOWN_CHARS)}": if ` +
+      'the name is yours, such as that of a proxy, add it to the setting allowedHosts ' +
+      '(SYNOD_ALLOWED_HOSTS)'
+    );
+  }
+
+  #has(name: string): boolean {
+    if (isIP(name) !== 0) return true;
+    const covers = (own: string): boolean =>
+      own.startsWith('*') ? name.endsWith(own.slice(1)) : own === name;
+    if (this.#names.some(covers)) return true;
+    const { members } = this.#replica.status();
+    return members.some(({ clientUrl }) => nameIn(new URL(clientUrl).host) === name);
+  }
+}
+
+/** Without the port, and without the brackets of an IPv6 address. */
+function nameIn(host: string): string {
+  return withoutDot(host.toLowerCase().replace(/:\d*$/, '')).replace(/^\[(.*)\]$/, '$1');
+}
+
+function withoutDot(name: string): string {
+  return name.replace(/\.$/, '');
+}
+
+/** Whether the connection has TLS, with a certificate of this replica for the name. */
+function isCertified(name: string, socket: object): boolean {
+  // Otherwise `node:tls` would be loaded at each start.
+  const { TLSSocket } = process.getBuiltinModule('node:tls');
+  if (!(socket instanceof TLSSocket) || !/^[\w-][\w.-]*$/.test(name)) return false;
+  return socket.getX509Certificate()?.checkHost(name) !== undefined;
+}
