@@ -4,18 +4,20 @@ import { isatty } from 'node:tty';
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { guardOutput } from '../src/process/lost-output.ts';
 import { onEndSignals } from '../src/process/signals.ts';
-import { LogOutput, openStandardOutput } from '../src/process/log-output.ts';
+import { complain, LogOutput, openStandardOutput } from '../src/process/log-output.ts';
 import { UsageError } from './command-line.ts';
 import { reportEarlyEnd } from './early-end.ts';
-import { FAULT, IS_IN_ANY_FOLDER, SYNOD } from './local-cluster/called-as.ts';
+import { FAULT, SYNOD } from './local-cluster/called-as.ts';
 import {
+  addressesOf,
   type ClusterShape,
   deleteCluster,
   hasLinks,
   prepareFolder,
   readShape,
 } from './local-cluster/data-folder.ts';
-import { Launcher } from './local-cluster/launcher.ts';
+import { greetingOf } from './local-cluster/greeting.ts';
+import { Launcher, type LauncherEvents } from './local-cluster/launcher.ts';
 import { logView } from './local-cluster/log-view.ts';
 import {
   CLUSTER_HELP,
@@ -26,12 +28,16 @@ import {
 import { endOrphans } from './local-cluster/orphans.ts';
 import { portsInUse } from './local-cluster/ports-in-use.ts';
 import { joinOthers, restoreInto } from './local-cluster/restored-cluster.ts';
+import { checkSettings } from './local-cluster/shared-settings.ts';
+import { useCredentials } from './processes/replica-requests.ts';
+import { needsToken } from './processes/replica-status.ts';
 
 keepDebuggerClosed();
 reportEarlyEnd();
 
 const READY_MS = 60_000;
 const FINISH_MS = 300;
+const DRAIN_MS = 10_000;
 /**
  * Does not block: otherwise a terminal paused with Ctrl-S would keep the launcher from stopping.
  */
@@ -39,7 +45,10 @@ const screen = new LogOutput(
   openStandardOutput(),
   (dropped) => `... ${dropped} lines are missing\n`,
 );
-process.on('exit', () => screen.finish(FINISH_MS));
+process.on('exit', () => {
+  screen.finish(FINISH_MS);
+  if (screen.unwritten > 0) complain(`cluster: the last ${screen.unwritten} lines are missing\n`);
+});
 const view = logView(isatty(1) && process.env['NO_COLOR'] === undefined);
 
 function print(text: string): void {
@@ -52,14 +61,18 @@ function report(text: string): void {
 
 async function run(options: ClusterOptions): Promise<void> {
   const { folder } = options;
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
   const existing = readShape(folder);
   const shape = shapeFor(options, options.fresh ? undefined : existing);
-  const launcher = new Launcher(folder, shape, {
+  const founders = addressesOf(shape).slice(0, options.restore === undefined ? undefined : 1);
+  const credentials = checkSettings(options.settings, founders);
+  useCredentials(credentials);
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  const events: LauncherEvents = {
     onLogLine: (id, line) => print(view.ofReplica(id, line)),
     onEvent: (id, text) => report(`replica ${id} ${text}`),
     onLinksEvent: report,
-  });
+  };
+  const launcher = new Launcher(folder, shape, events, { ...options.settings, credentials });
   if (!(await launcher.lock())) throw new Error(`${folder} is in use by another launcher`);
   stopOnSignals(launcher);
   try {
@@ -83,7 +96,7 @@ async function run(options: ClusterOptions): Promise<void> {
   report(`${shape.replicas} ${shape.replicas === 1 ? 'replica' : 'replicas'}, data in ${folder}`);
   launcher.start();
   if (options.restore !== undefined) await joinOthers(launcher.addresses);
-  if (await launcher.becomeReady(READY_MS)) greet(launcher);
+  if (await launcher.becomeReady(READY_MS)) await greet(launcher, credentials.token !== undefined);
   else report('not all replicas are ready yet');
 }
 
@@ -104,38 +117,12 @@ async function restore(
   }
 }
 
-function greet(launcher: Launcher): void {
-  const { addresses } = launcher;
-  print('');
-  for (const { id, clientUrl, etcdPort, peerPort } of addresses) {
-    const etcd = etcdPort === undefined ? '' : `   etcd on ${etcdPort}`;
-    print(`  replica ${id}   ${clientUrl}   peers on ${peerPort}${etcd}`);
+async function greet({ addresses }: Launcher, hasToken: boolean): Promise<void> {
+  const isGuarded = (await needsToken(addresses[0]?.clientUrl ?? '')) ?? hasToken;
+  if (hasToken && !isGuarded) {
+    report(`access control was turned off in this cluster: turn it on with ${SYNOD} access on`);
   }
-  print(`
-  Ready. Try this in another terminal:
-
-${IS_IN_ANY_FOLDER ? commandsFor(launcher) : requestsFor(launcher)}
-
-  Or look at the cluster in a browser: ${addresses[0]?.clientUrl ?? ''}/ui/
-
-  Ctrl-C stops the cluster and keeps its data. To cause faults: ${FAULT} --help
-`);
-}
-
-function requestsFor({ addresses }: Launcher): string {
-  const urlOf = (index: number) => addresses[index % addresses.length]?.clientUrl ?? '';
-  return `    curl --fail -X PUT -H 'Content-Type: text/plain' -d 'hello' ${urlOf(0)}/v1/kv/greeting
-    curl --fail ${urlOf(1)}/v1/kv/greeting
-    curl --fail ${urlOf(2)}/v1/cluster`;
-}
-
-/** The command finds a cluster at the usual ports by itself. */
-function commandsFor({ addresses }: Launcher): string {
-  const urls = addresses.map(({ clientUrl }) => clientUrl);
-  const isUsual = urls[0] === 'http://127.0.0.1:7600';
-  return `${isUsual ? '' : `    export SYNOD_ENDPOINTS=${urls.join(',')}\n`}    ${SYNOD} put greeting hello
-    ${SYNOD} get greeting
-    ${SYNOD} status`;
+  print(greetingOf(addresses, isGuarded));
 }
 
 /** The first signal stops the replicas gracefully, the second one kills them. */
@@ -149,8 +136,9 @@ function stopOnSignals(launcher: Launcher): void {
     isStopping = true;
     report(`${signal}: stopping the replicas`);
     launcher.stop().then(
-      () => {
+      async () => {
         report('stopped; the data is kept');
+        await screen.drain(DRAIN_MS);
         process.exit(0);
       },
       (error: unknown) => fail(error),
@@ -170,7 +158,7 @@ function fail(error: unknown): void {
 }
 
 try {
-  const options = parseClusterOptions(process.argv.slice(2));
+  const options = parseClusterOptions(process.argv.slice(2), process.env);
   if (options.isHelp) {
     guardOutput();
     console.log(CLUSTER_HELP);

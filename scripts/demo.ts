@@ -17,6 +17,7 @@ import { composeCluster } from './local-cluster/compose-cluster.ts';
 import { askLauncher } from './local-cluster/control.ts';
 import { folderOf } from './local-cluster/options.ts';
 import { launcherCluster, type RunningCluster } from './local-cluster/running-cluster.ts';
+import { askReplica } from './processes/replica-requests.ts';
 import { clusterStatus, findLeader, isReady } from './processes/replica-status.ts';
 import { poll, withinMs } from './processes/wait.ts';
 
@@ -55,7 +56,7 @@ function check(holds: boolean, expectation: string): void {
 
 async function request(method: string, url: string, parts: RequestParts): Promise<Answer> {
   return withinMs(REQUEST_MS, async (signal) => {
-    const response = await fetch(url, {
+    const response = await askReplica(url, {
       method,
       signal,
       ...(parts.body === undefined ? {} : { body: parts.body }),

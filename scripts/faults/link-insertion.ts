@@ -6,6 +6,7 @@
  */
 import { FAULT } from '../local-cluster/called-as.ts';
 import type { PeerAddress, RunningCluster } from '../local-cluster/running-cluster.ts';
+import { askReplica } from '../processes/replica-requests.ts';
 import { clusterStatus, type ClusterStatus, findLeader } from '../processes/replica-status.ts';
 import { poll, withinMs } from '../processes/wait.ts';
 import { findMembers, type Member, namesOf } from './members.ts';
@@ -134,7 +135,7 @@ async function requestMove(leaderUrl: string, { id, ...address }: Move): Promise
   const headers = { 'content-type': 'application/json' };
   const body = JSON.stringify(address);
   const answer = await withinMs(REQUEST_MS, async (signal) => {
-    const response = await fetch(url, { method: 'PUT', headers, body, signal });
+    const response = await askReplica(url, { method: 'PUT', headers, body, signal });
     return { status: response.status, text: await response.text() };
   }).catch((error: unknown) => ({ status: undefined, text: String(error) }));
   const { status, text } = answer;

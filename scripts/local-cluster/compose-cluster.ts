@@ -4,6 +4,7 @@
  */
 import { unreachable } from '../../src/kv/unreachable.ts';
 import { linksAnswerSchema, type LinksAnswer, type LinksRequest } from '../links/link-rules.ts';
+import { useCredentials } from '../processes/replica-requests.ts';
 import {
   compose,
   type Container,
@@ -40,6 +41,9 @@ export interface ComposeCluster extends RunningCluster {
 
 export function composeCluster(): ComposeCluster {
   const knownDisks = new Map<string, boolean>();
+  useCredentials({ token: process.env['SYNOD_ADMIN_TOKEN']?.trim() }, () =>
+    console.error('the replicas need a token: set SYNOD_ADMIN_TOKEN'),
+  );
   return {
     options: ' --compose',
     async hasContainers() {

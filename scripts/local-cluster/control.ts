@@ -7,6 +7,7 @@
  */
 import { z } from 'zod';
 import { linkTableSchema, linksAnswerSchema } from '../links/link-rules.ts';
+import { credentialsSchema } from '../processes/replica-requests.ts';
 import { askAt, type ListeningSocket, listenAt } from './unix-socket.ts';
 
 const SOCKET = 'launcher.sock';
@@ -52,6 +53,7 @@ const answerSchema = z.strictObject({
   message: z.string(),
   launcherPid: z.int().exactOptional(),
   replicas: z.array(replicaSchema).exactOptional(),
+  credentials: credentialsSchema.exactOptional(),
   /** Missing if the links are not open. */
   links: linksAnswerSchema.exactOptional(),
 });

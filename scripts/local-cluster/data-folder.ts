@@ -2,7 +2,7 @@
  * The folder of a local cluster, `data/` by default:
  *
  *     cluster.json        how many replicas there are, their first port, whether they have etcd
- *                         ports, and whether they reach each other through links
+ *                         ports and TLS, and whether they reach each other through links
  *     secret              the cluster's secret (0600), drawn once
  *     launcher.sock       the socket of the running launcher, which also serves as its lock
  *     links.sock          the socket of the links, while they are open
@@ -50,6 +50,8 @@ export interface ClusterShape {
    */
   readonly port: number;
   readonly etcd?: true;
+  /** The ports that speak TLS, if any does. */
+  readonly tls?: readonly ('client' | 'peer')[];
 }
 
 export interface ReplicaAddress {
@@ -69,12 +71,22 @@ const markerSchema = z.strictObject({
   replicas: z.int().min(1).max(9),
   port: z.int().min(1).max(65_535),
   etcd: z.literal(true).exactOptional(),
+  tls: z
+    .array(z.enum(['client', 'peer']))
+    .readonly()
+    .exactOptional(),
   links: z.boolean().exactOptional(),
 });
 
 type Marker = z.infer<typeof markerSchema>;
 
-export function addressesOf({ etcd, replicas, port }: ClusterShape): readonly ReplicaAddress[] {
+export function addressesOf({
+  etcd,
+  replicas,
+  port,
+  tls,
+}: ClusterShape): readonly ReplicaAddress[] {
+  const schemeOf = (name: 'client' | 'peer') => (tls?.includes(name) === true ? 'https' : 'http');
   return Array.from({ length: replicas }, (_, index) => {
     const clientPort = port + index * PORTS_APART;
     const peerPort = clientPort + 1;
@@ -84,8 +96,8 @@ export function addressesOf({ etcd, replicas, port }: ClusterShape): readonly Re
       clientPort,
       peerPort,
       ...(etcd === true ? { etcdPort: clientPort + 2 } : {}),
-      clientUrl: `http://${HOST}:${clientPort}`,
-      peerUrl: `http://${HOST}:${peerPort}`,
+      clientUrl: `${schemeOf('client')}://${HOST}:${clientPort}`,
+      peerUrl: `${schemeOf('peer')}://${HOST}:${peerPort}`,
       linkPort,
       linkUrl: `http://${HOST}:${linkPort}`,
     };
@@ -206,6 +218,9 @@ export function fileOf(folder: string, id: number, kind: 'json' | 'pid' | 'log')
 export function appendLog(folder: string, id: number, line: string): void {
   const file = fileOf(folder, id, 'log');
   const bytes = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
-  if (bytes > MAX_LOG_BYTES) writeFileSync(file, `${line}\n`);
-  else appendFileSync(file, `${line}\n`);
+  if (bytes > MAX_LOG_BYTES) {
+    const msg = 'this file was full: the lines before this one were deleted';
+    writeFileSync(file, `${JSON.stringify({ level: 40, time: new Date(), replica: id, msg })}\n`);
+  }
+  appendFileSync(file, `${line}\n`);
 }

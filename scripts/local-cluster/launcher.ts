@@ -3,7 +3,8 @@
  */
 import { unreachable } from '../../src/kv/unreachable.ts';
 import type { LinkTable } from '../links/link-rules.ts';
-import { isReadyOrRemoved } from '../processes/replica-status.ts';
+import type { Credentials } from '../processes/replica-requests.ts';
+import { isReadyOrRemoved, passesProbe } from '../processes/replica-status.ts';
 import { poll } from '../processes/wait.ts';
 import { type ControlAnswer, type ControlRequest, openControlSocket } from './control.ts';
 import { addressesOf, noteLinks, type ClusterShape, type ReplicaAddress } from './data-folder.ts';
@@ -17,9 +18,17 @@ export interface LauncherEvents extends ReplicaEvents {
   onLinksEvent(text: string): void;
 }
 
+export interface LauncherSettings {
+  /** For each replica. */
+  readonly flags: readonly string[];
+  /** For whoever may use the control socket. */
+  readonly credentials: Credentials;
+}
+
 export class Launcher {
   readonly addresses: readonly ReplicaAddress[];
   readonly #folder: string;
+  readonly #credentials: Credentials;
   readonly #replicas: readonly LocalReplica[];
   readonly #harms: ReadonlyMap<number, ReplicaHarm>;
   readonly #links: LinksProcess;
@@ -28,10 +37,18 @@ export class Launcher {
   /** Requests are carried out one after another. */
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(folder: string, shape: ClusterShape, events: LauncherEvents) {
+  constructor(
+    folder: string,
+    shape: ClusterShape,
+    events: LauncherEvents,
+    { credentials, flags }: LauncherSettings,
+  ) {
     this.#folder = folder;
+    this.#credentials = credentials;
     this.addresses = addressesOf(shape);
-    this.#replicas = this.addresses.map((address) => new LocalReplica(folder, address, events));
+    this.#replicas = this.addresses.map(
+      (address) => new LocalReplica(folder, address, events, flags),
+    );
     this.#harms = new Map(
       this.#replicas.map((replica) => [replica.id, new ReplicaHarm(replica, folder)]),
     );
@@ -65,7 +82,9 @@ export class Launcher {
   async becomeReady(limitMs: number): Promise<boolean> {
     const isDone = await poll(limitMs, async () => {
       const answers = await Promise.all(
-        this.addresses.map(({ clientUrl }) => isReadyOrRemoved(clientUrl)),
+        this.addresses.map(
+          async ({ clientUrl }) => (await passesProbe(clientUrl)) || isReadyOrRemoved(clientUrl),
+        ),
       );
       return this.#isStopping || answers.every(Boolean);
     });
@@ -99,6 +118,11 @@ export class Launcher {
       case 'status':
         return this.#status();
       case 'openLinks':
+        if (this.addresses.some(({ peerUrl }) => peerUrl.startsWith('https:'))) {
+          throw new Error(
+            'links must read the messages of the peers: use a cluster without tls.peer',
+          );
+        }
         await this.#links.open();
         noteLinks(this.#folder, true);
         return { ok: true, message: 'the links are open' };
@@ -151,7 +175,13 @@ export class Launcher {
     });
     const message = `${replicas.length} replicas, started by process ${process.pid}`;
     const links = await this.#links.show();
-    const answer = { ok: true, message, launcherPid: process.pid, replicas };
+    const answer = {
+      ok: true,
+      message,
+      launcherPid: process.pid,
+      replicas,
+      credentials: this.#credentials,
+    };
     return links === undefined ? answer : { ...answer, links };
   }
 }

@@ -5,12 +5,10 @@ import type { ExitStatus } from '../processes/child.ts';
 import { type ProcessEnd, ReplicaProcess } from '../processes/replica-process.ts';
 import { appendLog, fileOf, planOf, type ReplicaAddress } from './data-folder.ts';
 
-const MAIN = fileURLToPath(new URL('../../src/main.js', import.meta.url));
+export const REPLICA_MAIN = fileURLToPath(new URL('../../src/main.js', import.meta.url));
 /** A little more than a replica's own deadline for a graceful stop. */
 const STOP_MS = 12_000;
 const BACK_OFF = { minMs: 1_000, maxMs: 30_000 };
-/** The others configure one replica, and would be wrong for all of them. */
-const SHARED_SETTINGS = /^SYNOD_(TIMING|LIMITS)_|^SYNOD_LOG_LEVEL$/;
 
 export interface ReplicaEvents {
   onLogLine(id: number, line: string): void;
@@ -22,14 +20,20 @@ export class LocalReplica extends ReplicaProcess {
   readonly #pidFile: string;
   readonly #events: ReplicaEvents;
 
-  constructor(folder: string, address: ReplicaAddress, events: ReplicaEvents) {
+  /** `flags` and the environment have passed shared-settings.ts. */
+  constructor(
+    folder: string,
+    address: ReplicaAddress,
+    events: ReplicaEvents,
+    flags: readonly string[],
+  ) {
     const { id } = address;
     const plan = planOf(folder, address);
-    const command = [process.execPath, '--disable-proto=delete', MAIN, '--config', plan.configFile];
-    super(plan, command, {
+    const node = [process.execPath, '--disable-proto=delete', REPLICA_MAIN];
+    super(plan, [...node, '--config', plan.configFile, ...flags], {
       detached: true,
       backOff: BACK_OFF,
-      inheritedSettings: SHARED_SETTINGS,
+      inheritedSettings: /^SYNOD_/,
       onLogLine: (line) => {
         events.onLogLine(id, line);
         tryToWrite(id, events, () => appendLog(folder, id, line));

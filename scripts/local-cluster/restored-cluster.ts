@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { restoreBackup } from '../../src/storage/directory/restore-backup.ts';
+import { askReplica } from '../processes/replica-requests.ts';
 import { clusterStatus } from '../processes/replica-status.ts';
 import { poll } from '../processes/wait.ts';
 import { planOf, type ReplicaAddress } from './data-folder.ts';
@@ -52,8 +53,12 @@ async function add(clientUrl: string, member: object): Promise<void> {
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify(member),
   };
-  const answer = await fetch(`${clientUrl}/v1/cluster/members`, request).catch(() => undefined);
+  const answer = await askReplica(`${clientUrl}/v1/cluster/members`, request).catch(
+    () => undefined,
+  );
   if (answer?.status === UNAUTHORIZED) {
-    throw new Error('the backup is of a cluster with tokens: restore it with "synod restore"');
+    throw new Error(
+      'the backup is of a cluster with tokens: add --fresh and --admin-token-file FILE',
+    );
   }
 }

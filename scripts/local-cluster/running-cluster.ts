@@ -2,6 +2,7 @@
  * A cluster on this machine to which faults can be done, run by the launcher or by Docker Compose.
  */
 import type { LinksAnswer, LinkTable } from '../links/link-rules.ts';
+import { useCredentials } from '../processes/replica-requests.ts';
 import { askLauncher, type ControlAnswer, type ControlRequest, type Harm } from './control.ts';
 import { addressesOf, readShape } from './data-folder.ts';
 
@@ -51,10 +52,17 @@ export interface RunningCluster {
 
 /** `data` is the folder as the user named it; `undefined` for the default folder. */
 export function launcherCluster(folder: string, data: string | undefined): RunningCluster {
+  let hasCredentials = false;
   const ask = async (request: ControlRequest): Promise<ControlAnswer> => {
     const answer = await askLauncher(folder, request);
     if (answer === undefined) throw new Error(`the launcher of ${folder} has ended`);
     if (!answer.ok) throw new Error(answer.message);
+    if (answer.credentials !== undefined && !hasCredentials) {
+      hasCredentials = true;
+      useCredentials(answer.credentials, () =>
+        console.error('the replicas need a token: start the cluster with its admin token'),
+      );
+    }
     return answer;
   };
   return {

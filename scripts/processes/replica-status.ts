@@ -1,5 +1,6 @@
 /** Asks replicas over HTTP how they are. */
 import { z } from 'zod';
+import { askReplica } from './replica-requests.ts';
 import { withinMs } from './wait.ts';
 
 const LIMIT_MS = 1_000;
@@ -56,6 +57,27 @@ export async function isReady(clientUrl: string): Promise<boolean> {
   return (await notReadyReasons(clientUrl))?.length === 0;
 }
 
+/** Whether the replica is ready. This needs no token, and no TLS even if the port speaks it. */
+export async function passesProbe(clientUrl: string): Promise<boolean> {
+  return (await statusAt(`${clientUrl.replace(/^https/, 'http')}/readyz`, fetch)) === 200;
+}
+
+/** Whether the replica refuses requests without a token; `undefined` if it does not answer. */
+export async function needsToken(clientUrl: string): Promise<boolean | undefined> {
+  const status = await statusAt(`${clientUrl}/v1/limits`, (url, request) =>
+    askReplica(url, { ...request, headers: { authorization: '' } }),
+  );
+  return status === undefined ? undefined : status === 401;
+}
+
+function statusAt(url: string, send: typeof askReplica): Promise<number | undefined> {
+  return withinMs(LIMIT_MS, async (signal) => {
+    const response = await send(url, { signal });
+    await response.arrayBuffer();
+    return response.status;
+  }).catch(() => undefined);
+}
+
 /**
  * Whether a replica with these reasons has finished its own start and only waits for an election.
  */
@@ -93,7 +115,7 @@ export async function findLeader(clientUrls: readonly string[]): Promise<number 
 async function askJson<T>(url: string, schema: z.ZodType<T>): Promise<T | undefined> {
   try {
     return await withinMs(LIMIT_MS, async (signal) => {
-      return schema.parse(await (await fetch(url, { signal })).json());
+      return schema.parse(await (await askReplica(url, { signal })).json());
     });
   } catch {
     return undefined;

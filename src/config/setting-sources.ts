@@ -8,6 +8,7 @@ import { readConfigText } from './config-file.ts';
 import { readJson } from './handwritten-json.ts';
 import { isServiceVariable } from './kubernetes-variables.ts';
 import { nearestOf } from './nearest-name.ts';
+import { flagKeptByNpm } from './npm-flags.ts';
 import type { SecretVariables } from './secret.ts';
 
 export interface ConfigSources {
@@ -129,6 +130,9 @@ export function collectSources(sources: ConfigSources, schema: z.core.$ZodType):
   const configFile = flags.configFile ?? variables.configFile;
   const file = configFile === undefined ? EMPTY_FILE : readConfigFile(configFile);
   const problems = [...flags.problems, ...variables.problems, ...file.problems];
+  const names = [...known.map(({ flag }) => flag), '--config', '--check', '--admin-token'];
+  const kept = flagKeptByNpm(sources.env, 'start', names);
+  if (kept !== undefined) problems.unshift(kept);
   if (problems.length > 0) return { type: 'refused', problems };
 
   const settings: Tree = structuredClone(file.settings);

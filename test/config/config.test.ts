@@ -483,3 +483,8 @@ test('allowedHosts takes names with commas or as JSON, and says what is wrong wi
     problems: [expect.stringContaining('must be a name without scheme and port')],
   });
 });
+
+test('a flag that npm has kept for itself is not dropped', () => {
+  const env = { npm_lifecycle_event: 'start', npm_config_admin_token_file: 'admin.token' };
+  expect(refused({ env })).toContain('npm run start -- --admin-token-file');
+});

@@ -3,6 +3,8 @@ import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { describe, expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { SETTINGS } from '../../scripts/local-cluster/shared-settings.ts';
 import { loadConfig } from '../../src/config/config.ts';
 
 const dockerfile = readFileSync('Dockerfile', 'utf8').replaceAll(/\\\n\s*/g, '');
@@ -25,7 +27,7 @@ function variablesOf(id: number): Record<string, string> {
   const text = blockOf(`replica-${id}`)
     .replaceAll(/>-\n\s+/g, '')
     .replaceAll(/,\n\s+/g, ',');
-  const found = [...text.matchAll(/^ +(SYNOD_\w+): ['"]?(?:\$\{\w+:-)?(.*?)\}?['"]?$/gm)];
+  const found = [...text.matchAll(/^ +(SYNOD_\w+): ['"]?(?:\$\{\w+:-)*(.*?)\}*['"]?$/gm)];
   return Object.fromEntries(found.map(([, name = '', value = '']) => [name, value]));
 }
 
@@ -164,6 +166,15 @@ describe('docker-compose.yml', () => {
         clientUrl: `http://127.0.0.1:${7590 + 10 * member}`,
       })),
     );
+  });
+
+  test.each(REPLICAS)('replica %i gets every setting of the shell that is not its own', (id) => {
+    const { environment } = parse(compose, { merge: true }).services[`replica-${id}`];
+    const own = /^SYNOD_(CONFIG|REPLICA_ID|DATA_DIR|MEMBERS|SECRET_FILE|LISTEN_.*)$/;
+    const isPassed = (name: string): boolean =>
+      environment[name] === null || String(environment[name]).includes(`\${${name}:-`);
+    const names = ['SYNOD_ADMIN_TOKEN', ...SETTINGS.map(({ variable }) => variable)];
+    expect(names.filter((name) => !own.test(name) && !isPassed(name))).toEqual([]);
   });
 
   test('runs links to every replica, without published ports or the secret', () => {

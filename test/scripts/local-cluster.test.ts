@@ -113,6 +113,26 @@ describe('the options of npm run cluster', () => {
     expect(() => shapeFor({ ...options, port: 7600 }, existing)).toThrow(/from port 8000/);
   });
 
+  test('pass settings on, and keep the TLS that the cluster began with', () => {
+    const options = parseClusterOptions(['--log-level', 'debug'], { SYNOD_TLS_PEER_CA_FILE: 'a' });
+    expect(options.settings).toEqual({ flags: ['--log-level=debug'], tls: ['peer'] });
+    const shape = shapeFor(options, undefined);
+    expect(addressesOf(shape)[0]).toMatchObject({
+      clientUrl: 'http://127.0.0.1:7600',
+      peerUrl: 'https://127.0.0.1:7601',
+    });
+    expect(() => shapeFor(options, SHAPE)).toThrow('has a cluster without TLS');
+    expect(() => shapeFor(parseClusterOptions([]), shape)).toThrow('with the settings tls.peer');
+  });
+
+  test.each([
+    [{ SYNOD_CONFIG: 'file' }, 'SYNOD_CONFIG must be unset'],
+    [{ SYNOD_LISTEN_ETCD_PORT: '2379' }, 'use --etcd'],
+    [{ npm_lifecycle_event: 'cluster', npm_config_fresh: 'true' }, 'npm run cluster -- --fresh'],
+  ])('refuse %j', (env, said) => {
+    expect(() => parseClusterOptions([], env)).toThrow(said);
+  });
+
   test.each([
     ['--replicas', '0'],
     ['--replicas', '10'],
@@ -123,6 +143,10 @@ describe('the options of npm run cluster', () => {
     ['--data', ''],
     ['--nothing'],
     ['three'],
+    ['--port', '8000', '--port', '9000'],
+    ['--admin-token', 'secret'],
+    ['--data-dir', 'here'],
+    ['--listen-client-host', '0.0.0.0'],
   ])('are refused by name: %s %s', (...argv) => {
     expect(() => parseClusterOptions(argv)).toThrow(UsageError);
     expect(() => parseClusterOptions(argv)).toThrow(argv[0]);

@@ -1,0 +1,15 @@
+/**
+ * Without `--` in front of them, npm keeps the flags of a script for itself, and leaves only a
+ * variable behind. `npm start --admin-token-file=F` would start a replica that is open to all.
+ */
+
+/** What is wrong, if npm has kept one of these flags from this script. */
+export function flagKeptByNpm(
+  env: Readonly<Record<string, string | undefined>>,
+  script: string,
+  flags: readonly string[],
+): string | undefined {
+  if (env['npm_lifecycle_event'] !== script) return undefined;
+  const kept = flags.find((flag) => `npm_config_${flag.slice(2).replaceAll('-', '_')}` in env);
+  return kept && `${kept}: npm has kept this flag for itself; write: npm run ${script} -- ${kept}`;
+}
