@@ -5,6 +5,7 @@ import { connect } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { OwnNames } from '../../src/api/access/own-names.ts';
+import { destroySoon } from '../../src/etcd/http2-teardown.ts';
 import { isFromBrowser } from '../../src/transport/browser-requests.ts';
 import { ADMIN_TOKEN, servePort } from '../etcd/served-port.ts';
 import { addToken, bearer, turnOn } from '../http/access/tokens.ts';
@@ -73,7 +74,7 @@ test('the etcd port refuses it in HTTP/1.1, HTTP/2 and gRPC', async () => {
   expect((await send(number, members, { host: 'any.example' })).status).toBe(200);
   expect((await send(number, members, { ...FOREIGN, token: ADMIN_TOKEN })).status).toBe(200);
   const session = connect(url);
-  onTestFinished(() => session.destroy());
+  onTestFinished(() => destroySoon(session));
   const head = async (headers: OutgoingHttpHeaders): Promise<unknown> => {
     const stream = session.request({ ...PAGE, ':authority': 'page.example', ...headers }).end();
     return (await once(stream.resume(), 'response'))[0];

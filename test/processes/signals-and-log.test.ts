@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { copyFileSync, symlinkSync, writeFileSync, writeSync } from 'node:fs';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { passesProbe } from '../../scripts/processes/replica-status.ts';
 import { waitFor } from '../../scripts/processes/wait.ts';
 import { makeFolder as makePlace, openPipe } from '../support/pipe.ts';
 import { freeBasePort, makeFolder } from './launcher.ts';
@@ -30,6 +31,32 @@ test('a replica whose log is not read serves, and ends normally', async () => {
   });
   await replica.ready();
   replica.signal('SIGTERM');
+  expect(await replica.child.ended).toBe(0);
+});
+
+test('the audit reaches a reader that only begins to read during the shutdown', async () => {
+  const [pipe, token, count] = [openPipe(), 'the-admin-token-of-this-test', 400];
+  const options = { logFile: pipe.path, env: { SYNOD_ADMIN_TOKEN: token } };
+  const replica = new SingleReplica(makeFolder(), await freeBasePort(), options);
+  const { clientUrl } = replica;
+  await waitFor(() => passesProbe(clientUrl), { what: 'ready replica', limitMs: LIMIT_MS });
+  const put = async (authorization: string): Promise<unknown> =>
+    (await fetch(`${clientUrl}/v1/kv/a`, { method: 'PUT', headers: { authorization } })).text();
+  for (let at = 0; at < count; at += 20) {
+    await Promise.all(Array.from({ length: 20 }, () => put(`Bearer ${token}`)));
+  }
+  for (let at = 0; at < 15; at += 1) await put('');
+  replica.signal('SIGTERM');
+  let text = '';
+  const isOver = (): boolean => (text += pipe.read()).includes('"shut down"');
+  await waitFor(isOver, { what: 'end of the log', limitMs: LIMIT_MS });
+  const lines = text
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  const refused = lines.filter(({ outcome }) => outcome === 'refused');
+  expect(lines.filter(({ outcome }) => outcome === 'done')).toHaveLength(count);
+  expect(refused.reduce((sum, { omitted = 0 }) => sum + 1 + omitted, 0)).toBe(15);
   expect(await replica.child.ended).toBe(0);
 });
 
