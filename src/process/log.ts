@@ -8,18 +8,12 @@ import { inspect } from 'node:util';
 import { pino } from 'pino';
 import type { Logger } from '../api/logger.ts';
 import type { Config } from '../config/config.ts';
+import { logFormat } from './log-format.ts';
 import { complain, LogOutput, openStandardOutput } from './log-output.ts';
 import { nameAllSources } from './stack-traces.ts';
 
 /** How long to wait for a slow reader when the process ends. */
 const FINISH_MS = 300;
-
-/** One line for each entry, without the fields that its text repeats. */
-const PRETTY = {
-  singleLine: true,
-  ignore: 'replica,role,ballot,leader,clients,peers,peer,direction,linked,from,chosenUpTo',
-  messageFormat: 'replica {replica}  {msg}',
-};
 
 export interface Log {
   readonly logger: Logger;
@@ -34,8 +28,7 @@ export interface Log {
 }
 
 export async function openLog(config: Config['log'], replica: number): Promise<Log> {
-  const isPretty = config.format === 'pretty' || (config.format === 'auto' && isatty(1));
-  const format = isPretty ? await prettyFormat() : (line: string) => line;
+  const format = await logFormat(config.format, isatty(1));
   const options = {
     level: config.level,
     base: { replica },
@@ -73,9 +66,4 @@ function errorFields(error: unknown): object {
   if (!(error instanceof Error)) return { message: inspect(error) };
   const fields = pino.stdSerializers.err(error);
   return { ...fields, stack: nameAllSources(fields.stack) };
-}
-
-async function prettyFormat(): Promise<(line: string) => string> {
-  const { prettyFactory } = await import('pino-pretty');
-  return prettyFactory(PRETTY);
 }

@@ -1,6 +1,7 @@
 /** The report of a recovery for the operator, in lines of text. */
 import { formatBallot } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
+import { printable } from '../process/terminal-text.ts';
 import type { Held } from './evidence.ts';
 import type { Plan } from './plan.ts';
 import type { ReadSurvivor, SurvivorsRead } from './survivors.ts';
@@ -129,7 +130,7 @@ function certaintyOf(leftOut: SurvivorsRead['leftOut']): string {
 }
 
 function damageLines(leftOut: readonly string[]): readonly string[] {
-  const named = leftOut.slice(0, MAX_LISTED).map((text) => `  left out: ${text}`);
+  const named = leftOut.slice(0, MAX_LISTED).map((text) => `  left out: ${printable(text)}`);
   const more = leftOut.length - named.length;
   return more > 0 ? [...named, `  and ${more} more`] : named;
 }

@@ -4,6 +4,9 @@
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { readCommandLine } from '../../src/cli/command-line.ts';
+import { ImportFile } from '../../src/cli/keys/import-file.ts';
+import { buildProgram } from '../../src/cli/program.ts';
 import { FIRST_LEVEL, NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
 import { firstRevision } from '../../src/storage/directory/unused-numbers.ts';
 import { bytes, servePort } from '../etcd/served-port.ts';
@@ -84,4 +87,24 @@ test('a write whose own replica stopped was a `leader_lost` or `stepped_down`', 
 test('after a restore, revisions began 1,000,000,000 higher, and lease ids where they were', () => {
   // test/processes/released-data.test.ts restores the backups of the releases.
   expect(firstRevision(7, Date.UTC(2027, 0, 1)).revision).toBe(220_924_800_000_000);
+});
+
+test.each(['lease revoke 1 2', 'put k v --ttl 1s --ttl 2s', 'put k -Vx7q', 'put k -h'])(
+  'synod %s ignored a word and ended with 0',
+  (line) => {
+    const program = buildProgram();
+    // Its commands share these settings.
+    Object.assign(program.configureOutput(), {
+      writeOut: vi.fn<() => void>(),
+      writeErr: vi.fn<() => void>(),
+    });
+    expect(() => readCommandLine(program, line.split(' '))).toThrow(
+      /ignored|twice|unknown|nothing/,
+    );
+  },
+);
+
+test('synod import dropped a field that it did not know', async () => {
+  const keys = new ImportFile().keys([Buffer.from('{"key":"a","value":"1","note":"b"}')]);
+  await expect(keys.next()).rejects.toThrow('line 1: unknown field "note"');
 });
