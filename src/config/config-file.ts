@@ -1,11 +1,25 @@
 /** Reads the text of a configuration file in any encoding that editors and shells use. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 
 type FileText =
   | { readonly type: 'text'; readonly text: string }
   | { readonly type: 'wrong'; readonly why: string };
 
 const MAX_CONFIG_FILE_BYTES = 1_048_576;
+
+/**
+ * Why a running replica does not read this path again; `undefined` if it may. Reading a pipe would
+ * stop the whole process until somebody writes to it.
+ */
+export function rereadProblem(file: string): string | undefined {
+  try {
+    if (!statSync(file).isFIFO()) return undefined;
+    return 'is a pipe, which is read only at the start: use a regular file, or restart the replica';
+  } catch {
+    // Reading it will say why.
+    return undefined;
+  }
+}
 
 export function readConfigText(file: string): FileText {
   let bytes;

@@ -4,7 +4,7 @@
  * the values later, and errors say where a value came from.
  */
 import { z } from 'zod';
-import { readConfigText } from './config-file.ts';
+import { readConfigText, rereadProblem } from './config-file.ts';
 import { readJson } from './handwritten-json.ts';
 import { isServiceVariable } from './kubernetes-variables.ts';
 import { nearestOf } from './nearest-name.ts';
@@ -17,6 +17,8 @@ export interface ConfigSources {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Other flags of the command, to suggest them for misspelled ones. */
   readonly otherFlags?: readonly string[];
+  /** The replica runs already. */
+  readonly isReload?: boolean;
 }
 
 /** A setting that can be given by a variable or a flag. Lists and booleans are written as JSON, and names also with commas. */
@@ -128,7 +130,7 @@ export function collectSources(sources: ConfigSources, schema: z.core.$ZodType):
   if (flags.version) return { type: 'version' };
   const variables = readVariables(sources.env, known);
   const configFile = flags.configFile ?? variables.configFile;
-  const file = configFile === undefined ? EMPTY_FILE : readConfigFile(configFile);
+  const file = configFile === undefined ? EMPTY_FILE : readConfigFile(configFile, sources);
   const problems = [...flags.problems, ...variables.problems, ...file.problems];
   const names = [...known.map(({ flag }) => flag), '--config', '--check', '--admin-token'];
   const kept = flagKeptByNpm(sources.env, 'start', names);
@@ -276,8 +278,10 @@ interface ConfigFile {
 
 const EMPTY_FILE: ConfigFile = { settings: {}, problems: [] };
 
-function readConfigFile(file: string): ConfigFile {
+function readConfigFile(file: string, { isReload = false }: ConfigSources): ConfigFile {
   const refused = (why: string) => ({ settings: {}, problems: [`${file}: ${why}`] });
+  const problem = isReload ? rereadProblem(file) : undefined;
+  if (problem !== undefined) return refused(problem);
   const read = readConfigText(file);
   if (read.type === 'wrong') return refused(read.why);
   const json = readJson(read.text);

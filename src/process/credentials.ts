@@ -8,6 +8,7 @@ import type { Logger } from '../api/logger.ts';
 import { dateText, firstToExpire, type Validity } from '../certificates/complaints.ts';
 import { readCertificate } from '../certificates/port-certificate.ts';
 import { PortTls } from '../certificates/port-tls.ts';
+import { rereadProblem } from '../config/config-file.ts';
 import type { Config, RunnableConfig } from '../config/config.ts';
 import { readSecrets, type Secrets, type SecretVariables } from '../config/secret.ts';
 import type { PeerSecrets } from '../transport/peer-keys.ts';
@@ -218,6 +219,11 @@ export class Credentials {
     if (settings.requireCertificate && settings.caFile === undefined) {
       const problem = `tls.${port}.caFile: is needed until a restart ends requireCertificate`;
       return this.#refuse(port, `${problem}; the port keeps its certificate`);
+    }
+    for (const file of [settings.certFile, settings.keyFile, settings.caFile]) {
+      const problem = file === undefined ? undefined : rereadProblem(file);
+      if (problem === undefined) continue;
+      return this.#refuse(port, `tls.${port}: ${file} ${problem}; the port keeps its certificate`);
     }
     const read = readCertificate(`tls.${port}`, settings);
     if (read.type === 'refused') {

@@ -65,7 +65,7 @@ export function reload(sources: ConfigSources, { credentials, logger, started }:
 
 function load(sources: ConfigSources): LoadedConfig {
   try {
-    return loadConfig(sources);
+    return loadConfig({ ...sources, isReload: true });
   } catch (error) {
     return { type: 'refused', problems: [String(error)] };
   }

@@ -1,4 +1,5 @@
 /** What a replica says about its secrets and certificates while it runs. */
+import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -65,6 +66,22 @@ test('a certificate that works is not replaced by one that has expired', async (
   await credentials.reload(configOf({ tls: { peer: await authority.certify({ until: 2000 }) } }));
   expect(credentials.certificates).not.toEqual(before);
   expect(credentials.warnings).toEqual([]);
+});
+
+test('a running replica does not wait for a named pipe', async () => {
+  const pipe = path.join(makeFolder(), 'pipe');
+  execFileSync('mkfifo', [pipe]);
+  const peer = await (await TestAuthority.create()).certify();
+  const { credentials } = await open(configOf({ tls: { peer } }));
+  await credentials.reload(configOf({ tls: { peer: { ...peer, certFile: pipe } } }));
+  expect(credentials.warnings).toEqual([
+    expect.stringMatching(/is a pipe.*keeps its certificate$/),
+  ]);
+  expect(loadConfig({ argv: ['--config', pipe], env: {}, isReload: true })).toEqual({
+    type: 'refused',
+    problems: [expect.stringContaining('is a pipe')],
+  });
+  expect(() => configOf({ secretFile: pipe })).toThrow('is not a file');
 });
 
 test('a peer certificate that works is not replaced by one without `clientAuth`', async () => {

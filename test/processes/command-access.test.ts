@@ -1,4 +1,5 @@
 /** Tokens by command, on a cluster with access control. */
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -6,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../scripts/processes/wait.ts';
 import { layOutCluster } from '../support/cluster.ts';
 import { runPage } from './command-page.ts';
-import { SynodCommand } from './synod-command.ts';
+import { MAIN, SynodCommand } from './synod-command.ts';
 
 const LIMIT_MS = 30_000;
 
@@ -53,7 +54,16 @@ test('access makes, changes, renews and removes tokens', async () => {
   expect(await asWeb.output('access', 'self')).toBe('web\tread cluster, write keys:app/\n');
   expect(await admin.output('access')).toContain('web\tread cluster, write keys:app/\t');
 
-  const renewed = await admin.output('access', 'renew', 'web');
+  const lost = spawnSync(
+    'sh',
+    ['-c', `"$0" "$1" access renew web | true`, process.execPath, MAIN],
+    {
+      env: page,
+      encoding: 'utf8',
+    },
+  );
+  expect(lost.stderr).toContain('the new token is lost');
+  const renewed = await admin.output('access', 'renew', 'web', '--output', '-');
   expect(renewed).toMatch(/^synod_web_\S+\n$/);
   expect(await asWeb.run(['get', 'app/name'])).toMatchObject({ status: 7 });
   writeFileSync(web, renewed);
