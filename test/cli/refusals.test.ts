@@ -82,7 +82,10 @@ describe('a file for TLS that cannot be used is named', () => {
     writeFileSync(cacert, content);
     const endpoints = await listen((_request, response) => response.end('value'));
     const message = `synod: --cacert: ${cacert} contains no valid certificate in PEM format\n`;
-    expect(await readWith({ endpoints, cacert })).toEqual([2, message]);
+    expect(await readWith({ endpoints: endpoints.replace('http:', 'https:'), cacert })).toEqual([
+      2,
+      message,
+    ]);
   });
 
   test('if the key belongs to another certificate', async () => {
@@ -91,9 +94,14 @@ describe('a file for TLS that cannot be used is named', () => {
     const cert = path.join(made, 'client.crt');
     const endpoints = await listen((_, response) => response.end('value'));
     const fitting = { endpoints, cert, key: path.join(made, 'client.key') };
-    expect(await readWith(fitting)).toEqual([0, 'value\n']);
+    const note = 'synod: --cacert and --cert have no effect on http://; for TLS, write https://\n';
+    expect(await readWith(fitting)).toEqual([0, `${note}value\n`]);
     const key = path.join(made, 'replica.key');
-    const [status, said] = await readWith({ endpoints, cert, key });
+    const [status, said] = await readWith({
+      endpoints: endpoints.replace('http:', 'https:'),
+      cert,
+      key,
+    });
     expect([status, said]).toEqual([2, expect.stringContaining(`${key} is not the private key`)]);
   });
 });
