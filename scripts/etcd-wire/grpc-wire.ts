@@ -6,9 +6,10 @@ import {
   type ClientHttp2Session,
   type ClientHttp2Stream,
   connect,
+  constants,
   type IncomingHttpHeaders,
 } from 'node:http2';
-import { cancelSoon, destroySoon } from '../../src/etcd/http2-teardown.ts';
+import { destroySoon, resetSoon } from '../../src/etcd/http2-teardown.ts';
 import { decodeResponse, encodeRequest, type Rpc, RPCS } from './rpcs.ts';
 import {
   CONNECT_MS,
@@ -47,7 +48,7 @@ export class GrpcWire implements Wire {
     if (repeated === undefined) stream.end();
     const repeating =
       repeated && setInterval(() => stream.write(frameOf(rpc, repeated.message)), repeated.everyMs);
-    const cancel = (): void => cancelSoon(stream);
+    const cancel = (): void => resetSoon(stream, constants.NGHTTP2_CANCEL);
     signal.addEventListener('abort', cancel);
     try {
       signal.throwIfAborted();

@@ -183,9 +183,11 @@ export class Call<Response = never> {
   last(): boolean {
     const { port } = this;
     if (this.#isOver || this.#isLasting) return !this.#isOver;
+    // Callers without a token must leave room for the others.
+    const streams = port.limits.streams / (this.#isPublicStream ? 2 : 1);
     if (port.isClosing) this.fail(FAILURES.stopped);
     else if (this.hasLostAccess()) this.fail(FAILURES.invalidToken);
-    else if (port.lasting.size >= port.limits.streams) this.fail(FAILURES.tooManyRequests);
+    else if (port.lasting.size >= streams) this.fail(FAILURES.tooManyRequests);
     else {
       this.#isLasting = true;
       port.requests -= 1;
@@ -220,6 +222,7 @@ export class Call<Response = never> {
   }
 
   hasLostAccess(): boolean {
+    if (this.#isPublicStream) return false;
     const { access } = this.port;
     return this.#token === undefined ? access.isOn : !access.isUnchanged(this.#token);
   }
@@ -302,6 +305,10 @@ export class Call<Response = never> {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#release();
+  }
+
+  get #isPublicStream(): boolean {
+    return this.method === 'HealthWatch';
   }
 
   get #isAudited(): boolean {

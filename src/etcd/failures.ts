@@ -74,6 +74,8 @@ export const FAILURES = {
   ),
   unreadable: ofServer('unavailable', 'this member could not read its state'),
   tooManyRequests: ofServer('resourceExhausted', 'too many requests'),
+  /** The same for a stream. Under etcd's text, the Go client would take it for the other code. */
+  busy: ofServer('unavailable', 'too many requests for now, try again'),
   noSpace: ofServer('resourceExhausted', 'mvcc: database space exceeded'),
   tooLarge: ofServer('invalidArgument', 'request is too large'),
 
@@ -99,6 +101,7 @@ export const FAILURES = {
   /** At this and the next one, etcd's clients authenticate again. */
   noToken: ofServer('invalidArgument', 'user name is empty'),
   invalidToken: ofServer('unauthenticated', 'invalid auth token'),
+  rulesChanged: ofServer('unavailable', 'the rules of the token have changed, try again'),
   permissionDenied: ofServer('permissionDenied', 'permission denied'),
 } as const;
 

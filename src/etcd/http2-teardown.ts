@@ -9,7 +9,7 @@
  * A server must not call `session.close()` at any time: Node then resets each new stream while it
  * reads its headers. `session.goaway()` tells the client the same.
  */
-import { constants, type Http2Stream } from 'node:http2';
+import type { Http2Stream } from 'node:http2';
 
 export function destroySoon(
   target: { destroy(error?: Error): unknown } | undefined,
@@ -18,10 +18,10 @@ export function destroySoon(
   setImmediate(() => target?.destroy(error));
 }
 
-/** Resets the stream with the code `CANCEL`. */
-export function cancelSoon(stream: Http2Stream): void {
+/** Only a client may use the code `CANCEL`: see `cut` in listener/grpc-exchange.ts. */
+export function resetSoon(stream: Http2Stream, code: number): void {
   setImmediate(() => {
-    stream.close(constants.NGHTTP2_CANCEL);
+    stream.close(code);
     // `close` alone would wait for a peer that does not read.
     stream.destroy();
   });

@@ -58,6 +58,7 @@ export class PortContext {
   isClosing = false;
   /** Or when the port was opened. */
   leaderSeenAtMs: number;
+  hasSeenLeader: boolean;
   #clusterId = '';
   #clusterNumber = 1;
   #term = 1;
@@ -73,6 +74,7 @@ export class PortContext {
     this.metrics = metrics;
     this.places = new PlaceKeeper(replica, capacity.turns);
     this.leaderSeenAtMs = clock.nowMs();
+    this.hasSeenLeader = replica.leader() !== undefined;
   }
 
   /** Whether the replica has had no leader for longer than an election takes. */

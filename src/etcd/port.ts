@@ -90,7 +90,10 @@ export class EtcdPort {
     const { clock, replica } = this.#port;
     const nowMs = clock.nowMs();
     this.#counter.tidy();
-    if (replica.leader() !== undefined) this.#port.leaderSeenAtMs = nowMs;
+    if (replica.leader() !== undefined) {
+      this.#port.leaderSeenAtMs = nowMs;
+      this.#port.hasSeenLeader = true;
+    }
     if (this.#port.isLongLeaderless) {
       this.#endLasting(FAILURES.noLeader, (call) => call.needsLeader);
     }

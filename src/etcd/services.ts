@@ -1,6 +1,7 @@
 /** The services of the etcd port, one a line. Each is made once, and may keep state for all its calls. */
 import { AUTH_SERVICE } from './auth-service.ts';
 import { clusterService } from './cluster/cluster-service.ts';
+import { HEALTH_SERVICE } from './cluster/health-service.ts';
 import { maintenanceService } from './cluster/maintenance-service.ts';
 import type { MemberUrls } from './cluster/member-urls.ts';
 import type { Handlers } from './handlers.ts';
@@ -18,8 +19,6 @@ export interface ServiceParts {
   readonly stateBytes: () => Promise<number>;
 }
 
-const SERVING = 1;
-
 export function handlersOf(_port: PortContext, parts: ServiceParts): Handlers {
   return {
     ...watchService(),
@@ -30,6 +29,6 @@ export function handlersOf(_port: PortContext, parts: ServiceParts): Handlers {
     ...clusterService(parts.urls),
     ...maintenanceService(parts.stateBytes),
     ...AUTH_SERVICE,
-    Check: (_request, call) => call.answer({ status: SERVING }),
+    ...HEALTH_SERVICE,
   };
 }

@@ -14,6 +14,8 @@ export interface Access {
   readonly isOn: boolean;
   /** Whether the configuration of this replica has an admin token. */
   readonly hasAdminToken: boolean;
+  /** False until the state has been opened for the first time. */
+  readonly knowsTokens: boolean;
   /** By the SHA-256 of their text, in lower-case hex digits. Without the admin token. */
   readonly tokens: ReadonlyMap<string, IssuedToken>;
   /**
@@ -63,6 +65,10 @@ export class KnownAccess implements Access {
       'clients need no token, although this replica has an admin token: an admin has turned access ' +
       'control off. Turn it on with PUT /v1/access and {"enabled":true}'
     );
+  }
+
+  get knowsTokens(): boolean {
+    return this.#state !== undefined;
   }
 
   get tokens(): ReadonlyMap<string, IssuedToken> {

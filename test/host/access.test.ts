@@ -168,6 +168,13 @@ describe('before its state is open, a replica', () => {
     ]);
   });
 
+  test('cannot tell whether a token is valid', () => {
+    const access = new KnownAccess({ hasAdminToken: true, memory: {} });
+    expect(access.knowsTokens).toBe(false);
+    access.applied(NO_ACCESS_CONTROL);
+    expect(access.knowsTokens).toBe(true);
+  });
+
   test('goes on asking until it has applied a decision', () => {
     const noted: boolean[] = [];
     const memory = { wasGuarded: true, noteGuarded: (isOn: boolean) => void noted.push(isOn) };

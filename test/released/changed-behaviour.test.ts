@@ -12,6 +12,7 @@ import { firstRevision } from '../../src/storage/directory/unused-numbers.ts';
 import { bytes, servePort } from '../etcd/served-port.ts';
 import { type HttpFixture, startHttp } from '../http/http-fixture.ts';
 import { JsonCalls } from '../http/json-calls.ts';
+import { MemoryReplica } from '../http/memory-replica.ts';
 
 let http: HttpFixture;
 
@@ -107,4 +108,21 @@ test.each(['lease revoke 1 2', 'put k v --ttl 1s --ttl 2s', 'put k -Vx7q', 'put 
 test('synod import dropped a field that it did not know', async () => {
   const keys = new ImportFile().keys([Buffer.from('{"key":"a","value":"1","note":"b"}')]);
   await expect(keys.next()).rejects.toThrow('line 1: unknown field "note"');
+});
+
+test('etcd port: any service was SERVING, and a stream under overload got `ResourceExhausted`', async () => {
+  // test/etcd/listener/go-client.test.ts has all codes.
+  const port = await servePort({ limits: { heldBodyBytes: 100 } });
+  await expect(port.ask('Check', { service: 'x' })).rejects.toThrow('5 unknown service');
+  expect((await port.post('/v3/watch', ' '.repeat(200))).status).toBe(503);
+});
+
+test('a replica that had not read its tokens yet called each of them invalid', async () => {
+  const replica = new MemoryReplica();
+  vi.spyOn(replica.access(), 'isOn', 'get').mockReturnValue(true);
+  const starting = await startHttp({}, { replica });
+  const watch = (fields = {}) => new JsonCalls(starting, fields).get('/v1/watch?prefix=');
+  expect(await watch({ Authorization: 'Bearer any' })).toMatchObject({ code: 'not_ready' });
+  expect(await watch()).toMatchObject({ status: 401 });
+  await starting.server.close();
 });

@@ -47,11 +47,16 @@ export const CLUSTER_KINDS: readonly Kind[] = [
   plainRow('status, health and metrics', { ...gets(STATUS), 'OPTIONS /': {} }),
   ...etcdRows(
     'status, health and metrics',
-    ['Status', 'Alarm', 'Defragment', 'MemberList', 'Check'],
+    ['Status', 'Alarm', 'Defragment', 'MemberList', 'Check', 'HealthWatch'],
     async (client, site, api) => {
       for (const name of ['Status', 'Alarm', 'Defragment'] as const) await client.ask(name, {});
       expectAt(await client.ask('MemberList', { linearizable: true }), 'members.length', 3);
-      if (api === 'gRPC') return client.ask('Check', {});
+      if (api === 'gRPC') {
+        const health = client.stream('HealthWatch', [{}]);
+        expectAt((await health.next()).value, 'status', 1);
+        await health.return(undefined);
+        return client.ask('Check', {});
+      }
       const http = new HttpClient(site.replicas[0]?.etcdUrl ?? '', site.token);
       return Promise.all(
         ['/version', '/health', '/metrics'].map((path) => http.bytes(`GET ${path}`)),

@@ -48,6 +48,11 @@ export class AccessControl {
     return this.#known.isOn;
   }
 
+  /** Until it does, a replica must not call a token invalid: its client would give up. */
+  get knowsTokens(): boolean {
+    return this.#known.knowsTokens;
+  }
+
   /** Calls `changed` when this replica has applied a change of a token or of access control. */
   onChange(changed: () => void): void {
     this.#known.onChange(() => {

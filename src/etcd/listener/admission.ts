@@ -19,6 +19,7 @@ import type { Message } from './routes.ts';
 /** Clients call these before they authenticate. Patroni asks for the members first. */
 const PUBLIC: ReadonlySet<MethodName> = new Set([
   'Check',
+  'HealthWatch',
   'AuthStatus',
   'Authenticate',
   'MemberList',
@@ -119,8 +120,8 @@ function refusalOfToken(
   caller: Caller | undefined,
 ): Failure | undefined {
   if (PUBLIC.has(head.method)) return undefined;
-  if (caller === undefined)
-    return head.token === undefined ? FAILURES.noToken : FAILURES.invalidToken;
+  if (head.token === undefined) return FAILURES.noToken;
+  if (caller === undefined) return access.knowsTokens ? FAILURES.invalidToken : FAILURES.starting;
   if (access.countRequest(caller) > 0) return FAILURES.tooManyRequests;
   return NEEDS[head.method]?.(caller.rules) === false ? FAILURES.permissionDenied : undefined;
 }
@@ -135,14 +136,13 @@ function refusalOf(port: PortContext, { method, needsLeader }: CallHead): Failur
   const { limits, replica } = port;
   if (port.isClosing) return FAILURES.stopped;
   if (port.requests >= limits.inFlightRequests) return FAILURES.tooManyRequests;
-  if (method === 'Check') return undefined;
+  if (method === 'Check' || method === 'HealthWatch') return undefined;
   const status = replica.briefStatus();
-  // The Go client gives up a watch or a lease for good when it hears "no leader". It opens the
-  // stream again as soon as its member has died, which is just when the others elect.
-  const isPatient = (method === 'Watch' || method === 'LeaseKeepAlive') && !port.isLongLeaderless;
-  if (status === undefined) return isPatient ? FAILURES.starting : FAILURES.noLeader;
+  if (status === undefined) return FAILURES.noLeader;
   if (status.level < EXTENDED_OPERATIONS) return FAILURES.levelTooLow;
   if (replica.isRemoved()) return FAILURES.removed;
+  // The Go client opens a stream again as soon as its member has died, which is just when the
+  // others elect.
   const lacksLeader = needsLeader && status.leaderRound === undefined && port.isLongLeaderless;
   return lacksLeader ? FAILURES.noLeader : undefined;
 }

@@ -4,7 +4,7 @@
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { type Share, SMALL_BYTES } from '../../api/memory-budget.ts';
-import type { Call, Wire } from '../call.ts';
+import type { Call, CallHead, Wire } from '../call.ts';
 import { CODE, type Code, Failure, FAILURES, ofServer } from '../failures.ts';
 import type { StreamListener } from '../handlers.ts';
 import type { PortContext } from '../port-context.ts';
@@ -19,6 +19,7 @@ import {
 import { ArrivedBytes } from './arrived-bytes.ts';
 import type { Load } from './load.ts';
 import { Outbox } from './outbox.ts';
+import { toldFailure } from './passing-failures.ts';
 import type { Message, Route } from './routes.ts';
 
 export interface Surroundings {
@@ -41,7 +42,7 @@ const LINGER_MS = 1000;
 
 const CUT_OFF = ofServer('invalidArgument', 'the request is incomplete');
 const NOT_ONE = ofServer('invalidArgument', 'this method takes exactly one request');
-const TOO_SLOW = ofServer('deadlineExceeded', 'the request took too long to arrive');
+const TOO_SLOW = ofServer('unavailable', 'the request took too long to arrive');
 
 /** A request that is half read. The rest may be done in a later turn of the event loop. */
 export class Unfinished {
@@ -60,6 +61,7 @@ export abstract class Exchange implements Wire<Message> {
   readonly #load: Load;
   readonly #body: Body;
   readonly #connection: object;
+  #head: CallHead | undefined;
   #call: Call<Message> | undefined;
   #listener: StreamListener<Message> | undefined;
   /** The only request of a method that takes one. */
@@ -110,7 +112,9 @@ export abstract class Exchange implements Wire<Message> {
   begin(headers: IncomingHttpHeaders): void {
     const { port, route } = this;
     const head = headOf(route.name, headers);
-    const call = head instanceof Failure ? head : admit(port, this, head);
+    if (head instanceof Failure) return this.end(head);
+    this.#head = head;
+    const call = admit(port, this, head);
     if (call instanceof Failure) return this.end(call);
     this.#call = call;
     if (route.serve === undefined && route.open === undefined) {
@@ -153,7 +157,8 @@ export abstract class Exchange implements Wire<Message> {
     return !this.#isFull;
   }
 
-  end(failure?: Failure): void {
+  end(cause?: Failure): void {
+    const failure = cause && this.#head ? toldFailure(this.port, this.#head, cause) : cause;
     this.#noteEnd(failure);
     if (this.#outbox?.isBusy === true) this.#post(0, undefined, () => this.writeEnd(failure));
     else this.writeEnd(failure);

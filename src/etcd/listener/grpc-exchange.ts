@@ -4,10 +4,15 @@
  * This uses Node's HTTP/2 directly. `@grpc/grpc-js` collects a message before its user sees any of it,
  * so it cannot limit the memory of all requests together.
  */
-import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2';
+import {
+  constants,
+  type IncomingHttpHeaders,
+  type OutgoingHttpHeaders,
+  type ServerHttp2Stream,
+} from 'node:http2';
 import { gunzipSync } from 'node:zlib';
 import { CODE, Failure, FAILURES, ofServer } from '../failures.ts';
-import { cancelSoon } from '../http2-teardown.ts';
+import { resetSoon } from '../http2-teardown.ts';
 import { countBinary, PREFIX_BYTES } from '../protocol/binary.ts';
 import { BadRequest, PartCount } from '../protocol/part-count.ts';
 import { binaryPieces, type Pieces } from '../protocol/pieces.ts';
@@ -115,8 +120,12 @@ export class GrpcExchange extends Exchange {
     stream.end();
   }
 
+  /**
+   * After `CANCEL` or `REFUSED_STREAM`, etcd's Go client repeats even a write. After `CANCEL` or
+   * `ENHANCE_YOUR_CALM` it gives up a watch.
+   */
   protected override cut(): void {
-    cancelSoon(this.#stream);
+    resetSoon(this.#stream, constants.NGHTTP2_INTERNAL_ERROR);
   }
 
   /** Sends the headers, unless they are sent. Returns false if the client has gone. */

@@ -4,7 +4,7 @@ import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
 import type { Caller } from '../../api/access/access-control.ts';
 import type { Metrics } from '../../api/metrics/metrics.ts';
 import { mayReadCluster } from '../../kv/access/rules.ts';
-import { EXTENDED_OPERATIONS } from '../../paxos/cluster-level.ts';
+import { illnessOf } from '../cluster/health-service.ts';
 import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from '../cluster/version.ts';
 import { CODE, Failure, FAILURES } from '../failures.ts';
 import type { PortContext } from '../port-context.ts';
@@ -94,14 +94,6 @@ function healthOf(port: PortContext): Page {
     status: reason === '' ? 200 : 503,
     body: JSON.stringify({ health: `${reason === ''}`, reason }),
   };
-}
-
-/** Anybody may ask, so the reasons say little. */
-function illnessOf({ isClosing, replica }: PortContext): string {
-  const { leader, level, ready } = replica.status();
-  if (leader === undefined) return 'RAFT NO LEADER';
-  if (level < EXTENDED_OPERATIONS) return 'CLUSTER LEVEL TOO LOW';
-  return ready && !isClosing ? '' : 'NOT READY';
 }
 
 function serveMetrics(

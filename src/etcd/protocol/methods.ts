@@ -19,6 +19,7 @@ const MAINTENANCE = 'etcdserverpb.Maintenance';
 const AUTH = 'etcdserverpb.Auth';
 const LOCK = 'v3lockpb.Lock';
 const ELECTION = 'v3electionpb.Election';
+const HEALTH = 'grpc.health.v1.Health';
 
 function unary<Request extends MessageName, Response extends MessageName>(
   service: string,
@@ -33,7 +34,7 @@ function refused(service: string, path: string) {
   return unary(service, ['Empty', 'Empty'], path);
 }
 
-/** By the name that each has in its service. */
+/** By the name that each has in its service. `HealthWatch` is the second `Watch`. */
 export const METHODS = {
   Range: unary(KV, ['RangeRequest', 'RangeResponse'], '/kv/range'),
   Put: unary(KV, ['PutRequest', 'PutResponse'], '/kv/put'),
@@ -114,7 +115,11 @@ export const METHODS = {
   },
   Resign: unary(ELECTION, ['ResignRequest', 'HeaderResponse'], '/election/resign'),
 
-  Check: unary('grpc.health.v1.Health', ['HealthCheckRequest', 'HealthCheckResponse']),
+  Check: unary(HEALTH, ['HealthCheckRequest', 'HealthCheckResponse']),
+  HealthWatch: {
+    ...unary(HEALTH, ['HealthCheckRequest', 'HealthCheckResponse']),
+    streams: 'responses',
+  },
 } as const satisfies Record<string, Method>;
 
 export type MethodName = keyof typeof METHODS;
@@ -127,5 +132,5 @@ export const METHOD_NAMES = Object.keys(METHODS).filter(
 
 /** Such as `/etcdserverpb.KV/Range`. */
 export function grpcPathOf(name: MethodName): string {
-  return `/${METHODS[name].service}/${name}`;
+  return `/${METHODS[name].service}/${name === 'HealthWatch' ? 'Watch' : name}`;
 }

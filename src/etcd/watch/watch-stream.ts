@@ -9,7 +9,7 @@ import { nameOfRange } from '../../api/access/audited-names.ts';
 import { rangeOfWatched } from '../../host/watches/watch-index.ts';
 import { mayReadRange } from '../../kv/access/rules.ts';
 import { unreachable } from '../../kv/unreachable.ts';
-import { FAILURES, notDone } from '../failures.ts';
+import { CODE, Failure, FAILURES, notDone } from '../failures.ts';
 import type { CallOf, StreamListener } from '../handlers.ts';
 import type { Received } from '../protocol/messages.ts';
 import { Progress } from './progress.ts';
@@ -114,6 +114,13 @@ export class WatchStream implements StreamListener<Received<'WatchRequest'>> {
   #create(wish: WatchWish, revision: number): void {
     const reason = this.#reasonAgainst(wish);
     if (reason !== undefined) return this.#refuse(reason, revision);
+    const { watches } = this.#call.port.limits;
+    if (this.#totals.watches >= watches) {
+      const full = `${FAILURES.tooManyRequests.text}: this member has ${watches} watches open, its limit`;
+      // A refused watch ends for good. A stream that has nothing to lose can try another member.
+      if (this.#watches.size > 0) return this.#refuse(full, revision);
+      return this.#call.fail(new Failure(CODE.unavailable, full));
+    }
     const id = wish.id ?? this.#freeId();
     const watch = new StreamWatch({
       id,
@@ -134,10 +141,7 @@ export class WatchStream implements StreamListener<Received<'WatchRequest'>> {
     this.#call.asksFor(() => [nameOfRange(range)]);
     const refusal = this.#call.refusalOf((rules) => mayReadRange(rules, range) === 'all');
     if (refusal !== undefined) return DENIED;
-    if (id !== undefined && this.#watches.has(id)) return DUPLICATE_ID;
-    const { watches } = this.#call.port.limits;
-    if (this.#totals.watches < watches) return undefined;
-    return `${FAILURES.tooManyRequests.text}: this member has ${watches} watches open, its limit`;
+    return id !== undefined && this.#watches.has(id) ? DUPLICATE_ID : undefined;
   }
 
   #freeId(): number {

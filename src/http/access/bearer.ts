@@ -7,6 +7,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { type AccessControl, type Caller, NOBODY } from '../../api/access/access-control.ts';
+import { notDone } from '../outcome.ts';
 import type { Problem } from '../problem.ts';
 import { forbidden, tooManyRequests, unauthorized } from './refusals.ts';
 import { isAllowed, isPublic, type Place } from './route-rule.ts';
@@ -27,7 +28,10 @@ export function admitCaller(
   if (!access.isOn) return undefined;
   const token = tokenOf(access, request);
   if (place !== undefined && isPublic(place.route.access)) return token ?? NOBODY;
-  if (token === undefined) return unauthorized();
+  if (token === undefined) {
+    const mayBeValid = !access.knowsTokens && bearerOf(request.rawHeaders) !== undefined;
+    return mayBeValid ? notDone('notReady') : unauthorized();
+  }
   const waitS = access.countRequest(token);
   if (waitS > 0) return tooManyRequests(token.ratePerSecond ?? 0, waitS);
   if (place === undefined) return token;

@@ -112,7 +112,7 @@ test('a token without any right is refused before its request is read, and takes
   );
   for (const name of onStore)
     expect([name, await open(url, name, AS_NONE).status]).toEqual([name, denied]);
-  const others = METHOD_NAMES.filter((name) => !onStore.includes(name) && name !== 'Watch');
+  const others = METHOD_NAMES.filter((name) => !onStore.includes(name) && !name.endsWith('Watch'));
   await Promise.all(others.map((name) => open(url, name, AS_NONE).send(Buffer.alloc(5))));
   await catchUp();
   expect(cluster.host(id).status().chosenUpTo).toBe(slots);

@@ -114,7 +114,7 @@ test('requests that are arriving have limits on their number, memory and time', 
   await expect(port.put('a')).rejects.toThrow('8 etcdserver: too many requests');
   port.time.ms += 30_001;
   expect(await Promise.all([first, second])).toEqual(
-    Array(2).fill(expect.stringMatching(/^4 .*too long/)),
+    Array(2).fill(expect.stringMatching(/^14 .*too long/)),
   );
   await port.untilMetric('request_bytes', 0);
   expect((await port.put('a')).header?.revision).toBe(2);
@@ -132,7 +132,7 @@ test('a client that does not read loses its call, and one that has gone leaves n
 
   open(session, grpcPathOf('Watch')).write(WATCH);
   await port.untilMetric('streams', 1);
-  await expect(port.ask('Watch', {})).rejects.toThrow('8 etcdserver: too many requests');
+  await expect(port.ask('Watch', {})).rejects.toThrow('14 etcdserver: too many requests');
   destroySoon(session);
   await port.untilMetric('streams', 0);
   await port.untilMetric('connections', 1);
@@ -228,4 +228,24 @@ test('closing tells a client to go away, and refuses a call that crossed the not
   expect(crossing.rstCode).toBe(constants.NGHTTP2_REFUSED_STREAM);
   expect(await statusOf(held.end(PUT.subarray(3)))).toBe('0');
   await closed;
+});
+
+test('the health check knows the services, and needs no token', async () => {
+  const port = await servePort({ isGuarded: true });
+  const check = async (service: string) => (await port.ask('Check', { service })).status;
+  const watch = (service: string): number[] => {
+    const statuses: number[] = [];
+    open(sessionTo(port.url), '/grpc.health.v1.Health/Watch')
+      .end(binaryCodecOf('HealthCheckRequest').frame({ service }))
+      .on('data', (message: Buffer) => statuses.push(message.readUInt8(6)));
+    return statuses;
+  };
+  const watched = ['', 'etcdserverpb.KV', 'nothing'].map(watch);
+  await expect.poll(() => watched, { timeout: 30_000 }).toEqual([[1], [1], [3]]);
+  await expect(check('nothing')).rejects.toThrow('5 unknown service');
+  await port.createToken({ name: 'any', rules: [] });
+  port.isolate();
+  expect([await check(''), await check('etcdserverpb.KV')]).toEqual([1, 2]);
+  await expect.poll(() => watched, { timeout: 30_000 }).toEqual([[1], [1, 2], [3]]);
+  expect(await port.metric('streams')).toBe(3);
 });

@@ -115,8 +115,9 @@ describe('a stream of watches', () => {
 
   test('counts watches over all streams, and frees those of a stream that ends', () => {
     const world = new ServiceWorld({ limits: { watches: 2 } });
-    const first = watch(world, [create('a'), create('b')]);
-    expect(watch(world, [create('c')]).responses[0]?.cancel_reason).toContain('too many requests');
+    const first = watch(world, [create('a'), create('b'), create('c')]);
+    expect(first.responses[2]?.cancel_reason).toContain('too many requests');
+    expect(watch(world, [create('c')]).failure?.code).toBe(14);
     first.call.abandon();
     const { responses } = watch(world, [create('c'), create('d')]);
     expect(responses.map(({ watch_id }) => watch_id)).toEqual([0, 1]);

@@ -1,10 +1,10 @@
-import { createServer, type Http2Server, type ServerHttp2Stream } from 'node:http2';
+import { constants, createServer, type Http2Server, type ServerHttp2Stream } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 
 import { afterEach, describe, expect, it } from 'vitest';
 
 import { etcdMessage, etcdTransaction, GrpcConnection } from '../../../scripts/bench/grpc.ts';
-import { cancelSoon } from '../../../src/etcd/http2-teardown.ts';
+import { resetSoon } from '../../../src/etcd/http2-teardown.ts';
 
 const METHOD = '/etcdserverpb.KV/Put';
 const HEADERS = { ':status': 200, 'content-type': 'application/grpc' };
@@ -93,7 +93,7 @@ describe('the gRPC client', () => {
     const connection = await open((stream) => {
       if (received.length === 1)
         stream.respond({ ...HEADERS, 'grpc-status': '8' }, { endStream: true });
-      else cancelSoon(stream);
+      else resetSoon(stream, constants.NGHTTP2_CANCEL);
     });
     expect(await call(connection, EMPTY_MESSAGE)).toBe(false);
     expect(await call(connection, EMPTY_MESSAGE)).toBe(false);

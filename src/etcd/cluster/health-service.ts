@@ -1,0 +1,49 @@
+/**
+ * gRPC's health service. The empty name stands for the process, as in etcd: a liveness probe must not
+ * restart it for lack of a leader. The name of a service is healthy when `/health` is.
+ */
+import { EXTENDED_OPERATIONS } from '../../paxos/cluster-level.ts';
+import { CODE, Failure } from '../failures.ts';
+import type { CallOf, Handlers } from '../handlers.ts';
+import type { PortContext } from '../port-context.ts';
+import { METHODS } from '../protocol/methods.ts';
+
+const STATUS = { serving: 1, notServing: 2, serviceUnknown: 3 } as const;
+const SERVICES: ReadonlySet<string> = new Set(Object.values(METHODS).map(({ service }) => service));
+const UNKNOWN_SERVICE = new Failure(CODE.notFound, 'unknown service');
+const LOOK_MS = 250;
+
+export const HEALTH_SERVICE: Handlers = {
+  Check({ service }, call) {
+    const status = statusOf(call.port, service);
+    if (status === STATUS.serviceUnknown) call.fail(UNKNOWN_SERVICE);
+    else call.answer({ status });
+  },
+  HealthWatch: ({ service }, call) => watch(service, call),
+};
+
+/** Empty if the replica is healthy. Anybody may ask, so the reasons say little. */
+export function illnessOf({ isClosing, replica }: PortContext): string {
+  const { leader, level, ready } = replica.status();
+  if (leader === undefined) return 'RAFT NO LEADER';
+  if (level < EXTENDED_OPERATIONS) return 'CLUSTER LEVEL TOO LOW';
+  return ready && !isClosing ? '' : 'NOT READY';
+}
+
+function statusOf(port: PortContext, service: string): number {
+  if (service !== '' && !SERVICES.has(service)) return STATUS.serviceUnknown;
+  const isWell = service === '' ? !port.replica.isRemoved() : illnessOf(port) === '';
+  return isWell ? STATUS.serving : STATUS.notServing;
+}
+
+function watch(service: string, call: CallOf<'HealthWatch'>): void {
+  let told: number | undefined;
+  const look = (): void => {
+    const status = statusOf(call.port, service);
+    if (status !== told) call.send({ status });
+    told = status;
+  };
+  const timer = setInterval(look, LOOK_MS);
+  call.onEnd(() => clearInterval(timer));
+  look();
+}

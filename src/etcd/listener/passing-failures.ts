@@ -1,0 +1,31 @@
+/**
+ * etcd's Go client opens a watch again only after `Unavailable` or `Internal`, and never after the text
+ * "no leader" (watch.go). So what will pass must not reach it under another code.
+ */
+import type { CallHead } from '../call.ts';
+import { type Failure, FAILURES } from '../failures.ts';
+import type { PortContext } from '../port-context.ts';
+import type { MethodName } from '../protocol/methods.ts';
+
+/** The streams, and the call that a client makes before it opens one. */
+const REOPENED: ReadonlySet<MethodName> = new Set([
+  'Watch',
+  'LeaseKeepAlive',
+  'Observe',
+  'Authenticate',
+]);
+
+/** What the client is told of this failure. */
+export function toldFailure(port: PortContext, head: CallHead, failure: Failure): Failure {
+  if (!REOPENED.has(head.method)) return failure;
+  if (failure === FAILURES.tooManyRequests) return FAILURES.busy;
+  if (failure === FAILURES.invalidToken) {
+    const isValid = port.access.tokenWith(head.token ?? '') !== undefined;
+    return isValid ? FAILURES.rulesChanged : failure;
+  }
+  const endsAtNoLeader = head.method === 'Watch' || head.method === 'LeaseKeepAlive';
+  if (failure !== FAILURES.noLeader || !endsAtNoLeader) return failure;
+  // etcd does not listen before it has joined its cluster, so there a restart ends no watch.
+  if (!port.hasSeenLeader || port.replica.briefStatus() === undefined) return FAILURES.starting;
+  return head.needsLeader && port.isLongLeaderless ? failure : FAILURES.timedOut;
+}

@@ -1,0 +1,271 @@
+/** What etcd's Go client does with everything that the port can end a call with. */
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { connect, constants, type OutgoingHttpHeaders } from 'node:http2';
+import { type AddressInfo, connect as connectTcp, createServer, type Socket } from 'node:net';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { waitFor } from '../../../scripts/processes/wait.ts';
+import { CODE, FAILURES } from '../../../src/etcd/failures.ts';
+import { destroySoon } from '../../../src/etcd/http2-teardown.ts';
+import { binaryCodecOf } from '../../../src/etcd/protocol/binary.ts';
+import { grpcPathOf, type MethodName } from '../../../src/etcd/protocol/methods.ts';
+import { bytes, type ServedPort, servePort } from '../served-port.ts';
+
+interface Status {
+  readonly code: number;
+  readonly text: string;
+}
+
+/** grpc-go's `http2ErrConvTab`. Any other reset is `Internal`. */
+const CODE_OF_RESET: Readonly<Record<number, number>> = {
+  [constants.NGHTTP2_FLOW_CONTROL_ERROR]: CODE.resourceExhausted,
+  [constants.NGHTTP2_REFUSED_STREAM]: CODE.unavailable,
+  [constants.NGHTTP2_CANCEL]: CODE.canceled,
+  [constants.NGHTTP2_ENHANCE_YOUR_CALM]: CODE.resourceExhausted,
+  [constants.NGHTTP2_INADEQUATE_SECURITY]: CODE.permissionDenied,
+};
+const REFUSED = `reset ${constants.NGHTTP2_REFUSED_STREAM}`;
+
+/** retry_interceptor.go and retry.go, and grpc-go's own retry of a stream that was refused. */
+function repeatsWrite({ code, text }: Status): boolean {
+  const texts = /user name is empty|invalid auth token|revision of auth store is old|there is no/;
+  return (
+    code === CODE.canceled || code === CODE.deadlineExceeded || text === REFUSED || texts.test(text)
+  );
+}
+
+/** watch.go. The client goes by a text that it knows, whatever code comes with it. */
+function reopensStream({ code, text }: Status): boolean {
+  const isKnown = text === FAILURES.noLeader.text || text === FAILURES.tooManyRequests.text;
+  return (code === CODE.unavailable || code === CODE.internal) && !isKnown;
+}
+
+const LARGE = 'x'.repeat(1_000_000);
+const PUT = binaryCodecOf('PutRequest').frame({ key: bytes('a'), prev_kv: true });
+const STREAMS = {
+  Watch: binaryCodecOf('WatchRequest').frame({ create_request: { key: bytes('a') } }),
+  LeaseKeepAlive: binaryCodecOf('LeaseKeepAliveRequest').frame({ ID: 5 }),
+};
+const AS_APP = { token: 'secret-app' };
+const RULES = [
+  { allow: 'write', leases: true },
+  { allow: 'read', keys: '' },
+] as const;
+
+/** Reads nothing until `ended` is called. */
+function open({ url }: ServedPort, name: MethodName, headers: OutgoingHttpHeaders = {}) {
+  const session = connect(url).on('error', () => undefined);
+  onTestFinished(() => destroySoon(session));
+  const head = { ':method': 'POST', ':path': grpcPathOf(name), 'content-type': 'application/grpc' };
+  const stream = session.request({ ...head, ...headers }).on('error', () => undefined);
+  const status = new Promise<Status>((resolve) => {
+    const look = ({ 'grpc-status': code, 'grpc-message': text }: Record<string, unknown>): void => {
+      if (code !== undefined) resolve({ code: Number(code), text: String(text) });
+    };
+    stream.on('response', look).on('trailers', look);
+    stream.on('close', () => {
+      const { rstCode } = stream;
+      resolve({ code: CODE_OF_RESET[rstCode] ?? CODE.internal, text: `reset ${rstCode}` });
+    });
+  });
+  const ended = (): Promise<Status> => {
+    stream.resume();
+    return status;
+  };
+  return { session, stream, ended };
+}
+
+function until(what: string, isReached: () => boolean | Promise<boolean>): Promise<unknown> {
+  return waitFor(async () => (await isReached()) || undefined, {
+    what,
+    limitMs: 30_000,
+    everyMs: 5,
+  });
+}
+
+async function cutSlowReaders(port: ServedPort): Promise<void> {
+  await until('an unread answer', async () => (await port.metric('unsent_bytes')) >= LARGE.length);
+  await until('the cut', async () => {
+    port.time.ms += 60_001;
+    return (await port.metric('unsent_bytes')) === 0;
+  });
+}
+
+describe('a write', () => {
+  test('is repeated only after a failure of its token, or of a call that waits', () => {
+    const repeated = Object.entries(FAILURES).filter(([, failure]) => repeatsWrite(failure));
+    expect(repeated.map(([name]) => name)).toEqual(['deadlineExceeded', 'noToken', 'invalidToken']);
+  });
+
+  test('is not repeated if its answer is cut off', async () => {
+    const port = await servePort();
+    await port.put('a', LARGE);
+    const { ended, stream } = open(port, 'Put');
+    stream.end(PUT);
+    await cutSlowReaders(port);
+    const status = await ended();
+    expect([status.code, repeatsWrite(status)]).toEqual([CODE.internal, false]);
+  });
+
+  test('is not repeated if its deadline passes at the replica first', async () => {
+    const port = await servePort();
+    await port.put('a');
+    port.time.runs = false;
+    const { ended, stream } = open(port, 'Put', { 'grpc-timeout': '100m' });
+    stream.end(PUT);
+    await port.untilMetric('request_bytes', PUT.length);
+    port.time.ms += 1000;
+    port.isolate();
+    port.time.runs = true;
+    const status = await ended();
+    expect([status.code, repeatsWrite(status)]).toEqual([CODE.unavailable, false]);
+  });
+
+  test('is neither reset nor disowned by a GOAWAY if the port closes over it', async () => {
+    const port = await servePort();
+    await port.put('a');
+    port.time.runs = false;
+    const frames: Buffer[] = [];
+    const relay = await relayTo(port, (chunk) => void frames.push(chunk));
+    const { ended, stream } = open({ ...port, url: `http://${relay.address}` }, 'Put');
+    stream.end(PUT);
+    await port.untilMetric('request_bytes', PUT.length);
+    const closed = port.close();
+    port.time.ms += 3_600_000;
+    await Promise.all([closed, ended()]);
+    const sent = Buffer.concat(frames);
+    const [resets, lastStreams] = [new Set<number>(), new Set<number>()];
+    for (let at = 0; at < sent.length; at += 9 + sent.readUIntBE(at, 3)) {
+      if (sent[at + 3] === 3) resets.add(sent.readUInt32BE(at + 9));
+      if (sent[at + 3] === 7) lastStreams.add(sent.readUInt32BE(at + 9));
+    }
+    expect([...resets].filter((code) => code in CODE_OF_RESET)).toEqual([]);
+    expect([...lastStreams]).toEqual([1]);
+  });
+});
+
+/** The text after which the client opens the stream again, if it does. */
+async function reopenedAt({ ended }: ReturnType<typeof open>): Promise<string> {
+  const status = await ended();
+  return reopensStream(status) ? status.text : `given up at code ${status.code}`;
+}
+
+describe.each(['Watch', 'LeaseKeepAlive'] as const)('a %s stream is opened again', (name) => {
+  const request = STREAMS[name];
+
+  test.each([{ streams: 1 }, { inFlightRequests: 0 }, { heldBodyBytes: 1 }])(
+    'with the limit %o',
+    async (limits) => {
+      const port = await servePort({ limits });
+      if ('streams' in limits) open(port, name);
+      await port.untilMetric('streams', limits.streams ?? 0);
+      const call = open(port, name);
+      call.stream.write(request);
+      expect(await reopenedAt(call)).toContain('too many requests');
+    },
+  );
+
+  test('when its token is over its rate, or gets other rules, but not when it is removed', async () => {
+    const port = await servePort({ isGuarded: true });
+    await port.createToken({ name: 'app', rules: RULES, ratePerSecond: 1 });
+    const first = open(port, name, AS_APP);
+    await port.untilMetric('streams', 1);
+    expect(await reopenedAt(open(port, name, AS_APP))).toContain('too many requests');
+    await port.write({ type: 'tokenChange', name: 'app', rules: RULES.toReversed() });
+    expect(await reopenedAt(first)).toContain('rules of the token');
+    port.time.ms += 1000;
+    const last = open(port, name, AS_APP);
+    await port.untilMetric('streams', 1);
+    await port.write({ type: 'tokenDelete', name: 'app' });
+    expect(await last.ended()).toEqual(FAILURES.invalidToken);
+  });
+
+  test('when a request stalls, and when the port closes', async () => {
+    const port = await servePort();
+    const [stalled, idle] = [open(port, name), open(port, name)];
+    stalled.stream.write(request.subarray(0, 3));
+    await port.untilMetric('streams', 2);
+    await until('the end', async () => {
+      port.time.ms += 30_001;
+      return (await port.metric('streams')) === 1;
+    });
+    expect(await reopenedAt(stalled)).toContain('too long');
+    void port.close();
+    expect(await reopenedAt(idle)).toContain('stopped');
+  });
+
+  test('while the replica starts, however long that takes', async () => {
+    const port = await servePort({ isGuarded: true });
+    await port.createToken({ name: 'app', rules: RULES });
+    const host = port.cluster.host(port.id);
+    vi.spyOn(host, 'briefStatus').mockReturnValue(undefined);
+    vi.spyOn(host, 'leader').mockReturnValue(undefined);
+    vi.spyOn(host.access(), 'knowsTokens', 'get').mockReturnValue(false);
+    port.time.ms += 60_000;
+    for (const token of [AS_APP.token, 'not-read-yet'])
+      expect(await reopenedAt(open(port, name, { token, hasleader: 'true' }))).toContain(
+        'starting',
+      );
+  });
+});
+
+test('the call that gets the token for a stream is repeated under overload', async () => {
+  const port = await servePort({ isGuarded: true, limits: { inFlightRequests: 0 } });
+  await expect(port.ask('Authenticate', {})).rejects.toThrow(`14 ${FAILURES.busy.text}`);
+});
+
+/** Passes bytes on in both directions. `onChunk` sees those of the port. */
+async function relayTo({ number }: ServedPort, onChunk: (chunk: Buffer, from: Socket) => void) {
+  const server = createServer((near) => {
+    const far = connectTcp(number, '127.0.0.1');
+    for (const socket of [near, far]) socket.on('error', () => undefined);
+    near.pipe(far).on('close', () => near.end());
+    far.on('data', (chunk: Buffer) => {
+      near.write(chunk);
+      onChunk(chunk, far);
+    });
+  });
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  // oxlint-disable-next-line no-unsafe-type-assertion -- it listens on TCP
+  return { address: `127.0.0.1:${(server.address() as AddressInfo).port}` };
+}
+
+/** Runs etcdctl over a line that stalls in the first large answer, until `goOn`. */
+async function stalledEtcdctl(port: ServedPort, args: readonly string[], input = '') {
+  let stalled: Socket | undefined;
+  const { address } = await relayTo(port, (chunk, from) => {
+    if (chunk.length > 10_000) stalled ??= from.pause();
+  });
+  const child = spawn('etcdctl', ['--endpoints', address, '--command-timeout', '60s', ...args]);
+  onTestFinished(() => void child.kill());
+  const run = { output: '', closed: once(child, 'close'), goOn: () => stalled?.resume() };
+  for (const pipe of [child.stdout, child.stderr])
+    pipe.on('data', (chunk: Buffer) => (run.output += chunk.toString()));
+  child.stdin.end(input);
+  return run;
+}
+
+describe.skipIf(spawnSync('etcdctl', ['version']).status !== 0)('etcdctl on a slow line', () => {
+  test('runs a transaction once', async () => {
+    const port = await servePort();
+    await port.put('large', LARGE);
+    const run = await stalledEtcdctl(port, ['txn'], '\nput once v\nget large\n\n\n');
+    await cutSlowReaders(port);
+    run.goOn();
+    await run.closed;
+    expect((await port.ask('Range', { key: bytes('once') })).kvs[0]?.version).toBe(1);
+    expect(run.output).toContain('INTERNAL_ERROR');
+  });
+
+  test('goes on watching, and misses nothing', async () => {
+    const port = await servePort();
+    await port.put('a', LARGE);
+    const run = await stalledEtcdctl(port, ['watch', 'a', '--rev', '1']);
+    await cutSlowReaders(port);
+    run.goOn();
+    await port.put('a', 'later');
+    await until('the end', () => /later\n|Error/.test(run.output));
+    expect(run.output.replace(LARGE, 'large')).toBe('PUT\na\nlarge\nPUT\na\nlater\n');
+  });
+});
