@@ -46,6 +46,16 @@ const PROGRAMS = [
   'scripts/draw-secret',
   'scripts/damage-data',
 ];
+/** Several commands share these small modules, so each would otherwise become a file of its own. */
+const BASICS = [
+  /^kv\/(?:key|key-range|lifetime|system-records|unreachable)\.ts$/,
+  /^config\/nearest-name\.ts$/,
+  /^process\/(?:debugger-signal|lost-output|terminal-text)\.ts$/,
+  /^client\/(?:bytes|command-text|errors|json|names)\.ts$/,
+  /^cli\/(?:durations|exit-status|input|option-pairs|progress|shell-words|undecoded-words)\.ts$/,
+  /^cli\/keys\/(?:explained-refusal|key-argument|write-options|copy\/source(?:-failure)?)\.ts$/,
+  /^cli\/cluster\/membership-change\.ts$/,
+];
 const IMPORTED_SOURCE = /((?:from |import\()['"]\..*?)\.ts(?=['"])/g;
 /** Scripts for the shell, which `learn` starts. */
 const STORIES = 'scripts/stories';
@@ -189,10 +199,12 @@ async function bundleServer() {
   await pretty.write({ ...output, entryFileNames: 'pino-pretty.js' });
 }
 
+function isBasic(id) {
+  const name = path.relative(path.join(ROOT, 'src'), id).replaceAll(path.sep, '/');
+  return BASICS.some((pattern) => pattern.test(name));
+}
+
 async function bundlePrograms() {
-  // Several commands share these small modules, so each would otherwise become a file of its own.
-  const basics =
-    /src.(?:kv.(?:key|key-range|lifetime|system-records|unreachable)|cli.(?:exit-status|durations|shell-words|keys.copy.source(?:-failure)?))\.ts$/;
   const programs = await rolldown({
     input: Object.fromEntries(PROGRAMS.map((name) => [name, path.join(ROOT, `${name}.ts`)])),
     platform: 'node',
@@ -208,7 +220,7 @@ async function bundlePrograms() {
     format: 'esm',
     entryFileNames: '[name].js',
     chunkFileNames: 'shared/[name].js',
-    codeSplitting: { groups: [{ name: 'basics', test: basics }] },
+    codeSplitting: { groups: [{ name: 'basics', test: isBasic }] },
   });
 }
 
