@@ -126,3 +126,9 @@ test('a replica that had not read its tokens yet called each of them invalid', a
   expect(await watch()).toMatchObject({ status: 401 });
   await starting.server.close();
 });
+
+test('the examples of /docs and /openapi.json named 127.0.0.1:7600 wherever they were served', async () => {
+  for (const path of ['/docs', '/openapi.json']) {
+    expect(await (await fetch(`${http.url}${path}`)).text()).toContain(`${http.url}/v1/kv/`);
+  }
+});
