@@ -5,6 +5,7 @@
  */
 import type { Command, Option } from 'commander';
 import { nearestOf } from '../config/nearest-name.ts';
+import { isProgram } from './programs.ts';
 
 export interface CommandLine {
   readonly command: Command;
@@ -192,6 +193,11 @@ class WordReader {
     const own = this.#command.options.find((option) => this.#given.has(option));
     if (own !== undefined && this.#command.parent !== null) {
       this.#refuse(`${own.long} has no effect with "${inner.name()}": leave it out`);
+    }
+    // It reads its own words, so it only gets here behind an option of another command.
+    if (this.#command.parent === null && isProgram(inner.name()) && !this.#wantsHelp) {
+      const name = inner.name();
+      this.#refuse(`"${name}" must be the first word; "synod help ${name}" shows its options`);
     }
     this.#command = inner;
   }

@@ -9,7 +9,6 @@ import { declare, dispatch, withoutCluster } from './command-tree.ts';
 import { addCoordinationCommands } from './coordination-commands.ts';
 import { EXIT } from './exit-status.ts';
 import { addKeyCommands } from './key-commands.ts';
-import { isProgram } from './programs.ts';
 import { addLearningCommands, addServerCommands } from './server-commands.ts';
 
 const EXAMPLES = `
@@ -132,12 +131,6 @@ async function runLine(program: Command, line: CommandLine): Promise<void> {
     return printVersion(program);
   }
   if (command === program) return program.help({ error: options.length > 0 });
-  if (command.parent === program && isProgram(command.name())) {
-    const name = command.name();
-    program.error(
-      `error: "${name}" must be the first word; "synod help ${name}" shows its options`,
-    );
-  }
   await dispatch(program, line);
 }
 

@@ -31,14 +31,16 @@ async function run(line: string): Promise<string> {
   return `${process.exitCode ?? 0}: ${one.said()}`;
 }
 
-/** Each command with all the arguments that it takes. */
-const TREE = commands.map((command) => {
-  const args = command.registeredArguments
-    .map((one) => one.name())
-    .filter((one) => one !== 'command');
-  const options = [...command.options, ...program.options];
-  return { name: pathOf(command).join(' '), args, full: [...pathOf(command), ...args], options };
-});
+/** Each command with all the arguments that it takes. Programs read their own words. */
+const TREE = commands
+  .filter((one) => !isProgram(pathOf(one).join(' ')))
+  .map((command) => {
+    const args = command.registeredArguments
+      .map((one) => one.name())
+      .filter((one) => one !== 'command');
+    const options = [...command.options, ...program.options];
+    return { name: pathOf(command).join(' '), args, full: [...pathOf(command), ...args], options };
+  });
 
 /** Its meaning as JSON, or the refusal. */
 function outcome(...words: readonly string[]): string {
@@ -93,16 +95,16 @@ test.each(TREE.filter(({ args }) => args.length > 0))(
   },
 );
 
-test.each(TREE.filter(({ name }) => !isProgram(name)))('$name has a help', async ({ name }) => {
+test.each(TREE)('$name has a help', async ({ name }) => {
   const usage = new RegExp(`^0: Usage: synod ${name}\\b`);
   expect(await run(`help ${name}`)).toMatch(usage);
   expect(await run(`${name} -h`)).toMatch(usage);
 });
 
-test.each(TREE.filter(({ name }) => isProgram(name)))(
-  '$name is not skipped if an option comes first',
-  async ({ name }) => {
-    expect(await run(`--json ${name}`)).toMatch(/^2: synod: .* must be the first word/);
+test.each(program.commands.map((one) => one.name()).filter(isProgram))(
+  '%s is not skipped if an option comes first',
+  async (name) => {
+    expect(await run(`--json ${name} file`)).toMatch(/^2: synod: .* must be the first word/);
   },
 );
 

@@ -2,6 +2,7 @@
 import { type FileHandle, mkdtemp, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { isStandardInput } from '../../storage/directory/input-stream.ts';
 import { CommandError, EXIT, usageError } from '../exit-status.ts';
 
 /** More than this of a pipe waits in a temporary file. */
@@ -20,7 +21,7 @@ export async function openImportInput(file: string | undefined): Promise<ImportI
   if (file === undefined && process.stdin.isTTY) {
     throw usageError('a file is missing: give a FILE, or - for standard input');
   }
-  if (file === undefined || file === '-' || file === '/dev/stdin') return kept(process.stdin);
+  if (file === undefined || isStandardInput(file)) return kept(process.stdin);
   const handle = await open(file).catch((error: NodeJS.ErrnoException) => {
     throw usageError(error.code === 'ENOENT' ? `there is no file ${file}` : error.message);
   });

@@ -3,10 +3,9 @@
  * order mark, with the line ends of Windows, in UTF-16, compressed, or spread over many lines.
  */
 import { constants, isUtf8 } from 'node:buffer';
-import { pipeline, Readable } from 'node:stream';
 import type { TextDecoder } from 'node:util';
-import { createGunzip } from 'node:zlib';
 import { lineOfValue, readJsonValues } from '../../config/handwritten-json.ts';
+import { unpacked } from '../../storage/directory/input-stream.ts';
 import { CommandError, EXIT } from '../exit-status.ts';
 import { decoderFor } from '../input.ts';
 
@@ -29,7 +28,7 @@ export async function* jsonIn(source: Chunks): AsyncGenerator<Located, void, und
   let number = 0;
   let isFirst = true;
   let whole: { readonly from: number; readonly lines: string[]; chars: number } | undefined;
-  for await (const lines of linesOf(asUtf8(unpacked(source)))) {
+  for await (const lines of linesOf(asUtf8(uncompressed(source)))) {
     for (const bytes of lines) {
       number += 1;
       const text = textOf(bytes, number);
@@ -104,19 +103,18 @@ async function* linesOf(source: Chunks): AsyncGenerator<readonly Buffer[], void,
   if (begun.length > 0) yield [Buffer.concat(begun)];
 }
 
-async function* unpacked(source: Chunks): AsyncGenerator<Buffer, void, undefined> {
-  const { all, head } = await withHead(source);
-  yield* head[0] === 0x1f && head[1] === 0x8b ? gunzipped(all) : all;
+async function* uncompressed(source: Chunks): AsyncGenerator<Buffer, void, undefined> {
+  try {
+    yield* unpacked(chunksOf(source));
+  } catch (error) {
+    if (!(error instanceof Error && 'code' in error && String(error.code).startsWith('Z_')))
+      throw error;
+    throw new CommandError(EXIT.failed, `the compressed file is not whole: ${error.message}`);
+  }
 }
 
-async function* gunzipped(all: Chunks): AsyncGenerator<Buffer, void, undefined> {
-  try {
-    // An error of either stream also ends the reading of the last.
-    yield* pipeline(Readable.from(all), createGunzip(), () => undefined);
-  } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    throw new CommandError(EXIT.failed, `the compressed file is not whole: ${why}`);
-  }
+async function* chunksOf(source: Chunks): AsyncGenerator<Buffer, void, undefined> {
+  yield* source;
 }
 
 async function* asUtf8(source: Chunks): AsyncGenerator<Buffer, void, undefined> {
@@ -142,9 +140,7 @@ async function* transcoded(
 
 /** `head` has at least the first two bytes, if there are that many. `all` includes it. */
 async function withHead(source: Chunks): Promise<{ head: Buffer; all: AsyncIterable<Buffer> }> {
-  const rest = (async function* chunks() {
-    yield* source;
-  })();
+  const rest = chunksOf(source);
   let head = Buffer.alloc(0);
   while (head.length < 2) {
     const next = await rest.next();

@@ -16,6 +16,7 @@ export interface PutOptions extends KeyOptions, WriteOptions {
   readonly literal?: boolean;
 }
 
+const STANDARD_INPUT = ['-', '@-', '@/dev/stdin'];
 const TEXT = 'text/plain; charset=utf-8';
 const BYTES = 'application/octet-stream';
 
@@ -58,7 +59,7 @@ interface Value {
 async function valueOf(text: string | undefined, { literal = false }: PutOptions): Promise<Value> {
   if (literal && text === undefined) throw usageError('--literal needs a VALUE');
   if (literal && text !== undefined) return { body: text, type: TEXT };
-  if (text === '-' || text === '@/dev/stdin' || (text === undefined && !process.stdin.isTTY)) {
+  if (text === undefined ? !process.stdin.isTTY : STANDARD_INPUT.includes(text)) {
     return { body: await readInput(), type: BYTES, isInput: true };
   }
   if (text === undefined) {

@@ -32,7 +32,10 @@ export async function* inputStream(path: string): AsyncGenerator<Buffer, void, u
   }
 }
 
-async function* unpacked(source: AsyncIterator<Buffer>): AsyncGenerator<Buffer, void, undefined> {
+/** Unpacks it if it begins as gzip does. The codes of zlib's errors begin with `Z_`. */
+export async function* unpacked(
+  source: AsyncIterator<Buffer>,
+): AsyncGenerator<Buffer, void, undefined> {
   let start = Buffer.alloc(0);
   // A pipe may deliver a single byte first.
   while (start.length < GZIP.length) {
