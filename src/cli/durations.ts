@@ -40,11 +40,6 @@ export function roundedDuration(text: string): string {
   return shown.map(({ count, unit }) => `${count} ${unit}`).join(' ');
 }
 
-/** The API takes nine digits, which are eleven days in ms. A longer time is rounded up to seconds. */
-export function apiDuration(ms: number): string {
-  return ms < 1e9 ? `${ms}ms` : `${Math.ceil(ms / 1000)}s`;
-}
-
 /** `option` is named if the text is wrong. */
 export function parseDuration(option: string, text: string): number {
   const ms = msIn(text);

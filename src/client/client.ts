@@ -23,7 +23,7 @@ import {
 import type { Answer } from './attempt.ts';
 
 import { LeaseLost, SynodError } from './errors.ts';
-import { deletedItemsIn, Item, itemOrUndefined } from './item.ts';
+import { apiDuration, deletedItemsIn, Item, itemOrUndefined } from './item.ts';
 import { isObject, type JsonObject, numberIn, objectOf } from './json.ts';
 import {
   acquireLock,
@@ -258,7 +258,7 @@ export class Client implements AsyncDisposable {
     const { contentType = type, lease, prev, ttlMs } = options;
     const { path, query } = placeOf('/v1/kv', key);
     const answer = await this.#write('PUT', path, options, {
-      query: { ...query, lease, prev, ttl: ttlMs === undefined ? undefined : `${ttlMs}ms` },
+      query: { ...query, lease, prev, ttl: ttlMs === undefined ? undefined : apiDuration(ttlMs) },
       headers: { 'content-type': contentType, ...conditionHeaders(options) },
       body,
     });
@@ -453,7 +453,7 @@ export class Client implements AsyncDisposable {
     const { consistency, maxStalenessMs, minRevision, signal, timeoutMs } = options;
     const headers = {
       'min-revision': minRevision === undefined ? undefined : `${minRevision}`,
-      'max-staleness': maxStalenessMs === undefined ? undefined : `${maxStalenessMs}ms`,
+      'max-staleness': maxStalenessMs === undefined ? undefined : apiDuration(maxStalenessMs),
     };
     try {
       const parts = { query: { ...query, consistency }, headers, signal, timeoutMs };

@@ -65,6 +65,12 @@ export function keyedOf(json: unknown): Keyed {
 const DURATION = /^([0-9]+)(ms|s)$/;
 const MS_PER_S = 1000;
 
+/** The API takes nine digits, which are eleven days in ms. A longer time is rounded up to seconds. */
+export function apiDuration(ms: number): string {
+  // JavaScript may pass a bigint.
+  return ms < 1e9 ? `${ms}ms` : `${Math.ceil(Number(`${ms}`) / MS_PER_S)}s`;
+}
+
 /** The API writes durations in seconds or in ms. */
 export function durationMs(text: string): number {
   const [, amount, unit] = DURATION.exec(text) ?? [];

@@ -3,6 +3,7 @@
 import type { Answer } from './attempt.ts';
 import { pause } from './cutoff.ts';
 import { LeaseLost, LockHeld, SynodError } from './errors.ts';
+import { apiDuration } from './item.ts';
 import { type JsonObject, numberIn, objectOf, textIn } from './json.ts';
 import { encodeName } from './names.ts';
 import { Renewal, type RenewOptions } from './renewal.ts';
@@ -107,7 +108,7 @@ export class Lock extends Held {
 
 export async function grantLease(requests: Requests, options: GrantOptions): Promise<Lease> {
   const { ttlMs = TTL_MS } = options;
-  const body = JSON.stringify({ ttl: `${ttlMs}ms`, id: options.id?.toString() });
+  const body = JSON.stringify({ ttl: apiDuration(ttlMs), id: options.id?.toString() });
   const parts = { headers: JSON_TYPE, body };
   const answer = await requests.ask(writeRequest('POST', '/v1/leases', options, parts));
   const id = textIn(objectOf(answer.json()), 'id');
@@ -144,7 +145,7 @@ async function acquireOnce(
   const { signal, timeoutMs, ttlMs } = options;
   const path = lockPath(name);
   const waitMs = Math.floor(Math.min(options.waitMs, WAIT_MS));
-  const body = JSON.stringify({ ttl: `${ttlMs}ms`, wait: `${waitMs}ms` });
+  const body = JSON.stringify({ ttl: apiDuration(ttlMs), wait: `${waitMs}ms` });
   const parts = { headers: JSON_TYPE, body, waitMs };
   const answer = await requests.ask(writeRequest('POST', path, { signal, timeoutMs }, parts));
   const json: JsonObject = objectOf(answer.json());

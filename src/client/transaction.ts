@@ -12,7 +12,7 @@ import {
   WHOLE,
 } from './arguments.ts';
 import { toBase64 } from './bytes.ts';
-import { deletedItemsIn, Item, itemOrUndefined, keyedOf } from './item.ts';
+import { apiDuration, deletedItemsIn, Item, itemOrUndefined, keyedOf } from './item.ts';
 import { type JsonObject, listIn, numberIn, objectOf, wrongAnswer } from './json.ts';
 import type { Range, Selection } from './listing.ts';
 import { type Key, type Keyed, keyMember } from './names.ts';
@@ -211,7 +211,7 @@ function partJson({ key, ttlMs, value, ...others }: PartMembers): JsonObject {
     ...others,
     ...(key === undefined ? {} : keyMember(key)),
     ...(value === undefined ? {} : valueMembers(value)),
-    ...(ttlMs === undefined ? {} : { ttl: `${ttlMs}ms` }),
+    ...(ttlMs === undefined ? {} : { ttl: apiDuration(ttlMs) }),
   };
 }
 

@@ -104,3 +104,18 @@ test('`get` knows the lease of a key, as `list` does', async () => {
   const items = [await store.get('leased'), await store.get('timed')];
   expect(items.map((item) => item?.lease)).toEqual([lease.id, undefined]);
 });
+
+test('a time to live may have more digits in ms than the API takes', async () => {
+  const { store } = await startStore();
+  const ttlMs = 30 * 86_400_000;
+  await using lease = await store.lease({ ttlMs });
+  await using lock = await store.lock('a', { ttlMs });
+  await store.put('a', '1', { ttlMs });
+  await store.put('b', '1', { lease: lease.id });
+  await store.put('c', '1', { lease: lock.lease });
+  await store.transaction({ then: [{ op: 'put', key: 'd', value: '1', ttlMs }] });
+  const days = (await store.list().toArray()).map((item) =>
+    Math.round((item.ttlMs ?? 0) / 86_400_000),
+  );
+  expect(days).toEqual([30, 30, 30, 30]);
+});

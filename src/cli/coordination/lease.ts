@@ -1,7 +1,8 @@
 /** `synod lease`: keys that live only as long as somebody renews them. */
 import { type JsonObject, listIn, numberIn, objectOf, textIn } from '../../client/json.ts';
 import type { Call } from '../command-tree.ts';
-import { apiDuration, parseDuration, parseWhole } from '../durations.ts';
+import { apiDuration } from '../../client/item.ts';
+import { parseDuration, parseWhole } from '../durations.ts';
 import { CommandError, EXIT, usageError } from '../exit-status.ts';
 import { shownKey } from '../keys/key-argument.ts';
 import type { Output } from '../output.ts';

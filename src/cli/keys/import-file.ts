@@ -1,7 +1,8 @@
 /** Turns an export of Synod, Consul or etcd into puts. What it cannot keep, it refuses or tells. */
 import { isObject, type JsonObject } from '../../client/json.ts';
 import { MAX_KEY_BYTES } from '../../kv/key.ts';
-import { apiDuration, msIn } from '../durations.ts';
+import { apiDuration } from '../../client/item.ts';
+import { msIn } from '../durations.ts';
 import {
   checked,
   FIELDS,

@@ -1,6 +1,7 @@
 /** Options that several writes share. */
 import { encodeName } from '../../client/names.ts';
-import { apiDuration, parseDuration, parseWhole } from '../durations.ts';
+import { apiDuration } from '../../client/item.ts';
+import { parseDuration, parseWhole } from '../durations.ts';
 import { usageError } from '../exit-status.ts';
 
 export interface WriteOptions {
