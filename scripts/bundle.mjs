@@ -46,16 +46,24 @@ const PROGRAMS = [
   'scripts/draw-secret',
   'scripts/damage-data',
 ];
-/** Several commands share these small modules, so each would otherwise become a file of its own. */
-const BASICS = [
-  /^kv\/(?:key|key-range|lifetime|system-records|unreachable)\.ts$/,
-  /^config\/nearest-name\.ts$/,
-  /^process\/(?:debugger-signal|lost-output|terminal-text)\.ts$/,
-  /^client\/(?:bytes|command-text|errors|json|names)\.ts$/,
-  /^cli\/(?:durations|exit-status|input|option-pairs|progress|shell-words|undecoded-words)\.ts$/,
-  /^cli\/keys\/(?:explained-refusal|key-argument|write-options|copy\/source(?:-failure)?)\.ts$/,
-  /^cli\/cluster\/membership-change\.ts$/,
-];
+/**
+ * Several commands share these small modules, so each would otherwise become a file of its own. A
+ * group takes along what its modules import: `requests` has the client, and `basics` must not.
+ */
+const GROUPS = {
+  basics: [
+    /^kv\/(?:key|key-range|lifetime|system-records|unreachable)\.ts$/,
+    /^config\/nearest-name\.ts$/,
+    /^process\/(?:debugger-signal|lost-output|terminal-text)\.ts$/,
+    /^cli\/(?:durations|exit-status|input|option-pairs|progress|shell-words|undecoded-words)\.ts$/,
+    /^cli\/keys\/copy\/source(?:-failure)?\.ts$/,
+  ],
+  requests: [
+    /^client\//,
+    /^cli\/keys\/(?:explained-refusal|key-argument|write-options)\.ts$/,
+    /^cli\/cluster\/membership-change\.ts$/,
+  ],
+};
 const IMPORTED_SOURCE = /((?:from |import\()['"]\..*?)\.ts(?=['"])/g;
 /** Scripts for the shell, which `learn` starts. */
 const STORIES = 'scripts/stories';
@@ -199,9 +207,12 @@ async function bundleServer() {
   await pretty.write({ ...output, entryFileNames: 'pino-pretty.js' });
 }
 
-function isBasic(id) {
-  const name = path.relative(path.join(ROOT, 'src'), id).replaceAll(path.sep, '/');
-  return BASICS.some((pattern) => pattern.test(name));
+function groupOf([name, patterns]) {
+  return { name, test: (id) => patterns.some((pattern) => pattern.test(inSource(id))) };
+}
+
+function inSource(id) {
+  return path.relative(path.join(ROOT, 'src'), id).replaceAll(path.sep, '/');
 }
 
 async function bundlePrograms() {
@@ -220,7 +231,7 @@ async function bundlePrograms() {
     format: 'esm',
     entryFileNames: '[name].js',
     chunkFileNames: 'shared/[name].js',
-    codeSplitting: { groups: [{ name: 'basics', test: isBasic }] },
+    codeSplitting: { groups: Object.entries(GROUPS).map(groupOf) },
   });
 }
 
