@@ -30,6 +30,7 @@ const COPIED = [
 /** What the bundler looks for. */
 const SOURCES = [
   'src/replica-process',
+  'src/storage/database/batch-thread',
   'src/restore',
   'src/recover',
   'src/cli/main',
