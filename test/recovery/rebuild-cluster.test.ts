@@ -126,6 +126,24 @@ describe('from one remaining directory', () => {
     });
   });
 
+  test('all earlier revisions count as compacted, also if a compaction was waiting', async () => {
+    const root = await writeDirectory(join(folder(), 'a'), {
+      genesis: { ...genesisOf(IDS), level: 3 },
+      batches: [...puts(1, 2), [accepted(3, batchOf({ type: 'compact', revision: 2 }))]],
+      chosenUpTo: 3,
+      appliedUpTo: 3,
+    });
+    const { dataDir } = await recover([root]);
+    await withDirectory(dataDir, 7, async ({ incarnation, state }) => {
+      const identity = { clusterId: NEW_CLUSTER, replicaId: 7, incarnation };
+      expect((await openState(state, identity)).compactedRevision).toBe(FIRST - 1);
+      const applied = await openReplay({ database: state, identity, firstLevel: 3 });
+      await applied.apply(4, put('key 4', 'next'));
+      expect((await applied.finish()).waiting).toBeUndefined();
+      expect((await openState(state, identity)).compactedRevision).toBe(FIRST - 1);
+    });
+  });
+
   test('the directory is fenced, a replica on it says what to do, and nothing else has changed', async () => {
     const root = await writeDirectory(join(folder(), 'a'), { batches: puts(1), chosenUpTo: 1 });
     const before = contentOf(root);

@@ -16,7 +16,7 @@ import { type StateMeta, writeMeta } from '../state/state-meta.ts';
 import { isCurrentItem } from '../state/state-records.ts';
 import { StorageError } from '../database/storage-error.ts';
 import { markFinished, refuseUnfinished, UNFINISHED } from './directory-marks.ts';
-import { type FirstRevision, firstRevision, skipNumbers } from './unused-numbers.ts';
+import { compactAll, type FirstRevision, firstRevision, skipNumbers } from './unused-numbers.ts';
 
 export interface NewClusterOptions {
   readonly dataDir: string;
@@ -83,8 +83,9 @@ export async function makeNewCluster(
     const { appliedUpTo } = meta;
     const { isClockBehind, revision } = firstRevision(meta.revision, nowMs);
     const skipped = skipNumbers(state, meta, revision);
+    const compacted = compactAll(state, skipped.meta);
     const made = {
-      ...skipped.meta,
+      ...compacted.meta,
       membership,
       ballot: ZERO_BALLOT,
       base: appliedUpTo,
@@ -93,6 +94,7 @@ export async function makeNewCluster(
     const identity = { clusterId, replicaId, incarnation };
     await write(state, [
       skipped.write,
+      compacted.write,
       writeMeta(identity, { ...made, ...history, epochFrom: appliedUpTo + 1 }),
     ]);
     const stored = directory.storeGenesis(membership);

@@ -3,11 +3,14 @@
  * lease ids from that part, and must never meet them again with another meaning. Fencing tokens,
  * places in a lock's queue and the numbers of access tokens are revisions.
  */
+import { ByteWriter, countLength } from '../../kv/bytes.ts';
+import type { Key } from '../../kv/key.ts';
 import {
   decodeLeaseCounters,
   encodeLeaseCounters,
   LEASE_COUNTERS,
 } from '../../kv/leases/lease-records.ts';
+import { COMPACTION_KEY } from '../../kv/revisions.ts';
 import { systemItem } from '../../kv/system-records.ts';
 import type { Database, DatabaseWrite } from '../database/database.ts';
 import { ContentSum } from '../state/content-sum.ts';
@@ -39,27 +42,55 @@ export function firstRevision(known: number, nowMs: number): FirstRevision {
   return { revision: known + REVISION_GAP + scatter, isClockBehind: true };
 }
 
+/** The caller stores `meta` in one batch with `write`. */
+interface Changed {
+  readonly meta: StateMeta;
+  readonly write: DatabaseWrite;
+}
+
 /**
- * The state with revisions and lease ids that continue above `revision`. The caller stores `meta`
- * in one batch with `write`. Each lease costs a revision, so no id that a store chose is above its
- * revision.
+ * The state with revisions and lease ids that continue above `revision`. Each lease costs a
+ * revision, so no id that a store chose is above its revision.
  */
-export function skipNumbers(
+export function skipNumbers(state: Database, meta: StateMeta, revision: number): Changed {
+  return withRecord(state, metaAt(meta, revision), LEASE_COUNTERS, (before) => {
+    const leases = before === undefined ? 0 : decodeLeaseCounters(before).leases;
+    return encodeLeaseCounters({ leases, last: revision });
+  });
+}
+
+/**
+ * The state as after a compaction of all earlier revisions. Otherwise a watch from before would continue
+ * if its key looks unchanged, although the client may have seen a value that is lost.
+ */
+export function compactAll(state: Database, meta: StateMeta): Changed {
+  const { waiting } = meta;
+  // A compaction keeps the change of its own revision, and a new cluster has no such change.
+  const revision = meta.revision - 1;
+  const writes = new Map(waiting?.writes);
+  // An earlier compaction that waits for the next revision would replace this one.
+  writes.delete(COMPACTION_KEY);
+  const rest = waiting === undefined ? meta : { ...meta, waiting: { ...waiting, writes } };
+  const writer = new ByteWriter(countLength(revision));
+  writer.writeCount(revision);
+  return withRecord(state, rest, COMPACTION_KEY, () => writer.finish());
+}
+
+function withRecord(
   state: Database,
   meta: StateMeta,
-  revision: number,
-): { readonly meta: StateMeta; readonly write: DatabaseWrite } {
-  const key = currentKey(LEASE_COUNTERS);
+  name: Key,
+  change: (before: Uint8Array | undefined) => Uint8Array,
+): Changed {
+  const key = currentKey(name);
   const sum = new ContentSum(meta.contentSum);
   const stored = state.get(key);
   if (stored !== undefined) {
-    checkItem(key, LEASE_COUNTERS, stored);
+    checkItem(key, name, stored);
     sum.subtract(key, stored);
   }
   const before = stored === undefined ? undefined : decodeValue(stored);
-  const leases = before === undefined ? 0 : decodeLeaseCounters(before.value).leases;
-  const counters = encodeLeaseCounters({ leases, last: revision });
-  const value = sealItem(key, systemItem(before, counters, revision));
+  const value = sealItem(key, systemItem(before, change(before?.value), meta.revision));
   sum.add(key, value);
-  return { meta: { ...metaAt(meta, revision), contentSum: sum.hex }, write: { key, value } };
+  return { meta: { ...meta, contentSum: sum.hex }, write: { key, value } };
 }
