@@ -33,6 +33,8 @@ export interface Wire<Response> {
   /** No request and no half-close is delivered between these two. */
   pause(): void;
   resume(): void;
+  /** The call has become a lasting one. */
+  last?(): void;
 }
 
 /** What the client has said in its headers. */
@@ -192,6 +194,7 @@ export class Call<Response = never> {
       this.#isLasting = true;
       port.requests -= 1;
       port.lasting.add(this);
+      this.#wire.last?.();
     }
     return this.#isLasting;
   }

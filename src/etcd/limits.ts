@@ -14,6 +14,7 @@ export interface EtcdLimits extends Pick<
   | 'headerBytes'
   | 'connections'
   | 'inFlightRequests'
+  | 'pipelinedRequests'
   | 'heldBodyBytes'
   | 'unsentBytes'
   | 'watches'

@@ -1,18 +1,17 @@
-/** Small requests that arrive on one connection, all in one write. No client library sends so fast. */
+/** Small requests on one connection: as many as the ports allow, and more. */
 import { connect } from 'node:net';
 
 import { binaryCodecOf } from '../../../src/etcd/protocol/binary.ts';
 import { grpcPathOf } from '../../../src/etcd/protocol/methods.ts';
 import { DEFAULT_HTTP_LIMITS } from '../../../src/http/limits.ts';
-import { type Kind, type Site, times } from './site.ts';
+import { type Kind, many, type Site, times } from './site.ts';
 import { expectThat } from './turn-clients.ts';
 
-const STREAMS = 20_000;
+const FLOOD = 20_000;
+const RANGE = { key: Buffer.from('a') };
 const { pipelinedRequests: PIPELINED } = DEFAULT_HTTP_LIMITS;
-const PIPELINED_ROW = `${PIPELINED.toLocaleString('en')} pipelined requests`;
 
 const FRAME = { data: 0, headers: 1, settings: 4, windowUpdate: 8 } as const;
-const FRAME_HEAD_BYTES = 9;
 const END_STREAM = 1;
 const END_HEADERS = 4;
 /** In HPACK: a field that is added to the table, and the newest field of the table. */
@@ -42,70 +41,76 @@ function streamsOf({ token }: Site): Buffer {
     texts.map((pair) => Buffer.of(NEW_FIELD, ...Buffer.from(pair.join('')))),
   );
   const again = Buffer.from(times(fields.length, (n) => NEWEST_FIELD + n).toReversed());
-  const range = binaryCodecOf('RangeRequest').frame({ key: Buffer.from('a') });
+  const range = binaryCodecOf('RangeRequest').frame(RANGE);
   return Buffer.concat([
     Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'),
     frameOf(FRAME.settings, 0, 0, Buffer.of()),
     frameOf(FRAME.windowUpdate, 0, 0, Buffer.of(0x40, 0, 0, 0)),
-    ...times(STREAMS, (n) => [
+    ...times(FLOOD, (n) => [
       frameOf(FRAME.headers, END_HEADERS, 2 * n + 1, n === 0 ? first : again),
       frameOf(FRAME.data, END_STREAM, 2 * n + 1, range),
     ]).flat(),
   ]);
 }
 
-/** Sends the bytes, and passes on what comes back until `isAll` says so. */
-async function flood(url: string, bytes: Buffer, isAll: (chunk: Buffer) => boolean): Promise<void> {
-  const { hostname, port } = new URL(url);
-  const socket = connect(Number(port), hostname);
-  socket.write(bytes);
-  const chunks: AsyncIterable<Buffer> = socket;
-  for await (const chunk of chunks) if (isAll(chunk)) return;
-  throw new Error('the connection was closed');
-}
-
-/** Each stream must get its status. Beyond the limit of requests in flight, that is a refusal. */
-function floodStreams(site: Site): Promise<void> {
-  let rest = Buffer.of();
-  let ended = 0;
-  return flood(site.replicas[0]?.etcdUrl ?? '', streamsOf(site), (chunk) => {
-    rest = Buffer.concat([rest, chunk]);
-    while (rest.length >= FRAME_HEAD_BYTES) {
-      const end = FRAME_HEAD_BYTES + rest.readUIntBE(0, 3);
-      if (end > rest.length) break;
-      if (rest[3] === FRAME.headers && (rest.readUInt8(4) & END_STREAM) !== 0) ended += 1;
-      rest = rest.subarray(end);
-    }
-    return ended === STREAMS;
-  });
-}
-
-async function floodRequests(url: string, token: string, line: string, body = ''): Promise<void> {
-  const head = `Host: 127.0.0.1\r\nAuthorization: Bearer ${token}\r\nContent-Length: ${body.length}`;
-  const requests = Buffer.from(`${line} HTTP/1.1\r\n${head}\r\n\r\n${body}`.repeat(PIPELINED));
+/** Sends the bytes in one write. Resolves to what comes back, until the end or until `isAll`. */
+function flood(
+  url: string | undefined,
+  bytes: Buffer,
+  isAll = (_text: string) => false,
+): Promise<string> {
+  const { hostname, port } = new URL(url ?? '');
+  const socket = connect(Number(port), hostname).setEncoding('latin1');
   let text = '';
-  const count = (start: string): number => text.split(start).length - 1;
-  await flood(url, requests, (chunk) => {
-    text += chunk.toString('latin1');
-    return count('HTTP/1.1 ') === PIPELINED;
+  socket.on('data', (chunk: string) => {
+    text += chunk;
+    if (isAll(text)) socket.destroy();
   });
-  expectThat(count('HTTP/1.1 200'), PIPELINED, 'answers');
+  // A replica that closes a connection with unread bytes resets it.
+  socket.on('error', () => undefined).write(bytes);
+  return new Promise((resolve) => socket.on('close', () => resolve(text)));
+}
+
+function pipelinedRows(api: Kind['api'], line: string, body = ''): readonly Kind[] {
+  const send = async ({ replicas: [replica], token }: Site, count: number): Promise<number> => {
+    const head = `Host: 127.0.0.1\r\nAuthorization: Bearer ${token}\r\nContent-Length: ${body.length}`;
+    const requests = Buffer.from(`${line} HTTP/1.1\r\n${head}\r\n\r\n${body}`.repeat(count));
+    const url = api === '/v1' ? replica?.clientUrl : replica?.etcdUrl;
+    const text = await flood(url, requests, (all) => all.split('HTTP/1.1 ').length > count);
+    return text.split('HTTP/1.1 200').length - 1;
+  };
+  return [
+    {
+      what: `${PIPELINED.toLocaleString('en')} pipelined requests`,
+      api,
+      covers: [],
+      run: async (site) => expectThat(await send(site, PIPELINED), PIPELINED, 'answers'),
+    },
+    {
+      what: 'refused: 20,000 pipelined requests',
+      api,
+      covers: [],
+      run: async (site) => expectThat((await send(site, FLOOD)) < FLOOD, true, 'cut off'),
+    },
+  ];
 }
 
 export const FLOOD_KINDS: readonly Kind[] = [
-  { what: '20,000 new streams on one connection', api: 'gRPC', covers: [], run: floodStreams },
   {
-    what: PIPELINED_ROW,
-    api: '/v1',
+    what: '20,000 calls at once on one connection',
+    api: 'gRPC',
     covers: [],
-    run: ({ replicas: [replica], token }) =>
-      floodRequests(replica?.clientUrl ?? '', token, 'GET /v1/kv?prefix=none&consistency=local'),
+    run: (site) => many(FLOOD, FLOOD, () => site.etcd('gRPC').ask('Range', RANGE)),
   },
   {
-    what: PIPELINED_ROW,
-    api: 'JSON',
+    what: 'refused: 20,000 new streams in one write',
+    api: 'gRPC',
     covers: [],
-    run: ({ replicas: [replica], token }) =>
-      floodRequests(replica?.etcdUrl ?? '', token, 'POST /v3/kv/range', '{"key":"YQ=="}'),
+    run: async (site) => {
+      const answer = await flood(site.replicas[0]?.etcdUrl, streamsOf(site));
+      expectThat(answer.codePointAt(3), FRAME.settings, 'the first frame');
+    },
   },
+  ...pipelinedRows('/v1', 'GET /v1/kv?prefix=none&consistency=local'),
+  ...pipelinedRows('JSON', 'POST /v3/kv/range', '{"key":"YQ==","serializable":true}'),
 ];

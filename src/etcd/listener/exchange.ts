@@ -176,6 +176,11 @@ export abstract class Exchange implements Wire<Message> {
     this.#deliver();
   }
 
+  last(): void {
+    const remove = this.#load.allowances.get(this.#connection)?.addLasting();
+    if (remove !== undefined) this.#call?.onEnd(remove);
+  }
+
   sweep(nowMs: number): void {
     const { receiveMs, sendMs } = this.port.limits;
     const isSent = this.share.unsentBytes === 0;

@@ -28,6 +28,7 @@ import { destroySoon } from '../http2-teardown.ts';
 import { GrpcExchange, isGrpc, refuseGrpc } from './grpc-exchange.ts';
 import { errorJson, JSON_TYPE } from './http-messages.ts';
 import { foreignHostOf, type HttpSurroundings, serveHttp } from './http-requests.ts';
+import { FIRST_STREAMS, StreamAllowance } from './stream-allowance.ts';
 
 const PREFACE = 'PRI';
 const MIB = 1024 * 1024;
@@ -142,7 +143,7 @@ export class Listener {
   }
 
   #buildHttp1(): Server {
-    const { limits } = this.#around.port;
+    const { intake, limits } = this.#around.port;
     const options = {
       headersTimeout: limits.headersMs,
       // The body of a stream may never end. Each request in it has `receiveMs` (exchange.ts).
@@ -154,9 +155,18 @@ export class Listener {
       keepAlive: true,
       keepAliveInitialDelay: TCP_KEEP_ALIVE_MS,
     };
-    const server = createServer(options, (request, response) => {
-      if (response.socket === null) closeWith(request.socket, response);
-      serveHttp(this.#around, request, response);
+    const pipelined = new WeakMap<Socket, Set<ServerResponse>>();
+    const server = createServer(options, (request, response): void => {
+      const { socket } = request;
+      if (response.socket !== null) return serveHttp(this.#around, request, response);
+      const waiting = pipelined.get(socket) ?? waitingOn(socket);
+      pipelined.set(socket, waiting);
+      if (waiting.size >= limits.pipelinedRequests) return void socket.destroy();
+      waiting.add(response);
+      response.once('socket', () => waiting.delete(response));
+      intake.run(socket, () => {
+        if (!socket.destroyed) serveHttp(this.#around, request, response);
+      });
     });
     server.maxConnections = limits.connections;
     return server;
@@ -170,12 +180,13 @@ export class Listener {
       maxSessionMemory: Math.ceil((limits.unsentBytes + 2 * limits.rangeBytes) / MIB),
       settings: {
         initialWindowSize: STREAM_WINDOW_BYTES,
-        maxConcurrentStreams: limits.streams,
+        maxConcurrentStreams: FIRST_STREAMS,
         maxHeaderListSize: limits.headerBytes,
       },
     });
     server.on('session', (session) => {
       this.#sessions.add(session);
+      this.#around.load.allowances.set(session, new StreamAllowance(session));
       session.once('close', () => this.#sessions.delete(session));
       session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
     });
@@ -184,11 +195,17 @@ export class Listener {
   }
 
   #onStream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
-    const around = this.#around;
     this.#streams.add(stream);
     stream.on('close', () => this.#streams.delete(stream));
     // A stream that fails also closes.
     stream.on('error', ignore);
+    this.#around.port.intake.run(stream.session ?? stream, () => {
+      if (!stream.destroyed && !stream.closed) this.#serveStream(stream, headers);
+    });
+  }
+
+  #serveStream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
+    const around = this.#around;
     if (!isGrpc(headers)) {
       const request = new Http2ServerRequest(stream, headers, {}, []);
       return serveHttp(around, request, new Http2ServerResponse(stream));
@@ -202,10 +219,12 @@ export class Listener {
 }
 
 /** Node does not tell the response to a pipelined request that its connection has closed. */
-function closeWith(socket: Socket, response: ServerResponse): void {
-  const close = (): void => void response.emit('close');
-  socket.setMaxListeners(0).once('close', close);
-  response.once('socket', () => socket.off('close', close));
+function waitingOn(socket: Socket): Set<ServerResponse> {
+  const waiting = new Set<ServerResponse>();
+  socket.once('close', () => {
+    for (const response of waiting) response.emit('close');
+  });
+  return waiting;
 }
 
 function ignore(): void {}

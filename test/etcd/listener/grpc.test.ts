@@ -249,3 +249,27 @@ test('the health check knows the services, and needs no token', async () => {
   await expect.poll(() => watched, { timeout: 30_000 }).toEqual([[1], [1, 2], [3]]);
   expect(await port.metric('streams')).toBe(3);
 });
+
+test('a connection may have 512 calls, beside any number that last', async () => {
+  const port = await servePort();
+  const session = sessionTo(port.url);
+  expect((await once(session, 'remoteSettings'))[0].maxConcurrentStreams).toBe(512);
+  await port.put('a');
+  for (let count = 0; count < 1100; count += 1) open(session, grpcPathOf('Watch'));
+  expect(await statusOf(open(session, grpcPathOf('Put')).end(PUT))).toBe('0');
+  expect(await port.metric('streams')).toBe(1100);
+  expect(session.remoteSettings.maxConcurrentStreams).toBeLessThanOrEqual(1100 + 512);
+});
+
+test('a connection with too many pipelined requests is closed, and leaves nothing', async () => {
+  const port = await servePort({ limits: { pipelinedRequests: 3 } });
+  port.time.runs = false;
+  const request =
+    'POST /v3/kv/put HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 14\r\n\r\n{"key":"YQ=="}';
+  const socket = connectTcp(port.number, '127.0.0.1');
+  socket.write(request.repeat(4));
+  await port.untilMetric('requests', 4);
+  socket.write(request);
+  expect(await readAll(socket)).toBe('');
+  await port.untilMetric('requests', 0);
+});
