@@ -29,9 +29,7 @@ export function useCredentials({ tls, token }: Credentials, onRefused?: () => vo
 export async function askReplica(url: string, request: RequestInit = {}): Promise<Response> {
   const { send = fetch, token } = used;
   const headers = new Headers(request.headers);
-  if (token !== undefined && !headers.has('authorization')) {
-    headers.set('authorization', `Bearer ${token}`);
-  }
+  if (token !== undefined) headers.set('authorization', `Bearer ${token}`);
   const response = await send(url, { ...request, headers });
   if (response.status === UNAUTHORIZED) {
     used.onRefused?.();

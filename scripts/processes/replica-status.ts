@@ -38,6 +38,7 @@ const statusSchema = z.looseObject({
   ),
 });
 const readinessSchema = z.looseObject({ reasons: z.array(z.string()) });
+const accessSchema = z.looseObject({ enabled: z.boolean(), code: z.string() }).partial();
 
 export type ClusterStatus = z.infer<typeof statusSchema>;
 
@@ -58,24 +59,18 @@ export async function isReady(clientUrl: string): Promise<boolean> {
 }
 
 /** Whether the replica is ready. This needs no token, and no TLS even if the port speaks it. */
-export async function passesProbe(clientUrl: string): Promise<boolean> {
-  return (await statusAt(`${clientUrl.replace(/^https/, 'http')}/readyz`, fetch)) === 200;
-}
-
-/** Whether the replica refuses requests without a token; `undefined` if it does not answer. */
-export async function needsToken(clientUrl: string): Promise<boolean | undefined> {
-  const status = await statusAt(`${clientUrl}/v1/limits`, (url, request) =>
-    askReplica(url, { ...request, headers: { authorization: '' } }),
-  );
-  return status === undefined ? undefined : status === 401;
-}
-
-function statusAt(url: string, send: typeof askReplica): Promise<number | undefined> {
+export function passesProbe(clientUrl: string): Promise<boolean> {
   return withinMs(LIMIT_MS, async (signal) => {
-    const response = await send(url, { signal });
+    const response = await fetch(`${clientUrl.replace(/^https/, 'http')}/readyz`, { signal });
     await response.arrayBuffer();
-    return response.status;
-  }).catch(() => undefined);
+    return response.ok;
+  }).catch(() => false);
+}
+
+/** Whether access control is on; `undefined` if the replica does not answer. */
+export async function needsToken(clientUrl: string): Promise<boolean | undefined> {
+  const answer = await askJson(`${clientUrl}/v1/access`, accessSchema);
+  return answer && (answer.enabled ?? (answer.code === 'unauthorized' || undefined));
 }
 
 /**

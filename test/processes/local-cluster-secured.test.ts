@@ -20,6 +20,7 @@ test('takes the token from a variable and TLS from flags, and faults still work'
   const launcher = await new LauncherProcess(folder, '--port', `${port}`, ...tls).ready();
   vi.unstubAllEnvs();
   expect(launcher.output).toContain('Requests need a token');
+  expect(launcher.output).not.toContain('refused');
   const send = fetchWith({ ca: readFileSync(caFile, 'utf8') });
   const put = async (headers: Record<string, string>): Promise<number> =>
     (await send(`https://127.0.0.1:${port + 10}/v1/kv/a`, { method: 'PUT', headers })).status;
