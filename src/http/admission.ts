@@ -32,7 +32,7 @@ export function admit(
   const foreign = context.access.names.refusalOf(request);
   // A page cannot know a token, so whoever has one may use any name.
   if (foreign !== undefined && tokenOf(context.access, request) === undefined) {
-    return new Problem('invalid_host', foreign).privately(randomUUID());
+    return new Problem('foreign_host', foreign).privately(randomUUID());
   }
   return context.isGuarded || changesAccess(request, target)
     ? admitGuarded(context, request, response, target)

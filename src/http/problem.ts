@@ -53,6 +53,7 @@ const KINDS = {
   unsupported_media_type: [415, 'The content type is not supported'],
   content_encoding: [415, 'Encoded bodies are not supported'],
   expectation_failed: [417, 'The expectation is not supported'],
+  foreign_host: [421, 'A browser may not use this name'],
   idempotency_mismatch: [422, 'The `Idempotency-Key` was used for a different request'],
   too_many_requests: [429, 'The token has sent too many requests'],
   headers_too_large: [431, 'The headers are too large'],

@@ -52,8 +52,8 @@ test('the client port refuses it, tells it nothing, and names the setting', asyn
   onTestFinished(() => server.close());
   for (const target of ['GET /v1/kv', 'PUT /v1/kv/a', 'GET /ui/', 'GET /readyz', 'GET /nowhere']) {
     const { body, headers, status } = await send(port, target, FOREIGN);
-    expect([status, headers['synod-revision']]).toEqual([400, undefined]);
-    expect(body).toMatch(/invalid_host.*page\.example.*allowedHosts/);
+    expect([status, headers['synod-revision']]).toEqual([421, undefined]);
+    expect(body).toMatch(/foreign_host.*page\.example.*allowedHosts/);
   }
   expect(replica.store.item('a')).toBeUndefined();
   expect((await send(port, 'GET /v1/kv', { ...PAGE, host: 'proxy.example' })).status).toBe(200);
@@ -61,7 +61,7 @@ test('the client port refuses it, tells it nothing, and names the setting', asyn
   await addToken(replica, 'app', [{ allow: 'read', keys: '' }]);
   await turnOn(replica);
   expect((await send(port, 'GET /v1/kv', { ...FOREIGN, ...bearer('app') })).status).toBe(200);
-  expect((await send(port, 'GET /v1/kv', { ...FOREIGN, ...bearer('none') })).status).toBe(400);
+  expect((await send(port, 'GET /v1/kv', { ...FOREIGN, ...bearer('none') })).status).toBe(421);
 });
 
 test('the etcd port refuses it in HTTP/1.1, HTTP/2 and gRPC', async () => {

@@ -117,6 +117,6 @@ export function call(
     ([name, value]) => `${name}: ${value}\r\n`,
   );
   const length = options.body === undefined ? '' : `Content-Length: ${options.body.length}\r\n`;
-  const head = `${method} ${target} HTTP/1.1\r\nHost: a\r\n${lines.join('')}${length}\r\n`;
+  const head = `${method} ${target} HTTP/1.1\r\nHost: localhost\r\n${lines.join('')}${length}\r\n`;
   return sendRaw(port, head + (options.body ?? ''), { isHead: method === 'HEAD' });
 }

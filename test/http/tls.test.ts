@@ -62,7 +62,7 @@ test('a browser may use the names of the certificate, and no others', async () =
     return ask({ ca, port, servername: 'synod.example', path: '/livez', headers });
   };
   expect(await under('synod.example:7600')).toMatch(/^200 /);
-  expect(await under('page.example')).toMatch(/^400 .*allowedHosts/);
+  expect(await under('page.example')).toMatch(/^421 .*allowedHosts/);
 });
 
 test('explains to a client without TLS, or without the certificate that it needs, what is wrong', async () => {

@@ -10,8 +10,10 @@ import { buildProgram } from '../../src/cli/program.ts';
 import { FIRST_LEVEL, NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
 import { firstRevision } from '../../src/storage/directory/unused-numbers.ts';
 import { bytes, servePort } from '../etcd/served-port.ts';
+import { addToken, bearer, turnOn } from '../http/access/tokens.ts';
 import { type HttpFixture, startHttp } from '../http/http-fixture.ts';
 import { JsonCalls } from '../http/json-calls.ts';
+import { call, sendRaw } from '../http/raw-client.ts';
 import { MemoryReplica } from '../http/memory-replica.ts';
 
 let http: HttpFixture;
@@ -131,4 +133,24 @@ test('the examples of /docs and /openapi.json named 127.0.0.1:7600 wherever they
   for (const path of ['/docs', '/openapi.json']) {
     expect(await (await fetch(`${http.url}${path}`)).text()).toContain(`${http.url}/v1/kv/`);
   }
+});
+
+test('a browser was served under any name', async () => {
+  const head = 'GET /v1/kv HTTP/1.1\r\nHost: page.example\r\n';
+  expect((await sendRaw(http.port, `${head}Accept-Language: en\r\n\r\n`)).status).toBe(421);
+  expect((await sendRaw(http.port, `${head}\r\n`)).status).toBe(200);
+});
+
+test('`idempotencyKey` in the log began with the name of the token, for every reader', async () => {
+  const { port, replica, server } = await startHttp();
+  await addToken(replica, 'app', [
+    { allow: 'write', keys: '' },
+    { allow: 'read', cluster: true },
+  ]);
+  await turnOn(replica);
+  const fields = bearer('app');
+  await call(port, 'PUT', '/v1/kv/a', { body: '', fields: { ...fields, 'Idempotency-Key': 'k' } });
+  const { body } = await call(port, 'GET', '/v1/log', { fields });
+  await server.close();
+  expect(body).toContain('"idempotencyKey":"k"');
 });

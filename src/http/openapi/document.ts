@@ -297,6 +297,7 @@ const STATUSES: Readonly<Record<number, readonly [about: string, ...fields: Answ
   413: ['The request or its result is too large'],
   415: ['The content type is not supported'],
   417: ['The expectation is not supported'],
+  421: ['A browser used a name that is not in `allowedHosts`'],
   422: ['The `Idempotency-Key` was used for a different request'],
   429: ['The token has sent too many requests', 'Retry-After'],
   431: ['The headers are too large'],
@@ -320,8 +321,8 @@ const OF_PUBLIC: SharedFields = {
 };
 const OF_REFUSED: SharedFields = { always: PRIVATE_FIELDS, sometimes: [] };
 
-/** Refusals because of the token. */
-const ACCESS_STATUSES: ReadonlySet<number> = new Set([401, 403, 429]);
+/** Refusals because of the token or the host. */
+const ACCESS_STATUSES: ReadonlySet<number> = new Set([401, 403, 421, 429]);
 
 type Responses = Readonly<Record<string, ResponseJson>>;
 

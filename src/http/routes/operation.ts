@@ -76,6 +76,7 @@ export const OF_ANY = [
   'malformed_request',
   'http_version',
   'invalid_host',
+  'foreign_host',
   'invalid_header',
   'invalid_target',
   'not_supported',

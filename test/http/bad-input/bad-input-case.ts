@@ -15,7 +15,7 @@ export interface BadInputCase {
   readonly field?: readonly [name: string, value: string];
 }
 
-export const HOST = 'Host: a\r\n';
+export const HOST = 'Host: localhost\r\n';
 
 export function request(line: string, fields = '', body = ''): string {
   return `${line} HTTP/1.1\r\n${HOST}${fields}\r\n${body}`;

@@ -31,7 +31,7 @@ const OF_HTTP = new Set(
   ),
 );
 /** Statuses for input that is refused before its route is known. */
-const BEFORE_ROUTES = new Set([400, 401, 408, 415, 417, 431, 503]);
+const BEFORE_ROUTES = new Set([400, 401, 408, 415, 417, 421, 431, 503]);
 
 const ajv = new Ajv2020({ strict: false, validateFormats: false, allErrors: false });
 // Later versions may add members to answers. Here, a member that is not documented is a fault.

@@ -148,6 +148,7 @@ const OF_ANY: Readonly<Record<number, AnswerSetup>> = {
   413: { length: 1_000_000_000, body: '' },
   415: { fields: { 'Content-Encoding': 'gzip' } },
   417: { fields: { Expect: 'wonders' } },
+  421: { fields: { 'Accept-Language': 'en' }, isAnonymous: true },
   422: { fields: { 'Idempotency-Key': 'once' }, isOtherFirst: true },
   429: {
     fields: bearer('slow'),
