@@ -339,8 +339,8 @@ async function writeBatch(
       else batch.put(key, value);
     }
   }
-  if (threaded !== undefined) await batch.close();
-  await (threaded ?? batch).write({ sync });
+  if (threaded === undefined) await batch.write({ sync });
+  else await Promise.all([batch.close(), threaded.write({ sync })]);
 }
 
 /** Divides writes into those of one turn. */
