@@ -28,6 +28,8 @@ import { openServer, type Server, type ServerOptions } from './server.ts';
 
 /** The longest time that an exit at once takes, even if the disk hangs. */
 const END_NOW_MS = 1800;
+/** A handover that takes longer than this may be waiting for the disk. */
+const UNGUARDED_MS = 250;
 const KILLED = 'the disk does not respond, so the process kills itself\n';
 const NO_REOPENING =
   'SIGUSR1 is ignored: the log is standard output, which cannot be opened again; with logrotate, ' +
@@ -147,10 +149,10 @@ class RestartableServer {
     await this.#server.catch(this.#onFailed);
   }
 
-  async close(): Promise<void> {
+  async close(onHandedOver: () => void): Promise<void> {
     this.#isClosing = true;
     const server = await this.#server;
-    await server?.close();
+    await server?.close(onHandedOver);
   }
 
   #open(): Promise<Server> {
@@ -169,10 +171,10 @@ class RestartableServer {
     const { closeMs } = this.#options.config.timing;
     const text = `rejoined the cluster, but did not shut down within ${closeMs} ms`;
     const timer = setTimeout(() => this.#onFailed(new Error(text)), closeMs);
-    const watchdog = killLater(closeMs + END_NOW_MS, `${text}: ${KILLED}`);
+    const cancelKill = killLater(closeMs + END_NOW_MS, `${text}: ${KILLED}`);
     await server.close();
     clearTimeout(timer);
-    watchdog.cancel();
+    cancelKill();
   }
 }
 
@@ -186,11 +188,15 @@ function endOnSignals(server: RestartableServer, config: Config, log: Log): void
     const untilMs = performance.now() + closeMs;
     const late = `did not shut down within ${closeMs} ms`;
     setTimeout(() => endNow(log, new Error(late), 'exiting at once'), closeMs).unref();
-    // The timer above does not fire while this thread waits for the disk.
-    const watchdog = killLater(closeMs + END_NOW_MS, `${late}: ${KILLED}`);
-    // Writes pause while leadership is handed over, so that must not share the processor with it.
-    watchdog.started
-      .then(() => server.close())
+    // The timer above does not fire while this thread waits for the disk. But the thread of
+    // `killLater` is expensive to start, and writes pause while leadership is handed over.
+    let cancelKill: (() => void) | undefined;
+    const guard = (): void => {
+      cancelKill ??= killLater(untilMs - performance.now() + END_NOW_MS, `${late}: ${KILLED}`);
+    };
+    setTimeout(guard, UNGUARDED_MS).unref();
+    server
+      .close(guard)
       .then(async () => {
         log.logger.info('shut down');
         await log.drain(untilMs - performance.now() - END_NOW_MS);

@@ -54,7 +54,7 @@ export interface Server {
    * Transfers leadership, answers the requests in flight, writes the state to disk, and closes
    * everything.
    */
-  close(): Promise<void>;
+  close(onHandedOver?: () => void): Promise<void>;
 }
 
 /**
@@ -63,6 +63,8 @@ export interface Server {
  */
 const DRAIN_SHARE = 0.5;
 const STOP_SHARE = 0.25;
+/** Closing would compete with the first writes of a successor on the same machine. */
+const SUCCESSOR_MS = 100;
 const BOOT_NONCE_BYTES = 8;
 
 const CLOCK: Clock = { nowMs: () => performance.now() };
@@ -136,9 +138,12 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     });
     host.start();
     return {
-      async close() {
+      async close(onHandedOver) {
         // The replica keeps working while requests in flight are answered, but no longer leads.
+        const isLeader = host.status().role === 'leader';
         await new Promise<void>((done) => host.handOver(done));
+        if (isLeader) await new Promise((done) => setTimeout(done, SUCCESSOR_MS));
+        onHandedOver?.();
         await Promise.all([http.close(), etcd?.close()]);
         await closeAll();
         http.shared.audit.flush();

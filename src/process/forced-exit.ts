@@ -59,22 +59,15 @@ function killFromOutside(): void {
   spawn('/bin/sh', ['-c', script], options).on('error', () => undefined);
 }
 
-export interface Watchdog {
-  /** Resolves when its thread has started, which takes some 30 ms of processor time, or has failed. */
-  readonly started: Promise<void>;
-  cancel(): void;
-}
-
 /**
  * Kills the process after `afterMs`, even if this thread is blocked, and writes `lastWords` to
- * standard error.
+ * standard error. Call the returned function to cancel this.
  */
-export function killLater(afterMs: number, lastWords = ''): Watchdog {
+export function killLater(afterMs: number, lastWords = ''): () => void {
   // The code is passed as text, because a file could not be read from a disk that hangs.
   const source = `
     const fs = require('node:fs');
-    const { Worker, parentPort, workerData } = require('node:worker_threads');
-    parentPort.postMessage('started');
+    const { Worker, workerData } = require('node:worker_threads');
     ${waitText(afterMs)}
     (${closeSockets.toString()})(fs);
     // Standard error may be on the disk that hangs, or its reader may have stopped.
@@ -84,14 +77,11 @@ export function killLater(afterMs: number, lastWords = ''): Watchdog {
   try {
     const bare = { eval: true, env: {}, execArgv: [], trackUnmanagedFds: false };
     const worker = new Worker(source, { ...bare, workerData: lastWords });
-    const started = new Promise<void>((done) => {
-      worker.once('message', () => done()).on('error', () => done());
-    });
-    worker.unref();
-    return { started, cancel: () => void worker.terminate() };
+    worker.on('error', () => undefined).unref();
+    return () => void worker.terminate();
   } catch {
     // The system has no thread left. As long as this thread works, the process ends by itself.
-    return { started: Promise.resolve(), cancel: () => undefined };
+    return () => undefined;
   }
 }
 

@@ -93,7 +93,7 @@ test.skipIf(!canHideProc)(
 test('a process continues if its planned end is cancelled', async () => {
   const script = `
     import { killLater } from './dist/src/process/forced-exit.js';
-    killLater(200, 'last words').cancel();
+    killLater(200, 'last words')();
     setTimeout(() => process.stdout.write('alive'), 1000);`;
   const args = ['--input-type=module', '--eval', script];
   expect(await runProgram(process.execPath, args)).toEqual({ output: 'alive', status: 0 });
