@@ -26,6 +26,7 @@ const REGRESSIONS: readonly (readonly [number, string])[] = [
   [3000410, 'the simulator repairs replicas that still owe answers'],
   [4005341, 'the simulator waits for late messages'],
   [5005169, 'the simulator does not rely on a disk at risk'],
+  [5005630, 'the simulator waits for an epoch that a rejoining replica begins late'],
   [5013333, 'a repaired disk has no slow operations left'],
   [5013919, 'a process that was asked to end has ended when the world is repaired'],
   [5015932, 'a replica that resumes may finish its campaign'],

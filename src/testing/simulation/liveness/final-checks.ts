@@ -6,7 +6,6 @@ import type { Ghost } from '../ghost/ghost.ts';
 import { check } from '../ghost/invariant.ts';
 import { epochOf, idsOf, isReady, leadsWithFullDisk } from '../replica/replica-status.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
-import type { VirtualTime } from '../time/virtual-time.ts';
 import type { LivenessOptions } from './liveness.ts';
 
 /** L4: a healthy member is ready. Any other one says why it is not, or has ended. */
@@ -43,19 +42,13 @@ export function isChanging({ epochs }: Ghost, whole: readonly SimulatedReplica[]
   return isJoining || (epochs.latest > 1 && whole.some((one) => epochOf(one) < epochs.latest));
 }
 
+type RunningWorld = Pick<LivenessOptions, 'ghost' | 'replicas' | 'runWhile' | 'time'>;
+
 /**
  * L4 after changes of the membership: a removed replica reports that it is not ready, or misses its
- * leader because it has not heard of the change. A member is ready again after a late change.
+ * leader because it has not heard of the change.
  */
-export function checkRemovedMembers(
-  world: {
-    readonly ghost: Ghost;
-    readonly replicas: readonly SimulatedReplica[];
-    readonly runWhile: (isWanted: () => boolean) => void;
-    readonly time: VirtualTime;
-  },
-  withinMs: number,
-): void {
+export function checkRemovedMembers(world: RunningWorld, withinMs: number): void {
   const { ghost, replicas, runWhile, time } = world;
   const untilMs = time.nowMs() + withinMs;
   const ready = (): SimulatedReplica | undefined =>
@@ -63,10 +56,17 @@ export function checkRemovedMembers(
   runWhile(() => time.nowMs() < untilMs && ready() !== undefined);
   const left = ready();
   check(left === undefined, 'L4: a removed replica is not ready', `replica ${left?.id}`);
-  const isReady = ({ host, id, isDamaged }: SimulatedReplica): boolean =>
+}
+
+/** Each epoch begins with an election, and no member is ready until that is over. */
+export function awaitLateEpoch(
+  { ghost, replicas, runWhile, time }: RunningWorld,
+  withinMs: number,
+): void {
+  const isWell = ({ host, id, isDamaged }: SimulatedReplica): boolean =>
     isDamaged || !ghost.epochs.isMember(id) || host?.status().ready === true;
-  const changedUntilMs = time.nowMs() + withinMs;
-  runWhile(() => time.nowMs() < changedUntilMs && !replicas.every(isReady));
+  const untilMs = time.nowMs() + withinMs;
+  runWhile(() => time.nowMs() < untilMs && !replicas.every(isWell));
 }
 
 /**

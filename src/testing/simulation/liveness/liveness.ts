@@ -24,6 +24,7 @@ import type { Choices } from '../choices.ts';
 import { breakForEver, drawLastingFault } from '../faults/lasting-faults.ts';
 import { beginEchoes } from '../network/echoes.ts';
 import {
+  awaitLateEpoch,
   checkExpired,
   checkFullLeaders,
   checkReadiness,
@@ -284,6 +285,9 @@ export class Liveness {
     this.#checkResults(this.#members);
     this.#checkCaughtUp(this.#members);
     if (plan.orderEveryMs > 0) checkRemovedMembers(this.#options, this.#boundMs);
+    // The cluster also changes its membership by itself, for a replica that rejoins.
+    const mayBeChanging = plan.orderEveryMs > 0 || ghost.epochs.latest > epoch;
+    if (mayBeChanging) awaitLateEpoch(this.#options, this.#boundMs);
     checkReadiness(this.#options);
     checkWatches(this.#options, this.#boundMs);
     checkExpired(this.#options, this.#boundMs);
