@@ -127,7 +127,7 @@ export const BALLOTS: readonly Mutant[] = [
 /** For each open slot, the reported`,
       },
     ],
-    hints: [30],
+    hints: [79],
   },
   {
     id: 'M06b',

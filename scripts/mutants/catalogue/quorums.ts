@@ -58,7 +58,7 @@ export const QUORUMS: readonly Mutant[] = [
   }`,
       },
     ],
-    hints: [3],
+    hints: [32],
   },
   {
     id: 'M21b',
