@@ -26,6 +26,15 @@ const LISTS = ['--endpoints'];
 /** For any other, an empty value is a variable of the shell that was not set. */
 const MAY_BE_EMPTY = ['--prefix', '--start', '--end', '--value'];
 
+/** What users of etcd, Consul and Redis type, by the command before it. */
+const HABITS: ReadonlyMap<string, string> = new Map([
+  ['synod set', 'to write a key:  synod put KEY VALUE'],
+  ['synod keys', 'to list keys:  synod ls PREFIX'],
+  ['synod kv', 'leave "kv" out:  synod put KEY VALUE'],
+  ['synod snapshot', 'to take one:  synod backup FILE'],
+  ['get --prefix', 'to read several keys:  synod ls PREFIX'],
+]);
+
 /** Refuses with `error` of the command. */
 export function readCommandLine(root: Command, words: readonly string[]): CommandLine {
   return new WordReader(root, words).read();
@@ -136,7 +145,8 @@ class WordReader {
       const option = this.#command.options.find(({ short }) => short === `-${letter}`);
       if (option === undefined) {
         const known = optionsOf(this.#command).map(({ long = '' }) => long);
-        this.#refuse(`unknown option '${word}'${nearestOf(word, known)}`, this.#dashAdvice());
+        const advice = HABITS.get(`${this.#command.name()} ${word}`) ?? this.#dashAdvice();
+        this.#refuse(`unknown option '${word}'${nearestOf(word, known)}`, advice);
       }
       this.#take(option, '');
     }
@@ -176,7 +186,9 @@ class WordReader {
       if (this.#mostArguments === 0) {
         if (word === 'help') return void (this.#wantsHelp = true);
         const names = commands.map((one) => one.name());
-        this.#refuse(`unknown command '${word}'${nearestOf(word, names)}`);
+        const habit = HABITS.get(`${this.#command.name()} ${word}`);
+        const nearest = habit === undefined ? nearestOf(word, names) : '';
+        this.#refuse(`unknown command '${word}'${nearest}`, habit);
       }
     }
     if (this.#args.length < this.#mostArguments) return void this.#args.push(word);

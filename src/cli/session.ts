@@ -17,6 +17,7 @@ import { onTerminal, printable } from '../process/terminal-text.ts';
 import { curlCommand } from './curl.ts';
 import { parseDuration } from './durations.ts';
 import { CommandError, EXIT, usageError } from './exit-status.ts';
+import { variableWarnings } from './misspelled-variables.ts';
 import { Output } from './output.ts';
 import { shellCommand } from './shell-words.ts';
 
@@ -67,6 +68,7 @@ export async function openSession(
   run: (session: Session) => Promise<number | void>,
 ): Promise<number> {
   const out = new Output(process.stdout, process.stderr, process.env);
+  for (const warning of variableWarnings(process.env)) out.note(warning);
   return carryOut(out, async () => {
     const session = new Session(options, out, process.env);
     try {

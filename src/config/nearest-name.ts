@@ -13,7 +13,7 @@ export function nearestOf(name: string, known: readonly string[]): string {
  * Ignores case and punctuation, so that `logLevel` matches `log.level`. `undefined` if no name is
  * close.
  */
-function nearestName(written: string, known: readonly string[]): string | undefined {
+export function nearestName(written: string, known: readonly string[]): string | undefined {
   const bare = lettersOf(written);
   if (bare === '') return undefined;
   let nearest: string | undefined;

@@ -132,6 +132,8 @@ test.each([
   ['put k -- -x --ttl 5s', 'options go before --'],
   ['put k v --tll 5s', 'did you mean --ttl?'],
   ['put k v --ttl', '--ttl needs a value'],
+  ['set a 1', 'synod put KEY VALUE'],
+  ['get a --prefix', 'synod ls PREFIX'],
   ['ls -5', "unknown option '-5'"],
   ['put k v --type=', '--type is empty'],
   ['get k --endpoints=', '--endpoints is empty'],
