@@ -9,11 +9,11 @@ test('an error can be logged only as `err`', () => {
   const [error, thrown]: [Error, unknown] = [new Error('broken'), 'anything'];
   write({ err: error, slot: 1, ballot: { round: 1 }, problems: ['a'] }, '');
   write({ err: thrown }, '');
-  // @ts-expect-error
+  // @ts-expect-error: pino prints an error under another name as {}
   write({ error }, '');
-  // @ts-expect-error
+  // @ts-expect-error: what was thrown may be an error
   write({ cause: thrown }, '');
-  // @ts-expect-error
+  // @ts-expect-error: an inner error is printed as {} too
   write({ stop: { errors: [error] } }, '');
   expect(JSON.stringify(lines.slice(2, 3))).toBe('[{"error":{}}]');
 });
