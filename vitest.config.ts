@@ -27,7 +27,7 @@ export default defineConfig({
             ...common.exclude,
             'test/http/**',
             'test/processes/**',
-            'test/testing/simulation/**',
+            'test/harness/simulator/tests/**',
             'test/long/**',
             'test/browser/**',
           ],
@@ -49,7 +49,7 @@ export default defineConfig({
         test: {
           ...common,
           name: 'simulation',
-          include: ['test/testing/simulation/**/*.test.ts'],
+          include: ['test/harness/simulator/tests/**/*.test.ts'],
           maxWorkers: 2,
           sequence: { groupOrder: 1 },
           testTimeout: 120_000,

@@ -7,25 +7,25 @@ import path from 'node:path';
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { guardOutput } from '../src/process/lost-output.ts';
 import { readCommandLine, wholeNumber } from './command-line.ts';
-import { checkBank } from '../src/testing/verify/bank/bank.ts';
-import { checkCounter } from '../src/testing/verify/counter.ts';
-import { type HistoryEvent, parseHistory } from '../src/testing/verify/history.ts';
+import { checkBank } from '../test/harness/checkers/bank/bank.ts';
+import { checkCounter } from '../test/harness/checkers/counter.ts';
+import { type HistoryEvent, parseHistory } from '../test/harness/checkers/history.ts';
 import {
   checkHistory,
   DEFAULT_SEARCH_LIMITS,
   type Verdict,
-} from '../src/testing/verify/linearizability/check.ts';
-import { mapModel } from '../src/testing/verify/linearizability/map.ts';
-import { registerModel } from '../src/testing/verify/linearizability/register.ts';
-import type { SearchLimits } from '../src/testing/verify/linearizability/search.ts';
-import { textModel } from '../src/testing/verify/linearizability/text.ts';
-import { checkLock } from '../src/testing/verify/locks/lock.ts';
-import { parseEdnLog } from '../src/testing/verify/recordings/edn-log.ts';
-import { parseJepsenLog } from '../src/testing/verify/recordings/jepsen-log.ts';
-import type { Report } from '../src/testing/verify/report.ts';
-import { checkSet } from '../src/testing/verify/set.ts';
-import { checkStaleness } from '../src/testing/verify/staleness/staleness.ts';
-import { checkWatch } from '../src/testing/verify/watch/watch.ts';
+} from '../test/harness/checkers/linearizability/check.ts';
+import { mapModel } from '../test/harness/checkers/linearizability/map.ts';
+import { registerModel } from '../test/harness/checkers/linearizability/register.ts';
+import type { SearchLimits } from '../test/harness/checkers/linearizability/search.ts';
+import { textModel } from '../test/harness/checkers/linearizability/text.ts';
+import { checkLock } from '../test/harness/checkers/locks/lock.ts';
+import { parseEdnLog } from '../test/harness/checkers/recordings/edn-log.ts';
+import { parseJepsenLog } from '../test/harness/checkers/recordings/jepsen-log.ts';
+import type { Report } from '../test/harness/checkers/report.ts';
+import { checkSet } from '../test/harness/checkers/set.ts';
+import { checkStaleness } from '../test/harness/checkers/staleness/staleness.ts';
+import { checkWatch } from '../test/harness/checkers/watch/watch.ts';
 
 keepDebuggerClosed();
 guardOutput();

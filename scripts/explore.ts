@@ -3,18 +3,18 @@
  * core, the rules of the course, or the example that validates the explorer itself. See docs/testing.md.
  */
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
-import { CoreSystem } from '../src/testing/exploration/core/core-system.ts';
-import { CourseSystem } from '../src/testing/exploration/course/course-system.ts';
-import { ALL_CLAUSES, CLAUSES, clausesIn } from '../src/testing/exploration/course/wording.ts';
+import { CoreSystem } from '../test/harness/explorer/core/core-system.ts';
+import { CourseSystem } from '../test/harness/explorer/course/course-system.ts';
+import { ALL_CLAUSES, CLAUSES, clausesIn } from '../test/harness/explorer/course/wording.ts';
 import {
   type ExplorationOptions,
   type ExplorationProgress,
   type ExplorationReport,
   explore,
-} from '../src/testing/exploration/explorer.ts';
-import { PaxosExample } from '../src/testing/exploration/paxos-example/example-system.ts';
-import { type Order, readOrder, USAGE } from './explore/options.ts';
-import { describe, STATUS, statusOf } from './explore/summary.ts';
+} from '../test/harness/explorer/explorer.ts';
+import { PaxosExample } from '../test/harness/explorer/paxos-example/example-system.ts';
+import { type Order, readOrder, USAGE } from '../test/harness/explorer/command/options.ts';
+import { describe, STATUS, statusOf } from '../test/harness/explorer/command/summary.ts';
 
 keepDebuggerClosed();
 

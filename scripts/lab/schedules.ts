@@ -1,5 +1,5 @@
 /** The orders in which messages arrive in the runs of a lab. `run.ts` explains the moves. */
-import { Random } from '../../src/testing/simulation/random.ts';
+import { Random } from '../../test/harness/simulator/random.ts';
 import type { Lab } from '../../src/ui/labs/catalogue.ts';
 import { type Run, VALUES } from './run.ts';
 

@@ -91,7 +91,7 @@ async function checkLoads(options: SeedRunnerOptions): Promise<void> {
 function warn(file: string, patches: readonly StructuredPatch[], errors: string): void {
   if (errors !== '') process.stderr.write(`${file}: warning: type errors:\n${errors}\n`);
   const touched = patches.flatMap(({ oldFileName, newFileName }) => [oldFileName, newFileName]);
-  if (touched.some((path) => path?.includes('src/testing/simulation/'))) {
+  if (touched.some((path) => path?.includes('test/harness/simulator/'))) {
     process.stderr.write(`${file}: warning: the patch changes the simulator itself\n`);
   }
 }

@@ -8,7 +8,7 @@ import { failureOf, type SeedReport } from './verdict.ts';
 const changes = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
 const workerData = { changes, seedMs: Number(process.argv[2]) };
 new Worker(new URL('./watchdog.js', import.meta.url), { workerData }).unref();
-const { World } = await import('../../src/testing/simulation/world.ts');
+const { World } = await import('../../test/harness/simulator/world.ts');
 process.on('message', (seed) => process.send?.(run(Number(seed))));
 process.on('disconnect', () => process.exit());
 process.send?.('ready');

@@ -14,7 +14,7 @@ const SCRIPTS = [
   'scripts/early-end.ts',
   'scripts/mutants',
   'scripts/mutants.ts',
-  'scripts/simulate',
+  'test/harness/simulator/command',
   'scripts/simulate.ts',
 ];
 

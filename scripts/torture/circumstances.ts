@@ -1,7 +1,7 @@
 /**
  * What the checks of workloads may expect, given the faults, the settings and the logs of a run.
  */
-import type { Circumstances } from '../../src/testing/verify/watch/watch.ts';
+import type { Circumstances } from '../../test/harness/checkers/watch/watch.ts';
 import { CLOCK_RATE_ERROR, CLOCKS } from './faults/clocks.ts';
 import { STAGES } from './faults/snapshot.ts';
 import type { TortureReplica } from './replica.ts';

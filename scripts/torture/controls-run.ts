@@ -1,7 +1,7 @@
 /** Carries out the negative controls, and says whether each one is red, as it must be. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseHistory } from '../../src/testing/verify/history.ts';
+import { parseHistory } from '../../test/harness/checkers/history.ts';
 import { tryCell, type Cell, type Tried } from './cell.ts';
 import { CONTROLS, whatIsWrong, type Control } from './controls.ts';
 import { damagedHistory } from './damaged-history.ts';

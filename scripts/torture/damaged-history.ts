@@ -2,8 +2,8 @@
  * Changes one answer in a recorded history so that it must be wrong. This is a negative control for
  * the checker of each workload.
  */
-import { isRecord } from '../../src/testing/verify/json.ts';
-import type { HistoryEvent } from '../../src/testing/verify/history.ts';
+import { isRecord } from '../../test/harness/checkers/json.ts';
+import type { HistoryEvent } from '../../test/harness/checkers/history.ts';
 
 /** Returns the wrong value for an answer; `undefined` if this one cannot be changed. */
 type Damage = (event: HistoryEvent, earlier: readonly HistoryEvent[]) => unknown;

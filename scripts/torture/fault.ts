@@ -1,5 +1,5 @@
 /** A fault is something that is done to a running cluster repeatedly, and undone each time. */
-import type { Random } from '../../src/testing/simulation/random.ts';
+import type { Random } from '../../test/harness/simulator/random.ts';
 import type { Links } from '../links/links.ts';
 import type { ReplicaClient } from './client.ts';
 import type { TortureCluster } from './cluster.ts';

@@ -1,7 +1,7 @@
 /** A workload that is part of a run, with its recorded history. */
-import type { Random } from '../../src/testing/simulation/random.ts';
-import type { HistoryEvent } from '../../src/testing/verify/history.ts';
-import type { Circumstances } from '../../src/testing/verify/watch/watch.ts';
+import type { Random } from '../../test/harness/simulator/random.ts';
+import type { HistoryEvent } from '../../test/harness/checkers/history.ts';
+import type { Circumstances } from '../../test/harness/checkers/watch/watch.ts';
 import type { ReplicaClient } from './client.ts';
 import type { EtcdPorts } from './etcd/share.ts';
 import type { Recorder } from './recorder.ts';

@@ -4,7 +4,7 @@
  * share one clock and one numbering of processes.
  */
 import { createWriteStream, type WriteStream } from 'node:fs';
-import { formatEvent, type HistoryEvent } from '../../src/testing/verify/history.ts';
+import { formatEvent, type HistoryEvent } from '../../test/harness/checkers/history.ts';
 
 export interface Call {
   readonly process: number;

@@ -5,14 +5,14 @@
  * The folder of a run, `runs/NAME/TIME`:
  *
  *     verdict.json            `Verdict`
- *     history/WORKLOAD.jsonl  what its clients saw (src/testing/verify/history.ts), one event a line
+ *     history/WORKLOAD.jsonl  what its clients saw (test/harness/checkers/history.ts), one event a line
  *     faults.jsonl            `FaultMark`, one a line
  *     samples.jsonl           `Sample`, one a line
  *     replica-N.log           what the replica logged, JSON lines
  *     report.html             all of it to look at
  *     trace.jsonl             calls, faults, status and findings in the order of time (trace.ts)
  */
-import type { HistoryEvent } from '../../src/testing/verify/history.ts';
+import type { HistoryEvent } from '../../test/harness/checkers/history.ts';
 
 export interface Check {
   /** For instance `register: linearizable`, or `service is back`. */

@@ -11,7 +11,7 @@ import { circumstancesOf } from './circumstances.ts';
 import { checkPortUse } from './etcd/share.ts';
 import { checkProcessEnds } from './process-ends.ts';
 import type { Fault, FaultContext } from './fault.ts';
-import type { Random } from '../../src/testing/simulation/random.ts';
+import type { Random } from '../../test/harness/simulator/random.ts';
 import { sum } from './progress.ts';
 import type { TortureReplica } from './replica.ts';
 import type { Check, Counts, RunRecord, Verdict } from './run-record.ts';

@@ -3,7 +3,7 @@
  * lanes may overlap. So a process may be killed while a link is cut. But two disks are not damaged
  * at the same time, because together that might leave no majority of intact disks.
  */
-import type { Random } from '../../src/testing/simulation/random.ts';
+import type { Random } from '../../test/harness/simulator/random.ts';
 import type { Fault, FaultContext } from './fault.ts';
 
 const LANES: readonly ReadonlySet<string>[] = [

@@ -2,7 +2,7 @@
  * Everything that a run uses while it lasts: the cluster, clients, workloads, and the journal of
  * faults.
  */
-import { RandomStreams, type Random } from '../../src/testing/simulation/random.ts';
+import { RandomStreams, type Random } from '../../test/harness/simulator/random.ts';
 import { ClientPool } from './client-pool.ts';
 import { TortureCluster } from './cluster.ts';
 import type { EtcdPorts, EtcdShare } from './etcd/share.ts';

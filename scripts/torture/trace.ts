@@ -2,7 +2,7 @@
  * A run as one list in the order of time, for the page of recorded runs (docs/runs.md). The lines
  * `invoke`, `return` and `violation` are like those in a trace of the simulator.
  */
-import type { HistoryEvent } from '../../src/testing/verify/history.ts';
+import type { HistoryEvent } from '../../test/harness/checkers/history.ts';
 import type { Finding, RunRecord, Sample } from './run-record.ts';
 
 const US_PER_MS = 1_000;

@@ -1,10 +1,10 @@
 /**
  * A workload consists of clients that work until the run is over, and of a check of what they saw.
  */
-import type { HistoryEvent } from '../../src/testing/verify/history.ts';
-import { DEFAULT_CLOCKS } from '../../src/testing/verify/locks/tenure.ts';
-import type { Circumstances } from '../../src/testing/verify/watch/watch.ts';
-import type { Random } from '../../src/testing/simulation/random.ts';
+import type { HistoryEvent } from '../../test/harness/checkers/history.ts';
+import { DEFAULT_CLOCKS } from '../../test/harness/checkers/locks/tenure.ts';
+import type { Circumstances } from '../../test/harness/checkers/watch/watch.ts';
+import type { Random } from '../../test/harness/simulator/random.ts';
 import type { ReplicaClient } from './client.ts';
 import type { EtcdPorts } from './etcd/share.ts';
 import type { Recorder } from './recorder.ts';

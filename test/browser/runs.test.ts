@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { damagedHistory } from '../../scripts/torture/damaged-history.ts';
 import { traceOf } from '../../scripts/torture/trace.ts';
 import { findWorkload } from '../../scripts/torture/workloads/catalogue.ts';
-import { parseTrace } from '../../src/testing/simulation/trace/trace-file.ts';
+import { parseTrace } from '../harness/simulator/trace/trace-file.ts';
 import { copyBuild } from '../support/mutant-build.ts';
 import { DIST, simulate } from '../support/simulate-command.ts';
 import { hasBrowser, type Look, openView, sharedPage, type View } from './support/page.ts';

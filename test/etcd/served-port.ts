@@ -18,8 +18,8 @@ import { HttpContext } from '../../src/http/http-context.ts';
 import { DEFAULT_HTTP_LIMITS } from '../../src/http/limits.ts';
 import type { Token } from '../../src/kv/access/rules.ts';
 import type { Operation } from '../../src/kv/operation.ts';
-import { ALL_HISTORY } from '../../src/testing/simulation/plan/replica-limits.ts';
-import { NEW_VERSION } from '../../src/testing/simulation/replica/simulated-replica.ts';
+import { ALL_HISTORY } from '../harness/simulator/plan/replica-limits.ts';
+import { NEW_VERSION } from '../harness/simulator/replica/simulated-replica.ts';
 import { CalmWorld } from '../replica/calm-world.ts';
 
 export const ADMIN_TOKEN = 'the-secret-of-the-admin';

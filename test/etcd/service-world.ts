@@ -32,9 +32,9 @@ import type { Item } from '../../src/kv/item.ts';
 import type { Operation } from '../../src/kv/operation.ts';
 import type { ReplicaLimits } from '../../src/replica/limits.ts';
 import type { WriteOutcome } from '../../src/replica/outcomes.ts';
-import type { Plan } from '../../src/testing/simulation/plan/plan.ts';
-import { ALL_HISTORY } from '../../src/testing/simulation/plan/replica-limits.ts';
-import { NEW_VERSION } from '../../src/testing/simulation/replica/simulated-replica.ts';
+import type { Plan } from '../harness/simulator/plan/plan.ts';
+import { ALL_HISTORY } from '../harness/simulator/plan/replica-limits.ts';
+import { NEW_VERSION } from '../harness/simulator/replica/simulated-replica.ts';
 import { CalmWorld, Pending } from '../replica/calm-world.ts';
 
 interface WorldOptions {

@@ -9,7 +9,7 @@ import { MAX_LEASE_TTL_MS, MAX_TTL_MS } from '../../src/kv/lifetime.ts';
 import type { Operation } from '../../src/kv/operation.ts';
 import { END_OF_KEYS } from '../../src/kv/system-records.ts';
 import type { Action, Guard } from '../../src/kv/transactions/transaction.ts';
-import { unknownIn } from '../../src/testing/simulation/replica/released-shapes.ts';
+import { unknownIn } from '../harness/simulator/replica/released-shapes.ts';
 import { anyCommand } from './samples.ts';
 import { contextAt, limits, Store } from './store.ts';
 

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ListSelection } from '../../src/kv/list-selection.ts';
-import { entriesIn, listed } from '../../src/testing/simulation/ghost/model/list-model.ts';
+import { entriesIn, listed } from '../harness/simulator/ghost/model/list-model.ts';
 import { anyKey, anyListWishes } from './samples.ts';
 
 const small = fc.integer({ min: 1, max: 5 });

@@ -1,6 +1,6 @@
 /** The planted bugs that `npm test` has no time for. */
 import { expect, test } from 'vitest';
-import { describePlantedBugs, OTHER_BUGS } from '../testing/simulation/planted-bugs.ts';
+import { describePlantedBugs, OTHER_BUGS } from '../harness/simulator/tests/planted-bugs.ts';
 
 test('there are many of them', () => expect(OTHER_BUGS.length).toBeGreaterThan(30));
 

@@ -1,8 +1,8 @@
 /** More simulated worlds than `npm test` has time for, and seeds that once failed. */
 import { describe, expect, test } from 'vitest';
-import { lacksOf, MIN_EVENTS, runWorld } from '../testing/simulation/worlds.ts';
+import { lacksOf, MIN_EVENTS, runWorld } from '../harness/simulator/tests/worlds.ts';
 
-/** `test/testing/simulation/seeds.test.ts` runs the seeds before this one. */
+/** `test/harness/simulator/tests/seeds.test.ts` runs the seeds before this one. */
 const FIRST = 41;
 const SEEDS = 300;
 

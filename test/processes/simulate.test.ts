@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { parseTrace } from '../../src/testing/simulation/trace/trace-file.ts';
+import { parseTrace } from '../harness/simulator/trace/trace-file.ts';
 import { copyBuild, type PlantedBug } from '../support/mutant-build.ts';
 import { DIST, directory, simulate } from '../support/simulate-command.ts';
 

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { parseHistory } from '../../src/testing/verify/history.ts';
+import { parseHistory } from '../harness/checkers/history.ts';
 import { damagedHistory } from '../../scripts/torture/damaged-history.ts';
 import { findWorkload } from '../../scripts/torture/workloads/catalogue.ts';
 

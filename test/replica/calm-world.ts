@@ -8,15 +8,15 @@ import type { ReadGrant, ReadOptions, WriteOutcome } from '../../src/replica/out
 import type { InitialMember } from '../../src/host/bootstrap.ts';
 import type { Host } from '../../src/host/host.ts';
 import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from '../../src/replica/limits.ts';
-import { Choices } from '../../src/testing/simulation/choices.ts';
-import { Ghost } from '../../src/testing/simulation/ghost/ghost.ts';
-import { drawPlan, type Plan } from '../../src/testing/simulation/plan/plan.ts';
-import { Probes } from '../../src/testing/simulation/probes/probes.ts';
-import { RandomStreams } from '../../src/testing/simulation/random.ts';
-import { SimulatedNetwork } from '../../src/testing/simulation/network/simulated-network.ts';
-import { SimulatedReplica } from '../../src/testing/simulation/replica/simulated-replica.ts';
-import { Trace } from '../../src/testing/simulation/trace/trace.ts';
-import { VirtualTime } from '../../src/testing/simulation/time/virtual-time.ts';
+import { Choices } from '../harness/simulator/choices.ts';
+import { Ghost } from '../harness/simulator/ghost/ghost.ts';
+import { drawPlan, type Plan } from '../harness/simulator/plan/plan.ts';
+import { Probes } from '../harness/simulator/probes/probes.ts';
+import { RandomStreams } from '../harness/simulator/random.ts';
+import { SimulatedNetwork } from '../harness/simulator/network/simulated-network.ts';
+import { SimulatedReplica } from '../harness/simulator/replica/simulated-replica.ts';
+import { Trace } from '../harness/simulator/trace/trace.ts';
+import { VirtualTime } from '../harness/simulator/time/virtual-time.ts';
 import type { PeerMessage } from '../../src/transport/messages/messages.ts';
 
 export interface Sent {

@@ -4,9 +4,9 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import type * as core from '../../src/testing/exploration/core/core-system.ts';
-import { DEFAULT_CORE_SCOPE } from '../../src/testing/exploration/core/scope.ts';
-import type * as explorer from '../../src/testing/exploration/explorer.ts';
+import type * as core from '../harness/explorer/core/core-system.ts';
+import { DEFAULT_CORE_SCOPE } from '../harness/explorer/core/scope.ts';
+import type * as explorer from '../harness/explorer/explorer.ts';
 import { importMutant } from '../support/mutant.ts';
 
 type Modules = typeof explorer & typeof core;

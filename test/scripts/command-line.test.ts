@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest';
 import { oneOf, readCommandLine, UsageError, wholeNumber } from '../../scripts/command-line.ts';
 import { parseOptions as bench } from '../../scripts/bench/options.ts';
-import { readOrder as explore } from '../../scripts/explore/options.ts';
+import { readOrder as explore } from '../harness/explorer/command/options.ts';
 import { parseFaultCommand as fault } from '../../scripts/faults/fault-command.ts';
 import { readOptions as learn } from '../../scripts/learn/options.ts';
 import { readOptions as mutants } from '../../scripts/mutants/options.ts';
-import { parseOptions as simulate } from '../../scripts/simulate/options.ts';
+import { parseOptions as simulate } from '../harness/simulator/command/options.ts';
 import { readOptions as torture } from '../../scripts/torture/options.ts';
 
 test.each([

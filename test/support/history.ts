@@ -2,9 +2,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
-import { formatEvent, type HistoryEvent } from '../../src/testing/verify/history.ts';
-import { checkHistory, type Verdict } from '../../src/testing/verify/linearizability/check.ts';
-import { registerModel } from '../../src/testing/verify/linearizability/register.ts';
+import { formatEvent, type HistoryEvent } from '../harness/checkers/history.ts';
+import { checkHistory, type Verdict } from '../harness/checkers/linearizability/check.ts';
+import { registerModel } from '../harness/checkers/linearizability/register.ts';
 
 export type RegisterOperation =
   | { readonly f: 'read'; readonly value: null }

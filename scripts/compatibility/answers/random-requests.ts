@@ -1,6 +1,6 @@
 /** Requests to the KV service by chance, on so few keys that they meet often. */
 import type { JsonObject } from '../../../src/client/json.ts';
-import { Random } from '../../../src/testing/simulation/random.ts';
+import { Random } from '../../../test/harness/simulator/random.ts';
 import type { Pair } from './pair.ts';
 import { ALL, RESULTS, SORT_TARGETS } from './requests.ts';
 

@@ -1,6 +1,6 @@
 /** Which calls of a run go through the etcd port, and the check that they did. */
-import type { Random } from '../../../src/testing/simulation/random.ts';
-import type { HistoryEvent } from '../../../src/testing/verify/history.ts';
+import type { Random } from '../../../test/harness/simulator/random.ts';
+import type { HistoryEvent } from '../../../test/harness/checkers/history.ts';
 import { ETCD_APIS, type EtcdApi } from '../../etcd-wire/wire.ts';
 import type { Check } from '../run-record.ts';
 import type { PortClient } from './port-client.ts';

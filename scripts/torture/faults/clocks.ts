@@ -3,7 +3,7 @@
  * wall clock and the monotonic clock are changed separately. A monotonic clock is never set,
  * because leases would then expire rightly.
  */
-import type { Random } from '../../../src/testing/simulation/random.ts';
+import type { Random } from '../../../test/harness/simulator/random.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import type { ShimClocks } from '../shim/clock.ts';
 import { shimOf, UNDER_SHIM } from './disk-episode.ts';

@@ -3,7 +3,7 @@
  * several replicas at once, and repeats old ones. Each request has an idempotency key of its own.
  * So the numbers must be consecutive, whatever happened to the answers.
  */
-import type { Random } from '../../../src/testing/simulation/random.ts';
+import type { Random } from '../../../test/harness/simulator/random.ts';
 import type { Outcome, ReplicaClient, Request } from '../client.ts';
 
 export interface CountingOptions {

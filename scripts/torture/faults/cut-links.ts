@@ -4,7 +4,7 @@
  */
 import type { LinkRules } from '../../links/link-rules.ts';
 import type { Links } from '../../links/links.ts';
-import type { Link } from '../../../src/testing/simulation/faults/partition-shapes.ts';
+import type { Link } from '../../../test/harness/simulator/faults/partition-shapes.ts';
 
 /** Returns a function that removes the rules. */
 export function applyRules(links: Links, on: readonly Link[], rules: LinkRules): () => void {

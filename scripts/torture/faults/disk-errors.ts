@@ -2,7 +2,7 @@
  * N15: errors of the disk, once or for a while. If a write or a sync of the log fails, the replica
  * must end before it acknowledges the write, and may not vote after its restart.
  */
-import type { Random } from '../../../src/testing/simulation/random.ts';
+import type { Random } from '../../../test/harness/simulator/random.ts';
 import { waitFor } from '../../processes/wait.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';

@@ -3,7 +3,7 @@
  * may contain votes, the state or the witness, or belong to a snapshot or to the trimming of the
  * log. Sometimes the power fails at the same time.
  */
-import type { Random } from '../../../src/testing/simulation/random.ts';
+import type { Random } from '../../../test/harness/simulator/random.ts';
 import { waitFor } from '../../processes/wait.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';

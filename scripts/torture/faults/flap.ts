@@ -1,6 +1,6 @@
 /** N7: links that are cut and healed repeatedly. */
-import { type Link, linksOf } from '../../../src/testing/simulation/faults/partition-shapes.ts';
-import type { Random } from '../../../src/testing/simulation/random.ts';
+import { type Link, linksOf } from '../../../test/harness/simulator/faults/partition-shapes.ts';
+import type { Random } from '../../../test/harness/simulator/random.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import { cut } from './cut-links.ts';
 import { runaway, lastsUnderWatch } from './leadership.ts';

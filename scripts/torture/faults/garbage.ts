@@ -1,5 +1,5 @@
 /** Invalid requests for a peer port, and the status that each must get (docs/peers.md). */
-import type { Random } from '../../../src/testing/simulation/random.ts';
+import type { Random } from '../../../test/harness/simulator/random.ts';
 import { STREAM_PATH } from '../../../src/transport/routes.ts';
 import { headOf, posted } from './peer-request.ts';
 

@@ -1,5 +1,5 @@
 /** Expectations while links are bad: if a leader is possible there is one, and it stays. */
-import type { Link } from '../../../src/testing/simulation/faults/partition-shapes.ts';
+import type { Link } from '../../../test/harness/simulator/faults/partition-shapes.ts';
 import type { FaultContext } from '../fault.ts';
 import { type BallotReport, watchBallots } from './ballot-watch.ts';
 import { expectAlone } from './recovery.ts';

@@ -1,6 +1,6 @@
 /** N6: partial partitions: links that are cut in one direction, or between some replicas only. */
-import { type CutShape, cutsOf } from '../../../src/testing/simulation/faults/partition-shapes.ts';
-import type { Random } from '../../../src/testing/simulation/random.ts';
+import { type CutShape, cutsOf } from '../../../test/harness/simulator/faults/partition-shapes.ts';
+import type { Random } from '../../../test/harness/simulator/random.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import { cut } from './cut-links.ts';
 import { canLead, expectLeadership, lastsUnderWatch } from './leadership.ts';

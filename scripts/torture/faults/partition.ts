@@ -1,5 +1,5 @@
 /** N5: groups of replicas that cannot reach each other. */
-import { type Link, linksOf } from '../../../src/testing/simulation/faults/partition-shapes.ts';
+import { type Link, linksOf } from '../../../test/harness/simulator/faults/partition-shapes.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import { cut, recut } from './cut-links.ts';
 import { lastsWhileServed } from './majority.ts';

@@ -1,5 +1,5 @@
 /** How long faults last, and how the cluster becomes healthy again after one. */
-import type { Random } from '../../../src/testing/simulation/random.ts';
+import type { Random } from '../../../test/harness/simulator/random.ts';
 import { waitFor } from '../../processes/wait.ts';
 import type { TortureCluster } from '../cluster.ts';
 import type { FaultContext } from '../fault.ts';

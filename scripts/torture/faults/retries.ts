@@ -1,7 +1,7 @@
 /**
  * N32: clients that abandon requests and repeat them at other replicas. Each must take effect once.
  */
-import { Random } from '../../../src/testing/simulation/random.ts';
+import { Random } from '../../../test/harness/simulator/random.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import { CountingClient } from './counting-client.ts';
 import { drawTarget, idsOf, namesOf } from './targets.ts';

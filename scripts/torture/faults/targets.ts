@@ -1,5 +1,5 @@
 /** Chooses the replicas that a fault affects. */
-import type { Random } from '../../../src/testing/simulation/random.ts';
+import type { Random } from '../../../test/harness/simulator/random.ts';
 import { unreachable } from '../../../src/kv/unreachable.ts';
 import type { FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';

@@ -1,5 +1,5 @@
 /** Joins the events of a history to operations with a start and an end. */
-import type { HistoryEvent } from '../../../src/testing/verify/history.ts';
+import type { HistoryEvent } from '../../../test/harness/checkers/history.ts';
 import { unreachable } from '../../../src/kv/unreachable.ts';
 import type { ENDINGS } from './page/payload.ts';
 

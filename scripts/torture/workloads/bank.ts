@@ -4,7 +4,7 @@
  * must never change.
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
-import { checkBank } from '../../../src/testing/verify/bank/bank.ts';
+import { checkBank } from '../../../test/harness/checkers/bank/bank.ts';
 import type { Outcome } from '../client.ts';
 import type { Workload, WorkloadContext } from '../workload.ts';
 import { endingOfWrite } from './answers.ts';

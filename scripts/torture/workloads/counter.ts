@@ -4,7 +4,7 @@
  * answered is repeated, and must get the same answer. Through the etcd port, an addition is a
  * compare-and-swap with a receipt.
  */
-import { checkCounter } from '../../../src/testing/verify/counter.ts';
+import { checkCounter } from '../../../test/harness/checkers/counter.ts';
 import { WrongAnswer, type Answer, type Outcome, type Respondent } from '../client.ts';
 import { PortClient } from '../etcd/port-client.ts';
 import type { Workload, WorkloadContext } from '../workload.ts';

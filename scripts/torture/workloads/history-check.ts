@@ -1,8 +1,8 @@
 /** Turns the results of the history checkers into checks of a run. */
-import type { HistoryEvent } from '../../../src/testing/verify/history.ts';
-import { checkHistory } from '../../../src/testing/verify/linearizability/check.ts';
-import type { Defined, Model } from '../../../src/testing/verify/linearizability/model.ts';
-import type { Report } from '../../../src/testing/verify/report.ts';
+import type { HistoryEvent } from '../../../test/harness/checkers/history.ts';
+import { checkHistory } from '../../../test/harness/checkers/linearizability/check.ts';
+import type { Defined, Model } from '../../../test/harness/checkers/linearizability/model.ts';
+import type { Report } from '../../../test/harness/checkers/report.ts';
 import type { Check, Finding } from '../run-record.ts';
 import { shareOf, type Pace } from './pace.ts';
 

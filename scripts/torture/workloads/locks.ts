@@ -3,7 +3,7 @@
  * holder of a lock must get a higher fence than all before it. Leases and locks that are renewed in
  * time must not expire. When all faults are healed, those that are not renewed must expire.
  */
-import { checkLock } from '../../../src/testing/verify/locks/lock.ts';
+import { checkLock } from '../../../test/harness/checkers/locks/lock.ts';
 import { UNDISTURBED, type Workload } from '../workload.ts';
 import { checkEnough, checkPromise } from './history-check.ts';
 import { useLease } from './lease-clients.ts';

@@ -1,5 +1,5 @@
 /** How fast a workload is, and how its calls are spread over the keys. */
-import type { Random } from '../../../src/testing/simulation/random.ts';
+import type { Random } from '../../../test/harness/simulator/random.ts';
 
 export interface Pace {
   /** Starts the name and the keys of the workload, to keep the parts of a mix apart. */

@@ -4,7 +4,7 @@
  * a new register, so that each history is short enough to be checked, and has many overlapping
  * calls.
  */
-import { registerModel } from '../../../src/testing/verify/linearizability/register.ts';
+import { registerModel } from '../../../test/harness/checkers/linearizability/register.ts';
 import type { Outcome } from '../client.ts';
 import type { Workload, WorkloadContext } from '../workload.ts';
 import { BY_LEASE, endingOfWrite, kvPath, LOCAL, revisionOf, TEXT_BODY } from './answers.ts';

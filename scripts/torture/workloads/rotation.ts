@@ -2,7 +2,7 @@
  * Rotates the objects that a workload works on, for instance its keys. Each one is replaced after
  * some calls, so that its history stays short enough to be checked.
  */
-import type { Random } from '../../../src/testing/simulation/random.ts';
+import type { Random } from '../../../test/harness/simulator/random.ts';
 import { drawPlace, type Pace } from './pace.ts';
 
 export interface Used {

@@ -3,7 +3,7 @@
  * it back with one element more (compare-and-set). Added elements must never disappear. The clients
  * move on to new sets, so that none grows large.
  */
-import { checkSet } from '../../../src/testing/verify/set.ts';
+import { checkSet } from '../../../test/harness/checkers/set.ts';
 import type { Respondent } from '../client.ts';
 import type { Ending } from '../recorder.ts';
 import type { Workload, WorkloadContext } from '../workload.ts';

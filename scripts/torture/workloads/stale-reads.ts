@@ -5,7 +5,7 @@
  * on one connection, nor for a client that changes replicas and sends the last revision that it saw
  * (`Min-Revision`).
  */
-import { checkStaleness } from '../../../src/testing/verify/staleness/staleness.ts';
+import { checkStaleness } from '../../../test/harness/checkers/staleness/staleness.ts';
 import { UNDISTURBED, type Workload, type WorkloadContext } from '../workload.ts';
 import { checkEnough, checkPromise } from './history-check.ts';
 import { drawPlace, USUAL_PACE, type Pace } from './pace.ts';

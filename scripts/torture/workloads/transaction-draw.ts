@@ -1,6 +1,6 @@
 /** Draws random transactions: guards that often hold, reads, and writes of some keys. */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
-import type { Random } from '../../../src/testing/simulation/random.ts';
+import type { Random } from '../../../test/harness/simulator/random.ts';
 import type { Action, Guard, Transaction } from './transaction.ts';
 
 /** The last known values by key; null if the key is absent. */

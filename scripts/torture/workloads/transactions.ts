@@ -4,7 +4,7 @@
  * that its history stays short enough to be checked.
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
-import { mapModel } from '../../../src/testing/verify/linearizability/map.ts';
+import { mapModel } from '../../../test/harness/checkers/linearizability/map.ts';
 import type { Outcome } from '../client.ts';
 import type { Workload, WorkloadContext } from '../workload.ts';
 import { checkEnough, checkLinearizable } from './history-check.ts';

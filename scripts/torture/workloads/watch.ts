@@ -4,7 +4,7 @@
  * another replica. Each watcher must get all changes once and in order, and must reach the end when
  * all faults are healed.
  */
-import { checkWatch } from '../../../src/testing/verify/watch/watch.ts';
+import { checkWatch } from '../../../test/harness/checkers/watch/watch.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Outcome } from '../client.ts';
 import { LibraryClient } from '../library-client.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { DEFAULT_REPLICA_LIMITS } from '../../../src/replica/limits.ts';
 import { SnapshotSender } from '../../../src/host/snapshots/snapshot-sender.ts';
-import { VirtualTime } from '../../../src/testing/simulation/time/virtual-time.ts';
+import { VirtualTime } from '../../harness/simulator/time/virtual-time.ts';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
 import type { WatchScan } from '../../../src/storage/database/scans.ts';
 import type { SnapshotAnswer } from '../../../src/transport/network.ts';

@@ -20,7 +20,7 @@ import {
 } from '../../../src/kv/leases/lease-records.ts';
 import type { ClientCommand, Operation } from '../../../src/kv/operation.ts';
 import { isSystemKey } from '../../../src/kv/system-records.ts';
-import { StoreModel } from '../../../src/testing/simulation/ghost/model/store-model.ts';
+import { StoreModel } from '../../harness/simulator/ghost/model/store-model.ts';
 import { applyAnnouncing } from '../announced-scans.ts';
 
 const BALLOT = { round: 4, leader: 2 };

@@ -9,7 +9,7 @@ import {
   MAX_RESULT_BYTES,
   MAX_TRANSACTION_RANGES,
 } from '../../../src/kv/transactions/transaction.ts';
-import { StoreModel } from '../../../src/testing/simulation/ghost/model/store-model.ts';
+import { StoreModel } from '../../harness/simulator/ghost/model/store-model.ts';
 import { encodeMessage } from '../../../src/transport/messages/message-encoder.ts';
 import { anyTransaction } from '../samples.ts';
 import { limits, contextAt, Store } from '../store.ts';

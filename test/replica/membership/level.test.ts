@@ -6,7 +6,7 @@ import type { MemberStatus } from '../../../src/replica/peers.ts';
 import { levelWarning } from '../../../src/host/status.ts';
 import { firstVersionOf, newestLevelOf } from '../../../src/replica/membership/level-versions.ts';
 import type { OrderOutcome } from '../../../src/transport/membership-orders.ts';
-import type { SimulatedReplica } from '../../../src/testing/simulation/replica/simulated-replica.ts';
+import type { SimulatedReplica } from '../../harness/simulator/replica/simulated-replica.ts';
 import { CalmWorld, Pending, put } from '../calm-world.ts';
 
 const RAISE = { type: 'level', level: NEWEST_LEVEL } as const;

@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import { array, assert, integer, property } from 'fast-check';
 import { expect, it } from 'vitest';
 import { bodyTypeOf, damageLine, senderOf } from '../../../scripts/links/frame-lines.ts';
-import { Random } from '../../../src/testing/simulation/random.ts';
+import { Random } from '../../harness/simulator/random.ts';
 import { macKey, signFrame } from '../../../src/transport/signed-frame.ts';
 import { frame } from './link-kit.ts';
 

@@ -10,7 +10,7 @@ import {
   type ServerResponse,
 } from 'node:http';
 import { STREAM_PATH, STREAM_TYPE } from '../../../src/transport/routes.ts';
-import { Random } from '../../../src/testing/simulation/random.ts';
+import { Random } from '../../harness/simulator/random.ts';
 import { waitFor } from '../../../scripts/processes/wait.ts';
 import { Links } from '../../../scripts/links/links.ts';
 

@@ -9,7 +9,7 @@ import { AssertionFailed } from '../../../src/paxos/assert.ts';
 import {
   InvariantViolation,
   violationOf,
-} from '../../../src/testing/simulation/ghost/invariant.ts';
+} from '../../harness/simulator/ghost/invariant.ts';
 
 const I1 = { label: 'I1', message: 'I1: agreement' };
 const L1 = { label: 'L1', message: 'L1: no progress' };

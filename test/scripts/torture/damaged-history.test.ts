@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { damagedHistory } from '../../../scripts/torture/damaged-history.ts';
-import type { HistoryEvent } from '../../../src/testing/verify/history.ts';
+import type { HistoryEvent } from '../../harness/checkers/history.ts';
 
 function ended(f: string, value: unknown, time: number): HistoryEvent {
   return { process: 0, type: 'ok', f, key: 'k', value, time };

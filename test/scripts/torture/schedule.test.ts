@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Random } from '../../../src/testing/simulation/random.ts';
+import { Random } from '../../harness/simulator/random.ts';
 import { runFaults } from '../../../scripts/torture/schedule.ts';
 import type { Fault, FaultContext } from '../../../scripts/torture/fault.ts';
 

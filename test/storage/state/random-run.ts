@@ -8,7 +8,7 @@ import type { StateStore } from '../../../src/storage/state/state-store.ts';
 import type { Page } from '../../../src/storage/state/state-reader.ts';
 import type { Pausable } from '../../../src/kv/pausable.ts';
 import { isSystemKey, systemKey } from '../../../src/kv/system-records.ts';
-import { problemInLongItems } from '../../../src/testing/simulation/ghost/long-items.ts';
+import { problemInLongItems } from '../../harness/simulator/ghost/long-items.ts';
 import { IDENTITY, textOf } from '../records.ts';
 import { seededRandom } from '../random.ts';
 

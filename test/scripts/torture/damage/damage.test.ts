@@ -11,7 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Random } from '../../../../src/testing/simulation/random.ts';
+import { Random } from '../../../harness/simulator/random.ts';
 import { damage, type DamageOptions } from '../../../../scripts/torture/damage/damage.ts';
 import { victimFiles } from '../../../../scripts/torture/damage/victim-file.ts';
 

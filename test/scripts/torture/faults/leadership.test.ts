@@ -10,7 +10,7 @@ import {
   runaway,
 } from '../../../../scripts/torture/faults/leadership.ts';
 import { leaderAtPlace, shapesFor } from '../../../../scripts/torture/faults/lopsided.ts';
-import { cutsOf } from '../../../../src/testing/simulation/faults/partition-shapes.ts';
+import { cutsOf } from '../../../harness/simulator/faults/partition-shapes.ts';
 
 describe('whether any replica can lead', () => {
   test.each([

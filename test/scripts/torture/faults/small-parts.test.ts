@@ -6,7 +6,7 @@ import {
   ledUntilItEnded,
 } from '../../../../scripts/torture/faults/stop.ts';
 import { drawScaledMs } from '../../../../scripts/torture/faults/recovery.ts';
-import { Random } from '../../../../src/testing/simulation/random.ts';
+import { Random } from '../../../harness/simulator/random.ts';
 
 test('reads what a replica is told to burn', () => {
   const burn = { type: 'garbage', ms: 1_200 } as const;

@@ -5,7 +5,7 @@ import {
   type Target,
   TARGETS,
 } from '../../../../scripts/torture/faults/targets.ts';
-import { Random } from '../../../../src/testing/simulation/random.ts';
+import { Random } from '../../../harness/simulator/random.ts';
 
 const SEEDS = 40;
 

@@ -1,7 +1,7 @@
 /** Texts from a run must never become markup in the report. */
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
-import type { HistoryEvent } from '../../../../src/testing/verify/history.ts';
+import type { HistoryEvent } from '../../../harness/checkers/history.ts';
 import type { RunRecord } from '../../../../scripts/torture/run-record.ts';
 import { escapeHtml, html } from '../../../../scripts/torture/report/markup.ts';
 import { renderReport } from '../../../../scripts/torture/report/render.ts';

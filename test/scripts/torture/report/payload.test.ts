@@ -1,7 +1,7 @@
 /** The page reads the same data that the report wrote. */
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
-import type { HistoryEvent } from '../../../../src/testing/verify/history.ts';
+import type { HistoryEvent } from '../../../harness/checkers/history.ts';
 import type { RunRecord } from '../../../../scripts/torture/run-record.ts';
 import { operationsOf } from '../../../../scripts/torture/report/operations.ts';
 import { openPayload } from '../../../../scripts/torture/report/page/columns.ts';

@@ -1,6 +1,6 @@
 /** Invents a run from a fixed seed, to test the report or to look at it. */
-import { Random } from '../../../../src/testing/simulation/random.ts';
-import type { HistoryEvent } from '../../../../src/testing/verify/history.ts';
+import { Random } from '../../../harness/simulator/random.ts';
+import type { HistoryEvent } from '../../../harness/checkers/history.ts';
 import type {
   Check,
   FaultMark,

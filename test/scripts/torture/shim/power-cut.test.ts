@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { Random } from '../../../../src/testing/simulation/random.ts';
+import { Random } from '../../../harness/simulator/random.ts';
 import type { CutOptions } from '../../../../scripts/torture/shim/power-cut.ts';
 import { isMissing, type Shimmed, shimmed } from './shimmed.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { bankWorkload } from '../../../../scripts/torture/workloads/bank.ts';
-import { isRecord } from '../../../../src/testing/verify/json.ts';
+import { isRecord } from '../../../harness/checkers/json.ts';
 import { memoryRun } from './memory-run.ts';
 
 test('records transfers with the balances that they depend on', async () => {

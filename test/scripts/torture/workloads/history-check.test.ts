@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkEnough } from '../../../../scripts/torture/workloads/history-check.ts';
 import { USUAL_PACE } from '../../../../scripts/torture/workloads/pace.ts';
-import type { HistoryEvent } from '../../../../src/testing/verify/history.ts';
+import type { HistoryEvent } from '../../../harness/checkers/history.ts';
 
 const US_PER_MINUTE = 60_000_000;
 

@@ -13,7 +13,7 @@ import { Recorder, RunClock } from '../../../../scripts/torture/recorder.ts';
 import type { Workload, WorkloadContext } from '../../../../scripts/torture/workload.ts';
 import { DEFAULT_HTTP_LIMITS } from '../../../../src/http/limits.ts';
 import { buildHttpServer } from '../../../../src/http/server.ts';
-import { Random } from '../../../../src/testing/simulation/random.ts';
+import { Random } from '../../../harness/simulator/random.ts';
 import { MemoryReplica } from '../../../http/memory-replica.ts';
 import { type MemoryPortOptions, openMemoryPort } from './memory-port.ts';
 

@@ -1,7 +1,7 @@
 /** The workload reports keys that expire too early, and history that is deleted too early. */
 import { expect, test } from 'vitest';
 import { watchWorkload } from '../../../../scripts/torture/workloads/watch.ts';
-import { isRecord } from '../../../../src/testing/verify/json.ts';
+import { isRecord } from '../../../harness/checkers/json.ts';
 import { memoryRun } from './memory-run.ts';
 
 const EVENTS = 600;

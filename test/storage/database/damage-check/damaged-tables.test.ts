@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { Random } from '../../../../src/testing/simulation/random.ts';
+import { Random } from '../../../harness/simulator/random.ts';
 import { checkTables } from '../../../../src/storage/database/damage-check/damaged-tables.ts';
 import { flip, makeDatabase, tablesOf } from './database-files.ts';
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Level } from 'level';
 import { onTestFinished } from 'vitest';
-import { Random } from '../../../../src/testing/simulation/random.ts';
+import { Random } from '../../../harness/simulator/random.ts';
 
 /** A closed database with several tables of many blocks each, some of them merged. */
 export async function makeDatabase(compression: boolean): Promise<string> {

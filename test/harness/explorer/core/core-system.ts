@@ -1,0 +1,222 @@
+/**
+ * The real core in a small system: a few replicas with their disks, the messages between them, and
+ * a limited number of campaigns, commands and crashes. Everything may happen in any order.
+ *
+ * A state is a tuple of numbers, which stand for machines, parcels and ghosts (interner.ts). The
+ * core only runs once for each pair of a machine and an input. If the same machine gets the same
+ * input again in another state of the system, the known result is used.
+ */
+import { unreachable } from '../../../../src/paxos/assert.ts';
+import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
+import type { Membership } from '../../../../src/paxos/membership.ts';
+import type { Decoder, Encoder } from '../encoding.ts';
+import { distinct, withAdded, withoutOne } from '../multiset.ts';
+import type { Property, System } from '../system.ts';
+import { newGhost } from './ghost.ts';
+import { type CoreAction, describeAction, describeChange, type OwnInput } from './narration.ts';
+import { newMachine } from './machine.ts';
+import { reachableProperties } from './reachable.ts';
+import { type CoreScope, isVictimChosen, membershipOf, membershipsOf } from './scope.ts';
+import { type Outcome, StepTable } from './step-table.ts';
+
+export interface CoreSystemState {
+  /** The number of each replica's machine. */
+  readonly machines: readonly number[];
+  readonly ghost: number;
+  /** The replica that may crash; 0 means any. */
+  readonly victim: ReplicaId;
+  readonly crashesLeft: number;
+  readonly lossesLeft: number;
+  readonly duplicatesLeft: number;
+  /** The numbers of all parcels in transit, possibly with duplicates. */
+  readonly network: readonly number[];
+}
+
+const ANYBODY = 0;
+
+export class CoreSystem implements System<CoreSystemState, CoreAction> {
+  readonly name = 'core';
+  readonly scope: CoreScope;
+  readonly table: StepTable;
+  readonly reachable: readonly Property<CoreSystemState>[];
+  /** Empty, because ghost.ts and machine-step.ts check the invariants during each step. */
+  readonly invariants: readonly Property<CoreSystemState>[] = [];
+  readonly #membership: Membership;
+
+  constructor(scope: CoreScope) {
+    this.scope = scope;
+    this.table = new StepTable(scope);
+    this.#membership = membershipOf(scope);
+    const ghosts = reachableProperties(scope);
+    this.reachable = ghosts.map(({ name, holds }) => ({
+      name,
+      holds: ({ ghost }) => holds(this.table.ghosts.valueOf(ghost)),
+    }));
+  }
+
+  initialStates(): readonly CoreSystemState[] {
+    const ids = this.#membership.members.map(({ id }) => id);
+    const isChosen = isVictimChosen(this.scope);
+    if (!isChosen) return [this.#initialState(ANYBODY, () => true)];
+    if (this.scope.crashes === 0) return [this.#initialState(ANYBODY, () => false)];
+    return ids.map((victim) => this.#initialState(victim, (id) => id === victim));
+  }
+
+  #initialState(victim: ReplicaId, isSlow: (id: ReplicaId) => boolean): CoreSystemState {
+    const { crashes, duplicates, losses } = this.scope;
+    return {
+      machines: this.#membership.members.map(({ id }) =>
+        this.table.machines.numberOf(newMachine(id, this.scope, isSlow(id))),
+      ),
+      ghost: this.table.ghosts.numberOf(newGhost(membershipsOf(this.scope))),
+      victim,
+      crashesLeft: crashes,
+      lossesLeft: losses,
+      duplicatesLeft: duplicates,
+      network: [],
+    };
+  }
+
+  actions(state: CoreSystemState): readonly CoreAction[] {
+    const actions: CoreAction[] = [];
+    for (const [index, machine] of state.machines.entries()) {
+      const replica = index + 1;
+      for (const type of this.table.ownInputs(machine)) actions.push({ type, replica });
+      const mayCrash = state.victim === ANYBODY || state.victim === replica;
+      if (state.crashesLeft > 0 && mayCrash) actions.push({ type: 'crash', replica });
+    }
+    for (const parcel of distinct(state.network)) {
+      actions.push({ type: 'deliver', parcel });
+      if (state.duplicatesLeft > 0) actions.push({ type: 'repeat', parcel });
+      if (state.lossesLeft > 0) actions.push({ type: 'lose', parcel });
+    }
+    return actions;
+  }
+
+  next(state: CoreSystemState, action: CoreAction): CoreSystemState | undefined {
+    switch (action.type) {
+      case 'campaign':
+      case 'propose':
+      case 'sync':
+        return this.#own(state, action.replica, action.type);
+      case 'crash':
+        return this.#crash(state, action.replica);
+      case 'deliver':
+        return this.#deliver(state, action.parcel, withoutOne(state.network, action.parcel));
+      case 'repeat': {
+        const after = this.#deliver(state, action.parcel, state.network);
+        return after && { ...after, duplicatesLeft: state.duplicatesLeft - 1 };
+      }
+      case 'lose': {
+        const network = withoutOne(state.network, action.parcel);
+        return { ...state, network, lossesLeft: state.lossesLeft - 1 };
+      }
+      default:
+        return unreachable(action);
+    }
+  }
+
+  #own(state: CoreSystemState, replica: ReplicaId, input: OwnInput): CoreSystemState {
+    const outcome = this.table.own(state.machines[replica - 1] ?? 0, input);
+    return this.#after(state, replica, outcome, state.network);
+  }
+
+  /**
+   * A crash closes the replica's connections, so its fetches are not answered. Peers need not
+   * notice.
+   */
+  #crash(state: CoreSystemState, replica: ReplicaId): CoreSystemState {
+    const outcome = this.table.own(state.machines[replica - 1] ?? 0, 'crash');
+    const network = state.network.filter((number) => {
+      const parcel = this.table.parcels.valueOf(number);
+      if (parcel.type === 'fetch') return parcel.from !== replica;
+      return parcel.type !== 'fetched' || parcel.to !== replica;
+    });
+    const crashesLeft = state.crashesLeft - 1;
+    const victim = crashesLeft === 0 ? ANYBODY : state.victim;
+    return this.#after({ ...state, crashesLeft, victim }, replica, outcome, network);
+  }
+
+  /**
+   * A message that changes nothing now stays in the network, because it may change something later.
+   */
+  #deliver(
+    state: CoreSystemState,
+    parcel: number,
+    network: readonly number[],
+  ): CoreSystemState | undefined {
+    const { to } = this.table.parcels.valueOf(parcel);
+    const machine = state.machines[to - 1] ?? 0;
+    const outcome = this.table.delivered(machine, parcel);
+    if (outcome.machine === machine && outcome.sent.length === 0) return undefined;
+    const left = this.table.comesTooEarly(machine, parcel) ? state.network : network;
+    const after = this.#after(state, to, outcome, left);
+    const isIdle = outcome.machine === machine && after.network.length <= left.length;
+    return isIdle ? undefined : after;
+  }
+
+  #after(
+    state: CoreSystemState,
+    replica: ReplicaId,
+    outcome: Outcome,
+    network: readonly number[],
+  ): CoreSystemState {
+    const machines = state.machines.map((machine, index) =>
+      index === replica - 1 ? outcome.machine : machine,
+    );
+    const ghost = this.table.observed(state.ghost, outcome.events);
+    let after = network;
+    for (const parcel of outcome.sent) after = withAdded(after, parcel);
+    if (this.scope.reductions.deadMessages) {
+      after = after.filter((parcel) => !this.#isDead(parcel, machines));
+    }
+    return { ...state, machines, ghost, network: after };
+  }
+
+  #isDead(parcel: number, machines: readonly number[]): boolean {
+    const { from, to } = this.table.parcels.valueOf(parcel);
+    return this.table.isDead(parcel, machines[from - 1] ?? 0, machines[to - 1] ?? 0);
+  }
+
+  encode(state: CoreSystemState, into: Encoder): void {
+    for (const machine of state.machines) into.number(machine);
+    into.number(state.ghost);
+    into.number(state.victim);
+    into.number(state.crashesLeft);
+    into.number(state.lossesLeft);
+    into.number(state.duplicatesLeft);
+    into.number(state.network.length);
+    for (const parcel of state.network) into.number(parcel);
+  }
+
+  decode(from: Decoder): CoreSystemState {
+    const machines: number[] = [];
+    for (let id = 1; id <= this.scope.replicas; id += 1) machines.push(from.number());
+    const ghost = from.number();
+    const victim = from.number();
+    const crashesLeft = from.number();
+    const lossesLeft = from.number();
+    const duplicatesLeft = from.number();
+    const network: number[] = [];
+    for (let left = from.number(); left > 0; left -= 1) network.push(from.number());
+    return { machines, ghost, victim, crashesLeft, lossesLeft, duplicatesLeft, network };
+  }
+
+  describe(
+    action: CoreAction,
+    before: CoreSystemState,
+    after: CoreSystemState | undefined,
+  ): string {
+    const name = describeAction(action, this.table.parcels);
+    if (after === undefined) return name;
+    const machines = after.machines.map((machine, index) => {
+      const known = before.machines[index];
+      if (known === undefined || known === machine) return '';
+      return describeChange(
+        this.table.machines.valueOf(known),
+        this.table.machines.valueOf(machine),
+      );
+    });
+    return [name, ...machines].filter((text) => text !== '').join('; ');
+  }
+}

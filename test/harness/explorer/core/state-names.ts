@@ -1,0 +1,172 @@
+/**
+ * Names machines so that two have the same name if they behave alike from now on. The name leaves
+ * out what has no influence without ticks and reads, such as ticks and random numbers. Writes are
+ * counted from the last durable one.
+ */
+import { unreachable } from '../../../../src/paxos/assert.ts';
+import { formatBallot } from '../../../../src/paxos/ballot.ts';
+import type { Command, Proposal, Slot } from '../../../../src/paxos/command.ts';
+import type { CoreState, LearnerState, PromiseReport, Role } from '../../../../src/paxos/core-state.ts';
+import type { LogRecord } from '../../../../src/paxos/effects.ts';
+import type { Message } from '../../../../src/paxos/messages.ts';
+import type { Epoch } from '../../../../src/paxos/membership.ts';
+import type { EpochDisk, Machine } from './machine.ts';
+
+export function nameMachine(machine: Machine): string {
+  const { core, disk, pending, held, durable } = machine;
+  const { acceptor } = core;
+  const isPromised = Math.max(0, acceptor.promisedWrite - durable);
+  return [
+    core.self,
+    machine.hasSlowDisk ? 'slow' : 'quick',
+    machine.campaignsLeft,
+    machine.commandsLeft,
+    core.membership.epoch > 1 ? `epoch ${core.membership.epoch} from ${core.epochFrom}` : '',
+    formatBallot(acceptor.promised),
+    isPromised,
+    nameEntries(acceptor.accepted),
+    acceptor.highestSlot,
+    nameLearner(core.learner),
+    nameRole(core.role),
+    canFetch(machine) ? nameSources(core) : '',
+    machine.campaignsLeft > 0 ? core.election.highestRound : '',
+    nameOffice(machine),
+    [...disk.epochs]
+      .toSorted(([a], [b]) => a - b)
+      .map(nameEpoch)
+      .join(';'),
+    disk.chosenUpTo,
+    pending.map(nameRecord).join(','),
+    held
+      .map(({ after, to, message }) => `${after - durable}>${to}:${nameMessage(message)}`)
+      .join(','),
+  ].join('|');
+}
+
+/**
+ * Whether this replica may still fetch chosen slots. Without ticks, only a candidate starts to, or
+ * a replica in an epoch that may end.
+ */
+export function canFetch({ core, campaignsLeft, lastEpoch }: Machine): boolean {
+  if (core.membership.epoch < lastEpoch) return true;
+  return campaignsLeft > 0 || core.role.name === 'candidate' || core.learner.fetching !== undefined;
+}
+
+/** From which slot on a leader may end the epoch, if it still can. */
+function nameOffice({ commandsLeft, core, lastEpoch }: Machine): string {
+  const { membership, role } = core;
+  const mayStop = commandsLeft > 0 && membership.epoch < lastEpoch;
+  return mayStop && role.name === 'leader' ? `own from ${role.firstOwnSlot}` : '';
+}
+
+function nameEpoch([epoch, { promised, accepted }]: [Epoch, EpochDisk]): string {
+  return `${epoch} ${formatBallot(promised)} ${nameEntries(accepted)}`;
+}
+
+function nameEntries(entries: ReadonlyMap<Slot, Omit<Proposal, 'slot'>>, above: Slot = 0): string {
+  return [...entries]
+    .filter(([slot]) => slot > above)
+    .toSorted(([a], [b]) => a - b)
+    .map(([slot, { ballot, command }]) => nameProposal({ slot, ballot, command }))
+    .join(',');
+}
+
+export function nameProposal({ slot, ballot, command }: Proposal): string {
+  return `${slot}:${formatBallot(ballot)}=${nameCommand(command)}`;
+}
+
+export function nameCommand(command: Command): string {
+  if (command.type === 'noop') return `NOOP(${formatBallot(command.ballot)})`;
+  if (command.type === 'stop') return `stop ${command.membership.epoch - 1}`;
+  return `command ${command.bytes.join('.')}`;
+}
+
+/** Leaves out an announcement of slots that are already known to be chosen. */
+function nameLearner({ announced, chosenUpTo }: LearnerState): string {
+  const upTo = announced.upTo > chosenUpTo ? announced.upTo : 0;
+  return `${chosenUpTo} ${formatBallot(announced.ballot)} ${upTo}`;
+}
+
+/** The peers from which it would fetch. */
+function nameSources({ election, learner }: CoreState): string {
+  const ahead = [...learner.peersChosenUpTo]
+    .filter(([, upTo]) => upTo > learner.chosenUpTo)
+    .toSorted(([a], [b]) => a - b);
+  const { failed, fetching, isPausing } = learner;
+  return JSON.stringify([
+    election.leader,
+    formatBallot(election.heard),
+    ahead,
+    fetching?.from,
+    failed,
+    isPausing,
+  ]);
+}
+
+function nameRole(role: Role): string {
+  switch (role.name) {
+    case 'follower':
+    case 'checking':
+      return role.name;
+    case 'candidate': {
+      const reports = [...role.reports].toSorted(([a], [b]) => a - b);
+      const names = reports.map(([id, report]) => `${id}(${nameReport(report)})`);
+      return `candidate ${formatBallot(role.ballot)} ${role.from} ${names.join(' ')}`;
+    }
+    case 'leader': {
+      const slots = [...role.inFlight].toSorted(([a], [b]) => a - b);
+      const names = slots.map(([slot, { command, votes, chosen }]) => {
+        const voters = chosen ? 'chosen' : [...votes].toSorted((a, b) => a - b).join('.');
+        return `${slot}=${nameCommand(command)}(${voters})`;
+      });
+      return `leader ${formatBallot(role.ballot)} ${role.nextSlot} ${names.join(' ')}`;
+    }
+    default:
+      return unreachable(role);
+  }
+}
+
+function nameReport({ parts, chosenUpTo, received }: PromiseReport): string {
+  const names = [...received]
+    .toSorted(([a], [b]) => a - b)
+    .map(([part, proposals]) => `${part}[${proposals.map(nameProposal).join(',')}]`);
+  return `${parts} ${chosenUpTo} ${names.join('')}`;
+}
+
+function nameRecord(record: LogRecord): string {
+  const name = record.type === 'promised' ? formatBallot(record.ballot) : nameProposal(record);
+  return inEpoch(record.epoch, name);
+}
+
+/** Names the epoch, except for the first. */
+export function inEpoch(epoch: Epoch, name: string): string {
+  return epoch === 1 ? name : `in epoch ${epoch}: ${name}`;
+}
+
+/** Identifies a message, also for the reader of a path. */
+export function nameMessage(message: Message): string {
+  return inEpoch(message.epoch, nameInEpoch(message));
+}
+
+function nameInEpoch(message: Message): string {
+  switch (message.type) {
+    case 'prepare':
+      return `prepare ${formatBallot(message.ballot)} from slot ${message.from}`;
+    case 'promise': {
+      const accepted = message.accepted.map(nameProposal).join(', ');
+      const { part, parts, chosenUpTo } = message;
+      const which = parts === 1 ? '' : ` part ${part} of ${parts}`;
+      return `promise ${formatBallot(message.ballot)}${which} [${accepted}] chosen ${chosenUpTo}`;
+    }
+    case 'accept':
+      return `accept ${nameProposal(message)} chosen ${message.chosenUpTo}`;
+    case 'accepted':
+      return `accepted ${message.slot}:${formatBallot(message.ballot)}`;
+    case 'rejected':
+      return `rejected ${formatBallot(message.ballot)} promised ${formatBallot(message.promised)}`;
+    case 'heartbeat':
+      return `heartbeat ${formatBallot(message.ballot)}#${message.beat} chosen ${message.chosenUpTo}`;
+    default:
+      return JSON.stringify(message);
+  }
+}

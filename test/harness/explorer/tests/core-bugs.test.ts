@@ -1,0 +1,21 @@
+/** The explorer finds each planted bug by the named invariant, on a path of the known length. */
+import { describe, expect, test } from 'vitest';
+import type * as core from '../core/core-system.ts';
+import type * as explorer from '../explorer.ts';
+import { importMutant } from '../../../support/mutant.ts';
+import { CORE_BUGS } from './core-bugs.ts';
+import { EPOCH_BUGS } from './epoch-bugs.ts';
+
+type Modules = typeof explorer & typeof core;
+
+const MODULES = ['testing/exploration/explorer.ts', 'testing/exploration/core/core-system.ts'];
+const ROOMS = ['testing', 'paxos'];
+
+describe('the explorer finds the planted bug', () => {
+  test.each([...CORE_BUGS, ...EPOCH_BUGS])('$name', async ({ scope, found, depth, mutations }) => {
+    const { CoreSystem, explore } = await importMutant<Modules>(mutations, MODULES, ROOMS);
+    const report = explore(new CoreSystem(scope), { limits: { maxStates: 2_000_000 } });
+    expect(report.violation?.property).toMatch(new RegExp(`^${found}\\b`));
+    expect(report.violation?.path).toHaveLength(depth);
+  });
+});

@@ -1,0 +1,65 @@
+/** The rules of Paxos, exactly as the texts of the course state them. */
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { CourseSystem } from '../course/course-system.ts';
+import {
+  ALL_CLAUSES,
+  type Clause,
+  CLAUSES,
+  clausesIn,
+} from '../course/wording.ts';
+import { explore, isClean } from '../explorer.ts';
+import { CHINESE } from '../../../../src/ui/course/lesson-chinese.ts';
+import { ENGLISH } from '../../../../src/ui/course/lesson-english.ts';
+
+const PAGE = readFileSync('docs/paxos.md', 'utf8');
+const TEXTS = {
+  'docs/paxos.md': PAGE,
+  'docs/paxos.zh-CN.md': readFileSync('docs/paxos.zh-CN.md', 'utf8'),
+  'the web course': JSON.stringify([ENGLISH.roles, ENGLISH.phases]),
+  'the web course in Chinese': JSON.stringify([CHINESE.roles, CHINESE.phases]),
+};
+
+function without(...clauses: readonly Clause[]) {
+  const sentences = clauses.flatMap((name) => CLAUSES[name]);
+  const text = sentences.reduce((rest, one) => rest.replaceAll(one, ''), PAGE.replaceAll('**', ''));
+  return explore(new CourseSystem(clausesIn(text)));
+}
+
+test.each(Object.entries(TEXTS))('%s states every rule', (_name, text) => {
+  expect([...clausesIn(text)]).toEqual(ALL_CLAUSES);
+  expect(text).not.toMatch(/(reports its|This is the) last vote|最近投/);
+});
+
+test('followed to the letter, the rules choose only one value', () => {
+  expect(isClean(without())).toBe(true);
+});
+
+test('if a promise reports the last vote and accepting promises nothing, two values are chosen', () => {
+  const path = without('voteBinds', 'reportsHighest').violation?.path ?? [];
+  expect(path.slice(-7)).toEqual([
+    "A2 accepts (2,'cat')",
+    "A3 accepts (2,'cat') -- CHOSEN",
+    "A3 accepts (1,'bird')",
+    'A3 promises 3',
+    "ballot 3 proposes (3,'bird'): A1 reports no vote, A3 reports (1,'bird')",
+    "A1 accepts (3,'bird')",
+    "A2 accepts (3,'bird') -- CHOSEN",
+  ]);
+});
+
+test.each<Clause>(['voteBinds', 'reportsHighest'])('%s alone may be left out', (clause) => {
+  expect(isClean(without(clause))).toBe(true);
+});
+
+test.each<readonly Clause[]>([
+  ['oneValue'],
+  ['keepsPromise'],
+  ['takesHighest'],
+  ['takesHighest', 'ownValueLast'],
+  ['quorumPromises'],
+  ['quorumChooses'],
+  ['remembers'],
+])('without %s, two values are chosen', (...clauses) => {
+  expect(without(...clauses).violation?.property).toBe('only one value is chosen');
+});

@@ -1,0 +1,177 @@
+/**
+ * The clients of a simulated world, each with its own habits, and the writes that the world itself
+ * sends to see whether it makes progress.
+ */
+import type { Operation } from '../../../../src/kv/operation.ts';
+import type { Slot } from '../../../../src/paxos/command.ts';
+import type { WriteOutcome } from '../../../../src/replica/outcomes.ts';
+import type { Choices } from '../choices.ts';
+import type { Ghost } from '../ghost/ghost.ts';
+import type { Plan } from '../plan/plan.ts';
+import { keepsAllHistory } from '../plan/replica-limits.ts';
+import type { Probes } from '../probes/probes.ts';
+import { Random, type RandomStreams } from '../random.ts';
+import type { SimulatedReplica } from '../replica/simulated-replica.ts';
+import type { Trace } from '../trace/trace.ts';
+import type { VirtualTime } from '../time/virtual-time.ts';
+import { Calls } from './calls.ts';
+import { AgeCheck } from './reads.ts';
+import { Client, ReadLevels } from './client.ts';
+import { markedContent } from './content.ts';
+import { ExtendedClient } from './extended-client.ts';
+import { LeaseClient } from './lease-client.ts';
+import { Admin, Wallets, WORLD } from './tokens.ts';
+import { Watcher } from './watchers.ts';
+
+const WORLD_DEADLINE_TICKS = 200;
+const WORLD_BYTES = 3;
+
+export interface ClientsOptions {
+  readonly plan: Plan;
+  readonly replicas: readonly SimulatedReplica[];
+  readonly random: Random;
+  readonly streams: RandomStreams;
+  readonly time: VirtualTime;
+  readonly ghost: Ghost;
+  readonly choices: Choices;
+  readonly trace: Trace;
+  readonly probes: Probes;
+}
+
+export class Clients {
+  readonly #options: ClientsOptions;
+  readonly #calls: Calls;
+  readonly #clients: readonly Client[];
+  readonly #watchers: readonly Watcher[];
+  readonly #leaseClients: readonly LeaseClient[];
+  readonly #extendedClients: readonly ExtendedClient[];
+  /** Absent in worlds without access control. */
+  readonly #admin: Admin | undefined;
+
+  constructor(options: ClientsOptions) {
+    this.#options = options;
+    const { choices, ghost, plan, probes, random, replicas, streams, time, trace } = options;
+    const keys = Array.from({ length: plan.keys }, (_, index) => `k${index + 1}`);
+    const wallets = plan.tokensEveryMs > 0 ? new Wallets() : undefined;
+    const ages = new AgeCheck(time, plan);
+    const keepsHistory = keepsAllHistory(plan.history);
+    this.#calls = new Calls({ ghost, trace, probes, keys, ages, wallets, keepsHistory });
+    const shared = { replicas, keys, time, choices, calls: this.#calls };
+    this.#clients = Array.from({ length: plan.clients }, (_, index) => {
+      const own = new Random(random.integer(32));
+      const { deadlineMs, leaseReads, thinkMs } = plan;
+      const number = index + 1;
+      const leases = new ReadLevels(streams.of(`lease reads ${number}`), leaseReads);
+      return new Client({ ...shared, number, random: own, thinkMs, deadlineMs, leases });
+    });
+    const holders = new Map<string, string>();
+    this.#leaseClients = Array.from({ length: plan.leaseClients }, (_, index) => {
+      const own = streams.of(`lease client ${index + 1}`);
+      const { deadlineMs, thinkMs, ttlsMs } = plan;
+      const times = { thinkMs, deadlineMs, ttlsMs };
+      const number = plan.clients + index + 1;
+      return new LeaseClient({ ...shared, ...times, number, random: own, probes, holders });
+    });
+    this.#extendedClients = Array.from({ length: plan.extendedClients }, (_, index) => {
+      const own = streams.of(`extended client ${index + 1}`);
+      const { deadlineMs, thinkMs, ttlsMs } = plan;
+      const times = { thinkMs, deadlineMs, ttlsMs };
+      const number = plan.clients + plan.leaseClients + index + 1;
+      return new ExtendedClient({ ...shared, ...times, number, random: own, probes });
+    });
+    const isExtended = plan.extendedClients > 0;
+    if (wallets !== undefined) {
+      this.#admin = new Admin({
+        ...shared,
+        clients: this.#all.length,
+        allowsCompaction: isExtended,
+        everyMs: plan.tokensEveryMs,
+        deadlineMs: plan.deadlineMs,
+        random: streams.of('admin'),
+        wallets,
+        ghost,
+      });
+    }
+    this.#watchers = Array.from({ length: plan.watchers }, (_, index) => {
+      const own = streams.of(`watcher ${index + 1}`);
+      const { log } = ghost;
+      const { thinkMs, watchersStartOver: startsOver } = plan;
+      const habits = { number: index + 1, random: own, thinkMs, isExtended };
+      return new Watcher({ ...shared, ...habits, startsOver, probes, log });
+    });
+  }
+
+  get #all(): readonly (Client | LeaseClient | ExtendedClient)[] {
+    return [...this.#clients, ...this.#leaseClients, ...this.#extendedClients];
+  }
+
+  start(): void {
+    for (const client of this.#all) client.think();
+    for (const watcher of this.#watchers) watcher.start();
+    this.#admin?.start();
+  }
+
+  stop(): void {
+    for (const client of this.#all) client.stop();
+    for (const watcher of this.#watchers) watcher.settle();
+    this.#admin?.stop();
+  }
+
+  slotApplied(slot: Slot): void {
+    this.#calls.slotApplied(slot);
+  }
+
+  get watchProgress(): string {
+    return this.#watchers.map(({ progress }) => progress).join('; ');
+  }
+
+  /** Whether each watch has received everything that its replica has applied. */
+  get areWatchesUpToDate(): boolean {
+    return this.#watchers.every((watcher) => watcher.isUpToDate);
+  }
+
+  /** Requests without an answer so far, except those that have no deadline within the world. */
+  get open(): number {
+    return this.#calls.open - this.patient.size;
+  }
+
+  get patient(): Calls['patient'] {
+    return this.#calls.patient;
+  }
+
+  get operations(): number {
+    return this.#calls.count;
+  }
+
+  get applied(): number {
+    return this.#calls.applied;
+  }
+
+  get reads(): number {
+    return this.#calls.granted;
+  }
+
+  /** Sends a write of the world itself. */
+  write(at: SimulatedReplica, done: (outcome: WriteOutcome) => void): void {
+    const deadlineMs = WORLD_DEADLINE_TICKS * this.#options.plan.limits.tickMs;
+    this.#calls.write({ client: WORLD, at, deadlineMs }, plainPut, done);
+  }
+
+  /**
+   * Call at the end: checks I12 for every store, and I14 and I16 for all clients. Returns whether
+   * I16 was decided.
+   */
+  checkAll(): boolean {
+    const { ghost, replicas } = this.#options;
+    for (const { host, id } of replicas) {
+      const store = host?.replica?.store;
+      if (store !== undefined) ghost.inspect(id, store);
+    }
+    this.#admin?.checkReplicas();
+    return this.#calls.checkAll();
+  }
+}
+
+function plainPut(number: number): Operation {
+  return { type: 'put', key: 'k1', ...markedContent(number, WORLD_BYTES), prev: false };
+}

@@ -1,0 +1,199 @@
+/**
+ * Access control in a simulated world. An admin creates, changes, renews and deletes the tokens of
+ * the clients, and sometimes turns access control off for a while. Replicas let in whom they know,
+ * as the real door does, but leave it to the state machine to judge what a token may do. So many
+ * writes reach the log with a token that was revoked meanwhile, or that lacks the right.
+ */
+import type { Access } from '../../../../src/host/access.ts';
+import type { AccessOperation, Sender } from '../../../../src/kv/access/access-operations.ts';
+import type { Rules } from '../../../../src/kv/access/rules.ts';
+import type { Choices } from '../choices.ts';
+import type { Ghost } from '../ghost/ghost.ts';
+import { check } from '../ghost/invariant.ts';
+import type { Random } from '../random.ts';
+import type { SimulatedReplica } from '../replica/simulated-replica.ts';
+import type { VirtualTime } from '../time/virtual-time.ts';
+import type { Calls } from './calls.ts';
+
+/** The client number of the world itself, which is the admin too. */
+export const WORLD = 0;
+const ADMIN: Sender = { name: 'admin' };
+
+const HASH_DIGITS = 64;
+
+/** The texts that each client was ever given. It forgets none, also those that were revoked. */
+export class Wallets {
+  readonly #hashes = new Map<number, string[]>();
+  #issued = 0;
+
+  issue(client: number): string {
+    this.#issued += 1;
+    const hash = this.#issued.toString(16).padStart(HASH_DIGITS, '0');
+    this.#hashes.set(client, [hash, ...(this.#hashes.get(client) ?? [])]);
+    return hash;
+  }
+
+  /** As whom the replica lets the client in. `'refused'`: it knows none of the client's texts. */
+  senderOf(client: number, { isOn, tokens }: Access): Sender | undefined | 'refused' {
+    if (client === WORLD) return ADMIN;
+    if (!isOn) return undefined;
+    for (const hash of this.#hashes.get(client) ?? []) {
+      const token = tokens.get(hash);
+      if (token !== undefined) return token;
+    }
+    return 'refused';
+  }
+}
+
+export interface AdminOptions {
+  readonly replicas: readonly SimulatedReplica[];
+  /** The highest number of a client. */
+  readonly clients: number;
+  /** Whether a token that may do everything else may also compact the history. */
+  readonly allowsCompaction: boolean;
+  readonly everyMs: number;
+  readonly deadlineMs: number;
+  readonly random: Random;
+  readonly time: VirtualTime;
+  readonly choices: Choices;
+  readonly calls: Calls;
+  readonly wallets: Wallets;
+  readonly ghost: Ghost;
+}
+
+const EVERYTHING: Rules = [
+  { allow: 'write', keys: '' },
+  { allow: 'write', locks: '' },
+  { allow: 'write', leases: true },
+];
+
+const WITH_COMPACTION: Rules = [...EVERYTHING, { allow: 'write', cluster: true }];
+
+const RULES: readonly Rules[] = [
+  EVERYTHING,
+  EVERYTHING,
+  EVERYTHING,
+  [
+    { allow: 'write', keys: 'k1' },
+    { allow: 'read', keys: '' },
+  ],
+  [
+    { allow: 'write', keys: 'k' },
+    { allow: 'write', locks: 'l1' },
+  ],
+  [
+    { allow: 'read', keys: '' },
+    { allow: 'write', leases: true },
+  ],
+  [],
+];
+
+const KINDS = [
+  'create',
+  'create',
+  'create',
+  'create',
+  'change',
+  'change',
+  'renew',
+  'renew',
+  'delete',
+  'delete',
+  'delete',
+  'switch',
+] as const;
+
+export class Admin {
+  readonly #options: AdminOptions;
+  #isOff = false;
+  #isStopped = false;
+
+  constructor(options: AdminOptions) {
+    this.#options = options;
+  }
+
+  /** Gives every client a token, as far as the cluster can create them already. */
+  start(): void {
+    for (let client = 1; client <= this.#options.clients; client += 1) this.#create(client);
+    this.#think();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  #think(): void {
+    const { choices, clients, everyMs, random, time } = this.#options;
+    const kind = random.pick(KINDS);
+    const client = random.between(1, clients);
+    const rules = random.pick(RULES);
+    const at = random.next();
+    time.after(random.next() * 2 * everyMs, () => {
+      if (this.#isStopped) return;
+      this.checkReplicas();
+      if (choices.makes('operation')) this.#send(at, this.#operation(kind, client, rules));
+      this.#think();
+    });
+  }
+
+  #create(client: number): void {
+    const { random, time, everyMs } = this.#options;
+    const at = random.next();
+    time.after(random.next() * everyMs, () => {
+      if (!this.#isStopped) this.#send(at, this.#operation('create', client, EVERYTHING));
+    });
+  }
+
+  #operation(kind: (typeof KINDS)[number], client: number, drawn: Rules): AccessOperation {
+    const { allowsCompaction, wallets } = this.#options;
+    const rules = allowsCompaction && drawn === EVERYTHING ? WITH_COMPACTION : drawn;
+    const name = `c${client}`;
+    switch (kind) {
+      case 'create':
+        return { type: 'tokenCreate', name, rules, hash: wallets.issue(client) };
+      case 'change':
+        return { type: 'tokenChange', name, rules };
+      case 'renew':
+        return { type: 'tokenRenew', name, hash: wallets.issue(client) };
+      case 'delete':
+        return { type: 'tokenDelete', name };
+      default:
+        this.#isOff = !this.#isOff;
+        return { type: 'accessSwitch', isOn: !this.#isOff };
+    }
+  }
+
+  #send(share: number, operation: AccessOperation): void {
+    const { calls, deadlineMs, replicas } = this.#options;
+    const up = replicas.filter(({ isUp }) => isUp);
+    const at = up[Math.floor(share * up.length)];
+    if (at === undefined) return;
+    calls.write(
+      { client: WORLD, at, deadlineMs },
+      () => operation,
+      () => undefined,
+    );
+  }
+
+  /**
+   * I28: each replica lets in exactly those whose tokens exist after the last slot that it has
+   * applied. Call it between two events.
+   */
+  checkReplicas(): void {
+    const { ghost, replicas } = this.#options;
+    for (const { host, id } of replicas) {
+      const appliedUpTo = host?.replica?.store.appliedUpTo;
+      const expected = appliedUpTo === undefined ? undefined : ghost.log.resultOf(appliedUpTo);
+      if (host === undefined || expected === undefined) continue;
+      const { isOn, tokens } = host.access();
+      const hashes = Array.from(expected.access.tokens.values(), ({ hash }) => hash);
+      const isSame = tokens.size === hashes.length && hashes.every((hash) => tokens.has(hash));
+      const isRight = isSame && (expected.access.isOn ?? isOn) === isOn;
+      check(
+        isRight,
+        'I28: a replica knows the tokens of its state',
+        `replica ${id}, slot ${appliedUpTo}`,
+      );
+    }
+  }
+}

@@ -1,0 +1,93 @@
+/** Adds up the results of many worlds, and formats the summary. */
+import { PROBES } from '../probes/probes.ts';
+import type { SeedReport } from './seed-run.ts';
+
+/** How much work a seed should do on average. */
+const AIM = { eventsPerSeed: 3_000, operationsPerSeed: 50, longEvents: 20_000, longIn: 10 };
+
+/** The summary lists at most this many undecided seeds. */
+const MOST_NAMED = 20;
+
+export class Tally {
+  readonly failed: SeedReport[] = [];
+  readonly #undecided: number[] = [];
+  seeds = 0;
+  events = 0;
+  #long = 0;
+  #twice = 0;
+  readonly #sums = { operations: 0, applied: 0, reads: 0, leaders: 0 };
+  readonly #probes = new Set<string>();
+  #first = Number.POSITIVE_INFINITY;
+  #last = Number.NEGATIVE_INFINITY;
+
+  take(report: SeedReport): void {
+    this.seeds += 1;
+    this.events += report.events;
+    if (report.events >= AIM.longEvents) this.#long += 1;
+    if (!report.isDecided) this.#undecided.push(report.seed);
+    if (report.isTwice) this.#twice += 1;
+    if (report.failure !== undefined) this.failed.push(report);
+    const sums = this.#sums;
+    sums.operations += report.operations;
+    sums.applied += report.applied;
+    sums.reads += report.reads;
+    sums.leaders += report.leaders;
+    for (const probe of report.probes) this.#probes.add(probe);
+    this.#first = Math.min(this.#first, report.seed);
+    this.#last = Math.max(this.#last, report.seed);
+  }
+
+  get missedProbes(): readonly string[] {
+    return Object.keys(PROBES).filter((name) => !this.#probes.has(name));
+  }
+
+  /**
+   * Seeds that neither passed nor failed, because the linearizability search reached its limits.
+   */
+  get #undecidedText(): string {
+    const seeds = this.#undecided.toSorted((a, b) => a - b);
+    const named = seeds.length === 0 ? '' : `: ${seeds.slice(0, MOST_NAMED).join(', ')}`;
+    const more = seeds.length > MOST_NAMED ? ' ...' : '';
+    return `${grouped(seeds.length)} (I16: search limit reached)${named}${more}`;
+  }
+
+  text(seconds: number, jobs: number): string {
+    if (this.seeds === 0) return 'no seeds were run\n';
+    const { applied, leaders, operations, reads } = this.#sums;
+    const { eventsPerSeed, longEvents, longIn, operationsPerSeed } = AIM;
+    const each = (total: number): string => (total / this.seeds).toFixed(0);
+    const rate = Math.round(this.events / seconds);
+    const often = this.#long === 0 ? '' : `, one in ${(this.seeds / this.#long).toFixed(1)}`;
+    const missed = this.missedProbes;
+    const reached = Object.keys(PROBES).length - missed.length;
+    const rows = [
+      ['seeds', `${grouped(this.seeds)}, from ${this.#first} to ${this.#last}`],
+      ['violations', grouped(this.failed.length)],
+      ['undecided', this.#undecidedText],
+      ['time', `${seconds.toFixed(0)} s on ${jobs} threads, ${grouped(rate)} events a second`],
+      ['events', `${grouped(this.events)}, ${each(this.events)} a seed (aim: ${eventsPerSeed})`],
+      [
+        'long seeds',
+        `${grouped(this.#long)} have ${grouped(longEvents)} events${often} (aim: one in ${longIn})`,
+      ],
+      [
+        'operations',
+        `${grouped(operations)}, ${each(operations)} a seed (aim: ${operationsPerSeed})`,
+      ],
+      ['applied', `${grouped(applied)} writes, ${grouped(reads)} reads`],
+      ['leaders', `${grouped(leaders)}, ${(leaders / this.seeds).toFixed(1)} a seed`],
+      ['run twice', `${grouped(this.#twice)} seeds, and compared (I26)`],
+      ['probes', `${reached} reached, ${missed.length} missed`],
+    ];
+    const lines = rows.map(([name = '', value = '']) => `${name.padEnd(12)}${value}`);
+    const probes = Object.entries(PROBES)
+      .filter(([name]) => missed.includes(name))
+      .map(([name, situation]) => `  missed: ${name}: ${situation}`);
+    return `${[...lines, ...probes].join('\n')}\n`;
+  }
+}
+
+/** 1234567 as `1,234,567`. */
+export function grouped(number: number): string {
+  return String(number).replace(/\B(?=(\d{3})+$)/g, ',');
+}

@@ -1,0 +1,144 @@
+/** An operator sends membership orders to any replica while faults strike. */
+import type { Host } from '../../../../src/host/host.ts';
+import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
+import { majorities, type Membership } from '../../../../src/paxos/membership.ts';
+import type { Replica } from '../../../../src/replica/replica.ts';
+import type { MembershipOrder, OrderOutcome } from '../../../../src/transport/membership-orders.ts';
+import { check } from '../ghost/invariant.ts';
+import type { ProbeName } from '../probes/probes.ts';
+import type { Random } from '../random.ts';
+import { addressOf } from '../replica/simulated-replica.ts';
+
+/** The share of dry runs. */
+const DRY_RUNS = 0.1;
+
+/** Suspects ask to rejoin by themselves, and upgrades raise the level. */
+export type OperatorOrder = Exclude<MembershipOrder, { readonly type: 'readmit' | 'level' }>;
+
+export interface DrawnOrder {
+  readonly order: OperatorOrder;
+  readonly dryRun: boolean;
+}
+
+/**
+ * `ids` start with the founders, who may all be removed in the end. Many of the orders make no
+ * sense and are refused: most of them as long as no replica has joined.
+ */
+export function drawOrder(random: Random, ids: readonly ReplicaId[]): DrawnOrder {
+  const id = random.pick(ids);
+  const newest = Math.max(...ids);
+  const by = random.chance(0.7) ? newest : random.pick(ids);
+  const role = random.chance(0.7) ? ('joining' as const) : ('nonVoting' as const);
+  const quorums = { phase1: random.between(1, 3), phase2: random.between(1, 3) };
+  const orders: readonly OperatorOrder[] = [
+    { type: 'add', id, address: addressOf(id), role },
+    { type: 'add', id: newest, address: addressOf(newest), role },
+    { type: 'remove', id },
+    { type: 'promote', id: by },
+    { type: 'replace', id, by, address: addressOf(by) },
+    { type: 'quorums', quorums },
+    { type: 'move', id, address: addressOf(id + 100 * random.between(0, 1)) },
+  ];
+  return { order: random.pick(orders), dryRun: random.chance(DRY_RUNS) };
+}
+
+/** The probe that an executed order reaches. */
+export const ORDER_PROBES = {
+  add: 'orderedAdd',
+  remove: 'orderedRemove',
+  promote: 'orderedPromote',
+  replace: 'orderedReplace',
+  move: 'orderedMove',
+  quorums: 'orderedQuorums',
+} as const satisfies Record<OperatorOrder['type'], ProbeName>;
+
+type Ordered = Pick<Host, 'order'>;
+
+/**
+ * L2 for operators: each order gets exactly one answer, even if the replica is asked to shut down
+ * meanwhile. A replica that crashes owes no answer, since its client sees the connection break.
+ */
+export class OpenOrders {
+  readonly #owed = new WeakMap<Ordered, number>();
+
+  give(
+    host: Ordered,
+    { dryRun, order }: { readonly order: MembershipOrder; readonly dryRun: boolean },
+    done: (outcome: OrderOutcome) => void,
+  ): void {
+    this.#count(host, 1);
+    let isAnswered = false;
+    host.order(order, dryRun, (outcome) => {
+      check(!isAnswered, 'L2: an order gets only one answer', order.type);
+      isAnswered = true;
+      this.#count(host, -1);
+      done(outcome);
+    });
+  }
+
+  /** Call when a replica that was asked to shut down reports that it has finished. */
+  hasShutDown(host: Ordered | undefined): void {
+    const owed = host === undefined ? 0 : this.#owed.get(host);
+    check(
+      (owed ?? 0) === 0,
+      'L2: a replica answers its orders before it shuts down',
+      `${owed} are not`,
+    );
+  }
+
+  #count(host: Ordered, by: number): void {
+    this.#owed.set(host, (this.#owed.get(host) ?? 0) + by);
+  }
+}
+
+/** An operator changes the members and voters, through any replica that leads or believes so. */
+
+const DEADLINE_MS = 2_000;
+/** The chance that a change leaves out a replica. */
+const LEFT_OUT = 0.12;
+/** The chance that a member is a voter. */
+const VOTES = 0.7;
+/** The share of changes with quorums other than majorities. */
+const FLEXIBLE = 0.3;
+
+export interface VoterChange {
+  readonly members: readonly ReplicaId[];
+  readonly voters: readonly ReplicaId[];
+  readonly quorums: Membership['quorums'];
+}
+
+/**
+ * A replica that comes back much later may know no member any more that could tell it what it has
+ * missed.
+ */
+export function drawVoterChange(random: Random, ids: readonly ReplicaId[]): VoterChange {
+  const left = ids.filter(() => !random.chance(LEFT_OUT));
+  const members = left.length > 0 ? left : [random.pick(ids)];
+  const some = members.filter(() => random.chance(VOTES));
+  const voters = some.length > 0 ? some : [random.pick(members)];
+  const phase1 = random.between(1, voters.length);
+  const flexible = { phase1, phase2: voters.length + 1 - phase1 };
+  return {
+    members,
+    voters,
+    quorums: random.chance(FLEXIBLE) ? flexible : majorities(voters.length),
+  };
+}
+
+/** The outcome does not matter. */
+export function startVoterChange(
+  replica: Replica | undefined,
+  genesis: Membership | undefined,
+  { members, voters, quorums }: VoterChange,
+): void {
+  if (replica?.core.role.name !== 'leader' || genesis === undefined) return;
+  const next = genesis.members
+    .filter(({ id }) => members.includes(id))
+    .map((member) => {
+      const role = voters.includes(member.id) ? ('voter' as const) : ('nonVoting' as const);
+      return { ...member, role };
+    });
+  const { membership } = replica.core;
+  const record = { ...membership, epoch: membership.epoch + 1, members: next, quorums };
+  replica.change.start({ membership: record, deadlineMs: DEADLINE_MS, done: () => undefined });
+}

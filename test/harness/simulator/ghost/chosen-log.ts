@@ -1,0 +1,302 @@
+/**
+ * Runs the chosen log through a simple model of the store, slot by slot. The results show what each
+ * slot changes, the state of the store after it, and the answer to every command (I12, I14).
+ */
+import { encodeAnswer } from '../../../../src/kv/answer-codec.ts';
+import type { Answer, KeptAnswer } from '../../../../src/kv/answer.ts';
+import { ballotOfBatch, decodeBatch } from '../../../../src/kv/batch-codec.ts';
+import { decodeCommand } from '../../../../src/kv/command-codec.ts';
+import { MAX_DEFERRED_ANSWER_BYTES, MAX_DEFERRED_ANSWERS } from '../../../../src/kv/deferred-writes.ts';
+import type { OnceLimits } from '../../../../src/kv/idempotency.ts';
+import type { LeaseLimits } from '../../../../src/kv/leases/lease-operations.ts';
+import type { ClientCommand } from '../../../../src/kv/operation.ts';
+import { type Ballot, ZERO_BALLOT } from '../../../../src/paxos/ballot.ts';
+import type { Command, Slot } from '../../../../src/paxos/command.ts';
+import { type Level, levelOf, NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
+import { unreachable } from '../../../../src/paxos/assert.ts';
+import { leaseAnswered } from '../probes/client-probes.ts';
+import { extendedAnswered } from '../probes/extended-probes.ts';
+import type { Probes } from '../probes/probes.ts';
+import { unknownIn } from '../replica/released-shapes.ts';
+import type { ModelAccess } from './model/access-model.ts';
+import { type ContentHash, EMPTY_HASH } from './model/content-hash.ts';
+import { violate } from './invariant.ts';
+import { OnceModel } from './model/once-model.ts';
+import { NO_RANK, type Rank, rankOf } from './ranks.ts';
+import { type ModelWrite, StoreModel } from './model/store-model.ts';
+
+export interface RevisionOfSlot {
+  readonly revision: number;
+  readonly writes: readonly ModelWrite[];
+}
+
+export interface CommandOfSlot {
+  readonly command: ClientCommand;
+  readonly answer: Answer;
+  /** The revision that the command made. Undefined: it changed nothing. */
+  readonly made: number | undefined;
+}
+
+export interface RevisionChange {
+  readonly revision: number;
+  readonly key: string;
+}
+
+/** What a slot does, and the state of the store after it. */
+export interface SlotResult {
+  readonly slot: Slot;
+  readonly commands: readonly CommandOfSlot[];
+  readonly revisions: readonly RevisionOfSlot[];
+  readonly hash: ContentHash;
+  readonly revision: number;
+  /** The revision of the last compaction, or 0. */
+  readonly compactedRevision: number;
+  readonly timeMs: number;
+  readonly ballot: Rank;
+  /** The first slot of the epoch to which the next slot belongs. */
+  readonly epochFrom: Slot;
+  readonly access: ModelAccess;
+}
+
+export interface ModelLimits {
+  readonly changedKeys: number;
+  readonly once: OnceLimits;
+  readonly leases: LeaseLimits;
+}
+
+interface CommandResult {
+  readonly answer: KeptAnswer;
+  readonly writes: readonly ModelWrite[];
+}
+
+const BEFORE_ALL: SlotResult = {
+  slot: 0,
+  commands: [],
+  revisions: [],
+  hash: EMPTY_HASH,
+  revision: 0,
+  compactedRevision: 0,
+  timeMs: 0,
+  ballot: NO_RANK,
+  epochFrom: 1,
+  access: { isOn: undefined, tokens: new Map() },
+};
+
+export class ChosenLog {
+  readonly #chosen: ReadonlyMap<Slot, Command>;
+  readonly #probes: Probes;
+  readonly model: StoreModel;
+  readonly #results: SlotResult[] = [BEFORE_ALL];
+  readonly #slotOf = new Map<string, Slot>();
+  readonly #once: OnceModel;
+  readonly #firstLevel: () => Level;
+  /** The level of the epoch to which the next slot belongs. Undefined: the first level. */
+  #level: Level | undefined;
+  /** The number of kept answers and compactions since the last revision. */
+  #waiting = 0;
+  /** The mark: from level 4 the highest ballot of the epoch's NOOPs, below it that of the last. */
+  #ballot: Ballot = ZERO_BALLOT;
+  /** The mark at the end of the epoch before. */
+  #rankBefore: Rank = NO_RANK;
+
+  /** `firstLevel`: the level of the cluster's first epoch. */
+  constructor(
+    chosen: ReadonlyMap<Slot, Command>,
+    limits: ModelLimits,
+    probes: Probes,
+    firstLevel: () => Level = () => NEWEST_LEVEL,
+  ) {
+    this.#firstLevel = firstLevel;
+    this.#probes = probes;
+    this.#chosen = chosen;
+    this.model = new StoreModel(limits.changedKeys, limits.leases);
+    this.#once = new OnceModel(limits.once);
+  }
+
+  /** Undefined if a slot up to this one is not chosen. */
+  resultOf(slot: Slot): SlotResult | undefined {
+    while (this.#results.length <= slot) {
+      const next = this.#results.length;
+      const command = this.#chosen.get(next);
+      if (command === undefined) return undefined;
+      this.#results.push(this.#run(next, command));
+    }
+    return this.#results[slot];
+  }
+
+  /** The results of all slots that are chosen so far without a gap. */
+  *results(): Iterable<SlotResult> {
+    for (let slot = 1; ; slot += 1) {
+      const result = this.resultOf(slot);
+      if (result === undefined) return;
+      yield result;
+    }
+  }
+
+  /** A key or lease that should have expired by this cluster time but still exists. */
+  overdue(timeMs: number): string | undefined {
+    while (this.resultOf(this.#results.length) !== undefined);
+    return this.model.overdue(timeMs);
+  }
+
+  /** I23: the changes above the revision `after`, up to another revision that exists, in order. */
+  changesAfter(after: number, upTo: number): readonly RevisionChange[] {
+    while (this.resultOf(this.#results.length) !== undefined);
+    if (upTo > this.model.revision)
+      violate('I23: a watch only receives chosen changes', `revision ${upTo}`);
+    const last = this.#results.findLastIndex(({ revision }) => revision <= after);
+    const changes: RevisionChange[] = [];
+    for (const { revisions } of this.#results.slice(last + 1)) {
+      for (const { revision, writes } of revisions) {
+        if (revision <= after || revision > upTo) continue;
+        for (const { item, key } of writes) {
+          const isNothing =
+            item === undefined && this.model.itemAt(key, revision - 1) === undefined;
+          if (!isNothing) changes.push({ revision, key });
+        }
+      }
+    }
+    return changes;
+  }
+
+  #run(slot: Slot, command: Command): SlotResult {
+    const before = this.#results[slot - 1] ?? BEFORE_ALL;
+    const timeMs = Math.max(before.timeMs, command.timeMs);
+    const commands: CommandOfSlot[] = [];
+    const revisions: RevisionOfSlot[] = [];
+    if (command.type === 'batch' && !this.#isVoid(command.bytes, slot)) {
+      for (const bytes of decodeBatch(command.bytes)) {
+        const decoded = decodeCommand(bytes);
+        this.#checkOnce(decoded, slot);
+        this.#checkLevel(decoded, slot);
+        const revision = this.model.revision;
+        const { answer, writes } = this.#apply(decoded, timeMs);
+        const made = this.model.revision > revision ? revision + 1 : undefined;
+        if (made !== undefined) this.#waiting = 0;
+        if (answer.type === 'compacted' && decoded.once === undefined) this.#waiting += 1;
+        commands.push({ command: decoded, answer, made });
+        if (made !== undefined) revisions.push({ revision: made, writes });
+      }
+    }
+    if (commands.length > 1) this.#probes.reached('slotOfSeveralCommands');
+    if (command.type === 'noop') this.#announce(command.ballot);
+    if (command.type === 'stop') this.#beginEpoch(levelOf(command.membership));
+    const ballot = rankOf(this.#ballot);
+    const { compactedRevision, hash, revision } = this.model;
+    const { state: access } = this.model.access;
+    const epochFrom = command.type === 'stop' ? slot + 1 : before.epochFrom;
+    const state = { hash, revision, compactedRevision, timeMs, ballot, epochFrom, access };
+    return { slot, commands, revisions, ...state };
+  }
+
+  get #hasMark(): boolean {
+    return (this.#level ?? this.#firstLevel()) >= 4;
+  }
+
+  #announce(ballot: Ballot): void {
+    const isLower = this.#hasMark && rankOf(ballot) < rankOf(this.#ballot);
+    if (isLower) this.#probes.reached('lowerNoop');
+    else this.#ballot = ballot;
+    if (rankOf(this.#ballot) < this.#rankBefore) this.#probes.reached('lowerBallotInEpoch');
+  }
+
+  #beginEpoch(level: Level): void {
+    this.#level = level;
+    if (!this.#hasMark) return;
+    this.#rankBefore = rankOf(this.#ballot);
+    this.#ballot = ZERO_BALLOT;
+  }
+
+  /** From level 4, a batch names its ballot, and does nothing if that is below the mark. */
+  #isVoid(bytes: Uint8Array, slot: Slot): boolean {
+    const ballot = ballotOfBatch(bytes);
+    if ((ballot !== undefined) !== this.#hasMark) {
+      violate('I27: the log holds only what its level allows', `the batch in slot ${slot}`);
+    }
+    if (ballot === undefined || rankOf(ballot) >= rankOf(this.#ballot)) return false;
+    this.#probes.reached('voidBatch');
+    return true;
+  }
+
+  /** A command with an idempotency key takes effect once, since its answer is kept. */
+  #apply(
+    command: ClientCommand,
+    timeMs: number,
+  ): Pick<CommandResult, 'writes'> & { readonly answer: Answer } {
+    const { once } = command;
+    const { access, revision } = this.model;
+    if (access.forbids(command)) {
+      this.#probes.reached('forbidden');
+      return { writes: [], answer: { type: 'forbidden', revision } };
+    }
+    if (once === undefined) return this.#applyFenced(command, timeMs);
+    const verdict = this.#once.judge(once, timeMs);
+    switch (verdict.type) {
+      case 'isKnown': {
+        this.#probes.reached('replayed');
+        const { answer } = verdict;
+        return { writes: [], answer: { type: 'replayed', revision, answer, isCut: false } };
+      }
+      case 'isOther':
+        this.#probes.reached('onceMismatch');
+        return { writes: [], answer: { type: 'onceMismatch', revision } };
+      case 'isFull':
+        this.#probes.reached('onceFull');
+        return { writes: [], answer: { type: 'onceFull', revision } };
+      case 'isNew': {
+        const { answer, writes } = this.#applyFenced(command, timeMs);
+        const waits = this.model.revision === revision && this.#mayWait(answer);
+        if (this.model.revision === revision && !waits) this.model.touch();
+        if (waits) this.#waiting += 1;
+        if (answer.type === 'compacted') this.#probes.reached('compactedOnce');
+        const kept = { ...answer, revision: this.model.revision };
+        this.#once.keep(once, timeMs, kept);
+        return { writes, answer: kept };
+      }
+      default:
+        return unreachable(verdict);
+    }
+  }
+
+  /** From level 2 on, a command that changes nothing makes no revision, up to a limit. */
+  #mayWait(answer: KeptAnswer): boolean {
+    const isShort = encodeAnswer(answer).length <= MAX_DEFERRED_ANSWER_BYTES;
+    const level = this.#level ?? this.#firstLevel();
+    return level >= 2 && isShort && this.#waiting < MAX_DEFERRED_ANSWERS;
+  }
+
+  /** Does nothing unless the command's fence is the current one of its lock. */
+  #applyFenced({ fence, id, operation }: ClientCommand, timeMs: number): CommandResult {
+    const { leases, revision } = this.model;
+    const current = fence === undefined ? undefined : leases.fenceOf(fence.name);
+    if (fence !== undefined && current !== fence.fence) {
+      this.#probes.reached('staleFence');
+      const answer = { type: 'staleFence', revision } as const;
+      return { writes: [], answer: current === undefined ? answer : { ...answer, current } };
+    }
+    const { passedIds } = leases;
+    const result = this.model.apply(operation, { id, timeMs, ballot: this.#ballot });
+    leaseAnswered(this.#probes, operation, result.answer);
+    extendedAnswered(this.#probes, operation, result.answer, revision);
+    if (leases.passedIds > passedIds) this.#probes.reached('leaseIdPassedOver');
+    return result;
+  }
+
+  /** I27: below level 3, any member may run version 0.2.0, and at level 3 version 0.3.0. */
+  #checkLevel(command: ClientCommand, slot: Slot): void {
+    const level = this.#level ?? this.#firstLevel();
+    if (level >= 4) return;
+    const unknown = unknownIn('clientCommand', command, level === 3 ? '0.3.0' : '0.2.0');
+    if (unknown === undefined) return;
+    violate('I27: the log holds only what its level allows', `${unknown} in slot ${slot}`);
+  }
+
+  /** I14: a command takes effect once. */
+  #checkOnce({ id }: ClientCommand, slot: Slot): void {
+    const before = this.#slotOf.get(id);
+    if (before !== undefined) {
+      violate('I14: a command is in one slot only', `${id} in slots ${before} and ${slot}`);
+    }
+    this.#slotOf.set(id, slot);
+  }
+}

@@ -1,0 +1,44 @@
+/**
+ * Checks the second records of long items (storage/state/long-items.ts): each item that has a head has
+ * one, whether it is current or history, and there is none without a head.
+ */
+import { asBuffer } from '../../../../src/storage/database/bytes.ts';
+import type { SortedByteMap } from '../../../../src/storage/database/sorted-byte-map.ts';
+import {
+  isWholeOf,
+  LONG_ITEM_RANGE,
+  longItemKey,
+  revisionInHead,
+} from '../../../../src/storage/state/long-items.ts';
+import {
+  currentKey,
+  END_OF_SYSTEM,
+  FIRST_ITEM_KEY,
+  hasHead,
+  placeOf,
+} from '../../../../src/storage/state/state-records.ts';
+
+/** What is wrong with the content of a state's database, or `undefined`. It must not be damaged. */
+export function problemInLongItems(content: SortedByteMap): string | undefined {
+  const needed = new Set<string>();
+  for (const entry of content.range(FIRST_ITEM_KEY, END_OF_SYSTEM, false)) {
+    if (!hasHead(entry)) continue;
+    const [recordKey, head] = entry;
+    const { key } = placeOf(recordKey);
+    const revision = revisionInHead(head);
+    const wholeKey = longItemKey(currentKey(key), revision);
+    const whole = content.get(wholeKey);
+    const name = `item ${JSON.stringify(key)} of revision ${revision}`;
+    if (whole === undefined) return `${name} has only one record`;
+    if (!isWholeOf(whole, head)) return `the records of ${name} differ`;
+    needed.add(nameOf(wholeKey));
+  }
+  for (const [wholeKey] of content.range(LONG_ITEM_RANGE.gte, LONG_ITEM_RANGE.lt, false)) {
+    if (!needed.has(nameOf(wholeKey))) return `nothing refers to record ${nameOf(wholeKey)}`;
+  }
+  return undefined;
+}
+
+function nameOf(recordKey: Uint8Array): string {
+  return asBuffer(recordKey).toString('hex');
+}

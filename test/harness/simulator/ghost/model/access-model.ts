@@ -1,0 +1,194 @@
+/**
+ * The intended behaviour of access control, in a simple map: written from the API's description,
+ * without any code of the product. It knows the rules that simulated tokens have: keys, locks,
+ * leases and the cluster.
+ */
+import type { AccessAnswer } from '../../../../../src/kv/answer.ts';
+import type { AccessOperation } from '../../../../../src/kv/access/access-operations.ts';
+import type { Rules } from '../../../../../src/kv/access/rules.ts';
+import type { ClientCommand, Operation } from '../../../../../src/kv/operation.ts';
+import type { Action, Transaction } from '../../../../../src/kv/transactions/transaction.ts';
+import { unreachable } from '../../../../../src/paxos/assert.ts';
+
+interface ModelToken {
+  readonly hash: string;
+  /** The revision in which the present text was issued. */
+  readonly issued: number;
+  readonly rules: Rules;
+}
+
+/** Never changes: each operation makes a new one. */
+export interface ModelAccess {
+  readonly isOn: boolean | undefined;
+  readonly tokens: ReadonlyMap<string, ModelToken>;
+}
+
+interface AccessOutcome {
+  readonly answer: AccessAnswer['type'];
+  readonly hasChanged: boolean;
+}
+
+export class AccessModel {
+  state: ModelAccess = { isOn: undefined, tokens: new Map() };
+
+  apply(operation: AccessOperation, next: number): AccessOutcome {
+    const before = this.state;
+    const answer = this.#do(operation, next);
+    return { answer, hasChanged: before !== this.state };
+  }
+
+  #do(operation: AccessOperation, next: number): AccessAnswer['type'] {
+    const { isOn, tokens } = this.state;
+    if (operation.type === 'accessBegin') {
+      if (isOn === undefined) this.state = { isOn: true, tokens };
+      return 'accessChanged';
+    }
+    if (operation.type === 'accessSwitch') {
+      const isEarly = isOn === undefined && !operation.isOn;
+      if (isOn !== operation.isOn && !isEarly) this.state = { isOn: operation.isOn, tokens };
+      return 'accessChanged';
+    }
+    const { name } = operation;
+    const token = tokens.get(name);
+    if (operation.type === 'tokenCreate') {
+      if (token !== undefined) return 'tokenExists';
+      const { hash, rules } = operation;
+      this.#put(name, { hash, rules, issued: next });
+      return 'accessChanged';
+    }
+    if (token === undefined) return 'tokenAbsent';
+    if (operation.type === 'tokenChange') this.#put(name, { ...token, rules: operation.rules });
+    else if (operation.type === 'tokenRenew') {
+      this.#put(name, { ...token, hash: operation.hash, issued: next });
+    } else this.#put(name, undefined);
+    return 'accessChanged';
+  }
+
+  #put(name: string, token: ModelToken | undefined): void {
+    const tokens = new Map(this.state.tokens);
+    if (token === undefined) tokens.delete(name);
+    else tokens.set(name, token);
+    this.state = { isOn: this.state.isOn, tokens };
+  }
+
+  /** I28: whether the command must have no effect. */
+  forbids({ by, fence, operation }: ClientCommand): boolean {
+    const isOfReplica = ['expire', 'accessBegin', 'firstRevision'].includes(operation.type);
+    if (by === undefined) return this.state.isOn === true && !isOfReplica;
+    if (by.name === 'admin') return false;
+    const token = this.state.tokens.get(by.name);
+    if (token?.issued !== by.issuedRevision || token === undefined) return true;
+    const needs = [
+      ...needsOf(operation),
+      ...(fence === undefined ? [] : [reads('locks', fence.name)]),
+    ];
+    return !needs.every((need) => token.rules.some((rule) => gives(rule, need)));
+  }
+}
+
+/** A right that a command needs. For a range of keys, `name` is a prefix that all of them have. */
+interface Need {
+  readonly allow: 'read' | 'write';
+  readonly what: 'keys' | 'locks' | 'leases' | 'cluster' | 'access' | 'nobody';
+  readonly name: string;
+}
+
+function gives(rule: Rules[number], { allow, name, what }: Need): boolean {
+  if (allow === 'write' && rule.allow !== 'write') return false;
+  if ('keys' in rule) return what === 'keys' && name.startsWith(rule.keys);
+  if ('locks' in rule) return what === 'locks' && name.startsWith(rule.locks);
+  return what in rule;
+}
+
+function reads(what: Need['what'], name = ''): Need {
+  return { allow: 'read', what, name };
+}
+
+function writes(what: Need['what'], name = ''): Need {
+  return { allow: 'write', what, name };
+}
+
+function needsOf(operation: Operation): readonly Need[] {
+  switch (operation.type) {
+    case 'put':
+    case 'delete':
+    case 'increment':
+      return needsOfKey(operation);
+    case 'deleteRange':
+      return [writes('keys', operation.prefix)];
+    case 'transaction':
+      return needsOfTransaction(operation);
+    case 'compact':
+      return [writes('cluster')];
+    case 'firstRevision':
+      return [];
+    case 'leaseGrant':
+    case 'leaseRenew':
+    case 'leaseRevoke':
+      return [writes('leases')];
+    case 'lockAcquire':
+    case 'lockLeave':
+    case 'lockRenew':
+    case 'lockRelease':
+      return [writes('locks', operation.name)];
+    case 'expire':
+    case 'accessBegin':
+      return [writes('nobody')];
+    case 'accessSwitch':
+    case 'tokenCreate':
+    case 'tokenChange':
+    case 'tokenRenew':
+    case 'tokenDelete':
+      return [writes('access')];
+    default:
+      return unreachable(operation);
+  }
+}
+
+function needsOfKey(
+  operation: Extract<Operation | Action, { type: 'put' | 'delete' | 'increment' }>,
+): readonly Need[] {
+  const isOnLease = operation.type === 'put' && operation.lifetime?.type === 'lease';
+  return [writes('keys', operation.key), ...(isOnLease ? [writes('leases')] : [])];
+}
+
+function needsOfTransaction({ guards, otherwise = [], whenMet }: Transaction): readonly Need[] {
+  const guarded = guards.map(({ end, key }) => (end === undefined ? key : prefixOfRange(key, end)));
+  const actions = [...whenMet, ...otherwise];
+  return [...guarded.map((name) => reads('keys', name)), ...actions.flatMap(needsOfAction)];
+}
+
+/**
+ * The longest prefix that all keys of a range have. No simulated token has rules that cover a range
+ * only together, and no simulated client names an empty range.
+ */
+function prefixOfRange(start: string, end: string | undefined): string {
+  if (end === undefined) return '';
+  for (let length = start.length; length > 0; length -= 1) {
+    const after =
+      start.slice(0, length - 1) + String.fromCharCode(start.charCodeAt(length - 1) + 1);
+    if (end <= after) return start.slice(0, length);
+  }
+  return '';
+}
+
+function needsOfAction(action: Action): readonly Need[] {
+  switch (action.type) {
+    case 'put':
+    case 'delete':
+    case 'increment':
+      return needsOfKey(action);
+    case 'deletePrefix':
+      return [writes('keys', action.prefix)];
+    case 'get':
+      return [reads('keys', action.key)];
+    case 'list':
+      return [reads('keys', prefixOfRange(action.start, action.end))];
+    case 'deleteKeys':
+      return [writes('keys', prefixOfRange(action.start, action.end))];
+    case 'transaction':
+      return needsOfTransaction(action);
+    default:
+      return unreachable(action);
+  }
+}

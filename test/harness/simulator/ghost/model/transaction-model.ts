@@ -1,0 +1,229 @@
+/**
+ * The intended behaviour of a transaction, on a simple map of the store: written from the API's
+ * description, without any code of the product.
+ */
+import type { ActionResult, ListedItem, Unrevised } from '../../../../../src/kv/answer.ts';
+import type { Item } from '../../../../../src/kv/item.ts';
+import type { Lifetime, LifetimeWish } from '../../../../../src/kv/lifetime.ts';
+import type {
+  Action,
+  Guard,
+  List,
+  PutAction,
+  Transaction,
+} from '../../../../../src/kv/transactions/transaction.ts';
+import { unreachable } from '../../../../../src/paxos/assert.ts';
+import { entriesIn, listed, looksAtAll, orderOf } from './list-model.ts';
+
+type Items = ReadonlyMap<string, Item>;
+
+/** The limits of the API. */
+export interface TransactionBounds {
+  readonly maxChangedKeys: number;
+  /** The lifetime that a put requests. `'gone'`: its lease has ended. */
+  readonly lifetimeOf: (wish: LifetimeWish | undefined) => Lifetime | undefined | 'gone';
+}
+
+export interface TransactionOutcome {
+  /** Without its revision. */
+  readonly answer: Unrevised;
+  /** The store afterwards. Undefined: unchanged. */
+  readonly after: Items | undefined;
+  readonly written: ReadonlySet<string>;
+}
+
+const MAX = Number.MAX_SAFE_INTEGER;
+/** A transaction may look at this many keys in whole ranges for each key that it may change. */
+const SCANNED_PER_CHANGED = 2;
+
+export function modelTransaction(
+  before: Items,
+  transaction: Transaction,
+  next: number,
+  bounds: TransactionBounds,
+): TransactionOutcome {
+  const steps = new Steps(before, next, bounds);
+  const failed = failedGuards(before, transaction);
+  steps.look(guardedKeys(before, transaction));
+  if (failed.length > 0 && transaction.otherwise === undefined) {
+    steps.refusal ??= { type: 'guardsFailed', failed };
+  }
+  const results = steps.doAll(transaction, undefined);
+  const { refusal, written } = steps;
+  if (refusal !== undefined) return { answer: refusal, after: undefined, written: new Set() };
+  const answer = { type: 'transaction', succeeded: failed.length === 0, results } as const;
+  return { answer, after: written.size === 0 ? undefined : steps.items, written };
+}
+
+/** `before`: the store before the outermost transaction. */
+function chosenActions(before: Items, transaction: Transaction): readonly Action[] {
+  const isMet = failedGuards(before, transaction).length === 0;
+  return isMet ? transaction.whenMet : (transaction.otherwise ?? []);
+}
+
+function failedGuards(before: Items, { guards }: Transaction): readonly number[] {
+  return guards.flatMap((guard, at) => (isTrueOfAll(before, guard) ? [] : [at]));
+}
+
+/** How many keys are in the ranges of its guards, and of those in the chosen branches. */
+function guardedKeys(before: Items, transaction: Transaction): number {
+  let count = 0;
+  for (const { end, key } of transaction.guards) {
+    if (end !== undefined) count += entriesIn(before, key, end).length;
+  }
+  for (const action of chosenActions(before, transaction)) {
+    if (action.type === 'transaction') count += guardedKeys(before, action);
+  }
+  return count;
+}
+
+function isTrueOfAll(before: Items, guard: Guard): boolean {
+  if (guard.end === undefined) return isTrue(before.get(guard.key), guard);
+  const entries = entriesIn(before, guard.key, guard.end);
+  if (entries.length === 0) return isTrue(undefined, guard);
+  return entries.every(({ item }) => isTrue(item, guard));
+}
+
+function isTrue(item: Item | undefined, guard: Guard): boolean {
+  if (guard.type === 'exists') return guard.operand === (item !== undefined);
+  if (guard.type === 'value') {
+    if (item === undefined) return guard.comparison === '!=';
+    const order = orderOf(item.value, guard.operand);
+    return { '=': order === 0, '!=': order !== 0, '<': order < 0, '>': order > 0 }[
+      guard.comparison
+    ];
+  }
+  const lease = item?.lifetime?.type === 'lease' ? item.lifetime.lease : 0;
+  const held = guard.type === 'lease' ? lease : (item?.[guard.type] ?? 0);
+  const { operand } = guard;
+  const is = { '=': held === operand, '!=': held !== operand, '<': held < operand };
+  return { ...is, '>': held > operand }[guard.comparison];
+}
+
+class Steps {
+  readonly items: Map<string, Item>;
+  readonly written = new Set<string>();
+  /** The first reason to refuse the transaction. Results mean nothing once there is one. */
+  refusal: Unrevised | undefined;
+  readonly #before: Items;
+  readonly #next: number;
+  readonly #bounds: TransactionBounds;
+  #looked = 0;
+
+  constructor(before: Items, next: number, bounds: TransactionBounds) {
+    this.items = new Map(before);
+    this.#before = before;
+    this.#next = next;
+    this.#bounds = bounds;
+  }
+
+  /** Counts keys that were looked at in a whole range. */
+  look(keys: number): void {
+    const max = SCANNED_PER_CHANGED * this.#bounds.maxChangedKeys;
+    this.#looked += keys;
+    if (this.#looked > max) this.refusal ??= { type: 'tooManyScanned', max, actual: max + 1 };
+  }
+
+  /** `outer`: the index of the outermost action around this transaction, if it is an inner one. */
+  doAll(transaction: Transaction, outer: number | undefined): readonly ActionResult[] {
+    const max = this.#bounds.maxChangedKeys;
+    return chosenActions(this.#before, transaction).map((action, at) => {
+      const result = this.#do(action, outer ?? at);
+      if (this.written.size > max) this.refusal ??= { type: 'tooManyKeys', max, actual: max + 1 };
+      return result;
+    });
+  }
+
+  #do(action: Action, at: number): ActionResult {
+    switch (action.type) {
+      case 'put':
+        return this.#put(action, at);
+      case 'increment':
+        return this.#increment(action.key, action.by, at);
+      case 'delete':
+        return this.#delete(entriesIn(this.items, action.key, `${action.key}\0`), action.prev);
+      case 'deletePrefix': {
+        const all = entriesIn(this.items, action.prefix, undefined);
+        return this.#delete(
+          all.filter(({ key }) => key.startsWith(action.prefix)),
+          false,
+        );
+      }
+      case 'deleteKeys':
+        return this.#delete(entriesIn(this.items, action.start, action.end), action.prev);
+      case 'get':
+        return { type: 'got', key: action.key, item: this.items.get(action.key) ?? null };
+      case 'list':
+        return this.#list(action);
+      case 'transaction': {
+        const succeeded = failedGuards(this.#before, action).length === 0;
+        return { type: 'transaction', succeeded, results: this.doAll(action, at) };
+      }
+      default:
+        return unreachable(action);
+    }
+  }
+
+  #put(put: PutAction, action: number): ActionResult {
+    const { keepLifetime = false, keepValue = false, key } = put;
+    const before = this.items.get(key);
+    const created = before === undefined;
+    if (created && (keepValue || keepLifetime)) this.refusal ??= { type: 'keyAbsent', action };
+    const wished = keepLifetime ? before?.lifetime : this.#bounds.lifetimeOf(put.lifetime);
+    if (wished === 'gone') this.refusal ??= { type: 'leaseGone', action };
+    const { contentType, value } = (keepValue ? before : undefined) ?? put;
+    const lifetime = wished === 'gone' ? undefined : wished;
+    const version = this.#set(key, { contentType, value, lifetime });
+    const prev = put.prev === true ? { prev: before ?? null } : {};
+    return { type: 'put', key, created, version, ...prev };
+  }
+
+  #increment(key: string, by: number, action: number): ActionResult {
+    const before = this.items.get(key);
+    const sum = sumOf(before, by);
+    if (sum === undefined) this.refusal ??= { type: 'notANumber', action };
+    const number = sum ?? 0;
+    const contentType = before?.contentType ?? 'text/plain';
+    const value = new TextEncoder().encode(`${number}`);
+    const version = this.#set(key, { contentType, value, lifetime: before?.lifetime });
+    return { type: 'incremented', key, number, created: before === undefined, version };
+  }
+
+  #list(list: List): ActionResult {
+    const all = entriesIn(this.items, list.start, list.end);
+    if (looksAtAll(list)) this.look(all.length);
+    return listed(all, list);
+  }
+
+  /** Returns the item's version. */
+  #set(
+    key: string,
+    { lifetime, ...content }: Pick<Item, 'contentType' | 'value' | 'lifetime'>,
+  ): number {
+    const before = this.items.get(key);
+    const version = before === undefined ? 1 : before.version + 1;
+    const createRevision = before?.createRevision ?? this.#next;
+    const item = { ...content, createRevision, revision: this.#next, version };
+    this.items.set(key, lifetime === undefined ? item : { ...item, lifetime });
+    this.written.add(key);
+    return version;
+  }
+
+  #delete(entries: readonly ListedItem[], wantsPrev: boolean | undefined): ActionResult {
+    for (const { key } of entries) {
+      this.items.delete(key);
+      this.written.add(key);
+    }
+    const prev = wantsPrev === true ? { prev: entries } : {};
+    return { type: 'deleted', deleted: entries.length, ...prev };
+  }
+}
+
+/** Undefined if the present value or the sum is no whole number below 2^53. */
+export function sumOf(item: Item | undefined, by: number): number | undefined {
+  const text = item === undefined ? '0' : new TextDecoder('latin1').decode(item.value);
+  if (!/^(0|-?[1-9]\d{0,15})$/.test(text)) return undefined;
+  const sum = BigInt(text) + BigInt(by);
+  const isExact = [BigInt(text), sum].every((one) => one <= MAX && one >= -MAX);
+  return isExact ? Number(sum) : undefined;
+}

@@ -1,0 +1,114 @@
+/** The requests that simulated replicas send to each other, as the transport does. */
+import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
+import type { OrderOutcome, OrderRequest, Probed } from '../../../../src/transport/membership-orders.ts';
+import type {
+  ChosenAnswer,
+  ChosenRequest,
+  NetworkHandlers,
+  SnapshotAnswer,
+  SnapshotRequest,
+} from '../../../../src/transport/network.ts';
+import type { ReleasedReader } from '../replica/released-reader.ts';
+import { chunkBody, fetchBody, fetchedBody } from '../trace/message-body.ts';
+import type { MessageBody } from '../trace/trace-event.ts';
+import type { Watcher } from './simulated-network.ts';
+
+export interface SimulatedRequest<Answer> {
+  /** The name of the request in frames. */
+  readonly type: string;
+  readonly asked: MessageBody;
+  readonly answered: (answer: Answer | undefined) => MessageBody;
+  readonly serve: (
+    handlers: NetworkHandlers,
+    from: ReplicaId,
+    to: ReplicaId,
+    done: (answer: Answer | undefined) => void,
+  ) => void;
+  readonly done: (answer: Answer | undefined) => void;
+  /** Request and answer in the form that the old version's schema describes. */
+  readonly content: object;
+  readonly answeredTo: (reader: ReleasedReader, answer: Answer | undefined) => void;
+}
+
+export function chosenSlotsRequest(
+  watch: Watcher,
+  request: ChosenRequest,
+  done: (answer: ChosenAnswer | undefined) => void,
+): SimulatedRequest<ChosenAnswer> {
+  return {
+    type: 'fetchChosen',
+    asked: fetchBody(request),
+    answered: fetchedBody,
+    serve(handlers, from, to, answer) {
+      const done = (served: ChosenAnswer | undefined): void => {
+        if (served?.type === 'chosenSlots') watch.served(to, served.proposals);
+        answer(served);
+      };
+      handlers.serveChosen(request, done, from);
+    },
+    done,
+    content: { type: 'chosen', ...request },
+    answeredTo: (reader, answer) => reader.chosen(answer),
+  };
+}
+
+export function snapshotChunkRequest(
+  request: SnapshotRequest,
+  done: (answer: SnapshotAnswer | undefined) => void,
+): SimulatedRequest<SnapshotAnswer> {
+  return {
+    type: 'fetchSnapshot',
+    asked: { type: 'fetchSnapshot', part: request.index },
+    answered: chunkBody,
+    serve: (handlers, from, _to, answer) => handlers.serveSnapshot(from, request, answer),
+    done,
+    content: { type: 'snapshot', ...request },
+    answeredTo: (reader, answer) => reader.snapshot(answer),
+  };
+}
+
+export function probeRequest(done: (answer: Probed | undefined) => void): SimulatedRequest<Probed> {
+  return {
+    type: 'probe',
+    asked: { type: 'probe' },
+    answered: () => ({ type: 'probed' }),
+    serve: (handlers, _from, _to, answer) => answer(handlers.serveProbe()),
+    done,
+    content: { type: 'probe' },
+    answeredTo: (reader, answer) => {
+      if (answer !== undefined) reader.knows('answer', { type: 'probed', ...answer });
+    },
+  };
+}
+
+export function orderRequest(
+  request: OrderRequest,
+  done: (outcome: OrderOutcome | undefined) => void,
+): SimulatedRequest<OrderOutcome> {
+  return {
+    type: 'order',
+    asked: { type: 'order', text: request.order.type },
+    answered: (outcome) => ({ type: 'ordered', text: outcome?.type ?? 'nothing' }),
+    serve: (handlers, _from, _to, answer) => handlers.serveOrder(request, answer),
+    done,
+    content: { type: 'order', ...request },
+    answeredTo: (reader, answer) => reader.knows('answer', answer),
+  };
+}
+
+/** Requests without an answer so far. They fail when the process that was asked dies. */
+export class OpenRequests {
+  readonly #ends = new Map<() => void, ReplicaId>();
+
+  add(asked: ReplicaId, end: () => void): void {
+    this.#ends.set(end, asked);
+  }
+
+  delete(end: () => void): void {
+    this.#ends.delete(end);
+  }
+
+  endAll(asked: ReplicaId): void {
+    for (const [end, to] of this.#ends) if (to === asked) end();
+  }
+}

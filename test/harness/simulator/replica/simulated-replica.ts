@@ -1,0 +1,408 @@
+/**
+ * One replica of a simulated world: the product's host, replica, core and storage code on a
+ * simulated disk, network and clock. It can crash, be stopped for a while, and lose its disk.
+ */
+import type { InitialMember } from '../../../../src/host/bootstrap.ts';
+import type { HostOptions, StorageOpened } from '../../../../src/host/host-options.ts';
+import { Host } from '../../../../src/host/host.ts';
+import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
+import { LONG_ITEMS, NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
+import type { Membership } from '../../../../src/paxos/membership.ts';
+import { firstVersionOf } from '../../../../src/replica/membership/level-versions.ts';
+import type { OpenedStorage } from '../../../../src/replica/opened-storage.ts';
+import { DiskFullError } from '../../../../src/storage/database/storage-error.ts';
+import { META_KEY } from '../../../../src/storage/state/state-records.ts';
+import { PeerDirectory } from '../../../../src/transport/peer-directory.ts';
+import type { Choices } from '../choices.ts';
+import { DiskDamage } from '../disk/disk-damage.ts';
+import { SimulatedDiskSpace } from '../disk/disk-space.ts';
+import { hasState, openWatched } from '../disk/open-storage.ts';
+import { SimulatedDirectory } from '../disk/simulated-directory.ts';
+import {
+  type AgedDisk,
+  type CrashKind,
+  DiskError,
+  type DiskErrorCode,
+  SimulatedDisk,
+} from '../disk/simulated-disk.ts';
+import type { Ghost } from '../ghost/ghost.ts';
+import { check } from '../ghost/invariant.ts';
+import { problemInLongItems } from '../ghost/long-items.ts';
+import type { SimulatedNetwork } from '../network/simulated-network.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { SnapshotLimits } from '../../../../src/replica/limits.ts';
+import { limitsOf } from '../plan/special-worlds.ts';
+import type { Random, RandomStreams } from '../random.ts';
+import { ProcessEnded, Processor } from '../time/processor.ts';
+import { ReplicaClock } from '../time/replica-clock.ts';
+import type { VirtualTime } from '../time/virtual-time.ts';
+import type { ReplicaFact } from '../trace/trace-event.ts';
+import type { Trace } from '../trace/trace.ts';
+import { CLOSE_MS, Launcher } from './launcher.ts';
+import { readerOf } from './released-reader.ts';
+
+export class SimulatedReplica {
+  readonly id: ReplicaId;
+  readonly clock: ReplicaClock;
+  readonly diskSpace: SimulatedDiskSpace;
+  readonly #options: SimulatedReplicaOptions;
+  readonly #random: Random;
+  readonly disk: SimulatedDisk;
+  readonly directory: SimulatedDirectory;
+  #processor: Processor | undefined;
+  #boots = 0;
+  readonly #launcher: Launcher;
+  #isClosing = false;
+  readonly #damage = new DiskDamage();
+  /** Shared with the running process, so that `keepSnapshotsFor` needs no restart. */
+  readonly #snapshotLimits: SnapshotLimits & { idleMs: number };
+  /** Keeps the replica down: it is broken for good, or must not vote with this disk. */
+  staysDown = false;
+  host: Host | undefined;
+
+  constructor(options: SimulatedReplicaOptions) {
+    const { id, streams, time } = options;
+    this.#options = options;
+    this.id = id;
+    this.#snapshotLimits = { ...options.plan.limits.snapshots };
+    this.#random = streams.of(`replica ${id}`);
+    this.directory = new SimulatedDirectory({
+      replicaId: id,
+      drawIncarnation: () => this.#random.integer(32).toString(16).padStart(32, '0'),
+      onSuspicion: (reason) => this.#suspected(reason),
+    });
+    this.clock = new ReplicaClock(time, (what) => {
+      this.#record('clock', what);
+      this.#processor?.clockChanged();
+    });
+    this.#launcher = new Launcher(time, options.plan.launcherMs, () => this.start());
+    this.diskSpace = new SimulatedDiskSpace(time, () => this.#record('disk', 'is nearly full'));
+    this.disk = new SimulatedDisk({
+      ...options,
+      deliver: (complete) => this.#processor?.take(complete),
+      onDamage: (what) => {
+        this.#damage.damaged(what);
+        options.ghost.damaged(id, what);
+      },
+    });
+  }
+
+  /** The software version of the next process. */
+  version = NEW_VERSION;
+
+  get isAtRisk(): boolean {
+    return this.#damage.isAtRisk;
+  }
+  get isDamaged(): boolean {
+    return this.#damage.isDamaged;
+  }
+  get isUp(): boolean {
+    return this.host !== undefined;
+  }
+  get isFounded(): boolean {
+    return this.directory.genesis !== undefined;
+  }
+
+  start(): void {
+    if (this.staysDown || this.isUp) return;
+    const { ghost, id, network, time } = this.#options;
+    if (this.directory.beginLetIn()) this.#startOver();
+    this.#boots += 1;
+    const processor = new Processor(time, this.clock);
+    const self = { replicaId: id, incarnation: this.directory.incarnation };
+    const directory = new PeerDirectory(
+      self,
+      (peer) => host.knownWritesFor(peer),
+      () => host.isLost(),
+    );
+    const host = new Host(this.#hostOptions(processor, directory));
+    this.#processor = processor;
+    this.host = host;
+    ghost.booted(id, this.#boots);
+    this.#record('boot', `life ${this.#boots}`);
+    directory.setPeers(this.#options.members);
+    const released = readerOf(this.version);
+    network.attach(id, { ...self, directory, handlers: host, process: processor, released });
+    processor.take(() => host.start());
+  }
+
+  /** Starts over with an empty disk, in a new incarnation that has promised nothing. */
+  #startOver(): void {
+    this.disk.lose();
+    this.#options.ghost.startsOver(this.id);
+    this.#damage.clear();
+    this.#record('disk', 'is emptied, since the replica rejoined');
+  }
+
+  /** From now on, waits at least this long for a peer to ask for the next chunk of a snapshot. */
+  keepSnapshotsFor(ms: number): void {
+    this.#snapshotLimits.idleMs = Math.max(this.#snapshotLimits.idleMs, ms);
+  }
+
+  /** Unsynced data may be lost. */
+  crash(kind: CrashKind = 'power'): void {
+    if (!this.isUp) return;
+    this.#record('crash', kind === 'kill' ? 'the process is killed' : 'the power fails');
+    this.#end(kind);
+  }
+
+  /**
+   * Asks the process to shut down (SIGTERM). It transfers its leadership and answers open requests
+   * first.
+   */
+  close(withinMs: number, done: () => void): void {
+    const { host } = this;
+    if (host === undefined || this.#isClosing) return;
+    this.#record('close', 'asked to shut down');
+    this.#isClosing = true;
+    host.close(withinMs, () => {
+      if (this.host !== host) return;
+      check(
+        this.#processor?.timers === 0,
+        'I25: no timer runs after the shutdown',
+        `replica ${this.id}`,
+      );
+      this.#record('closed', 'has shut down');
+      this.#end('kill');
+      done();
+    });
+  }
+
+  /** As under SIGSTOP. Infinite: until the replica is healed. */
+  pause(forMs: number): void {
+    this.#record('pause', `for ${Math.round(forMs)} ms`);
+    this.#processor?.stop(forMs);
+  }
+
+  wake(): void {
+    if (this.#processor?.isStopped === true) this.#processor.resume();
+  }
+
+  /** Like a suspended virtual machine: no time passes for the whole machine. */
+  standStill(forMs: number): void {
+    this.clock.standStill(forMs);
+    this.#processor?.stop(forMs);
+  }
+
+  /** The disk completes nothing for this long. Infinite: until it is healed. */
+  hangDisk(forMs: number): void {
+    this.#record('disk', `hangs for ${Math.round(forMs)} ms`);
+    this.disk.hang(forMs);
+  }
+
+  failDisk(operations: number, code: DiskErrorCode): void {
+    this.#record('disk', `${code} at the next ${operations} operations`);
+    if (code === 'EIO') this.#damage.markAtRisk();
+    this.disk.failNext(operations, code);
+  }
+
+  /**
+   * Flips one bit of the stored data. A replica that notices damage in its state fetches a new one.
+   */
+  flipBit(only?: 'log' | 'state'): void {
+    const what = this.disk.flipBit(only);
+    if (what !== undefined) this.#record('disk', `a bit of its ${what} is flipped`);
+  }
+
+  /**
+   * Overwrites a record of its log with one of its own or the other replica's. The process dies.
+   */
+  misplaceRecord(other: SimulatedReplica, random: Random): boolean {
+    this.crash();
+    const isDone = this.disk.misplaceRecord(other.disk, random);
+    if (isDone) this.#record('disk', 'writes a record to the wrong place');
+    return isDone;
+  }
+
+  /** Replaces the disk by an empty one. The process dies. */
+  loseDisk(): void {
+    this.crash();
+    this.disk.lose();
+    this.directory.renew();
+    this.#options.ghost.forget(this.id);
+    this.#damage.markDamaged();
+    this.#record('disk', 'is lost and replaced by an empty one');
+  }
+
+  /** Loses the state, and with it slots that are not in the log any more. The process dies. */
+  loseState(): void {
+    this.crash();
+    this.disk.loseState();
+    this.#options.ghost.lostState(this.id);
+    this.#damage.losesState();
+    this.#record('disk', 'loses its state');
+  }
+
+  /**
+   * Keeps the replica down for now. One without a genesis stays up, since it cannot vote anyway.
+   */
+  retire(): void {
+    if (!this.isFounded) return;
+    this.staysDown = true;
+    this.crash();
+  }
+
+  /** The present content of the disk. Undefined if the log is not open. */
+  copyDisk(): AgedDisk | undefined {
+    const sequence = this.host?.replica?.log.durableSequence;
+    return sequence === undefined ? undefined : { ...this.disk.copy(), sequence };
+  }
+
+  /** Replaces the content of the disk by an older copy. The process dies. */
+  rollBackDisk(copy: AgedDisk, withWitness: boolean): void {
+    this.crash('kill');
+    this.disk.rollBack(copy, withWitness ? copy.sequence : undefined);
+    this.#damage.markDamaged();
+    this.#options.ghost.forget(this.id);
+    this.#record('disk', `is rolled back to write ${copy.sequence}`);
+  }
+
+  /**
+   * Repairs the disk and resumes the process. One that was asked to shut down is ended and
+   * restarted.
+   */
+  heal(): void {
+    if (this.#isClosing) this.#end('kill');
+    this.disk.heal();
+    this.diskSpace.clear();
+    this.clock.goOn();
+    this.#processor?.resume();
+    this.#launcher.worked();
+    this.start();
+  }
+
+  #hostOptions(processor: Processor, directory: PeerDirectory): HostOptions {
+    const { ghost, id, members, network, plan, trace } = this.#options;
+    return {
+      self: id,
+      members,
+      quorums: plan.quorums,
+      directory: this.directory,
+      staging: this.disk.staging,
+      openStorage: (membership, done) => this.#openStorage(membership, done),
+      onMembership: (membership) => {
+        ghost.membership(membership);
+        directory.setMembership(membership);
+      },
+      network: network.portOf(id, directory),
+      hasAdminToken: plan.tokensEveryMs > 0 && id > plan.withoutAdminToken,
+      clock: this.clock,
+      scheduler: processor,
+      diskSpace: this.diskSpace,
+      limits: { ...limitsOf(plan, id), snapshots: this.#snapshotLimits },
+      drawInteger: (bits) => this.#random.integer(bits),
+      version: this.version,
+      wallMs: () => (plan.limits.core.leaseGrantMs > 0 ? this.clock.wallMs() : 0),
+      observe: (event) => {
+        trace.note(id * 256 + event.type.length);
+        ghost.event(id, event);
+      },
+      watcher: ghost.watcherOf(id, () => this.host?.replica, this.clock),
+      onLetIn: () => this.close(CLOSE_MS, () => this.start()),
+      onFatal: (error) => this.#fail(error),
+    };
+  }
+
+  /** Ends the process immediately, like `process.exit`. Nothing of it is seen afterwards. */
+  #fail(error: Error): never {
+    const isPassing = error instanceof DiskError || error instanceof DiskFullError;
+    if (!isPassing) throw error;
+    this.#options.ghost.processEnds(error);
+    this.#record('crash', `exits by itself: ${error.message}`);
+    this.#end('kill');
+    this.#launcher.failed();
+    throw new ProcessEnded();
+  }
+
+  #end(kind: CrashKind): void {
+    const { host } = this;
+    this.#processor?.end();
+    this.#processor = undefined;
+    this.#isClosing = false;
+    this.host = undefined;
+    this.#options.network.detach(this.id);
+    host?.replica?.close();
+    this.disk.crash(kind);
+  }
+
+  #suspected(reason: string): void {
+    check(
+      this.isAtRisk,
+      'I9: a replica is suspect only if its disk was damaged',
+      `replica ${this.id}: ${reason}`,
+    );
+    this.#options.ghost.silence(this.id);
+    this.#damage.markDamaged();
+  }
+
+  #openStorage(membership: Membership, done: StorageOpened): void {
+    const { ghost, id, plan } = this.#options;
+    const identity = this.directory.identityIn(membership);
+    const isCutUp = plan.limits.applyKeys === 1;
+    const longBytes = (): number => {
+      return this.directory.level >= LONG_ITEMS ? plan.longItemBytes : Number.POSITIVE_INFINITY;
+    };
+    const kept = { ...plan.history, longBytes };
+    const history = isCutUp ? { ...kept, joinedWrites: 1 } : kept;
+    const options = { identity, history, ...plan.limits.logMargins };
+    const onFailed = (error: Error): never => this.#fail(error);
+    const watch = ghost.watchStorage.bind(ghost, id, () => this.disk.durablyApplied);
+    openWatched(this.disk, { ...options, onFailed, watch }, (error, storage, state) => {
+      if (storage !== undefined) this.#launcher.worked();
+      if (storage !== undefined && !this.isAtRisk) this.#checkLongItems();
+      this.#readReleased(storage);
+      if (hasState(storage)) this.#damage.hasState(this.directory.suspicion !== undefined);
+      done(error, storage, state);
+    });
+  }
+
+  #checkLongItems(): void {
+    const problem = problemInLongItems(this.disk.state.durableCopy());
+    const rule = 'I13: the state on the disk has all records of its items, and no others';
+    check(problem === undefined, rule, `replica ${this.id}: ${problem}`);
+  }
+
+  /** Checks the disk of a replica of the old version, which a newer version may have written. */
+  #readReleased(storage: OpenedStorage | undefined): void {
+    const reader = readerOf(this.version);
+    if (reader === undefined) return;
+    const { genesis, latest } = this.directory;
+    for (const membership of [genesis, latest]) reader.knows('membership', membership);
+    reader.meta(this.disk.state.durableCopy().get(META_KEY));
+    if (storage !== undefined) reader.disk(storage.recovered);
+  }
+
+  #record(what: ReplicaFact, text: string): void {
+    const { ghost, id, trace } = this.#options;
+    trace.note(id * 256 + what.charCodeAt(0));
+    ghost.note(`replica ${id}: ${what}: ${text}`);
+    if (trace.isRecording) trace.record({ type: 'replica', replica: id, what, text });
+  }
+}
+
+/** What a simulated replica needs. */
+export interface SimulatedReplicaOptions {
+  readonly id: ReplicaId;
+  readonly members: readonly InitialMember[];
+  readonly plan: Plan;
+  readonly streams: RandomStreams;
+  readonly choices: Choices;
+  readonly trace: Trace;
+  readonly time: VirtualTime;
+  readonly network: SimulatedNetwork;
+  readonly ghost: Ghost;
+}
+
+/** The address of a simulated replica. */
+
+export function addressOf(id: ReplicaId): Omit<InitialMember, 'id'> {
+  const host = `http://replica-${id}`;
+  return { peerUrl: `${host}:7601`, clientUrl: `${host}:7600` };
+}
+
+export function memberOf(id: ReplicaId): InitialMember {
+  return { id, ...addressOf(id) };
+}
+
+/** The version that simulated replicas report, unless they run a released one. */
+export const NEW_VERSION: string = firstVersionOf(NEWEST_LEVEL);

@@ -1,0 +1,40 @@
+/** An operator's order gets exactly one answer before its replica shuts down. */
+import { expect, test } from 'vitest';
+import type { MembershipOrder, OrderOutcome } from '../../../../../src/transport/membership-orders.ts';
+import { OpenOrders } from '../../faults/membership-changes.ts';
+
+type Done = (outcome: OrderOutcome) => void;
+
+const GIVEN = { order: { type: 'remove', id: 2 }, dryRun: false } as const;
+const CLOSING: OrderOutcome = { type: 'notApplied', reason: 'closing' };
+
+class Asked {
+  readonly waiting: Done[] = [];
+
+  order(_order: MembershipOrder, _dryRun: boolean, done: Done): void {
+    this.waiting.push(done);
+  }
+}
+
+test('an unanswered order is noticed when its replica has shut down', () => {
+  const orders = new OpenOrders();
+  const [host, other] = [new Asked(), new Asked()];
+  const outcomes: OrderOutcome[] = [];
+  for (const asked of [host, host, other]) orders.give(asked, GIVEN, (o) => outcomes.push(o));
+  host.waiting[0]?.(CLOSING);
+  expect(outcomes).toEqual([CLOSING]);
+  expect(() => orders.hasShutDown(host)).toThrow(
+    'L2: a replica answers its orders before it shuts down',
+  );
+  host.waiting[1]?.(CLOSING);
+  orders.hasShutDown(host);
+  orders.hasShutDown(undefined);
+});
+
+test('a second answer is refused', () => {
+  const orders = new OpenOrders();
+  const host = new Asked();
+  orders.give(host, GIVEN, () => undefined);
+  host.waiting[0]?.(CLOSING);
+  expect(() => host.waiting[0]?.(CLOSING)).toThrow('L2: an order gets only one answer');
+});

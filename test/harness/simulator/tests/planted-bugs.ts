@@ -1,0 +1,83 @@
+/**
+ * Plants bugs in copies of the source. The simulator must find each one with a known seed, and one
+ * of the expected invariants must fail.
+ */
+import { beforeAll, describe, expect, test } from 'vitest';
+import { CATALOGUE } from '../../../../scripts/mutants/catalogue.ts';
+import { SearchPool, type Outcome } from '../../../../scripts/mutants/search-pool.ts';
+import type { Mutant } from '../../../../scripts/mutants/mutant.ts';
+import { plantMutations } from '../../../../scripts/mutants/planting.ts';
+import { SourceCopies, type SourceCopy } from '../../../../scripts/mutants/source-copy.ts';
+import { seedRange } from '../../../../scripts/mutants/seeds.ts';
+
+/** Also tried if no known seed finds the bug any more. */
+const MORE_SEEDS = 20;
+
+/** The most important bugs, each in one variant. */
+const FIRST = CATALOGUE.filter(
+  ({ hints, id, priority }) => hints.length > 0 && priority === 'P0' && /^M\d+a?$/.test(id),
+);
+
+/**
+ * One for each part of the protocol that one of the first few seeds finds. `npm test` plants these.
+ */
+const QUICK = ['M01', 'M14', 'M23a', 'M40', 'M49', 'M63', 'M69', 'M85', 'M107'];
+
+export const QUICK_BUGS = FIRST.filter(({ id }) => QUICK.includes(id));
+export const OTHER_BUGS = FIRST.filter(({ id }) => !QUICK.includes(id));
+
+/** Plants all of these bugs, with a test for each, and one for the source without any bug. */
+export function describePlantedBugs(bugs: readonly Mutant[]): void {
+  const copies = new SourceCopies();
+  const outcomes = new Map<string, Outcome>();
+
+  beforeAll(async () => {
+    const tasks = bugs.map((mutant) => ({
+      mutant,
+      seeds: [...new Set([...mutant.hints, ...seedRange(1, MORE_SEEDS)])],
+      copy: () => copyOf(copies, mutant),
+    }));
+    const options = {
+      jobs: 2,
+      seedMs: 60_000,
+      keepsCopies: false,
+      onOutcome: (outcome: Outcome) => void outcomes.set(outcome.search.mutant.id, outcome),
+    };
+    await new SearchPool([...tasks, baseline(copies, bugs)], options).run();
+    await copies.close();
+  }, 300_000);
+
+  describe('planted bugs are found', () => {
+    test('by seeds that pass without the bug', () => {
+      expect(outcomes.get('none')).toMatchObject({ problem: undefined });
+      expect(outcomes.get('none')?.search.kill).toBeUndefined();
+    });
+
+    test.each(bugs)('$id: $title', (mutant) => {
+      const outcome = outcomes.get(mutant.id);
+      expect(outcome?.problem).toBeUndefined();
+      const kill = outcome?.search.kill;
+      expect(kill, `found by ${outcome?.search.otherKill?.message ?? 'nothing'}`).toBeDefined();
+      if (kill !== undefined) sayWhereMoved(mutant, kill.seed);
+    });
+  });
+}
+
+function copyOf(
+  copies: SourceCopies,
+  { id, mutations }: Pick<Mutant, 'id' | 'mutations'>,
+): Promise<SourceCopy> {
+  return copies.make(`known-${id}`, (directory) => plantMutations(directory, mutations));
+}
+
+/** The same copy without a bug, run with all seeds that should find one. */
+function baseline(copies: SourceCopies, bugs: readonly Mutant[]) {
+  const seeds = [...new Set(bugs.flatMap(({ hints }) => hints))];
+  const mutant = { id: 'none', expected: [] };
+  return { mutant, seeds, copy: () => copyOf(copies, { id: 'none', mutations: [] }) };
+}
+
+function sayWhereMoved({ hints, id }: Mutant, seed: number): void {
+  if (hints.includes(seed)) return;
+  console.log(`${id}: seed ${hints.join(', ')} does not find it any more, seed ${seed} does`);
+}

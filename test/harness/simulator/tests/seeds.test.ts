@@ -1,0 +1,87 @@
+/**
+ * A fixed set of simulated worlds. Messages are lost, duplicated, reordered and delayed, links are
+ * cut, replicas crash and lose unsynced data, processes stop and disks hang. Every invariant is
+ * checked at every event. `npm run test:long` runs more seeds.
+ */
+import { describe, expect, test } from 'vitest';
+import { PROBES, type ProbeName } from '../probes/probes.ts';
+import type { WorldResult } from '../world.ts';
+import { PROBES_OF } from './probes/probes-by-kind.ts';
+import { lacksOf, runWorld } from './worlds.ts';
+
+/** `npm test` runs this many seeds, which is enough for most of the probes. */
+const SEEDS = 40;
+/** The share of all probes. The rarest are reached once in two hundred worlds. */
+const REACHED = 0.75;
+/** Enough worlds for probes that nearly every faulty world reaches. */
+const FEW = 24;
+const COMMON: readonly ProbeName[] = [
+  'staleAccepted',
+  'acceptedAfterChosen',
+  'acceptWithoutPrepare',
+  'acceptAboveGap',
+  'prepareBelowPromise',
+  'stalePromise',
+  'lateGrant',
+  'lateConfirmation',
+  'promisedAgain',
+  'stepDownNoQuorum',
+  'ownNoopNotFirst',
+  'readRefused',
+  'conditionFailed',
+  'refusedNotReady',
+  'logWriteOfSeveralSlots',
+  'flushOfSeveralSlots',
+  'faultLoss',
+  'faultCrash',
+];
+
+const results = new Map<number, WorldResult>();
+
+/** The result of a seed, which is run only once for all tests. */
+function resultOf(seed: number): WorldResult {
+  const known = results.get(seed) ?? runWorld(seed);
+  results.set(seed, known);
+  return known;
+}
+
+function reachedBy(worlds: number): Set<ProbeName> {
+  return new Set(Array.from({ length: worlds }, (_, at) => resultOf(at + 1).probes).flat());
+}
+
+describe('simulated worlds', () => {
+  test(`seeds 1 to ${SEEDS} keep every invariant and make progress`, () => {
+    const worlds = Array.from({ length: SEEDS }, (_, at) => resultOf(at + 1));
+    expect(lacksOf(worlds)).toEqual([]);
+  }, 120_000);
+
+  test('two runs of a seed are identical', () => {
+    for (const seed of [3, 5, 8]) expect(runWorld(seed)).toEqual(resultOf(seed));
+  });
+
+  test(`${SEEDS} seeds together reach most of the probes`, { timeout: 120_000 }, () => {
+    const names = Object.keys(PROBES);
+    const reached = reachedBy(SEEDS);
+    let most = 0;
+    for (let seed = 1; seed <= SEEDS; seed += 1) {
+      most = Math.max(most, resultOf(seed).probes.length);
+    }
+    expect(names.length).toBeGreaterThanOrEqual(40);
+    expect(reached.size).toBeGreaterThan(REACHED * names.length);
+    expect(most).toBeLessThan(reached.size);
+    expect(names).toEqual(expect.arrayContaining([...reached]));
+  });
+
+  test(`${FEW} seeds reach the common probes, and those of each kind of fault`, () => {
+    const reached = reachedBy(FEW);
+    expect(COMMON.filter((name) => !reached.has(name))).toEqual([]);
+    for (const [kind, probes] of PROBES_OF) {
+      expect
+        .soft(
+          probes.some((name) => reached.has(name)),
+          kind,
+        )
+        .toBe(true);
+    }
+  });
+});

@@ -1,0 +1,27 @@
+/** Runs simulated worlds, and checks that they did enough. */
+import { World, type WorldResult } from '../world.ts';
+
+/** Every planned world has at least this many events. */
+export const MIN_EVENTS = 1_000;
+
+/** The least that an average world must do for the checks to mean anything. */
+const LEAST = { applied: 20, reads: 10, leaders: 2 } as const;
+
+/** Runs a world; a failure names the command that replays it. */
+export function runWorld(seed: number): WorldResult {
+  try {
+    return new World({ seed }).run();
+  } catch (error) {
+    throw new Error(`npm run simulate -- --seed ${seed}: ${String(error)}`, { cause: error });
+  }
+}
+
+/** Describes what these worlds did too little of. */
+export function lacksOf(results: readonly WorldResult[]): readonly string[] {
+  const short = results.filter(({ events }) => events < MIN_EVENTS);
+  const counts = (['applied', 'reads', 'leaders'] as const).flatMap((name) => {
+    const total = results.reduce((sum, result) => sum + result[name], 0);
+    return total > LEAST[name] * results.length ? [] : [`${name}: ${total}`];
+  });
+  return [...short.map(({ events }) => `a world of ${events} events`), ...counts];
+}
