@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
-import { reportEarlyEnd } from './early-end.ts';
+import { reportEarlyEnd } from '../src/dev/early-end.ts';
 import { measureCalm } from './bench/calm.ts';
 import { compareBuilds } from './bench/compare-builds.ts';
 import { measureRewrites, measureSnapshot } from './bench/compaction.ts';
@@ -24,7 +24,7 @@ import { type LoadCase, leaderMemory, runRounds, type Sample } from './bench/rou
 import { fillSynod, startSynod, throughEtcdPort } from './bench/synod.ts';
 import type { System } from './bench/system.ts';
 import { measureStream, measureWatchers } from './bench/watchers.ts';
-import { atExit } from './processes/at-exit.ts';
+import { atExit } from '../src/dev/processes/at-exit.ts';
 
 keepDebuggerClosed();
 reportEarlyEnd();

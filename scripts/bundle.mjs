@@ -42,7 +42,7 @@ const PROGRAMS = [
   'scripts/cluster',
   'scripts/fault',
   'scripts/learn',
-  'scripts/links',
+  'src/dev/links',
   'scripts/draw-secret',
   'scripts/damage-data',
 ];
@@ -66,9 +66,9 @@ const GROUPS = {
 };
 const IMPORTED_SOURCE = /((?:from |import\()['"]\..*?)\.ts(?=['"])/g;
 /** Scripts for the shell, which `learn` starts. */
-const STORIES = 'scripts/stories';
+const STORIES = 'src/dev/stories';
 /** The source of a library in C. `fault` compiles it, to harm clocks and disks. */
-const SHIM = 'scripts/torture/shim';
+const SHIM = 'src/dev/shim';
 const DATABASE = path.join(ROOT, 'node_modules', 'classic-level');
 /** Node is not published for these systems. */
 const WITHOUT_NODE = /^android|-ia32$/;

@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { guardOutput } from '../src/process/lost-output.ts';
-import { readCommandLine, wholeNumber } from './command-line.ts';
+import { readCommandLine, wholeNumber } from '../src/dev/command-line.ts';
 import { checkBank } from '../test/harness/checkers/bank/bank.ts';
 import { checkCounter } from '../test/harness/checkers/counter.ts';
 import { type HistoryEvent, parseHistory } from '../test/harness/checkers/history.ts';

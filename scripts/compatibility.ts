@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
-import { oneOf, readCommandLine, refuseUnused, UsageError, wholeNumber } from './command-line.ts';
+import { oneOf, readCommandLine, refuseUnused, UsageError, wholeNumber } from '../src/dev/command-line.ts';
 import { Checks } from './compatibility/checks.ts';
 import { ETCDCTL } from './compatibility/etcdctl.ts';
 import { ANSWERS } from './compatibility/answers/answers.ts';
@@ -12,7 +12,7 @@ import { MOVE } from './compatibility/move.ts';
 import { PATRONI } from './compatibility/patroni.ts';
 import { Stage, type StageOptions } from './compatibility/stage.ts';
 import { TRAEFIK } from './compatibility/traefik.ts';
-import { reportEarlyEnd } from './early-end.ts';
+import { reportEarlyEnd } from '../src/dev/early-end.ts';
 
 keepDebuggerClosed();
 reportEarlyEnd();

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { type Lab, LABS, LABS_FOLDER } from '../src/ui/labs/catalogue.ts';
 import type { Language } from '../src/ui/theatre/words.ts';
-import { readCommandLine, UsageError } from './command-line.ts';
+import { readCommandLine, UsageError } from '../src/dev/command-line.ts';
 import { type Job, testInIsolation } from './lab/isolation.ts';
 import { WORDS } from './lab/words.ts';
 import { languageOf } from './learn/language.ts';

@@ -3,8 +3,8 @@
  * them. See docs/testing.md.
  */
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
-import { UsageError } from './command-line.ts';
-import { reportEarlyEnd } from './early-end.ts';
+import { UsageError } from '../src/dev/command-line.ts';
+import { reportEarlyEnd } from '../src/dev/early-end.ts';
 import { CATALOGUE, OMISSIONS } from './mutants/catalogue.ts';
 import { runCatalogue } from './mutants/catalogue-run.ts';
 import { HELP, type Options, readOptions } from './mutants/options.ts';

@@ -4,8 +4,8 @@
  */
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { unreachable } from '../src/paxos/assert.ts';
-import { UsageError } from './command-line.ts';
-import { reportEarlyEnd } from './early-end.ts';
+import { UsageError } from '../src/dev/command-line.ts';
+import { reportEarlyEnd } from '../src/dev/early-end.ts';
 import { runMany } from '../test/harness/simulator/command/many.ts';
 import { runOne, runReplay } from '../test/harness/simulator/command/one.ts';
 import { type RunRequest, parseOptions, USAGE } from '../test/harness/simulator/command/options.ts';

@@ -1,7 +1,7 @@
 /** `npm run torture`: real replicas under real faults, and a check of what the clients saw. */
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
-import { UsageError } from './command-line.ts';
-import { reportEarlyEnd } from './early-end.ts';
+import { UsageError } from '../src/dev/command-line.ts';
+import { reportEarlyEnd } from '../src/dev/early-end.ts';
 import { tryCell } from './torture/cell.ts';
 import { runControls } from './torture/controls-run.ts';
 import { FAULTS } from './torture/faults/catalogue.ts';

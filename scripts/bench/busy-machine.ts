@@ -5,7 +5,7 @@
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { startChild } from '../processes/child.ts';
+import { startChild } from '../../src/dev/processes/child.ts';
 
 export const BUSY_LOOPS = 24;
 const SYNCED_MIB = 16;

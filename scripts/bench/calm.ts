@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { waitFor } from '../processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { BUSY_LOOPS, whileBusy } from './busy-machine.ts';
 import { startEtcd } from './etcd.ts';
 import { type Fault, heal, settle, strike } from './failover.ts';

@@ -6,9 +6,9 @@ import { readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { applyLoad, type Generator, type LoadResult } from './load.ts';
-import type { ReplicaProcess } from '../processes/replica-process.ts';
+import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { fillSynod, type SynodSystem } from './synod.ts';
-import { anonymousMiB, residentMiB } from '../processes/process-usage.ts';
+import { anonymousMiB, residentMiB } from '../../test/harness/processes/process-usage.ts';
 
 export interface CompactionPlan {
   readonly keys: number;

@@ -1,6 +1,6 @@
 /** The rate and the processor time of Synod's etcd port, and of etcd under the same load. */
 import { ETCD_APIS, type EtcdApi } from '../etcd-wire/wire.ts';
-import { processorSeconds } from '../processes/process-usage.ts';
+import { processorSeconds } from '../../test/harness/processes/process-usage.ts';
 import { median } from './latency.ts';
 import { applyLoad, type Generator } from './load.ts';
 import { table } from './markdown.ts';

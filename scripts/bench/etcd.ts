@@ -8,12 +8,12 @@ import { join } from 'node:path';
 
 import { z } from 'zod';
 
-import { type Child, startChild } from '../processes/child.ts';
-import { freePorts } from '../processes/ports.ts';
+import { type Child, startChild } from '../../src/dev/processes/child.ts';
+import { freePorts } from '../../src/dev/processes/ports.ts';
 import { EtcdLinks } from './etcd-links.ts';
 import { PUTS_PER_TRANSACTION } from './load.ts';
 import { stopAll, type System, type SystemReplica } from './system.ts';
-import { waitFor } from '../processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 
 const STATUS_LIMIT_MS = 1_000;
 const LEADER_LIMIT_MS = 20_000;

@@ -1,7 +1,7 @@
 /** The processor time that clusters use while no client asks for anything. */
 import { setTimeout as pause } from 'node:timers/promises';
 
-import { processorSeconds } from '../processes/process-usage.ts';
+import { processorSeconds } from '../../test/harness/processes/process-usage.ts';
 import type { System } from './system.ts';
 
 export interface IdleCost {

@@ -6,8 +6,8 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { ReplicaCluster } from '../processes/replica-cluster.ts';
-import { waitFor } from '../processes/wait.ts';
+import { ReplicaCluster } from '../../test/harness/processes/replica-cluster.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { table } from './markdown.ts';
 import { ALL_KINDS } from './turns/kinds.ts';
 import { Site } from './turns/site.ts';

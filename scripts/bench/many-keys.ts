@@ -2,7 +2,7 @@
 import { applyLoad, type Generator, type LoadResult } from './load.ts';
 import { type RestartTimes, timeRestarts } from './restart.ts';
 import { fillSynod, type SynodSystem } from './synod.ts';
-import { residentMiB } from '../processes/process-usage.ts';
+import { residentMiB } from '../../test/harness/processes/process-usage.ts';
 
 export interface ManyKeys {
   readonly fewKeys: number;

@@ -1,5 +1,5 @@
 /** The command line of `npm run bench`. */
-import { oneOf, readCommandLine, refuseUnused, wholeNumber } from '../command-line.ts';
+import { oneOf, readCommandLine, refuseUnused, wholeNumber } from '../../src/dev/command-line.ts';
 import { SYSTEM_NAMES, type SystemName } from './system.ts';
 
 const MEASURES = [

@@ -8,7 +8,7 @@ import { Pool } from 'undici';
 import { z } from 'zod';
 import { GrpcWire } from '../etcd-wire/grpc-wire.ts';
 import { endOfPrefix, toBytes, toText } from '../etcd-wire/wire.ts';
-import { withinMs } from '../processes/wait.ts';
+import { withinMs } from '../../src/dev/processes/wait.ts';
 
 const PREFIX = 'plain/';
 const SMALL_BYTES = 256;

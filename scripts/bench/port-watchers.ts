@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { encodeRequest, RPCS } from '../etcd-wire/rpcs.ts';
 import { endOfPrefix, type EtcdApi, toBytes } from '../etcd-wire/wire.ts';
-import { waitFor } from '../processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { etcdMessage, GrpcConnection } from './grpc.ts';
 import { POOL_BYTES } from './load.ts';
 

@@ -1,7 +1,7 @@
 /** The processor time of a replica, by thread, from /proc: `NaN` on systems without it. */
 import { readdirSync, readFileSync } from 'node:fs';
 
-import { processorSeconds } from '../processes/process-usage.ts';
+import { processorSeconds } from '../../test/harness/processes/process-usage.ts';
 
 export const THREAD_GROUPS = [
   'main thread',

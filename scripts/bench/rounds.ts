@@ -1,7 +1,7 @@
 /** Puts the systems under the same load, one after the other, for several rounds. */
 import { applyLoad, type Generator, type LoadResult } from './load.ts';
 import { type ProcessorTime, processorTime, timePerRequest } from './processor-time.ts';
-import { residentMiB } from '../processes/process-usage.ts';
+import { residentMiB } from '../../test/harness/processes/process-usage.ts';
 import { type System } from './system.ts';
 
 export interface LoadCase {

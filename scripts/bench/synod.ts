@@ -1,6 +1,6 @@
 import { applyLoad, type LoadResult } from './load.ts';
-import { type ClusterOptions, ReplicaCluster } from '../processes/replica-cluster.ts';
-import type { ReplicaProcess } from '../processes/replica-process.ts';
+import { type ClusterOptions, ReplicaCluster } from '../../test/harness/processes/replica-cluster.ts';
+import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { STOP_LIMIT_MS, type System, type SystemReplica } from './system.ts';
 
 export interface SynodSystem extends System {

@@ -1,5 +1,5 @@
 /** The interface through which the benchmark uses a cluster of Synod or etcd. */
-import type { Child } from '../processes/child.ts';
+import type { Child } from '../../src/dev/processes/child.ts';
 
 export interface SystemReplica {
   readonly id: number;

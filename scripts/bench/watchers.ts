@@ -3,9 +3,9 @@ import { connect, type Socket } from 'node:net';
 
 import { LatencyCounts } from './latency.ts';
 import { fillSynod, type SynodSystem } from './synod.ts';
-import { anonymousMiB, residentMiB } from '../processes/process-usage.ts';
+import { anonymousMiB, residentMiB } from '../../test/harness/processes/process-usage.ts';
 import { type SystemReplica } from './system.ts';
-import { waitFor } from '../processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 
 export interface Delivery {
   readonly what: 'each its own key' | 'all one prefix';

@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { connect } from '../../src/client/client.ts';
-import type { ReplicaCluster } from '../processes/replica-cluster.ts';
+import type { ReplicaCluster } from '../../test/harness/processes/replica-cluster.ts';
 import { findProgram, outputOf, runProgram } from './programs.ts';
 import { startSingleEtcd } from './single-etcd.ts';
 import { addressesOf, eventually, type Part, type Stage, type Started } from './stage.ts';

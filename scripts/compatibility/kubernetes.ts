@@ -5,8 +5,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { fetchWith } from '../../src/client/tls.ts';
-import { freePorts } from '../processes/ports.ts';
-import type { ReplicaCluster } from '../processes/replica-cluster.ts';
+import { freePorts } from '../../src/dev/processes/ports.ts';
+import type { ReplicaCluster } from '../../test/harness/processes/replica-cluster.ts';
 import { findProgram } from './programs.ts';
 import { eventually, LIMIT_MS, type Part, type Stage, urlsOf } from './stage.ts';
 

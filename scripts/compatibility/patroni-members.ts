@@ -11,9 +11,9 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
-import { atExit } from '../processes/at-exit.ts';
-import { type Child, startChild } from '../processes/child.ts';
-import { freePorts } from '../processes/ports.ts';
+import { atExit } from '../../src/dev/processes/at-exit.ts';
+import { type Child, startChild } from '../../src/dev/processes/child.ts';
+import { freePorts } from '../../src/dev/processes/ports.ts';
 import { bareEnvironment, findProgram, outputOf } from './programs.ts';
 import { eventually, type Stage } from './stage.ts';
 

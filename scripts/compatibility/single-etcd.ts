@@ -1,8 +1,8 @@
 /** A real etcd of one member. */
 import { join } from 'node:path';
-import { startChild } from '../processes/child.ts';
-import { freePorts } from '../processes/ports.ts';
-import { waitFor } from '../processes/wait.ts';
+import { startChild } from '../../src/dev/processes/child.ts';
+import { freePorts } from '../../src/dev/processes/ports.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { bareEnvironment } from './programs.ts';
 
 const READY_LIMIT_MS = 60_000;

@@ -1,8 +1,8 @@
 /** What one part of `npm run compatibility` works with: a folder, clusters, and other programs. */
 import { join } from 'node:path';
-import { type Child, startChild } from '../processes/child.ts';
-import { ReplicaCluster } from '../processes/replica-cluster.ts';
-import { waitFor } from '../processes/wait.ts';
+import { type Child, startChild } from '../../src/dev/processes/child.ts';
+import { ReplicaCluster } from '../../test/harness/processes/replica-cluster.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import type { Checks } from './checks.ts';
 import { bareEnvironment } from './programs.ts';
 

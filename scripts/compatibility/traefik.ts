@@ -1,6 +1,6 @@
 /** Traefik with its etcd provider: it reads its routes from Synod, and watches them. */
 import { connect } from '../../src/client/client.ts';
-import { freePorts } from '../processes/ports.ts';
+import { freePorts } from '../../src/dev/processes/ports.ts';
 import { findProgram } from './programs.ts';
 import { addressesOf, eventually, type Part } from './stage.ts';
 

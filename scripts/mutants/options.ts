@@ -5,7 +5,7 @@ import {
   readCommandLine,
   refuseUnused,
   wholeNumber,
-} from '../command-line.ts';
+} from '../../src/dev/command-line.ts';
 
 export const HELP = `usage: npm run mutants -- [--only M01,M33] [--seeds N] [--from SEED] [--quick] [--jobs N]
                            [--baseline N] [--json FILE] [--markdown FILE] [--keep]

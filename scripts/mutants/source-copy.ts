@@ -10,8 +10,8 @@ import { dirname, join, relative } from 'node:path';
 
 /** Scripts that each copy needs to run and replay seeds. */
 const SCRIPTS = [
-  'scripts/command-line.ts',
-  'scripts/early-end.ts',
+  'src/dev/command-line.ts',
+  'src/dev/early-end.ts',
   'scripts/mutants',
   'scripts/mutants.ts',
   'test/harness/simulator/command',

@@ -1,9 +1,9 @@
 /** The cluster of a torture run: real replicas that reach each other through links. */
 import { dirname, join, resolve } from 'node:path';
-import { type ReplicaPlan, layOutReplicas } from '../processes/cluster-layout.ts';
-import { type ClusterStatus, leaderByVotes } from '../processes/replica-status.ts';
-import { waitFor } from '../processes/wait.ts';
-import type { Links } from '../links/links.ts';
+import { type ReplicaPlan, layOutReplicas } from '../../src/dev/processes/cluster-layout.ts';
+import { type ClusterStatus, leaderByVotes } from '../../src/dev/processes/replica-status.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
+import type { Links } from '../../src/dev/links/links.ts';
 import type { Needs } from './fault.ts';
 import type { RunNetwork } from './network.ts';
 import { TortureReplica } from './replica.ts';

@@ -9,7 +9,7 @@ import type { Fault } from './fault.ts';
 import { LEADER_APART } from './faults/leader-apart.ts';
 import { LYING_DISKS, POWER_CUT_OF_ALL } from './faults/lying-disk.ts';
 import { OVERDUE_LEASE } from './faults/overdue-lease.ts';
-import { oneOf } from '../command-line.ts';
+import { oneOf } from '../../src/dev/command-line.ts';
 import type { TortureOptions } from './options.ts';
 import { faultsOf, workloadsOf } from './plan.ts';
 import { plantedServer } from './planted.ts';

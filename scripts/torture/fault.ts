@@ -1,6 +1,6 @@
 /** A fault is something that is done to a running cluster repeatedly, and undone each time. */
 import type { Random } from '../../test/harness/simulator/random.ts';
-import type { Links } from '../links/links.ts';
+import type { Links } from '../../src/dev/links/links.ts';
 import type { ReplicaClient } from './client.ts';
 import type { TortureCluster } from './cluster.ts';
 
@@ -39,7 +39,7 @@ export interface FaultContext {
 /** How the cluster must be set up for a fault. The needs of several faults are merged. */
 export interface Needs {
   /**
-   * Runs the replicas with the preloaded shim (scripts/torture/shim), for faults of disks and
+   * Runs the replicas with the preloaded shim (src/dev/shim), for faults of disks and
    * clocks.
    */
   readonly shim?: boolean;

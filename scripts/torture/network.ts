@@ -11,7 +11,7 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { networkInterfaces } from 'node:os';
 import { promisify } from 'node:util';
-import { atExit } from '../processes/at-exit.ts';
+import { atExit } from '../../src/dev/processes/at-exit.ts';
 
 export interface RunNetwork {
   readonly type: 'loopback' | 'namespaces';

@@ -1,7 +1,7 @@
 /** Finds the requested workloads and faults by name, and defines the profiles. */
 import type { Fault, Needs } from './fault.ts';
 import { FAULTS, findFault } from './faults/catalogue.ts';
-import { UsageError } from '../command-line.ts';
+import { UsageError } from '../../src/dev/command-line.ts';
 import type { TortureOptions } from './options.ts';
 import { findWorkload, WORKLOADS } from './workloads/catalogue.ts';
 import { partsOf, type Workload } from './workload.ts';

@@ -1,9 +1,9 @@
 /** A replica of a torture run, which remembers how each of its processes ended. */
 import { closeSync, existsSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
-import { type Child, startChild } from '../processes/child.ts';
-import type { ReplicaPlan } from '../processes/cluster-layout.ts';
-import { type ProcessEnd, ReplicaProcess } from '../processes/replica-process.ts';
-import { Shim } from './shim/shim.ts';
+import { type Child, startChild } from '../../src/dev/processes/child.ts';
+import type { ReplicaPlan } from '../../src/dev/processes/cluster-layout.ts';
+import { type ProcessEnd, ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
+import { Shim } from '../../src/dev/shim/shim.ts';
 import type { SmallDisk } from './small-disk.ts';
 
 export interface TortureReplicaOptions {

@@ -1,6 +1,6 @@
 /** Records the status of each replica regularly, for the report and the progress lines. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { residentMiB } from '../processes/process-usage.ts';
+import { residentMiB } from '../../test/harness/processes/process-usage.ts';
 import type { TortureCluster } from './cluster.ts';
 import type { RunClock } from './recorder.ts';
 import type { TortureReplica } from './replica.ts';

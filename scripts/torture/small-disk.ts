@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { atExit } from '../processes/at-exit.ts';
-import { waitFor } from '../processes/wait.ts';
+import { atExit } from '../../src/dev/processes/at-exit.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 
 function run(program: string, ...args: readonly string[]): boolean {
   return spawnSync(program, args, { stdio: 'ignore' }).status === 0;

@@ -10,7 +10,7 @@ import { type Fault, type FaultContext, mergeNeeds, type Needs } from './fault.t
 import { Journal } from './journal.ts';
 import { LiveWorkload } from './live-workload.ts';
 import type { RunNetwork } from './network.ts';
-import { pauseUnless } from '../processes/wait.ts';
+import { pauseUnless } from '../../src/dev/processes/wait.ts';
 import type { Progress } from './progress.ts';
 import { Recorder, RunClock } from './recorder.ts';
 import type { RunFolder } from './run-folder.ts';

@@ -1,7 +1,7 @@
 /** Changes of a real cluster, made on the page. */
 import { describe, expect, test } from 'vitest';
-import { READY_LIMIT_MS } from '../../scripts/processes/replica-cluster.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { READY_LIMIT_MS } from '../harness/processes/replica-cluster.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { layOutCluster } from '../support/cluster.ts';
 import { addressOf, voters, votersAt } from '../support/members.ts';
 import { hasBrowser, sharedBrowser, UiPage, type View } from './support/page.ts';

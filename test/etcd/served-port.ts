@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import { onTestFinished } from 'vitest';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import type { PortTls } from '../../src/certificates/port-tls.ts';
 import { closeSoon } from '../../src/etcd/http2-teardown.ts';
 import type { EtcdLimits } from '../../src/etcd/limits.ts';

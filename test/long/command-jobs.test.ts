@@ -2,7 +2,7 @@
 import { copyFileSync, existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { revokeLock, startJob, stateOf } from '../processes/jobs.ts';
 import { MAIN, SynodCommand } from '../processes/synod-command.ts';
 import { TestAuthority } from '../support/certificates.ts';

@@ -6,8 +6,8 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { addressesOf } from '../../scripts/local-cluster/data-folder.ts';
-import { portsInUse } from '../../scripts/local-cluster/ports-in-use.ts';
+import { addressesOf } from '../../src/dev/local-cluster/data-folder.ts';
+import { portsInUse } from '../../src/dev/local-cluster/ports-in-use.ts';
 import { runProgram, type Ended } from '../processes/launcher.ts';
 
 const LIMIT_MS = 300_000;

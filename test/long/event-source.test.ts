@@ -5,7 +5,7 @@
 import { EventSource } from 'undici';
 import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { clientsOf, startCluster } from '../support/cluster.ts';
 
 /** It reconnects after 3 s, and tries again after the same time if nobody listens yet. */

@@ -10,9 +10,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import type { ReplicaCluster } from '../../scripts/processes/replica-cluster.ts';
-import type { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
+import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { caughtUp, layOutCluster, statusOf, withoutSlowness } from '../support/cluster.ts';
 import { canMount, SmallDisk } from '../../scripts/torture/small-disk.ts';
 

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { findProgram, outputOf } from '../../scripts/compatibility/programs.ts';
 import { type EtcdOptions, startSingleEtcd } from '../../scripts/compatibility/single-etcd.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { leaseIdOf } from '../../src/cli/keys/copy/copied-leases.ts';
 import { SynodCommand } from '../processes/synod-command.ts';
 import { TestAuthority } from '../support/certificates.ts';

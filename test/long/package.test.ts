@@ -7,8 +7,8 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { startChild } from '../../scripts/processes/child.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { startChild } from '../../src/dev/processes/child.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { freeBasePort } from '../processes/launcher.ts';
 
 const READY_MS = 60_000;

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import type { ReplicaCluster } from '../../scripts/processes/replica-cluster.ts';
+import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 import { expectNothingLost } from '../support/load-checks.ts';
 import { ClientLoad } from '../support/client-load.ts';
 import { clientsOf, startCluster } from '../support/cluster.ts';

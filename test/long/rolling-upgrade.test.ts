@@ -5,8 +5,8 @@
  */
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
-import type { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { statusOf } from '../support/cluster.ts';
 import { buildRelease, whyNoRelease } from '../support/released-build.ts';
 import { beginUpgrade, change, expectAllKept, install, underLoad } from '../support/upgrade.ts';

@@ -1,8 +1,8 @@
 /** Real replicas with the default settings, on links that are long or narrow. */
 import { expect, test } from 'vitest';
-import type { LinkRules } from '../../scripts/links/link-rules.ts';
-import type { ReplicaCluster } from '../../scripts/processes/replica-cluster.ts';
-import type { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
+import type { LinkRules } from '../../src/dev/links/link-rules.ts';
+import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
+import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { caughtUp, layOutCluster, statusOf } from '../support/cluster.ts';
 
 const START_LIMIT_MS = 60_000;

@@ -1,8 +1,8 @@
-/** Runs the stories in `scripts/stories` on real replicas. */
+/** Runs the stories in `src/dev/stories` on real replicas. */
 import { expect, test } from 'vitest';
-import { waitFor } from '../../scripts/processes/wait.ts';
-import { isReady } from '../../scripts/processes/replica-status.ts';
-import { shimMissing } from '../../scripts/torture/shim/build.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
+import { isReady } from '../../src/dev/processes/replica-status.ts';
+import { shimMissing } from '../../src/dev/shim/build.ts';
 import { startFaulty } from '../processes/faulty-cluster.ts';
 
 const LIMIT_MS = 30_000;

@@ -8,7 +8,7 @@
 import { constants, openSync, readFileSync, readSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { LogOutput } from '../../src/process/log-output.ts';
 import { makeFolder, openPipe, type Pipe } from '../support/pipe.ts';
 

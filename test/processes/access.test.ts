@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import type { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { layOutCluster } from '../support/cluster.ts';
 
 const ADMIN = 'the-admin-token-of-this-test';

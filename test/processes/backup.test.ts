@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { expect, it, onTestFinished } from 'vitest';
-import { startChild } from '../../scripts/processes/child.ts';
-import type { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { startChild } from '../../src/dev/processes/child.ts';
+import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { ClientLoad } from '../support/client-load.ts';
 import { clientOf, clientsOf, layOutCluster, startCluster, statusOf } from '../support/cluster.ts';
 

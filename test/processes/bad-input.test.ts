@@ -1,9 +1,9 @@
 /** Sends all the bad input of the table to a real leader and to a real follower. */
 import { expect, it } from 'vitest';
 
-import type { ReplicaCluster } from '../../scripts/processes/replica-cluster.ts';
-import type { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
-import { clusterStatus } from '../../scripts/processes/replica-status.ts';
+import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
+import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
+import { clusterStatus } from '../../src/dev/processes/replica-status.ts';
 import { casesOf, runCases } from '../http/bad-input-cases.ts';
 import { caughtUp, sharedCluster } from '../support/cluster.ts';
 

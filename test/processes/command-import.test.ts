@@ -3,7 +3,7 @@
  * tests with a real etcd and a real Consul.
  */
 import { expect, test } from 'vitest';
-import { freePorts } from '../../scripts/processes/ports.ts';
+import { freePorts } from '../../src/dev/processes/ports.ts';
 import { sharedCluster } from '../support/cluster.ts';
 import { beforeFirst, EtcdWriter, interpose, storeAt, textsOf } from '../support/copy.ts';
 import { SynodCommand } from './synod-command.ts';

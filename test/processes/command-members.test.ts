@@ -1,6 +1,6 @@
 /** A replica joins, gets a vote, and leaves again, all with the command. */
 import { expect, test } from 'vitest';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { layOutCluster } from '../support/cluster.ts';
 import { SynodCommand } from './synod-command.ts';
 

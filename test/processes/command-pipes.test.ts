@@ -6,8 +6,8 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import { freePorts } from '../../scripts/processes/ports.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { freePorts } from '../../src/dev/processes/ports.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { sharedCluster } from '../support/cluster.ts';
 import { type Ended, MAIN, SynodCommand } from './synod-command.ts';
 

@@ -4,8 +4,8 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { freePorts } from '../../scripts/processes/ports.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { freePorts } from '../../src/dev/processes/ports.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { shellCommand } from '../../src/cli/shell-words.ts';
 import { sharedCluster } from '../support/cluster.ts';
 import { type Ended, MAIN, type RunOptions, SynodCommand } from './synod-command.ts';

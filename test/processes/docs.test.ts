@@ -8,9 +8,9 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import type { ReplicaCluster } from '../../scripts/processes/replica-cluster.ts';
-import { freePorts } from '../../scripts/processes/ports.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
+import { freePorts } from '../../src/dev/processes/ports.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { layOutCluster } from '../support/cluster.ts';
 import { type Ended, makeFolder, runProgram, sharedLauncher } from './launcher.ts';
 

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { Etcd3, EtcdLockFailedError } from 'etcd3';
 import { expect, it, onTestFinished } from 'vitest';
-import type { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
+import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { closeSoon } from '../../src/etcd/http2-teardown.ts';
 import { sharedCluster } from '../support/cluster.ts';
 import { linesOf, until } from '../support/etcd-streams.ts';

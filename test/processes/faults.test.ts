@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { waitFor } from '../../scripts/processes/wait.ts';
-import { askLauncher } from '../../scripts/local-cluster/control.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
+import { askLauncher } from '../../src/dev/local-cluster/control.ts';
 import { startFaulty, IDS } from './faulty-cluster.ts';
 import { LauncherProcess } from './launcher.ts';
 

@@ -1,6 +1,6 @@
 /** A local cluster with functions that run `scripts/fault` and the stories on it. */
-import { waitFor } from '../../scripts/processes/wait.ts';
-import { findLeader } from '../../scripts/processes/replica-status.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
+import { findLeader } from '../../src/dev/processes/replica-status.ts';
 import { freeBasePort, LauncherProcess, makeFolder, runProgram, runScript } from './launcher.ts';
 
 const LIMIT_MS = 30_000;
@@ -16,7 +16,7 @@ export async function startFaulty() {
     launcher,
     urlOf,
     fault: (...args: readonly string[]) => runScript('fault', ...args, '--data', folder),
-    story: (name: string) => runProgram(`scripts/stories/${name}.sh`, ['--data', folder]),
+    story: (name: string) => runProgram(`src/dev/stories/${name}.sh`, ['--data', folder]),
     put: async (id: number, value: string) =>
       (await fetch(`${urlOf(id)}/v1/kv/key`, { method: 'PUT', body: value })).status,
     leader: () => waitFor(() => findLeader(IDS.map(urlOf)), { what: 'leader', limitMs: LIMIT_MS }),

@@ -5,9 +5,9 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { waitFor } from '../../scripts/processes/wait.ts';
-import { shimMissing } from '../../scripts/torture/shim/build.ts';
-import { Shim } from '../../scripts/torture/shim/shim.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
+import { shimMissing } from '../../src/dev/shim/build.ts';
+import { Shim } from '../../src/dev/shim/shim.ts';
 import { makeFolder as makePlace, openPipe } from '../support/pipe.ts';
 import { freeBasePort, runProgram } from './launcher.ts';
 import { LIMIT_MS, SingleReplica } from './single-replica.ts';

@@ -4,12 +4,12 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, onTestFinished } from 'vitest';
-import { addressesOf } from '../../scripts/local-cluster/data-folder.ts';
-import { commandOf } from '../../scripts/local-cluster/orphans.ts';
-import { portsInUse } from '../../scripts/local-cluster/ports-in-use.ts';
-import { type Child, type ExitStatus, startChild } from '../../scripts/processes/child.ts';
-import { portRange } from '../../scripts/processes/ports.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { addressesOf } from '../../src/dev/local-cluster/data-folder.ts';
+import { commandOf } from '../../src/dev/local-cluster/orphans.ts';
+import { portsInUse } from '../../src/dev/local-cluster/ports-in-use.ts';
+import { type Child, type ExitStatus, startChild } from '../../src/dev/processes/child.ts';
+import { portRange } from '../../src/dev/processes/ports.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 
 interface Place {
   readonly folder: string;

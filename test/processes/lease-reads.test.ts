@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { fetch } from 'undici';
 import type { KvClient, Outcome } from '../support/client.ts';
 import { clientOf, clientsOf, sharedCluster } from '../support/cluster.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 
 const LIMIT_MS = 10_000;
 const READS = 50;

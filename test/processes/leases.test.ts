@@ -4,7 +4,7 @@
  */
 import { expect, it } from 'vitest';
 import { z } from 'zod';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { caughtUp, startCluster } from '../support/cluster.ts';
 
 const LIMIT_MS = 30_000;

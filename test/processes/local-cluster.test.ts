@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'no
 import net from 'node:net';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { waitFor } from '../../scripts/processes/wait.ts';
-import { findLeader } from '../../scripts/processes/replica-status.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
+import { findLeader } from '../../src/dev/processes/replica-status.ts';
 import { freeBasePort, isAlive, LauncherProcess, makeFolder, runScript } from './launcher.ts';
 
 const LIMIT_MS = 30_000;

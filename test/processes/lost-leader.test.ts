@@ -5,7 +5,7 @@
  */
 import { describe, expect, it } from 'vitest';
 
-import type { ReplicaCluster } from '../../scripts/processes/replica-cluster.ts';
+import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 import { expectAllHeldBy, expectNothingLost } from '../support/load-checks.ts';
 import { ClientLoad } from '../support/client-load.ts';
 import { clientOf, clientsOf, startCluster } from '../support/cluster.ts';

@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { clientOf, clientsOf, sharedCluster } from '../support/cluster.ts';
 import { startFakeServer } from '../support/fake-server.ts';
 import { order, addressOf, done, votersAt, voters } from '../support/members.ts';

@@ -1,10 +1,10 @@
 /** What real replicas tell an operator: their metrics, and why they are slow. */
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
-import { shimMissing } from '../../scripts/torture/shim/build.ts';
-import { Shim } from '../../scripts/torture/shim/shim.ts';
+import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
+import { shimMissing } from '../../src/dev/shim/build.ts';
+import { Shim } from '../../src/dev/shim/shim.ts';
 import { layOutCluster, sharedCluster } from '../support/cluster.ts';
 import { makeFolder } from '../support/pipe.ts';
 import { hasPromtool, panelQueries, promtool, rules, samplesIn } from '../support/prometheus.ts';

@@ -4,7 +4,7 @@
  */
 import { expect, it } from 'vitest';
 import { API, faultsOf } from '../http/openapi/api-document.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { caughtUp, startCluster } from '../support/cluster.ts';
 import { EVERY_COMMAND } from '../support/every-command.ts';
 import { startFakeServer } from '../support/fake-server.ts';

@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 
 import type { KvClient, Outcome } from '../support/client.ts';
 import { caughtUp, clientOf, clientsOf, startCluster } from '../support/cluster.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 
 const ROUNDS = 3;
 const READS = 20;

@@ -6,8 +6,8 @@ import { spawn } from 'node:child_process';
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { waitFor } from '../../scripts/processes/wait.ts';
-import { isReady } from '../../scripts/processes/replica-status.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
+import { isReady } from '../../src/dev/processes/replica-status.ts';
 import { freeBasePort, makeFolder, runProgram, sharedLauncher, type Ended } from './launcher.ts';
 
 const LIMIT_MS = 60_000;

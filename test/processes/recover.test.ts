@@ -6,10 +6,10 @@ import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import type { ReplicaCluster } from '../../scripts/processes/replica-cluster.ts';
-import { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
-import { clusterStatus } from '../../scripts/processes/replica-status.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
+import { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
+import { clusterStatus } from '../../src/dev/processes/replica-status.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { contentOf } from '../recovery/directories.ts';
 import { ClientLoad } from '../support/client-load.ts';
 import { caughtUp, clientOf, clientsOf, startCluster } from '../support/cluster.ts';

@@ -2,11 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { type ReplicaPlan, writeConfig } from '../../scripts/processes/cluster-layout.ts';
-import { READY_LIMIT_MS } from '../../scripts/processes/replica-cluster.ts';
-import { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
-import { drawSecret } from '../../scripts/processes/secret-file.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { type ReplicaPlan, writeConfig } from '../../src/dev/processes/cluster-layout.ts';
+import { READY_LIMIT_MS } from '../harness/processes/replica-cluster.ts';
+import { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
+import { drawSecret } from '../../src/dev/processes/secret-file.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { unpack } from '../released/archive.ts';
 import { bearer, contentsOf, expectedOf, guardedContentsOf, TOKENS } from '../released/contents.ts';
 import { clientOf, clientsOf, layOutCluster } from '../support/cluster.ts';

@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 
 import { caughtUp, clientsOf, sharedCluster } from '../support/cluster.ts';
 import type { KvClient } from '../support/client.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 
 const CLIENTS = 16;
 const WRITES_BETWEEN = 300;

@@ -1,8 +1,8 @@
 /** Plain clients of the followers, on both ports, while the leader fails: no error, nothing twice. */
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import type { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { sharedCluster } from '../support/cluster.ts';
 
 const WRITES_PER_PHASE = 40;

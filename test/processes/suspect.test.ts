@@ -3,7 +3,7 @@
  * others is healthy, it rejoins by itself. `npm run test:long` has more cases.
  */
 import { describe, expect, it } from 'vitest';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { caughtUp, clientOf, clientsOf, startCluster } from '../support/cluster.ts';
 import {
   suspicionOf,

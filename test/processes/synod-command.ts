@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { resolve } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 
 /** As the package has it. */
 export const MAIN = resolve('lib/src/cli/main.js');

@@ -4,7 +4,7 @@
  */
 import { get, type ClientRequest } from 'node:http';
 import { expect, it, onTestFinished } from 'vitest';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { ClientLoad } from '../support/client-load.ts';
 import { caughtUp, clientsOf, startCluster } from '../support/cluster.ts';
 

@@ -41,7 +41,7 @@ const SOURCES = [
   'scripts/draw-secret',
   'scripts/fault',
   'scripts/learn',
-  'scripts/links',
+  'src/dev/links',
   'scripts/torture/report/page/page',
 ];
 const ADVICE = 'npm ci --include=dev && npm run build';

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { SETTINGS } from '../../scripts/local-cluster/shared-settings.ts';
+import { SETTINGS } from '../../src/dev/local-cluster/shared-settings.ts';
 import { loadConfig } from '../../src/config/config.ts';
 
 const dockerfile = readFileSync('Dockerfile', 'utf8').replaceAll(/\\\n\s*/g, '');

@@ -4,8 +4,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { clusterStatus } from '../../scripts/processes/replica-status.ts';
-import { withinMs } from '../../scripts/processes/wait.ts';
+import { clusterStatus } from '../../src/dev/processes/replica-status.ts';
+import { withinMs } from '../../src/dev/processes/wait.ts';
 
 const ENTRIES = [
   ...readdirSync('scripts').map((name) => path.join('scripts', name)),
@@ -14,7 +14,7 @@ const ENTRIES = [
 
 /**
  * When nothing keeps Node alive, it exits with status 0, even if work is left. Only for a top-level
- * `await` does it report that, with the help of `scripts/early-end.ts`.
+ * `await` does it report that, with the help of `src/dev/early-end.ts`.
  */
 function notAwaited(text: string): readonly string[] {
   return text.match(/^ *(?:void )?(?:main|run)\([^;]*\)\s*\.(?:then|catch|finally)\(/gm) ?? [];
@@ -40,7 +40,7 @@ function timers(): number {
 describe('a script whose work cannot end', () => {
   test('fails with a message', () => {
     // The script has no types, so Node can run its source.
-    const guard = readFileSync('scripts/early-end.ts', 'utf8');
+    const guard = readFileSync('src/dev/early-end.ts', 'utf8');
     const run = (work: string) =>
       spawnSync(
         process.execPath,

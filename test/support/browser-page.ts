@@ -1,7 +1,7 @@
 /** A page in a browser with its size, pointer, keyboard and theme. */
 import { writeFileSync } from 'node:fs';
 import { z } from 'zod';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import type { Browser } from './browser.ts';
 
 const WAIT_MS = 30_000;

@@ -1,7 +1,7 @@
 /** 64 clients under load: half of them write new keys, the others share registers. */
 import { onTestFinished } from 'vitest';
 
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import type { KvClient } from './client.ts';
 import { History } from './history.ts';
 import { RegisterWorkload } from './register-workload.ts';

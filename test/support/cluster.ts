@@ -7,10 +7,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, onTestFailed, onTestFinished } from 'vitest';
 
-import { type ClusterOptions, ReplicaCluster } from '../../scripts/processes/replica-cluster.ts';
-import type { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
-import type { ClusterStatus } from '../../scripts/processes/replica-status.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import { type ClusterOptions, ReplicaCluster } from '../harness/processes/replica-cluster.ts';
+import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
+import type { ClusterStatus } from '../../src/dev/processes/replica-status.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { KvClient } from './client.ts';
 
 export type TestClusterOptions = Partial<Omit<ClusterOptions, 'directory'>> & {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, request } from 'node:http';
 import { onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { freePorts } from '../../scripts/processes/ports.ts';
+import { freePorts } from '../../src/dev/processes/ports.ts';
 import { type Client, connect } from '../../src/client/client.ts';
 
 type Bytes = string | Uint8Array;

@@ -1,7 +1,7 @@
 /** Streams of the etcd port in JSON, for tests with real replicas. */
 import { onTestFinished } from 'vitest';
-import type { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 
 const LIMIT_MS = 30_000;
 

@@ -1,7 +1,7 @@
 /** Checks that apply when the faults are over and the load has stopped. */
 import { expect } from 'vitest';
 
-import type { ReplicaCluster } from '../../scripts/processes/replica-cluster.ts';
+import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 import type { KvClient } from './client.ts';
 import type { ClientLoad } from './client-load.ts';
 import { caughtUp, clientOf } from './cluster.ts';

@@ -1,6 +1,6 @@
 /** Membership changes of a cluster of real replicas. */
-import type { ReplicaCluster } from '../../scripts/processes/replica-cluster.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { statusOf } from './cluster.ts';
 
 const LIMIT_MS = 60_000;

@@ -2,10 +2,10 @@
  * A replica that is down while the others write so much that their logs no longer reach back to it.
  */
 import { expect } from 'vitest';
-import type { ClusterStatus } from '../../scripts/processes/replica-status.ts';
-import type { ReplicaCluster } from '../../scripts/processes/replica-cluster.ts';
-import type { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import type { ClusterStatus } from '../../src/dev/processes/replica-status.ts';
+import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
+import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { expectAllHeldBy, expectNothingLost } from './load-checks.ts';
 import { ClientLoad } from './client-load.ts';
 import { clientOf, clientsOf, startCluster, statusOf } from './cluster.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { startChild } from '../../scripts/processes/child.ts';
+import { startChild } from '../../src/dev/processes/child.ts';
 
 /** Creates a temporary folder that is deleted with the test. */
 export function folder(): string {

@@ -1,4 +1,4 @@
-import type { ClusterStatus } from '../../scripts/processes/replica-status.ts';
+import type { ClusterStatus } from '../../src/dev/processes/replica-status.ts';
 
 /** What a ready follower says about a cluster without members, changed by `parts`. */
 export function statusWith(parts: Partial<ClusterStatus>): ClusterStatus {

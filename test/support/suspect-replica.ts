@@ -5,10 +5,10 @@ import { existsSync, readdirSync, readFileSync, statSync, truncateSync } from 'n
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { z } from 'zod';
-import type { ReplicaCluster } from '../../scripts/processes/replica-cluster.ts';
-import type { ReplicaProcess } from '../../scripts/processes/replica-process.ts';
-import { notReadyReasons } from '../../scripts/processes/replica-status.ts';
-import { waitFor } from '../../scripts/processes/wait.ts';
+import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
+import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
+import { notReadyReasons } from '../../src/dev/processes/replica-status.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import type { KvClient } from './client.ts';
 import { caughtUp, clientOf, clientsOf, statusOf } from './cluster.ts';
 

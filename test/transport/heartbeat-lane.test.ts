@@ -1,7 +1,7 @@
 /** Heartbeats overtake large messages on a slow link, from level 4 on. */
 import { Buffer } from 'node:buffer';
 import { expect, onTestFinished, test } from 'vitest';
-import { Links } from '../../scripts/links/links.ts';
+import { Links } from '../../src/dev/links/links.ts';
 import { CALM_CLUSTER, type Level } from '../../src/paxos/cluster-level.ts';
 import { accept, heartbeat, membershipOf, Station, until } from './network-kit.ts';
 

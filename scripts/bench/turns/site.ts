@@ -1,5 +1,5 @@
 /** The cluster whose turns are measured, and what a row of the table is. */
-import type { ReplicaProcess } from '../../processes/replica-process.ts';
+import type { ReplicaProcess } from '../../../src/dev/processes/replica-process.ts';
 import type { MethodName } from '../../../src/etcd/protocol/methods.ts';
 import { type EtcdClient, GrpcClient, HttpClient, JsonClient, textAt } from './turn-clients.ts';
 

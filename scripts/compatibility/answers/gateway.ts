@@ -2,7 +2,7 @@
 import { request } from 'node:http';
 import { createInterface } from 'node:readline';
 import { isObject, type JsonObject } from '../../../src/client/json.ts';
-import { withinMs } from '../../processes/wait.ts';
+import { withinMs } from '../../../src/dev/processes/wait.ts';
 
 const ANSWER_LIMIT_MS = 30_000;
 

@@ -1,7 +1,7 @@
 /** N8, N9 and N10: lost, late, repeated, reordered, damaged or fragmented messages. */
 import { type Link, linksOf } from '../../../test/harness/simulator/faults/partition-shapes.ts';
 import type { Random } from '../../../test/harness/simulator/random.ts';
-import type { LinkRules } from '../../links/link-rules.ts';
+import type { LinkRules } from '../../../src/dev/links/link-rules.ts';
 import type { FaultContext } from '../fault.ts';
 import { applyRules } from './cut-links.ts';
 import { drawTarget, idsOf, namesOf } from './targets.ts';

@@ -3,7 +3,7 @@
  * which are not affected by faults of the links.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ClusterStatus } from '../../processes/replica-status.ts';
+import type { ClusterStatus } from '../../../src/dev/processes/replica-status.ts';
 import type { TortureCluster } from '../cluster.ts';
 
 export interface BallotReport {

@@ -4,7 +4,7 @@
  * to two.
  */
 import { randomBytes } from 'node:crypto';
-import { waitFor } from '../../processes/wait.ts';
+import { waitFor } from '../../../src/dev/processes/wait.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';
 import { FoundingSite } from './founding-site.ts';

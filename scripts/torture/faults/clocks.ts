@@ -5,7 +5,7 @@
  */
 import type { Random } from '../../../test/harness/simulator/random.ts';
 import type { Fault, FaultContext } from '../fault.ts';
-import type { ShimClocks } from '../shim/clock.ts';
+import type { ShimClocks } from '../../../src/dev/shim/clock.ts';
 import { shimOf, UNDER_SHIM } from './disk-episode.ts';
 import { drawTarget, idsOf, namesOf } from './targets.ts';
 import { becomeHealthy, drawPeriodMs, drawScaledMs } from './recovery.ts';

@@ -2,8 +2,8 @@
  * Applies rules to directed links, and removes them again. Rules of other faults on the same link
  * stay, unless they are of the same kind.
  */
-import type { LinkRules } from '../../links/link-rules.ts';
-import type { Links } from '../../links/links.ts';
+import type { LinkRules } from '../../../src/dev/links/link-rules.ts';
+import type { Links } from '../../../src/dev/links/links.ts';
 import type { Link } from '../../../test/harness/simulator/faults/partition-shapes.ts';
 
 /** Returns a function that removes the rules. */

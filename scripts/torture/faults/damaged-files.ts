@@ -5,7 +5,7 @@
  */
 import { cpSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { damage, LIVE_DAMAGES, type DamageOptions } from '../damage/damage.ts';
+import { damage, LIVE_DAMAGES, type DamageOptions } from '../../../src/dev/damage/damage.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';
 import { whileStopped } from './disk-episode.ts';

@@ -1,8 +1,8 @@
 /** Shared steps of the faults of disks and clocks. */
 import type { TortureReplica } from '../replica.ts';
-import { shimMissing } from '../shim/build.ts';
-import type { DiskRule } from '../shim/rule.ts';
-import type { SetRule, Shim } from '../shim/shim.ts';
+import { shimMissing } from '../../../src/dev/shim/build.ts';
+import type { DiskRule } from '../../../src/dev/shim/rule.ts';
+import type { SetRule, Shim } from '../../../src/dev/shim/shim.ts';
 import { revive } from './recovery.ts';
 
 /** For a fault that needs the shim. */

@@ -3,11 +3,11 @@
  * must end before it acknowledges the write, and may not vote after its restart.
  */
 import type { Random } from '../../../test/harness/simulator/random.ts';
-import { waitFor } from '../../processes/wait.ts';
+import { waitFor } from '../../../src/dev/processes/wait.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';
-import type { DiskOperation, DiskRule } from '../shim/rule.ts';
-import type { SetRule } from '../shim/shim.ts';
+import type { DiskOperation, DiskRule } from '../../../src/dev/shim/rule.ts';
+import type { SetRule } from '../../../src/dev/shim/shim.ts';
 import { underRule, UNDER_SHIM, whileStopped } from './disk-episode.ts';
 import { idsOf, namesOf } from './targets.ts';
 import { becomeVoters, drawMinority, stakingVotes } from './votes.ts';

@@ -4,10 +4,10 @@
  * log. Sometimes the power fails at the same time.
  */
 import type { Random } from '../../../test/harness/simulator/random.ts';
-import { waitFor } from '../../processes/wait.ts';
+import { waitFor } from '../../../src/dev/processes/wait.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';
-import type { DiskOperation, DiskRule } from '../shim/rule.ts';
+import type { DiskOperation, DiskRule } from '../../../src/dev/shim/rule.ts';
 import { underRule, UNDER_SHIM, whileStopped } from './disk-episode.ts';
 import { cutPower } from './lying-disk.ts';
 import { drawTarget, idsOf, namesOf } from './targets.ts';

@@ -2,8 +2,8 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { freePorts } from '../../processes/ports.ts';
-import { type ReplicaPlan, writeConfig } from '../../processes/cluster-layout.ts';
+import { freePorts } from '../../../src/dev/processes/ports.ts';
+import { type ReplicaPlan, writeConfig } from '../../../src/dev/processes/cluster-layout.ts';
 import { TortureReplica } from '../replica.ts';
 
 const HOST = '127.0.0.1';

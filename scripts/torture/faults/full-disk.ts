@@ -5,7 +5,7 @@
  */
 import type { Fault, FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';
-import { shimMissing } from '../shim/build.ts';
+import { shimMissing } from '../../../src/dev/shim/build.ts';
 import { canMount, type SmallDisk } from '../small-disk.ts';
 import { underRule } from './disk-episode.ts';
 import { lastsWhileServed } from './majority.ts';

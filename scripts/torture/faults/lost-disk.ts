@@ -5,7 +5,7 @@
  */
 import { cpSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { waitFor } from '../../processes/wait.ts';
+import { waitFor } from '../../../src/dev/processes/wait.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';
 import { whileStopped } from './disk-episode.ts';

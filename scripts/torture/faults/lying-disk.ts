@@ -4,7 +4,7 @@
  */
 import type { Fault, FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';
-import type { CutOptions } from '../shim/power-cut.ts';
+import type { CutOptions } from '../../../src/dev/shim/power-cut.ts';
 import { shimOf, underRule, UNDER_SHIM, whileStopped } from './disk-episode.ts';
 import { drawTarget, idsOf, namesOf } from './targets.ts';
 import { becomeVoters, drawMinority, stakingVotes } from './votes.ts';

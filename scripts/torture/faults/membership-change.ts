@@ -3,7 +3,7 @@
  * lost.
  */
 import { rmSync } from 'node:fs';
-import { waitFor } from '../../processes/wait.ts';
+import { waitFor } from '../../../src/dev/processes/wait.ts';
 import type { FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';
 import { expectAlone } from './recovery.ts';

@@ -1,5 +1,5 @@
 /** Measures the memory of the replicas during a fault. */
-import { residentMiB } from '../../processes/process-usage.ts';
+import { residentMiB } from '../../../test/harness/processes/process-usage.ts';
 import type { FaultContext } from '../fault.ts';
 
 export interface Resident {

@@ -1,6 +1,6 @@
 /** How long faults last, and how the cluster becomes healthy again after one. */
 import type { Random } from '../../../test/harness/simulator/random.ts';
-import { waitFor } from '../../processes/wait.ts';
+import { waitFor } from '../../../src/dev/processes/wait.ts';
 import type { TortureCluster } from '../cluster.ts';
 import type { FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';

@@ -1,5 +1,5 @@
 /** N22: syncs that take 10 to 1000 times as long, or never return. */
-import { waitFor } from '../../processes/wait.ts';
+import { waitFor } from '../../../src/dev/processes/wait.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import { underRule, UNDER_SHIM } from './disk-episode.ts';
 import { drawTarget, idsOf, namesOf } from './targets.ts';

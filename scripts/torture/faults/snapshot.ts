@@ -3,7 +3,7 @@
  * Processes are killed while the snapshot is transferred, while it is installed, and right after
  * that.
  */
-import { waitFor } from '../../processes/wait.ts';
+import { waitFor } from '../../../src/dev/processes/wait.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';
 import { cut } from './cut-links.ts';

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Slot } from '../../../src/paxos/command.ts';
 import { type Closers, openSurvivor } from '../../../src/recovery/surviving-directory.ts';
-import type { DamageOptions } from '../damage/damage.ts';
+import type { DamageOptions } from '../../../src/dev/damage/damage.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';
 import { damageFilesOfStopped } from './damaged-files.ts';

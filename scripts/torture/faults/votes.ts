@@ -3,7 +3,7 @@
  * readmitted. If a majority does not vote, the cluster stops for ever. So such faults may affect
  * only a minority at any time, whichever faults are active.
  */
-import { waitFor } from '../../processes/wait.ts';
+import { waitFor } from '../../../src/dev/processes/wait.ts';
 import type { TortureCluster } from '../cluster.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';

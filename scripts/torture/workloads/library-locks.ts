@@ -3,7 +3,7 @@
  * and if a write is refused, the library must say that the lock is lost.
  */
 import { type Lock, SynodError } from '../../../src/client/client.ts';
-import { waitFor } from '../../processes/wait.ts';
+import { waitFor } from '../../../src/dev/processes/wait.ts';
 import { WrongAnswer } from '../client.ts';
 import { type LibraryClient, outcomeOf } from '../library-client.ts';
 import type { Ending } from '../recorder.ts';

@@ -4,7 +4,7 @@
  * keys, and every lock must become free.
  */
 import { z } from 'zod';
-import { waitFor } from '../../processes/wait.ts';
+import { waitFor } from '../../../src/dev/processes/wait.ts';
 import { WrongAnswer } from '../client.ts';
 import type { WorkloadContext } from '../workload.ts';
 import { jsonOf } from './answers.ts';

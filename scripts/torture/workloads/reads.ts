@@ -2,7 +2,7 @@
  * Reads of single keys, and the final reads of workloads, which are repeated until they are
  * answered.
  */
-import { waitFor } from '../../processes/wait.ts';
+import { waitFor } from '../../../src/dev/processes/wait.ts';
 import type { Outcome } from '../client.ts';
 import type { WorkloadContext } from '../workload.ts';
 import { endingOfRead, kvPath } from './answers.ts';

@@ -16,7 +16,7 @@ import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, onTestFinished } from 'vitest';
-import type { ReplicaCluster } from '../../../scripts/processes/replica-cluster.ts';
+import type { ReplicaCluster } from '../../harness/processes/replica-cluster.ts';
 import { findBrowser } from '../../support/browser.ts';
 import { sharedCluster, type TestClusterOptions } from '../../support/cluster.ts';
 import { axeFaults } from './axe.ts';

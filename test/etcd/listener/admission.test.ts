@@ -2,7 +2,7 @@ import { connect, type OutgoingHttpHeaders } from 'node:http2';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
-import { waitFor } from '../../../scripts/processes/wait.ts';
+import { waitFor } from '../../../src/dev/processes/wait.ts';
 import { destroySoon } from '../../../src/etcd/http2-teardown.ts';
 import { binaryCodecOf } from '../../../src/etcd/protocol/binary.ts';
 import {

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect, constants, type OutgoingHttpHeaders } from 'node:http2';
 import { type AddressInfo, connect as connectTcp, createServer, type Socket } from 'node:net';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { waitFor } from '../../../scripts/processes/wait.ts';
+import { waitFor } from '../../../src/dev/processes/wait.ts';
 import { CODE, FAILURES } from '../../../src/etcd/failures.ts';
 import { destroySoon } from '../../../src/etcd/http2-teardown.ts';
 import { binaryCodecOf } from '../../../src/etcd/protocol/binary.ts';

@@ -5,7 +5,7 @@ import { connect as connectTcp } from 'node:net';
 import { buffer, text as readAll } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
-import { waitFor } from '../../../scripts/processes/wait.ts';
+import { waitFor } from '../../../src/dev/processes/wait.ts';
 import { destroySoon } from '../../../src/etcd/http2-teardown.ts';
 import { binaryCodecOf, PREFIX_BYTES } from '../../../src/etcd/protocol/binary.ts';
 import { grpcPathOf, type MethodName, METHODS } from '../../../src/etcd/protocol/methods.ts';

@@ -1,6 +1,6 @@
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import { afterEach, expect, test } from 'vitest';
-import { freePorts } from '../../../scripts/processes/ports.ts';
+import { freePorts } from '../../../src/dev/processes/ports.ts';
 import { Connection, ReplicaClient, WrongAnswer } from '../../../scripts/torture/client.ts';
 
 const GET = { method: 'GET', path: '/v1/kv/a' } as const;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { UsageError } from '../../../scripts/command-line.ts';
+import { UsageError } from '../../../src/dev/command-line.ts';
 import { readOptions } from '../../../scripts/torture/options.ts';
 
 it('reads workloads, faults and other options', () => {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { FAULTS } from '../../../scripts/torture/faults/catalogue.ts';
 import { matrixCells } from '../../../scripts/torture/matrix.ts';
-import { UsageError } from '../../../scripts/command-line.ts';
+import { UsageError } from '../../../src/dev/command-line.ts';
 import { readOptions } from '../../../scripts/torture/options.ts';
 import { requestedRun, faultsOf, workloadsOf } from '../../../scripts/torture/plan.ts';
 import { controlFaults } from '../../../scripts/torture/controls-run.ts';

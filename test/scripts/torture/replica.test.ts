@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { waitFor } from '../../../scripts/processes/wait.ts';
+import { waitFor } from '../../../src/dev/processes/wait.ts';
 import { TortureReplica } from '../../../scripts/torture/replica.ts';
 
 /** Takes a moment to end, like a replica that hands over leadership. */

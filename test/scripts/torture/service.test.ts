@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { checkService, SERVICE_BACK_MS } from '../../../scripts/torture/aftermath.ts';
-import { hasStarted } from '../../../scripts/processes/replica-status.ts';
+import { hasStarted } from '../../../src/dev/processes/replica-status.ts';
 
 test('a replica has started when only a leader is missing', () => {
   expect(hasStarted([])).toBe(true);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { deflateSync } from 'node:zlib';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { waitFor } from '../../../scripts/processes/wait.ts';
+import { waitFor } from '../../../src/dev/processes/wait.ts';
 import {
   levelOf,
   openDiskMonitor,

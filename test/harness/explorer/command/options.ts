@@ -1,6 +1,6 @@
 /** The options of `npm run explore`. */
 import { readFileSync } from 'node:fs';
-import { readCommandLine, wholeNumber } from '../../../../scripts/command-line.ts';
+import { readCommandLine, wholeNumber } from '../../../../src/dev/command-line.ts';
 import {
   ALL_REDUCTIONS,
   type CoreScope,

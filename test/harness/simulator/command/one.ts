@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { isSameFailure, type Outcome, runCase } from '../case.ts';
 import { parseTrace, type TraceFile } from '../trace/trace-file.ts';
 import { failureText, printFailure, saveTrace, shrinkFailure } from './failure.ts';
-import { UsageError } from '../../../../scripts/command-line.ts';
+import { UsageError } from '../../../../src/dev/command-line.ts';
 import type { RunRequest, TraceView } from './options.ts';
 import { caseOf, difference } from './seed-run.ts';
 import { printStory } from './story.ts';

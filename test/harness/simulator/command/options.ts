@@ -1,7 +1,7 @@
 /** The options of `npm run simulate`. */
 import { availableParallelism } from 'node:os';
 import type { parseArgs } from 'node:util';
-import { optionalWholeNumber, readCommandLine, UsageError, wholeNumber } from '../../../../scripts/command-line.ts';
+import { optionalWholeNumber, readCommandLine, UsageError, wholeNumber } from '../../../../src/dev/command-line.ts';
 
 export const USAGE = `usage: npm run simulate -- [--seeds N] [--from SEED] [--minutes M] [options]
        npm run simulate -- --seed SEED [--trace] [options]

@@ -5,7 +5,7 @@ import { createServer as createGrpcServer } from 'node:http2';
 import type { Socket } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { ETCD_APIS, type EtcdApi, type WireOptions } from '../../../../scripts/etcd-wire/wire.ts';
-import { freePorts } from '../../../../scripts/processes/ports.ts';
+import { freePorts } from '../../../../src/dev/processes/ports.ts';
 import { WrongAnswer } from '../../../../scripts/torture/client.ts';
 import { PortClient } from '../../../../scripts/torture/etcd/port-client.ts';
 import { destroySoon } from '../../../../src/etcd/http2-teardown.ts';

@@ -1,6 +1,6 @@
 /** Several faults may have rules for the same link. Each removes only its own. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { Links } from '../../../../scripts/links/links.ts';
+import { Links } from '../../../../src/dev/links/links.ts';
 import { cut, applyRules, recut } from '../../../../scripts/torture/faults/cut-links.ts';
 
 let links: Links;

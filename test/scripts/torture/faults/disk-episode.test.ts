@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { underRule } from '../../../../scripts/torture/faults/disk-episode.ts';
-import { isMissing, shimmed } from '../shim/shimmed.ts';
+import { isMissing, shimmed } from '../../../dev/shim/shimmed.ts';
 
 const KILL = {
   on: ['write'],

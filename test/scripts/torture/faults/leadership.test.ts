@@ -1,6 +1,6 @@
 /** Expectations about leadership while links are cut. */
 import { describe, expect, test } from 'vitest';
-import type { ClusterStatus } from '../../../../scripts/processes/replica-status.ts';
+import type { ClusterStatus } from '../../../../src/dev/processes/replica-status.ts';
 import { statusWith } from '../../../support/replica-status.ts';
 import { BallotCount } from '../../../../scripts/torture/faults/ballot-watch.ts';
 import {

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { freePorts } from '../../../../scripts/processes/ports.ts';
+import { freePorts } from '../../../../src/dev/processes/ports.ts';
 import { lastsWhileServed, mustContinue } from '../../../../scripts/torture/faults/majority.ts';
 
 test.each([

@@ -1,7 +1,7 @@
 /** N24 needs the current membership, even if no replica answers at first. */
 import { createServer } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
-import { freePorts } from '../../../../scripts/processes/ports.ts';
+import { freePorts } from '../../../../src/dev/processes/ports.ts';
 import { knownMembership } from '../../../../scripts/torture/faults/membership-change.ts';
 import { membershipOf } from '../../../../scripts/torture/faults/membership-orders.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { UsageError } from '../../../../../scripts/command-line.ts';
+import { UsageError } from '../../../../../src/dev/command-line.ts';
 import { parseOptions, USAGE } from '../../command/options.ts';
 
 const DRAWN = { replicas: undefined, minEvents: undefined };

@@ -1,0 +1,243 @@
+/**
+ * `scripts/demo`: writes a value, kills the leader, reads and writes through another replica,
+ * restarts the killed one, and shows that it caught up. Each step is checked: if one fails, the
+ * demo ends with an error.
+ */
+import { spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
+import { keepDebuggerClosed } from '../process/debugger-signal.ts';
+import { readCommandLine, UsageError } from './command-line.ts';
+import { reportEarlyEnd } from './early-end.ts';
+import { findMembers } from './faults/members.ts';
+import { untilReady } from './faults/readiness.ts';
+import { activeFaults } from './faults/status.ts';
+import { CLUSTER_COMMAND, CLUSTER_WITH, FAULT } from './local-cluster/called-as.ts';
+import { composeCluster } from './local-cluster/compose-cluster.ts';
+import { askLauncher } from './local-cluster/control.ts';
+import { folderOf } from './local-cluster/options.ts';
+import { launcherCluster, type RunningCluster } from './local-cluster/running-cluster.ts';
+import { askReplica } from './processes/replica-requests.ts';
+import { clusterStatus, findLeader, isReady } from './processes/replica-status.ts';
+import { poll, withinMs } from './processes/wait.ts';
+
+keepDebuggerClosed();
+reportEarlyEnd();
+
+const HELP = `usage: scripts/demo [--data DIR | --compose]
+
+Kills the leader of a cluster and shows that nothing is lost. Uses the running cluster (${CLUSTER_COMMAND}
+or docker compose up), which needs at least three replicas and no active faults. If no cluster is
+running, the demo starts one for itself.
+
+  --data DIR   the cluster of "${CLUSTER_WITH} --data DIR" (default: ./data)
+  --compose    the cluster of "docker compose up"`;
+
+const LAUNCHER = fileURLToPath(new URL('cluster.js', import.meta.url));
+const STEP_MS = 30_000;
+const REQUEST_MS = 10_000;
+
+interface Answer {
+  readonly status: number;
+  readonly body: string;
+  readonly revision: number;
+  /** The id of the replica that answered. */
+  readonly by: number;
+}
+
+interface RequestParts {
+  readonly body?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+function check(holds: boolean, expectation: string): void {
+  if (!holds) throw new Error(`failed: ${expectation}`);
+}
+
+async function request(method: string, url: string, parts: RequestParts): Promise<Answer> {
+  return withinMs(REQUEST_MS, async (signal) => {
+    const response = await askReplica(url, {
+      method,
+      signal,
+      ...(parts.body === undefined ? {} : { body: parts.body }),
+      headers: { 'content-type': 'text/plain', ...parts.headers },
+    });
+    return {
+      status: response.status,
+      body: await response.text(),
+      revision: Number(response.headers.get('synod-revision')),
+      by: Number(response.headers.get('synod-replica')),
+    };
+  });
+}
+
+/**
+ * Retries until the request succeeds. That is safe because repeating these requests changes
+ * nothing.
+ */
+async function requestUntilDone(
+  method: string,
+  url: string,
+  parts: RequestParts = {},
+): Promise<Answer> {
+  let last = 'no answer';
+  const answer = await poll(STEP_MS, async () => {
+    try {
+      const received = await request(method, url, parts);
+      last = `${received.status} ${received.body}`;
+      return received.status < 300 ? received : undefined;
+    } catch (error) {
+      last = String(error);
+      return undefined;
+    }
+  });
+  if (answer === undefined) throw new Error(`${method} ${url}: ${last}`);
+  return answer;
+}
+
+async function demo(cluster: RunningCluster): Promise<void> {
+  const { members } = await findMembers(cluster);
+  const active = activeFaults(members, (await cluster.links())?.links ?? []);
+  if (active.length > 0) {
+    const heal = `${FAULT} heal${cluster.options}`;
+    throw new Error(`this cluster has active faults (${active.join('; ')}): run ${heal} first`);
+  }
+  await untilReady(cluster, 'all');
+  const urls = new Map(members.map(({ id, clientUrl }) => [id, clientUrl]));
+  if (urls.size < 3) {
+    throw new Error(`the demo needs at least three replicas, and this cluster has ${urls.size}`);
+  }
+  const key = `demo/${Date.now()}`;
+  const urlOf = (id: number) => `${urls.get(id)}/v1/kv/${key}`;
+  const currentLeader = () => poll(STEP_MS, () => findLeader([...urls.values()]));
+
+  const leader = await currentLeader();
+  if (leader === undefined) throw new Error('there is no leader');
+  console.log(`1. Replica ${leader} is the leader. Writing "before" to ${urlOf(leader)}`);
+  const before = await requestUntilDone('PUT', urlOf(leader), { body: 'before' });
+  console.log(`   ${before.status}, revision ${before.revision}`);
+
+  console.log('2. Killing the leader');
+  const killedAtMs = performance.now();
+  console.log(`   ${await cluster.carryOut('kill', leader)}`);
+
+  const restart = () => cluster.carryOut('restart', leader);
+  const onInterrupt = () => void restart().finally(() => process.exit(1));
+  process.once('SIGINT', onInterrupt);
+  let revision: number;
+  try {
+    const killed = leader;
+    revision = await showService({ urls, urlOf, currentLeader, killed, killedAtMs, before });
+  } catch (error) {
+    console.log(`   ${await restart()}`);
+    throw error;
+  } finally {
+    process.off('SIGINT', onInterrupt);
+  }
+
+  console.log(`5. Restarting replica ${leader}`);
+  console.log(`   ${await restart()}`);
+  await showCaughtUp(leader, urls.get(leader) ?? '', urlOf(leader), revision);
+}
+
+interface Service {
+  readonly urls: ReadonlyMap<number, string>;
+  readonly urlOf: (id: number) => string;
+  readonly currentLeader: () => Promise<number | undefined>;
+  readonly killed: number;
+  readonly killedAtMs: number;
+  /** The leader's answer to the write before it was killed. */
+  readonly before: Answer;
+}
+
+/** Reads and writes through another replica. Returns the revision of the write. */
+async function showService(service: Service): Promise<number> {
+  const { urls, urlOf, currentLeader, killed, killedAtMs, before } = service;
+  const other = [...urls.keys()].find((id) => id !== killed) ?? 0;
+  console.log(`3. Reading from replica ${other}`);
+  const read = await requestUntilDone('GET', urlOf(other));
+  const afterMs = Math.round(performance.now() - killedAtMs);
+  check(read.body === 'before', `replica ${other} should return "before", not "${read.body}"`);
+  check(read.by === other, `replica ${other} should answer itself, not replica ${read.by}`);
+  check(read.revision >= before.revision, 'the revision should not go back');
+  console.log(`   "${read.body}", revision ${read.revision}, ${afterMs} ms after the kill`);
+
+  console.log(`4. Writing "after" while replica ${killed} is down`);
+  const after = await requestUntilDone('PUT', urlOf(other), { body: 'after' });
+  check(after.revision > before.revision, 'the write should get a higher revision');
+  const next = await currentLeader();
+  check(next !== undefined && next !== killed, `another replica should lead, not ${next}`);
+  console.log(`   ${after.status}, revision ${after.revision}; replica ${next} is the leader now`);
+  return after.revision;
+}
+
+/** Uses a local read, which the replica answers from its own disk, once it has this revision. */
+async function showCaughtUp(id: number, url: string, keyUrl: string, revision: number) {
+  check((await poll(STEP_MS, () => isReady(url))) === true, `replica ${id} should become ready`);
+  const headers = { 'min-revision': String(revision) };
+  const local = await requestUntilDone('GET', `${keyUrl}?consistency=local`, { headers });
+  check(local.body === 'after', `replica ${id} should have "after", not "${local.body}"`);
+  const isCurrent = local.by === id && local.revision >= revision;
+  check(isCurrent, `replica ${id} should have revision ${revision}`);
+  const appliedUpTo = (await clusterStatus(url))?.appliedUpTo;
+  console.log(`   it caught up: "${local.body}", revision ${local.revision}, slot ${appliedUpTo}`);
+  console.log('No acknowledged write was lost.');
+}
+
+/** Resolves when all replicas are ready, with a function that stops the cluster. */
+function startCluster(folder: string): Promise<() => Promise<void>> {
+  const launcher = spawn(process.execPath, [LAUNCHER, '--data', folder], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const ended = new Promise<void>((resolve) => launcher.once('close', () => resolve()));
+  const stop = async () => {
+    launcher.kill('SIGTERM');
+    await ended;
+  };
+  process.once('exit', () => launcher.kill('SIGTERM'));
+  return new Promise((resolve, reject) => {
+    launcher.once('error', reject);
+    launcher.once('close', (code) => reject(new Error(`the launcher ended with status ${code}`)));
+    createInterface({ input: launcher.stdout }).on('line', (line) => {
+      if (/^\s*Ready\./.test(line)) resolve(stop);
+    });
+  });
+}
+
+async function run(data: string | undefined, compose: boolean): Promise<void> {
+  const folder = folderOf(data);
+  let stopOwn: (() => Promise<void>) | undefined;
+  let cluster: RunningCluster;
+  if (!compose && (await askLauncher(folder, { do: 'status' })) !== undefined) {
+    cluster = launcherCluster(folder, data);
+  } else if (compose || (data === undefined && (await composeCluster().hasContainers()))) {
+    cluster = composeCluster();
+  } else {
+    console.log(`No cluster is running in ${folder}: starting one for the demo.`);
+    stopOwn = await startCluster(folder);
+    cluster = launcherCluster(folder, data);
+  }
+  try {
+    await demo(cluster);
+  } finally {
+    await stopOwn?.();
+  }
+}
+
+try {
+  const { values } = readCommandLine({
+    options: {
+      data: { type: 'string' },
+      compose: { type: 'boolean', default: false },
+      help: { type: 'boolean', short: 'h', default: false },
+    },
+  });
+  if (values.compose && values.data !== undefined) {
+    throw new UsageError('--data and --compose cannot be used together');
+  }
+  if (values.help) console.log(HELP);
+  else await run(values.data, values.compose);
+} catch (error) {
+  console.error(`demo: ${error instanceof Error ? error.message : String(error)}`);
+  process.exitCode = error instanceof UsageError ? 2 : 1;
+}

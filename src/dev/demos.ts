@@ -1,0 +1,49 @@
+/**
+ * Live demos on the cluster of `synod dev`. Each one causes a fault, says what happens, checks that
+ * nothing was lost, and repairs the cluster.
+ */
+import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { constants } from 'node:os';
+import path from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+export const DEMOS: ReadonlyMap<string, string> = new Map([
+  ['lost-leader', 'the leader is killed; another one takes over, and the killed one catches up'],
+  ['old-leader', 'the leader is cut off and replaced, and can no longer write anything'],
+  ['one-way', 'a follower cannot hear the leader, and another one has bad links'],
+  ['clock-disk-power', 'a wrong clock, a full disk, and a power failure of all replicas'],
+]);
+
+/** In the build of a checkout, they stay with the source. */
+const STORIES = [
+  new URL('../stories', import.meta.url),
+  new URL('../../../src/dev/stories', import.meta.url),
+]
+  .map((url) => fileURLToPath(url))
+  .find((folder) => existsSync(folder));
+const FAULT = fileURLToPath(new URL('../fault.js', import.meta.url));
+const SIGNALLED = 128;
+
+/** Sets the exit status of the process. */
+export async function runDemo(name: string, data: string): Promise<void> {
+  const options = ['--data', path.resolve(data)];
+  if (name === 'lost-leader') {
+    process.argv.splice(2, Infinity, ...options);
+    await import('./demo.ts');
+  } else process.exitCode = await tell(name, options);
+}
+
+/** The stories are scripts for the shell, which call `fault`. */
+function tell(name: string, options: readonly string[]): Promise<number> {
+  if (STORIES === undefined) throw new Error('the demos are missing in this installation');
+  const story = path.join(STORIES, `${name}.sh`);
+  const env = { ...process.env, FAULT_PROGRAM: FAULT };
+  const child = spawn('sh', [story, ...options], { stdio: 'inherit', env });
+  return new Promise((resolve, reject) => {
+    child.once('error', reject);
+    child.once('exit', (code, signal) => {
+      resolve(code ?? SIGNALLED + (signal === null ? 0 : constants.signals[signal]));
+    });
+  });
+}

@@ -1,0 +1,40 @@
+/** Damages the data of a replica, which then gets its state and its vote back from the others. */
+import { damage } from '../damage/damage.ts';
+import { isSuspect, type Member } from './members.ts';
+
+/**
+ * Flips bits in files that the replica needs: its log, or the tables of its state. Returns which
+ * ones. The replica must be stopped.
+ */
+export function flipSomeBits(dataDir: string): string {
+  return damage(dataDir, { what: 'flip', files: ['journal', 'table'], random: Math.random });
+}
+
+/** Throws if the other replicas could not repair this one. */
+export function checkRepairable(id: number, members: readonly Member[]): void {
+  const others = members.filter((member) => member.id !== id);
+  const unhealthy = others.find((member) => !isHealthy(member));
+  if (unhealthy !== undefined) {
+    throw new Error(
+      `replica ${id} was not damaged, because replica ${unhealthy.id} is not healthy ` +
+        `(${stateOf(unhealthy)}) and damage to both could destroy the cluster. Wait until the status ` +
+        'shows that it follows the leader, or heal',
+    );
+  }
+  if (2 * others.length <= members.length) {
+    throw new Error(`replica ${id} was not damaged: too few other replicas could repair it`);
+  }
+}
+
+/** A joining replica may be ready, but has no vote yet. */
+function isHealthy({ role, status }: Member): boolean {
+  return status?.ready === true && role !== 'joining' && role !== 'suspect';
+}
+
+function stateOf(member: Member): string {
+  const { role, state, status } = member;
+  if (state !== 'running') return state;
+  if (isSuspect(member)) return 'suspect';
+  if (status === undefined) return 'does not answer';
+  return status.reasons[0] ?? `${role}, without a vote`;
+}

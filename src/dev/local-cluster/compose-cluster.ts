@@ -1,0 +1,171 @@
+/**
+ * Faults on the containers of Docker Compose. Each replica is the service `replica-N`. The links
+ * are the service `links`, which takes commands that run in its container.
+ */
+import { unreachable } from '../../kv/unreachable.ts';
+import { linksAnswerSchema, type LinksAnswer, type LinksRequest } from '../links/link-rules.ts';
+import { useCredentials } from '../processes/replica-requests.ts';
+import {
+  compose,
+  type Container,
+  containerOf,
+  containers,
+  FULL_BELOW_BYTES,
+  fullDisks,
+} from './containers.ts';
+import { CLUSTER_COMMAND } from './called-as.ts';
+import type { Harm } from './control.ts';
+import type { ProcessAction, RunningCluster } from './running-cluster.ts';
+
+const PEER_PORT = 7601;
+const PORTS_APART = 10;
+const ASK_LINKS = ['exec', '-T', 'links', 'node', 'dist/scripts/links.js', '--door', '/tmp', 'ask'];
+const DAMAGE = ['node', 'dist/scripts/damage-data.js', '/data/replica'];
+
+const COMMANDS: Readonly<Record<ProcessAction, string>> = {
+  kill: 'kill',
+  restart: 'restart',
+  pause: 'pause',
+  resume: 'unpause',
+};
+const DONE: Readonly<Record<ProcessAction, string>> = {
+  kill: 'was killed (docker compose kill); it stays down',
+  restart: 'was restarted (docker compose restart)',
+  pause: 'was paused (docker compose pause)',
+  resume: 'was resumed (docker compose unpause)',
+};
+
+export interface ComposeCluster extends RunningCluster {
+  hasContainers(): Promise<boolean>;
+}
+
+export function composeCluster(): ComposeCluster {
+  const knownDisks = new Map<string, boolean>();
+  useCredentials({ token: process.env['SYNOD_ADMIN_TOKEN']?.trim() }, () =>
+    console.error('the replicas need a token: set SYNOD_ADMIN_TOKEN'),
+  );
+  return {
+    options: ' --compose',
+    async hasContainers() {
+      try {
+        return (await containers()).length > 0;
+      } catch {
+        return false;
+      }
+    },
+    async carryOut(action, id) {
+      checkState(action, await containerOf(id));
+      await compose([COMMANDS[action], `replica-${id}`]);
+      return `replica ${id} ${DONE[action]}`;
+    },
+    async replicas() {
+      const found = await containers();
+      const full = await fullDisks(found, knownDisks);
+      return found.map(({ id, state, port }) => {
+        const replica = { id, state, clientUrl: `http://127.0.0.1:${port}` };
+        return full.has(id) ? { ...replica, harm: ['its disk counts as full'] } : replica;
+      });
+    },
+    harm: harmContainer,
+    undoHarm: undoContainerHarm,
+    async peerAddresses() {
+      return (await containers()).map(({ id }) => ({
+        id,
+        direct: `http://replica-${id}:${PEER_PORT}`,
+        link: `http://links:${PEER_PORT + PORTS_APART * (id - 1)}`,
+      }));
+    },
+    async links() {
+      try {
+        return await askLinks({ do: 'show' });
+      } catch {
+        return undefined;
+      }
+    },
+    async openLinks() {
+      await compose(['up', '--detach', '--no-deps', '--no-recreate', '--wait', 'links']);
+    },
+    async changeLinks(before, links) {
+      const answer = await askLinks({ do: 'set', links, before });
+      if (!answer.ok && answer.isOvertaken !== true) throw new Error(answer.message);
+      return answer.ok;
+    },
+    async healLinks() {
+      const answer = await askLinks({ do: 'set', links: [] });
+      if (!answer.ok) throw new Error(answer.message);
+    },
+    // The service keeps running: it costs nothing while no member has the address of its link.
+    closeLinks: () => Promise.resolve(),
+  };
+}
+
+/**
+ * Compose itself does nothing, and reports success, if the container is already in the new state.
+ */
+function checkState(action: ProcessAction, { id, state }: Container): void {
+  const isDown = state === 'exited' || state === 'created' || state === 'dead';
+  if (action === 'kill' && isDown) throw new Error(`replica ${id} is already down`);
+  if (action === 'pause' && state !== 'running') {
+    throw new Error(`replica ${id} is not running: ${state}`);
+  }
+  if (action === 'resume' && state !== 'paused') {
+    throw new Error(`replica ${id} is not paused: ${state}`);
+  }
+  if (action === 'restart' && state === 'paused') {
+    throw new Error(`replica ${id} is paused: resume it, or kill it first`);
+  }
+}
+
+async function askLinks(request: LinksRequest): Promise<LinksAnswer> {
+  const output = await compose([...ASK_LINKS, JSON.stringify(request)]);
+  return linksAnswerSchema.parse(JSON.parse(output));
+}
+
+/**
+ * A container shares the clock and the disk of its machine. So its clock cannot be changed, and its
+ * disk can only count as full, because of the replica's own watermarks. That needs a new container;
+ * the data stays in its volume.
+ */
+async function harmContainer(id: number, harm: Harm): Promise<string> {
+  switch (harm.type) {
+    case 'offset':
+    case 'rate':
+      throw new Error(
+        `a container has the clock of its machine: use a cluster of "${CLUSTER_COMMAND}" for this fault`,
+      );
+    case 'fullDisk':
+      await checkRunning(id);
+      await compose(['up', '--detach', '--no-deps', '--no-build', `replica-${id}`], {
+        [`REPLICA_${id}_DISK_SOFT_BYTES`]: FULL_BELOW_BYTES,
+        [`REPLICA_${id}_DISK_HARD_BYTES`]: FULL_BELOW_BYTES,
+      });
+      return `replica ${id} was recreated with diskHardBytes above the size of its disk, which counts as full now`;
+    case 'corrupt':
+      return corrupt(id);
+    default:
+      return unreachable(harm);
+  }
+}
+
+async function undoContainerHarm(id: number): Promise<string | undefined> {
+  if (!(await fullDisks(await containers())).has(id)) return undefined;
+  await compose(['up', '--detach', '--no-deps', '--no-build', `replica-${id}`]);
+  return `replica ${id} was recreated with the watermarks of docker-compose.yml`;
+}
+
+/** Another container damages the volume while the replica is stopped. */
+async function corrupt(id: number): Promise<string> {
+  await checkRunning(id);
+  await compose(['stop', `replica-${id}`]);
+  try {
+    const what = await compose(['run', '--rm', '--no-deps', '-T', `replica-${id}`, ...DAMAGE]);
+    return `replica ${id} was stopped, damaged and started: ${what.trim()}`;
+  } finally {
+    await compose(['start', `replica-${id}`]);
+  }
+}
+
+async function checkRunning(id: number): Promise<void> {
+  const { state } = await containerOf(id);
+  if (state !== 'running') throw new Error(`replica ${id} is not running: ${state}`);
+}

@@ -1,0 +1,64 @@
+/**
+ * `synod dev --restore`: a backup becomes a new cluster of one replica, and the others join it one
+ * after another.
+ */
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { restoreBackup } from '../../storage/directory/restore-backup.ts';
+import { askReplica } from '../processes/replica-requests.ts';
+import { clusterStatus } from '../processes/replica-status.ts';
+import { poll } from '../processes/wait.ts';
+import { planOf, type ReplicaAddress } from './data-folder.ts';
+
+const CLUSTER_ID_BYTES = 16;
+const JOIN_MS = 60_000;
+const UNAUTHORIZED = 401;
+
+/** To be called before the first replica starts. Returns what was restored. */
+export async function restoreInto(
+  folder: string,
+  file: string,
+  [first]: readonly ReplicaAddress[],
+): Promise<string> {
+  if (first === undefined) throw new Error('a cluster needs a replica');
+  if (file !== '-' && !existsSync(file)) throw new Error(`there is no backup ${file}`);
+  const { clientUrl, id, peerUrl } = first;
+  const { head } = await restoreBackup({
+    file,
+    dataDir: planOf(folder, first).directory,
+    replicaId: id,
+    address: { peerUrl, clientUrl },
+    clusterId: randomBytes(CLUSTER_ID_BYTES).toString('hex'),
+  });
+  return `the backup was restored, as of revision ${head.revision}`;
+}
+
+/** Resolves when all replicas vote. */
+export async function joinOthers([first, ...others]: readonly ReplicaAddress[]): Promise<void> {
+  for (const { clientUrl, id, peerUrl } of others) {
+    const joined = await poll(JOIN_MS, async () => {
+      const members = (await clusterStatus(first?.clientUrl ?? ''))?.members ?? [];
+      const role = members.find((member) => member.id === id)?.role;
+      if (role === undefined) await add(first?.clientUrl ?? '', { id, peerUrl, clientUrl });
+      return role === 'voter' || undefined;
+    });
+    if (joined !== true) throw new Error(`replica ${id} did not join the restored cluster`);
+  }
+}
+
+/** It is refused until both replicas are up, and then asked for again. */
+async function add(clientUrl: string, member: object): Promise<void> {
+  const request = {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify(member),
+  };
+  const answer = await askReplica(`${clientUrl}/v1/cluster/members`, request).catch(
+    () => undefined,
+  );
+  if (answer?.status === UNAUTHORIZED) {
+    throw new Error(
+      'the backup is of a cluster with tokens: add --fresh and --admin-token-file FILE',
+    );
+  }
+}

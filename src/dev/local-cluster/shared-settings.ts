@@ -1,0 +1,81 @@
+/**
+ * The settings that `npm run cluster` passes on to all replicas, from its flags and its environment.
+ * Those that it chooses itself are refused, so that none is dropped without a word.
+ */
+import { spawnSync } from 'node:child_process';
+import path from 'node:path';
+import { loadConfig } from '../../config/config.ts';
+import { settingsOf } from '../../config/setting-sources.ts';
+import { configSchema } from '../../config/settings-schema.ts';
+import { UsageError } from '../command-line.ts';
+import type { Credentials } from '../processes/replica-requests.ts';
+import type { ReplicaAddress } from './data-folder.ts';
+import { REPLICA_MAIN } from './local-replica.ts';
+
+export const SETTINGS = [
+  ...settingsOf(configSchema),
+  { flag: '--config', variable: 'SYNOD_CONFIG' },
+];
+
+/** What to use in place of those that the launcher chooses. */
+const OWN: readonly (readonly [RegExp, string])[] = [
+  [/^--(replica-id|members)$/, 'the launcher numbers the replicas; use --replicas'],
+  [/^--data-dir$/, 'each replica has a directory of its own; use --data'],
+  [/^--listen-etcd-port$/, 'each replica has a port of its own; use --etcd'],
+  [/^--listen-.*-port$/, 'each replica has ports of its own; use --port'],
+  [/^--listen-/, 'this cluster listens on 127.0.0.1 only'],
+  [/^--config$/, 'the launcher writes these files; give it settings as flags or variables'],
+];
+
+export interface SharedSettings {
+  /** Each as `--name=value`. The replicas inherit the variables. */
+  readonly flags: readonly string[];
+  /** The ports that speak TLS. */
+  readonly tls: readonly ('client' | 'peer')[];
+}
+
+/** `values` are those of the command line. Throws `UsageError`. */
+export function sharedSettingsOf(
+  values: Readonly<Record<string, unknown>>,
+  env: NodeJS.ProcessEnv,
+): SharedSettings {
+  const flags: string[] = [];
+  const given: string[] = [];
+  for (const { flag, variable } of SETTINGS) {
+    const value = values[flag.slice(2)];
+    if (typeof value === 'string') flags.push(`${flag}=${value}`);
+    else if (env[variable] === undefined) continue;
+    given.push(flag);
+    const instead = OWN.find(([names]) => names.test(flag))?.[1];
+    if (instead === undefined) continue;
+    const what = value === undefined ? `${variable} must be unset` : `${flag} cannot be used`;
+    throw new UsageError(`${what}: ${instead}`);
+  }
+  const hasTls = (port: string): boolean => given.some((flag) => flag.startsWith(`--tls-${port}-`));
+  return { flags, tls: (['client', 'peer'] as const).filter(hasTls) };
+}
+
+/**
+ * Throws `UsageError` with whatever would keep the first replica from starting or from reaching the
+ * others. Returns what the launcher needs to ask the replicas.
+ */
+export function checkSettings(
+  { flags, tls }: SharedSettings,
+  founders: readonly ReplicaAddress[],
+): Credentials {
+  const members = founders.map(({ clientUrl, id, peerUrl }) => ({ id, peerUrl, clientUrl }));
+  const argv = ['--replica-id=1', '--data-dir=.', `--members=${JSON.stringify(members)}`, ...flags];
+  const loaded = loadConfig({ argv, env: process.env });
+  if (loaded.type !== 'config') {
+    throw new UsageError(loaded.type === 'refused' ? loaded.problems.join('\n') : loaded.type);
+  }
+  if (tls.length > 0) {
+    const command = [REPLICA_MAIN, ...argv, '--check'];
+    const { status, stderr } = spawnSync(process.execPath, command, { encoding: 'utf8' });
+    if (status !== 0) throw new UsageError(stderr.trim().replaceAll(/^configuration: /gm, ''));
+  }
+  const { adminToken: token, config } = loaded;
+  if (config.tls.client === undefined) return { token };
+  const { certFile, keyFile } = config.tls.client;
+  return { token, tls: { certFile: path.resolve(certFile), keyFile: path.resolve(keyFile) } };
+}

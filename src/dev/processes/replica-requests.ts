@@ -1,0 +1,39 @@
+/**
+ * Requests of a script to the client ports of replicas. A script that needs a token or certificates
+ * works on one cluster, so they are set once for the whole process.
+ */
+import { readFileSync } from 'node:fs';
+import { z } from 'zod';
+import type { Fetch } from '../../client/attempt.ts';
+import { fetchWith } from '../../client/tls.ts';
+
+export const credentialsSchema = z.strictObject({
+  token: z.string().optional(),
+  /** Those of the client ports: the certificate is trusted, and shown if clients need one. */
+  tls: z.strictObject({ certFile: z.string(), keyFile: z.string() }).optional(),
+});
+
+export type Credentials = z.infer<typeof credentialsSchema>;
+
+const UNAUTHORIZED = 401;
+let used: { token?: string | undefined; send?: Fetch; onRefused?: (() => void) | undefined } = {};
+
+/** `onRefused` is called once if a replica asks for another token. */
+export function useCredentials({ tls, token }: Credentials, onRefused?: () => void): void {
+  used = { token, onRefused };
+  if (tls === undefined) return;
+  const cert = readFileSync(tls.certFile, 'utf8');
+  used.send = fetchWith({ ca: cert, cert, key: readFileSync(tls.keyFile, 'utf8') });
+}
+
+export async function askReplica(url: string, request: RequestInit = {}): Promise<Response> {
+  const { send = fetch, token } = used;
+  const headers = new Headers(request.headers);
+  if (token !== undefined) headers.set('authorization', `Bearer ${token}`);
+  const response = await send(url, { ...request, headers });
+  if (response.status === UNAUTHORIZED) {
+    used.onRefused?.();
+    used.onRefused = undefined;
+  }
+  return response;
+}

@@ -1,0 +1,84 @@
+/** Rules that make file operations in the data directory of a process fail, wait or kill it. */
+import { ACTIONS, OPERATIONS, RULE_BYTES, RULE_PATH_AT, RULE_PATH_BYTES } from './layout.ts';
+import { unreachable } from '../../kv/unreachable.ts';
+
+export type DiskOperation = keyof typeof OPERATIONS;
+
+export type DiskAction =
+  | { readonly type: 'error'; readonly code: 'EIO' | 'ENOSPC' }
+  /** Waits before the call. */
+  | { readonly type: 'sleep'; readonly ms: number }
+  /** Blocks until the rule is removed or the process is killed. */
+  | { readonly type: 'hang' }
+  /** A sync returns at once without doing anything. */
+  | { readonly type: 'lie' }
+  /** Kills the process right before the call, or when the call has returned. */
+  | { readonly type: 'kill'; readonly when: 'before' | 'after' };
+
+export interface DiskRule {
+  /**
+   * `write` is a system call; stdio buffers its data before. `read` concerns tables, when they are
+   * mapped.
+   */
+  readonly on: readonly DiskOperation[];
+  /**
+   * A part of the path in the data directory; of a rename, of the old or the new one. Default: all
+   * paths.
+   */
+  readonly path?: string;
+  /** How many matching calls pass before the rule applies. Default: none. */
+  readonly skip?: number;
+  /** To how many calls the rule applies. Default: all. */
+  readonly times?: number;
+  readonly action: DiskAction;
+}
+
+/**
+ * The positions of the counters in a rule: matching calls, and calls to which the rule was applied.
+ */
+export const SEEN_AT = 40;
+export const APPLIED_AT = 48;
+
+const ERRORS = { EIO: 5, ENOSPC: 28 } as const;
+const US_PER_MS = 1000;
+
+/** The first four bytes are not 0 in an active rule. */
+export function encodeRule(rule: DiskRule): Buffer {
+  const bytes = Buffer.alloc(RULE_BYTES);
+  const operations = rule.on.reduce((all, one) => all | OPERATIONS[one], 0);
+  const { action, error = 0, us = 0 } = numbersOf(rule.action);
+  bytes.writeUInt32LE(1, 0);
+  bytes.writeUInt32LE(operations, 4);
+  bytes.writeUInt32LE(action, 8);
+  bytes.writeInt32LE(error, 12);
+  bytes.writeBigUInt64LE(BigInt(rule.skip ?? 0), 16);
+  bytes.writeBigUInt64LE(BigInt(rule.times ?? 0), 24);
+  bytes.writeBigUInt64LE(BigInt(us), 32);
+  const path = Buffer.from(rule.path ?? '');
+  if (path.length >= RULE_PATH_BYTES) throw new Error(`${rule.path} is too long for a rule`);
+  path.copy(bytes, RULE_PATH_AT);
+  return bytes;
+}
+
+interface ActionNumbers {
+  readonly action: number;
+  readonly error?: number;
+  readonly us?: number;
+}
+
+function numbersOf(action: DiskAction): ActionNumbers {
+  switch (action.type) {
+    case 'error':
+      return { action: ACTIONS.error, error: ERRORS[action.code] };
+    case 'sleep':
+      return { action: ACTIONS.sleep, us: Math.round(action.ms * US_PER_MS) };
+    case 'hang':
+      return { action: ACTIONS.hang };
+    case 'lie':
+      return { action: ACTIONS.lie };
+    case 'kill':
+      return { action: action.when === 'before' ? ACTIONS.killBefore : ACTIONS.killAfter };
+    default:
+      return unreachable(action);
+  }
+}

@@ -1,0 +1,83 @@
+import { describe, expect, test } from 'vitest';
+import { UsageError } from '../../../src/dev/command-line.ts';
+import { parseFaultCommand } from '../../../src/dev/faults/fault-command.ts';
+
+const actionOf = (text: string) => parseFaultCommand(text.split(' ')).action;
+const linkOf = (text: string) => {
+  const action = actionOf(text);
+  return action.type === 'link' ? action.fault : action;
+};
+
+describe('scripts/fault understands', () => {
+  test('actions on processes and on the whole cluster', () => {
+    expect(actionOf('kill leader')).toEqual({ type: 'kill', who: 'leader' });
+    expect(actionOf('resume 3')).toEqual({ type: 'resume', who: 3 });
+    expect(actionOf('heal')).toEqual({ type: 'heal' });
+    expect(actionOf('kill 2 --help')).toEqual({ type: 'help' });
+    expect(parseFaultCommand(['status', '--data', 'here'])).toMatchObject({
+      action: { type: 'status' },
+      data: 'here',
+      compose: false,
+    });
+  });
+
+  test.each([
+    ['partition 1,2 3', { type: 'partition', sides: [[1, 2], [3]] }],
+    ['partition leader', { type: 'partition', sides: [['leader']] }],
+    ['isolate leader', { type: 'isolate', who: 'leader' }],
+    ['cut 1 leader', { type: 'cut', from: 1, to: 'leader' }],
+    ['slow all 100 50', { type: 'slow', at: { type: 'all' }, delayMs: [100, 150] }],
+    ['slow 2 100', { type: 'slow', at: { type: 'of', who: 2 }, delayMs: [100, 100] }],
+    ['slow 2 3 9 1', { type: 'slow', at: { type: 'between', a: 2, b: 3 }, delayMs: [9, 10] }],
+    ['heal links', { type: 'heal', at: { type: 'all' } }],
+    ['heal links 2 1', { type: 'heal', at: { type: 'between', a: 2, b: 1 } }],
+    ['drop 2.5', { type: 'drop', at: { type: 'all' }, share: 0.025 }],
+    ['drop 30 leader', { type: 'drop', at: { type: 'of', who: 'leader' }, share: 0.3 }],
+    ['duplicate 50 1 2', { type: 'duplicate', at: { type: 'between', a: 1, b: 2 }, share: 0.5 }],
+    ['flap 1 2 500', { type: 'flap', a: 1, b: 2, periodMs: 500 }],
+  ])('link faults: %s', (text, fault) => {
+    expect(linkOf(text)).toEqual(fault);
+  });
+
+  test.each([
+    ['skew 2 -5000', { type: 'offset', ms: -5000 }],
+    ['skew 2 +5000', { type: 'offset', ms: 5000 }],
+    ['skew 2 x1.05', { type: 'rate', rate: 1.05 }],
+    ['fill-disk 2', { type: 'fullDisk' }],
+    ['corrupt 2', { type: 'corrupt' }],
+  ])('faults of one replica: %s', (text, harm) => {
+    expect(actionOf(text)).toEqual({ type: 'harm', who: 2, harm });
+  });
+});
+
+describe('scripts/fault refuses', () => {
+  test.each([
+    ['partitoin 1', /no action "partitoin"/],
+    ['kill', /kill: a replica is missing/],
+    ['kill 0', /a number from 1 to 9, or "leader", not "0"/],
+    ['kill 1 2', /one argument too many: "2"/],
+    ['status 1', /one argument too many: "1"/],
+    ['partition', /a side is missing/],
+    ['partition 1,2 2', /2 is named twice/],
+    ['partition 1,', /not ""/],
+    ['cut 1', /a replica is missing/],
+    ['slow', /a replica is missing/],
+    ['slow 1', /MS is missing/],
+    ['cut 1 1', /1 has no link to itself/],
+    ['drop 5 2 2', /2 has no link to itself/],
+    ['heal 1', /one argument too many: "1"/],
+    ['slow 1 2 0', /MS must be a number from 1 to/],
+    ['drop 101', /PERCENT must be a number from 0.1 to 100/],
+    ['drop x', /PERCENT/],
+    ['drop 5 1 2 3', /one argument too many: "3"/],
+    ['flap 1 2', /PERIOD is missing/],
+    ['flap 1 2 1', /PERIOD must be a number from 50/],
+    ['skew 1 soon', /or a rate from x0.5 to x2/],
+    ['skew 1 x9', /a rate from/],
+    ['kill 1 --compose --data a', /cannot be used together/],
+    ['kill 1 --now', /--now/],
+  ])('%s', (text, why) => {
+    expect(() => actionOf(text)).toThrow(UsageError);
+    expect(() => actionOf(text)).toThrow(why);
+  });
+});
