@@ -50,7 +50,7 @@ if (options.includes('--long')) {
   countTests('long');
 } else {
   countStep('types', 'tsc', ['--noEmit']);
-  countStep('types of the report', 'tsc', ['--noEmit', '-p', 'scripts/torture/report/page']);
+  countStep('types of the report', 'tsc', ['--noEmit', '-p', 'test/harness/torture/report/page']);
   countStep('types of the page', 'tsc', ['--noEmit', '-p', 'src/ui']);
   countStep('lint', 'oxlint', ['--type-aware', '--quiet']);
   countStep('format', 'oxfmt', ['--check']);

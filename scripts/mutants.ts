@@ -5,13 +5,13 @@
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { UsageError } from '../src/dev/command-line.ts';
 import { reportEarlyEnd } from '../src/dev/early-end.ts';
-import { CATALOGUE, OMISSIONS } from './mutants/catalogue.ts';
-import { runCatalogue } from './mutants/catalogue-run.ts';
-import { HELP, type Options, readOptions } from './mutants/options.ts';
-import { runPatches } from './mutants/patch-run.ts';
-import { killAllProcesses } from './mutants/seed-runner.ts';
-import { PlantingError } from './mutants/source-copy.ts';
-import { formatList } from './mutants/table.ts';
+import { CATALOGUE, OMISSIONS } from '../test/harness/mutants/catalogue.ts';
+import { runCatalogue } from '../test/harness/mutants/catalogue-run.ts';
+import { HELP, type Options, readOptions } from '../test/harness/mutants/options.ts';
+import { runPatches } from '../test/harness/mutants/patch-run.ts';
+import { killAllProcesses } from '../test/harness/mutants/seed-runner.ts';
+import { PlantingError } from '../test/harness/mutants/source-copy.ts';
+import { formatList } from '../test/harness/mutants/table.ts';
 
 keepDebuggerClosed();
 reportEarlyEnd();

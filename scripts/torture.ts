@@ -2,16 +2,16 @@
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { UsageError } from '../src/dev/command-line.ts';
 import { reportEarlyEnd } from '../src/dev/early-end.ts';
-import { tryCell } from './torture/cell.ts';
-import { runControls } from './torture/controls-run.ts';
-import { FAULTS } from './torture/faults/catalogue.ts';
-import { readMatrix } from './torture/matrix.ts';
-import { runMatrix } from './torture/matrix-run.ts';
-import { matrixSummary, matrixTable } from './torture/matrix-table.ts';
-import { HELP, readOptions, type TortureOptions } from './torture/options.ts';
-import { requestedRun } from './torture/plan.ts';
-import { describeTried } from './torture/summary.ts';
-import { WORKLOADS } from './torture/workloads/catalogue.ts';
+import { tryCell } from '../test/harness/torture/cell.ts';
+import { runControls } from '../test/harness/torture/controls-run.ts';
+import { FAULTS } from '../test/harness/torture/faults/catalogue.ts';
+import { readMatrix } from '../test/harness/torture/matrix.ts';
+import { runMatrix } from '../test/harness/torture/matrix-run.ts';
+import { matrixSummary, matrixTable } from '../test/harness/torture/matrix-table.ts';
+import { HELP, readOptions, type TortureOptions } from '../test/harness/torture/options.ts';
+import { requestedRun } from '../test/harness/torture/plan.ts';
+import { describeTried } from '../test/harness/torture/summary.ts';
+import { WORKLOADS } from '../test/harness/torture/workloads/catalogue.ts';
 
 keepDebuggerClosed();
 reportEarlyEnd();

@@ -1,5 +1,5 @@
 /** The rate and the processor time of Synod's etcd port, and of etcd under the same load. */
-import { ETCD_APIS, type EtcdApi } from '../etcd-wire/wire.ts';
+import { ETCD_APIS, type EtcdApi } from '../../test/harness/etcd-wire/wire.ts';
 import { processorSeconds } from '../../test/harness/processes/process-usage.ts';
 import { median } from './latency.ts';
 import { applyLoad, type Generator } from './load.ts';

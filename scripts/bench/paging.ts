@@ -4,8 +4,8 @@
  */
 import { z } from 'zod';
 
-import { GrpcWire } from '../etcd-wire/grpc-wire.ts';
-import { endOfPrefix, toBytes, toText, type Wire } from '../etcd-wire/wire.ts';
+import { GrpcWire } from '../../test/harness/etcd-wire/grpc-wire.ts';
+import { endOfPrefix, toBytes, toText, type Wire } from '../../test/harness/etcd-wire/wire.ts';
 import { median } from './latency.ts';
 import { KEY_DIGITS, KEY_PREFIX } from './load.ts';
 import { table } from './markdown.ts';

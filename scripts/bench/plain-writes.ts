@@ -6,8 +6,8 @@
 import { randomBytes } from 'node:crypto';
 import { Pool } from 'undici';
 import { z } from 'zod';
-import { GrpcWire } from '../etcd-wire/grpc-wire.ts';
-import { endOfPrefix, toBytes, toText } from '../etcd-wire/wire.ts';
+import { GrpcWire } from '../../test/harness/etcd-wire/grpc-wire.ts';
+import { endOfPrefix, toBytes, toText } from '../../test/harness/etcd-wire/wire.ts';
 import { withinMs } from '../../src/dev/processes/wait.ts';
 
 const PREFIX = 'plain/';

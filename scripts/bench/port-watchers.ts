@@ -8,8 +8,8 @@ import { request } from 'node:http';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { encodeRequest, RPCS } from '../etcd-wire/rpcs.ts';
-import { endOfPrefix, type EtcdApi, toBytes } from '../etcd-wire/wire.ts';
+import { encodeRequest, RPCS } from '../../test/harness/etcd-wire/rpcs.ts';
+import { endOfPrefix, type EtcdApi, toBytes } from '../../test/harness/etcd-wire/wire.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { etcdMessage, GrpcConnection } from './grpc.ts';
 import { POOL_BYTES } from './load.ts';

@@ -5,9 +5,9 @@ import { parseOptions as bench } from '../../scripts/bench/options.ts';
 import { readOrder as explore } from '../harness/explorer/command/options.ts';
 import { parseFaultCommand as fault } from '../../src/dev/faults/fault-command.ts';
 import { readOptions as learn } from '../../scripts/learn/options.ts';
-import { readOptions as mutants } from '../../scripts/mutants/options.ts';
+import { readOptions as mutants } from '../harness/mutants/options.ts';
 import { parseOptions as simulate } from '../harness/simulator/command/options.ts';
-import { readOptions as torture } from '../../scripts/torture/options.ts';
+import { readOptions as torture } from '../harness/torture/options.ts';
 
 test.each([
   ['--seed 1 --seed 2', simulate, '--seed is given twice, as "1" and as "2"'],

@@ -14,7 +14,7 @@ import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { caughtUp, layOutCluster, statusOf, withoutSlowness } from '../support/cluster.ts';
-import { canMount, SmallDisk } from '../../scripts/torture/small-disk.ts';
+import { canMount, SmallDisk } from '../harness/torture/small-disk.ts';
 
 const MIB = 1024 * 1024;
 const LIMIT_MS = 60_000;

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import { bareEnvironment, findProgram } from '../../scripts/compatibility/programs.ts';
+import { bareEnvironment, findProgram } from '../harness/compatibility/programs.ts';
 import { startChild } from '../../src/dev/processes/child.ts';
 import { freePorts } from '../../src/dev/processes/ports.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';

@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
-import { findProgram, outputOf } from '../../scripts/compatibility/programs.ts';
-import { type EtcdOptions, startSingleEtcd } from '../../scripts/compatibility/single-etcd.ts';
+import { findProgram, outputOf } from '../harness/compatibility/programs.ts';
+import { type EtcdOptions, startSingleEtcd } from '../harness/compatibility/single-etcd.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { leaseIdOf } from '../../src/cli/keys/copy/copied-leases.ts';
 import { SynodCommand } from '../processes/synod-command.ts';

@@ -10,7 +10,7 @@ import {
   PROJECT,
   removeCopy,
   type SourceCopy,
-} from '../../scripts/mutants/source-copy.ts';
+} from '../harness/mutants/source-copy.ts';
 
 const STAMP = 'timeMs: command.timeMs, revisions';
 const APPLY = 'export function apply(';

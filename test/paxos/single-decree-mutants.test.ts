@@ -1,7 +1,7 @@
 /**
  * Shows that each check can fail. Every test plants a bug in a copy of the source, and the
  * simulated runs must catch it by the named invariant. `M01`, `M02` and so on are the planted bugs
- * in scripts/mutants/catalogue.
+ * in test/harness/mutants/catalogue.
  */
 import { describe, expect, it } from 'vitest';
 import { importMutant, type Mutation } from '../support/mutant.ts';

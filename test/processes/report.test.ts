@@ -5,9 +5,9 @@ import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import { PALETTES } from '../../scripts/torture/report/page/palette.ts';
-import { renderReport } from '../../scripts/torture/report/render.ts';
-import { sampleRun, STALE_READ } from '../scripts/torture/report/sample-run.ts';
+import { PALETTES } from '../harness/torture/report/page/palette.ts';
+import { renderReport } from '../harness/torture/report/render.ts';
+import { sampleRun, STALE_READ } from '../harness/torture/tests/report/sample-run.ts';
 import { BrowserPage } from '../support/browser-page.ts';
 import { Browser, findBrowser } from '../support/browser.ts';
 

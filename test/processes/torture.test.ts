@@ -4,8 +4,8 @@ import { existsSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { parseHistory } from '../harness/checkers/history.ts';
-import { damagedHistory } from '../../scripts/torture/damaged-history.ts';
-import { findWorkload } from '../../scripts/torture/workloads/catalogue.ts';
+import { damagedHistory } from '../harness/torture/damaged-history.ts';
+import { findWorkload } from '../harness/torture/workloads/catalogue.ts';
 
 const LIMIT_MS = 100_000;
 

@@ -25,7 +25,7 @@ const COPIED = [
   'src/ui/index.html',
   'src/ui/style/base.css',
   'src/ui/style/frame.css',
-  'scripts/torture/report/page/tsconfig.json',
+  'test/harness/torture/report/page/tsconfig.json',
 ];
 /** What the bundler looks for. */
 const SOURCES = [
@@ -42,7 +42,7 @@ const SOURCES = [
   'scripts/fault',
   'scripts/learn',
   'src/dev/links',
-  'scripts/torture/report/page/page',
+  'test/harness/torture/report/page/page',
 ];
 const ADVICE = 'npm ci --include=dev && npm run build';
 

@@ -5,10 +5,10 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
-import type { Casting, Command, Report } from '../../../scripts/lesson/messages.ts';
+import type { Casting, Command, Report } from '../../harness/lesson/messages.ts';
 import type { Party, Role } from '../../../src/paxos/single-decree/messages.ts';
 
-const PROGRAM = resolve(import.meta.dirname, '../../../dist/scripts/lesson/process.js');
+const PROGRAM = resolve(import.meta.dirname, '../../../dist/test/harness/lesson/process.js');
 const WAIT_MS = 30_000;
 
 interface Actor {

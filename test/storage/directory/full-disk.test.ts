@@ -6,7 +6,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { canMount, SmallDisk } from '../../../scripts/torture/small-disk.ts';
+import { canMount, SmallDisk } from '../../harness/torture/small-disk.ts';
 import {
   type DirectoryOptions,
   openDataDirectory,

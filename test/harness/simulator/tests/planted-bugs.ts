@@ -3,12 +3,12 @@
  * of the expected invariants must fail.
  */
 import { beforeAll, describe, expect, test } from 'vitest';
-import { CATALOGUE } from '../../../../scripts/mutants/catalogue.ts';
-import { SearchPool, type Outcome } from '../../../../scripts/mutants/search-pool.ts';
-import type { Mutant } from '../../../../scripts/mutants/mutant.ts';
-import { plantMutations } from '../../../../scripts/mutants/planting.ts';
-import { SourceCopies, type SourceCopy } from '../../../../scripts/mutants/source-copy.ts';
-import { seedRange } from '../../../../scripts/mutants/seeds.ts';
+import { CATALOGUE } from '../../mutants/catalogue.ts';
+import { SearchPool, type Outcome } from '../../mutants/search-pool.ts';
+import type { Mutant } from '../../mutants/mutant.ts';
+import { plantMutations } from '../../mutants/planting.ts';
+import { SourceCopies, type SourceCopy } from '../../mutants/source-copy.ts';
+import { seedRange } from '../../mutants/seeds.ts';
 
 /** Also tried if no known seed finds the bug any more. */
 const MORE_SEEDS = 20;

@@ -1,0 +1,26 @@
+/**
+ * Runs the simulator of one copy of the source in a process of its own: one seed at a time, as the
+ * parent asks. A watchdog thread ends the process if it hangs.
+ */
+import { Worker } from 'node:worker_threads';
+import { failureOf, type SeedReport } from './verdict.ts';
+
+const changes = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+const workerData = { changes, seedMs: Number(process.argv[2]) };
+new Worker(new URL('./watchdog.js', import.meta.url), { workerData }).unref();
+const { World } = await import('../simulator/world.ts');
+process.on('message', (seed) => process.send?.(run(Number(seed))));
+process.on('disconnect', () => process.exit());
+process.send?.('ready');
+
+function run(seed: number): SeedReport {
+  Atomics.add(changes, 0, 1);
+  try {
+    new World({ seed }).run();
+    return { seed, failure: undefined };
+  } catch (error) {
+    return { seed, failure: failureOf(error) };
+  } finally {
+    Atomics.add(changes, 0, 1);
+  }
+}

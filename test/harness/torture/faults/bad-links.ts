@@ -1,0 +1,98 @@
+/** N8, N9 and N10: lost, late, repeated, reordered, damaged or fragmented messages. */
+import { type Link, linksOf } from '../../simulator/faults/partition-shapes.ts';
+import type { Random } from '../../simulator/random.ts';
+import type { LinkRules } from '../../../../src/dev/links/link-rules.ts';
+import type { FaultContext } from '../fault.ts';
+import { applyRules } from './cut-links.ts';
+import { drawTarget, idsOf, namesOf } from './targets.ts';
+import { becomeHealthy, drawPeriodMs } from './recovery.ts';
+
+export interface Badness {
+  /** A description for people. */
+  readonly text: string;
+  readonly rules: LinkRules;
+}
+
+const MOST_LOSS = 0.5;
+const MOST_DELAY_MS = 2_000;
+/** 32 kbit/s. */
+const NARROW_BYTES_PER_S = 4_000;
+const MOST_COPIES = 5;
+const MOST_LATE_MS = 60_000;
+const MOST_CORRUPTION = 0.3;
+const PERCENT = 100;
+
+export function drawLoss(random: Random): Badness {
+  const loss = random.between(1, MOST_LOSS * PERCENT) / PERCENT;
+  return { text: `${Math.round(loss * PERCENT)} % lost`, rules: { loss } };
+}
+
+export function drawDelay(random: Random): Badness {
+  const least = random.between(0, MOST_DELAY_MS / 2);
+  const most = random.between(least, MOST_DELAY_MS);
+  return { text: `${least} to ${most} ms late`, rules: { delayMs: [least, most] } };
+}
+
+export function narrow(): Badness {
+  return { text: '32 kbit/s', rules: { bytesPerSecond: NARROW_BYTES_PER_S } };
+}
+
+export function drawCopies(random: Random): Badness {
+  const most = random.between(1, MOST_COPIES);
+  const lateMs = random.between(0, MOST_LATE_MS);
+  const rules = { duplication: 1, copies: { most, lateMs } };
+  return { text: `each message repeated up to ${most} times, up to ${lateMs} ms later`, rules };
+}
+
+export function drawDisorder(random: Random): Badness {
+  const most = random.between(1, MOST_DELAY_MS / 4);
+  return { text: `out of order within ${most} ms`, rules: { delayMs: [0, most], reorder: true } };
+}
+
+export function drawCorruption(random: Random): Badness {
+  const corruption = random.between(1, MOST_CORRUPTION * PERCENT) / PERCENT;
+  return { text: `${Math.round(corruption * PERCENT)} % damaged`, rules: { corruption } };
+}
+
+export function inPieces(): Badness {
+  return { text: 'byte by byte', rules: { byteByByte: true } };
+}
+
+export function both(one: Badness, other: Badness): Badness {
+  return { text: `${one.text}, ${other.text}`, rules: { ...one.rules, ...other.rules } };
+}
+
+/** Applies the rules to some links for a while. Resolves when the cluster is healthy again. */
+export async function makeBad(
+  context: FaultContext,
+  badness: Badness,
+  meanwhile: () => Promise<void> = () => Promise.resolve(),
+): Promise<void> {
+  const { links, random } = context;
+  const on = await drawLinks(context);
+  const end = context.begin(`${badness.text}: ${on.text}`, on.ids);
+  const mend = applyRules(links, on.links, badness.rules);
+  await Promise.all([context.lasts(drawPeriodMs(random)), meanwhile()]);
+  mend();
+  end();
+  await becomeHealthy(context);
+}
+
+interface BadLinks {
+  readonly text: string;
+  readonly ids: readonly number[];
+  readonly links: readonly Link[];
+}
+
+/** All links, or those from or to some replicas, or both. */
+async function drawLinks(context: FaultContext): Promise<BadLinks> {
+  const { cluster, random } = context;
+  const all = idsOf(cluster.members());
+  if (random.chance(0.5)) return { text: 'all links', ids: all, links: linksOf(all) };
+  const ids = idsOf(await drawTarget(context, ['leader', 'nonLeader', 'minority']));
+  const way = random.pick(['from', 'to', 'from and to'] as const);
+  const links = linksOf(all).filter(
+    ([from, to]) => (way !== 'to' && ids.includes(from)) || (way !== 'from' && ids.includes(to)),
+  );
+  return { text: `links ${way} ${namesOf(ids)}`, ids, links };
+}
