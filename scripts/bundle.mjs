@@ -41,7 +41,7 @@ const PROGRAMS = [
   'src/recover',
   'scripts/cluster',
   'scripts/fault',
-  'scripts/learn',
+  'src/course/terminal',
   'src/dev/links',
   'scripts/draw-secret',
   'scripts/damage-data',

@@ -2,13 +2,13 @@
 import { copyFileSync, existsSync, mkdirSync, renameSync } from 'node:fs';
 import path from 'node:path';
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
-import { type Lab, LABS, LABS_FOLDER } from '../src/ui/labs/catalogue.ts';
-import type { Language } from '../src/ui/theatre/words.ts';
+import { type Lab, LABS, LABS_FOLDER } from '../src/course/labs.ts';
+import type { Language } from '../src/course/engine/words.ts';
 import { readCommandLine, UsageError } from '../src/dev/command-line.ts';
 import { type Job, testInIsolation } from './lab/isolation.ts';
 import { WORDS } from './lab/words.ts';
-import { languageOf } from './learn/language.ts';
-import { wrap } from './learn/transcript.ts';
+import { languageOf } from '../src/course/terminal/language.ts';
+import { wrap } from '../src/course/terminal/transcript.ts';
 
 keepDebuggerClosed();
 

@@ -1,8 +1,8 @@
 /** Tests a file in a process of its own, because the reader's code may exit or use up the memory. */
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
-import type { Lab } from '../../src/ui/labs/catalogue.ts';
-import type { Language } from '../../src/ui/theatre/words.ts';
+import type { Lab } from '../../src/course/labs.ts';
+import type { Language } from '../../src/course/engine/words.ts';
 import type { Verdict } from './verdict.ts';
 import { WORDS } from './words.ts';
 

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { format, stripVTControlCharacters } from 'node:util';
 import { compileFunction } from 'node:vm';
 import { build } from 'rolldown';
-import type { Bilingual } from '../../src/ui/labs/catalogue.ts';
+import type { Bilingual } from '../../src/course/labs.ts';
 import type { Instance } from './roles.ts';
 
 /** The name of the compiled code in stack traces. */

@@ -9,7 +9,7 @@
  * so any part of a list of moves is a possible run too.
  */
 import type { Role } from '../../src/paxos/single-decree/messages.ts';
-import type { Bilingual } from '../../src/ui/labs/catalogue.ts';
+import type { Bilingual } from '../../src/course/labs.ts';
 import { CheckedAcceptor } from './checked-acceptor.ts';
 import { CheckedLearner } from './checked-learner.ts';
 import { CheckedProposer } from './checked-proposer.ts';

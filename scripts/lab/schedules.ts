@@ -1,6 +1,6 @@
 /** The orders in which messages arrive in the runs of a lab. `run.ts` explains the moves. */
 import { Random } from '../../test/harness/simulator/random.ts';
-import type { Lab } from '../../src/ui/labs/catalogue.ts';
+import type { Lab } from '../../src/course/labs.ts';
 import { type Run, VALUES } from './run.ts';
 
 const MOVES_PER_ACCEPTOR = 30;

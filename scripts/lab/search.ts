@@ -1,6 +1,6 @@
 /** Looks for a run in which the reader's code makes a mistake, and makes that run short. */
 import { createContext, Script } from 'node:vm';
-import type { Bilingual, Lab } from '../../src/ui/labs/catalogue.ts';
+import type { Bilingual, Lab } from '../../src/course/labs.ts';
 import { CodeError, type ReaderCode } from './reader-code.ts';
 import { Run, type Setup } from './run.ts';
 import { randomMoves, STORIES } from './schedules.ts';

@@ -1,8 +1,8 @@
 /** Tests the reader's file, and explains the result. */
 import { LaneRows } from '../../src/cli/lane-rows.ts';
-import type { Lab } from '../../src/ui/labs/catalogue.ts';
-import type { Language } from '../../src/ui/theatre/words.ts';
-import { wrap } from '../learn/transcript.ts';
+import type { Lab } from '../../src/course/labs.ts';
+import type { Language } from '../../src/course/engine/words.ts';
+import { wrap } from '../../src/course/terminal/transcript.ts';
 import { CodeError, compile } from './reader-code.ts';
 import type { Run } from './run.ts';
 import { findFailingRun, RANDOM_RUNS } from './search.ts';

@@ -1,5 +1,5 @@
 /** What `npm run lab` says around its explanations. */
-import type { Language } from '../../src/ui/theatre/words.ts';
+import type { Language } from '../../src/course/engine/words.ts';
 
 const ENGLISH = {
   title: (lab: number, title: string) => `Lab ${lab}: ${title}`,

@@ -4,7 +4,7 @@ import { oneOf, readCommandLine, UsageError, wholeNumber } from '../../src/dev/c
 import { parseOptions as bench } from '../../scripts/bench/options.ts';
 import { readOrder as explore } from '../harness/explorer/command/options.ts';
 import { parseFaultCommand as fault } from '../../src/dev/faults/fault-command.ts';
-import { readOptions as learn } from '../../scripts/learn/options.ts';
+import { readOptions as learn } from '../../src/course/terminal/options.ts';
 import { readOptions as mutants } from '../harness/mutants/options.ts';
 import { parseOptions as simulate } from '../harness/simulator/command/options.ts';
 import { readOptions as torture } from '../harness/torture/options.ts';

@@ -1,5 +1,5 @@
-import { playScript } from '../../scripts/learn/script-player.ts';
-import type { Language } from '../../src/ui/theatre/words.ts';
+import { playScript } from '../../src/course/terminal/script-player.ts';
+import type { Language } from '../../src/course/engine/words.ts';
 import { shapeOf } from './shape.ts';
 
 /** The transcript, and the shape in which the run ended (see `shapeOf`). */

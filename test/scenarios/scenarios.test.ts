@@ -6,8 +6,8 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { STORIES } from '../../src/ui/theatre/stories.ts';
-import type { Language } from '../../src/ui/theatre/words.ts';
+import { STORIES } from '../../src/course/engine/stories.ts';
+import type { Language } from '../../src/course/engine/words.ts';
 import { play } from './scenario.ts';
 
 const SCRIPTS = join(import.meta.dirname, 'scripts');

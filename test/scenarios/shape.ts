@@ -1,4 +1,4 @@
-import type { Opened } from '../../src/ui/theatre/script.ts';
+import type { Opened } from '../../src/course/engine/script.ts';
 
 /**
  * All states and all messages in flight, with rounds counted from the highest and times from now:

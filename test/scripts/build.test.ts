@@ -40,7 +40,7 @@ const SOURCES = [
   'scripts/damage-data',
   'scripts/draw-secret',
   'scripts/fault',
-  'scripts/learn',
+  'src/course/terminal',
   'src/dev/links',
   'test/harness/torture/report/page/page',
 ];

@@ -2,11 +2,11 @@
  * A story in an address: `#/learn/many?step=7`, followed by `&play=…` once the reader has acted.
  * The play comes last, so that its checksum notices a link whose end is cut off.
  */
-import { encodeSetting } from '../theatre/link-setting.ts';
-import { decodePlay, encodePlay, type Decoded } from '../theatre/link.ts';
-import { sceneAfter } from '../theatre/play.ts';
-import type { Scenario } from '../theatre/scenario.ts';
-import { CATALOGUE } from './catalogue.ts';
+import { encodeSetting } from '../../course/engine/link-setting.ts';
+import { decodePlay, encodePlay, type Decoded } from '../../course/engine/link.ts';
+import { sceneAfter } from '../../course/engine/play.ts';
+import type { Scenario } from '../../course/engine/scenario.ts';
+import { CATALOGUE } from '../../course/catalogue.ts';
 import { actsOf, isTooLong, MAX_STEPS, MAX_TICKS, movedTo, type Timeline } from './timeline.ts';
 
 type Problem = Extract<Decoded, { type: 'problem' }>;

@@ -1,7 +1,7 @@
 /** Why the current step happened, and where the paper and our source say so. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
-import type { Act, Why } from '../theatre/play.ts';
+import type { Act, Why } from '../../course/engine/play.ts';
 import { PAPERS } from './papers.ts';
 import type { Player } from './player.ts';
 

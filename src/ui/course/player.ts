@@ -2,8 +2,8 @@
 import { batch, computed, signal, useSignalEffect } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
 import { language } from '../app/language.ts';
-import { type Act, type Moment, sceneAfter } from '../theatre/play.ts';
-import type { Scenario } from '../theatre/scenario.ts';
+import { type Act, type Moment, sceneAfter } from '../../course/engine/play.ts';
+import type { Scenario } from '../../course/engine/scenario.ts';
 import {
   actsOf,
   afterActs,

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { language } from '../app/language.ts';
 import { linkTo } from '../app/place.ts';
-import { CATALOGUE } from './catalogue.ts';
+import { CATALOGUE } from '../../course/catalogue.ts';
 
 export function ScenarioList(): JSX.Element {
   return (

@@ -1,8 +1,8 @@
 /** Turns a scene into the lanes and events that the stage draws. */
 import { language, texts } from '../app/language.ts';
 import type { Drawing, DrawnEvent, Mark } from '../stage/drawing.ts';
-import type { Moment, Scene } from '../theatre/play.ts';
-import { WORDS } from '../theatre/words.ts';
+import type { Moment, Scene } from '../../course/engine/play.ts';
+import { WORDS } from '../../course/engine/words.ts';
 
 export const ROLE_NAMES = texts(
   { proposer: 'Proposers', acceptor: 'Acceptors', learner: 'Learner', replica: 'Replicas' },

@@ -1,5 +1,5 @@
 import { linkTo } from '../app/place.ts';
-import type { Scenario } from '../theatre/scenario.ts';
+import type { Scenario } from '../../course/engine/scenario.ts';
 import { queryOf } from './address.ts';
 import type { Timeline } from './timeline.ts';
 

@@ -1,6 +1,6 @@
 /** Where a reader is in a scenario: its branches, the current step, and what can be undone. */
-import { encodeActs } from '../theatre/link-acts.ts';
-import type { Act } from '../theatre/play.ts';
+import { encodeActs } from '../../course/engine/link-acts.ts';
+import type { Act } from '../../course/engine/play.ts';
 
 export interface Timeline {
   /** The first one is the scenario as it is written, and never changes. */

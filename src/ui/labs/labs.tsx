@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { language, texts } from '../app/language.ts';
 import { linkTo } from '../app/place.ts';
 import { Command } from '../cluster/command.tsx';
-import { type Lab, LABS, LABS_FOLDER } from './catalogue.ts';
+import { type Lab, LABS, LABS_FOLDER } from '../../course/labs.ts';
 
 const TEXT = texts(
   {

@@ -1,5 +1,5 @@
 /** Reads the members of one line of a trace, and checks their types. */
-import type { Language } from '../theatre/words.ts';
+import type { Language } from '../../course/engine/words.ts';
 
 /** Why a file cannot be opened. */
 export class TraceError extends Error {

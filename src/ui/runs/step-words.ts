@@ -1,5 +1,5 @@
 /** The page's own words about steps. The texts in a trace are always in English. */
-import type { Language } from '../theatre/words.ts';
+import type { Language } from '../../course/engine/words.ts';
 
 const ENGLISH = {
   lives: { up: 'up', down: 'down', silent: 'no answer' },

@@ -1,7 +1,7 @@
 /** The browser plays each scenario as its golden transcript tells it, message by message. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { STORIES } from '../../../src/ui/theatre/stories.ts';
+import { STORIES } from '../../../src/course/engine/stories.ts';
 import { play } from '../../scenarios/scenario.ts';
 import { hasBrowser, sharedPage } from '../support/page.ts';
 import { events, stepToEnd } from './reader.ts';

@@ -1,6 +1,6 @@
 /** Right and wrong repairs of the labs, as edits of the given files. */
 import { readFileSync } from 'node:fs';
-import { type Lab, LABS } from '../../../src/ui/labs/catalogue.ts';
+import { type Lab, LABS } from '../../../src/course/labs.ts';
 
 export type Edit = readonly [find: string, replace: string];
 

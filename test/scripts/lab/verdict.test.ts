@@ -3,9 +3,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { verdictOn } from '../../../scripts/lab/verdict.ts';
-import { LABS } from '../../../src/ui/labs/catalogue.ts';
-import { STORIES } from '../../../src/ui/theatre/stories.ts';
-import type { Language } from '../../../src/ui/theatre/words.ts';
+import { LABS } from '../../../src/course/labs.ts';
+import { STORIES } from '../../../src/course/engine/stories.ts';
+import type { Language } from '../../../src/course/engine/words.ts';
 import { directory } from '../../support/simulate-command.ts';
 import { edited, labOf, proposes, WRONG } from './repairs.ts';
 

@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { openAddress, queryOf } from '../../../src/ui/course/address.ts';
-import { CATALOGUE, scenarioNamed } from '../../../src/ui/course/catalogue.ts';
+import { CATALOGUE, scenarioNamed } from '../../../src/course/catalogue.ts';
 import { actsOf, afterActs, type Timeline } from '../../../src/ui/course/timeline.ts';
-import { encodePlay } from '../../../src/ui/theatre/link.ts';
-import { type Act, sceneAfter } from '../../../src/ui/theatre/play.ts';
+import { encodePlay } from '../../../src/course/engine/link.ts';
+import { type Act, sceneAfter } from '../../../src/course/engine/play.ts';
 
 function playOf(...acts: readonly Act[]): string {
   return `play=${encodePlay({ setting: scenarioNamed('many').setting, acts })}`;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { afterActs, continuedBy, movedTo, type Timeline } from '../../../src/ui/course/timeline.ts';
-import type { Act } from '../../../src/ui/theatre/play.ts';
+import type { Act } from '../../../src/course/engine/play.ts';
 
 const crash = (who: string): Act => ({ type: 'crash', who });
 const WRITTEN = [crash('A1'), crash('A2')];

@@ -1,7 +1,7 @@
 /** Lets time pass, and sets what processes do by themselves meanwhile. */
 import type { JSX } from 'preact';
 import { texts } from '../../app/language.ts';
-import type { Act, BackOff } from '../../theatre/play.ts';
+import type { Act, BackOff } from '../../../course/engine/play.ts';
 import { isLog } from '../scene-drawing.ts';
 import type { PanelProps } from './panel-props.ts';
 

@@ -3,9 +3,9 @@ import { useComputed, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { draw } from '../../../paxos/random.ts';
 import { texts } from '../../app/language.ts';
-import { type Act, sceneAfter } from '../../theatre/play.ts';
-import { readStory } from '../../theatre/scenario.ts';
-import { scenarioNamed } from '../catalogue.ts';
+import { type Act, sceneAfter } from '../../../course/engine/play.ts';
+import { readStory } from '../../../course/engine/scenario.ts';
+import { scenarioNamed } from '../../../course/catalogue.ts';
 import { storyLink } from '../story-link.ts';
 
 const TEXT = texts(

@@ -2,9 +2,9 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { texts } from '../../app/language.ts';
-import { sceneAfter } from '../../theatre/play.ts';
-import { WORDS } from '../../theatre/words.ts';
-import { scenarioNamed } from '../catalogue.ts';
+import { sceneAfter } from '../../../course/engine/play.ts';
+import { WORDS } from '../../../course/engine/words.ts';
+import { scenarioNamed } from '../../../course/catalogue.ts';
 import { Choices } from '../choices.tsx';
 import { storyLink } from '../story-link.ts';
 import { Verdict } from '../verdict.tsx';

@@ -3,7 +3,7 @@ import { useComputed, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { language, texts } from '../../app/language.ts';
 import { Lanes } from '../../stage/lanes.tsx';
-import { scenarioNamed } from '../catalogue.ts';
+import { scenarioNamed } from '../../../course/catalogue.ts';
 import { Choices } from '../choices.tsx';
 import { Controls, stepByKey } from '../controls.tsx';
 import { Explanation } from '../explanation.tsx';

@@ -1,7 +1,7 @@
 /** Two runs that P2 cannot tell apart. They differ in one message, the accept from P1 to A1. */
-import type { Act } from '../../theatre/play.ts';
-import { readStory } from '../../theatre/scenario.ts';
-import { scenarioNamed } from '../catalogue.ts';
+import type { Act } from '../../../course/engine/play.ts';
+import { readStory } from '../../../course/engine/scenario.ts';
+import { scenarioNamed } from '../../../course/catalogue.ts';
 
 export const PASTS = ['drop', 'deliver'] as const;
 export type Past = (typeof PASTS)[number];

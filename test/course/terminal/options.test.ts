@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readOptions } from '../../../scripts/learn/options.ts';
+import { readOptions } from '../../../src/course/terminal/options.ts';
 
 test.each([
   ['many', { type: 'open', fragment: '#/learn/many' }],

@@ -1,8 +1,8 @@
 /** A run as text: one lane for each process, one line for each event, an arrow for each message. */
-import { LaneRows } from '../../src/cli/lane-rows.ts';
-import type { Moment } from '../../src/ui/theatre/play.ts';
-import type { Opened } from '../../src/ui/theatre/script.ts';
-import type { Language } from '../../src/ui/theatre/words.ts';
+import { LaneRows } from '../../cli/lane-rows.ts';
+import type { Moment } from '../engine/play.ts';
+import type { Opened } from '../engine/script.ts';
+import type { Language } from '../engine/words.ts';
 
 const MARGIN = 8;
 const MESSAGE = 34;

@@ -1,7 +1,7 @@
 /** Everything that opens at `#/learn/NAME`: the scenarios, and two sandboxes without a script. */
-import { assert } from '../../paxos/assert.ts';
-import type { Scenario } from '../theatre/scenario.ts';
-import { SCENARIOS } from '../theatre/scenarios.ts';
+import { assert } from '../paxos/assert.ts';
+import type { Scenario } from './engine/scenario.ts';
+import { SCENARIOS } from './engine/scenarios.ts';
 
 export const CATALOGUE: readonly Scenario[] = [
   ...SCENARIOS,

@@ -1,9 +1,9 @@
 /** The page plays each scenario as the transcripts tell it, message by message. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { sceneAfter } from '../../../src/ui/theatre/play.ts';
-import { SCENARIOS } from '../../../src/ui/theatre/scenarios.ts';
-import { Transcript } from '../../../scripts/learn/transcript.ts';
+import { sceneAfter } from '../../../src/course/engine/play.ts';
+import { SCENARIOS } from '../../../src/course/engine/scenarios.ts';
+import { Transcript } from '../../../src/course/terminal/transcript.ts';
 
 /** The lines of events, by number. A transcript may leave some out. */
 function eventsOf(text: string): ReadonlyMap<string, string> {

@@ -1,13 +1,13 @@
 /**
  * The page points to lines of `src/paxos`. If you move one, write the new numbers with
- * `SYNOD_GOLDEN=write npx vitest run --project rooms test/ui/theatre`. If you change one, quote it
- * again in `src/ui/theatre/source-lines.ts`.
+ * `SYNOD_GOLDEN=write npx vitest run --project rooms test/course/engine`. If you change one, quote it
+ * again in `src/course/engine/source-lines.ts`.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { SOURCE_LINES } from '../../../src/ui/theatre/source-lines.ts';
+import { SOURCE_LINES } from '../../../src/course/engine/source-lines.ts';
 
-const TABLE = 'src/ui/theatre/source-lines.ts';
+const TABLE = 'src/course/engine/source-lines.ts';
 const isWriting = process.env['SYNOD_GOLDEN'] === 'write';
 
 function placesOf({ code, file }: { readonly code: string; readonly file: string }): number[] {

@@ -1,7 +1,7 @@
-/** Draws a script as text. `src/ui/theatre/script.ts` explains the words of a script. */
-import { openingOf } from '../../src/ui/theatre/play.ts';
-import { actsOf, linesOf, type Opened, settingOf } from '../../src/ui/theatre/script.ts';
-import type { Language } from '../../src/ui/theatre/words.ts';
+/** Draws a script as text. `src/course/engine/script.ts` explains the words of a script. */
+import { openingOf } from '../engine/play.ts';
+import { actsOf, linesOf, type Opened, settingOf } from '../engine/script.ts';
+import type { Language } from '../engine/words.ts';
 import { Transcript } from './transcript.ts';
 
 /** The transcript, and the state in which the run ended. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { decodePlay, encodePlay, type Play } from '../../../src/ui/theatre/link.ts';
-import { type Act, sceneAfter } from '../../../src/ui/theatre/play.ts';
-import { SCENARIOS } from '../../../src/ui/theatre/scenarios.ts';
+import { decodePlay, encodePlay, type Play } from '../../../src/course/engine/link.ts';
+import { type Act, sceneAfter } from '../../../src/course/engine/play.ts';
+import { SCENARIOS } from '../../../src/course/engine/scenarios.ts';
 
 const EVERY_ACT: readonly Act[] = [
   { type: 'propose', who: 'P1', value: 'cat' },

@@ -1,12 +1,12 @@
 /** The options of `synod learn`. */
-import { nearestOf } from '../../src/config/nearest-name.ts';
-import { CATALOGUE } from '../../src/ui/course/catalogue.ts';
-import { STORIES } from '../../src/ui/theatre/stories.ts';
-import type { Language } from '../../src/ui/theatre/words.ts';
-import { readCommandLine, UsageError } from '../../src/dev/command-line.ts';
+import { nearestOf } from '../../config/nearest-name.ts';
+import { CATALOGUE } from '../catalogue.ts';
+import { STORIES } from '../engine/stories.ts';
+import type { Language } from '../engine/words.ts';
+import { readCommandLine, UsageError } from '../../dev/command-line.ts';
 import { languageOf } from './language.ts';
 import type { SaveOptions } from './course-file.ts';
-import { DEMOS } from '../../src/dev/demos.ts';
+import { DEMOS } from '../../dev/demos.ts';
 
 const SCENARIOS = new Map(CATALOGUE.map(({ name, title }) => [name, title.en]));
 const VIEWS = new Map([

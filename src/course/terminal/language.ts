@@ -1,6 +1,6 @@
 /** The language in which `synod learn` and the labs explain things. */
-import type { Language } from '../../src/ui/theatre/words.ts';
-import { oneOf } from '../../src/dev/command-line.ts';
+import type { Language } from '../engine/words.ts';
+import { oneOf } from '../../dev/command-line.ts';
 
 /** The language of `--lang`, or else that of the terminal's locale. */
 export function languageOf(option: string | undefined): Language {

@@ -1,6 +1,6 @@
 /** The labs, as the page and `npm run lab` present them. */
-import type { Role } from '../../paxos/single-decree/messages.ts';
-import type { Language } from '../theatre/words.ts';
+import type { Role } from '../paxos/single-decree/messages.ts';
+import type { Language } from './engine/words.ts';
 
 export type Bilingual = Readonly<Record<Language, string>>;
 

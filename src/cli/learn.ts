@@ -1,15 +1,15 @@
 /** `synod learn`: opens, saves or prints the Paxos course, or runs a live demo. */
-import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
-import { guardOutput } from '../src/process/lost-output.ts';
-import { UsageError } from '../src/dev/command-line.ts';
-import { reportEarlyEnd } from '../src/dev/early-end.ts';
-import { unreachable } from '../src/paxos/assert.ts';
-import { openInBrowser } from './learn/browser.ts';
-import { courseUrl, saveCourse } from './learn/course-file.ts';
-import { runDemo } from '../src/dev/demos.ts';
-import { HELP, type LearnRequest, readOptions } from './learn/options.ts';
-import { playScript } from './learn/script-player.ts';
-import { SYNOD } from '../src/dev/local-cluster/called-as.ts';
+import { keepDebuggerClosed } from '../process/debugger-signal.ts';
+import { guardOutput } from '../process/lost-output.ts';
+import { UsageError } from '../dev/command-line.ts';
+import { reportEarlyEnd } from '../dev/early-end.ts';
+import { unreachable } from '../paxos/assert.ts';
+import { openInBrowser } from '../course/terminal/browser.ts';
+import { courseUrl, saveCourse } from '../course/terminal/course-file.ts';
+import { runDemo } from '../dev/demos.ts';
+import { HELP, type LearnRequest, readOptions } from '../course/terminal/options.ts';
+import { playScript } from '../course/terminal/script-player.ts';
+import { SYNOD } from '../dev/local-cluster/called-as.ts';
 
 keepDebuggerClosed();
 guardOutput();

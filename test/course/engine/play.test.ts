@@ -5,9 +5,9 @@ import {
   type Scene,
   sceneAfter,
   type Setting,
-} from '../../../src/ui/theatre/play.ts';
-import { readStory } from '../../../src/ui/theatre/scenario.ts';
-import { SINGLE } from '../../../src/ui/theatre/scenarios/single.ts';
+} from '../../../src/course/engine/play.ts';
+import { readStory } from '../../../src/course/engine/scenario.ts';
+import { SINGLE } from '../../../src/course/engine/scenarios/single.ts';
 
 const SETTING: Setting = { actors: ['P1', 'P2', 'A1', 'A2', 'A3', 'L1'] };
 
