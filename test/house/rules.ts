@@ -36,8 +36,8 @@ const WIRING = new Set([
   'src/main.ts',
   'src/replica-process.ts',
   'src/server.ts',
-  'src/restore.ts',
-  'src/recover.ts',
+  'src/recovery/restore.ts',
+  'src/recovery/recover.ts',
 ]);
 
 /** These folders get time and randomness from outside, so that they can be simulated. */

@@ -10,7 +10,7 @@ test('each program that may run for long keeps the debugger closed', () => {
   const scripts = readdirSync('scripts')
     .filter((name) => name.endsWith('.ts') && ![...SHORT, ...NO_PROGRAMS].includes(name))
     .map((name) => `scripts/${name}`);
-  const others = ['src/cli/main.ts', 'src/restore.ts', 'src/recover.ts'];
+  const others = ['src/cli/main.ts', 'src/recovery/restore.ts', 'src/recovery/recover.ts'];
   const open = [...scripts, ...others].filter(
     (file) => !/^keepDebuggerClosed\(\);$/m.test(readFileSync(file, 'utf8')),
   );

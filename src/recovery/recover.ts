@@ -13,24 +13,24 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { keepDebuggerClosed } from './process/debugger-signal.ts';
-import { unknownFlag } from './config/config.ts';
-import type { OwnMember } from './config/sole-member.ts';
-import { FLAGS, parseArguments, type RecoveryArguments } from './recovery/arguments.ts';
-import { guardOutput } from './process/lost-output.ts';
-import { loadNewMember, warningsOn } from './recovery/new-member.ts';
-import { rebuildCluster } from './recovery/rebuild-cluster.ts';
-import { planRecovery } from './recovery/plan.ts';
-import { slotLines, summaryLines, survivorLines } from './recovery/report.ts';
-import { openScratch, refuseWithin, type Scratch } from './recovery/scratch-directory.ts';
+import { keepDebuggerClosed } from '../process/debugger-signal.ts';
+import { unknownFlag } from '../config/config.ts';
+import type { OwnMember } from '../config/sole-member.ts';
+import { FLAGS, parseArguments, type RecoveryArguments } from './arguments.ts';
+import { guardOutput } from '../process/lost-output.ts';
+import { loadNewMember, warningsOn } from './new-member.ts';
+import { rebuildCluster } from './rebuild-cluster.ts';
+import { planRecovery } from './plan.ts';
+import { slotLines, summaryLines, survivorLines } from './report.ts';
+import { openScratch, refuseWithin, type Scratch } from './scratch-directory.ts';
 import {
   type Closers,
   openSurvivor,
   rootOf,
   type SurvivingDirectory,
-} from './recovery/surviving-directory.ts';
-import { readSurvivors, refuseMixedDirectories } from './recovery/survivors.ts';
-import { refuseNonEmpty } from './storage/directory/new-cluster.ts';
+} from './surviving-directory.ts';
+import { readSurvivors, refuseMixedDirectories } from './survivors.ts';
+import { refuseNonEmpty } from '../storage/directory/new-cluster.ts';
 
 keepDebuggerClosed();
 

@@ -7,11 +7,11 @@
  *   status 2   an option or the configuration is wrong
  */
 import { randomBytes } from 'node:crypto';
-import { keepDebuggerClosed } from './process/debugger-signal.ts';
-import { amount } from './cli/progress.ts';
-import { guardOutput } from './process/lost-output.ts';
-import { loadNewMember, warningsOn } from './recovery/new-member.ts';
-import { restoreBackup } from './storage/directory/restore-backup.ts';
+import { keepDebuggerClosed } from '../process/debugger-signal.ts';
+import { amount } from '../cli/progress.ts';
+import { guardOutput } from '../process/lost-output.ts';
+import { loadNewMember, warningsOn } from './new-member.ts';
+import { restoreBackup } from '../storage/directory/restore-backup.ts';
 
 keepDebuggerClosed();
 
