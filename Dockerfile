@@ -9,13 +9,14 @@ RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY tsconfig.json tsconfig.build.json tsconfig.client.json ./
 COPY src src
 COPY scripts scripts
-RUN npm run build
+COPY test/harness test/harness
+RUN npm pack --silent && tar -xzf synod-*.tgz
 
 FROM ${NODE_IMAGE}
 ENV NODE_ENV=production
 WORKDIR /app
-# `lib` needs no packages. Its programs have the same places as those in `dist`, where tools look for them.
-COPY --from=build /app/lib dist
+# The files of the package, which needs no other packages.
+COPY --from=build /app/package/dist dist
 COPY package.json LICENSE scripts/container-ready ./
 
 # 1000 is the user "node" of the base image. A new volume gets the owner of its mount point.

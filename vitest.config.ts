@@ -5,13 +5,13 @@ const common = {
   testTimeout: 60_000,
   hookTimeout: 60_000,
   pool: 'forks' as const,
-  // A worker keeps what it loaded: to load all anew for each file cost half of the time of the rooms.
+  // A worker keeps what it loaded: to load all anew for each file cost half of the time of `unit`.
   // So no module may remember what one file did; what a file must do once is a setup file.
   isolate: false,
 };
 
 /**
- * `rooms` is quick, and so is `http`, which watches what is answered; `simulation` runs worlds by
+ * `unit` is quick, and so is `http`, which watches what is answered; `simulation` runs worlds by
  * seed; `processes` starts real replicas. `long` has what takes minutes and rarely finds anything:
  * `npm run test:long` runs it, and `npm test` does not.
  */
@@ -21,7 +21,7 @@ export default defineConfig({
       {
         test: {
           ...common,
-          name: 'rooms',
+          name: 'unit',
           include: ['test/**/*.test.ts'],
           exclude: [
             ...common.exclude,

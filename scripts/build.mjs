@@ -1,5 +1,5 @@
 /**
- * `npm run build` compiles into `dist`, makes the package in `lib` (bundle.mjs), and stores a hash of
+ * `npm run build` compiles into `dist`, bundles the package there (bundle.mjs), and stores a hash of
  * the source. `npm start` and the other commands call it with `--if-needed`, which builds only if the
  * source has changed. So they need no compiler after a build, and never run an old build after an
  * update.
@@ -33,9 +33,14 @@ const COMPILED = path.join(DIST, '.tsbuildinfo');
 /** A symbolic link to the id of the building process. It appears with its content in one step. */
 const LOCK = path.join(DIST, 'builder');
 const COMPILER = path.join(ROOT, 'node_modules', '.bin', 'tsc');
-const PROJECTS = ['tsconfig.build.json', 'test/harness/torture/report/page', 'tsconfig.client.json'];
+const PROJECTS = [
+  'tsconfig.build.json',
+  'test/harness/torture/report/page',
+  'tsconfig.client.json',
+];
 const BUNDLER = path.join(ROOT, 'scripts', 'bundle.mjs');
-const LIB = path.join(ROOT, 'lib');
+/** What the bundler makes, and `../lib`, where version 0.3 had it. */
+const BUNDLED = ['bundle', 'shared', 'client', 'ui', 'src/cli/main.js', '../lib'];
 const BUNDLE = path.join(DIST, 'bundle', 'replica-process.js');
 /** Beside the source. The lock file has the versions of the packages that go into the bundle. */
 const SETTINGS = [
@@ -90,9 +95,9 @@ function noteOfBuild() {
 
 /** Covers everything that the compiler and the bundler read. */
 function hashOfSource() {
-  const files = ['src', 'scripts'].flatMap((folder) =>
+  const files = ['src', 'scripts', 'test/harness'].flatMap((folder) =>
     readdirSync(path.join(ROOT, folder), { recursive: true })
-      .filter((name) => /\.(?:tsx?|css|html|sh)$/.test(name))
+      .filter((name) => /\.(?:tsx?|css|html|sh|c|h)$/.test(name) && !/(?:^|\/)tests\//.test(name))
       .map((name) => `${folder}/${name}`),
   );
   const hash = createHash('sha256');
@@ -142,8 +147,7 @@ function build() {
   if (isOnlyIfNeeded) console.error('Building Synod, because its source has changed.');
   rmSync(NOTE, { force: true });
   // If a later step fails, nothing may run the earlier version.
-  for (const folder of [LIB, path.dirname(BUNDLE)])
-    rmSync(folder, { recursive: true, force: true });
+  for (const name of BUNDLED) rmSync(path.join(DIST, name), { recursive: true, force: true });
   for (const project of PROJECTS) {
     const { status } = spawnSync(COMPILER, ['-p', project], { cwd: ROOT, stdio: 'inherit' });
     if (status !== 0) return status ?? 1;

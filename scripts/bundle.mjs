@@ -1,51 +1,42 @@
 /**
- * Makes `lib`, the folder that `npm pack` packs, after the compiler has made `dist`. The packages
- * that Synod uses are inside, LevelDB's native part included, so that an installation needs nothing
- * else. Each program has the place that it has in `dist`:
+ * Adds the files of the package to `dist`, after the compiler has put each module there. The
+ * packages that Synod uses are inside, LevelDB's native part included, so that an installation needs
+ * nothing else. `files` in package.json lists them:
  *
- *   lib/bundle      the server in one CommonJS file with a source map (`src/main.ts` says why), and
+ *   dist/bundle     the server in one CommonJS file with a source map (`src/main.ts` says why), and
  *                   the etcd port in another
- *   lib/src         the command `synod`, and the programs that it starts
- *   lib/scripts     likewise
- *   lib/shared      what several of them use
- *   lib/client      the client in one file, and its types
- *   lib/native      LevelDB for each system
- *   lib/ui          the page that every replica serves at `/ui/` (bundle-ui.mjs)
- *   lib/shim        a library in C, with which `fault` harms clocks and disks
- *   lib/LICENSES    of the packages inside
+ *   dist/src        the CLI and other programs, as `PROGRAMS` lists them
+ *   dist/scripts    likewise
+ *   dist/shared     what several of them use
+ *   dist/client     the client in one file, and its types
+ *   dist/native     LevelDB for each system
+ *   dist/ui         the web UI that every replica serves at `/ui/` (bundle-ui.mjs)
+ *   dist/LICENSES   of the packages inside
  */
-import {
-  chmodSync,
-  copyFileSync,
-  cpSync,
-  existsSync,
-  readdirSync,
-  readFileSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { rolldown } from 'rolldown';
 import { bundleUi } from './bundle-ui.mjs';
 
 const ROOT = path.join(import.meta.dirname, '..');
 const DIST = path.join(ROOT, 'dist');
-const LIB = path.join(ROOT, 'lib');
-const BUNDLE = path.join(LIB, 'bundle');
+const BUNDLE = path.join(DIST, 'bundle');
 /** The server finds this program of a thread at the same place in `dist/src` and in the bundle. */
 const BATCH_THREAD = 'storage/database/batch-thread';
 const COMMAND = 'src/cli/main.js';
-const PROGRAMS = [
-  'src/cli/main',
-  'src/restore',
-  'src/recover',
-  'scripts/cluster',
-  'scripts/fault',
-  'src/course/terminal',
-  'src/dev/links',
-  'scripts/draw-secret',
-  'scripts/damage-data',
-];
+/** The path of each program in `dist`, which users rely on, and its source. */
+const PROGRAMS = {
+  'src/cli/main': 'src/cli/main.ts',
+  'src/restore': 'src/recovery/restore.ts',
+  'src/recover': 'src/recovery/recover.ts',
+  'scripts/cluster': 'src/dev/cluster.ts',
+  'scripts/fault': 'src/dev/fault.ts',
+  'scripts/demo': 'src/dev/demo.ts',
+  'scripts/learn': 'src/cli/learn.ts',
+  'scripts/links': 'src/dev/links.ts',
+  'scripts/draw-secret': 'src/dev/draw-secret.ts',
+  'scripts/damage-data': 'src/dev/damage-data.ts',
+};
 /**
  * Several commands share these small modules, so each would otherwise become a file of its own. A
  * group takes along what its modules import: `requests` has the client, and `basics` must not.
@@ -91,7 +82,7 @@ LIABILITY, WHETHER IN AN ACTION OF CONTRACT, TORT OR OTHERWISE, ARISING FROM,
 OUT OF OR IN CONNECTION WITH THE SOFTWARE OR THE USE OR OTHER DEALINGS IN THE
 SOFTWARE.`;
 
-/** The folders of the packages whose code is in `lib`. */
+/** The folders of the packages whose code is bundled. */
 const packages = new Set([
   DATABASE,
   path.join(DATABASE, 'deps', 'leveldb', 'leveldb-1.20'),
@@ -120,20 +111,20 @@ function nativePartIn(folder) {
   };
 }
 
-/** Stands for the URL of a file of `dist` until it is known which file of `lib` asks for it. */
+/** Stands for the URL of a compiled module until it is known which bundled file asks for it. */
 function placeOf(file) {
   return `PLACE_OF('${file}')`;
 }
 
 /**
- * Programs find each other by their places, as in `new URL('../links.js', import.meta.url)`. So all
- * code keeps the place that it has in `dist`.
+ * Programs find each other by their places, as in `new URL('../main.js', import.meta.url)`. So bundled
+ * code keeps the URL of its compiled module.
  */
 const keepPlaces = {
   name: 'keep-places',
   transform(code, id) {
     const file = path.relative(ROOT, id).replace(/\.ts$/, '.js');
-    if (!/^(src|scripts)\//.test(file) || !code.includes('import.meta.url')) return undefined;
+    if (!file.startsWith('src/') || !code.includes('import.meta.url')) return undefined;
     return { code: code.replaceAll('import.meta.url', placeOf(file)) };
   },
   renderChunk(code, { fileName }) {
@@ -144,34 +135,20 @@ const keepPlaces = {
   },
 };
 
-/** The package has nothing else of `torture`, so that source gets a place of its own. */
-const moveShim = {
-  name: 'move-shim',
-  transform(code, id) {
-    if (path.relative(ROOT, id) !== path.normalize(`${SHIM}/build.ts`)) return undefined;
-    const moved = code.replace("'scripts', 'torture', 'shim'", "'lib', 'shim'");
-    if (moved === code) throw new Error(`${id} must say where its source is`);
-    return { code: moved };
-  },
-};
-
 await bundleServer();
 await bundlePrograms();
 await bundleClient();
-await bundleUi({ target: path.join(LIB, 'ui'), plugins: [notePackages] });
+await bundleUi({ target: path.join(DIST, 'ui'), plugins: [notePackages] });
 copyNativePart();
-copyFileSync(path.join(DIST, 'src', 'main.js'), path.join(LIB, 'src', 'main.js'));
-cpSync(path.join(ROOT, STORIES), path.join(LIB, STORIES), { recursive: true });
-cpSync(path.join(ROOT, SHIM), path.join(LIB, 'shim'), {
+cpSync(path.join(ROOT, STORIES), path.join(DIST, STORIES), { recursive: true });
+cpSync(path.join(ROOT, SHIM), path.join(DIST, SHIM), {
   recursive: true,
   filter: (file) => !file.endsWith('.ts'),
 });
 // npm does this when it installs the package, but not in a checkout.
-chmodSync(path.join(LIB, COMMAND), 0o755);
-// In a checkout, the programs in `dist` start the same server.
-symlinkSync(path.relative(DIST, BUNDLE), path.join(DIST, 'bundle'));
+chmodSync(path.join(DIST, COMMAND), 0o755);
 const sorted = [...packages].toSorted((a, b) => (a < b ? -1 : 1));
-writeFileSync(path.join(LIB, 'LICENSES'), sorted.map(licenseOf).join('\n'));
+writeFileSync(path.join(DIST, 'LICENSES'), sorted.map(licenseOf).join('\n'));
 
 async function bundleServer() {
   const output = { dir: BUNDLE, format: 'cjs', codeSplitting: false };
@@ -217,17 +194,17 @@ function inSource(id) {
 
 async function bundlePrograms() {
   const programs = await rolldown({
-    input: Object.fromEntries(PROGRAMS.map((name) => [name, path.join(ROOT, `${name}.ts`)])),
+    input: PROGRAMS,
+    cwd: ROOT,
     platform: 'node',
     plugins: [
       notePackages,
       nativePartIn(`require('node:url').fileURLToPath(${placeOf('native')})`),
-      moveShim,
       keepPlaces,
     ],
   });
   await programs.write({
-    dir: LIB,
+    dir: DIST,
     format: 'esm',
     entryFileNames: '[name].js',
     chunkFileNames: 'shared/[name].js',
@@ -236,7 +213,7 @@ async function bundlePrograms() {
 }
 
 function copyNativePart() {
-  cpSync(path.join(DATABASE, 'prebuilds'), path.join(LIB, 'native', 'prebuilds'), {
+  cpSync(path.join(DATABASE, 'prebuilds'), path.join(DIST, 'native', 'prebuilds'), {
     recursive: true,
     filter: (file) => !WITHOUT_NODE.test(path.basename(file)),
   });
@@ -248,7 +225,7 @@ function copyNativePart() {
  * behind in `dist`.
  */
 async function bundleClient() {
-  const target = path.join(LIB, 'client');
+  const target = path.join(DIST, 'client');
   const sources = path.join(ROOT, 'src', 'client');
   const client = await rolldown({ input: path.join(sources, 'client.ts'), platform: 'neutral' });
   await client.write({ dir: target, format: 'esm', codeSplitting: false });
@@ -257,7 +234,7 @@ async function bundleClient() {
   // Only the types that a user of `client.ts` can meet.
   const names = new Set(['client']);
   for (const name of names) {
-    const types = readFileSync(path.join(DIST, 'client', `${name}.d.ts`), 'utf8');
+    const types = readFileSync(path.join(DIST, 'types', `${name}.d.ts`), 'utf8');
     for (const [imported] of types.matchAll(IMPORTED_SOURCE)) {
       names.add(path.basename(imported.replace(/.*\//, ''), '.ts'));
     }

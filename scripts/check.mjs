@@ -54,7 +54,7 @@ if (options.includes('--long')) {
   countStep('types of the page', 'tsc', ['--noEmit', '-p', 'src/ui']);
   countStep('lint', 'oxlint', ['--type-aware', '--quiet']);
   countStep('format', 'oxfmt', ['--check']);
-  countTests('rooms', 'http');
+  countTests('unit', 'http');
 }
 if (options.includes('--all')) {
   countTests('simulation');

@@ -33,7 +33,7 @@ running, the demo starts one for itself.
   --data DIR   the cluster of "${CLUSTER_WITH} --data DIR" (default: ./data)
   --compose    the cluster of "docker compose up"`;
 
-const LAUNCHER = fileURLToPath(new URL('cluster.js', import.meta.url));
+const LAUNCHER = fileURLToPath(new URL('../../scripts/cluster.js', import.meta.url));
 const STEP_MS = 30_000;
 const REQUEST_MS = 10_000;
 

@@ -3,7 +3,6 @@
  * nothing was lost, and repairs the cluster.
  */
 import { spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -15,14 +14,8 @@ export const DEMOS: ReadonlyMap<string, string> = new Map([
   ['clock-disk-power', 'a wrong clock, a full disk, and a power failure of all replicas'],
 ]);
 
-/** In the build of a checkout, they stay with the source. */
-const STORIES = [
-  new URL('../stories', import.meta.url),
-  new URL('../../../src/dev/stories', import.meta.url),
-]
-  .map((url) => fileURLToPath(url))
-  .find((folder) => existsSync(folder));
-const FAULT = fileURLToPath(new URL('../fault.js', import.meta.url));
+const STORIES = fileURLToPath(new URL('stories', import.meta.url));
+const FAULT = fileURLToPath(new URL('../../scripts/fault.js', import.meta.url));
 const SIGNALLED = 128;
 
 /** Sets the exit status of the process. */
@@ -36,7 +29,6 @@ export async function runDemo(name: string, data: string): Promise<void> {
 
 /** The stories are scripts for the shell, which call `fault`. */
 function tell(name: string, options: readonly string[]): Promise<number> {
-  if (STORIES === undefined) throw new Error('the demos are missing in this installation');
   const story = path.join(STORIES, `${name}.sh`);
   const env = { ...process.env, FAULT_PROGRAM: FAULT };
   const child = spawn('sh', [story, ...options], { stdio: 'inherit', env });

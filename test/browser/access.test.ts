@@ -162,7 +162,7 @@ describe.skipIf(!hasBrowser)('with access control, the page', () => {
     await view.sees(`The backup is complete: ${file.suggestedFilename()}`);
     const restored = await layOutCluster(GUARDED);
     const options = ['--file', await file.path(), '--config', restored.replica(1).plan.configFile];
-    execFileSync(process.execPath, ['lib/src/cli/main.js', 'restore', ...options], {
+    execFileSync(process.execPath, ['dist/src/cli/main.js', 'restore', ...options], {
       stdio: 'pipe',
       env: {},
     });

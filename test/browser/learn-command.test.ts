@@ -10,7 +10,7 @@ import { directory } from '../support/simulate-command.ts';
 import { hasBrowser, openView } from './support/page.ts';
 
 const synod = new SynodCommand([]);
-const COURSE = pathToFileURL('lib/ui/learn.html').href;
+const COURSE = pathToFileURL('dist/ui/learn.html').href;
 
 /** The address that the system's opener is started with. */
 async function openedBy(...args: readonly string[]): Promise<string> {

@@ -105,7 +105,10 @@ describe.skipIf(!hasBrowser)('a trace of the simulator', () => {
   });
 
   test('can be dropped on the page that needs no cluster', async () => {
-    const view = await openView(page().browser, `${pathToFileURL('lib/ui/learn.html').href}#/runs`);
+    const view = await openView(
+      page().browser,
+      `${pathToFileURL('dist/ui/learn.html').href}#/runs`,
+    );
     await view.shoot('runs-empty');
     const session = await view.tab.context().newCDPSession(view.tab);
     const data = { items: [], files: [file], dragOperationsMask: 1 };
@@ -128,7 +131,7 @@ describe.skipIf(!hasBrowser)('a trace of the simulator', () => {
   });
 
   test('leads to the violation of a planted bug, in every look', async () => {
-    const dist = copyBuild([ACCEPTS_ALL], ['src', 'scripts']);
+    const dist = copyBuild([ACCEPTS_ALL], ['src', 'scripts', 'test']);
     const options = ['--replicas', '3', '--no-shrink'];
     const found = simulate(dist, folder, '--seeds', '5', '--jobs', '1', ...options);
     const [, seed = '', invariant] = /^seed (\d+) VIOLATES (I\d+)/m.exec(found.stdout) ?? [];

@@ -5,15 +5,15 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 
-/** Modules beside the commands that are no commands themselves. */
-const PARTS = new Set(['command-line.ts', 'early-end.ts']);
-
 const COMMANDS = [
   'src/main',
   'src/restore',
   'src/recover',
+  ...['cluster', 'demo', 'fault', 'learn', 'links', 'draw-secret', 'damage-data'].map(
+    (name) => `scripts/${name}`,
+  ),
   ...readdirSync('scripts')
-    .filter((name) => name.endsWith('.ts') && !PARTS.has(name))
+    .filter((name) => name.endsWith('.ts'))
     .map((name) => `scripts/${path.basename(name, '.ts')}`),
 ];
 function run(command: string, ...args: readonly string[]) {

@@ -18,7 +18,7 @@ const TRIAL = `
   mkdir /mnt/new /mnt/work
   mount -t overlay overlay /srv -o lowerdir=/srv,upperdir=/mnt/new,workdir=/mnt/work`;
 const LIMIT_MS = 300_000;
-const COMMAND = path.resolve('lib/src/cli/main.js');
+const COMMAND = path.resolve('dist/src/cli/main.js');
 
 const REPLACED = {
   sudo: 'exec "$@"',

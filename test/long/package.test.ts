@@ -119,5 +119,5 @@ describe('installed in an empty folder, a cluster starts, takes a write and retu
 test('a checkout accepts an installation without its development packages', () => {
   const folder = repository();
   sh(folder, 'npm ci --omit=dev --no-audit --no-fund');
-  expect(sh(folder, 'ls')).not.toContain('lib');
+  expect(sh(folder, 'ls')).not.toContain('dist');
 });

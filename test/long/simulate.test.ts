@@ -12,7 +12,7 @@ const ACCEPTS_ALL: PlantedBug = {
   replace: 'export function mayAccept(promised, ballot) { return true;',
 };
 test('a violation ends with a replay command, a shrunk trace, a saved file and status 1', () => {
-  const dist = copyBuild([ACCEPTS_ALL], ['src', 'scripts']);
+  const dist = copyBuild([ACCEPTS_ALL], ['src', 'scripts', 'test']);
   const cwd = directory();
   const found = simulate(dist, cwd, '--seeds', '10', '--replicas', '3', '--no-shrink');
   const [, seed = ''] = /^seed (\d+) VIOLATES I\d+: /m.exec(found.stdout) ?? [];

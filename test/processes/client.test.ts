@@ -56,7 +56,7 @@ test('a killed leader costs no write, no event and no lock', async () => {
 
 test('it has the size that docs/client.md states', () => {
   const [, stated] = /(\d+) KB with gzip/.exec(readFileSync('docs/client.md', 'utf8')) ?? [];
-  const { length } = gzipSync(readFileSync('lib/client/client.js'));
+  const { length } = gzipSync(readFileSync('dist/client/client.js'));
   expect(Math.abs(length / 1000 - Number(stated)), `it has ${length} bytes`).toBeLessThan(1);
 });
 

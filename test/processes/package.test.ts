@@ -16,8 +16,6 @@ const MOST_FILES = 150;
 /** Counted apart, because each view of the page is a script of its own. */
 const MOST_PAGE_FILES = 50;
 /** What a user of the package does not need. `fault` uses some parts of `torture`. */
-const FOR_DEVELOPMENT =
-  /\b(?:src\/testing|scripts\/(?:bench|explore|mutants|simulate)|scripts\/torture(?!\/(?:damage|shim)\/)|test)\b/;
 
 const folder = mkdtempSync(path.join(tmpdir(), 'synod-package-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -38,27 +36,27 @@ const manifest = JSON.parse(readFileSync(path.join(unpacked, 'package.json'), 'u
 
 test('it is small, and has nothing for development', () => {
   expect(packed.size).toBeLessThan(MOST_BYTES);
-  const pageFiles = files.filter((file) => file.startsWith('lib/ui/')).length;
+  const pageFiles = files.filter((file) => file.startsWith('dist/ui/')).length;
   expect(pageFiles).toBeLessThan(MOST_PAGE_FILES);
   expect(files.length - pageFiles).toBeLessThan(MOST_FILES);
   expect(
-    files.filter((file) => !/^(?:lib|config)\/|^(?:LICENSE|README|package\.json)/.test(file)),
+    files.filter((file) => !/^(?:dist|config)\/|^(?:LICENSE|README|package\.json)/.test(file)),
   ).toEqual([]);
   // The bundler names the files whose code it puts together.
   const sources = files
     .filter((file) => file.endsWith('.js'))
     .map((file) => readFileSync(path.join(unpacked, file), 'utf8'))
-    .flatMap((text) => text.match(/^\/\/ (?:src|scripts)\/\S+\.ts$/gm) ?? []);
+    .flatMap((text) => text.match(/^\/\/ (?:src|scripts|test)\/\S+\.ts$/gm) ?? []);
   expect(sources).toContain('// src/server.ts');
   expect(files.filter((file) => /torture|test/.test(file))).toEqual([]);
-  expect(sources.filter((name) => FOR_DEVELOPMENT.test(name))).toEqual([]);
+  expect(sources.filter((name) => !name.startsWith('// src/'))).toEqual([]);
 });
 
 test('nothing else is installed with it, and nothing runs when it is installed', () => {
   expect(manifest).not.toHaveProperty('dependencies');
   const atInstallation = ['preinstall', 'install', 'postinstall', 'prepare'];
   expect(Object.keys(manifest.scripts).filter((name) => atInstallation.includes(name))).toEqual([]);
-  const licenses = readFileSync(path.join(unpacked, 'lib', 'LICENSES'), 'utf8');
+  const licenses = readFileSync(path.join(unpacked, 'dist', 'LICENSES'), 'utf8');
   for (const name of ['fastify', 'classic-level', 'leveldb', 'snappy', 'commander', 'zod']) {
     expect(licenses).toMatch(new RegExp(`^--- ${name}\\b`, 'm'));
   }

@@ -89,7 +89,7 @@ test('SIGUSR1 does not open the debugger', async () => {
 
 test('SIGTERM to `npm start` ends the replica gracefully', async () => {
   const place = makePlace();
-  for (const name of ['lib', 'node_modules'])
+  for (const name of ['dist', 'node_modules'])
     symlinkSync(path.resolve(name), path.join(place, name));
   copyFileSync('package.json', path.join(place, 'package.json'));
   const port = await freeBasePort();

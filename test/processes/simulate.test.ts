@@ -8,7 +8,7 @@ import { DIST, directory, simulate } from '../support/simulate-command.ts';
 
 /** Makes two runs of a seed differ. */
 const FORGETS_SEED: PlantedBug = {
-  file: 'testing/simulation/random.js',
+  file: '../test/harness/simulator/random.js',
   find: 'this.#state = seed | 0;',
   replace: 'this.#state = (Math.random() * 1e9) | 0;',
 };
@@ -56,7 +56,7 @@ test('the trace of a seed can be printed, saved and replayed', () => {
 });
 
 test('two runs of a seed that differ violate I26', () => {
-  const dist = copyBuild([FORGETS_SEED], ['src', 'scripts']);
+  const dist = copyBuild([FORGETS_SEED], ['src', 'scripts', 'test']);
   const ran = simulate(dist, directory(), '--seed', '3');
   expect(ran.stdout).toContain('seed 3 VIOLATES I26: two runs of a seed are the same');
   expect(ran.status).toBe(1);

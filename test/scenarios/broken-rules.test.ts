@@ -11,7 +11,10 @@ import { importMutant } from '../support/mutant.ts';
 
 type Modules = typeof explorer & typeof core;
 
-const MODULES = ['testing/exploration/explorer.ts', 'testing/exploration/core/core-system.ts'];
+const MODULES = [
+  '../test/harness/explorer/explorer.ts',
+  '../test/harness/explorer/core/core-system.ts',
+];
 const ROW = /^\|[^|]*\| `src\/([^`]+)` +\| `([^`]+)` +\| `([^`]+)` +\| (I\d+) +\|$/gm;
 const STORY = /^```text explore\n([^]*?)^```$/m;
 const isWriting = process.env['SYNOD_GOLDEN'] === 'write';
@@ -37,7 +40,8 @@ function rulesOf(page: string): BrokenRule[] {
 /** What `npm run explore -- --slots 1` finds. */
 async function explored(rule: BrokenRule): Promise<explorer.FoundViolation | undefined> {
   const { CoreSystem, explore } = await importMutant<Modules>([rule], MODULES, [
-    'testing',
+    '../test/harness/explorer',
+    '../test/harness/checkers',
     'paxos',
   ]);
   return explore(new CoreSystem({ ...DEFAULT_CORE_SCOPE, slots: 1 })).violation;

@@ -31,16 +31,17 @@ const COPIED = [
 const SOURCES = [
   'src/replica-process',
   'src/storage/database/batch-thread',
-  'src/restore',
-  'src/recover',
+  'src/recovery/restore',
+  'src/recovery/recover',
   'src/cli/main',
   'src/client/client',
   'src/ui/first-paint',
-  'scripts/cluster',
-  'scripts/damage-data',
-  'scripts/draw-secret',
-  'scripts/fault',
-  'src/course/terminal',
+  'src/dev/cluster',
+  'src/dev/demo',
+  'src/dev/damage-data',
+  'src/dev/draw-secret',
+  'src/dev/fault',
+  'src/cli/learn',
   'src/dev/links',
   'test/harness/torture/report/page/page',
 ];
@@ -54,8 +55,8 @@ class Checkout {
     for (const file of COPIED) cpSync(file, path.join(this.#folder, file));
     for (const name of SOURCES) this.writeSource(`${name}.ts`, path.basename(name));
     for (const name of ['main', 'learn']) this.writeSource(`src/ui/${name}.tsx`, name);
-    for (const name of ['stories', 'torture/shim']) {
-      mkdirSync(path.join(this.#folder, 'scripts', name));
+    for (const name of ['stories', 'shim']) {
+      mkdirSync(path.join(this.#folder, 'src', 'dev', name));
     }
     this.installPackages();
   }

@@ -40,7 +40,7 @@ describe('Dockerfile', () => {
   test('has a last stage with the built programs alone', () => {
     expect(stages).toHaveLength(3);
     expect(dockerfile).toMatch(/^ARG NODE_IMAGE=node:24-slim$/m);
-    expect(last).toContain('COPY --from=build /app/lib dist\n');
+    expect(last).toContain('COPY --from=build /app/package/dist dist\n');
     for (const install of dockerfile.matchAll(/^RUN npm ci.*$/gm)) {
       expect(install[0]).toContain('--ignore-scripts');
     }
@@ -56,7 +56,7 @@ describe('Dockerfile', () => {
 
   test('has the command synod, with the addresses of all replicas', () => {
     const { bin } = JSON.parse(readFileSync('package.json', 'utf8'));
-    const command = `/app/${bin.synod.replace('lib/', 'dist/')}`;
+    const command = `/app/${bin.synod}`;
     expect(instruction('RUN')).toContain(`ln -s ${command} /usr/local/bin/synod`);
     const endpoints = REPLICAS.map((id) => `http://replica-${id}:7600`);
     expect(variablesOf(1)['SYNOD_ENDPOINTS']).toBe(endpoints.join(','));

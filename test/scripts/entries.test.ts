@@ -9,7 +9,8 @@ import { withinMs } from '../../src/dev/processes/wait.ts';
 
 const ENTRIES = [
   ...readdirSync('scripts').map((name) => path.join('scripts', name)),
-  ...['main', 'restore', 'recover'].map((name) => `src/${name}.ts`),
+  ...['cluster', 'demo', 'fault', 'links'].map((name) => `src/dev/${name}.ts`),
+  ...['main', 'recovery/restore', 'recovery/recover'].map((name) => `src/${name}.ts`),
 ].filter((file) => file.endsWith('.ts'));
 
 /**
@@ -57,7 +58,7 @@ describe('a script whose work cannot end', () => {
   });
 
   test('every script with a top-level await has this check', () => {
-    const texts = ENTRIES.filter((file) => file.startsWith('scripts')).map((file) => ({
+    const texts = ENTRIES.filter((file) => /^(scripts|src\/dev)/.test(file)).map((file) => ({
       file,
       text: readFileSync(file, 'utf8'),
     }));

@@ -6,7 +6,7 @@
  * it and it finds its packages. It is deleted as soon as it is loaded.
  */
 import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
 export interface Mutation {
@@ -20,16 +20,16 @@ export interface Mutation {
 const PROJECT = resolve(import.meta.dirname, '../..');
 
 /**
- * Copies `rooms` (folders of `src/`), applies the mutations, loads `modules` (paths within `src/`)
- * from the copy, and returns all their exports in one object. The caller provides the type, which
+ * Copies `folders`, applies the mutations, loads `modules` from the copy (all are relative to `src`),
+ * and returns all their exports in one object. The caller provides the type, which
  * is that of the real modules, such as `typeof import('../../src/paxos/core.ts')`.
  */
 export async function importMutant<Exports>(
   mutations: readonly Mutation[],
   modules: readonly string[],
-  rooms: readonly string[] = ['paxos'],
+  folders: readonly string[] = ['paxos'],
 ): Promise<Exports> {
-  const directory = await copyMutant(mutations, rooms);
+  const directory = await copyMutant(mutations, folders);
   try {
     const loaded: unknown[] = [];
     for (const module of modules) {
@@ -45,13 +45,16 @@ export async function importMutant<Exports>(
 /** Creates the copy without loading it, and returns its directory. The caller deletes it. */
 async function copyMutant(
   mutations: readonly Mutation[],
-  rooms: readonly string[],
+  folders: readonly string[],
 ): Promise<string> {
   const parent = join(PROJECT, 'runs', 'mutants');
   await mkdir(parent, { recursive: true });
   const directory = await mkdtemp(join(parent, 'mutant-'));
-  for (const room of rooms) {
-    await cp(join(PROJECT, 'src', room), join(directory, 'src', room), { recursive: true });
+  for (const folder of folders) {
+    await cp(join(PROJECT, 'src', folder), join(directory, 'src', folder), {
+      recursive: true,
+      filter: (file) => basename(file) !== 'tests',
+    });
   }
   for (const mutation of mutations) await plant(join(directory, 'src', mutation.file), mutation);
   return directory;

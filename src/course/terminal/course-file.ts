@@ -1,8 +1,7 @@
 /** The course as one HTML file, which the build makes. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 
-/** This program is in `lib` or in `dist`, and the page is always in `lib`. */
-const COURSE = new URL('../../../lib/ui/learn.html', import.meta.url);
+const COURSE = new URL('../../../ui/learn.html', import.meta.url);
 
 const WRITE_PROBLEMS: ReadonlyMap<unknown, string> = new Map([
   ['EEXIST', 'it exists already; --force replaces it'],

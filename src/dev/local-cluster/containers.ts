@@ -7,7 +7,7 @@ import { z } from 'zod';
 /** More than any disk has: a replica with this watermark considers its disk full. */
 export const FULL_BELOW_BYTES = String(2 ** 52);
 
-const PROJECT_FOLDER = fileURLToPath(new URL('../../..', import.meta.url));
+const PROJECT_FOLDER = fileURLToPath(new URL('../../../..', import.meta.url));
 const COMMAND_MS = 60_000;
 const FIRST_PORT = 7600;
 const PORTS_APART = 10;

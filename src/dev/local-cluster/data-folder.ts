@@ -40,7 +40,7 @@ const FORMAT = 1;
 /** `data`: beside the `dist` of a checkout, or in the folder where `synod` was called. */
 export const DEFAULT_DATA_FOLDER = IS_IN_ANY_FOLDER
   ? path.resolve('data')
-  : fileURLToPath(new URL('../../../data', import.meta.url));
+  : fileURLToPath(new URL('../../../../data', import.meta.url));
 
 export interface ClusterShape {
   readonly replicas: number;

@@ -16,7 +16,7 @@ import type { ReplicaAddress } from './data-folder.ts';
 import { linkPortsInUse } from './ports-in-use.ts';
 import { askAt } from './unix-socket.ts';
 
-const MAIN = fileURLToPath(new URL('../links.js', import.meta.url));
+const MAIN = fileURLToPath(new URL('../../../scripts/links.js', import.meta.url));
 const OPEN_MS = 10_000;
 const BACK_OFF_MS = 500;
 

@@ -5,7 +5,7 @@ import type { ExitStatus } from '../processes/child.ts';
 import { type ProcessEnd, ReplicaProcess } from '../processes/replica-process.ts';
 import { appendLog, fileOf, planOf, type ReplicaAddress } from './data-folder.ts';
 
-export const REPLICA_MAIN = fileURLToPath(new URL('../../src/main.js', import.meta.url));
+export const REPLICA_MAIN = fileURLToPath(new URL('../../main.js', import.meta.url));
 /** A little more than a replica's own deadline for a graceful stop. */
 const STOP_MS = 12_000;
 const BACK_OFF = { minMs: 1_000, maxMs: 30_000 };

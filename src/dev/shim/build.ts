@@ -4,7 +4,7 @@
  */
 import { execFile, execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { definitions } from './layout.ts';
@@ -40,15 +40,7 @@ export function buildShim(folder: string): string {
 }
 
 function compile(library: string): void {
-  const from = sourceFolder();
-  const sources = SOURCES.map((name) => join(from, name));
+  const sources = SOURCES.map((name) => fileURLToPath(new URL(name, import.meta.url)));
   const libraries = ['-ldl', '-lpthread'];
   execFileSync('gcc', [...FLAGS, ...definitions(), '-o', library, ...sources, ...libraries]);
-}
-
-/** The folder of the C sources, which are not copied to `dist`. */
-function sourceFolder(): string {
-  let root = dirname(fileURLToPath(import.meta.url));
-  while (!existsSync(join(root, 'package.json')) && root !== dirname(root)) root = dirname(root);
-  return join(root, 'scripts', 'torture', 'shim');
 }

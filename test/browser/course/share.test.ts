@@ -48,7 +48,7 @@ describe.skipIf(!hasBrowser)('a story', () => {
 
   describe.each([
     { from: 'a replica', url: () => `${page().url}/ui/` },
-    { from: 'learn.html', url: () => pathToFileURL('lib/ui/learn.html').href },
+    { from: 'learn.html', url: () => pathToFileURL('dist/ui/learn.html').href },
   ])('from $from', ({ url }) => {
     test('is saved as one HTML file, which can save another story', async () => {
       const first = await openView(page().browser, `${url()}#/learn/sandbox`);

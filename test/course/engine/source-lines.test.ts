@@ -1,6 +1,6 @@
 /**
  * The page points to lines of `src/paxos`. If you move one, write the new numbers with
- * `SYNOD_GOLDEN=write npx vitest run --project rooms test/course/engine`. If you change one, quote it
+ * `SYNOD_GOLDEN=write npx vitest run --project unit test/course/engine`. If you change one, quote it
  * again in `src/course/engine/source-lines.ts`.
  */
 import { readFileSync, writeFileSync } from 'node:fs';

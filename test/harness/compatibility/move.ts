@@ -6,7 +6,7 @@ import { findProgram, outputOf } from './programs.ts';
 import { startSingleEtcd } from './single-etcd.ts';
 import { addressesOf, eventually, type Part, type Stage } from './stage.ts';
 
-const COMMAND = fileURLToPath(new URL('../../../lib/src/cli/main.js', import.meta.url));
+const COMMAND = fileURLToPath(new URL('../../../src/cli/main.js', import.meta.url));
 const STARTED_AT = 'select pg_postmaster_start_time()';
 
 export const MOVE: Part = {

@@ -6,15 +6,15 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { cp, link, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
-import { dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 
-/** Scripts that each copy needs to run and replay seeds. */
-const SCRIPTS = [
-  'src/dev/command-line.ts',
-  'src/dev/early-end.ts',
+/** What each copy needs to run and replay seeds. */
+const COPIED = [
+  'src',
+  'test/harness/checkers',
+  'test/harness/simulator',
   'test/harness/mutants',
   'scripts/mutants.ts',
-  'test/harness/simulator/command',
   'scripts/simulate.ts',
 ];
 
@@ -60,10 +60,13 @@ export async function copySource(name: string, plant: Plant): Promise<SourceCopy
  */
 export async function layOutSource(name: string): Promise<string> {
   const directory = await emptyDirectory(name);
-  for (const path of ['src', ...SCRIPTS]) {
-    await cp(join(PROJECT, path), join(directory, path), { recursive: true });
+  for (const path of COPIED) {
+    await cp(join(PROJECT, path), join(directory, path), {
+      recursive: true,
+      filter: (file) => basename(file) !== 'tests',
+    });
   }
-  await configure(directory, { include: ['src', 'scripts'] });
+  await configure(directory, { include: COPIED });
   return directory;
 }
 

@@ -15,7 +15,7 @@ import { checkSet } from '../set.ts';
 import { checkStaleness } from '../staleness/staleness.ts';
 import { checkWatch } from '../watch/watch.ts';
 
-const text = readFileSync(new URL('../../../docs/histories.md', import.meta.url), 'utf8');
+const text = readFileSync(new URL('../../../../docs/histories.md', import.meta.url), 'utf8');
 const BLOCK = /^```(?:jsonl|log|edn) ([\w-]+) ((?:not )?linearizable|passed|failed)\n(.*?)^```$/gms;
 const blocks = [...text.matchAll(BLOCK)].map(([, model = '', expected = '', example = '']) => {
   return [model, expected, example] as const;

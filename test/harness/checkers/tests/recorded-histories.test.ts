@@ -7,7 +7,7 @@ import { parseEdnLog } from '../recordings/edn-log.ts';
 import { parseJepsenLog } from '../recordings/jepsen-log.ts';
 
 const HISTORY_MS = 10_000;
-const directory = new URL('../../data/histories/', import.meta.url);
+const directory = new URL('../../../data/histories/', import.meta.url);
 
 function read(name: string): string {
   return readFileSync(new URL(name, directory), 'utf8');

@@ -8,12 +8,15 @@ import { EPOCH_BUGS } from './epoch-bugs.ts';
 
 type Modules = typeof explorer & typeof core;
 
-const MODULES = ['testing/exploration/explorer.ts', 'testing/exploration/core/core-system.ts'];
-const ROOMS = ['testing', 'paxos'];
+const MODULES = [
+  '../test/harness/explorer/explorer.ts',
+  '../test/harness/explorer/core/core-system.ts',
+];
+const FOLDERS = ['../test/harness/explorer', '../test/harness/checkers', 'paxos'];
 
 describe('the explorer finds the planted bug', () => {
   test.each([...CORE_BUGS, ...EPOCH_BUGS])('$name', async ({ scope, found, depth, mutations }) => {
-    const { CoreSystem, explore } = await importMutant<Modules>(mutations, MODULES, ROOMS);
+    const { CoreSystem, explore } = await importMutant<Modules>(mutations, MODULES, FOLDERS);
     const report = explore(new CoreSystem(scope), { limits: { maxStates: 2_000_000 } });
     expect(report.violation?.property).toMatch(new RegExp(`^${found}\\b`));
     expect(report.violation?.path).toHaveLength(depth);

@@ -5,16 +5,13 @@
 import { describe, expect, test } from 'vitest';
 import * as explorer from '../explorer.ts';
 import * as example from '../paxos-example/example-system.ts';
-import {
-  isLinearizable,
-  type RegisterCall,
-} from '../paxos-example/register-history.ts';
+import { isLinearizable, type RegisterCall } from '../paxos-example/register-history.ts';
 import { importMutant } from '../../../support/mutant.ts';
 
 type Modules = typeof explorer & typeof example;
 
-const SERVER = 'testing/exploration/paxos-example/server.ts';
-const SYSTEM = 'testing/exploration/paxos-example/example-system.ts';
+const SERVER = '../test/harness/explorer/paxos-example/server.ts';
+const SYSTEM = '../test/harness/explorer/paxos-example/example-system.ts';
 
 describe("Stateright's example", () => {
   test('has 16,668 states, all of them linearizable', () => {
@@ -79,8 +76,8 @@ describe('a broken rule is noticed', () => {
   ])('$name', async ({ file, find, replace, shows }) => {
     const { explore, PaxosExample } = await importMutant<Modules>(
       [{ file, find, replace }],
-      ['testing/exploration/explorer.ts', SYSTEM],
-      ['testing', 'paxos'],
+      ['../test/harness/explorer/explorer.ts', SYSTEM],
+      ['../test/harness/explorer', '../test/harness/checkers', 'paxos'],
     );
     const report = explore(new PaxosExample(), { limits: { maxStates: 100_000 } });
     expect(report).toMatchObject(shows);

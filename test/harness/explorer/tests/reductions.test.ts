@@ -3,10 +3,7 @@
  * scopes that take a second or two.
  */
 import { describe, expect, test } from 'vitest';
-import {
-  CoreSystem,
-  type CoreSystemState,
-} from '../core/core-system.ts';
+import { CoreSystem, type CoreSystemState } from '../core/core-system.ts';
 import type { CoreAction } from '../core/narration.ts';
 import { nameGhost } from '../core/ghost.ts';
 import { nameMachine } from '../core/state-names.ts';
@@ -71,12 +68,12 @@ describe('the reductions', () => {
     const { CoreSystem: Plain, explore: search } = await importMutant<Modules>(
       [
         {
-          file: 'testing/exploration/core/step-table.ts',
+          file: '../test/harness/explorer/core/step-table.ts',
           find: 'new Interner<Machine>(nameMachine)',
           replace: 'new Interner<Machine>(nameWhole)',
         },
         {
-          file: 'testing/exploration/core/step-table.ts',
+          file: '../test/harness/explorer/core/step-table.ts',
           find: 'const OWN_INPUTS:',
           replace: `const nameWhole = (machine: Machine): string => nameMachine(machine) + JSON.stringify(
   machine,
@@ -85,8 +82,8 @@ describe('the reductions', () => {
 const OWN_INPUTS:`,
         },
       ],
-      ['testing/exploration/core/core-system.ts', 'testing/exploration/explorer.ts'],
-      ['testing', 'paxos'],
+      ['../test/harness/explorer/core/core-system.ts', '../test/harness/explorer/explorer.ts'],
+      ['../test/harness/explorer', '../test/harness/checkers', 'paxos'],
     );
     for (const scope of [COMES_BACK, ONE_SLOT]) {
       const system = new Plain(scope);

@@ -16,7 +16,7 @@ const MOST_STALLS = 3;
 /** Little memory, so that garbage is collected all the time, but enough not to run out. */
 const HEAP_MIB = 192;
 const YOUNG_MIB = 2;
-const PRELOAD = join('dist', 'scripts', 'torture', 'faults', 'burn-preload.js');
+const PRELOAD = join('dist', 'test', 'harness', 'torture', 'faults', 'burn-preload.js');
 
 export const STALL: Fault = {
   name: 'stall',

@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 
 const ENTRY = 'main';
 /** The path from test/harness/torture/report to the compiled modules. */
-const BUILT_FROM_SOURCE = '../../../dist/test/harness/torture/report/page';
+const BUILT_FROM_SOURCE = '../../../../dist/test/harness/torture/report/page';
 
 export function pageScript(): string {
   const folder = pageFolder();

@@ -5,7 +5,17 @@ import { CHOICE_KINDS } from '../../choices.ts';
 import type * as shrinkModule from '../../shrinking/shrink.ts';
 import { importMutant, type Mutation } from '../../../../support/mutant.ts';
 
-const ROOMS = ['config', 'paxos', 'kv', 'storage', 'transport', 'replica', 'host', 'testing'];
+const FOLDERS = [
+  'config',
+  'paxos',
+  'kv',
+  'storage',
+  'transport',
+  'replica',
+  'host',
+  '../test/harness/simulator',
+  '../test/harness/checkers',
+];
 /** An acceptor accepts proposals below its promise. */
 const ACCEPTS_ALL: Mutation = {
   file: 'paxos/acceptor-rules.ts',
@@ -25,8 +35,11 @@ let isSameFailure: Modules['isSameFailure'];
 let shrunk: shrinkModule.Shrunk;
 
 beforeAll(async () => {
-  const modules = ['testing/simulation/case.ts', 'testing/simulation/shrinking/shrink.ts'];
-  const mutant = await importMutant<Modules>([ACCEPTS_ALL], modules, ROOMS);
+  const modules = [
+    '../test/harness/simulator/case.ts',
+    '../test/harness/simulator/shrinking/shrink.ts',
+  ];
+  const mutant = await importMutant<Modules>([ACCEPTS_ALL], modules, FOLDERS);
   ({ runCase, isSameFailure } = mutant);
   let runs = 0;
   const isOver = (): boolean => {
