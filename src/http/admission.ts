@@ -8,12 +8,12 @@ import { NOBODY } from '../api/access/access-control.ts';
 import { admitCaller, tokenOf } from './access/bearer.ts';
 import { type Admitted, GuardedExchange } from './access/guarded-exchange.ts';
 import { namesInTarget, type Place } from './access/route-rule.ts';
-import { HttpExchange } from './http-exchange.ts';
-import type { HttpContext } from './http-context.ts';
+import { HttpExchange } from './exchange.ts';
+import type { HttpContext } from './context.ts';
 import { Problem } from './problem.ts';
 import { scanHeaders } from './request/headers.ts';
 import type { Target } from './request/target.ts';
-import { allowedMethods, routeOf } from './routes/routes.ts';
+import { allowedMethods, routeOf } from './routes.ts';
 
 const PROBES: ReadonlySet<string> = new Set(['/', '/livez', '/readyz', '/metrics']);
 /**

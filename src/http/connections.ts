@@ -9,7 +9,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { keepAddress } from '../api/access/audit.ts';
-import type { HttpExchange } from './http-exchange.ts';
+import type { HttpExchange } from './exchange.ts';
 import type { HttpLimits } from './limits.ts';
 import type { Problem } from './problem.ts';
 import type { Target } from './request/target.ts';

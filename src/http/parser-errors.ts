@@ -7,10 +7,10 @@ import { randomUUID } from 'node:crypto';
 import { STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { Connection } from './connections.ts';
-import type { HttpContext } from './http-context.ts';
+import type { HttpContext } from './context.ts';
 import type { HttpLimits } from './limits.ts';
 import { Problem, PROBLEM_TYPE, renderProblem, tooLarge } from './problem.ts';
-import { ALL_METHODS } from './routes/routes.ts';
+import { ALL_METHODS } from './routes.ts';
 
 /** Node's error code for a request that takes too long to arrive. */
 const REQUEST_TIMEOUT = 'ERR_HTTP_REQUEST_TIMEOUT';

@@ -30,15 +30,15 @@ import {
 import { speakTls } from '../certificates/tls-server.ts';
 import { admit } from './admission.ts';
 import { Connections, type RequestListener } from './connections.ts';
-import { type ApiPages, HttpContext, type HttpOptions } from './http-context.ts';
-import { refuseRequest } from './http-exchange.ts';
+import { type ApiPages, HttpContext, type HttpOptions } from './context.ts';
+import { refuseRequest } from './exchange.ts';
 import type { HttpLimits } from './limits.ts';
 import { DOCS_POLICY, renderDocs } from './openapi/docs-page.ts';
 import { describeApi, describeApiInSteps } from './openapi/document.ts';
 import { endIdle, refuseBrokenStream, refuseConnect } from './parser-errors.ts';
 import { Problem, PROBLEM_TYPE, renderProblem } from './problem.ts';
 import { parseTarget } from './request/target.ts';
-import { type Route, ROUTES, serveRoute } from './routes/routes.ts';
+import { type Route, ROUTES, serveRoute } from './routes.ts';
 
 export interface HttpServer {
   /** Resolves to the port that it listens on; port 0 picks a free one. */

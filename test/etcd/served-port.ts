@@ -14,7 +14,7 @@ import { binaryCodecOf } from '../../src/etcd/protocol/binary.ts';
 import type { Received, Sent } from '../../src/etcd/protocol/messages.ts';
 import { grpcPathOf, type MethodName, METHODS } from '../../src/etcd/protocol/methods.ts';
 import type { AuditEntry } from '../../src/api/access/audit-entry.ts';
-import { HttpContext } from '../../src/http/http-context.ts';
+import { HttpContext } from '../../src/http/context.ts';
 import { DEFAULT_HTTP_LIMITS } from '../../src/http/limits.ts';
 import type { Token } from '../../src/kv/access/rules.ts';
 import type { Operation } from '../../src/kv/operation.ts';

@@ -3,7 +3,7 @@ import { get, type IncomingMessage } from 'node:http';
 import { afterEach, beforeEach, expect, expectTypeOf, test } from 'vitest';
 import type { z } from 'zod';
 import type { StreamedEvent } from '../../src/host/replica-events.ts';
-import type { happeningSchema as Documented } from '../../src/http/schemas/events.ts';
+import type { happeningSchema as Documented } from '../../src/http/status/events.ts';
 import { startHttp, until, type HttpFixture } from './http-fixture.ts';
 import { call } from './raw-client.ts';
 

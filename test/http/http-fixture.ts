@@ -2,7 +2,7 @@
  * A client port on a free port, with a memory replica behind it. All answers in this folder are
  * checked against `/openapi.json` (`openapi/watch-answers.ts`).
  */
-import type { HttpOptions } from '../../src/http/http-context.ts';
+import type { HttpOptions } from '../../src/http/context.ts';
 import { DEFAULT_HTTP_LIMITS, type HttpLimits } from '../../src/http/limits.ts';
 import { buildHttpServer, type HttpServer, pagesOf } from '../../src/http/server.ts';
 import { MemoryReplica } from './memory-replica.ts';

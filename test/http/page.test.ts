@@ -2,7 +2,7 @@
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { codingFor } from '../../src/http/page/page-files.ts';
+import { codingFor } from '../../src/http/web-ui/files.ts';
 import { ADMIN_TOKEN } from './openapi/provoked-answers.ts';
 import { type HttpFixture, startHttp } from './http-fixture.ts';
 import { call } from './raw-client.ts';

@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { runToEnd } from '../../src/kv/pausable.ts';
-import { SortedPage } from '../../src/http/routes/sorted-page.ts';
+import { SortedPage } from '../../src/http/lists/sorted-page.ts';
 import type { Selected } from '../../src/kv/list-selection.ts';
 import { type HttpFixture, startHttp } from './http-fixture.ts';
 import { JsonCalls } from './json-calls.ts';

@@ -7,7 +7,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { type AccessControl, type Caller, NOBODY } from '../../api/access/access-control.ts';
-import { notDone } from '../outcome.ts';
+import { notDone } from '../response/outcome.ts';
 import type { Problem } from '../problem.ts';
 import { forbidden, tooManyRequests, unauthorized } from './refusals.ts';
 import { isAllowed, isPublic, type Place } from './route-rule.ts';

@@ -4,8 +4,8 @@
  * catches up first.
  */
 import { mayWriteCluster } from '../../kv/access/rules.ts';
-import type { HttpExchange } from '../http-exchange.ts';
-import { notDone } from '../outcome.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { notDone } from '../response/outcome.ts';
 import { forbidden } from './refusals.ts';
 
 /** Calls `change` if the caller may still change the cluster. Otherwise the request is refused. */

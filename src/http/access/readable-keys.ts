@@ -1,7 +1,7 @@
 /** Reads of several keys leave out those that the caller may not read. */
 import { mayReadRange } from '../../kv/access/rules.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
-import type { HttpExchange } from '../http-exchange.ts';
+import type { HttpExchange } from '../exchange.ts';
 import { forbidden } from './refusals.ts';
 
 /** Refuses a request about keys of which the caller may read none. */

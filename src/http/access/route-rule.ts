@@ -24,7 +24,7 @@ import { Problem } from '../problem.ts';
 import { percentDecode } from '../request/key-encoding.ts';
 import { rangeWithin } from '../request/range.ts';
 import { parseKey, parseKey64, type Target } from '../request/target.ts';
-import type { Route } from '../routes/routes.ts';
+import type { Route } from '../routes.ts';
 
 export type RouteRule =
   /** Needs no token. */

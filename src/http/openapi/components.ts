@@ -11,67 +11,73 @@ import {
   ruleSchema,
   selfSchema,
   switchAccessSchema,
-} from '../schemas/access.ts';
+} from '../access/schemas.ts';
 import {
   actionResultSchema,
+  actionSchema,
+  guardSchema,
+  transactionAnswerSchema,
+  transactionDoneSchema,
+  transactionSchema,
+} from '../transactions/schemas.ts';
+import {
   countSchema,
-  cutSchema,
-  deleteAnswerSchema,
-  deleteDoneSchema,
   deleteRangeAnswerSchema,
-  historyPageSchema,
-  itemSchema,
-  keyNameSchema,
   listAnswerSchema,
   listLineSchema,
   listPageSchema,
+} from '../lists/schemas.ts';
+import {
+  cutSchema,
+  deleteAnswerSchema,
+  deleteDoneSchema,
+  historyPageSchema,
+  itemSchema,
+  keyNameSchema,
   putAnswerSchema,
   putDoneSchema,
-  transactionAnswerSchema,
-  transactionDoneSchema,
-  watchEventSchema,
-} from '../schemas/keys.ts';
-import {
-  changeReportSchema,
-  clusterSchema,
-  leaderTransferredSchema,
-  levelReportSchema,
-  logEntrySchema,
-  logPageSchema,
-  transferAnswerSchema,
-  transferReportSchema,
-} from '../schemas/cluster.ts';
+} from '../keys/schemas.ts';
+import { watchEventSchema } from '../watches/schemas.ts';
 import {
   addMemberSchema,
+  changeReportSchema,
+  clusterSchema,
+  compactDoneSchema,
+  compactSchema,
+  leaderTransferredSchema,
+  levelReportSchema,
   moveMemberSchema,
   replaceMemberSchema,
   setQuorumsSchema,
+  transferAnswerSchema,
   transferLeadershipSchema,
-} from '../schemas/membership-changes.ts';
-import { compactDoneSchema, compactSchema } from '../schemas/compaction.ts';
-import { happeningSchema } from '../schemas/events.ts';
+  transferReportSchema,
+} from '../cluster/schemas.ts';
+import { logEntrySchema, logPageSchema } from '../log/schemas.ts';
+import { happeningSchema } from '../status/events.ts';
 import {
   acquireLockSchema,
+  lockAcquiredSchema,
+  lockReleasedSchema,
+  lockRenewedSchema,
+  lockSchema,
+} from '../locks/schemas.ts';
+import {
   grantLeaseSchema,
   leasePageSchema,
   leaseRenewedSchema,
   leaseRevokedSchema,
   leaseSchema,
-  lockAcquiredSchema,
-  lockReleasedSchema,
-  lockRenewedSchema,
-  lockSchema,
-} from '../schemas/leases.ts';
-import { traceSchema } from '../schemas/trace.ts';
-import { trafficSchema } from '../schemas/traffic.ts';
+} from '../leases/schemas.ts';
+import { traceSchema } from '../response/trace-schema.ts';
 import {
   limitsSchema,
   liveSchema,
   openApiSchema,
   problemSchema,
   readySchema,
-} from '../schemas/server.ts';
-import { actionSchema, guardSchema, transactionSchema } from '../schemas/transaction.ts';
+  trafficSchema,
+} from '../status/schemas.ts';
 import { ANSWER_FIELDS, type AnswerField, REQUEST_FIELDS } from './header-fields.ts';
 import type { HeaderJson, Json, ParameterJson, RefJson } from './openapi-types.ts';
 

@@ -1,5 +1,5 @@
 /** The server in the curl examples of `/docs` and `/openapi.json`. */
-import type { HttpExchange } from '../http-exchange.ts';
+import type { HttpExchange } from '../exchange.ts';
 
 /** The pages are made once, with the first replica of a local cluster. */
 export const EXAMPLE_SERVER = 'http://127.0.0.1:7600';

@@ -1,7 +1,7 @@
 /** Reads the body of a request, and checks JSON against the schema of the route. */
 import type { z } from 'zod';
 import type { Steps } from '../../api/turns.ts';
-import type { HttpExchange } from '../http-exchange.ts';
+import type { HttpExchange } from '../exchange.ts';
 import { Problem, tooLarge } from '../problem.ts';
 import { quoteName, describeValue, quoteText } from './quoting.ts';
 import { type JsonLimits, parseJsonInSteps } from './strict-json.ts';

@@ -1,7 +1,7 @@
 /** How consistent a read is: `?consistency=`, `Min-Revision` and `Max-Staleness`. */
 import type { Granted, NotDoneReason, ReadOptions } from '../../replica/outcomes.ts';
-import type { HttpExchange } from '../http-exchange.ts';
-import { notDone } from '../outcome.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { notDone } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
 import { parseDuration, parseWhole } from './numbers-and-durations.ts';
 import { invalid, type Query, type READ_PARAMETERS } from './query.ts';

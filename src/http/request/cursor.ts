@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { parseWhole } from './numbers-and-durations.ts';
-import { notDone } from '../outcome.ts';
+import { notDone } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
 import type { Key } from '../../kv/key.ts';
 

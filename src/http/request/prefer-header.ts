@@ -3,7 +3,7 @@
  * replica without a leader not to wait for one, and `wait=30` lets a read wait up to 30 seconds for a
  * change. Other preferences are ignored, as the standard requires.
  */
-import type { HttpExchange } from '../http-exchange.ts';
+import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';
 
 const REDIRECT = /(?:^|,)[ \t]*redirect[ \t]*(?:[;,]|$)/i;

@@ -2,8 +2,8 @@
 import type { ReplicaApi } from '../../host/api.ts';
 import type { Key } from '../../kv/key.ts';
 import type { Granted, NotDoneReason, ReadOptions } from '../../replica/outcomes.ts';
-import type { HttpExchange } from '../http-exchange.ts';
-import { notDone } from '../outcome.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { notDone } from '../response/outcome.ts';
 
 export interface Wait<Found> {
   readonly waitMs: number;

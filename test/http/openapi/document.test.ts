@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { KNOWN_HEADERS } from '../../../src/http/request/headers.ts';
-import { ROUTES } from '../../../src/http/routes/routes.ts';
+import { ROUTES } from '../../../src/http/routes.ts';
 import { lockOf } from '../../../src/kv/leases/lease-draft.ts';
 import { transactionCases } from '../bad-input/transaction-cases.ts';
 import { startHttp, type HttpFixture } from '../http-fixture.ts';

@@ -8,7 +8,7 @@ import { ADMIN_RULES } from '../../../src/kv/access/rules.ts';
 import { digestOf, formatCursor } from '../../../src/http/request/cursor.ts';
 import type { HttpLimits } from '../../../src/http/limits.ts';
 import { exampleTarget } from '../../../src/http/openapi/document.ts';
-import type { Route } from '../../../src/http/routes/routes.ts';
+import type { Route } from '../../../src/http/routes.ts';
 import type { LifetimeWish } from '../../../src/kv/lifetime.ts';
 import type { ChangeReport } from '../../../src/transport/membership-orders.ts';
 import type { Backup } from '../../../src/host/api.ts';

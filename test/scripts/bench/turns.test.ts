@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { turnsText } from '../../../scripts/bench/long-turns.ts';
 import { ALL_KINDS } from '../../../scripts/bench/turns/kinds.ts';
 import { METHOD_NAMES } from '../../../src/etcd/protocol/methods.ts';
-import { ROUTES } from '../../../src/http/routes/routes.ts';
+import { ROUTES } from '../../../src/http/routes.ts';
 
 function covered(api: string): ReadonlySet<string> {
   return new Set(ALL_KINDS.filter((kind) => kind.api === api).flatMap(({ covers }) => covers));

@@ -1,0 +1,411 @@
+/**
+ * `/v1/access`: whether clients need a token, the tokens, and what each may do. The text of a token
+ * is made here and shown once; the cluster only learns its hash.
+ *
+ * Repeating a change does no harm, so none of these requests takes an `Idempotency-Key`. If the
+ * answer to the creation of a token is lost, its name is taken: renewing it gives a new text.
+ */
+import { createHash, randomBytes } from 'node:crypto';
+import type { AccessOperation } from '../../kv/access/access-operations.ts';
+import {
+  ADMIN_RULES,
+  isTokenName,
+  mayWriteAccess,
+  type Rule,
+  type Rules,
+  type Token,
+} from '../../kv/access/rules.ts';
+import { isPrefix, type Key, keyFromText } from '../../kv/key.ts';
+import { unauthorized } from './refusals.ts';
+import { tokenOf } from './bearer.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { Problem } from '../problem.ts';
+import { invalidJson, readJson, refusesBody } from '../request/body.ts';
+import { consistencyHeaders, parseReadOptions, readWith } from '../request/consistency.ts';
+import { digestOf, formatCursor, parseCursor } from '../request/cursor.ts';
+import { jsonBytesMember } from '../request/key-encoding.ts';
+import { redirectsToLeader } from '../request/prefer-header.ts';
+import { CURSOR, parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
+import { quoteBytes } from '../request/quoting.ts';
+import { parseKey64 } from '../request/target.ts';
+import { write, type WriteOptions } from '../request/write.ts';
+import {
+  accessSchema,
+  accessSwitchedSchema,
+  changedTokenSchema,
+  changeTokenSchema,
+  createTokenSchema,
+  deletedTokenSchema,
+  issuedTokenSchema,
+  type RuleJson,
+  selfSchema,
+  switchAccessSchema,
+} from './schemas.ts';
+import { whenRoom } from '../response/room.ts';
+import { answerTexts } from '../response/json-pieces.ts';
+import { writeOptionsOf } from '../leases/routes.ts';
+import {
+  CONSISTENCY_FIELDS,
+  JSON_TYPE,
+  NOT_DONE,
+  OF_ANY,
+  OF_JSON,
+  OF_LOCAL_READ,
+  OF_NO_BODY,
+  OF_READ,
+  OF_UNSUPPORTED_CONDITION,
+  type Operation,
+  OUTCOME_UNKNOWN,
+  READ_FIELDS,
+} from '../route-spec.ts';
+
+const SECRET_BYTES = 32;
+const RULES = '"rules":[{"allow":"write","keys":"web/"},{"allow":"read","cluster":true}]';
+
+/** What all changes have in common. */
+const change = { tag: 'Access', query: WRITE_PARAMETERS, fields: ['Prefer'] } as const;
+
+const CHANGE_PROBLEMS = [
+  ...OF_ANY,
+  ...OF_UNSUPPORTED_CONDITION,
+  ...NOT_DONE,
+  ...OUTCOME_UNKNOWN,
+  'access_refused',
+] as const;
+
+export const ACCESS = {
+  id: 'getAccess',
+  tag: 'Access',
+  summary: 'List the tokens',
+  about:
+    'Whether clients need a token, and what each token may do. The texts are not kept. ' +
+    'A page ends at `listBytes`, and shows its tokens as they are when it is read.',
+  query: { cursor: CURSOR, ...READ_PARAMETERS },
+  fields: READ_FIELDS,
+  answers: {
+    200: {
+      about: 'All tokens, or one page of them.',
+      fields: ['Synod-Consistency'],
+      optionalFields: ['Synod-Staleness'],
+      content: { 'application/json': { type: 'json', schema: accessSchema } },
+    },
+  },
+  problems: [...OF_READ, 'invalid_cursor'],
+  problemFields: { 404: CONSISTENCY_FIELDS },
+  example: {},
+} as const satisfies Operation;
+
+export const SELF = {
+  id: 'getOwnAccess',
+  tag: 'Access',
+  summary: 'Show what the caller may do',
+  about: 'The rules of the token that the request was sent with, as this replica knows them.',
+  query: {},
+  fields: [],
+  answers: {
+    200: {
+      about: 'The rules.',
+      content: { 'application/json': { type: 'json', schema: selfSchema } },
+    },
+  },
+  problems: OF_LOCAL_READ,
+  example: {},
+} as const satisfies Operation;
+
+export const SWITCH = {
+  ...change,
+  id: 'switchAccess',
+  summary: 'Turn access control on or off',
+  about:
+    'Access control begins by itself when a replica with an admin token leads the cluster. What ' +
+    'you decide here holds until you decide otherwise, also after a restart. Tokens are kept.',
+  body: { type: 'json', schema: switchAccessSchema, limit: 'jsonBytes' },
+  answers: {
+    200: {
+      about: 'Done, now or earlier.',
+      content: { 'application/json': { type: 'json', schema: accessSwitchedSchema } },
+    },
+  },
+  problems: [...CHANGE_PROBLEMS, ...OF_JSON],
+  example: { fields: JSON_TYPE, body: '{"enabled":false}' },
+} as const satisfies Operation;
+
+export const CREATE_TOKEN = {
+  ...change,
+  id: 'createToken',
+  summary: 'Create a token',
+  about: 'The answer is the only one that ever contains the text of the token.',
+  body: { type: 'json', schema: createTokenSchema, limit: 'jsonBytes' },
+  answers: {
+    201: {
+      about: 'The token.',
+      content: { 'application/json': { type: 'json', schema: issuedTokenSchema } },
+    },
+  },
+  problems: [...CHANGE_PROBLEMS, ...OF_JSON, 'token_exists', 'too_many_tokens'],
+  example: { fields: JSON_TYPE, body: `{"name":"web",${RULES}}` },
+} as const satisfies Operation;
+
+export const CHANGE_TOKEN = {
+  ...change,
+  id: 'changeToken',
+  summary: 'Change what a token may do',
+  about:
+    'Replaces all rules and the rate. It holds at once: also for open watches, and for writes that ' +
+    'are under way.',
+  body: { type: 'json', schema: changeTokenSchema, limit: 'jsonBytes' },
+  answers: {
+    200: {
+      about: 'The token was changed.',
+      content: { 'application/json': { type: 'json', schema: changedTokenSchema } },
+    },
+  },
+  problems: [...CHANGE_PROBLEMS, ...OF_JSON, 'token_not_found'],
+  example: { rest: 'ci', fields: JSON_TYPE, body: `{${RULES}}` },
+} as const satisfies Operation;
+
+export const RENEW_TOKEN = {
+  ...change,
+  id: 'renewToken',
+  summary: 'Give a token a new text',
+  about: 'The earlier text ends at once. The answer is the only one that contains the new one.',
+  answers: {
+    200: {
+      about: 'The token with its new text.',
+      content: { 'application/json': { type: 'json', schema: issuedTokenSchema } },
+    },
+  },
+  problems: [...CHANGE_PROBLEMS, ...OF_NO_BODY, 'token_not_found'],
+  example: { rest: 'ci' },
+} as const satisfies Operation;
+
+export const DELETE_TOKEN = {
+  ...change,
+  id: 'deleteToken',
+  summary: 'Revoke a token',
+  about: 'Ends its open watches and streams too. A write that is under way has no effect any more.',
+  answers: {
+    200: {
+      about: 'The token is revoked.',
+      content: { 'application/json': { type: 'json', schema: deletedTokenSchema } },
+    },
+  },
+  problems: [...CHANGE_PROBLEMS, ...OF_NO_BODY, 'token_not_found'],
+  example: { rest: 'ci' },
+} as const satisfies Operation;
+
+export function serveAccess(exchange: HttpExchange): void {
+  const { context, target } = exchange;
+  const query = parseQuery(target.query, ACCESS.query, context.limits);
+  if (query instanceof Problem) return exchange.refuse(query);
+  const options = parseReadOptions(exchange, query);
+  if (options instanceof Problem) return exchange.refuse(options);
+  const { clusterId } = context.replica.status();
+  const digest = digestOf([clusterId, 'access']);
+  const text = query.text('cursor');
+  const cursor = text === undefined ? undefined : parseCursor(text, digest, clusterId);
+  if (cursor instanceof Problem) return exchange.refuse(cursor);
+  if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
+  const room = { bytes: context.limits.listBytes, deadlineMs: options.deadlineMs };
+  whenRoom(exchange, room, () =>
+    readWith(exchange, options, (grant) => {
+      const { revision } = grant;
+      const { isOn, tokens } = context.replica.access();
+      const left = [...tokens.values()].filter(({ name }) => name >= (cursor?.next ?? ''));
+      const page = jsonTokens(left, room.bytes, (next) => formatCursor({ revision, next }, digest));
+      answerTexts(
+        exchange,
+        revision,
+        [`{"enabled":${isOn},`, page, '}'],
+        consistencyHeaders(grant),
+      );
+    }),
+  );
+}
+
+/** The members `tokens` and, if the page is full before the last of them, `next`. */
+function* jsonTokens(
+  tokens: readonly (Token & { readonly createdRevision: number })[],
+  maxBytes: number,
+  cursorAt: (name: string) => string,
+): Iterable<string> {
+  let bytes = 0;
+  yield '"tokens":[';
+  for (const token of tokens.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+    if (bytes >= maxBytes) return yield `],"next":"${cursorAt(token.name)}"`;
+    const json = `{"name":"${token.name}",${jsonGrant(token)},"createdRevision":${token.createdRevision}}`;
+    yield bytes === 0 ? json : `,${json}`;
+    bytes += json.length;
+  }
+  return yield ']';
+}
+
+/** While clients need no token, everybody may do everything. */
+export function serveSelf(exchange: HttpExchange): void {
+  const { caller, context, target } = exchange;
+  const query = parseQuery(target.query, SELF.query, context.limits);
+  if (query instanceof Problem) return exchange.refuse(query);
+  if (refusesBody(exchange)) return;
+  const { name = null, ...grant } = caller ?? { rules: ADMIN_RULES };
+  const json = `{"enabled":${caller !== undefined},"name":${JSON.stringify(name)},${jsonGrant(grant)}}`;
+  exchange.answerJson(200, context.replica.store.revision, json);
+}
+
+export function serveSwitch(exchange: HttpExchange): void {
+  const options = changeOptions(exchange);
+  if (options === undefined) return;
+  readJson(exchange, SWITCH.body.schema, ({ enabled }) => {
+    order(exchange, { type: 'accessSwitch', isOn: enabled }, options, (revision) => {
+      exchange.answerJson(200, revision, `{"enabled":${enabled},"revision":${revision}}`);
+    });
+  });
+}
+
+export function serveCreateToken(exchange: HttpExchange): void {
+  const options = changeOptions(exchange);
+  if (options === undefined) return;
+  readJson(exchange, CREATE_TOKEN.body.schema, ({ name, ratePerSecond, rules: given }) => {
+    const rules = rulesOf(given);
+    if (rules instanceof Problem) return exchange.refuse(rules);
+    const { hash, text } = drawToken(name);
+    const operation = { type: 'tokenCreate', name, rules, ratePerSecond, hash } as const;
+    order(exchange, operation, options, (revision) => {
+      exchange.answerJson(201, revision, jsonIssued(name, text, revision));
+    });
+  });
+}
+
+export function serveChangeToken(exchange: HttpExchange): void {
+  const name = nameIn(exchange);
+  const options = name === undefined ? undefined : changeOptions(exchange);
+  if (name === undefined || options === undefined) return;
+  readJson(exchange, CHANGE_TOKEN.body.schema, ({ ratePerSecond, rules: given }) => {
+    const rules = rulesOf(given);
+    if (rules instanceof Problem) return exchange.refuse(rules);
+    const grant = { rules, ...(ratePerSecond === undefined ? {} : { ratePerSecond }) };
+    order(exchange, { type: 'tokenChange', name, ...grant }, options, (revision) => {
+      const json = `{"name":"${name}",${jsonGrant(grant)},"revision":${revision}}`;
+      exchange.answerJson(200, revision, json);
+    });
+  });
+}
+
+export function serveRenewToken(exchange: HttpExchange): void {
+  const name = nameIn(exchange);
+  const options = name === undefined ? undefined : changeOptions(exchange);
+  if (name === undefined || options === undefined || refusesBody(exchange)) return;
+  const { hash, text } = drawToken(name);
+  order(exchange, { type: 'tokenRenew', name, hash }, options, (revision) => {
+    exchange.answerJson(200, revision, jsonIssued(name, text, revision));
+  });
+}
+
+export function serveDeleteToken(exchange: HttpExchange): void {
+  const name = nameIn(exchange);
+  const options = name === undefined ? undefined : changeOptions(exchange);
+  if (name === undefined || options === undefined || refusesBody(exchange)) return;
+  order(exchange, { type: 'tokenDelete', name }, options, (revision) => {
+    exchange.answerJson(200, revision, `{"name":"${name}","revision":${revision}}`);
+  });
+}
+
+/** `undefined` if the request was refused or redirected. */
+function changeOptions(exchange: HttpExchange): WriteOptions | undefined {
+  const options = writeOptionsOf(exchange, change.query);
+  if (options === undefined) return undefined;
+  const refusal = refusalWhileOff(exchange);
+  if (refusal !== undefined) {
+    exchange.refuse(refusal);
+    return undefined;
+  }
+  return redirectsToLeader(exchange) ? undefined : options;
+}
+
+/**
+ * While access control is off, no request needs a token. But what is decided here holds when it is
+ * on, so these requests do.
+ */
+function refusalWhileOff({ context, request }: HttpExchange): Problem | undefined {
+  const { access } = context;
+  if (access.isOn) return undefined;
+  const token = tokenOf(access, request);
+  if (token !== undefined && mayWriteAccess(token.rules)) return undefined;
+  if (access.hasAdmin) return unauthorized();
+  const detail =
+    'this replica has no admin token: set `adminTokenFile` or SYNOD_ADMIN_TOKEN and restart it first';
+  return new Problem('access_refused', detail);
+}
+
+function order(
+  exchange: HttpExchange,
+  operation: AccessOperation,
+  options: WriteOptions,
+  done: (revision: number) => void,
+): void {
+  write(exchange, operation, options, ({ revision }) => done(revision));
+}
+
+/** Returns `undefined` if the request was refused. */
+function nameIn(exchange: HttpExchange): string | undefined {
+  const { rest } = exchange.target;
+  if (isTokenName(rest)) return rest;
+  const detail =
+    'the name of a token has 1 to 64 lower-case letters, digits and hyphens, and is not "admin", ' +
+    `unlike ${quoteBytes(rest)}`;
+  exchange.refuse(new Problem('invalid_parameter', detail, { extra: { parameter: 'name' } }));
+  return undefined;
+}
+
+function drawToken(name: string): { readonly text: string; readonly hash: string } {
+  const text = `synod_${name}_${randomBytes(SECRET_BYTES).toString('base64url')}`;
+  return { text, hash: createHash('sha256').update(text).digest('hex') };
+}
+
+function rulesOf(given: readonly RuleJson[]): Rules | Problem {
+  const rules: Rule[] = [];
+  for (const [at, json] of given.entries()) {
+    const rule = ruleOf(json);
+    if (rule === undefined) {
+      return invalidJson(`\`rules[${at}]\` has a prefix that no key can have`);
+    }
+    rules.push(rule);
+  }
+  return rules;
+}
+
+function ruleOf(json: RuleJson): Rule | undefined {
+  const { allow } = json;
+  if (json.leases === true) return { allow, leases: true };
+  if (json.cluster === true) return { allow, cluster: true };
+  if (json.access === true) return { allow, access: true };
+  const keys = prefixOf(json.keys, json.keys64);
+  if (keys !== undefined) return { allow, keys };
+  const locks = prefixOf(json.locks, json.locks64);
+  return locks === undefined ? undefined : { allow, locks };
+}
+
+function prefixOf(text: string | undefined, coded: string | undefined): Key | undefined {
+  const prefix = text === undefined ? decoded(coded) : keyFromText(text);
+  return prefix !== undefined && isPrefix(prefix) ? prefix : undefined;
+}
+
+function decoded(coded: string | undefined): Key | undefined {
+  return coded === undefined || coded === '' ? coded : parseKey64(coded);
+}
+
+function jsonIssued(name: string, text: string, revision: number): string {
+  return `{"name":"${name}","token":"${text}","revision":${revision}}`;
+}
+
+function jsonGrant({ ratePerSecond, rules }: Pick<Token, 'rules' | 'ratePerSecond'>): string {
+  const rate = ratePerSecond === undefined ? '' : `,"ratePerSecond":${ratePerSecond}`;
+  return `"rules":[${rules.map(jsonRule).join(',')}]${rate}`;
+}
+
+function jsonRule(rule: Rule): string {
+  const allow = `"allow":"${rule.allow}"`;
+  if ('keys' in rule) return `{${allow},${jsonBytesMember('keys', rule.keys)}}`;
+  if ('locks' in rule) return `{${allow},${jsonBytesMember('locks', rule.locks)}}`;
+  const what = 'leases' in rule ? 'leases' : 'cluster' in rule ? 'cluster' : 'access';
+  return `{${allow},"${what}":true}`;
+}

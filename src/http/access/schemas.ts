@@ -1,0 +1,116 @@
+/** The JSON about access control: tokens and their rules. */
+import { z } from 'zod';
+import { MAX_RATE_PER_SECOND, MAX_RULES } from '../../kv/access/access-operations.ts';
+import { isTokenName } from '../../kv/access/rules.ts';
+import { parseKey64 } from '../request/target.ts';
+import { closedObject, exactlyOne, revision, withRules } from '../openapi/building-blocks.ts';
+import { BASE64URL } from '../keys/schemas.ts';
+import { TRACE_MEMBER } from '../response/trace-schema.ts';
+
+const NAME_PATTERN = '^[a-z0-9-]{1,64}$';
+
+const name = z
+  .string()
+  .refine(isTokenName, 'must be 1 to 64 lower-case letters, digits and hyphens, and not "admin"')
+  .meta({ pattern: NAME_PATTERN, description: 'the name of the token' });
+
+const prefix64 = z
+  .string()
+  .refine(
+    (text) => text === '' || parseKey64(text) !== undefined,
+    'must be base64url without padding',
+  )
+  .optional()
+  .meta({
+    pattern: BASE64URL.replace('+$', '*$'),
+    description: 'a prefix that is not UTF-8, in base64url',
+  });
+const all = z.literal(true).optional();
+
+const ruleShape = {
+  allow: z.enum(['read', 'write']).describe('`write` includes `read`'),
+  keys: z.string().optional().describe('keys with this prefix; an empty one matches all keys'),
+  keys64: prefix64,
+  locks: z.string().optional().describe('locks whose name has this prefix'),
+  locks64: prefix64,
+  leases: all.describe('all leases; ending one deletes its keys'),
+  cluster: all.describe(
+    '`read`: status, metrics, log and events; `write`: members, leader, level and backups',
+  ),
+  access: all.describe('the tokens themselves; `write` is enough to get every other right'),
+};
+const oneThing = exactlyOne('keys', 'keys64', 'locks', 'locks64', 'leases', 'cluster', 'access');
+
+export const ruleSchema = withRules(closedObject(ruleShape), [oneThing]).describe(
+  'Something that the token may do. Everything else is forbidden.',
+);
+const toldRules = z.array(withRules(z.object(ruleShape), [oneThing]));
+
+export type RuleJson = z.infer<typeof ruleSchema>;
+
+const rules = z.array(ruleSchema).max(MAX_RULES);
+const ratePerSecond = z
+  .int()
+  .min(1)
+  .max(MAX_RATE_PER_SECOND)
+  .optional()
+  .describe('how many requests a second the token may send to each replica; absent: any number');
+
+export const createTokenSchema = closedObject({ name, rules, ratePerSecond }).describe(
+  'The token to create.',
+);
+
+export const changeTokenSchema = closedObject({ rules, ratePerSecond }).describe(
+  'All rules that the token has from now on, and its rate.',
+);
+
+export const switchAccessSchema = closedObject({
+  enabled: z.boolean().describe('whether clients need a token'),
+}).describe('Turns access control on or off.');
+
+const tokenShape = { name, rules: toldRules, ratePerSecond };
+
+export const accessSchema = z
+  .object({
+    enabled: z.boolean().describe('whether clients need a token'),
+    tokens: z.array(
+      z.object({
+        ...tokenShape,
+        createdRevision: revision.describe('the revision that created the token'),
+      }),
+    ),
+    next: z.string().optional().describe('the `cursor` of the next page; absent on the last one'),
+  })
+  .describe('Access control, with the tokens sorted by name. Their texts are not kept.');
+
+export const accessSwitchedSchema = z
+  .object({ enabled: z.boolean(), revision, ...TRACE_MEMBER })
+  .describe('Access control as it is now.');
+
+export const issuedTokenSchema = z
+  .object({
+    name,
+    token: z.string().describe('what clients send as `Authorization: Bearer TOKEN`'),
+    revision,
+    ...TRACE_MEMBER,
+  })
+  .describe('A token with its text. This is the only answer that ever contains it.');
+
+export const changedTokenSchema = z
+  .object({ ...tokenShape, revision, ...TRACE_MEMBER })
+  .describe('The token as it is now.');
+
+export const deletedTokenSchema = z
+  .object({ name, revision, ...TRACE_MEMBER })
+  .describe('A token that no longer exists.');
+
+export const selfSchema = z
+  .object({
+    enabled: z.boolean().describe('whether clients need a token'),
+    name: z
+      .union([z.string(), z.null()])
+      .describe('the name of the token; null if clients need none'),
+    rules: toldRules,
+    ratePerSecond,
+  })
+  .describe('What the caller may do.');

@@ -1,0 +1,276 @@
+/**
+ * Changes the members and the quorums of the cluster. Any replica accepts these requests; the
+ * leader checks the change and carries it out. With `?dryRun`, the answer only shows the voters and
+ * quorums before and after.
+ */
+import type { z } from 'zod';
+import { unreachable } from '../../kv/unreachable.ts';
+import type { ReplicaId } from '../../paxos/ballot.ts';
+import { NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
+import type {
+  ChangeReport,
+  MembershipOrder,
+  OrderOutcome,
+} from '../../transport/membership-orders.ts';
+import { whileAllowed } from '../access/current-right.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { notDone, unknownOutcome } from '../response/outcome.ts';
+import { Problem } from '../problem.ts';
+import { readJson, refusesBody } from '../request/body.ts';
+import { parseWhole } from '../request/numbers-and-durations.ts';
+import { redirectsToLeader } from '../request/prefer-header.ts';
+import { DRY_RUN, parseQuery } from '../request/query.ts';
+import { quoteBytes } from '../request/quoting.ts';
+import {
+  addMemberSchema,
+  changeReportSchema,
+  levelReportSchema,
+  moveMemberSchema,
+  replaceMemberSchema,
+  setQuorumsSchema,
+} from './schemas.ts';
+import {
+  JSON_TYPE,
+  NOT_DONE,
+  OF_ANY,
+  OF_JSON,
+  OF_NO_BODY,
+  OF_UNSUPPORTED_CONDITION,
+  type Operation,
+  OUTCOME_UNKNOWN,
+} from '../route-spec.ts';
+
+const ADDRESS = '"peerUrl":"http://127.0.0.1:7631","clientUrl":"http://127.0.0.1:7630"';
+
+const reportContent = { 'application/json': { type: 'json', schema: changeReportSchema } } as const;
+
+/** What all changes have in common. */
+const changeOperation = {
+  tag: 'Cluster',
+  query: { dryRun: DRY_RUN },
+  fields: ['Prefer'],
+} as const;
+
+const CHANGED = {
+  200: { about: 'The change was made; with `dryRun`, it could be.', content: reportContent },
+} as const;
+const STARTED = {
+  ...CHANGED,
+  202: {
+    about: 'The change has started: the new member still has to catch up.',
+    content: reportContent,
+  },
+} as const;
+
+const CHANGE_PROBLEMS = [
+  ...OF_ANY,
+  ...OF_UNSUPPORTED_CONDITION,
+  ...NOT_DONE,
+  ...OUTCOME_UNKNOWN,
+  'membership_refused',
+] as const;
+
+export const QUORUMS = {
+  ...changeOperation,
+  id: 'setQuorums',
+  summary: 'Set the quorum sizes',
+  about: 'Sets how many voters each phase of Paxos needs.',
+  body: { type: 'json', schema: setQuorumsSchema, limit: 'jsonBytes' },
+  answers: CHANGED,
+  problems: [...CHANGE_PROBLEMS, ...OF_JSON],
+  example: { query: '?dryRun', fields: JSON_TYPE, body: '{"phase1":2,"phase2":2}' },
+} as const satisfies Operation;
+
+export const LEVEL = {
+  ...changeOperation,
+  id: 'raiseLevel',
+  summary: 'Finish an upgrade',
+  about:
+    'Lets the cluster use the new features of this version. Every member must already run it. ' +
+    'After this, the only way back to an older version is a backup.',
+  answers: {
+    200: {
+      about: 'The upgrade is finished, now or earlier; with `dryRun`, it could be.',
+      content: { 'application/json': { type: 'json', schema: levelReportSchema } },
+    },
+  },
+  problems: [...CHANGE_PROBLEMS, ...OF_NO_BODY],
+  example: { query: '?dryRun' },
+} as const satisfies Operation;
+
+export const ADD = {
+  ...changeOperation,
+  id: 'addMember',
+  summary: 'Add a member',
+  about: 'The new member first follows without a vote. It becomes a voter once it has caught up.',
+  body: { type: 'json', schema: addMemberSchema, limit: 'jsonBytes' },
+  answers: STARTED,
+  problems: [...CHANGE_PROBLEMS, ...OF_JSON],
+  example: { query: '?dryRun', fields: JSON_TYPE, body: `{"id":4,${ADDRESS}}` },
+} as const satisfies Operation;
+
+export const MOVE = {
+  ...changeOperation,
+  id: 'moveMember',
+  summary: 'Change the address of a member',
+  about: 'Tells the cluster where a member can be reached from now on.',
+  body: { type: 'json', schema: moveMemberSchema, limit: 'jsonBytes' },
+  answers: CHANGED,
+  problems: [...CHANGE_PROBLEMS, ...OF_JSON],
+  example: { rest: '3', query: '?dryRun', fields: JSON_TYPE, body: `{${ADDRESS}}` },
+} as const satisfies Operation;
+
+export const REMOVE = {
+  ...changeOperation,
+  id: 'removeMember',
+  summary: 'Remove a member',
+  about: 'By the time of the answer, the member has lost its vote.',
+  answers: CHANGED,
+  problems: [...CHANGE_PROBLEMS, ...OF_NO_BODY],
+  example: { rest: '3', query: '?dryRun' },
+} as const satisfies Operation;
+
+export const PROMOTE = {
+  ...changeOperation,
+  id: 'promoteMember',
+  summary: 'Make a member a voter',
+  about: 'For a member that was added as `nonVoting`.',
+  answers: CHANGED,
+  problems: [...CHANGE_PROBLEMS, ...OF_NO_BODY],
+  example: { rest: '4', query: '?dryRun' },
+} as const satisfies Operation;
+
+export const REPLACE = {
+  ...changeOperation,
+  id: 'replaceMember',
+  summary: 'Replace a member',
+  about: 'The new member takes over the vote of the old one, once it has caught up.',
+  body: { type: 'json', schema: replaceMemberSchema, limit: 'jsonBytes' },
+  answers: STARTED,
+  problems: [...CHANGE_PROBLEMS, ...OF_JSON],
+  example: { rest: '3', query: '?dryRun', fields: JSON_TYPE, body: `{"id":4,${ADDRESS}}` },
+} as const satisfies Operation;
+
+const MAX_ID = 65_535;
+
+/** A new voter first joins without a vote, until it has caught up. */
+export function serveAdd(exchange: HttpExchange): void {
+  withBody(exchange, ADD, ({ id, role = 'voter', ...address }) => ({
+    type: 'add',
+    id,
+    address,
+    role: role === 'voter' ? 'joining' : role,
+  }));
+}
+
+export function serveMove(exchange: HttpExchange): void {
+  withMember(exchange, (id) => {
+    withBody(exchange, MOVE, (address) => ({ type: 'move', id, address }));
+  });
+}
+
+export function serveRemove(exchange: HttpExchange): void {
+  withMember(exchange, (id) => withoutBody(exchange, REMOVE, { type: 'remove', id }));
+}
+
+export function servePromote(exchange: HttpExchange): void {
+  withMember(exchange, (id) => withoutBody(exchange, PROMOTE, { type: 'promote', id }));
+}
+
+/** The body names the new member. */
+export function serveReplace(exchange: HttpExchange): void {
+  withMember(exchange, (id) => {
+    withBody(exchange, REPLACE, ({ id: by, ...address }) => ({ type: 'replace', id, by, address }));
+  });
+}
+
+export function serveQuorums(exchange: HttpExchange): void {
+  withBody(exchange, QUORUMS, (quorums) => ({ type: 'quorums', quorums }));
+}
+
+/** Finishes an upgrade, so that the cluster uses the features of this version. */
+export function serveLevel(exchange: HttpExchange): void {
+  withoutBody(exchange, LEVEL, { type: 'level', level: NEWEST_LEVEL });
+}
+
+function withMember(exchange: HttpExchange, done: (id: ReplicaId) => void): void {
+  const id = parseWhole(exchange.target.rest);
+  if (id !== undefined && id >= 1 && id <= MAX_ID) return done(id);
+  const given = quoteBytes(exchange.target.rest);
+  const detail = `the id of a replica must be a whole number from 1 to ${MAX_ID}, not ${given}`;
+  exchange.refuse(new Problem('invalid_parameter', detail, { extra: { parameter: 'id' } }));
+}
+
+type Order = Pick<typeof REMOVE, 'query'>;
+
+function withoutBody(exchange: HttpExchange, { query }: Order, order: MembershipOrder): void {
+  const dryRun = dryRunOf(exchange, query);
+  if (dryRun === undefined || refusesBody(exchange) || redirectsToLeader(exchange)) return;
+  sendOrder(exchange, order, dryRun);
+}
+
+function withBody<Schema extends z.ZodType>(
+  exchange: HttpExchange,
+  { body, query }: Order & { readonly body: { readonly schema: Schema } },
+  orderOf: (json: z.infer<Schema>) => MembershipOrder,
+): void {
+  const dryRun = dryRunOf(exchange, query);
+  if (dryRun === undefined || redirectsToLeader(exchange)) return;
+  readJson(exchange, body.schema, (json) => sendOrder(exchange, orderOf(json), dryRun));
+}
+
+/** Returns `undefined` if the request was refused. */
+export function dryRunOf(exchange: HttpExchange, table: Order['query']): boolean | undefined {
+  const { context, target } = exchange;
+  const query = parseQuery(target.query, table, context.limits);
+  const dryRun = query instanceof Problem ? query : query.flag('dryRun');
+  if (!(dryRun instanceof Problem)) return dryRun;
+  exchange.refuse(dryRun);
+  return undefined;
+}
+
+function sendOrder(exchange: HttpExchange, order: MembershipOrder, dryRun: boolean): void {
+  if (!dryRun) exchange.willChange(replicasIn(order));
+  whileAllowed(exchange, () => {
+    exchange.context.replica.order(order, dryRun, (outcome) => answer(exchange, order, outcome));
+  });
+}
+
+function replicasIn(order: MembershipOrder): readonly string[] {
+  if (order.type === 'replace') return [`${order.id}`, `${order.by}`];
+  return 'id' in order ? [`${order.id}`] : [];
+}
+
+/** Answers 202 if a new member still has to catch up. */
+function answer(exchange: HttpExchange, order: MembershipOrder, outcome: OrderOutcome): void {
+  const { revision } = exchange.context.replica.store;
+  switch (outcome.type) {
+    case 'planned':
+      return exchange.answerJson(200, revision, jsonReport(order, outcome.report, true));
+    case 'changed': {
+      const isUnfinished = order.type === 'add' || order.type === 'replace';
+      return exchange.answerJson(
+        isUnfinished ? 202 : 200,
+        revision,
+        jsonReport(order, outcome.report, false),
+      );
+    }
+    case 'refused':
+      return exchange.refuse(new Problem('membership_refused', outcome.reason));
+    case 'notApplied':
+      return exchange.refuse(notDone(outcome.reason));
+    case 'unknown':
+      return exchange.refuse(unknownOutcome(outcome.reason));
+    default:
+      return unreachable(outcome);
+  }
+}
+
+function jsonReport(
+  order: MembershipOrder,
+  { after, before, epoch, warnings }: ChangeReport,
+  dryRun: boolean,
+): string {
+  const level = order.type === 'level' ? { level: order.level } : {};
+  return JSON.stringify({ dryRun, epoch, ...level, before, after, warnings });
+}

@@ -1,0 +1,192 @@
+/** `GET /v1/cluster` and `/v1/traffic`, and `POST /v1/cluster/leader`, which transfers leadership. */
+import type { ReplicaStatus } from '../../host/api.ts';
+import { unreachable } from '../../kv/unreachable.ts';
+import type { ReplicaId } from '../../paxos/ballot.ts';
+import type { TransferOutcome } from '../../replica/outcomes.ts';
+import { whileAllowed } from '../access/current-right.ts';
+import type { HttpContext } from '../context.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { notDone } from '../response/outcome.ts';
+import { Problem } from '../problem.ts';
+import { readJson, refusesBody } from '../request/body.ts';
+import { redirectsToLeader } from '../request/prefer-header.ts';
+import { DRY_RUN, type Parameters, parseQuery } from '../request/query.ts';
+import { clusterSchema, transferAnswerSchema, transferLeadershipSchema } from './schemas.ts';
+import { trafficSchema } from '../status/schemas.ts';
+import { dryRunOf } from './member-routes.ts';
+import {
+  JSON_TYPE,
+  NOT_DONE,
+  OF_ANY,
+  OF_JSON,
+  OF_LOCAL_READ,
+  OF_UNSUPPORTED_CONDITION,
+  type Operation,
+} from '../route-spec.ts';
+
+export const CLUSTER = {
+  id: 'cluster',
+  tag: 'Cluster',
+  summary: 'The cluster',
+  about: 'The cluster as this replica sees it, without asking the others.',
+  query: {},
+  fields: [],
+  answers: {
+    200: {
+      about: 'The state of the cluster.',
+      content: { 'application/json': { type: 'json', schema: clusterSchema } },
+    },
+  },
+  problems: OF_LOCAL_READ,
+  example: {},
+} as const satisfies Operation;
+
+export const TRAFFIC = {
+  id: 'traffic',
+  tag: 'Server',
+  summary: 'Recent reads and writes',
+  about:
+    'How many reads and writes of keys this replica answered in the last 15 minutes, and how ' +
+    'long they took. A transaction counts as one write. Streams and reads that wait for a ' +
+    'change are left out.',
+  query: {},
+  fields: [],
+  answers: {
+    200: {
+      about: 'The traffic of this replica.',
+      content: { 'application/json': { type: 'json', schema: trafficSchema } },
+    },
+  },
+  problems: OF_LOCAL_READ,
+  example: {},
+} as const satisfies Operation;
+
+export const TRANSFER = {
+  id: 'transferLeadership',
+  tag: 'Cluster',
+  summary: 'Transfer leadership',
+  about: 'Makes another voter the leader, once it has caught up.',
+  query: { dryRun: DRY_RUN },
+  fields: ['Prefer'],
+  body: { type: 'json', schema: transferLeadershipSchema, limit: 'jsonBytes' },
+  answers: {
+    200: {
+      about: 'The voter leads; with `dryRun`, it could.',
+      content: { 'application/json': { type: 'json', schema: transferAnswerSchema } },
+    },
+  },
+  problems: [...OF_ANY, ...OF_UNSUPPORTED_CONDITION, ...OF_JSON, ...NOT_DONE, 'transfer_refused'],
+  example: { fields: JSON_TYPE, body: '{"to":2}' },
+} as const satisfies Operation;
+
+export function serveCluster(exchange: HttpExchange): void {
+  if (refusesQuery(exchange, CLUSTER.query) || refusesBody(exchange)) return;
+  const { context } = exchange;
+  const status = context.replica.status();
+  exchange.answerJson(200, status.revision, jsonStatus(status, context));
+}
+
+function jsonStatus(status: ReplicaStatus, { leaderUrl, replica }: HttpContext): string {
+  const { clusterId, epoch, leader, members, replicaId, role, ballot } = status;
+  return JSON.stringify({
+    clusterId: clusterId ?? null,
+    epoch,
+    level: status.level,
+    quorums: replica.deciders()?.quorums ?? null,
+    leader: leader ?? null,
+    leaderUrl: leaderUrl ?? null,
+    replica: replicaId,
+    role,
+    ballot,
+    ready: status.ready,
+    reasons: status.reasons,
+    warnings: status.warnings,
+    chosenUpTo: status.chosenUpTo,
+    appliedUpTo: status.appliedUpTo,
+    revision: status.revision,
+    floor: status.floor,
+    transfers: status.transfers,
+    members,
+  });
+}
+
+export function serveTraffic(exchange: HttpExchange): void {
+  if (refusesQuery(exchange, TRAFFIC.query) || refusesBody(exchange)) return;
+  const { clock, replica, traffic } = exchange.context;
+  exchange.answerJson(200, replica.store.revision, JSON.stringify(traffic.report(clock.nowMs())));
+}
+
+export function serveLeaderTransfer(exchange: HttpExchange): void {
+  const { replica } = exchange.context;
+  const dryRun = dryRunOf(exchange, TRANSFER.query);
+  if (dryRun === undefined || redirectsToLeader(exchange)) return;
+  readJson(exchange, TRANSFER.body.schema, ({ to }) => {
+    const status = replica.status();
+    const refusal = refuseSuccessor(to, status);
+    if (refusal !== undefined) exchange.refuse(refusal);
+    else if (dryRun) explainTransfer(exchange, to, status);
+    else {
+      exchange.willChange([`${to}`]);
+      whileAllowed(exchange, () => {
+        replica.transferLeadership(to, (outcome) => answerTransfer(exchange, outcome));
+      });
+    }
+  });
+}
+
+function refuseSuccessor(to: ReplicaId, status: ReplicaStatus): Problem | undefined {
+  const successor = status.members.find((member) => member.id === to);
+  if (successor === undefined) {
+    return new Problem('transfer_refused', `replica ${to} is not a member of the cluster`);
+  }
+  if (successor.role === 'suspect') {
+    return new Problem(
+      'transfer_refused',
+      `replica ${to} may have lost votes: it cannot vote or lead until it has rejoined the cluster`,
+    );
+  }
+  if (successor.role !== 'voter') {
+    return new Problem('transfer_refused', `replica ${to} is not a voter: only a voter can lead`);
+  }
+  return undefined;
+}
+
+/** Reported from the view of this replica. A transfer does not change the quorums. */
+function explainTransfer(exchange: HttpExchange, to: ReplicaId, status: ReplicaStatus): void {
+  const { epoch, leader, revision } = status;
+  const deciders = exchange.context.replica.deciders();
+  if (leader === undefined || deciders === undefined) return exchange.refuse(notDone('noLeader'));
+  const warnings: string[] = [];
+  if (to === leader) warnings.push(`replica ${to} is already the leader`);
+  else if (!deciders.reachable.includes(to)) {
+    warnings.push(`this replica cannot reach replica ${to}, so that the transfer may fail`);
+  }
+  const report = { epoch, before: deciders, after: deciders, warnings };
+  exchange.answerJson(200, revision, JSON.stringify({ dryRun: true, leader, to, ...report }));
+}
+
+function answerTransfer(exchange: HttpExchange, outcome: TransferOutcome): void {
+  switch (outcome.type) {
+    case 'transferred': {
+      const json = JSON.stringify({ leader: outcome.leader });
+      exchange.answerJson(200, exchange.context.replica.store.revision, json);
+      return;
+    }
+    case 'refused':
+      exchange.refuse(new Problem('transfer_refused', outcome.reason));
+      return;
+    case 'notApplied':
+      exchange.refuse(notDone(outcome.reason));
+      return;
+    default:
+      unreachable(outcome);
+  }
+}
+
+function refusesQuery(exchange: HttpExchange, table: Parameters): boolean {
+  const { context, target } = exchange;
+  const query = parseQuery(target.query, table, context.limits);
+  if (!(query instanceof Problem)) return false;
+  exchange.refuse(query);
+  return true;
+}

@@ -1,0 +1,168 @@
+/** The JSON about the cluster, its members and its compaction. */
+import { z } from 'zod';
+import { clientUrlProblem, peerUrlProblem } from '../../config/member-url.ts';
+import {
+  ballot,
+  closedObject,
+  epoch,
+  replicaId,
+  revision,
+  slot,
+} from '../openapi/building-blocks.ts';
+import { TRACE_MEMBER } from '../response/trace-schema.ts';
+
+const Member = z.object({
+  id: replicaId,
+  role: z.enum(['voter', 'nonVoting', 'joining', 'suspect']),
+  peerUrl: z.string(),
+  clientUrl: z.string(),
+  ballot,
+  chosenUpTo: slot,
+  appliedUpTo: slot,
+  floor: slot.describe('slots up to this one have been removed from its log'),
+  lag: z.int().min(0).describe('how many chosen slots it has not applied yet'),
+  stateHash: z.union([z.string(), z.null()]),
+  disk: z.enum(['ok', 'low', 'full']),
+  version: z.string(),
+  reachable: z.boolean(),
+});
+
+const Transfer = z.object({
+  direction: z.enum(['to', 'from']),
+  peer: replicaId,
+  slot,
+  records: z.int().min(0),
+  bytes: z.int().min(0),
+});
+
+export const quorums = z.object({ phase1: z.int().min(1), phase2: z.int().min(1) });
+
+export const clusterSchema = z
+  .object({
+    clusterId: z.union([z.string(), z.null()]),
+    epoch,
+    level: z.int().min(1).describe('which features the cluster uses; raised to finish an upgrade'),
+    quorums: z.union([quorums, z.null()]).describe('how many voters each phase of Paxos needs'),
+    leader: z.union([replicaId, z.null()]),
+    leaderUrl: z.union([z.string(), z.null()]),
+    replica: replicaId.describe('the replica that answered'),
+    role: z.enum(['leader', 'follower', 'candidate', 'starting']),
+    ballot,
+    ready: z.boolean(),
+    reasons: z.array(z.string()).describe('why it is not ready'),
+    warnings: z
+      .array(z.string())
+      .describe('problems that need attention although the replica works'),
+    chosenUpTo: slot,
+    appliedUpTo: slot,
+    revision,
+    floor: slot,
+    transfers: z.array(Transfer).describe('snapshots that are being sent or received'),
+    members: z.array(Member),
+  })
+  .describe('The cluster as this replica sees it.');
+
+export const leaderTransferredSchema = z.object({ leader: replicaId }).describe('The new leader.');
+
+const QuorumReport = z.object({
+  voters: z.array(replicaId),
+  nonVoting: z.array(replicaId),
+  quorums,
+  reachable: z.array(replicaId),
+  tolerates: z.int().describe('how many voters can fail without stopping the cluster'),
+});
+
+export const changeReportSchema = z
+  .object({
+    dryRun: z.boolean().describe('whether this only shows the change, and nothing was done'),
+    epoch: epoch.describe('the epoch after the change'),
+    before: QuorumReport,
+    after: QuorumReport,
+    warnings: z.array(z.string()),
+  })
+  .describe('The voters and quorums before and after a change.');
+
+export const levelReportSchema = changeReportSchema
+  .extend({
+    level: z.int().min(1).describe('the level after the change'),
+  })
+  .describe('The result of finishing an upgrade.');
+
+export const transferReportSchema = z
+  .object({
+    dryRun: z.literal(true).describe('nothing was done'),
+    leader: replicaId.describe('the current leader'),
+    to: replicaId.describe('the replica that would lead'),
+    epoch: epoch.describe('the epoch, which stays the same'),
+    before: QuorumReport,
+    after: QuorumReport.describe('the same as before: a transfer changes no quorum'),
+    warnings: z.array(z.string()),
+  })
+  .describe('What a transfer of leadership would do.');
+
+export const transferAnswerSchema = z
+  .union([leaderTransferredSchema, transferReportSchema])
+  .describe('The new leader or, with `dryRun`, what the transfer would do.');
+
+const MAX_ID = 65_535;
+const MAX_QUORUM = 64;
+
+const id = z.int().min(1).max(MAX_ID).describe('the id of a replica');
+const quorum = z.int().min(1).max(MAX_QUORUM);
+
+/** The URL is stored exactly as it was written. */
+function memberUrl(problemOf: (text: string) => string | undefined) {
+  return z.string().superRefine((text, context) => {
+    const message = problemOf(text);
+    if (message !== undefined) context.addIssue({ code: 'custom', message });
+  });
+}
+
+const address = {
+  peerUrl: memberUrl(peerUrlProblem).meta({
+    pattern: '^http://',
+    description: 'the URL at which peers reach the replica',
+  }),
+  clientUrl: memberUrl(clientUrlProblem).meta({
+    pattern: '^https?://',
+    description: 'the URL at which clients reach the replica',
+  }),
+};
+
+export const addMemberSchema = closedObject({
+  id,
+  ...address,
+  role: z
+    .enum(['voter', 'nonVoting'])
+    .optional()
+    .describe(
+      '`voter` (the default): it votes once it has caught up; `nonVoting`: only after you ' +
+        'promote it',
+    ),
+}).describe('The member to add.');
+
+export const moveMemberSchema = closedObject(address).describe('The new address of a member.');
+
+export const replaceMemberSchema = closedObject({ id, ...address }).describe(
+  'The member that replaces another one. Use the same id if only its data directory is new.',
+);
+
+export const setQuorumsSchema = closedObject({ phase1: quorum, phase2: quorum }).describe(
+  'How many voters each phase of Paxos needs. The sum must be greater than the number of voters.',
+);
+
+export const transferLeadershipSchema = closedObject({ to: z.int().min(1) }).describe(
+  'The id of the voter that should lead.',
+);
+
+export const compactSchema = closedObject({
+  revision: z.int().min(1).describe('the oldest revision that stays readable'),
+}).describe('How much history to give up.');
+
+export const compactDoneSchema = z
+  .object({
+    compacted: revision.describe('no revision below this one can be read any more'),
+    revision,
+    ...TRACE_MEMBER,
+  })
+  .describe('What a compaction did.');

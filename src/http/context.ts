@@ -1,0 +1,202 @@
+/** What all requests on the client port share. */
+import { Metrics } from '../api/metrics/metrics.ts';
+import {
+  certificateMetrics,
+  statusMetrics,
+  type Validity,
+} from '../api/metrics/replica-metrics.ts';
+import { AccessControl } from '../api/access/access-control.ts';
+import { Capacity } from '../api/capacity.ts';
+import type { Clock } from '../api/deadline.ts';
+import type { Steps } from '../api/turns.ts';
+import { Intake } from '../api/intake.ts';
+import type { WriteLine } from '../api/logger.ts';
+import { Audit, type AuditLog } from '../api/access/audit.ts';
+import { PlaceKeeper } from '../api/place-keeper.ts';
+import type { AuditEntry } from '../api/access/audit-entry.ts';
+import type { HttpExchange } from './exchange.ts';
+import { ttlOf, type TtlOf } from './request/lifetime.ts';
+import { Load, UnsentAnswers } from './load.ts';
+import { AnswerCounts, metricsOf } from './status/metrics.ts';
+import type { HttpLimits, OtherLimits } from './limits.ts';
+import type { ReplicaApi } from '../host/api.ts';
+import { PageFiles } from './web-ui/files.ts';
+import { WatchEventTexts } from './watches/watch-events.ts';
+import { Traffic } from './status/traffic.ts';
+
+interface HttpLogger extends AuditLog {
+  readonly error: WriteLine;
+}
+
+export interface HttpOptions {
+  readonly replica: ReplicaApi;
+  readonly limits: HttpLimits;
+  readonly clock: Clock;
+  /** The start of every request id. It must be different in every process. */
+  readonly bootNonce: string;
+  /** Never receives keys, values, headers or URLs. */
+  readonly logger?: HttpLogger;
+  /** The version of this program. */
+  readonly version: string;
+  /** If absent, each page is made when it is first asked for. */
+  readonly pages?: ApiPages;
+  /** The folder of the page at `/ui/`; if absent, there is no page. */
+  readonly pageFolder?: string;
+  /** More limits to show in `GET /v1/limits`. */
+  readonly otherLimits?: OtherLimits;
+  /** Those of the replica, to which the port adds its own. */
+  readonly metrics?: Metrics;
+  /** How many messages and requests the peer port has refused since the start, by reason. */
+  readonly peerRefusals: () => Readonly<Record<string, number>>;
+  /** How many log lines were dropped since the start, because they could not be written. */
+  readonly droppedLogLines?: () => number;
+  /** The certificate in use on each port with TLS. */
+  readonly certificates?: () => Readonly<Record<string, Validity>>;
+  /**
+   * The token that may do everything, from the configuration. If there is one, every request needs
+   * a token, unless an admin has turned access control off.
+   */
+  readonly adminToken?: string | undefined;
+  /** Under which browsers may use this replica, beside those of the members (own-names.ts). */
+  readonly hostNames?: readonly string[];
+  /**
+   * Takes one entry for each change and each refused request, ready to be written as a line of
+   * JSON. If absent, changes are recorded in `logger`, and only while access control is on.
+   */
+  readonly audit?: ((entry: AuditEntry) => void) | undefined;
+}
+
+const MS_PER_S = 1000;
+
+/**
+ * The `Cache-Control` of an answer: it must not be stored, must be revalidated before each use, or
+ * never changes.
+ */
+export type Caching = 'no-store' | 'no-cache' | 'max-age=31536000, immutable';
+
+/** The documentation of the API, ready to be served. */
+export interface ApiPages {
+  /** Without these steps, the first use of a page does all their work at once. */
+  readonly preparation?: Steps<void>;
+  readonly openApi: string;
+  readonly docs: string;
+  /** The `Content-Security-Policy` of `docs`. */
+  readonly docsPolicy: string;
+}
+
+export class HttpContext {
+  readonly replica: ReplicaApi;
+  readonly limits: HttpLimits;
+  readonly clock: Clock;
+  readonly logger: HttpLogger | undefined;
+  readonly otherLimits: Readonly<Record<string, number>>;
+  readonly peerRefusals: HttpOptions['peerRefusals'];
+  readonly droppedLogLines: () => number;
+  readonly load: Load;
+  readonly unsent: UnsentAnswers;
+  readonly answers = new AnswerCounts();
+  readonly traffic: Traffic;
+  readonly metrics: Metrics;
+  readonly pages: ApiPages;
+  readonly page: PageFiles;
+  readonly access: AccessControl;
+  readonly audit: Audit;
+  readonly capacity: Capacity;
+  readonly intake = new Intake();
+  /** Whether requests need a token or changes are recorded. Read for every request. */
+  isGuarded: boolean;
+  isClosing = false;
+  /** How many backups are being read. */
+  backups = 0;
+  listStreams = 0;
+  /** Open watches. Each one ends its stream when the server closes. */
+  readonly watches = new Set<{ end(): void }>();
+  /** Open streams of `GET /v1/events`, which end in the same way. */
+  readonly eventReaders = new Set<{ end(): void }>();
+  /** Gives the remaining time to live of an item. */
+  readonly ttlOf: TtlOf;
+  readonly watchEventTexts: WatchEventTexts;
+  readonly places: PlaceKeeper;
+  /** Requests that are waiting. Each one stops waiting when the server closes. */
+  readonly waits = new Set<{ readonly exchange: HttpExchange; end(): void }>();
+  /** All answers that are streams, until they end. */
+  readonly streams = new Set<HttpExchange>();
+  /** The `Keep-Alive` header: how long a connection stays open without a request. */
+  readonly keepAlive: string;
+  readonly #replicaId: string;
+  readonly #bootNonce: string;
+  #requests = 0;
+
+  constructor(options: HttpOptions, pages: ApiPages) {
+    this.pages = pages;
+    this.page = new PageFiles(options.pageFolder);
+    this.replica = options.replica;
+    this.ttlOf = ttlOf(options.replica);
+    this.watchEventTexts = new WatchEventTexts(this.ttlOf);
+    this.limits = options.limits;
+    this.clock = options.clock;
+    this.logger = options.logger;
+    this.otherLimits = options.otherLimits ?? {};
+    this.peerRefusals = options.peerRefusals;
+    this.droppedLogLines = options.droppedLogLines ?? (() => 0);
+    this.load = new Load(options.limits);
+    this.capacity = new Capacity(options.limits, options.clock);
+    this.places = new PlaceKeeper(options.replica, this.capacity.turns);
+    this.unsent = new UnsentAnswers(options.limits, options.clock, this.capacity.memory);
+    this.traffic = new Traffic(options.clock.nowMs());
+    this.metrics = options.metrics ?? new Metrics();
+    this.metrics.add({ ...statusMetrics(options.replica), ...metricsOf(this) });
+    this.metrics.add(certificateMetrics(options.certificates ?? (() => ({}))));
+    const { adminToken, clock, hostNames, replica } = options;
+    this.access = new AccessControl({ adminToken, clock, hostNames, replica });
+    this.audit = new Audit(options);
+    this.isGuarded = this.access.isOn || this.audit.isConfigured;
+    this.access.onChange(() => {
+      this.isGuarded = this.access.isOn || this.audit.isConfigured;
+      this.#endLostRequests();
+    });
+    this.keepAlive = `timeout=${Math.floor(options.limits.keepAliveMs / MS_PER_S)}`;
+    this.#replicaId = `${options.replica.replicaId}`;
+    this.#bootNonce = options.bootNonce;
+  }
+
+  get leaderUrl(): string | undefined {
+    return this.replica.leader()?.clientUrl;
+  }
+
+  nextRequestId(): string {
+    this.#requests += 1;
+    return `${this.#bootNonce}-${this.#requests}`;
+  }
+
+  /** Whoever has lost the right to a stream, or to wait for an answer, loses it at once. */
+  #endLostRequests(): void {
+    const waiting = [...this.waits].map(({ exchange }) => exchange);
+    for (const exchange of [...this.streams, ...waiting]) {
+      if (exchange.hasLostAccess()) exchange.response.destroy();
+    }
+  }
+
+  /** The headers of an answer that says nothing about the cluster. */
+  privateHeadOf(requestId: string, caching: Caching = 'no-store'): string[] {
+    const replica = ['Synod-Replica', this.#replicaId, 'Request-Id', requestId];
+    return ['Cache-Control', caching, ...replica];
+  }
+
+  /** The headers that every answer has, as name, value, name, value. */
+  headOf(requestId: string, revision: number, caching: Caching = 'no-store'): string[] {
+    const head = [
+      'Cache-Control',
+      caching,
+      'Synod-Revision',
+      `${revision}`,
+      'Synod-Replica',
+      this.#replicaId,
+      'Request-Id',
+      requestId,
+    ];
+    const leader = this.replica.leader();
+    if (leader !== undefined) head.push('Synod-Leader', leader.clientUrl);
+    return head;
+  }
+}

@@ -1,0 +1,402 @@
+/**
+ * One request and its answer. All answers of the client port are written here, so that each has the
+ * common headers, and so that the memory and the slot that a request uses are released exactly
+ * once.
+ */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Sender } from '../kv/access/access-operations.ts';
+import type { Token } from '../kv/access/rules.ts';
+import type { Operation } from '../kv/operation.ts';
+import type { WriteTrace } from '../transport/write-trace.ts';
+import { isRefusedAccess, unauthorized } from './access/refusals.ts';
+import type { Caching, HttpContext } from './context.ts';
+import type { Replay } from './response/outcome.ts';
+import { type Json, type Problem, PROBLEM_TYPE, renderProblem } from './problem.ts';
+import { type RequestHeaders, SAFE_METHODS } from './request/headers.ts';
+import { isAscii } from './request/key-encoding.ts';
+import type { Target } from './request/target.ts';
+import { serverTiming, traceObject } from './response/trace-json.ts';
+import { isAboutKeys } from './status/traffic.ts';
+
+const NO_FIELDS: readonly string[] = [];
+const NO_PIECES: readonly Uint8Array[] = [];
+const REPLAYED = ['Idempotency-Replayed', 'true'];
+
+export class HttpExchange {
+  readonly context: HttpContext;
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+  readonly requestId: string;
+  readonly headers: RequestHeaders;
+  readonly target: Target;
+  /** The name of its operation, for the metrics. */
+  kind = 'unknown';
+  /** Bytes of the body that count against `heldBodyBytes` until the request is answered. */
+  #heldBytes = 0;
+  /** `undefined` if the request does not count as traffic. */
+  #startMs: number | undefined;
+  /** When the last byte of the request arrived. */
+  #arrivedAtMs: number;
+  #isReading = false;
+  #hasBody = false;
+  #awaitsBody = false;
+  #isDone = false;
+  #replay: Replay | undefined;
+  #trace: WriteTrace | null | undefined;
+  #caching: Caching = 'no-store';
+
+  constructor(
+    context: HttpContext,
+    request: IncomingMessage,
+    response: ServerResponse,
+    headers: RequestHeaders,
+    target: Target,
+  ) {
+    this.context = context;
+    this.request = request;
+    this.response = response;
+    this.headers = headers;
+    this.target = target;
+    this.requestId = context.nextRequestId();
+    this.#arrivedAtMs = context.clock.nowMs();
+    this.#startMs = this.#arrivedAtMs;
+    context.load.enter();
+  }
+
+  get isDone(): boolean {
+    return this.#isDone;
+  }
+
+  /** Whether the server is still reading the body, and therefore waiting only for the client. */
+  get isReading(): boolean {
+    return this.#isReading;
+  }
+
+  /** Marks the answer as the stored answer to an earlier attempt; `undefined`: it is a new one. */
+  replay(replay: Replay | undefined): void {
+    this.#replay = replay;
+  }
+
+  /** Adds the steps of the write to the answer; `null`: they were requested, but are not known. */
+  trace(trace: WriteTrace | null): void {
+    this.#trace = trace;
+  }
+
+  /** The token of the request; `undefined` while access control is off. */
+  get caller(): Token | undefined {
+    return undefined;
+  }
+
+  /** Goes with a write, so that the rights are checked again when it is applied. */
+  get sender(): Sender | undefined {
+    return undefined;
+  }
+
+  /**
+   * Whether the token of the request has been revoked or changed. This request has none, so it is
+   * from before access control was turned on.
+   */
+  hasLostAccess(): boolean {
+    return this.context.access.isOn;
+  }
+
+  /**
+   * Why a read may no longer be answered. A replica that catches up may learn only now that its
+   * cluster has long asked for tokens.
+   */
+  protected lostRight(): Problem | undefined {
+    const { access, isGuarded } = this.context;
+    return isGuarded && access.isOn && this.isRead ? unauthorized() : undefined;
+  }
+
+  protected get isRead(): boolean {
+    return SAFE_METHODS.has(this.request.method ?? '');
+  }
+
+  /** Whether the caller has the rights for this write. Every write passes here. */
+  mayWrite(_operation: Operation): boolean {
+    return true;
+  }
+
+  /** Names for the audit what the request changes, unless the operation of its write tells. */
+  willChange(_names: readonly string[]): void {}
+
+  /** Lets caches store the answer and revalidate it, by its `ETag` or its URL. */
+  allowCaching(caching: Caching = 'no-cache'): void {
+    this.#caching = caching;
+  }
+
+  /** For a request whose time says nothing about the replica, because the client decides it. */
+  leaveOutOfTraffic(): void {
+    this.#startMs = undefined;
+  }
+
+  startReading(): void {
+    this.#isReading = true;
+    this.#awaitsBody = true;
+  }
+
+  endReading(): void {
+    this.#isReading = false;
+  }
+
+  /** Call this with the last byte of the body, because Node says so only a moment later. */
+  endBody(): void {
+    this.#isReading = false;
+    this.#hasBody = true;
+    this.#awaitsBody = false;
+    this.#arrivedAtMs = this.context.clock.nowMs();
+  }
+
+  /** Reserves memory for a part of the body until the answer. Returns false if there is no room. */
+  hold(bytes: number): boolean {
+    if (!this.context.load.hold(bytes)) return false;
+    this.#heldBytes += bytes;
+    return true;
+  }
+
+  /** Called when the connection closes. If the body was still arriving, there will be no answer. */
+  abandon(): void {
+    if (!this.#isReading || this.#isDone) return;
+    this.leaveOutOfTraffic();
+    this.#release();
+  }
+
+  /**
+   * `fields` are headers, as name, value, name, value. Use `latin1` for a body of one byte a
+   * character: Node then sends the headers and the body in one piece, without encoding the body.
+   */
+  answer(
+    status: number,
+    revision: number,
+    fields: readonly string[],
+    body: string | Uint8Array,
+    bodyEncoding: 'latin1' | 'utf8' = 'utf8',
+  ): void {
+    const lost = this.lostRight();
+    if (lost !== undefined) return this.refuse(lost);
+    this.#release();
+    const { context, response, request } = this;
+    const length = bodyEncoding === 'latin1' ? body.length : Buffer.byteLength(body);
+    const at = this.#replay?.revision ?? revision;
+    const head = this.headOf(at, this.#caching);
+    for (const part of fields) head.push(part);
+    if (this.#replay !== undefined || this.#trace) head.push(...this.#ownFields());
+    head.push('Content-Length', `${length}`);
+    addPersistence(head, context, response, isLast(context, request));
+    context.answers.add(status);
+    response.writeHead(status, head);
+    if (request.method === 'HEAD') response.end();
+    else endWith(response, body, bodyEncoding);
+    context.unsent.watch(response, length);
+  }
+
+  /** An answer whose status allows no body, such as 304. */
+  answerEmpty(status: number, revision: number, fields: readonly string[]): void {
+    const lost = this.lostRight();
+    if (lost !== undefined) return this.refuse(lost);
+    this.#release();
+    const { context, response } = this;
+    const head = this.headOf(revision, this.#caching);
+    for (const part of fields) head.push(part);
+    addPersistence(head, context, response, context.isClosing);
+    context.answers.add(status);
+    response.writeHead(status, head);
+    response.end();
+  }
+
+  /**
+   * Starts an answer whose body the caller writes to `response`. The caller must call `endStream`
+   * afterwards, even if the stream fails.
+   */
+  beginStream(revision: number, fields: readonly string[]): void {
+    const { context, response } = this;
+    const head = this.headOf(revision, 'no-store');
+    for (const part of fields) head.push(part);
+    if (!fields.includes('Connection')) {
+      addPersistence(head, context, response, context.isClosing);
+    }
+    context.answers.add(200);
+    context.streams.add(this);
+    response.once('close', () => context.streams.delete(this));
+    response.writeHead(200, head);
+    // The head has not been sent yet.
+    if (this.hasLostAccess()) response.destroy();
+  }
+
+  endStream(): void {
+    this.leaveOutOfTraffic();
+    this.#release();
+  }
+
+  /** `json` is an object as text, or the end of one that begins with the bytes in `before`. */
+  answerJson(
+    status: number,
+    revision: number,
+    json: string,
+    fields: readonly string[] = [],
+    before: readonly Uint8Array[] = NO_PIECES,
+  ): void {
+    if (this.#replay?.isCut === true) return this.#answerCut(status, revision, fields);
+    const trace = this.#traceJson();
+    const whole =
+      trace === undefined ? json : `${json.slice(0, -1)},"trace":${JSON.stringify(trace)}}`;
+    const head = ['Content-Type', 'application/json', ...fields];
+    if (before.length > 0)
+      this.answer(status, revision, head, Buffer.concat([...before, Buffer.from(whole)]));
+    else this.answer(status, revision, head, whole, isAscii(whole) ? 'latin1' : 'utf8');
+  }
+
+  /** The stored answer was too long to keep in full. This is what was kept of it. */
+  #answerCut(status: number, revision: number, fields: readonly string[]): void {
+    const json = `{"revision":${revision},"truncated":true}`;
+    this.answer(status, revision, ['Content-Type', 'application/json', ...fields], json);
+  }
+
+  refuse(problem: Problem, revision: number = this.context.replica.store.revision): void {
+    this.#release();
+    const { context, request, requestId, response } = this;
+    const at = this.#replay?.revision ?? revision;
+    const allowed = this.lostRight() ?? problem;
+    const isPrivate = allowed.privateId !== undefined || isRefusedAccess(allowed);
+    const told = isPrivate ? allowed.privately(requestId) : allowed;
+    const trace = isPrivate ? undefined : this.#traceJson();
+    const whole = trace === undefined ? told : told.with({ trace });
+    const fields = isPrivate ? NO_FIELDS : this.#ownFields();
+    const hasBody = this.#hasBody || request.complete;
+    refuseRequest(context, request, response, whole, { requestId, revision: at, fields, hasBody });
+  }
+
+  protected headOf(revision: number, caching: Caching): string[] {
+    return this.context.headOf(this.requestId, revision, caching);
+  }
+
+  #ownFields(): readonly string[] {
+    const replayed = this.#replay === undefined ? NO_FIELDS : REPLAYED;
+    if (this.#trace === undefined || this.#trace === null) return replayed;
+    return [...replayed, 'Server-Timing', serverTiming(this.#trace)];
+  }
+
+  /**
+   * The stored answer to an earlier attempt has no trace, because the trace was that of the earlier
+   * attempt.
+   */
+  #traceJson(): Json | undefined {
+    if (this.#trace === undefined || this.#replay !== undefined) return undefined;
+    return this.#trace === null ? null : traceObject(this.#trace);
+  }
+
+  #release(): void {
+    if (this.#isDone) throw new Error('a request was answered twice');
+    this.#isDone = true;
+    this.context.load.leave(this.#heldBytes);
+    this.#heldBytes = 0;
+    if (this.#startMs === undefined) return;
+    const { clock, metrics, traffic } = this.context;
+    const toMs = clock.nowMs();
+    if (isAboutKeys(this.target.route))
+      traffic.add(this.isRead ? 'reads' : 'writes', this.#startMs, toMs);
+    // The time of a body that never arrived in full is the client's.
+    if (this.#awaitsBody) return;
+    metrics.timeRequest({ port: 'client', kind: this.kind, fromMs: this.#arrivedAtMs, toMs });
+  }
+}
+
+/**
+ * Ends the answer with its body. `response.end(body)` would give the socket a second, empty piece,
+ * and a write of several pieces costs more than a write of one.
+ */
+function endWith(
+  response: ServerResponse,
+  body: string | Uint8Array,
+  encoding: 'latin1' | 'utf8',
+): void {
+  const { socket } = response;
+  // Otherwise Node holds the piece back until the end of the turn.
+  socket?.cork();
+  response.write(body, encoding);
+  socket?.uncork();
+  response.end();
+}
+
+interface Refusal {
+  readonly requestId: string;
+  readonly revision: number;
+  readonly fields?: readonly string[];
+  /** Whether the whole body has arrived. */
+  readonly hasBody: boolean;
+}
+
+/**
+ * Refuses a request whose body may still be arriving. If `Content-Length` limits the body, Node
+ * reads and discards it, and the connection stays open. Otherwise the body may be endless, so the
+ * connection is closed after the answer. Until then the rest of the body is discarded for a moment,
+ * because unread bytes would reset the connection and lose the answer.
+ */
+export function refuseRequest(
+  context: HttpContext,
+  request: IncomingMessage,
+  response: ServerResponse,
+  problem: Problem,
+  { fields = NO_FIELDS, hasBody, requestId, revision }: Refusal,
+): void {
+  const isOnce = request.headers['idempotency-key'] !== undefined;
+  const { privateId } = problem;
+  const leader = privateId === undefined ? context.leaderUrl : undefined;
+  const body = Buffer.from(renderProblem(problem, privateId ?? requestId, leader, isOnce));
+  const head =
+    privateId === undefined
+      ? context.headOf(requestId, revision)
+      : context.privateHeadOf(privateId);
+  head.push('Content-Type', PROBLEM_TYPE, ...problem.fields, ...fields);
+  head.push('Content-Length', `${body.length}`);
+  const isBounded = hasBody || hasBoundedBody(request, context.limits.valueBytes);
+  const canGoOn = isBounded && problem.code !== 'http_version';
+  addPersistence(head, context, response, !canGoOn || isLast(context, request));
+  context.answers.add(problem.status);
+  response.writeHead(problem.status, head);
+  if (canGoOn) {
+    response.end(request.method === 'HEAD' ? undefined : body);
+    return;
+  }
+  if (request.method !== 'HEAD') response.write(body);
+  endAfterRest(request, response, context.limits.lingerMs);
+}
+
+/** Says whether the connection stays open after the answer, and for how long. */
+function addPersistence(
+  head: string[],
+  { keepAlive }: HttpContext,
+  { shouldKeepAlive }: ServerResponse,
+  isLastAnswer: boolean,
+): void {
+  if (isLastAnswer) head.push('Connection', 'close');
+  else if (shouldKeepAlive) head.push('Keep-Alive', keepAlive);
+}
+
+/** A client that speaks HTTP/1.0 reads until the connection closes. */
+function isLast({ isClosing }: HttpContext, { httpVersion }: IncomingMessage): boolean {
+  return isClosing || httpVersion === '1.0';
+}
+
+function hasBoundedBody({ headers }: IncomingMessage, maxBytes: number): boolean {
+  if (headers['transfer-encoding'] !== undefined || headers.expect !== undefined) return false;
+  return Number(headers['content-length'] ?? 0) <= maxBytes;
+}
+
+function endAfterRest(request: IncomingMessage, response: ServerResponse, lingerMs: number): void {
+  const end = (): void => {
+    clearTimeout(timer);
+    response.end();
+  };
+  const timer = setTimeout(end, lingerMs);
+  response.once('close', () => clearTimeout(timer));
+  if (request.complete) {
+    end();
+    return;
+  }
+  request.removeAllListeners('data');
+  request.once('end', end);
+  request.once('error', () => {});
+  request.resume();
+}

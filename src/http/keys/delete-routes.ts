@@ -1,0 +1,185 @@
+/** `DELETE /v1/kv/{key}`, and `DELETE /v1/kv` for a range. */
+import type { TransactionDone } from '../../kv/answer.ts';
+import type { Key } from '../../kv/key.ts';
+import type { Delete, DeleteRange } from '../../kv/operation.ts';
+import type { Transaction } from '../../kv/transactions/transaction.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { Problem } from '../problem.ts';
+import { refusesBody } from '../request/body.ts';
+import { parseCondition } from '../request/conditions.ts';
+import { redirectsToLeader } from '../request/prefer-header.ts';
+import { invalid, parseQuery, PREV, WRITE_PARAMETERS } from '../request/query.ts';
+import {
+  type Bounds,
+  hasEnds,
+  parseBounds,
+  RANGE_PARAMETERS,
+  rangeOfAction,
+} from '../request/range.ts';
+import { parseKey } from '../request/target.ts';
+import { parseWriteOptions, type WriteOptions } from '../request/write.ts';
+import { deleteAnswerSchema } from './schemas.ts';
+import { deleteRangeAnswerSchema } from '../lists/schemas.ts';
+import { writeWhenRoom } from '../response/room.ts';
+import { jsonListed, jsonPrevMember } from './item-json.ts';
+import { answerTexts } from '../response/json-pieces.ts';
+import {
+  KEY_WRITE_FIELDS,
+  OF_CONDITION,
+  OF_KEY,
+  OF_NO_BODY,
+  OF_WRITE,
+  type Operation,
+  WRITE_FIELDS,
+} from '../route-spec.ts';
+
+export const DELETE = {
+  id: 'deleteKey',
+  tag: 'Keys',
+  summary: 'Delete a key',
+  about: 'Works even when the disks are nearly full.',
+  query: { prev: PREV, ...WRITE_PARAMETERS },
+  fields: KEY_WRITE_FIELDS,
+  answers: {
+    200: {
+      about: 'The key was deleted.',
+      content: { 'application/json': { type: 'json', schema: deleteAnswerSchema } },
+    },
+  },
+  problems: [...OF_WRITE, ...OF_KEY, ...OF_CONDITION, ...OF_NO_BODY, 'key_not_found'],
+  problemFields: { 412: ['ETag'] },
+  example: { rest: 'greeting', query: '?prev' },
+} as const satisfies Operation;
+
+export const DELETE_RANGE = {
+  id: 'deleteRange',
+  tag: 'Lists',
+  summary: 'Delete a range',
+  about:
+    'Deletes all keys that have the `prefix` and lie between `start` and `end`, in one revision. ' +
+    'At least one of the three is required. If there are no such keys, the revision stays the same.',
+  query: {
+    ...RANGE_PARAMETERS,
+    all: {
+      type: 'flag',
+      about: 'Required with an empty `prefix` or `start`, which every key passes.',
+    },
+    prev: { ...PREV, about: 'Adds `prev` to the answer: the deleted items, up to `resultBytes`.' },
+    ...WRITE_PARAMETERS,
+  },
+  fields: WRITE_FIELDS,
+  answers: {
+    200: {
+      about: 'The keys were deleted.',
+      content: { 'application/json': { type: 'json', schema: deleteRangeAnswerSchema } },
+    },
+  },
+  problems: [
+    ...OF_WRITE,
+    ...OF_NO_BODY,
+    'key_too_long',
+    'invalid_key',
+    'too_many_keys',
+    'result_too_large',
+    'level_too_low',
+  ],
+  example: { query: '?prefix=user/' },
+} as const satisfies Operation;
+
+interface DeleteRequest<Operation> {
+  readonly operation: Operation;
+  readonly writeOptions: WriteOptions;
+}
+
+export function serveDelete(exchange: HttpExchange): void {
+  const request = parseDelete(exchange);
+  if (request instanceof Problem) exchange.refuse(request);
+  else remove(exchange, request, request.operation.key);
+}
+
+export function serveDeleteRange(exchange: HttpExchange): void {
+  const request = parseDeleteRange(exchange);
+  if (request instanceof Problem) exchange.refuse(request);
+  else remove(exchange, request, '');
+}
+
+function parseDelete(exchange: HttpExchange): DeleteRequest<Delete> | Problem {
+  const { headers, target, context } = exchange;
+  const { limits } = context;
+  const key = parseKey(target, limits.keyBytes);
+  if (key instanceof Problem) return key;
+  const query = parseQuery(target.query, DELETE.query, limits);
+  if (query instanceof Problem) return query;
+  const prev = query.flag('prev');
+  if (prev instanceof Problem) return prev;
+  const writeOptions = parseWriteOptions(query, limits);
+  if (writeOptions instanceof Problem) return writeOptions;
+  const condition = parseCondition(headers.ifMatch, headers.ifNoneMatch, limits.conditionTags);
+  if (condition instanceof Problem) return condition;
+  const guard = condition === undefined ? {} : { condition };
+  return { operation: { type: 'delete', key, prev, ...guard }, writeOptions };
+}
+
+function parseDeleteRange(
+  exchange: HttpExchange,
+): DeleteRequest<DeleteRange | Transaction> | Problem {
+  const { target, context } = exchange;
+  const { limits } = context;
+  const query = parseQuery(target.query, DELETE_RANGE.query, limits);
+  if (query instanceof Problem) return query;
+  const writeOptions = parseWriteOptions(query, limits);
+  if (writeOptions instanceof Problem) return writeOptions;
+  const all = query.flag('all');
+  if (all instanceof Problem) return all;
+  const prev = query.flag('prev');
+  if (prev instanceof Problem) return prev;
+  const bounds = parseBounds(query, limits.keyBytes);
+  if (bounds instanceof Problem) return bounds;
+  return refuseBounds(bounds, all) ?? { operation: deletionOf(bounds, prev), writeOptions };
+}
+
+/** An empty prefix or start needs `all`, in case a variable in a script is empty. */
+function refuseBounds(bounds: Bounds, all: boolean): Problem | undefined {
+  const { prefix, start } = bounds;
+  if (prefix === undefined && !hasEnds(bounds)) {
+    return invalid('prefix', 'is required, or `start` or `end`: they say which keys are deleted');
+  }
+  if (prefix === '' && !all)
+    return invalid('all', 'is required with an empty `prefix`, which deletes every key');
+  if (start === '' && !all)
+    return invalid('all', 'is required with an empty `start`, which deletes from the first key on');
+  if (prefix !== '' && start !== '' && all)
+    return invalid('all', 'can only be used with an empty `prefix` or `start`');
+  return undefined;
+}
+
+/** Every level of the cluster can delete a prefix. For the rest it takes a transaction. */
+function deletionOf(bounds: Bounds, prev: boolean): DeleteRange | Transaction {
+  if (!prev && !hasEnds(bounds)) return { type: 'deleteRange', prefix: bounds.prefix ?? '' };
+  const action = { type: 'deleteKeys', ...rangeOfAction(bounds), prev } as const;
+  return { type: 'transaction', guards: [], whenMet: [action] };
+}
+
+function remove(
+  exchange: HttpExchange,
+  request: DeleteRequest<Delete | DeleteRange | Transaction>,
+  key: Key,
+): void {
+  if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
+  const { operation, writeOptions } = request;
+  writeWhenRoom(exchange, operation, writeOptions, (answer) => {
+    if (answer.type === 'transaction') return answerDeletedKeys(exchange, answer);
+    if (answer.type !== 'deleted') throw new Error(`unexpected answer: ${answer.type}`);
+    const { deleted, revision, prev } = answer;
+    const before = jsonPrevMember(key, prev, exchange.context.ttlOf);
+    answerTexts(exchange, revision, [`{"deleted":${deleted},"revision":${revision}`, before, '}']);
+  });
+}
+
+function answerDeletedKeys(exchange: HttpExchange, { results, revision }: TransactionDone): void {
+  const [result] = results;
+  // A stored answer that was too long has no results. The exchange then says that it is cut.
+  const { deleted, prev } = result?.type === 'deleted' ? result : { deleted: 0, prev: undefined };
+  const before = prev === undefined ? '' : [',"prev":', jsonListed(prev, exchange.context.ttlOf)];
+  answerTexts(exchange, revision, [`{"deleted":${deleted},"revision":${revision}`, before, '}']);
+}

@@ -1,0 +1,290 @@
+/** `GET` and `HEAD /v1/kv/{key}`: the value or, with `?meta`, everything about the key as JSON. */
+import { Deadline } from '../../api/deadline.ts';
+import { SMALL_BYTES } from '../../api/memory-budget.ts';
+import { isMet } from '../../kv/apply.ts';
+import type { Item } from '../../kv/item.ts';
+import { keyAfter } from '../../kv/key-range.ts';
+import type { Key } from '../../kv/key.ts';
+import type { Condition } from '../../kv/operation.ts';
+import type { Granted } from '../../replica/outcomes.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { conditionFailed, futureRevision, keyNotFound, notDone } from '../response/outcome.ts';
+import { Problem } from '../problem.ts';
+import { refusesBody, skipBody } from '../request/body.ts';
+import { entityTag, parseCondition } from '../request/conditions.ts';
+import {
+  consistencyHeaders,
+  type ConsistencyOptions,
+  optionsAt,
+  parseReadOptions,
+  readWith,
+} from '../request/consistency.ts';
+import { formatDuration } from '../request/numbers-and-durations.ts';
+import { parseWaitMs, redirectsToLeader } from '../request/prefer-header.ts';
+import { parseQuery, READ_PARAMETERS, REVISION } from '../request/query.ts';
+import { parseKey } from '../request/target.ts';
+import { waitForChange } from '../request/waiting.ts';
+import { itemSchema } from './schemas.ts';
+import { itemTexts } from './item-json.ts';
+import { answerTexts } from '../response/json-pieces.ts';
+import {
+  CONSISTENCY_FIELDS,
+  OF_CONDITION,
+  OF_KEY,
+  OF_READ,
+  type Operation,
+  READ_FIELDS,
+} from '../route-spec.ts';
+import { whenRoom } from '../response/room.ts';
+import { walk } from '../lists/store-walk.ts';
+
+const ITEM_FIELDS = [
+  'ETag',
+  'Synod-Create-Revision',
+  'Synod-Version',
+  'Synod-Consistency',
+  'X-Content-Type-Options',
+  'Content-Security-Policy',
+] as const;
+
+export const GET = {
+  id: 'getKey',
+  tag: 'Keys',
+  summary: 'Get a value',
+  about:
+    'Returns the value with its content type or, with `meta`, everything about the key as JSON. ' +
+    '`If-None-Match` checks whether the key has changed, and `Prefer: wait=30` waits for a change.',
+  query: {
+    meta: { type: 'flag', about: 'Returns everything about the key, as JSON.' },
+    revision: REVISION,
+    ...READ_PARAMETERS,
+  },
+  fields: ['If-Match', 'If-None-Match', ...READ_FIELDS],
+  answers: {
+    200: {
+      about: 'The value; with `meta`, JSON.',
+      fields: ITEM_FIELDS,
+      optionalFields: ['Synod-Lease', 'Synod-Staleness', 'Synod-Ttl'],
+      content: {
+        'application/json': { type: 'json', schema: itemSchema },
+        '*/*': { type: 'bytes', about: 'The value, with the content type that it was put with.' },
+      },
+    },
+    304: {
+      about: 'The key has not changed.',
+      fields: ITEM_FIELDS,
+      optionalFields: ['Synod-Lease', 'Synod-Staleness', 'Synod-Ttl'],
+    },
+  },
+  problems: [
+    ...OF_READ,
+    ...OF_KEY,
+    ...OF_CONDITION,
+    'key_not_found',
+    'future_revision',
+    'compacted',
+    'internal',
+  ],
+  problemFields: { 404: CONSISTENCY_FIELDS, 412: ['ETag', ...CONSISTENCY_FIELDS] },
+  example: { rest: 'greeting', query: '?meta' },
+} as const satisfies Operation;
+
+/** Up to this size, the value is sent in one piece with the headers, which is faster. */
+const JOINED_VALUE_BYTES = 16_384;
+
+interface GetRequest {
+  readonly key: Key;
+  readonly meta: boolean;
+  /** The older revision to read; `undefined` reads the current one. */
+  readonly revision: number | undefined;
+  readonly condition: Condition | undefined;
+  /** How long to wait for a change if the key still matches `If-None-Match`. */
+  readonly waitMs: number;
+  readonly options: ConsistencyOptions;
+}
+
+/** At worst: `\u0001`. */
+const JSON_BYTES_PER_BYTE = 6;
+
+export function serveGet(exchange: HttpExchange): void {
+  const get = parseGet(exchange);
+  if (get instanceof Problem) {
+    exchange.refuse(get);
+    return;
+  }
+  if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
+  skipBody(exchange);
+  const { options, revision } = get;
+  readWith(exchange, optionsAt(options, revision), (grant) => {
+    if (revision === undefined) serveCurrent(exchange, get, grant);
+    else serveOlder(exchange, { ...get, revision }, grant);
+  });
+}
+
+/** Answers at once, or when the key has changed. */
+function serveCurrent(exchange: HttpExchange, get: GetRequest, grant: Granted): void {
+  const { condition, key, options, waitMs } = get;
+  const { capacity, unsent } = exchange.context;
+  if (!capacity.turns.mayRead) return serveLater(exchange, get, grant);
+  const item = itemOf(exchange, key);
+  const bytes = (get.meta ? JSON_BYTES_PER_BYTE : 1) * (item?.value.length ?? 0);
+  if (bytes > SMALL_BYTES) capacity.turns.noteRead(bytes);
+  const isUnchanged =
+    item !== undefined && condition?.ifMatch === undefined && !isMet(condition, item);
+  if (waitMs === 0 || !isUnchanged) {
+    const share =
+      bytes > SMALL_BYTES && !isUnchanged ? unsent.shareOf(exchange.response) : undefined;
+    const missingBytes = bytes - (share?.keptBytes ?? bytes);
+    if (missingBytes <= 0 || share?.take(missingBytes) === true)
+      return answerItem(exchange, get, grant, item);
+    return serveWhenRoom(exchange, get, grant, missingBytes);
+  }
+  waitForChange(exchange, { key, after: grant.revision, waitMs }, (hasChanged) => {
+    const { revision } = exchange.context.replica.store;
+    if (hasChanged && options.level !== 'local') {
+      return serveCurrent(exchange, get, { ...grant, revision });
+    }
+    // The grant from before the wait cannot tell how old the data is now, or that nothing has
+    // changed.
+    readWith(exchange, options, (now) => {
+      if (hasChanged) serveCurrent(exchange, get, now);
+      else answerItem(exchange, get, now, itemOf(exchange, key));
+    });
+  });
+}
+
+/** The value is read again, because it would be memory outside the budget while it waits. */
+function serveWhenRoom(
+  exchange: HttpExchange,
+  get: GetRequest,
+  grant: Granted,
+  bytes: number,
+): void {
+  const { deadlineMs } = get.options;
+  whenRoom(exchange, { bytes, deadlineMs }, () => serveLater(exchange, get, grant));
+}
+
+/** Any state from the grant on is as good an answer, so the leader is not asked again. */
+function serveLater(exchange: HttpExchange, get: GetRequest, grant: Granted): void {
+  const maxStalenessMs = grant.level === 'local' ? get.options.maxStalenessMs : Infinity;
+  const options = {
+    ...get.options,
+    level: 'local',
+    minRevision: grant.revision,
+    maxStalenessMs,
+  } as const;
+  exchange.context.capacity.turns.later(() =>
+    readWith(exchange, options, (now) =>
+      serveCurrent(exchange, get, { ...now, level: grant.level }),
+    ),
+  );
+}
+
+/** The answer has the requested revision in `Synod-Revision`. */
+function serveOlder(
+  exchange: HttpExchange,
+  get: GetRequest & { readonly revision: number },
+  grant: Granted,
+): void {
+  const { key, options, revision } = get;
+  if (revision > grant.revision) {
+    exchange.refuse(futureRevision(grant.revision));
+    return;
+  }
+  let found: Item | undefined;
+  walk(exchange, {
+    revision,
+    start: key,
+    end: keyAfter(key),
+    deadline: new Deadline(exchange.context.clock, options.deadlineMs),
+    pageLimit: () => 1,
+    keptBytes: () => found?.value.length ?? 0,
+    take: ({ entries: [entry] }) => {
+      found = entry?.item;
+      return undefined;
+    },
+    done: () => answerItem(exchange, get, { ...grant, revision }, found),
+  });
+}
+
+/** If the item cannot be read, the client gets its answer before the error ends the replica. */
+function itemOf(exchange: HttpExchange, key: Key): Item | undefined {
+  try {
+    return exchange.context.replica.store.item(key);
+  } catch (error) {
+    exchange.refuse(notDone('notReady'));
+    throw error;
+  }
+}
+
+function parseGet(exchange: HttpExchange): GetRequest | Problem {
+  const { headers, target, context } = exchange;
+  const { limits } = context;
+  const key = parseKey(target, limits.keyBytes);
+  if (key instanceof Problem) return key;
+  const query = parseQuery(target.query, GET.query, limits);
+  if (query instanceof Problem) return query;
+  const meta = query.flag('meta');
+  if (meta instanceof Problem) return meta;
+  const revision = query.whole('revision');
+  if (revision instanceof Problem) return revision;
+  const options = parseReadOptions(exchange, query);
+  if (options instanceof Problem) return options;
+  const condition = parseCondition(headers.ifMatch, headers.ifNoneMatch, limits.conditionTags);
+  if (condition instanceof Problem) return condition;
+  const waitMs = parseWaitMs(headers.prefer, limits.waitMs);
+  if (waitMs instanceof Problem) return waitMs;
+  return { key, meta, revision, condition, waitMs, options };
+}
+
+function answerItem(
+  exchange: HttpExchange,
+  get: GetRequest,
+  grant: Granted,
+  item: Item | undefined,
+): void {
+  const { revision } = grant;
+  if (get.condition?.ifMatch !== undefined && !isMet({ ifMatch: get.condition.ifMatch }, item)) {
+    exchange.refuse(conditionFailed(item?.revision, consistencyHeaders(grant)), revision);
+    return;
+  }
+  if (item === undefined) {
+    exchange.refuse(keyNotFound(consistencyHeaders(grant)), revision);
+    return;
+  }
+  const fields = fieldsOf(grant, item);
+  const ttlMs = item.lifetime === undefined ? undefined : exchange.context.ttlOf(item);
+  if (ttlMs !== undefined) fields.push('Synod-Ttl', formatDuration(ttlMs));
+  if (item.lifetime?.type === 'lease') fields.push('Synod-Lease', `${item.lifetime.lease}`);
+  // The `ETag` belongs to the value. It does not change while the remaining time in the JSON counts
+  // down.
+  if (!get.meta || ttlMs === undefined) exchange.allowCaching();
+  if (!isMet(get.condition, item)) {
+    exchange.answerEmpty(304, revision, fields);
+  } else if (get.meta) {
+    answerTexts(exchange, revision, itemTexts(get.key, item, exchange.context.ttlOf), fields);
+  } else {
+    answerValue(exchange, revision, fields, item);
+  }
+}
+
+/** The value comes from a client, so browsers must neither guess its type nor run it. */
+function fieldsOf(grant: Granted, item: Item): string[] {
+  const fields = consistencyHeaders(grant);
+  fields.push('ETag', entityTag(item.revision));
+  fields.push('Synod-Create-Revision', `${item.createRevision}`);
+  fields.push('Synod-Version', `${item.version}`);
+  fields.push('X-Content-Type-Options', 'nosniff', 'Content-Security-Policy', 'sandbox');
+  return fields;
+}
+
+function answerValue(exchange: HttpExchange, revision: number, fields: string[], item: Item): void {
+  fields.push('Content-Type', item.contentType);
+  const { value } = item;
+  if (value.length > JOINED_VALUE_BYTES) {
+    exchange.answer(200, revision, fields, value);
+    return;
+  }
+  const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+  exchange.answer(200, revision, fields, bytes.toString('latin1'), 'latin1');
+}

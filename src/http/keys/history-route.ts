@@ -1,0 +1,145 @@
+/**
+ * `GET /v1/history/{key}`: the revisions of a key that are still kept, newest first, page by page.
+ */
+import type { HistoryEntry } from '../../host/api.ts';
+import type { Key } from '../../kv/key.ts';
+import type { Granted } from '../../replica/outcomes.ts';
+import type { KeyHistoryDone } from '../../storage/state/key-history.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { compacted } from '../response/outcome.ts';
+import { Problem } from '../problem.ts';
+import { refusesBody } from '../request/body.ts';
+import {
+  consistencyHeaders,
+  type ConsistencyOptions,
+  optionsAt,
+  parseReadOptions,
+  readWith,
+} from '../request/consistency.ts';
+import { digestOf, formatCursor, parseCursor, restoredSinceCursor } from '../request/cursor.ts';
+import type { TtlOf } from '../request/lifetime.ts';
+import { parseWhole } from '../request/numbers-and-durations.ts';
+import { redirectsToLeader } from '../request/prefer-header.ts';
+import { CURSOR, LIMIT, parseQuery, READ_PARAMETERS } from '../request/query.ts';
+import { parseKey } from '../request/target.ts';
+import { historyPageSchema } from './schemas.ts';
+import { readPageWhenRoom } from '../response/room.ts';
+import { itemTexts } from './item-json.ts';
+import { answerTexts, type Texts, withCommas } from '../response/json-pieces.ts';
+import { CONSISTENCY_FIELDS, OF_KEY, OF_READ, type Operation, READ_FIELDS } from '../route-spec.ts';
+
+export const HISTORY = {
+  id: 'keyHistory',
+  tag: 'Keys',
+  summary: 'Get the history of a key',
+  about:
+    'The revisions of the key that are still kept, newest first. All pages show the same ' +
+    'revision of the store.',
+  query: { limit: LIMIT, cursor: CURSOR, ...READ_PARAMETERS },
+  fields: READ_FIELDS,
+  answers: {
+    200: {
+      about: 'One page.',
+      fields: ['Synod-Consistency'],
+      optionalFields: ['Synod-Staleness'],
+      content: { 'application/json': { type: 'json', schema: historyPageSchema } },
+    },
+  },
+  problems: [...OF_READ, ...OF_KEY, 'invalid_cursor', 'compacted', 'key_not_found', 'internal'],
+  problemFields: { 404: CONSISTENCY_FIELDS },
+  example: { rest: 'greeting', query: '?limit=10' },
+} as const satisfies Operation;
+
+interface HistoryRequest {
+  readonly key: Key;
+  readonly limit: number;
+  /** For later pages: the revision that all pages show, and the last entry of the previous page. */
+  readonly page: { readonly revision: number; readonly below: number } | undefined;
+  readonly digest: string;
+  readonly options: ConsistencyOptions;
+}
+
+export function serveHistory(exchange: HttpExchange): void {
+  const history = parseHistory(exchange);
+  if (history instanceof Problem) {
+    exchange.refuse(history);
+    return;
+  }
+  if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
+  const { options, page } = history;
+  readWith(exchange, optionsAt(options, page?.revision), (grant) => {
+    const { oldestRevision } = exchange.context.replica.store;
+    if (page !== undefined && page.revision > grant.revision) {
+      exchange.refuse(restoredSinceCursor());
+    } else if (page !== undefined && page.revision < oldestRevision) {
+      exchange.refuse(compacted(oldestRevision));
+    } else {
+      answerPage(exchange, history, grant);
+    }
+  });
+}
+
+function parseHistory(exchange: HttpExchange): HistoryRequest | Problem {
+  const { target, context } = exchange;
+  const { limits, replica } = context;
+  const key = parseKey(target, limits.keyBytes);
+  if (key instanceof Problem) return key;
+  const query = parseQuery(target.query, HISTORY.query, limits);
+  if (query instanceof Problem) return query;
+  const options = parseReadOptions(exchange, query);
+  if (options instanceof Problem) return options;
+  const asked = query.whole('limit');
+  if (asked instanceof Problem) return asked;
+  const limit = asked ?? limits.listItemsByDefault;
+  const { clusterId } = replica.status();
+  const digest = digestOf([clusterId, 'history', key, limit]);
+  const text = query.text('cursor');
+  const cursor = text === undefined ? undefined : parseCursor(text, digest, clusterId);
+  if (cursor instanceof Problem) return cursor;
+  if (cursor === undefined) return { key, limit, page: undefined, digest, options };
+  const below = parseWhole(cursor.next);
+  if (below === undefined)
+    return new Problem('invalid_cursor', '`cursor` does not belong to the history of a key');
+  return { key, limit, page: { revision: cursor.revision, below }, digest, options };
+}
+
+function answerPage(exchange: HttpExchange, history: HistoryRequest, grant: Granted): void {
+  const { digest, key, limit, page } = history;
+  const { context } = exchange;
+  const revision = page?.revision ?? grant.revision;
+  const below = page?.below ?? Number.POSITIVE_INFINITY;
+  const maxBytes = context.limits.listBytes;
+  const answer: KeyHistoryDone = (error, found) => {
+    if (error !== undefined) {
+      context.logger?.error({ err: error }, 'the history of a key could not be read');
+      exchange.refuse(new Problem('internal', 'the store could not be read'));
+      return;
+    }
+    const { entries, more } = found;
+    const last = entries.at(-1);
+    if (last === undefined && page === undefined) {
+      const fields = consistencyHeaders(grant);
+      const detail = 'the key does not exist, and no earlier revision of it is kept';
+      exchange.refuse(new Problem('key_not_found', detail, { fields }), revision);
+      return;
+    }
+    const items = entries.filter((entry) => entry.revision <= revision);
+    const next =
+      more && last !== undefined
+        ? `"${formatCursor({ revision, next: `${last.revision}` }, digest)}"`
+        : 'null';
+    const json = withCommas(items, (entry) => jsonEntry(key, entry, context.ttlOf));
+    const body = [`{"revision":${revision},"items":[`, json, `],"next":${next}}`];
+    answerTexts(exchange, revision, body, consistencyHeaders(grant));
+  };
+  readPageWhenRoom(exchange, history.options.deadlineMs, (ended) =>
+    context.replica.store.keyHistory({ key, below, limit, maxBytes }, (error, found) =>
+      ended(() => answer(error, found)),
+    ),
+  );
+}
+
+function jsonEntry(key: Key, { item, revision }: HistoryEntry, ttl: TtlOf): Texts {
+  if (item === undefined) return `{"revision":${revision},"deleted":true}`;
+  return itemTexts(key, item, ttl);
+}

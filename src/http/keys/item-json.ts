@@ -1,0 +1,59 @@
+/** Items as JSON. */
+import { isUtf8 } from 'node:buffer';
+import { StringDecoder } from 'node:string_decoder';
+import type { ListedItem } from '../../kv/answer.ts';
+import type { Item } from '../../kv/item.ts';
+import type { Key } from '../../kv/key.ts';
+import { jsonKey, jsonKeyMember } from '../request/key-encoding.ts';
+import { jsonLifetimeMembers, type TtlOf } from '../request/lifetime.ts';
+import { type Texts, withCommas } from '../response/json-pieces.ts';
+
+/** A longer value is turned into JSON slice by slice. */
+const SLICE_BYTES = 96 * 1024;
+
+export function jsonItem(key: Key, item: Item, ttl: TtlOf): string {
+  return `{${jsonKeyMember(key)},${jsonValueMembers(item.value)}${jsonAfterValue(item, ttl)}`;
+}
+
+/** The same for `answerTexts`. */
+export function itemTexts(key: Key, item: Item, ttl: TtlOf): Texts {
+  if (item.value.length <= SLICE_BYTES) return jsonItem(key, item, ttl);
+  return [`{${jsonKeyMember(key)},`, valueTexts(item.value), jsonAfterValue(item, ttl)];
+}
+
+function jsonAfterValue(item: Item, ttl: TtlOf): string {
+  return (
+    `,"contentType":${JSON.stringify(item.contentType)},"createRevision":${item.createRevision},` +
+    `"revision":${item.revision},"version":${item.version}${jsonLifetimeMembers(item, ttl)}}`
+  );
+}
+
+/** An array of items, or of their keys alone. */
+export function jsonListed(listed: readonly ListedItem[], ttl: TtlOf): Texts {
+  const texts = withCommas(listed, ({ item, key }) =>
+    item === undefined ? jsonKey(key) : itemTexts(key, item, ttl),
+  );
+  return ['[', texts, ']'];
+}
+
+/** `,"prev":...`, or an empty string if the client did not ask for it. */
+export function jsonPrevMember(key: Key, prev: Item | null | undefined, ttl: TtlOf): Texts {
+  if (prev === undefined) return '';
+  return [',"prev":', prev === null ? 'null' : itemTexts(key, prev, ttl)];
+}
+
+export function jsonValueMembers(value: Uint8Array): string {
+  const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+  if (isUtf8(bytes)) return `"value":${JSON.stringify(bytes.toString('utf8'))},"encoding":"utf8"`;
+  return `"value":"${bytes.toString('base64')}","encoding":"base64"`;
+}
+
+/** The same for `answerTexts`. */
+export function* valueTexts(value: Uint8Array): Iterable<string> {
+  const encoding = isUtf8(value) ? 'utf8' : 'base64';
+  const decoder = new StringDecoder(encoding);
+  yield '"value":"';
+  for (let at = 0; at < value.length; at += SLICE_BYTES)
+    yield JSON.stringify(decoder.write(value.subarray(at, at + SLICE_BYTES))).slice(1, -1);
+  yield `${decoder.end()}","encoding":"${encoding}"`;
+}

@@ -1,0 +1,130 @@
+/**
+ * `PUT /v1/kv/{key}`: puts a value, creates a key, or compares and sets. This is the busiest route.
+ */
+import type { Key } from '../../kv/key.ts';
+import type { LifetimeWish } from '../../kv/lifetime.ts';
+import type { Condition } from '../../kv/operation.ts';
+import type { HttpExchange } from '../exchange.ts';
+import type { Done } from '../response/outcome.ts';
+import { Problem, tooLarge } from '../problem.ts';
+import { readBody } from '../request/body.ts';
+import { entityTag, parseCondition } from '../request/conditions.ts';
+import { DEFAULT_CONTENT_TYPE, isMediaType } from '../request/headers.ts';
+import { jsonKeyMember } from '../request/key-encoding.ts';
+import { parseLifetime } from '../request/lifetime.ts';
+import { redirectsToLeader } from '../request/prefer-header.ts';
+import { LIFETIME_PARAMETERS, parseQuery, PREV, WRITE_PARAMETERS } from '../request/query.ts';
+import { wrongHeader } from '../request/quoting.ts';
+import { parseKey } from '../request/target.ts';
+import { parseWriteOptions, type WriteOptions } from '../request/write.ts';
+import { putAnswerSchema } from './schemas.ts';
+import { writeWhenRoom } from '../response/room.ts';
+import { jsonPrevMember } from './item-json.ts';
+import { answerTexts } from '../response/json-pieces.ts';
+import {
+  KEY_WRITE_FIELDS,
+  OF_BODY,
+  OF_CONDITION,
+  OF_KEY,
+  OF_WRITE,
+  type Operation,
+} from '../route-spec.ts';
+
+export const PUT = {
+  id: 'putKey',
+  tag: 'Keys',
+  summary: 'Put a value',
+  about:
+    'The body is the value, byte for byte. Use `If-None-Match: *` to only create a key, and ' +
+    '`If-Match` with an ETag for a compare-and-set. Without `ttl` or `lease`, the key ' +
+    'stays until it is deleted, even if it had a time to live before.',
+  query: { prev: PREV, ...LIFETIME_PARAMETERS, ...WRITE_PARAMETERS },
+  fields: ['Content-Type', ...KEY_WRITE_FIELDS],
+  body: { type: 'bytes', about: 'The value; it may be empty.', limit: 'valueBytes' },
+  answers: {
+    200: {
+      about: 'The key was replaced.',
+      fields: ['ETag'],
+      content: { 'application/json': { type: 'json', schema: putAnswerSchema } },
+    },
+    201: {
+      about: 'The key was created.',
+      fields: ['ETag'],
+      content: { 'application/json': { type: 'json', schema: putAnswerSchema } },
+    },
+  },
+  problems: [...OF_WRITE, ...OF_KEY, ...OF_CONDITION, ...OF_BODY, 'lease_expired', 'disk_full'],
+  problemFields: { 412: ['ETag'] },
+  example: { rest: 'greeting', fields: { 'Content-Type': 'text/plain' }, body: 'hello' },
+} as const satisfies Operation;
+
+interface PutRequest {
+  readonly key: Key;
+  readonly contentType: string;
+  readonly condition: Condition | undefined;
+  readonly prev: boolean;
+  readonly lifetime: LifetimeWish | undefined;
+  readonly writeOptions: WriteOptions;
+}
+
+export function servePut(exchange: HttpExchange): void {
+  const put = parsePut(exchange);
+  if (put instanceof Problem) {
+    exchange.refuse(put);
+    return;
+  }
+  if (redirectsToLeader(exchange)) return;
+  const { limits } = exchange.context;
+  readBody(exchange, { name: 'valueBytes', maxBytes: limits.valueBytes }, (value) => {
+    const { key, contentType, condition, prev, lifetime, writeOptions } = put;
+    const unconditional = { type: 'put', key, value, contentType, prev, lifetime } as const;
+    const operation = condition === undefined ? unconditional : { ...unconditional, condition };
+    const { deadlineMs, trace } = writeOptions;
+    writeWhenRoom(exchange, operation, { deadlineMs, trace, body: value }, (answer) =>
+      answerPut(exchange, answer),
+    );
+  });
+}
+
+function parsePut(exchange: HttpExchange): PutRequest | Problem {
+  const { headers, target, context } = exchange;
+  const { limits } = context;
+  const key = parseKey(target, limits.keyBytes);
+  if (key instanceof Problem) return key;
+  const query = parseQuery(target.query, PUT.query, limits);
+  if (query instanceof Problem) return query;
+  const prev = query.flag('prev');
+  if (prev instanceof Problem) return prev;
+  const lifetime = parseLifetime(query);
+  if (lifetime instanceof Problem) return lifetime;
+  const writeOptions = parseWriteOptions(query, limits);
+  if (writeOptions instanceof Problem) return writeOptions;
+  const condition = parseCondition(headers.ifMatch, headers.ifNoneMatch, limits.conditionTags);
+  if (condition instanceof Problem) return condition;
+  const contentType = parseContentType(headers.contentType, limits.contentTypeBytes);
+  if (contentType instanceof Problem) return contentType;
+  return { key, contentType, condition, prev, lifetime, writeOptions };
+}
+
+function parseContentType(field: string | undefined, maxBytes: number): string | Problem {
+  if (field === undefined || field === '') return DEFAULT_CONTENT_TYPE;
+  if (field.length > maxBytes) {
+    return tooLarge('invalid_header', 'contentTypeBytes', maxBytes, field.length);
+  }
+  if (isMediaType(field)) return field;
+  return new Problem(
+    'invalid_header',
+    wrongHeader('Content-Type', 'a media type such as text/plain', field),
+  );
+}
+
+function answerPut(exchange: HttpExchange, answer: Done): void {
+  if (answer.type !== 'put') throw new Error(`unexpected answer: ${answer.type}`);
+  const { created, key, prev, revision, version } = answer;
+  const status = created ? 201 : 200;
+  const fields = ['ETag', entityTag(revision)];
+  const head = `{${jsonKeyMember(key)},"revision":${revision},"version":${version},"created":${created}`;
+  if (prev === undefined) return exchange.answerJson(status, revision, `${head}}`, fields);
+  const texts = [head, jsonPrevMember(key, prev, exchange.context.ttlOf), '}'];
+  answerTexts(exchange, revision, texts, fields, status);
+}

@@ -1,0 +1,86 @@
+/** The JSON about keys and items, and the answers to reads and writes of keys. */
+import { z } from 'zod';
+import {
+  exactlyOne,
+  durationText,
+  LEASE_ID,
+  revision,
+  withRules,
+} from '../openapi/building-blocks.ts';
+import { TRACE_MEMBER } from '../response/trace-schema.ts';
+
+export const BASE64URL = '^[A-Za-z0-9_-]+$';
+
+/** `key64` is used if the key is not UTF-8. */
+export const KEY_SHAPE = {
+  key: z.string().min(1).optional().describe('the key, if it is UTF-8'),
+  key64: z.string().optional().meta({
+    pattern: BASE64URL,
+    description: 'the bytes of the key in base64url, if it is not UTF-8',
+  }),
+};
+
+export function keyed<Shape extends z.ZodRawShape>(shape: Shape) {
+  return withRules(z.object({ ...KEY_SHAPE, ...shape }), [exactlyOne('key', 'key64')]);
+}
+
+/** A key alone. */
+export const keyNameSchema = z
+  .union([z.string(), z.object({ key64: z.string().meta({ pattern: BASE64URL }) })])
+  .describe('A key: a string or, if it is not UTF-8, its bytes in base64url.');
+
+export const ITEM_SHAPE = {
+  value: z.string().describe('the value, encoded as `encoding` says'),
+  encoding: z.enum(['utf8', 'base64']),
+  contentType: z.string(),
+  createRevision: revision.describe('the revision that created the key'),
+  revision: revision.describe('the revision that last changed it'),
+  version: z.int().min(1).describe('how many times the key was written since it was created'),
+  ttl: durationText.optional().describe('the remaining time to live, if it has one'),
+  lease: z
+    .string()
+    .optional()
+    .meta({ pattern: LEASE_ID, description: 'the id of its lease, if it has one' }),
+};
+
+export const itemSchema = keyed(ITEM_SHAPE).describe('A key with its value and metadata.');
+
+export const prevSchema = z
+  .union([itemSchema, z.null()])
+  .describe('the item before the write, or null if there was none');
+
+export const next = z
+  .union([z.string(), z.null()])
+  .describe('the cursor of the next page, or null on the last page');
+
+export const cutSchema = z
+  .object({ revision, truncated: z.literal(true) })
+  .describe(
+    'The stored first answer to an `Idempotency-Key`, cut short because it was too long to keep.',
+  );
+
+export const putShape = { revision, version: z.int().min(1), created: z.boolean() };
+
+export const putDoneSchema = keyed({
+  ...putShape,
+  prev: prevSchema.optional(),
+  ...TRACE_MEMBER,
+}).describe('What a put did.');
+
+export const deleteDoneSchema = z
+  .object({ deleted: z.int().min(0), revision, prev: prevSchema.optional(), ...TRACE_MEMBER })
+  .describe('What a delete did.');
+
+export const putAnswerSchema = z.union([putDoneSchema, cutSchema]).describe('The answer to a put.');
+
+export const deleteAnswerSchema = z
+  .union([deleteDoneSchema, cutSchema])
+  .describe('The answer to a delete.');
+
+export const historyPageSchema = z
+  .object({
+    revision,
+    items: z.array(z.union([itemSchema, z.object({ revision, deleted: z.literal(true) })])),
+    next,
+  })
+  .describe('One page of the revisions of a key, newest first.');

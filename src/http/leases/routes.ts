@@ -1,0 +1,411 @@
+/**
+ * `/v1/leases`: leases of clients. Keys that were put with `?lease=ID` are deleted when the lease
+ * ends.
+ */
+import { Deadline } from '../../api/deadline.ts';
+import { mayReadKey, mayReadLock } from '../../kv/access/rules.ts';
+import type { LeaseOperation } from '../../kv/leases/lease-operations.ts';
+import {
+  decodeLease,
+  heldRange,
+  keyOfHeld,
+  type Lease,
+  leaseOfKey,
+  leasesRange,
+} from '../../kv/leases/lease-records.ts';
+import type { LeaseId } from '../../kv/lifetime.ts';
+import type { Granted } from '../../replica/outcomes.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { type Done, leaseGone } from '../response/outcome.ts';
+import { Problem } from '../problem.ts';
+import { readJson, refusesBody } from '../request/body.ts';
+import {
+  consistencyHeaders,
+  type ConsistencyOptions,
+  optionsAt,
+  parseReadOptions,
+  readWith,
+} from '../request/consistency.ts';
+import { digestOf, formatCursor, parseCursor, restoredSinceCursor } from '../request/cursor.ts';
+import { jsonBytesMember, jsonKey } from '../request/key-encoding.ts';
+import { leaseIn, parseLeaseId, remainingMs } from '../request/lifetime.ts';
+import { formatDuration, parseWhole } from '../request/numbers-and-durations.ts';
+import { redirectsToLeader } from '../request/prefer-header.ts';
+import {
+  CURSOR,
+  type Parameter,
+  parseQuery,
+  READ_PARAMETERS,
+  WRITE_PARAMETERS,
+} from '../request/query.ts';
+import { parseWriteOptions, write, type WriteOptions } from '../request/write.ts';
+import {
+  grantLeaseSchema,
+  leasePageSchema,
+  leaseRenewedSchema,
+  leaseRevokedSchema,
+  leaseSchema,
+} from './schemas.ts';
+import { answerTexts, withCommas } from '../response/json-pieces.ts';
+import {
+  CONSISTENCY_FIELDS,
+  JSON_TYPE,
+  OF_JSON,
+  OF_NO_BODY,
+  OF_READ,
+  OF_WRITE,
+  type Operation,
+  READ_FIELDS,
+  WRITE_FIELDS,
+} from '../route-spec.ts';
+import { walk } from '../lists/store-walk.ts';
+
+const LIMIT = {
+  type: 'whole',
+  min: 1,
+  max: 'leaseItems',
+  about: 'The most leases in one answer; `leaseItems` unless given.',
+} as const satisfies Parameter;
+
+export const GRANT = {
+  id: 'grantLease',
+  tag: 'Leases',
+  summary: 'Create a lease',
+  about:
+    'The lease ends unless you renew it within its `ttl`. Keys that were put with ' +
+    '`?lease=ID` are deleted when it ends. Works even when the disks are nearly full.',
+  query: WRITE_PARAMETERS,
+  fields: WRITE_FIELDS,
+  body: { type: 'json', schema: grantLeaseSchema, limit: 'jsonBytes' },
+  answers: {
+    201: {
+      about: 'The lease.',
+      fields: ['Location'],
+      content: { 'application/json': { type: 'json', schema: leaseSchema } },
+    },
+  },
+  problems: [...OF_WRITE, ...OF_JSON, 'too_many_leases', 'lease_exists', 'level_too_low'],
+  example: { fields: JSON_TYPE, body: '{"ttl":"10s"}' },
+} as const satisfies Operation;
+
+export const LEASES = {
+  id: 'listLeases',
+  tag: 'Leases',
+  summary: 'List leases',
+  about:
+    'Leases with their keys. A page ends early at `listBytes`. All pages show the same revision of the store.',
+  query: { limit: LIMIT, cursor: CURSOR, ...READ_PARAMETERS },
+  fields: READ_FIELDS,
+  answers: {
+    200: {
+      about: 'One page.',
+      fields: ['Synod-Consistency'],
+      optionalFields: ['Synod-Staleness'],
+      content: { 'application/json': { type: 'json', schema: leasePageSchema } },
+    },
+  },
+  problems: [...OF_READ, 'invalid_cursor', 'compacted', 'internal'],
+  example: { query: '?limit=100' },
+} as const satisfies Operation;
+
+export const LEASE = {
+  id: 'getLease',
+  tag: 'Leases',
+  summary: 'Get a lease by its id',
+  about: 'The remaining time of the lease, and its keys.',
+  query: READ_PARAMETERS,
+  fields: READ_FIELDS,
+  answers: {
+    200: {
+      about: 'The lease.',
+      fields: ['Synod-Consistency'],
+      optionalFields: ['Synod-Staleness'],
+      content: { 'application/json': { type: 'json', schema: leaseSchema } },
+    },
+  },
+  problems: [...OF_READ, 'lease_expired', 'compacted', 'internal'],
+  problemFields: { 404: CONSISTENCY_FIELDS },
+  example: { rest: '1' },
+} as const satisfies Operation;
+
+export const RENEW = {
+  id: 'renewLease',
+  tag: 'Leases',
+  summary: 'Renew a lease',
+  about: 'Gives the lease its full `ttl` again. To see its keys, use GET.',
+  query: WRITE_PARAMETERS,
+  fields: WRITE_FIELDS,
+  answers: {
+    200: {
+      about: 'The lease was renewed.',
+      content: { 'application/json': { type: 'json', schema: leaseRenewedSchema } },
+    },
+  },
+  problems: [...OF_WRITE, ...OF_NO_BODY, 'lease_expired'],
+  example: { rest: '1' },
+} as const satisfies Operation;
+
+export const REVOKE = {
+  id: 'revokeLease',
+  tag: 'Leases',
+  summary: 'End a lease',
+  about: 'Deletes the keys of the lease, and releases the lock that it holds.',
+  query: WRITE_PARAMETERS,
+  fields: WRITE_FIELDS,
+  answers: {
+    200: {
+      about: 'The lease has ended.',
+      content: { 'application/json': { type: 'json', schema: leaseRevokedSchema } },
+    },
+  },
+  problems: [...OF_WRITE, ...OF_NO_BODY, 'lease_expired'],
+  example: { rest: '1' },
+} as const satisfies Operation;
+
+const OF_TYPE = { leaseRenew: RENEW, leaseRevoke: REVOKE } as const;
+
+export function serveGrant(exchange: HttpExchange): void {
+  const writeOptions = writeOptionsOf(exchange, GRANT.query);
+  if (writeOptions === undefined || redirectsToLeader(exchange)) return;
+  readJson(exchange, GRANT.body.schema, ({ id, ttl: ttlMs }, body) => {
+    const wished = id === undefined ? {} : { lease: id };
+    write(
+      exchange,
+      { type: 'leaseGrant', ttlMs, ...wished },
+      { ...writeOptions, body },
+      (answer) => {
+        if (answer.type !== 'leaseGranted') throw new Error(`unexpected answer: ${answer.type}`);
+        const { lease, revision } = answer;
+        exchange.willChange([`${lease}`]);
+        const ttlText = formatDuration(answer.ttlMs);
+        const json = `{"id":"${lease}","ttl":"${ttlText}","remaining":"${ttlText}","keys":[]}`;
+        exchange.answerJson(201, revision, json, ['Location', `/v1/leases/${lease}`]);
+      },
+    );
+  });
+}
+
+export function serveRenew(exchange: HttpExchange): void {
+  onLease(exchange, 'leaseRenew', (answer) => {
+    if (answer.type !== 'leaseRenewed') throw new Error(`unexpected answer: ${answer.type}`);
+    const { lease, revision, ttlMs } = answer;
+    const ttl = formatDuration(ttlMs);
+    exchange.answerJson(200, revision, `{"id":"${lease}","ttl":"${ttl}","remaining":"${ttl}"}`);
+  });
+}
+
+export function serveRevoke(exchange: HttpExchange): void {
+  onLease(exchange, 'leaseRevoke', (answer, lease) => {
+    if (answer.type !== 'leaseRevoked') throw new Error(`unexpected answer: ${answer.type}`);
+    const { deleted, revision } = answer;
+    exchange.answerJson(
+      200,
+      revision,
+      `{"id":"${lease}","deleted":${deleted},"revision":${revision}}`,
+    );
+  });
+}
+
+export function serveLease(exchange: HttpExchange): void {
+  const { context, target } = exchange;
+  const query = parseQuery(target.query, LEASE.query, context.limits);
+  const options = query instanceof Problem ? query : parseReadOptions(exchange, query);
+  if (options instanceof Problem) return exchange.refuse(options);
+  const lease = leaseOf(exchange);
+  if (lease instanceof Problem) return exchange.refuse(lease);
+  if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
+  readWith(exchange, options, (grant) => {
+    const found = leaseIn(context.replica, lease);
+    const fields = consistencyHeaders(grant);
+    if (found === undefined) {
+      return exchange.refuse(leaseGone(undefined, fields), grant.revision);
+    }
+    const deadline = new Deadline(context.clock, options.deadlineMs);
+    jsonLease(exchange, lease, found, { deadline, grant, keptBytes: 0 }, (json) =>
+      exchange.answerJson(200, grant.revision, json, fields),
+    );
+  });
+}
+
+export function serveLeases(exchange: HttpExchange): void {
+  const list = parseList(exchange);
+  if (list instanceof Problem) return exchange.refuse(list);
+  if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
+  readWith(exchange, optionsAt(list.options, list.revision), (grant) => {
+    const { revision = grant.revision } = list;
+    if (revision <= grant.revision) {
+      return new LeasePage(exchange, list, { ...grant, revision }).collect();
+    }
+    exchange.refuse(restoredSinceCursor());
+  });
+}
+
+interface LeaseList {
+  readonly limit: number;
+  readonly from: LeaseId;
+  /** The revision of the first page; `undefined` for the first page itself. */
+  readonly revision: number | undefined;
+  readonly digest: string;
+  readonly options: ConsistencyOptions;
+}
+
+function parseList(exchange: HttpExchange): LeaseList | Problem {
+  const { limits, replica } = exchange.context;
+  const query = parseQuery(exchange.target.query, LEASES.query, limits);
+  if (query instanceof Problem) return query;
+  const options = parseReadOptions(exchange, query);
+  if (options instanceof Problem) return options;
+  const asked = query.whole('limit');
+  if (asked instanceof Problem) return asked;
+  const limit = asked ?? limits.leaseItems;
+  const { clusterId } = replica.status();
+  const digest = digestOf([clusterId, 'leases', limit]);
+  const text = query.text('cursor');
+  const cursor = text === undefined ? undefined : parseCursor(text, digest, clusterId);
+  if (cursor instanceof Problem) return cursor;
+  const from = cursor === undefined ? 1 : parseWhole(cursor.next);
+  if (from === undefined)
+    return new Problem('invalid_cursor', '`cursor` does not belong to a list of leases');
+  return { limit, from, revision: cursor?.revision, digest, options };
+}
+
+/** One page of leases. Their keys are read one lease after the other. */
+class LeasePage {
+  readonly #exchange: HttpExchange;
+  readonly #list: LeaseList;
+  readonly #grant: Granted;
+  readonly #found: { readonly id: LeaseId; readonly lease: Lease }[] = [];
+  readonly #texts: string[] = [];
+  readonly #deadline: Deadline;
+  #bytes = 0;
+
+  constructor(exchange: HttpExchange, list: LeaseList, grant: Granted) {
+    this.#exchange = exchange;
+    this.#list = list;
+    this.#grant = grant;
+    this.#deadline = new Deadline(exchange.context.clock, list.options.deadlineMs);
+  }
+
+  collect(): void {
+    const { from, limit } = this.#list;
+    walk(this.#exchange, {
+      ...leasesRange(from),
+      revision: this.#grant.revision,
+      deadline: this.#deadline,
+      pageLimit: () => limit + 1 - this.#found.length,
+      take: ({ entries, next }) => {
+        for (const { item, key } of entries) {
+          this.#found.push({ id: leaseOfKey(key), lease: decodeLease(item.value) });
+        }
+        return this.#found.length > limit ? undefined : next;
+      },
+      done: () => this.#tellOne(),
+    });
+  }
+
+  #tellOne(): void {
+    const { listBytes } = this.#exchange.context.limits;
+    const at = this.#texts.length;
+    const one = at < this.#list.limit && this.#bytes < listBytes ? this.#found[at] : undefined;
+    if (one === undefined) return this.#answer();
+    const reading = { deadline: this.#deadline, grant: this.#grant, keptBytes: this.#bytes };
+    jsonLease(this.#exchange, one.id, one.lease, reading, (json) => {
+      this.#texts.push(json);
+      this.#bytes += json.length;
+      this.#tellOne();
+    });
+  }
+
+  #answer(): void {
+    const { digest } = this.#list;
+    const { revision } = this.#grant;
+    const next = this.#found[this.#texts.length];
+    const cursor =
+      next === undefined ? 'null' : `"${formatCursor({ revision, next: `${next.id}` }, digest)}"`;
+    const json = [
+      `{"revision":${revision},"items":[`,
+      withCommas(this.#texts, String),
+      `],"next":${cursor}}`,
+    ];
+    answerTexts(this.#exchange, revision, json, consistencyHeaders(this.#grant));
+  }
+}
+
+interface LeaseReading {
+  readonly grant: Granted;
+  readonly deadline: Deadline;
+  /** Of the leases before this one. */
+  readonly keptBytes: number;
+}
+
+/** Looks at up to `listItemsByDefault` keys of the lease, and names those that the caller may read. */
+function jsonLease(
+  exchange: HttpExchange,
+  id: LeaseId,
+  lease: Lease,
+  { deadline, grant, keptBytes }: LeaseReading,
+  done: (json: string) => void,
+): void {
+  const { caller, context } = exchange;
+  const { limits, replica } = context;
+  const remaining = formatDuration(remainingMs(replica, lease.untilMs));
+  const keys: string[] = [];
+  let seen = 0;
+  const isLockShown =
+    lease.lock !== undefined && (caller === undefined || mayReadLock(caller.rules, lease.lock));
+  const lock = isLockShown ? `,${jsonBytesMember('lock', lease.lock)}` : '';
+  const tell = (): void => {
+    const more = seen < lease.keys ? ',"more":true' : '';
+    done(
+      `{"id":"${id}","ttl":"${formatDuration(lease.ttlMs)}","remaining":"${remaining}",` +
+        `"keys":[${keys.join(',')}]${more}${lock}}`,
+    );
+  };
+  if (lease.keys === 0) return tell();
+  walk(exchange, {
+    ...heldRange(id),
+    revision: grant.revision,
+    deadline,
+    keptBytes: () => keys.reduce((bytes, key) => bytes + key.length, keptBytes),
+    pageLimit: () => limits.listItemsByDefault - seen,
+    take: ({ entries, next }) => {
+      seen += entries.length;
+      for (const entry of entries) {
+        const key = keyOfHeld(entry.key);
+        if (caller === undefined || mayReadKey(caller.rules, key)) keys.push(jsonKey(key));
+      }
+      return seen < limits.listItemsByDefault ? next : undefined;
+    },
+    done: tell,
+  });
+}
+
+function onLease(
+  exchange: HttpExchange,
+  type: Extract<LeaseOperation['type'], 'leaseRenew' | 'leaseRevoke'>,
+  done: (answer: Done, lease: LeaseId) => void,
+): void {
+  const writeOptions = writeOptionsOf(exchange, OF_TYPE[type].query);
+  if (writeOptions === undefined) return;
+  const lease = leaseOf(exchange);
+  if (lease instanceof Problem) return exchange.refuse(lease);
+  if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
+  write(exchange, { type, lease }, writeOptions, (answer) => done(answer, lease));
+}
+
+function leaseOf({ target }: HttpExchange): LeaseId | Problem {
+  return parseLeaseId(target.rest) ?? leaseGone();
+}
+
+/** Returns `undefined` if the request was refused. */
+export function writeOptionsOf(
+  exchange: HttpExchange,
+  table: typeof WRITE_PARAMETERS,
+): WriteOptions | undefined {
+  const { limits } = exchange.context;
+  const query = parseQuery(exchange.target.query, table, limits);
+  const writeOptions = query instanceof Problem ? query : parseWriteOptions(query, limits);
+  if (!(writeOptions instanceof Problem)) return writeOptions;
+  exchange.refuse(writeOptions);
+  return undefined;
+}

@@ -1,0 +1,66 @@
+/** The order and the filter of a list, in a query and in a transaction. */
+import { type ListOrder, type ListWishes, ORDERS } from '../../kv/list-selection.ts';
+import { Problem } from '../problem.ts';
+import { invalid, MAX_WHOLE, type Parameters, type Query } from '../request/query.ts';
+import { quoteBytes } from '../request/quoting.ts';
+
+/** No key has revision 0, and to the state machine 0 means that there is no bound. */
+const BOUND = { type: 'whole', min: 1, max: MAX_WHOLE } as const;
+
+export const WISH_PARAMETERS = {
+  order: {
+    type: 'choice',
+    values: ORDERS,
+    about: 'What to sort by; `key` unless given. Items that are equal in it come by their keys.',
+  },
+  descending: { type: 'flag', about: 'Puts the highest first.' },
+  minRevision: { ...BOUND, about: 'Only keys that were last changed at this revision or later.' },
+  maxRevision: { ...BOUND, about: 'Only keys that were last changed at this revision or earlier.' },
+  minCreateRevision: { ...BOUND, about: 'Only keys that were created at this revision or later.' },
+  maxCreateRevision: {
+    ...BOUND,
+    about: 'Only keys that were created at this revision or earlier.',
+  },
+} as const satisfies Parameters;
+
+export const FILTER_NAMES = [
+  'minRevision',
+  'maxRevision',
+  'minCreateRevision',
+  'maxCreateRevision',
+] as const;
+
+type Filter = { [Name in (typeof FILTER_NAMES)[number]]?: number | undefined };
+
+interface Asked extends Readonly<Filter> {
+  readonly order?: ListOrder['by'] | undefined;
+  readonly descending?: boolean | undefined;
+}
+
+/** Leaves out what changes nothing, since each wish makes the list read more keys. */
+export function wishesOf(asked: Asked): ListWishes {
+  const { descending = false, order: by = 'key' } = asked;
+  const { maxCreateRevision = 0, maxRevision = 0, minCreateRevision = 0, minRevision = 0 } = asked;
+  const filter = { minRevision, maxRevision, minCreateRevision, maxCreateRevision };
+  return {
+    ...(by === 'key' && !descending ? {} : { order: { by, descending } }),
+    ...(FILTER_NAMES.some((name) => filter[name] > 0) ? { filter } : {}),
+  };
+}
+
+export function parseWishes(query: Query<keyof typeof WISH_PARAMETERS>): ListWishes | Problem {
+  const text = query.text('order') ?? 'key';
+  const order = ORDERS.find((one) => one === text);
+  if (order === undefined) {
+    return invalid('order', `must be one of ${ORDERS.join(', ')}, not ${quoteBytes(text)}`);
+  }
+  const descending = query.flag('descending');
+  if (descending instanceof Problem) return descending;
+  const filter: Filter = {};
+  for (const name of FILTER_NAMES) {
+    const bound = query.whole(name);
+    if (bound instanceof Problem) return bound;
+    filter[name] = bound;
+  }
+  return wishesOf({ order, descending, ...filter });
+}

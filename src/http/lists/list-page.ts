@@ -1,0 +1,265 @@
+/** Answers `GET /v1/kv` with one page of a list, or with the number of its keys. */
+import type { Deadline } from '../../api/deadline.ts';
+import type { Steps } from '../../api/turns.ts';
+import type { ItemPage } from '../../host/api.ts';
+import type { Item } from '../../kv/item.ts';
+import { hasPrefix, isInRange, keyAfter, type KeyRange, prefixEnd } from '../../kv/key-range.ts';
+import type { Key } from '../../kv/key.ts';
+import { type ListOrder, type ListWishes, passes, type Selected } from '../../kv/list-selection.ts';
+import type { HttpContext } from '../context.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { Problem } from '../problem.ts';
+import type { ConsistencyOptions } from '../request/consistency.ts';
+import { type Cursor, formatCursor } from '../request/cursor.ts';
+import { jsonKey } from '../request/key-encoding.ts';
+import type { TtlOf } from '../request/lifetime.ts';
+import { jsonItem } from '../keys/item-json.ts';
+import { answerTexts, type Texts, withCommas } from '../response/json-pieces.ts';
+import { SortedPage } from './sorted-page.ts';
+import { type Walk, walk } from './store-walk.ts';
+
+export interface ListRequest {
+  readonly prefix: Key;
+  readonly start: Key;
+  /** Exclusive; `undefined` means the end of all keys. */
+  readonly end: Key | undefined;
+  /** Keys that have this after the prefix are grouped into one entry of `prefixes`. */
+  readonly delimiter: Key | undefined;
+  /** The most items and prefixes on one page. */
+  readonly limit: number;
+  readonly shape: 'items' | 'keys' | 'count';
+  readonly wishes: ListWishes;
+  /** Whether to send everything as lines of JSON, up to `streamLimit`. */
+  readonly isStream: boolean;
+  readonly streamLimit: number | undefined;
+  /** The older revision to read. */
+  readonly revision: number | undefined;
+  readonly cursor: Cursor | undefined;
+  /** Ties the cursors of this list to the request. */
+  readonly digest: string;
+  readonly options: ConsistencyOptions;
+}
+
+/** A list that is being answered. */
+interface Reading {
+  readonly exchange: HttpExchange;
+  readonly list: ListRequest;
+  readonly revision: number;
+  readonly deadline: Deadline;
+}
+
+/** What a page contains, as JSON. */
+interface PageContent {
+  readonly items: readonly string[];
+  readonly prefixes: readonly string[];
+  /** The key in the cursor; `undefined` on the last page. */
+  readonly next: Key | undefined;
+}
+
+export function answerList(reading: Reading, fields: readonly string[]): void {
+  const { exchange, list, revision } = reading;
+  const send = (members: Texts): void =>
+    answerTexts(exchange, revision, [`{"revision":${revision},`, members, '}'], fields);
+  if (list.shape === 'count') return countKeys(reading, (count) => send(`"count":${count}`));
+  collectPage(reading, ({ items, next, prefixes }) => {
+    const cursor =
+      next === undefined ? 'null' : `"${formatCursor({ revision, next }, list.digest)}"`;
+    const page = [
+      '"items":[',
+      withCommas(items, String),
+      '],"prefixes":[',
+      withCommas(prefixes, String),
+      `],"next":${cursor}`,
+    ];
+    if (list.wishes.count === true)
+      countKeys(reading, (count) => send([page, `,"count":${count}`]));
+    else send(page);
+  });
+}
+
+/** Visits each key of the range that the caller may read. */
+function visitAll(
+  { deadline, exchange, revision }: Reading,
+  { end, start }: KeyRange,
+  {
+    visit,
+    ...rest
+  }: Pick<Walk, 'afterPage' | 'keptBytes' | 'done'> & { readonly visit: (entry: Selected) => void },
+): void {
+  walk(exchange, {
+    revision,
+    deadline,
+    start,
+    end,
+    rules: exchange.caller?.rules,
+    take: ({ entries, next }) => {
+      for (const entry of entries) visit(entry);
+      return next;
+    },
+    ...rest,
+  });
+}
+
+function countKeys(reading: Reading, done: (count: number) => void): void {
+  let count = 0;
+  visitAll(reading, reading.list, { visit: () => (count += 1), done: () => done(count) });
+}
+
+function collectPage(reading: Reading, done: (content: PageContent) => void): void {
+  const { deadline, exchange, list, revision } = reading;
+  const { filter, order } = list.wishes;
+  if (order !== undefined) return collectSortedPage(reading, order, done);
+  const collected = new ListPage(list, exchange.context);
+  walk(exchange, {
+    revision,
+    deadline,
+    start: list.cursor?.next ?? list.start,
+    end: list.end,
+    rules: exchange.caller?.rules,
+    pageLimit: () => (filter === undefined ? collected.room : Infinity),
+    keptBytes: () => collected.bytes,
+    take: (found) => collected.take(found),
+    done: () => done(collected.content),
+  });
+}
+
+/** The cursor of a sorted list has the last key of the previous page. */
+function collectSortedPage(
+  reading: Reading,
+  order: ListOrder,
+  done: (content: PageContent) => void,
+): void {
+  const { exchange, list } = reading;
+  const { capacity, limits, ttlOf } = exchange.context;
+  const { limit, shape, wishes } = list;
+  findCursorEntry(reading, (after) => {
+    const bounds = { limit, maxBytes: limits.listBytes, after };
+    const page = new SortedPage({
+      order,
+      filter: wishes.filter,
+      keysOnly: shape === 'keys',
+      ...bounds,
+    });
+    function* finish(): Steps<PageContent> {
+      const { entries, more } = yield* page.finish();
+      const items: string[] = [];
+      let bytes = 0;
+      for (const entry of entries) {
+        const json = jsonEntry(entry, shape, ttlOf);
+        items.push(json);
+        bytes += json.length;
+        if (bytes >= limits.listBytes) break;
+        yield;
+      }
+      const isLast = !more && items.length === entries.length;
+      return { items, prefixes: [], next: isLast ? undefined : entries[items.length - 1]?.key };
+    }
+    visitAll(reading, list, {
+      visit: (entry) => page.add(entry),
+      afterPage: () => page.trim(),
+      keptBytes: () => page.memoryBytes,
+      done: () => capacity.turns.run(finish(), done),
+    });
+  });
+}
+
+/** Calls `done` with `undefined` for the first page, and not at all if it refuses the cursor. */
+function findCursorEntry(reading: Reading, done: (entry: Selected | undefined) => void): void {
+  const { exchange, list } = reading;
+  const key = list.cursor?.next;
+  if (key === undefined) return done(undefined);
+  const refuse = (): void =>
+    exchange.refuse(
+      new Problem('invalid_cursor', '`cursor` names no key of this list: start again without it'),
+    );
+  if (!isInRange(key, list)) return refuse();
+  let found: Selected | undefined;
+  visitAll(
+    reading,
+    { start: key, end: keyAfter(key) },
+    {
+      visit: (entry) => (found = entry),
+      done: () => (found === undefined ? refuse() : done(found)),
+    },
+  );
+}
+
+function jsonEntry({ item, key }: Selected, shape: ListRequest['shape'], ttl: TtlOf): string {
+  return shape === 'keys' ? jsonKey(key) : jsonItem(key, item, ttl);
+}
+
+/** One page of a list, limited by entries and by size. */
+class ListPage {
+  readonly #list: ListRequest;
+  readonly #maxBytes: number;
+  readonly #ttl: TtlOf;
+  readonly #items: string[] = [];
+  readonly #prefixes: string[] = [];
+  #bytes = 0;
+  /** Where the next page starts. */
+  #next: Key | undefined;
+
+  constructor(list: ListRequest, { limits, ttlOf }: HttpContext) {
+    this.#list = list;
+    this.#maxBytes = limits.listBytes;
+    this.#ttl = ttlOf;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  get room(): number {
+    return this.#list.limit - this.#items.length - this.#prefixes.length;
+  }
+
+  /** Returns where to continue reading for this page. */
+  take(page: ItemPage): Key | undefined {
+    const { filter } = this.#list.wishes;
+    for (const { key, item } of page.entries) {
+      if (filter !== undefined && !passes(item, filter)) continue;
+      const group = this.#groupOf(key);
+      if (group !== undefined) {
+        const json = jsonKey(group);
+        this.#prefixes.push(json);
+        this.#bytes += json.length;
+        return this.#goOn(prefixEnd(group));
+      }
+      this.#push(key, item);
+      if (this.#isFull) {
+        const isLast = page.next === undefined && page.entries.at(-1)?.key === key;
+        return this.#goOn(isLast ? undefined : keyAfter(key));
+      }
+    }
+    return page.next;
+  }
+
+  get content(): PageContent {
+    return { items: this.#items, prefixes: this.#prefixes, next: this.#next };
+  }
+
+  get #isFull(): boolean {
+    return this.room === 0 || this.#bytes >= this.#maxBytes;
+  }
+
+  /** The key up to and including the delimiter, which stands for all keys that begin like this. */
+  #groupOf(key: Key): Key | undefined {
+    const { delimiter, prefix } = this.#list;
+    if (delimiter === undefined || !hasPrefix(key, prefix)) return undefined;
+    const at = key.indexOf(delimiter, prefix.length);
+    return at === -1 ? undefined : key.slice(0, at + delimiter.length);
+  }
+
+  #push(key: Key, item: Item): void {
+    const json = jsonEntry({ key, item }, this.#list.shape, this.#ttl);
+    this.#items.push(json);
+    this.#bytes += json.length;
+  }
+
+  /** Continues at `at`, in this page or, if it is full, in the next one. */
+  #goOn(at: Key | undefined): Key | undefined {
+    if (!this.#isFull) return at;
+    this.#next = at;
+    return undefined;
+  }
+}

@@ -1,0 +1,208 @@
+/** `GET /v1/kv`: lists or counts keys. All pages of a list show the same revision. */
+import { Deadline } from '../../api/deadline.ts';
+import type { ListWishes } from '../../kv/list-selection.ts';
+import { refusesRange } from '../access/readable-keys.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { futureRevision } from '../response/outcome.ts';
+import { Problem } from '../problem.ts';
+import { refusesBody } from '../request/body.ts';
+import {
+  consistencyHeaders,
+  optionsAt,
+  parseReadOptions,
+  readWith,
+} from '../request/consistency.ts';
+import { digestOf, parseCursor, restoredSinceCursor } from '../request/cursor.ts';
+import { FILTER_NAMES, parseWishes, WISH_PARAMETERS } from './list-options.ts';
+import { redirectsToLeader } from '../request/prefer-header.ts';
+import {
+  CURSOR,
+  invalid,
+  LIMIT,
+  parseQuery,
+  type Query,
+  READ_PARAMETERS,
+  REVISION,
+} from '../request/query.ts';
+import { parseBounds, RANGE_PARAMETERS, rangeWithin } from '../request/range.ts';
+import { listAnswerSchema, listLineSchema } from './schemas.ts';
+import { answerList, type ListRequest } from './list-page.ts';
+import { streamList } from './list-stream.ts';
+import { NDJSON, OF_READ, type Operation, READ_FIELDS } from '../route-spec.ts';
+
+export const LIST = {
+  id: 'listKeys',
+  tag: 'Lists',
+  summary: 'List keys',
+  about:
+    'Keys are sorted by their bytes. In any other `order`, each page reads the whole range. ' +
+    'All pages show the same revision of the store. With ' +
+    '`Accept: application/x-ndjson`, one response has everything, one item a line. If that ' +
+    'fails, the connection is cut off: a response that ends normally is complete. With ' +
+    '`key64` instead of these parameters, the request reads a single key.',
+  query: {
+    ...RANGE_PARAMETERS,
+    limit: LIMIT,
+    cursor: CURSOR,
+    delimiter: {
+      type: 'bytes',
+      about:
+        'Groups the keys that have this after the prefix: each group is one entry of `prefixes`.',
+    },
+    keys: { type: 'flag', about: 'Returns only the keys, without their values.' },
+    count: { type: 'flag', about: 'Returns only the number of keys.' },
+    withCount: {
+      type: 'flag',
+      about: 'Adds `count` to the page: all keys of the range, whatever the limit and the filter.',
+    },
+    ...WISH_PARAMETERS,
+    revision: REVISION,
+    ...READ_PARAMETERS,
+  },
+  fields: ['Accept', ...READ_FIELDS],
+  answers: {
+    200: {
+      about: 'One page, the number of keys (with `count`), or everything, one item a line.',
+      fields: ['Synod-Consistency'],
+      optionalFields: ['Synod-Staleness'],
+      content: {
+        'application/json': { type: 'json', schema: listAnswerSchema },
+        [NDJSON]: { type: 'lines', schema: listLineSchema },
+      },
+    },
+  },
+  problems: [
+    ...OF_READ,
+    'key_too_long',
+    'invalid_key',
+    'invalid_cursor',
+    'future_revision',
+    'compacted',
+    'internal',
+  ],
+  example: { query: '?prefix=user/&limit=100' },
+} as const satisfies Operation;
+
+export function serveList(exchange: HttpExchange): void {
+  const list = parseList(exchange);
+  if (list instanceof Problem) {
+    exchange.refuse(list);
+    return;
+  }
+  if (refusesBody(exchange) || refusesRange(exchange, list)) return;
+  if (redirectsToLeader(exchange)) return;
+  const deadline = new Deadline(exchange.context.clock, list.options.deadlineMs);
+  const asked = list.cursor?.revision ?? list.revision;
+  readWith(exchange, optionsAt(list.options, asked), (grant) => {
+    const revision = asked ?? grant.revision;
+    if (revision > grant.revision) {
+      exchange.refuse(
+        list.cursor === undefined ? futureRevision(grant.revision) : restoredSinceCursor(),
+      );
+      return;
+    }
+    const fields = consistencyHeaders(grant);
+    if (list.isStream) stream(exchange, list, revision, fields);
+    else answerList({ exchange, list, revision, deadline }, fields);
+  });
+}
+
+function stream(
+  exchange: HttpExchange,
+  { end, shape, start, streamLimit: limit, wishes }: ListRequest,
+  revision: number,
+  fields: readonly string[],
+): void {
+  const keysOnly = shape === 'keys';
+  streamList(exchange, { start, end, revision, limit, keysOnly, filter: wishes.filter, fields });
+}
+
+type ListQuery = Query<keyof typeof LIST.query>;
+
+export function parseList(exchange: HttpExchange): ListRequest | Problem {
+  const { headers, target, context } = exchange;
+  const { limits } = context;
+  const isStream = headers.accept?.includes(NDJSON) === true && !headers.accept.includes('*/*');
+  const query = parseQuery(target.query, LIST.query, limits);
+  if (query instanceof Problem) return query;
+  const options = parseReadOptions(exchange, query);
+  if (options instanceof Problem) return options;
+  const shape = parseShape(query);
+  if (shape instanceof Problem) return shape;
+  const whole = (['cursor', 'delimiter', 'count', 'withCount'] as const).find(
+    (name) => isStream && query.has(name),
+  );
+  if (whole !== undefined)
+    return invalid(
+      whole,
+      'cannot be combined with application/x-ndjson, which returns everything in one answer',
+    );
+  const limit = query.whole('limit');
+  if (limit instanceof Problem) return limit;
+  const revision = query.whole('revision');
+  if (revision instanceof Problem) return revision;
+  const scope = parseScope(query, limits.keyBytes);
+  if (scope instanceof Problem) return scope;
+  const wishes = parseListWishes(query, isStream);
+  if (wishes instanceof Problem) return wishes;
+  const most = limit ?? limits.listItemsByDefault;
+  const clusterId = context.replica.status().clusterId;
+  const { prefix, start, end, delimiter } = scope;
+  const asked = [prefix, start, end, delimiter, most, shape, revision, ...digestParts(wishes)];
+  const digest = digestOf([clusterId, ...asked]);
+  const cursorText = query.text('cursor');
+  const cursor = cursorText === undefined ? undefined : parseCursor(cursorText, digest, clusterId);
+  if (cursor instanceof Problem) return cursor;
+  const stream = { isStream, streamLimit: limit };
+  return { ...scope, limit: most, shape, wishes, ...stream, revision, cursor, digest, options };
+}
+
+function parseShape(query: ListQuery): ListRequest['shape'] | Problem {
+  const keys = query.flag('keys');
+  if (keys instanceof Problem) return keys;
+  const count = query.flag('count');
+  if (count instanceof Problem) return count;
+  if (!count) return keys ? 'keys' : 'items';
+  for (const name of [
+    'keys',
+    'limit',
+    'cursor',
+    'delimiter',
+    'withCount',
+    'order',
+    'descending',
+    ...FILTER_NAMES,
+  ] as const) {
+    if (query.has(name))
+      return invalid(name, 'cannot be combined with `count`, which counts every key');
+  }
+  return 'count';
+}
+
+type Scope = Pick<ListRequest, 'prefix' | 'start' | 'end' | 'delimiter'>;
+
+function parseScope(query: ListQuery, keyBytes: number): Scope | Problem {
+  const bounds = parseBounds(query, keyBytes);
+  if (bounds instanceof Problem) return bounds;
+  const delimiter = query.bound('delimiter', keyBytes);
+  if (delimiter instanceof Problem) return delimiter;
+  if (delimiter === '') return invalid('delimiter', 'must not be empty');
+  return { prefix: bounds.prefix ?? '', ...rangeWithin(bounds), delimiter };
+}
+
+function parseListWishes(query: ListQuery, isStream: boolean): ListWishes | Problem {
+  const wishes = parseWishes(query);
+  if (wishes instanceof Problem) return wishes;
+  if (wishes.order !== undefined && (isStream || query.has('delimiter'))) {
+    const other = isStream ? NDJSON : '`delimiter`';
+    const name = wishes.order.descending ? 'descending' : 'order';
+    return invalid(name, `cannot be combined with ${other}, which needs ascending keys`);
+  }
+  const count = query.flag('withCount');
+  return count instanceof Problem ? count : { ...wishes, count };
+}
+
+/** Adds nothing for a plain list, whose cursors must stay valid on replicas of older versions. */
+function digestParts({ filter, order }: ListWishes): readonly string[] {
+  return filter === undefined && order === undefined ? [] : [JSON.stringify([order, filter])];
+}

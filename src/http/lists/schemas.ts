@@ -1,0 +1,46 @@
+/** The JSON about ranges of keys. */
+import { z } from 'zod';
+import { cutSchema, deleteDoneSchema, itemSchema, keyNameSchema, next } from '../keys/schemas.ts';
+import { revision } from '../openapi/building-blocks.ts';
+import { TRACE_MEMBER } from '../response/trace-schema.ts';
+
+export const deletedItems = z
+  .array(itemSchema)
+  .describe('the deleted items, in the order of their keys');
+
+export const deleteRangeAnswerSchema = z
+  .union([
+    deleteDoneSchema,
+    z.object({ deleted: z.int().min(0), revision, prev: deletedItems, ...TRACE_MEMBER }),
+    cutSchema,
+  ])
+  .describe('The answer to the deletion of a range. If it has `prev`, that is a list.');
+
+export const count = z
+  .int()
+  .min(0)
+  .describe('all keys of the range, whatever the limit and the filter');
+
+export const listLineSchema = z
+  .union([itemSchema, keyNameSchema])
+  .describe('An item or, with `keys`, only its key.');
+
+export const listPageSchema = z
+  .object({
+    revision,
+    items: z.array(listLineSchema),
+    prefixes: z
+      .array(keyNameSchema)
+      .describe('one for each group of keys, up to and including the delimiter'),
+    next,
+    count: count.optional(),
+  })
+  .describe('One page of a list.');
+
+export const countSchema = z
+  .object({ revision, count: z.int().min(0) })
+  .describe('How many keys there are.');
+
+export const listAnswerSchema = z
+  .union([listPageSchema, countSchema])
+  .describe('One page or, with `count`, the number of keys.');

@@ -1,0 +1,290 @@
+/**
+ * `/v1/locks/{name}`: locks. Each holder gets a fence, a number that grows from holder to holder,
+ * and a write with `Fence: NAME=N` is done only while that fence is current. A lock is held through
+ * a lease. When the lease ends, the next client gets the lock.
+ */
+import type { HeldLock } from '../../host/watches/lock-waits.ts';
+import { ADMIN } from '../../kv/access/rules.ts';
+import type { CommandId } from '../../kv/command-id.ts';
+import type { Once } from '../../kv/idempotency.ts';
+import type { Key } from '../../kv/key.ts';
+import { lockOf } from '../../kv/leases/lease-draft.ts';
+import type { WriteOutcome } from '../../replica/outcomes.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { type Done, lockBusy, lockFree, replyOf, unknownOutcome } from '../response/outcome.ts';
+import { Problem } from '../problem.ts';
+import { readJson, refusesBody } from '../request/body.ts';
+import { consistencyHeaders, parseReadOptions, readWith } from '../request/consistency.ts';
+import { jsonBytesMember } from '../request/key-encoding.ts';
+import { leaseIn, remainingMs } from '../request/lifetime.ts';
+import { formatDuration } from '../request/numbers-and-durations.ts';
+import { redirectsToLeader } from '../request/prefer-header.ts';
+import { parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
+import { parseKey } from '../request/target.ts';
+import { waitFor } from '../request/waiting.ts';
+import { write } from '../request/write.ts';
+import {
+  acquireLockSchema,
+  lockAcquiredSchema,
+  lockReleasedSchema,
+  lockRenewedSchema,
+  lockSchema,
+} from './schemas.ts';
+import { writeOptionsOf } from '../leases/routes.ts';
+import {
+  CONSISTENCY_FIELDS,
+  JSON_TYPE,
+  OF_JSON,
+  OF_KEY,
+  OF_NO_BODY,
+  OF_READ,
+  OF_WRITE,
+  type Operation,
+  READ_FIELDS,
+  WRITE_FIELDS,
+} from '../route-spec.ts';
+
+export const ACQUIRE = {
+  id: 'acquireLock',
+  tag: 'Locks',
+  summary: 'Acquire a lock',
+  about:
+    'The answer has a fence: a number that grows with each holder. A write with `Fence: ' +
+    'NAME=N` is done only while that fence is current. With `wait`, clients get the lock ' +
+    'in the order in which they asked for it.',
+  query: WRITE_PARAMETERS,
+  fields: WRITE_FIELDS,
+  body: { type: 'json', schema: acquireLockSchema, limit: 'jsonBytes' },
+  answers: {
+    201: {
+      about:
+        'The client holds the lock until its lease ends: renew it, or the next client gets ' +
+        'the lock.',
+      content: { 'application/json': { type: 'json', schema: lockAcquiredSchema } },
+    },
+  },
+  problems: [...OF_WRITE, ...OF_KEY, ...OF_JSON, 'lock_held', 'lock_queue_full', 'too_many_leases'],
+  problemFields: { 409: ['Retry-After'] },
+  example: {
+    rest: 'jobs',
+    fields: JSON_TYPE,
+    body: '{"ttl":"10s","wait":"30s"}',
+  },
+} as const satisfies Operation;
+
+export const LOCK = {
+  id: 'getLock',
+  tag: 'Locks',
+  summary: 'See who holds a lock',
+  about: 'The fence of the lock, and the remaining time of its lease.',
+  query: READ_PARAMETERS,
+  fields: READ_FIELDS,
+  answers: {
+    200: {
+      about: 'The lock is held.',
+      fields: ['Synod-Consistency'],
+      optionalFields: ['Synod-Staleness'],
+      content: { 'application/json': { type: 'json', schema: lockSchema } },
+    },
+  },
+  problems: [...OF_READ, ...OF_KEY, 'lock_free'],
+  problemFields: { 404: CONSISTENCY_FIELDS },
+  example: { rest: 'jobs' },
+} as const satisfies Operation;
+
+export const LOCK_RENEW = {
+  id: 'renewLock',
+  tag: 'Locks',
+  summary: 'Renew a lock',
+  about: 'Needs the fence of the lock, and gives its lease the full `ttl` again.',
+  query: WRITE_PARAMETERS,
+  fields: WRITE_FIELDS,
+  answers: {
+    200: {
+      about: 'The lock was renewed.',
+      content: { 'application/json': { type: 'json', schema: lockRenewedSchema } },
+    },
+  },
+  problems: [...OF_WRITE, ...OF_KEY, ...OF_NO_BODY],
+  example: { rest: 'jobs', fields: { Fence: 'jobs=1' } },
+} as const satisfies Operation;
+
+export const RELEASE = {
+  id: 'releaseLock',
+  tag: 'Locks',
+  summary: 'Release a lock',
+  about: 'Needs the fence of the lock. The client that has waited longest gets the lock next.',
+  query: WRITE_PARAMETERS,
+  fields: WRITE_FIELDS,
+  answers: {
+    200: {
+      about: 'The lock is free, or held by the next client.',
+      content: { 'application/json': { type: 'json', schema: lockReleasedSchema } },
+    },
+  },
+  problems: [...OF_WRITE, ...OF_KEY, ...OF_NO_BODY],
+  example: { rest: 'jobs', fields: { Fence: 'jobs=1' } },
+} as const satisfies Operation;
+
+const OF_TYPE = { lockRenew: LOCK_RENEW, lockRelease: RELEASE } as const;
+
+/** A place in the queue of a lock. */
+interface Place {
+  readonly name: Key;
+  /** The command that joined the queue. */
+  readonly waiter: CommandId;
+  /** Defined if the client may repeat the request. */
+  readonly once: Once | undefined;
+}
+
+export function serveAcquire(exchange: HttpExchange): void {
+  const name = nameOf(exchange);
+  const writeOptions =
+    name instanceof Problem ? undefined : writeOptionsOf(exchange, ACQUIRE.query);
+  if (name instanceof Problem) return exchange.refuse(name);
+  if (writeOptions === undefined || redirectsToLeader(exchange)) return;
+  readJson(exchange, ACQUIRE.body.schema, ({ ttl: ttlMs, wait = 0 }, body) => {
+    const { requestMs, waitMs } = exchange.context.limits;
+    const request = { name, ttlMs, waitMs: Math.min(wait, waitMs) };
+    // The place must stay in the queue until the wait here is certainly over.
+    const queuedMs = request.waitMs === 0 ? 0 : request.waitMs + requestMs;
+    const operation = { ...request, type: 'lockAcquire', waitMs: queuedMs } as const;
+    write(exchange, operation, { ...writeOptions, body }, (answer, once) => {
+      if (answer.type === 'lockHeld') answerHeld(exchange, name, answer);
+      else if (answer.type === 'lockQueued') {
+        waitInQueue(exchange, request.waitMs, { name, waiter: answer.waiter, once });
+      } else throw new Error(`unexpected answer: ${answer.type}`);
+    });
+  });
+}
+
+function answerHeld(exchange: HttpExchange, name: Key, held: HeldLock): void {
+  const { fence, lease, revision, ttlMs } = held;
+  const json =
+    `{${jsonBytesMember('name', name)},"fence":${fence},"lease":"${lease}",` +
+    `"ttl":"${formatDuration(ttlMs)}"}`;
+  exchange.answerJson(201, revision, json);
+}
+
+function waitInQueue(exchange: HttpExchange, waitMs: number, place: Place): void {
+  const { replica } = exchange.context;
+  const { name, once, waiter } = place;
+  waitFor<HeldLock>(exchange, {
+    waitMs,
+    begin: (found) => replica.awaitLock(name, waiter, found),
+    done: (held) => {
+      // With an idempotency key, the answer is stored before it is sent, so that a repetition gets
+      // it too.
+      if (held === undefined || once !== undefined) leaveQueue(exchange, place);
+      else answerHeld(exchange, name, held);
+    },
+    // With an idempotency key, the lock is released only if no repetition was told that it holds
+    // it.
+    abandoned: () => leave(exchange, place, true),
+  });
+}
+
+/** The client may get the lock at the last moment. Then the answer says so. */
+function leaveQueue(exchange: HttpExchange, place: Place): void {
+  leave(exchange, place, false, (outcome) => {
+    const reply = replyOf(outcome);
+    // If several attempts with the same key are waiting, the answer to the first one is stored.
+    exchange.replay(reply.replay);
+    if (reply.type === 'refused') exchange.refuse(unknownOutcome('deadline'));
+    else if (reply.answer.type === 'lockHeld') answerHeld(exchange, place.name, reply.answer);
+    else exchange.refuse(lockBusy(0));
+  });
+}
+
+function leave(
+  { context }: HttpExchange,
+  { name, once, waiter }: Place,
+  givesBack: boolean,
+  done: (outcome: WriteOutcome) => void = () => undefined,
+): void {
+  const deadlineMs = context.limits.requestMs;
+  const operation = { type: 'lockLeave', name, waiter, givesBack } as const;
+  // The client may have lost its token while it waited.
+  const by = context.access.isOn ? { name: ADMIN } : undefined;
+  context.replica.write(operation, { deadlineMs, once, by }, (outcome) => done(outcome));
+}
+
+export function serveLockRenew(exchange: HttpExchange): void {
+  onHeld(exchange, 'lockRenew', (name, fence, answer) => {
+    if (answer.type !== 'leaseRenewed') throw new Error(`unexpected answer: ${answer.type}`);
+    answerFields(exchange, answer.revision, { name, fence, lease: answer.lease }, answer.ttlMs);
+  });
+}
+
+function answerFields(
+  exchange: HttpExchange,
+  revision: number,
+  { fence, lease, name }: { readonly name: Key; readonly fence: number; readonly lease: number },
+  ttlMs: number,
+): void {
+  const ttl = formatDuration(ttlMs);
+  const json =
+    `{${jsonBytesMember('name', name)},"fence":${fence},"lease":"${lease}","ttl":"${ttl}",` +
+    `"remaining":"${ttl}"}`;
+  exchange.answerJson(200, revision, json);
+}
+
+export function serveRelease(exchange: HttpExchange): void {
+  onHeld(exchange, 'lockRelease', (name, fence, answer) => {
+    if (answer.type !== 'leaseRevoked') throw new Error(`unexpected answer: ${answer.type}`);
+    const { deleted, revision } = answer;
+    const json =
+      `{${jsonBytesMember('name', name)},"fence":${fence},"deleted":${deleted},` +
+      `"revision":${revision}}`;
+    exchange.answerJson(200, revision, json);
+  });
+}
+
+export function serveLock(exchange: HttpExchange): void {
+  const { context, target } = exchange;
+  const name = nameOf(exchange);
+  if (name instanceof Problem) return exchange.refuse(name);
+  const query = parseQuery(target.query, LOCK.query, context.limits);
+  const options = query instanceof Problem ? query : parseReadOptions(exchange, query);
+  if (options instanceof Problem) return exchange.refuse(options);
+  if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
+  readWith(exchange, options, (grant) => {
+    const { replica } = context;
+    const lock = lockOf(replica.store, name);
+    const lease = lock === undefined ? undefined : leaseIn(replica, lock.lease);
+    const fields = consistencyHeaders(grant);
+    if (lock === undefined || lease === undefined) {
+      return exchange.refuse(lockFree(fields), grant.revision);
+    }
+    const json =
+      `{${jsonBytesMember('name', name)},"fence":${lock.fence},"lease":"${lock.lease}",` +
+      `"ttl":"${formatDuration(lease.ttlMs)}",` +
+      `"remaining":"${formatDuration(remainingMs(replica, lease.untilMs))}"}`;
+    exchange.answerJson(200, grant.revision, json, fields);
+  });
+}
+
+/** Renews or releases a lock, which needs its fence. */
+function onHeld(
+  exchange: HttpExchange,
+  type: 'lockRenew' | 'lockRelease',
+  done: (name: Key, fence: number, answer: Done) => void,
+): void {
+  const name = nameOf(exchange);
+  if (name instanceof Problem) return exchange.refuse(name);
+  const writeOptions = writeOptionsOf(exchange, OF_TYPE[type].query);
+  if (writeOptions === undefined) return;
+  const { fence } = exchange.headers;
+  if (fence?.name !== name) {
+    const detail =
+      'the header `Fence: NAME=N` is required: the name of this lock, and the fence that ' +
+      'you got with it';
+    return exchange.refuse(new Problem('invalid_header', detail));
+  }
+  if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
+  write(exchange, { type, name }, writeOptions, (answer) => done(name, fence.fence, answer));
+}
+
+function nameOf({ context, target }: HttpExchange): Key | Problem {
+  return parseKey(target, context.limits.keyBytes);
+}

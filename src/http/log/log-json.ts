@@ -1,0 +1,248 @@
+/** Entries of the log as JSON, for `GET /v1/log`. */
+import type { LogEntry } from '../../host/api.ts';
+import { ballotOfBatch, decodeBatch } from '../../kv/batch-codec.ts';
+import { decodeCommand } from '../../kv/command-codec.ts';
+import { ADMIN, mayReadAccess, type Rules } from '../../kv/access/rules.ts';
+import type { LeaseOperation } from '../../kv/leases/lease-operations.ts';
+import { isLeaseOperation } from '../../kv/leases/lease-codec.ts';
+import type { LifetimeWish } from '../../kv/lifetime.ts';
+import type { Once } from '../../kv/idempotency.ts';
+import type { Condition, Operation } from '../../kv/operation.ts';
+import type { AccessOperation, Sender } from '../../kv/access/access-operations.ts';
+import type {
+  Action,
+  Guard,
+  List,
+  PutAction,
+  Transaction,
+} from '../../kv/transactions/transaction.ts';
+import { END_OF_KEYS } from '../../kv/system-records.ts';
+import type { Key } from '../../kv/key.ts';
+import { unreachable } from '../../kv/unreachable.ts';
+import { maySee } from './visible-commands.ts';
+import { jsonBytesMember, jsonKeyMember, jsonOfUtf8 } from '../request/key-encoding.ts';
+import { formatDuration } from '../request/numbers-and-durations.ts';
+import { jsonValueMembers, valueTexts } from '../keys/item-json.ts';
+import { type Texts, withCommas } from '../response/json-pieces.ts';
+
+/** `,"ttl":...` or `,"lease":...` of a put, or an empty string. */
+function jsonLifetime(lifetime: LifetimeWish | undefined): string {
+  if (lifetime === undefined) return '';
+  if (lifetime.type === 'lease') return `,"lease":"${lifetime.lease}"`;
+  return `,"ttl":"${formatDuration(lifetime.ttlMs)}"`;
+}
+
+/** The members of a command about leases or locks. */
+function jsonLeaseOperation(operation: LeaseOperation): string {
+  const op = `"op":"${operation.type}"`;
+  switch (operation.type) {
+    case 'leaseGrant': {
+      const wished = operation.lease === undefined ? '' : `,"lease":"${operation.lease}"`;
+      return `${op},"ttl":"${formatDuration(operation.ttlMs)}"${wished}`;
+    }
+    case 'leaseRenew':
+    case 'leaseRevoke':
+      return `${op},"lease":"${operation.lease}"`;
+    case 'lockAcquire': {
+      const { name, ttlMs, waitMs } = operation;
+      const times = `"ttl":"${formatDuration(ttlMs)}","wait":"${formatDuration(waitMs)}"`;
+      return `${op},${jsonBytesMember('name', name)},${times}`;
+    }
+    case 'lockLeave':
+      return `${op},${jsonBytesMember('name', operation.name)},"waiter":"${operation.waiter}"`;
+    case 'lockRenew':
+    case 'lockRelease':
+      return `${op},${jsonBytesMember('name', operation.name)}`;
+    case 'expire': {
+      const { round, leader } = operation.ballot;
+      const leases = operation.leases.map(({ lease }) => `"${lease}"`);
+      const keys = operation.keys.map(({ key }) => `{${jsonKeyMember(key)}}`);
+      const ballot = `"ballot":{"round":${round},"leader":${leader}}`;
+      return `${op},${ballot},"leases":[${leases.join(',')}],"keys":[${keys.join(',')}]`;
+    }
+    default:
+      return unreachable(operation);
+  }
+}
+
+/** Hides the commands about what these rules do not let their owner read. */
+export function jsonLogEntry(entry: LogEntry, rules: Rules | undefined): Texts {
+  const { round, leader } = entry.ballot;
+  return [
+    `{"slot":${entry.slot},"epoch":${entry.epoch},`,
+    `"ballot":{"round":${round},"leader":${leader}},"state":"${entry.state}","command":`,
+    jsonCommand(entry, rules),
+    `,"acceptedBy":[${entry.acceptedBy.join(',')}]}`,
+  ];
+}
+
+function jsonCommand({ command }: LogEntry, rules: Rules | undefined): Texts {
+  switch (command.type) {
+    case 'noop': {
+      const { round, leader } = command.ballot;
+      return (
+        `{"type":"noop","timeMs":${command.timeMs},` +
+        `"ballot":{"round":${round},"leader":${leader}},"commands":[]}`
+      );
+    }
+    case 'stop': {
+      const { timeMs, membership } = command;
+      return `{"type":"stop","timeMs":${timeMs},"membership":${JSON.stringify(membership)},"commands":[]}`;
+    }
+    case 'batch': {
+      const commands = withCommas(decodeBatch(command.bytes), (bytes) => {
+        const { by, id, once, operation } = decodeCommand(bytes);
+        const isHidden = rules !== undefined && !maySee(rules, operation);
+        if (isHidden) return `{"id":"${id}","op":"hidden"}`;
+        return [`{"id":"${id}",`, jsonOperationMembers(operation), `${jsonOnce(once, by, rules)}}`];
+      });
+      const ballot = ballotOfBatch(command.bytes);
+      const stamp = ballot === undefined ? '' : `"ballot":${JSON.stringify(ballot)},`;
+      return [`{"type":"batch","timeMs":${command.timeMs},${stamp}"commands":[`, commands, ']}'];
+    }
+    default:
+      return unreachable(command);
+  }
+}
+
+function jsonOperationMembers(operation: Operation): Texts {
+  if (isLeaseOperation(operation)) return jsonLeaseOperation(operation);
+  switch (operation.type) {
+    case 'put':
+      return [
+        `"op":"put",${jsonKeyMember(operation.key)},`,
+        valueTexts(operation.value),
+        `,"contentType":${JSON.stringify(operation.contentType)}${jsonLifetime(operation.lifetime)}`,
+        jsonCondition(operation.condition),
+        jsonWantsPrev(operation),
+      ];
+    case 'delete':
+      return (
+        `"op":"delete",${jsonKeyMember(operation.key)}${jsonCondition(operation.condition)}` +
+        jsonWantsPrev(operation)
+      );
+    case 'deleteRange':
+      return `"op":"deletePrefix","prefix":${jsonOfUtf8(operation.prefix)}`;
+    case 'increment':
+      return (
+        `"op":"incr",${jsonKeyMember(operation.key)},"incr":${operation.by}` +
+        jsonCondition(operation.condition)
+      );
+    case 'transaction':
+      return jsonTransaction(operation);
+    case 'compact':
+      return `"op":"compact","revision":${operation.revision}`;
+    case 'firstRevision':
+      return '"op":"firstRevision"';
+    case 'accessBegin':
+    case 'accessSwitch':
+    case 'tokenCreate':
+    case 'tokenChange':
+    case 'tokenRenew':
+    case 'tokenDelete':
+      return jsonAccessOperation(operation);
+    default:
+      return unreachable(operation);
+  }
+}
+
+/** Neither hashes nor rules: `GET /v1/access` shows the rules to those who may see them. */
+function jsonAccessOperation(operation: AccessOperation): string {
+  const op = `"op":"${operation.type}"`;
+  if (operation.type === 'accessBegin') return op;
+  if (operation.type === 'accessSwitch') return `${op},"enabled":${operation.isOn}`;
+  return `${op},"token":"${operation.name}"`;
+}
+
+function jsonTransaction({ guards, otherwise, whenMet }: Transaction): Texts {
+  const last = otherwise === undefined ? '' : [',"else":[', withCommas(otherwise, jsonAction), ']'];
+  const actions = withCommas(whenMet, jsonAction);
+  return ['"op":"txn","if":[', withCommas(guards, jsonGuard), '],"then":[', actions, ']', last];
+}
+
+function jsonGuard(guard: Guard): string {
+  const { end, key } = guard;
+  const keys = end === undefined ? jsonKeyMember(key) : jsonRange(key, end);
+  if (guard.type === 'exists') return `{${keys},"exists":${guard.operand}}`;
+  return `{${keys},${jsonOperand(guard)},"op":"${guard.comparison}"}`;
+}
+
+function jsonOperand(guard: Exclude<Guard, { readonly type: 'exists' }>): string {
+  if (guard.type === 'value') return jsonValueMembers(guard.operand);
+  if (guard.type !== 'lease') return `"${guard.type}":${guard.operand}`;
+  return guard.operand === 0 ? '"lease":null' : `"lease":"${guard.operand}"`;
+}
+
+function jsonRange(start: Key, end: Key = END_OF_KEYS): string {
+  const bound = end === END_OF_KEYS ? '' : `,${jsonBytesMember('end', end)}`;
+  return jsonBytesMember('start', start) + bound;
+}
+
+function jsonAction(action: Action): Texts {
+  switch (action.type) {
+    case 'put':
+      return jsonPutAction(action);
+    case 'delete':
+      return `{"op":"delete",${jsonKeyMember(action.key)}${jsonWantsPrev(action)}}`;
+    case 'get':
+      return `{"op":"get",${jsonKeyMember(action.key)}}`;
+    case 'deletePrefix':
+      return `{"op":"deletePrefix",${jsonBytesMember('prefix', action.prefix)}}`;
+    case 'deleteKeys':
+      return `{"op":"deleteRange",${jsonRange(action.start, action.end)}${jsonWantsPrev(action)}}`;
+    case 'list':
+      return jsonList(action);
+    case 'increment':
+      return `{"op":"incr",${jsonKeyMember(action.key)},"incr":${action.by}}`;
+    case 'transaction':
+      return ['{', jsonTransaction(action), '}'];
+    default:
+      return unreachable(action);
+  }
+}
+
+function jsonPutAction(put: PutAction): string {
+  const content =
+    put.keepValue === true
+      ? '"keepValue":true'
+      : `${jsonValueMembers(put.value)},"contentType":${JSON.stringify(put.contentType)}`;
+  const lifetime = put.keepLifetime === true ? ',"keepLifetime":true' : jsonLifetime(put.lifetime);
+  return `{"op":"put",${jsonKeyMember(put.key)},${content}${lifetime}${jsonWantsPrev(put)}}`;
+}
+
+function jsonList(list: List): string {
+  const { count, end, filter, keysOnly, limit, order, start, withoutValues } = list;
+  const members = [
+    `"op":"list",${jsonRange(start, end)},"limit":${limit},"keys":${keysOnly}`,
+    ...(count === true ? ['"count":true'] : []),
+    ...(withoutValues === true ? ['"withoutValues":true'] : []),
+    ...(order === undefined ? [] : [`"order":"${order.by}","descending":${order.descending}`]),
+    ...Object.entries(filter ?? {}).flatMap(([name, at]) => (at === 0 ? [] : [`"${name}":${at}`])),
+  ];
+  return `{${members.join(',')}}`;
+}
+
+function jsonWantsPrev({ prev }: { readonly prev?: boolean }): string {
+  return prev === true ? ',"prev":true' : '';
+}
+
+/**
+ * The stored key of a token begins with its name (request/write.ts), which not everybody may read.
+ * While access control was off, a command did not say whether it came with a token.
+ */
+function jsonOnce(
+  once: Once | undefined,
+  by: Sender | undefined,
+  rules: Rules | undefined,
+): string {
+  if (once === undefined) return '';
+  const mayShowAll = rules === undefined || mayReadAccess(rules) || by?.name === ADMIN;
+  const key = mayShowAll ? once.key : once.key.replace(/^[a-z0-9-]+:/, '');
+  if (key !== once.key && by === undefined) return '';
+  // The key may contain quotes and backslashes, which need an escape.
+  return `,"idempotencyKey":${JSON.stringify(key)}`;
+}
+
+function jsonCondition(condition: Condition | undefined): string {
+  return condition === undefined ? '' : `,"condition":${JSON.stringify(condition)}`;
+}

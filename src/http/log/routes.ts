@@ -1,0 +1,167 @@
+/** `GET /v1/log?from=&to=` and `GET /v1/log/{slot}`: the log as this replica has it. */
+import type { LogEntry, LogRange, LogResult } from '../../host/api.ts';
+import { unreachable } from '../../kv/unreachable.ts';
+import type { Slot } from '../../paxos/command.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { Problem } from '../problem.ts';
+import { refusesBody } from '../request/body.ts';
+import { parseWhole } from '../request/numbers-and-durations.ts';
+import { invalid, MAX_WHOLE, parseQuery } from '../request/query.ts';
+import { quoteBytes } from '../request/quoting.ts';
+import { logEntrySchema, logPageSchema } from './schemas.ts';
+import { readPageWhenRoom } from '../response/room.ts';
+import { answerTexts, withCommas } from '../response/json-pieces.ts';
+import { jsonLogEntry } from './log-json.ts';
+import { OF_LOCAL_READ, type Operation } from '../route-spec.ts';
+
+const problems = [...OF_LOCAL_READ, 'compacted', 'internal'] as const;
+
+export const LOG = {
+  id: 'readLog',
+  tag: 'Log',
+  summary: 'Read the log',
+  about:
+    'Slots of the log as this replica has them: at most `logItems` in one answer. `from` ' +
+    'and `to` are inclusive.',
+  query: {
+    from: {
+      type: 'whole',
+      min: 1,
+      max: MAX_WHOLE,
+      about: 'The first slot; by default, the oldest that is kept.',
+    },
+    to: {
+      type: 'whole',
+      min: 1,
+      max: MAX_WHOLE,
+      about: 'The last slot; by default, the newest that is chosen.',
+    },
+  },
+  fields: [],
+  answers: {
+    200: {
+      about: 'The slots.',
+      content: { 'application/json': { type: 'json', schema: logPageSchema } },
+    },
+  },
+  problems,
+  example: { query: '?from=1&to=3' },
+} as const satisfies Operation;
+
+export const SLOT = {
+  id: 'readSlot',
+  tag: 'Log',
+  summary: 'Read one slot of the log',
+  about: 'The slot as this replica has it.',
+  query: {},
+  fields: [],
+  answers: {
+    200: {
+      about: 'The slot.',
+      content: { 'application/json': { type: 'json', schema: logEntrySchema } },
+    },
+  },
+  problems: [...problems, 'slot_not_found'],
+  example: { rest: '1' },
+} as const satisfies Operation;
+
+/** `from` and `to` are inclusive. `next` is the slot to continue at, if there is more. */
+export function serveLog(exchange: HttpExchange): void {
+  const range = parseRange(exchange);
+  if (range instanceof Problem) {
+    exchange.refuse(range);
+    return;
+  }
+  if (refusesBody(exchange)) return;
+  const { logItems } = exchange.context.limits;
+  const to = Math.min(range.to, range.from + logItems - 1);
+  readLog(exchange, { ...range, to }, (entries) => {
+    const last = entries.at(-1)?.slot;
+    const next = last !== undefined && last < range.to ? last + 1 : null;
+    const rules = exchange.caller?.rules;
+    const items = withCommas(entries, (entry) => jsonLogEntry(entry, rules));
+    answerTexts(exchange, exchange.context.replica.store.revision, [
+      '{"items":[',
+      items,
+      `],"next":${next}}`,
+    ]);
+  });
+}
+
+export function serveSlot(exchange: HttpExchange): void {
+  const { caller, target, context } = exchange;
+  const query = parseQuery(target.query, SLOT.query, context.limits);
+  const slot = query instanceof Problem ? query : parseSlot(target.rest);
+  if (slot instanceof Problem) {
+    exchange.refuse(slot);
+    return;
+  }
+  if (refusesBody(exchange)) return;
+  const range = { from: slot, to: slot, maxBytes: context.limits.listBytes };
+  readLog(exchange, range, ([entry]) => {
+    if (entry?.slot !== slot) {
+      exchange.refuse(
+        new Problem('slot_not_found', `this replica has accepted nothing in slot ${slot}`),
+      );
+    } else {
+      answerTexts(exchange, context.replica.store.revision, jsonLogEntry(entry, caller?.rules));
+    }
+  });
+}
+
+function parseSlot(rest: string): Slot | Problem {
+  const slot = parseWhole(rest);
+  if (slot === undefined || slot < 1)
+    return invalid('slot', `must be a whole number from 1, not ${quoteBytes(rest)}`);
+  return slot;
+}
+
+function parseRange(exchange: HttpExchange): LogRange | Problem {
+  const { limits } = exchange.context;
+  const query = parseQuery(exchange.target.query, LOG.query, limits);
+  if (query instanceof Problem) return query;
+  const from = query.whole('from');
+  if (from instanceof Problem) return from;
+  const to = query.whole('to');
+  if (to instanceof Problem) return to;
+  const { chosenUpTo, floor } = exchange.context.replica.status();
+  const last = to ?? chosenUpTo;
+  // With only `to`, below the oldest slot that is kept, the client is told that the slot is gone.
+  const first = from ?? Math.min(floor + 1, to ?? floor + 1);
+  if (to !== undefined && to < first) return invalid('to', 'must not be below `from`');
+  return { from: first, to: last, maxBytes: limits.listBytes };
+}
+
+function readLog(
+  exchange: HttpExchange,
+  range: LogRange,
+  done: (entries: readonly LogEntry[]) => void,
+): void {
+  if (range.to < range.from) {
+    done([]);
+    return;
+  }
+  const { limits, replica } = exchange.context;
+  const take = (result: LogResult): void => {
+    switch (result.type) {
+      case 'entries':
+        done(result.entries);
+        return;
+      case 'compacted': {
+        const { oldestSlot } = result;
+        const detail = `this part of the log is no longer kept: the oldest slot is ${oldestSlot}`;
+        exchange.refuse(new Problem('compacted', detail, { extra: { oldestSlot } }));
+        return;
+      }
+      case 'failed':
+        exchange.context.logger?.error({ err: result.error }, 'the log could not be read');
+        exchange.refuse(new Problem('internal', 'the log could not be read'));
+        return;
+      default:
+        unreachable(result);
+    }
+  };
+  readPageWhenRoom(exchange, limits.requestMs, (ended) =>
+    replica.logEntries(range, (result) => ended(() => take(result))),
+  );
+}

@@ -1,0 +1,66 @@
+/** The JSON of the log. */
+import { z } from 'zod';
+import { quorums } from '../cluster/schemas.ts';
+import { KEY_SHAPE } from '../keys/schemas.ts';
+import { ballot, epoch, replicaId, slot } from '../openapi/building-blocks.ts';
+
+const membership = z.object({
+  clusterId: z.string(),
+  epoch,
+  members: z.array(
+    z.object({
+      id: replicaId,
+      incarnation: z.string(),
+      role: z.enum(['voter', 'nonVoting', 'joining']),
+      peerUrl: z.string(),
+      clientUrl: z.string(),
+      replaces: replicaId.optional(),
+    }),
+  ),
+  quorums,
+  level: z.int().optional().describe('the level of the epoch; level 1 if absent'),
+});
+
+const logged = z
+  .looseObject({ ...KEY_SHAPE, id: z.string(), op: z.string() })
+  .describe('one command of a client: `op` and its arguments');
+
+const timeMs = z.int().describe('cluster time');
+
+export const logEntrySchema = z
+  .object({
+    slot,
+    epoch,
+    ballot,
+    state: z.enum(['accepted', 'chosen', 'applied']),
+    command: z.union([
+      z.object({
+        type: z.literal('batch'),
+        timeMs,
+        ballot: ballot
+          .optional()
+          .describe(
+            'From level 4: the ballot in which it was first proposed. The batch is void if an earlier `noop` of its epoch has a higher one.',
+          ),
+        commands: z.array(logged),
+      }),
+      z.object({ type: z.literal('noop'), timeMs, ballot, commands: z.array(z.never()).max(0) }),
+      z.object({
+        type: z.literal('stop'),
+        timeMs,
+        membership,
+        commands: z.array(z.never()).max(0),
+      }),
+    ]),
+    acceptedBy: z.array(replicaId).describe('the replicas that are known to have accepted it'),
+  })
+  .describe('One slot of the log.');
+
+export const logPageSchema = z
+  .object({
+    items: z.array(logEntrySchema),
+    next: z
+      .union([slot, z.null()])
+      .describe('the slot to continue at, or null if there is nothing more'),
+  })
+  .describe('Consecutive slots of the log.');

@@ -1,0 +1,149 @@
+/**
+ * A stream of events that lasts until the client leaves or the server closes, as server-sent events
+ * or as lines of JSON. The stream asks its source for more only when the client has read
+ * everything, so that a slow client costs little memory. A client that reads nothing for two
+ * heartbeats is disconnected.
+ */
+import type { HttpExchange } from '../exchange.ts';
+import { NDJSON } from '../route-spec.ts';
+
+export type StreamFormat = 'events' | 'lines';
+
+export interface StreamSource {
+  /** The client has read everything. The source calls `send` when it has more. */
+  pull(stream: EventStream): void;
+  /** Text to send before the first event. */
+  begin?(format: StreamFormat): string;
+  /** Text to send with a heartbeat; may be empty. */
+  beat(format: StreamFormat): string;
+  /** The stream has ended, for whatever reason. */
+  close(): void;
+}
+
+interface StreamOptions {
+  readonly format: StreamFormat;
+  /** All open streams of this kind. The server ends them when it closes. */
+  readonly among: Set<{ end(): void }>;
+  /** More headers for the answer. */
+  readonly fields: readonly string[];
+}
+
+const CONTENT_TYPE = { events: 'text/event-stream', lines: NDJSON } as const;
+/** For how many heartbeats a client may read nothing. */
+const STALLED_HEARTBEATS = 2;
+
+/** Chosen by the `Accept` header. */
+export function formatOf({ headers }: HttpExchange): StreamFormat {
+  return headers.accept?.includes(NDJSON) === true ? 'lines' : 'events';
+}
+
+export class EventStream {
+  readonly #exchange: HttpExchange;
+  readonly #options: StreamOptions;
+  readonly #source: StreamSource;
+  readonly #heartbeat: NodeJS.Timeout;
+  #isStalled = false;
+  #isOver = false;
+
+  constructor(exchange: HttpExchange, source: StreamSource, options: StreamOptions) {
+    this.#exchange = exchange;
+    this.#source = source;
+    this.#options = options;
+    const { watchHeartbeatMs } = exchange.context.limits;
+    this.#heartbeat = setInterval(() => this.beat(), watchHeartbeatMs);
+    this.#heartbeat.unref();
+  }
+
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  get format(): StreamFormat {
+    return this.#options.format;
+  }
+
+  start(): void {
+    const { context, request, response } = this.#exchange;
+    const { among, fields, format } = this.#options;
+    const { watchHeartbeatMs } = context.limits;
+    if (response.destroyed) {
+      // The client left before the stream began, so there will be no `close` event.
+      this.#exchange.endStream();
+      return this.#leave();
+    }
+    among.add(this);
+    response.once('close', () => this.#leave());
+    const type = ['Content-Type', CONTENT_TYPE[format]];
+    const closing = context.isClosing ? [] : ['Connection', 'close'];
+    const head = [...type, ...fields, ...closing];
+    this.#exchange.beginStream(context.replica.store.revision, head);
+    this.#exchange.endStream();
+    // Even heartbeats do not get through: the client is gone or reads nothing.
+    request.socket.setTimeout(STALLED_HEARTBEATS * watchHeartbeatMs);
+    response.flushHeaders();
+    // The client will connect again, to another replica or to this one after its restart.
+    if (context.isClosing) return this.end();
+    const beginning = this.#source.begin?.(format) ?? '';
+    if (beginning !== '') response.write(beginning);
+    this.#source.pull(this);
+  }
+
+  /** Asks the source for more as soon as the client has read this. */
+  send(text: string | Uint8Array): void {
+    if (this.#write(text)) this.#source.pull(this);
+  }
+
+  /** Sends a heartbeat, unless the client is behind with reading. */
+  beat(): void {
+    if (this.#isOver || this.#isStalled) return;
+    const comment = this.format === 'events' ? ':\n\n' : '';
+    this.#exchange.response.write(`${comment}${this.#source.beat(this.format)}`);
+  }
+
+  /** Sends a last event, and ends the stream. */
+  finish(text: string): void {
+    this.#write(text);
+    this.end();
+  }
+
+  /** Ends the stream normally. */
+  end(): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#exchange.response.end();
+  }
+
+  /** Disconnects the client, because the stream cannot continue. */
+  cut(): void {
+    this.#exchange.response.destroy();
+  }
+
+  /** Returns whether more can be written immediately. */
+  #write(text: string | Uint8Array): boolean {
+    const { context, response } = this.#exchange;
+    if (response.write(text) || this.#isStalled) return !this.#isStalled;
+    this.#isStalled = true;
+    context.unsent.hold(response, text.length);
+    response.once('drain', () => {
+      this.#isStalled = false;
+      context.unsent.release(response);
+      if (!this.#isOver) this.#source.pull(this);
+    });
+    return false;
+  }
+
+  #leave(): void {
+    this.#isOver = true;
+    clearInterval(this.#heartbeat);
+    this.#source.close();
+    this.#options.among.delete(this);
+    this.#exchange.context.unsent.release(this.#exchange.response);
+  }
+}
+
+/** The text of one event. `json` is its data; in the format of lines, the data is all there is. */
+export function eventText(format: StreamFormat, event: string, json: string, id?: number): string {
+  if (format === 'lines') return `${json}\n`;
+  const last = id === undefined ? '' : `id: ${id}\n`;
+  return `event: ${event}\ndata: ${json}\n${last}\n`;
+}

@@ -1,0 +1,348 @@
+/** Turns the outcome of a read or a write into an answer or a problem. */
+import { entityTag } from '../request/conditions.ts';
+import { Problem, tooLarge, type ProblemCode } from '../problem.ts';
+import type { NotDoneReason, UnknownReason, WriteOutcome } from '../../replica/outcomes.ts';
+import type {
+  AccessAnswer,
+  Answer,
+  Deleted,
+  Incremented,
+  LeaseAnswer,
+  PutDone,
+  TransactionDone,
+} from '../../kv/answer.ts';
+import { isAccessOperation } from '../../kv/access/access-codec.ts';
+import type { Operation } from '../../kv/operation.ts';
+import { ACCESS_CONTROL, EXTENDED_OPERATIONS, type Level } from '../../paxos/cluster-level.ts';
+import { firstVersionOf } from '../../replica/membership/level-versions.ts';
+import { unreachable } from '../../kv/unreachable.ts';
+
+/** Answered with 503 or 507: nothing was done. */
+const NOT_DONE: Readonly<Record<NotDoneReason, readonly [ProblemCode, string]>> = {
+  noLeader: [
+    'no_leader',
+    'this replica knows of no leader: too few replicas may be up or able to reach each other',
+  ],
+  overloaded: ['overloaded', 'too many requests are waiting at this replica: try again later'],
+  deadline: ['deadline', 'the request timed out before it was started: try again'],
+  removed: ['removed', 'this replica is no longer a member of its cluster: use another replica'],
+  levelTooLow: ['level_too_low', needsLevel(EXTENDED_OPERATIONS)],
+  notReady: [
+    'not_ready',
+    'this replica is starting or catching up: use another replica, or see /readyz?verbose',
+  ],
+  closing: ['closing', 'this replica is shutting down: use another replica'],
+  diskFull: [
+    'disk_full',
+    'too many replicas have a nearly full disk: delete keys to make room (deletes still work)',
+  ],
+};
+
+function needsLevel(level: Level): string {
+  return (
+    `this needs level ${level} of the cluster: upgrade every replica to version ` +
+    `${firstVersionOf(level)} or later, then raise the level with POST /v1/cluster/level`
+  );
+}
+
+/** Answered with 504: the write may have been applied. */
+const UNKNOWN: Readonly<Record<UnknownReason, readonly [ProblemCode, string]>> = {
+  deadline: [
+    'timed_out',
+    'the write was proposed, but no quorum answered in time: it may still be applied',
+  ],
+  interrupted: [
+    'interrupted',
+    'this replica stopped, or replaced its state, before it had learned the result: the write may ' +
+      'have been applied',
+  ],
+  leaderLost: [
+    'leader_lost',
+    'the request was sent to the leader, but no answer came back: it may have been applied',
+  ],
+  steppedDown: [
+    'stepped_down',
+    'the leader proposed the write and then stepped down: the next leader may still apply it',
+  ],
+};
+
+export function notDone(reason: NotDoneReason): Problem {
+  const [code, detail] = NOT_DONE[reason];
+  return new Problem(code, detail);
+}
+
+export function unknownOutcome(reason: UnknownReason): Problem {
+  const [code, detail] = UNKNOWN[reason];
+  return new Problem(code, detail);
+}
+
+type LeaseDone = Extract<
+  LeaseAnswer,
+  {
+    readonly type:
+      | 'leaseGranted'
+      | 'leaseRenewed'
+      | 'leaseRevoked'
+      | 'lockHeld'
+      | 'lockQueued'
+      | 'lockLeft'
+      | 'expired';
+  }
+>;
+
+type AccessDone = AccessAnswer & { readonly type: 'accessChanged' };
+
+interface RevisionDone {
+  readonly type: 'compacted' | 'hasRevision';
+  readonly revision: number;
+}
+
+export type Done =
+  | PutDone
+  | Deleted
+  | Incremented
+  | TransactionDone
+  | LeaseDone
+  | AccessDone
+  | RevisionDone;
+
+/** The answer to a write, or the problem, and the revision that it refers to. */
+type WriteReply = Reply & { readonly replay?: Replay };
+
+type Reply =
+  | { readonly type: 'done'; readonly answer: Done }
+  | { readonly type: 'refused'; readonly problem: Problem; readonly revision?: number };
+
+/** The outcome is that of an earlier attempt, at this revision of the store. */
+export interface Replay {
+  readonly revision: number;
+  /** The answer was too long, and what it had read was not kept. */
+  readonly isCut: boolean;
+}
+
+/** `operation` tells which level of the cluster was needed, if that is why it was refused. */
+export function replyOf(outcome: WriteOutcome, operation?: Operation): WriteReply {
+  switch (outcome.type) {
+    case 'applied':
+      return replyOfAnswer(outcome.answer);
+    case 'notApplied':
+      return { type: 'refused', problem: notApplied(outcome.reason, operation) };
+    case 'unknown':
+      return { type: 'refused', problem: unknownOutcome(outcome.reason) };
+    default:
+      return unreachable(outcome);
+  }
+}
+
+function notApplied(reason: NotDoneReason, operation: Operation | undefined): Problem {
+  const isOfAccess = operation !== undefined && isAccessOperation(operation);
+  if (reason !== 'levelTooLow' || !isOfAccess) return notDone(reason);
+  return new Problem('access_refused', needsLevel(ACCESS_CONTROL));
+}
+
+function replyOfAnswer(answer: Answer): WriteReply {
+  const { revision } = answer;
+  switch (answer.type) {
+    case 'replayed': {
+      const { isCut } = answer;
+      return { ...replyOfAnswer(answer.answer), replay: { revision, isCut } };
+    }
+    case 'onceMismatch': {
+      const detail =
+        'this `Idempotency-Key` was already used for a different request: use a new key for ' +
+        'each write';
+      return { type: 'refused', revision, problem: new Problem('idempotency_mismatch', detail) };
+    }
+    case 'onceFull': {
+      const detail =
+        'the cluster cannot store more answers for retries: try again later, or without ' +
+        '`Idempotency-Key`';
+      return { type: 'refused', revision, problem: new Problem('idempotency_full', detail) };
+    }
+    case 'put':
+    case 'deleted':
+    case 'incremented':
+    case 'transaction':
+    case 'leaseGranted':
+    case 'leaseRenewed':
+    case 'leaseRevoked':
+    case 'lockHeld':
+    case 'lockQueued':
+    case 'lockLeft':
+    case 'expired':
+      return { type: 'done', answer };
+    case 'accessChanged':
+      return { type: 'done', answer: { ...answer, type: 'accessChanged' } };
+    case 'compacted':
+    case 'hasRevision':
+      return { type: 'done', answer: { type: answer.type, revision } };
+    case 'alreadyCompacted':
+      return { type: 'refused', revision, problem: alreadyCompacted(answer.compacted) };
+    case 'futureRevision':
+      return { type: 'refused', revision, problem: futureRevision(revision) };
+    case 'keyAbsent':
+      return { type: 'refused', revision, problem: keyAbsent(answer.action) };
+    case 'leaseExists': {
+      const detail = 'there is a lease with this id: choose another `id`, or leave it out';
+      return { type: 'refused', revision, problem: new Problem('lease_exists', detail) };
+    }
+    case 'tooManyScanned':
+      return { type: 'refused', revision, problem: tooManyScanned(answer.max, answer.actual) };
+    case 'forbidden': {
+      const detail = 'the token lost the right to this write before it was applied';
+      return { type: 'refused', revision, problem: new Problem('forbidden', detail) };
+    }
+    case 'tokenExists':
+    case 'tokenAbsent':
+    case 'tooManyTokens': {
+      const [code, detail] = TOKEN_PROBLEMS[answer.type];
+      return { type: 'refused', revision, problem: new Problem(code, detail) };
+    }
+    case 'leaseGone':
+      return { type: 'refused', revision, problem: leaseGone(answer.action) };
+    case 'lockBusy':
+      return { type: 'refused', revision, problem: lockBusy(answer.freeInMs) };
+    case 'staleFence':
+      return { type: 'refused', revision, problem: staleFence(answer.current) };
+    case 'tooManyWaiters': {
+      const detail = 'too many clients are waiting for this lock: try again later';
+      return { type: 'refused', revision, problem: new Problem('lock_queue_full', detail) };
+    }
+    case 'tooManyLeases': {
+      const detail = 'there are too many leases: try again after some have ended';
+      return { type: 'refused', revision, problem: new Problem('too_many_leases', detail) };
+    }
+    case 'absent':
+      return { type: 'refused', revision, problem: keyNotFound() };
+    case 'conditionFailed':
+      return { type: 'refused', revision, problem: conditionFailed(answer.current) };
+    case 'guardsFailed':
+      return { type: 'refused', revision, problem: guardsFailed(answer.failed) };
+    case 'notANumber':
+      return { type: 'refused', revision, problem: notANumber(answer.action) };
+    case 'resultTooLarge': {
+      const { actual, max } = answer;
+      const problem = tooLarge('result_too_large', 'resultBytes', max, actual);
+      return { type: 'refused', revision, problem };
+    }
+    case 'tooManyKeys': {
+      const { actual, max } = answer;
+      const detail = `this would change ${actual} keys at once; at most ${max} are allowed (\`changedKeys\`)`;
+      const extra = { limit: 'changedKeys', max, actual };
+      return {
+        type: 'refused',
+        revision,
+        problem: new Problem('too_many_keys', detail, { extra }),
+      };
+    }
+    default:
+      return unreachable(answer);
+  }
+}
+
+const TOKEN_PROBLEMS = {
+  tokenExists: [
+    'token_exists',
+    'there is a token with this name: choose another name, or give that token a new text with ' +
+      'POST /v1/access/tokens/NAME/renew',
+  ],
+  tokenAbsent: ['token_not_found', 'there is no token with this name'],
+  tooManyTokens: ['too_many_tokens', 'there are too many tokens: delete one first'],
+} as const;
+
+const MS_PER_S = 1000;
+
+/** `action` is the index of the action of a transaction that uses the lease. */
+export function leaseGone(action?: number, fields: readonly string[] = []): Problem {
+  const detail = 'there is no such lease: it has expired, was revoked, or never existed';
+  const extra = action === undefined ? {} : { extra: { action } };
+  return new Problem('lease_expired', detail, { ...extra, fields });
+}
+
+export function lockFree(fields: readonly string[]): Problem {
+  return new Problem('lock_free', 'no client holds this lock', { fields });
+}
+
+/** `freeInMs` is how long the lock stays held unless it is renewed; 0 if that is not known. */
+export function lockBusy(freeInMs: number): Problem {
+  const seconds = Math.max(1, Math.ceil(freeInMs / MS_PER_S));
+  const fields = ['Retry-After', `${seconds}`];
+  return new Problem('lock_held', 'another client holds this lock', { fields });
+}
+
+/** `current` is the fence of the current holder, if there is one. */
+function staleFence(current: number | undefined): Problem {
+  if (current === undefined)
+    return new Problem('stale_fence', 'this fence is not current: no client holds the lock');
+  return new Problem(
+    'stale_fence',
+    `this fence is not current: the fence of the lock is now ${current}`,
+    {
+      extra: { current },
+    },
+  );
+}
+
+function guardsFailed(failed: readonly number[]): Problem {
+  const detail = `these guards do not hold: ${failed.map((at) => `\`if[${at}]\``).join(', ')}`;
+  return new Problem('guards_failed', detail, { extra: { failed } });
+}
+
+function keyAbsent(action: number): Problem {
+  const detail = 'a put has `keepValue` or `keepLifetime`, but its key does not exist';
+  return new Problem('key_absent', detail, { extra: { action } });
+}
+
+function tooManyScanned(max: number, actual: number): Problem {
+  const detail =
+    `the guards and lists of the transaction would look at more than ${max} keys ` +
+    '(`scannedKeys`): use smaller ranges';
+  return new Problem('too_many_scanned', detail, { extra: { limit: 'scannedKeys', max, actual } });
+}
+
+function alreadyCompacted(compactedRevision: number): Problem {
+  const detail = `the history is already compacted up to revision ${compactedRevision}`;
+  return new Problem('compacted', detail, { extra: { oldestRevision: compactedRevision } });
+}
+
+function notANumber(action: number | undefined): Problem {
+  const detail = 'the value is not a whole number, or the sum would exceed 2^53';
+  return new Problem('not_a_number', detail, action === undefined ? {} : { extra: { action } });
+}
+
+/** `fields` are headers that the answer has as well. */
+export function keyNotFound(fields: readonly string[] = []): Problem {
+  return new Problem('key_not_found', 'there is no such key', { fields });
+}
+
+/** `current` is the revision of the key, if it exists. */
+export function conditionFailed(
+  current: number | undefined,
+  fields: readonly string[] = [],
+): Problem {
+  if (current === undefined) {
+    return new Problem('condition_failed', 'the condition does not hold: the key does not exist', {
+      fields,
+    });
+  }
+  return new Problem(
+    'condition_failed',
+    `the condition does not hold: the key is at revision ${current}`,
+    {
+      extra: { current },
+      fields: ['ETag', entityTag(current), ...fields],
+    },
+  );
+}
+
+export function futureRevision(revision: number): Problem {
+  return new Problem(
+    'future_revision',
+    `the store has not reached this revision yet: it is at revision ${revision}`,
+  );
+}
+
+export function compacted(oldestRevision: number): Problem {
+  const detail = `this revision is no longer kept: the oldest that can be read is ${oldestRevision}`;
+  return new Problem('compacted', detail, { extra: { oldestRevision } });
+}

@@ -1,0 +1,56 @@
+/** Makes a request whose answer may be large wait for memory (api/memory-budget.ts). */
+import { Deadline } from '../../api/deadline.ts';
+import { RESULT_BYTES, returnsValues } from '../../api/write-results.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { Problem } from '../problem.ts';
+import { write } from '../request/write.ts';
+
+/** Calls `done` when the request has so many bytes; not at all if it is refused. */
+export function whenRoom(
+  exchange: HttpExchange,
+  { bytes, deadlineMs }: { readonly bytes: number; readonly deadlineMs: number },
+  done: () => void,
+): void {
+  const { clock, unsent } = exchange.context;
+  const share = unsent.shareOf(exchange.response);
+  if (share.take(bytes)) return done();
+  share.takeLater(bytes, new Deadline(clock, deadlineMs), (hasRoom) => {
+    if (hasRoom) done();
+    else exchange.refuse(noRoom());
+  });
+}
+
+/** For a page that is not read by a range scan. `read` calls `ended` as soon as it has the page. */
+export function readPageWhenRoom(
+  exchange: HttpExchange,
+  deadlineMs: number,
+  read: (ended: (then: () => void) => void) => void,
+): void {
+  const { capacity, limits } = exchange.context;
+  const ended = (then: () => void): void => {
+    capacity.endPage();
+    capacity.turns.later(then);
+  };
+  whenRoom(exchange, { bytes: limits.listBytes, deadlineMs }, () =>
+    capacity.beginPage(() => read(ended)),
+  );
+}
+
+/** Like `write`, for one whose answer may have values. */
+export function writeWhenRoom(
+  ...[exchange, operation, options, done]: Parameters<typeof write>
+): void {
+  if (!returnsValues(operation)) return write(exchange, operation, options, done);
+  const { turns } = exchange.context.capacity;
+  whenRoom(exchange, { bytes: RESULT_BYTES, deadlineMs: options.deadlineMs }, () =>
+    write(exchange, operation, options, (...result) => turns.soon(() => done(...result))),
+  );
+}
+
+function noRoom(): Problem {
+  return new Problem(
+    'overloaded',
+    'clients have not read their answers, which fill the memory for them (`unsentBytes`): try ' +
+      'again later',
+  );
+}

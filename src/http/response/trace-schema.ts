@@ -1,0 +1,42 @@
+/** The JSON of a trace (trace-json.ts). Times are in ms, with three decimals. */
+import { z } from 'zod';
+import { ballot, epoch, replicaId, slot } from '../openapi/building-blocks.ts';
+
+const ms = z.number().min(0);
+
+const Accepted = z.object({
+  id: replicaId,
+  atMs: ms.describe('when the leader received the answer'),
+  heldMs: ms.optional().describe('how long the replica took, by its own clock'),
+  networkMs: ms.optional().describe('the time on the network, there and back'),
+});
+
+export const traceSchema = z
+  .object({
+    slot,
+    epoch,
+    ballot,
+    commands: z.int().min(1).describe('how many commands share the slot'),
+    proposedAtMs: ms,
+    syncMs: ms.optional().describe('how long the leader took to write to its own disk'),
+    accepted: z
+      .array(Accepted)
+      .describe(
+        'the replicas that accepted it, in the order in which the leader received their answers',
+      ),
+    chosenAtMs: ms.optional().describe('when a quorum had accepted it'),
+    appliedAtMs: ms.optional(),
+    forwarded: z
+      .object({ by: replicaId, waitedMs: ms, roundTripMs: ms })
+      .optional()
+      .describe('the extra time at the replica that forwarded the write to the leader'),
+  })
+  .describe('The steps of a write, in ms since it reached the leader.');
+
+/** A member of the answer to any write. */
+export const TRACE_MEMBER = {
+  trace: z
+    .union([traceSchema, z.null()])
+    .optional()
+    .describe('with `trace`: the steps of the write, or null if they are not known'),
+};

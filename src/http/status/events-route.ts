@@ -1,0 +1,110 @@
+/**
+ * `GET /v1/events`: what happens in this replica from now on, as server-sent events or as lines of
+ * JSON. Past events are not kept, and clients that read too slowly are disconnected.
+ */
+import type { EventReader } from '../../host/event-feed.ts';
+import type { TimedEvent } from '../../host/replica-events.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { Problem } from '../problem.ts';
+import { refusesBody } from '../request/body.ts';
+import { parseQuery } from '../request/query.ts';
+import { happeningSchema, EVENT_KINDS } from './events.ts';
+import {
+  EventStream,
+  eventText,
+  formatOf,
+  type StreamFormat,
+  type StreamSource,
+} from '../response/event-stream.ts';
+import { OF_LOCAL_READ, type Operation } from '../route-spec.ts';
+
+export const EVENTS = {
+  id: 'events',
+  tag: 'Server',
+  summary: 'Follow the events of a replica',
+  about:
+    'Elections, ballots, a sample of the messages, membership changes and snapshots, as ' +
+    'server-sent events or as lines of JSON. They never contain a key or a value. Past events ' +
+    'are not kept: each stream begins with `standing`, the current state of the replica.',
+  query: {
+    kinds: {
+      type: 'choices',
+      values: EVENT_KINDS,
+      about: 'Only events of these kinds, separated by commas; all kinds unless given.',
+    },
+  },
+  fields: ['Accept'],
+  answers: {
+    200: {
+      about: 'The stream of events.',
+      content: {
+        'text/event-stream': { type: 'lines', schema: happeningSchema },
+        'application/x-ndjson': { type: 'lines', schema: happeningSchema },
+      },
+    },
+  },
+  problems: OF_LOCAL_READ,
+  example: { endless: true },
+} as const satisfies Operation;
+
+const NO_FIELDS: readonly string[] = [];
+
+export function serveEvents(exchange: HttpExchange): void {
+  const { context, target } = exchange;
+  const query = parseQuery(target.query, EVENTS.query, context.limits);
+  if (query instanceof Problem) {
+    exchange.refuse(query);
+    return;
+  }
+  const kinds = query.choices('kinds');
+  if (kinds instanceof Problem) return exchange.refuse(kinds);
+  if (refusesBody(exchange)) return;
+  if (context.eventReaders.size >= context.limits.eventReaders) {
+    exchange.refuse(
+      new Problem(
+        'overloaded',
+        `${context.limits.eventReaders} clients are already reading the events, the limit ` +
+          '(`eventReaders`): try again later',
+      ),
+    );
+    return;
+  }
+  const options = { format: formatOf(exchange), fields: NO_FIELDS, among: context.eventReaders };
+  new EventStream(exchange, new ReplicaEvents(context.replica.events(), kinds), options).start();
+}
+
+class ReplicaEvents implements StreamSource {
+  readonly #reader: EventReader;
+  readonly #kinds: ReadonlySet<string> | undefined;
+
+  /** `kinds` selects events; `undefined` selects all. */
+  constructor(reader: EventReader, kinds: readonly string[] | undefined) {
+    this.#reader = reader;
+    this.#kinds = kinds === undefined ? undefined : new Set(kinds);
+  }
+
+  pull(stream: EventStream): void {
+    this.#reader.pull((events) => {
+      if (stream.isOver) return;
+      if (events === undefined) return stream.cut();
+      const selected = events.filter(({ event }) => this.#kinds?.has(event.type) ?? true);
+      if (selected.length === 0) this.pull(stream);
+      else stream.send(selected.map((event) => textOf(stream.format, event)).join(''));
+    });
+  }
+
+  /** Lines of JSON have no comments to keep the connection alive, so they get an event. */
+  beat(format: StreamFormat): string {
+    return format === 'lines' ? '{"event":"heartbeat"}\n' : '';
+  }
+
+  close(): void {
+    this.#reader.close();
+  }
+}
+
+function textOf(format: StreamFormat, { atMs, event }: TimedEvent): string {
+  const { type, ...fields } = event;
+  const json = JSON.stringify({ event: type, at: new Date(atMs).toISOString(), ...fields });
+  return eventText(format, type, json);
+}

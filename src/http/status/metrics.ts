@@ -1,0 +1,51 @@
+/** The metrics of the client port. They appear among those of the replica, on both ports. */
+import { counter, gauge, labelled, type MetricTable } from '../../api/metrics/metrics.ts';
+import type { HttpContext } from '../context.ts';
+
+const STATUSES = 600;
+
+/** Counts answers by status. It runs for every answer, so it must be cheap. */
+export class AnswerCounts {
+  readonly #counts = new Float64Array(STATUSES);
+
+  add(status: number): void {
+    this.#counts[status] = (this.#counts[status] ?? 0) + 1;
+  }
+
+  get all(): readonly (readonly [status: number, count: number])[] {
+    return [...this.#counts.entries()].filter(([, count]) => count > 0);
+  }
+}
+
+export function metricsOf(context: HttpContext): MetricTable {
+  return {
+    synod_http_requests: gauge('Client requests in flight.', () => context.load.requests),
+    synod_http_body_bytes: gauge(
+      'Bytes of request bodies held in memory.',
+      () => context.load.bodyBytes,
+    ),
+    synod_http_unsent_bytes: gauge(
+      'Bytes of answers that clients have not read yet.',
+      () => context.unsent.bytes,
+    ),
+    synod_http_watches: gauge('Open watches.', () => context.watches.size),
+    synod_http_waiting: gauge(
+      'Requests that are waiting for a change or a lock.',
+      () => context.waits.size,
+    ),
+    synod_http_answers_total: labelled(
+      { type: 'counter', label: 'status' },
+      'Answers on the client port, by status.',
+      () => context.answers.all,
+    ),
+    synod_peer_refusals_total: labelled(
+      { type: 'counter', label: 'reason' },
+      'Messages and requests refused on the peer port, by reason.',
+      () => Object.entries(context.peerRefusals()),
+    ),
+    synod_log_dropped_lines_total: counter(
+      'Log lines that were dropped because they could not be written.',
+      () => context.droppedLogLines(),
+    ),
+  };
+}

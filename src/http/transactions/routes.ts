@@ -1,0 +1,149 @@
+/** `POST /v1/txn`: guards, and the actions to do if they hold or if they do not. */
+import type { ActionResult, ListedItem, TransactionDone } from '../../kv/answer.ts';
+import type { Action, Transaction } from '../../kv/transactions/transaction.ts';
+import { unreachable } from '../../kv/unreachable.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { Problem } from '../problem.ts';
+import { readJson } from '../request/body.ts';
+import { jsonKeyMember } from '../request/key-encoding.ts';
+import type { TtlOf } from '../request/lifetime.ts';
+import { redirectsToLeader } from '../request/prefer-header.ts';
+import { parseQuery, WRITE_PARAMETERS } from '../request/query.ts';
+import { parseTransaction } from './transaction-body.ts';
+import { parseWriteOptions } from '../request/write.ts';
+import { transactionAnswerSchema, type TransactionJson, transactionSchema } from './schemas.ts';
+import { writeWhenRoom } from '../response/room.ts';
+import { itemTexts, jsonListed, jsonPrevMember } from '../keys/item-json.ts';
+import { answerTexts, type Texts, withCommas } from '../response/json-pieces.ts';
+import { JSON_TYPE, OF_JSON, OF_WRITE, type Operation, WRITE_FIELDS } from '../route-spec.ts';
+
+export const TRANSACT = {
+  id: 'transact',
+  tag: 'Transactions',
+  summary: 'Run a transaction',
+  about:
+    'If all guards under `if` hold, the actions under `then` are done, otherwise those ' +
+    'under `else`: in order, all or none, in one revision. Two writes to the same key are ' +
+    'refused. An action can be a transaction too; all guards are judged before the first write.',
+  query: WRITE_PARAMETERS,
+  fields: WRITE_FIELDS,
+  body: { type: 'json', schema: transactionSchema, limit: 'transactionBytes' },
+  answers: {
+    200: {
+      about: 'The actions under `then` or `else` were done; `succeeded` says which.',
+      content: { 'application/json': { type: 'json', schema: transactionAnswerSchema } },
+    },
+  },
+  problems: [
+    ...OF_WRITE,
+    ...OF_JSON,
+    'key_too_long',
+    'guards_failed',
+    'lease_expired',
+    'not_a_number',
+    'key_absent',
+    'level_too_low',
+    'too_many_scanned',
+    'transaction_too_large',
+    'result_too_large',
+    'too_many_keys',
+    'disk_full',
+  ],
+  example: {
+    fields: JSON_TYPE,
+    body:
+      '{"if":[{"key":"paid","exists":false}],' +
+      '"then":[{"op":"put","key":"paid","value":"yes"},{"op":"incr","key":"visits","incr":1}]}',
+  },
+} as const satisfies Operation;
+
+/** The most JSON members and elements that one guard or action needs. */
+const MEMBERS_OF_PART = 16;
+
+export function serveTransaction(exchange: HttpExchange): void {
+  const { context, target } = exchange;
+  const { limits } = context;
+  const query = parseQuery(target.query, TRANSACT.query, limits);
+  const writeOptions = query instanceof Problem ? query : parseWriteOptions(query, limits);
+  if (writeOptions instanceof Problem) return exchange.refuse(writeOptions);
+  if (redirectsToLeader(exchange)) return;
+  const bounds = {
+    name: 'transactionBytes',
+    maxBytes: limits.transactionBytes,
+    members: (1 + limits.transactionParts) * MEMBERS_OF_PART,
+  };
+  const take = (json: TransactionJson, body: Uint8Array): void => {
+    const transaction = parseTransaction(json, limits);
+    if (transaction instanceof Problem) return exchange.refuse(transaction);
+    writeWhenRoom(exchange, transaction, { ...writeOptions, body }, (answer) => {
+      if (answer.type !== 'transaction') {
+        throw new Error(`unexpected answer: ${answer.type}`);
+      }
+      const { revision, succeeded } = answer;
+      const results = jsonResults(transaction, answer, { revision, ttl: context.ttlOf });
+      const head = `{"succeeded":${succeeded},"revision":${revision},"results":`;
+      answerTexts(exchange, revision, [head, results, '}']);
+    });
+  };
+  readJson(exchange, TRANSACT.body.schema, take, bounds);
+}
+
+interface Moment {
+  readonly revision: number;
+  readonly ttl: TtlOf;
+}
+
+function jsonResults(
+  { otherwise = [], whenMet }: Transaction,
+  { results, succeeded }: Pick<TransactionDone, 'results' | 'succeeded'>,
+  moment: Moment,
+): Texts {
+  const actions = succeeded ? whenMet : otherwise;
+  return ['[', withCommas(results, (result, at) => jsonResult(actions[at], result, moment)), ']'];
+}
+
+function jsonResult(action: Action | undefined, result: ActionResult, moment: Moment): Texts {
+  const { revision, ttl } = moment;
+  switch (result.type) {
+    case 'put':
+      return [
+        `{${jsonKeyMember(result.key)},"revision":${revision},"version":${result.version},`,
+        `"created":${result.created}`,
+        jsonPrevMember(result.key, result.prev, ttl),
+        '}',
+      ];
+    case 'incremented':
+      return (
+        `{${jsonKeyMember(result.key)},"value":${result.number},"revision":${revision},` +
+        `"version":${result.version},"created":${result.created}}`
+      );
+    case 'deleted':
+      return [`{"deleted":${result.deleted}`, jsonDeletedItems(action, result.prev, ttl), '}'];
+    case 'transaction':
+      if (action?.type !== 'transaction') throw new Error('a result does not match its action');
+      return [
+        `{"succeeded":${result.succeeded},"results":`,
+        jsonResults(action, result, moment),
+        '}',
+      ];
+    case 'got':
+      return result.item === null ? 'null' : itemTexts(result.key, result.item, ttl);
+    case 'listed': {
+      const count = result.count === undefined ? '' : `,"count":${result.count}`;
+      return ['{"items":', jsonListed(result.items, ttl), `,"more":${result.more}${count}}`];
+    }
+    default:
+      return unreachable(result);
+  }
+}
+
+/** `prev` of a single key is an item or null, as in the answer to `DELETE /v1/kv/{key}`. */
+function jsonDeletedItems(
+  action: Action | undefined,
+  prev: readonly ListedItem[] | undefined,
+  ttl: TtlOf,
+): Texts {
+  if (prev === undefined) return '';
+  if (action?.type === 'delete') return jsonPrevMember(action.key, prev[0]?.item ?? null, ttl);
+  return [',"prev":', jsonListed(prev, ttl)];
+}

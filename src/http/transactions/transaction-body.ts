@@ -1,0 +1,295 @@
+/**
+ * Turns the JSON of `POST /v1/txn` into a transaction. The schema in schemas/transaction.ts has
+ * been checked already; this file checks sizes, limits and repeated writes. Errors name the guard
+ * or action, such as `then[2]`.
+ */
+import { type Key, keyFromText } from '../../kv/key.ts';
+import { END_OF_KEYS } from '../../kv/system-records.ts';
+import {
+  type Action,
+  countRanges,
+  type DeleteKeys,
+  type Guard,
+  type List,
+  MAX_LISTED_ITEMS,
+  MAX_TRANSACTION_RANGES,
+  type PutAction,
+  type Transaction,
+} from '../../kv/transactions/transaction.ts';
+import { unreachable } from '../../kv/unreachable.ts';
+import { type Problem, tooLarge } from '../problem.ts';
+import type { ActionJson, GuardJson, SimpleActionJson, TransactionJson } from './schemas.ts';
+import { invalidJson } from '../request/body.ts';
+import { DEFAULT_CONTENT_TYPE } from '../request/headers.ts';
+import { lifetimeOf } from '../request/lifetime.ts';
+import { wishesOf } from '../lists/list-options.ts';
+import {
+  type Bounds,
+  isReversed,
+  type RANGE_PARAMETERS,
+  rangeOfAction,
+  rangeWithin,
+} from '../request/range.ts';
+import { parseKey64 } from '../request/target.ts';
+import { BranchWrites } from './transaction-writes.ts';
+
+interface TransactionLimits extends ReadLimits {
+  readonly transactionParts: number;
+  readonly listItems: number;
+  readonly listItemsByDefault: number;
+}
+
+export function parseTransaction(
+  json: TransactionJson,
+  limits: TransactionLimits,
+): Transaction | Problem {
+  try {
+    return readOutermost(json, limits);
+  } catch (error) {
+    if (error instanceof Refused) return error.problem;
+    throw error;
+  }
+}
+
+function readOutermost(json: TransactionJson, limits: TransactionLimits): Transaction {
+  refuseMore('transactionParts', limits.transactionParts, countPartsIn(json));
+  const transaction = readTransaction(json, '', { limits, writes: new BranchWrites() });
+  refuseMore('transactionRanges', MAX_TRANSACTION_RANGES, countRanges(transaction));
+  return transaction;
+}
+
+function countPartsIn(json: TransactionJson): number {
+  const actions = [...json.then, ...(json.else ?? [])];
+  let count = (json.if?.length ?? 0) + actions.length;
+  for (const action of actions) if (action.op === 'txn') count += countPartsIn(action);
+  return count;
+}
+
+function refuseMore(limit: string, max: number, actual: number): void {
+  if (actual > max) throw new Refused(tooLarge('transaction_too_large', limit, max, actual));
+}
+
+interface Branch {
+  readonly limits: TransactionLimits;
+  readonly writes: BranchWrites;
+}
+
+/** `path` is empty for the outermost transaction, and such as `then[2].` for an inner one. */
+function readTransaction(json: TransactionJson, path: string, outer: Branch): Transaction {
+  const { limits, writes } = outer;
+  const guards = (json.if ?? []).map((guard, at) =>
+    readGuard(guard, new Part(`${path}if[${at}]`, limits)),
+  );
+  const [first, second] = [new BranchWrites(writes), new BranchWrites(writes)];
+  const whenMet = readActions(json.then, `${path}then`, { limits, writes: first });
+  const otherwise = json.else && readActions(json.else, `${path}else`, { limits, writes: second });
+  writes.addBranches(first, second);
+  return { type: 'transaction', guards, whenMet, ...(otherwise && { otherwise }) };
+}
+
+function readGuard(json: GuardJson, part: Part): Guard {
+  const keys = readGuardedKeys(json, part);
+  const { exists, lease, op: comparison = '=', value } = json;
+  if (exists !== undefined) {
+    return { type: 'exists', ...keys, operand: comparison === '=' ? exists : !exists };
+  }
+  if (value !== undefined) {
+    return { type: 'value', ...keys, comparison, operand: part.value(value, json.encoding) };
+  }
+  if (lease !== undefined) return { type: 'lease', ...keys, comparison, operand: lease ?? 0 };
+  const type = NUMBERS_OF_KEY.find((name) => json[name] !== undefined) ?? 'revision';
+  return { type, ...keys, comparison, operand: withoutNegativeZero(json[type] ?? 0) };
+}
+
+const NUMBERS_OF_KEY = ['revision', 'version', 'createRevision'] as const;
+
+function readGuardedKeys(json: GuardJson, part: Part): Pick<Guard, 'key' | 'end'> {
+  if (json.key !== undefined || json.key64 !== undefined) return { key: part.key(json) };
+  const { end = END_OF_KEYS, start } = rangeWithin(part.orderedBounds(json));
+  return { key: start, end };
+}
+
+/** Turns -0, which JSON allows, into 0. */
+function withoutNegativeZero(value: number): number {
+  return value === 0 ? 0 : value;
+}
+
+function readActions(json: readonly ActionJson[], list: string, branch: Branch): readonly Action[] {
+  const { limits, writes } = branch;
+  return json.map((one, at) => {
+    const place = `${list}[${at}]`;
+    if (one.op === 'txn') return readTransaction(one, `${place}.`, branch);
+    const part = new Part(place, limits);
+    const action = readAction(one, part, limits);
+    if (!writes.add(action)) part.refuse('writes to the same key as an earlier action');
+    return action;
+  });
+}
+
+type SimpleAction = Exclude<Action, Transaction>;
+
+function readAction(json: SimpleActionJson, part: Part, limits: TransactionLimits): SimpleAction {
+  switch (json.op) {
+    case 'put':
+      return readPut(json, part);
+    case 'delete':
+      return { type: 'delete', key: part.key(json), ...readPrev(json) };
+    case 'get':
+      return { type: 'get', key: part.key(json) };
+    case 'deletePrefix':
+      // Every level of the cluster knows this action, but it cannot return what it deletes.
+      if (json.prev === true) return readDeleteKeys(json, part);
+      return { type: 'deletePrefix', prefix: part.bound(json.prefix, json.prefix64) ?? '' };
+    case 'deleteRange':
+      return readDeleteKeys(json, part);
+    case 'incr':
+      return { type: 'increment', key: part.key(json), by: withoutNegativeZero(json.incr) };
+    case 'list':
+      return readList(json, part, limits);
+    default:
+      return unreachable(json);
+  }
+}
+
+function readPut(json: Extract<ActionJson, { op: 'put' }>, part: Part): PutAction {
+  const { keepLifetime, keepValue } = json;
+  const lifetime = lifetimeOf(json.ttl, json.lease);
+  return {
+    type: 'put',
+    key: part.key(json),
+    value: part.value(json.value ?? '', json.encoding),
+    contentType: part.contentType(json.contentType ?? DEFAULT_CONTENT_TYPE),
+    ...(lifetime && { lifetime }),
+    ...(keepValue && { keepValue }),
+    ...(keepLifetime && { keepLifetime }),
+    ...readPrev(json),
+  };
+}
+
+interface PrevJson {
+  readonly prev?: boolean | undefined;
+}
+
+function readPrev({ prev }: PrevJson): { readonly prev?: true } {
+  return prev === true ? { prev } : {};
+}
+
+function readDeleteKeys(json: BoundsJson & PrevJson, part: Part): DeleteKeys {
+  return { type: 'deleteKeys', ...rangeOfAction(part.orderedBounds(json)), ...readPrev(json) };
+}
+
+function readList(
+  json: Extract<ActionJson, { op: 'list' }>,
+  part: Part,
+  { listItems, listItemsByDefault }: TransactionLimits,
+): List {
+  const { count = false, keys: keysOnly = false, limit = listItemsByDefault } = json;
+  const most = Math.min(listItems, MAX_LISTED_ITEMS);
+  if (limit > most) part.refuse(`has a \`limit\` of ${limit}; at most ${most} are allowed`);
+  const wishes = { ...wishesOf(json), ...(count && { count }) };
+  return { type: 'list', ...rangeOfAction(part.bounds(json)), limit, keysOnly, ...wishes };
+}
+
+type BoundsJson = { readonly [Name in keyof typeof RANGE_PARAMETERS]?: string | undefined };
+
+/** Aborts the parsing. The client gets `problem`. */
+class Refused extends Error {
+  readonly problem: Problem;
+
+  constructor(problem: Problem) {
+    super(problem.detail);
+    this.problem = problem;
+  }
+}
+
+interface ReadLimits {
+  readonly keyBytes: number;
+  readonly valueBytes: number;
+  readonly contentTypeBytes: number;
+}
+
+/** One guard or action, such as `then[2]`. */
+class Part {
+  readonly #place: string;
+  readonly #limits: ReadLimits;
+
+  constructor(place: string, limits: ReadLimits) {
+    this.#place = place;
+    this.#limits = limits;
+  }
+
+  refuse(rule: string): never {
+    throw new Refused(invalidJson(`\`${this.#place}\` ${rule}`));
+  }
+
+  key(json: { readonly key?: string | undefined; readonly key64?: string | undefined }): Key {
+    return this.bound(json.key, json.key64) ?? this.refuse('has no `key`');
+  }
+
+  bounds(json: BoundsJson): Bounds {
+    return {
+      prefix: this.bound(json.prefix, json.prefix64),
+      start: this.bound(json.start, json.start64),
+      end: this.bound(json.end, json.end64),
+    };
+  }
+
+  /** With its ends swapped, a guard or a deletion would pass over every key unnoticed. */
+  orderedBounds(json: BoundsJson): Bounds {
+    const bounds = this.bounds(json);
+    return isReversed(bounds) ? this.refuse('has an `end` that comes before its `start`') : bounds;
+  }
+
+  /** A prefix or a bound of a range. Unlike a key, it may be empty. `undefined` if it is absent. */
+  bound(text: string | undefined, coded: string | undefined): Key | undefined {
+    const key = text === undefined ? decoded(coded) : keyFromText(text);
+    const { keyBytes: max } = this.#limits;
+    if (key !== undefined && key.length > max) {
+      this.#tooLarge('key_too_long', 'keyBytes', max, key.length);
+    }
+    return key;
+  }
+
+  value(text: string, encoding: 'utf8' | 'base64' = 'utf8'): Uint8Array {
+    const value = Buffer.from(text, encoding);
+    if (encoding === 'base64' && !isBase64(text, value)) {
+      this.refuse('has `encoding` base64, but its `value` is not base64');
+    }
+    const { valueBytes: max } = this.#limits;
+    if (value.length > max) this.#tooLarge('value_too_large', 'valueBytes', max, value.length);
+    return value;
+  }
+
+  contentType(text: string): string {
+    const { contentTypeBytes: max } = this.#limits;
+    if (text.length <= max) return text;
+    return this.refuse(
+      `has a \`contentType\` of ${text.length} bytes; at most ${max} are allowed ` +
+        '(`contentTypeBytes`)',
+    );
+  }
+
+  #tooLarge(
+    code: 'value_too_large' | 'key_too_long',
+    limit: string,
+    max: number,
+    actual: number,
+  ): never {
+    throw new Refused(tooLarge(code, limit, max, actual, { place: this.#place }));
+  }
+}
+
+/**
+ * Whether `bytes` were made of the whole text. Node leaves out characters that are not base64. But it
+ * also accepts those of base64url, and takes others for what their low byte stands for.
+ */
+function isBase64(text: string, bytes: Uint8Array): boolean {
+  const padding = text.endsWith('==') ? 2 : Number(text.endsWith('='));
+  const isWhole = text.length % 4 === 0 && bytes.length === (text.length / 4) * 3 - padding;
+  const isOther = text.includes('-') || text.includes('_');
+  return isWhole && !isOther && Buffer.byteLength(text) === text.length;
+}
+
+function decoded(coded: string | undefined): Key | undefined {
+  return coded === '' ? '' : coded && parseKey64(coded);
+}

@@ -1,0 +1,253 @@
+/**
+ * `GET /v1/watch`: the changes of a key, a prefix or a range, as server-sent events or as
+ * lines of JSON. A client can continue at any replica after the last `id` that it received.
+ */
+import type { StoreReader } from '../../host/api.ts';
+import { rangeOfWatched, type Watched } from '../../host/watches/watch-index.ts';
+import { isInRange } from '../../kv/key-range.ts';
+import type { Key } from '../../kv/key.ts';
+import type { Granted } from '../../replica/outcomes.ts';
+import { refusesRange } from '../access/readable-keys.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { compacted, futureRevision, notDone } from '../response/outcome.ts';
+import { Problem, tooLarge } from '../problem.ts';
+import { refusesBody } from '../request/body.ts';
+import {
+  consistencyHeaders,
+  type ConsistencyOptions,
+  optionsAt,
+  parseReadOptions,
+  readWith,
+} from '../request/consistency.ts';
+import { parseWhole } from '../request/numbers-and-durations.ts';
+import { redirectsToLeader } from '../request/prefer-header.ts';
+import {
+  invalid,
+  MAX_WHOLE,
+  parseQuery,
+  PREV,
+  type Query,
+  READ_PARAMETERS,
+} from '../request/query.ts';
+import { wrongHeader } from '../request/quoting.ts';
+import { hasEnds, parseBounds, RANGE_PARAMETERS, rangeWithin } from '../request/range.ts';
+import { parseKey64 } from '../request/target.ts';
+import { isTemporary, readWhenReady, waitFor } from '../request/waiting.ts';
+import { watchEventSchema } from './schemas.ts';
+import { formatOf, type StreamFormat } from '../response/event-stream.ts';
+import { NDJSON, OF_READ, type Operation, READ_FIELDS } from '../route-spec.ts';
+import { streamWatch, streamWatchOnceReady } from './watch-stream.ts';
+
+export const WATCH = {
+  id: 'watch',
+  tag: 'Watches',
+  summary: 'Watch a key, a prefix or a range',
+  about:
+    'Sends every event exactly once and in order, as server-sent events or as lines of JSON. ' +
+    'To continue at any replica, send the last `id` that you received; only the last event ' +
+    'of a revision has one. If the replica is not ready, the watch waits for it, unless you ' +
+    'set `timeout`, `Min-Revision` or `Max-Staleness`.',
+  query: {
+    ...RANGE_PARAMETERS,
+    key: { type: 'bytes', about: 'A single key, instead of a prefix or a range.' },
+    key64: { type: 'text', about: 'A single key that is not UTF-8, in base64url.' },
+    since: {
+      type: 'whole',
+      min: 0,
+      max: MAX_WHOLE,
+      about: 'Starts after this revision; by default, after the current one.',
+    },
+    prev: { ...PREV, about: 'Adds `prev` to each event: what the key had before, or null.' },
+    ...READ_PARAMETERS,
+  },
+  fields: ['Accept', ...READ_FIELDS, 'Last-Event-ID'],
+  answers: {
+    200: {
+      about: 'The stream of events.',
+      fields: ['Synod-Consistency'],
+      optionalFields: ['Synod-Staleness'],
+      content: {
+        'text/event-stream': { type: 'lines', schema: watchEventSchema },
+        [NDJSON]: { type: 'lines', schema: watchEventSchema },
+      },
+    },
+  },
+  problems: [...OF_READ, 'key_too_long', 'invalid_key', 'future_revision', 'compacted'],
+  example: { query: '?prefix=user/&since=0', endless: true },
+} as const satisfies Operation;
+
+/** Makes a browser connect again after a second. */
+const ASK_AGAIN = 'retry: 1000\n: this replica is not ready yet\n\n';
+
+type WatchQuery = Query<keyof typeof WATCH.query>;
+
+interface WatchRequest {
+  readonly watched: Watched;
+  /** `undefined` starts with the current revision. */
+  readonly since: number | undefined;
+  readonly prev: boolean;
+  readonly format: StreamFormat;
+  readonly options: ConsistencyOptions;
+  /**
+   * Whether the watch waits until the replica is ready. A client that sets a deadline or a minimum
+   * revision gets an error instead.
+   */
+  readonly waitsUntilReady: boolean;
+}
+
+export function serveWatch(exchange: HttpExchange): void {
+  const { context } = exchange;
+  const watch = parseWatch(exchange);
+  if (watch instanceof Problem) {
+    exchange.refuse(watch);
+    return;
+  }
+  if (refusesBody(exchange) || refusesRange(exchange, rangeOfWatched(watch.watched))) return;
+  if (redirectsToLeader(exchange)) return;
+  const { waitsUntilReady, options, since } = watch;
+  const readOptions = optionsAt(options, since);
+  if (!waitsUntilReady)
+    return readWith(exchange, readOptions, (grant) => beginWatch(exchange, watch, grant));
+  context.replica.read(readOptions, (grant) => {
+    if (grant.type === 'granted') beginWatch(exchange, watch, grant);
+    else if (!isTemporary(grant.reason)) exchange.refuse(notDone(grant.reason));
+    else if (since === undefined) waitUntilReady(exchange, watch);
+    else beginOnceReady(exchange, watch, since);
+  });
+}
+
+function beginWatch(exchange: HttpExchange, watch: WatchRequest, grant: Granted): void {
+  const oldestRevision = lowestSince(exchange.context.replica.store);
+  const { format, prev, since = grant.revision, watched } = watch;
+  if (since > grant.revision) return exchange.refuse(futureRevision(grant.revision));
+  if (since < oldestRevision) return exchange.refuse(compacted(oldestRevision));
+  if (refusesAnotherWatch(exchange)) return;
+  const fields = consistencyHeaders(grant);
+  streamWatch(exchange, { watched, after: since, withBefore: prev }, { format, fields });
+}
+
+/** A compaction keeps the changes at its revision, so a watch can begin with them. */
+function lowestSince({ compactedRevision, oldestRevision }: StoreReader): number {
+  return oldestRevision > compactedRevision ? oldestRevision : Math.max(0, compactedRevision - 1);
+}
+
+function beginOnceReady(exchange: HttpExchange, watch: WatchRequest, after: number): void {
+  if (refusesAnotherWatch(exchange)) return;
+  const { format, options, prev, watched } = watch;
+  const fields = consistencyHeaders(unreadConsistency(options));
+  const linearizable = { level: 'linearizable', deadlineMs: options.deadlineMs } as const;
+  // If `after` comes from another cluster, a local read would wait for ever. The leader can tell.
+  const reads = [optionsAt(options, after), linearizable] as const;
+  streamWatchOnceReady(exchange, { watched, after, withBefore: prev }, reads, { format, fields });
+}
+
+function refusesAnotherWatch(exchange: HttpExchange): boolean {
+  const { limits, watches } = exchange.context;
+  if (watches.size < limits.watches) return false;
+  const detail =
+    `this replica already has ${limits.watches} watches open, its limit (\`watches\`): use ` +
+    'another replica';
+  exchange.refuse(new Problem('overloaded', detail));
+  return true;
+}
+
+/**
+ * Waits until the replica knows the current revision, which the headers of the answer contain. If
+ * that takes too long, a browser gets a stream that ends at once, and connects again. Waiting
+ * longer could make a proxy answer with a 504.
+ */
+function waitUntilReady(exchange: HttpExchange, watch: WatchRequest): void {
+  const { context } = exchange;
+  const { format, options } = watch;
+  waitFor<Granted | 'never'>(exchange, {
+    waitMs: context.limits.watchHoldMs,
+    begin: (found) => readWhenReady(context.replica, [options], (grant) => found(grant ?? 'never')),
+    done: (grant) => {
+      if (grant === 'never') exchange.refuse(notDone('removed'));
+      else if (grant !== undefined) beginWatch(exchange, watch, grant);
+      else if (format === 'lines') exchange.refuse(notDone('notReady'));
+      else {
+        const fields = [
+          'Content-Type',
+          'text/event-stream',
+          ...consistencyHeaders(unreadConsistency(options)),
+        ];
+        exchange.answer(200, context.replica.store.revision, fields, ASK_AGAIN);
+      }
+    },
+  });
+}
+
+/** What the headers can say about the consistency before anything was read. */
+function unreadConsistency({ level }: ConsistencyOptions): Pick<Granted, 'level' | 'stalenessMs'> {
+  const isLocal = level === 'local';
+  return { level: isLocal ? level : 'linearizable', stalenessMs: Number.POSITIVE_INFINITY };
+}
+
+function parseWatch(exchange: HttpExchange): WatchRequest | Problem {
+  const { headers, target, context } = exchange;
+  const { limits } = context;
+  const query = parseQuery(target.query, WATCH.query, limits);
+  if (query instanceof Problem) return query;
+  const watched = parseWatched(query, limits.keyBytes);
+  if (watched instanceof Problem) return watched;
+  const prev = query.flag('prev');
+  if (prev instanceof Problem) return prev;
+  const options = parseReadOptions(exchange, query);
+  if (options instanceof Problem) return options;
+  const asked = query.whole('since');
+  if (asked instanceof Problem) return asked;
+  const seen = headers.lastEventId === undefined ? undefined : parseWhole(headers.lastEventId);
+  if (headers.lastEventId !== undefined && seen === undefined) {
+    return new Problem(
+      'invalid_header',
+      wrongHeader('Last-Event-ID', 'a revision such as 17', headers.lastEventId),
+    );
+  }
+  const { maxStaleness, minRevision } = headers;
+  const waitsUntilReady =
+    !query.has('timeout') && maxStaleness === undefined && minRevision === undefined;
+  return {
+    watched,
+    since: seen ?? asked,
+    prev,
+    format: formatOf(exchange),
+    options,
+    waitsUntilReady,
+  };
+}
+
+function parseWatched(query: WatchQuery, keyBytes: number): Watched | Problem {
+  const key = parseWatchedKey(query, keyBytes);
+  if (key instanceof Problem) return key;
+  const bounds = parseBounds(query, keyBytes);
+  if (bounds instanceof Problem) return bounds;
+  const bound = (['prefix', 'start', 'end'] as const).find((name) => bounds[name] !== undefined);
+  if (key !== undefined && bound !== undefined) {
+    return invalid(bound, 'cannot be combined with `key`: watch one or the other');
+  }
+  if (key === '') return invalid('key', 'must not be empty');
+  if (key !== undefined) return { type: 'key', key };
+  if (hasEnds(bounds)) {
+    const range = rangeWithin(bounds);
+    if (isInRange(range.start, range)) return { type: 'range', ...range };
+    return invalid(bounds.end === undefined ? 'start' : 'end', 'leaves no key to watch');
+  }
+  const { prefix } = bounds;
+  if (prefix !== undefined) return { type: 'prefix', prefix };
+  return invalid(
+    'prefix',
+    'or `key`, `start` or `end` is required: what to watch (an empty `prefix` watches every key)',
+  );
+}
+
+function parseWatchedKey(query: WatchQuery, keyBytes: number): Key | undefined | Problem {
+  const text = query.text('key64');
+  if (text === undefined) return query.bound('key', keyBytes);
+  if (query.has('key'))
+    return invalid('key64', 'cannot be combined with `key`: use one or the other');
+  const key = parseKey64(text);
+  if (key === undefined)
+    return invalid('key64', 'must be the bytes of a key in base64url, without padding');
+  return key.length > keyBytes ? tooLarge('key_too_long', 'keyBytes', keyBytes, key.length) : key;
+}

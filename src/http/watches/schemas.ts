@@ -1,0 +1,16 @@
+/** The JSON of a watch. */
+import { z } from 'zod';
+import { ITEM_SHAPE, keyed, prevSchema } from '../keys/schemas.ts';
+import { revision } from '../openapi/building-blocks.ts';
+
+export const watchEventSchema = z
+  .union([
+    keyed({ event: z.literal('put'), ...ITEM_SHAPE, prev: prevSchema.optional() }),
+    keyed({ event: z.enum(['delete', 'expire']), revision, prev: prevSchema.optional() }),
+    z.object({ event: z.literal('bookmark'), revision }),
+    z.object({ event: z.literal('reset'), revision, oldestRevision: revision }),
+  ])
+  .describe(
+    'An event of a watch. `bookmark`: there are no further events up to this revision. ' +
+      '`reset`: the history that the watch needs is no longer kept, and the stream ends.',
+  );

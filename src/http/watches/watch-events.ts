@@ -1,0 +1,85 @@
+/**
+ * The text of the events of watches. It is made once, and shared by all watches that send the same
+ * changes.
+ */
+import type { WatchResult } from '../../host/watches/watches.ts';
+import { jsonKeyMember } from '../request/key-encoding.ts';
+import type { TtlOf } from '../request/lifetime.ts';
+import { eventText, type StreamFormat } from '../response/event-stream.ts';
+import { jsonItem } from '../keys/item-json.ts';
+
+export type Change = Extract<WatchResult, { type: 'changes' }>['changes'][number];
+
+interface TextOptions {
+  readonly format: StreamFormat;
+  readonly withPrev: boolean;
+  /** The part of the changes to send: `from` is inclusive, `to` is exclusive. */
+  readonly from: number;
+  readonly to: number;
+}
+
+function eventOf({ isExpired, item }: Change): 'put' | 'delete' | 'expire' {
+  if (item !== undefined) return 'put';
+  return isExpired ? 'expire' : 'delete';
+}
+
+export class WatchEventTexts {
+  readonly #ttl: TtlOf;
+  readonly #json = {
+    plain: new WeakMap<Change, string>(),
+    withPrev: new WeakMap<Change, string>(),
+  };
+  readonly #bytes = new WeakMap<readonly Change[], Map<string, Buffer>>();
+
+  constructor(ttl: TtlOf) {
+    this.#ttl = ttl;
+  }
+
+  /** Whether some watch has begun to send these changes. */
+  has(changes: readonly Change[]): boolean {
+    return this.#bytes.has(changes);
+  }
+
+  /** Only the last event of a revision has an id. */
+  bytes(changes: readonly Change[], options: TextOptions): Buffer {
+    const texts = this.#bytes.get(changes) ?? new Map<string, Buffer>();
+    this.#bytes.set(changes, texts);
+    const { format, from, to, withPrev } = options;
+    const shape = `${format} ${withPrev} ${from}`;
+    const known = texts.get(shape);
+    if (known !== undefined) return known;
+    const events = changes.slice(from, to).map((change, at) => {
+      const isLast = changes[from + at + 1]?.revision !== change.revision;
+      return this.#event(change, isLast, options);
+    });
+    const bytes = Buffer.from(events.join(''));
+    texts.set(shape, bytes);
+    return bytes;
+  }
+
+  #event(change: Change, isLast: boolean, { format, withPrev }: TextOptions): string {
+    const json = this.#jsonOf(change, withPrev);
+    return eventText(format, eventOf(change), json, isLast ? change.revision : undefined);
+  }
+
+  #jsonOf(change: Change, withPrev: boolean): string {
+    const texts = withPrev ? this.#json.withPrev : this.#json.plain;
+    const known = texts.get(change);
+    if (known !== undefined) return known;
+    const text = jsonOf(change, withPrev, this.#ttl);
+    texts.set(change, text);
+    return text;
+  }
+}
+
+function jsonOf(change: Change, withPrev: boolean, ttl: TtlOf): string {
+  const { before, item, key, revision } = change;
+  const event = eventOf(change);
+  const prev = withPrev
+    ? `,"prev":${before === undefined ? 'null' : jsonItem(key, before, ttl)}`
+    : '';
+  if (item === undefined) {
+    return `{"event":"${event}","revision":${revision},${jsonKeyMember(key)}${prev}}`;
+  }
+  return `{"event":"${event}",${jsonItem(key, item, ttl).slice(1, -1)}${prev}}`;
+}

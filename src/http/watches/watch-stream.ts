@@ -1,0 +1,257 @@
+/**
+ * Sends the changes of a watch to its client. A slow client gets later changes from the history. A
+ * client that reads nothing is disconnected, and can continue after the last `id` that it received.
+ * If the history is no longer kept by then, the stream ends with `reset`.
+ *
+ * Only the last event of a revision has an `id`. A client that is disconnected in the middle of a
+ * revision therefore gets the whole revision again.
+ */
+import { mapInSteps } from '../../api/list-steps.ts';
+import type { Placed } from '../../api/place-keeper.ts';
+import { memoryOfChanges } from '../../api/watched-changes.ts';
+import { mayReadKey } from '../../kv/access/rules.ts';
+import type { WatchOptions } from '../../host/watches/watch-index.ts';
+import type { Watch } from '../../host/watches/watches.ts';
+import type { ReadOptions } from '../../replica/outcomes.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { readWhenReady } from '../request/waiting.ts';
+import {
+  EventStream,
+  eventText,
+  type StreamFormat,
+  type StreamSource,
+} from '../response/event-stream.ts';
+import type { Change } from './watch-events.ts';
+
+interface WatchStreamOptions {
+  readonly format: StreamFormat;
+  readonly fields: readonly string[];
+}
+
+export function streamWatch(
+  exchange: HttpExchange,
+  options: WatchOptions,
+  { fields, format }: WatchStreamOptions,
+): void {
+  const among = exchange.context.watches;
+  const changes = new WatchedChanges(exchange, options);
+  new EventStream(exchange, changes, { format, fields, among }).start();
+}
+
+/**
+ * Starts the stream although the replica cannot tell yet whether it has the revision to start from.
+ * A browser gives up a watch for good at any status but 200. `reads` are tried until one of them
+ * can tell.
+ */
+export function streamWatchOnceReady(
+  exchange: HttpExchange,
+  options: WatchOptions,
+  reads: readonly [ReadOptions, ...ReadOptions[]],
+  { fields, format }: WatchStreamOptions,
+): void {
+  const among = exchange.context.watches;
+  const changes = new ChangesOnceReady(exchange, options, reads);
+  new EventStream(exchange, changes, { format, fields, among }).start();
+}
+
+class ChangesOnceReady implements StreamSource {
+  readonly #exchange: HttpExchange;
+  readonly #options: WatchOptions;
+  readonly #reads: readonly [ReadOptions, ...ReadOptions[]];
+  #changes: WatchedChanges | undefined;
+  #stopAsking: (() => void) | undefined;
+
+  constructor(
+    exchange: HttpExchange,
+    options: WatchOptions,
+    reads: readonly [ReadOptions, ...ReadOptions[]],
+  ) {
+    this.#exchange = exchange;
+    this.#options = options;
+    this.#reads = reads;
+  }
+
+  pull(stream: EventStream): void {
+    if (this.#changes !== undefined) return this.#changes.pull(stream);
+    const { replica } = this.#exchange.context;
+    this.#stopAsking = readWhenReady(replica, this.#reads, (grant) => {
+      if (grant === undefined) stream.end();
+      else if (this.#options.after > grant.revision) {
+        // The revision is from another cluster, or from before a restore.
+        stream.finish(resetText(stream.format, grant.revision, replica.store.oldestRevision));
+      } else {
+        this.#changes = new WatchedChanges(this.#exchange, this.#options);
+        this.#changes.pull(stream);
+      }
+    });
+  }
+
+  begin(format: StreamFormat): string {
+    return placeText(format, this.#options.after);
+  }
+
+  beat(format: StreamFormat): string {
+    if (this.#changes !== undefined) return this.#changes.beat(format);
+    return format === 'events' ? '' : bookmarkText(format, this.#options.after);
+  }
+
+  close(): void {
+    this.#stopAsking?.();
+    this.#changes?.close();
+  }
+}
+
+function resetText(format: StreamFormat, revision: number, oldestRevision: number): string {
+  return eventText(format, 'reset', JSON.stringify({ event: 'reset', revision, oldestRevision }));
+}
+
+function bookmarkText(format: StreamFormat, revision: number): string {
+  return eventText(format, 'bookmark', `{"event":"bookmark","revision":${revision}}`, revision);
+}
+
+/**
+ * Tells a browser where to continue if the connection ends before the first event. An `id` alone
+ * does not trigger an event.
+ */
+function placeText(format: StreamFormat, revision: number): string {
+  return format === 'events' ? `id: ${revision}\n\n` : '';
+}
+
+/**
+ * How many changes and bytes are turned into text without a pause, so that the event loop is not
+ * blocked.
+ */
+const PIECE_CHANGES = 1_000;
+const PIECE_BYTES = 256 * 1024;
+
+function endOfPiece(changes: readonly Change[], from: number): number {
+  let bytes = 0;
+  let at = from;
+  for (; at < changes.length && at < from + PIECE_CHANGES && bytes < PIECE_BYTES; at += 1) {
+    const { before, item } = changes[at] ?? {};
+    bytes += (item?.value.length ?? 0) + (before?.value.length ?? 0);
+  }
+  return at;
+}
+
+class WatchedChanges implements StreamSource, Placed {
+  readonly #exchange: HttpExchange;
+  readonly #options: WatchOptions;
+  #watch: Watch;
+  #stream: EventStream | undefined;
+  /** The revision up to which the client has received everything. */
+  #sentUpTo: number;
+  /** The changes that are being sent, piece by piece: one revision can change 100,000 keys. */
+  #sending: { readonly changes: readonly Change[]; sent: number } | undefined;
+
+  constructor(exchange: HttpExchange, options: WatchOptions) {
+    this.#exchange = exchange;
+    this.#watch = exchange.context.replica.watch(options);
+    this.#options = options;
+    this.#sentUpTo = options.after;
+    exchange.context.places.add(this);
+  }
+
+  get place(): number {
+    return this.#sentUpTo;
+  }
+
+  /** The next heartbeat may come too late for a short history. */
+  keepPlace(): void {
+    if (this.#sending === undefined && this.#watch.upTo > this.#sentUpTo) this.#stream?.beat();
+  }
+
+  pull(stream: EventStream): void {
+    this.#stream = stream;
+    if (this.#sending !== undefined) {
+      this.#exchange.context.capacity.turns.later(() => this.#sendNext(stream));
+      return;
+    }
+    this.#watch.pull((error, result) => {
+      if (stream.isOver) return;
+      if (error !== undefined) {
+        this.#exchange.context.logger?.error({ err: error }, 'a watch could not be read on');
+        stream.cut();
+      } else if (result.type === 'compacted') {
+        const { revision } = this.#exchange.context.replica.store;
+        stream.finish(resetText(stream.format, revision, result.oldestRevision));
+      } else {
+        this.#take(result.changes, stream);
+      }
+    });
+  }
+
+  /** Changes that many watches get together count for the first of them. */
+  #take(changes: readonly Change[], stream: EventStream): void {
+    const { caller, context, response } = this.#exchange;
+    const bytes = memoryOfChanges(changes);
+    if (bytes > PIECE_BYTES && !context.watchEventTexts.has(changes)) {
+      const share = context.unsent.shareOf(response);
+      const missingBytes = bytes - share.keptBytes;
+      if (missingBytes > 0 && !share.take(missingBytes))
+        return this.#readAgain(missingBytes, (changes[0]?.revision ?? 0) - 1, stream);
+    }
+    this.#sending = { changes, sent: 0 };
+    if (caller === undefined) return this.#sendNext(stream);
+    const steps = mapInSteps(changes, (one) =>
+      mayReadKey(caller.rules, one.key) ? one : undefined,
+    );
+    context.capacity.turns.run(steps, (readable) => {
+      // They are shared if the client may read all of them.
+      if (readable.length < changes.length) this.#sending = { changes: readable, sent: 0 };
+      if (readable.length > 0) return this.#sendNext(stream);
+      // A bookmark will tell the client how far the watch is.
+      this.#sending = undefined;
+      this.#release();
+      if (!stream.isOver) this.pull(stream);
+    });
+  }
+
+  /** Forgets the changes until there is memory for them. */
+  #readAgain(bytes: number, after: number, stream: EventStream): void {
+    const { context, response } = this.#exchange;
+    this.#watch.close();
+    this.#watch = context.replica.watch({ ...this.#options, after });
+    context.unsent.shareOf(response).takeLater(bytes, undefined, () => {
+      if (!stream.isOver) this.pull(stream);
+    });
+  }
+
+  #release(): void {
+    this.#exchange.context.unsent.shareOf(this.#exchange.response).release();
+  }
+
+  #sendNext(stream: EventStream): void {
+    const sending = this.#sending;
+    if (sending === undefined || stream.isOver) return;
+    const { changes, sent: from } = sending;
+    const to = endOfPiece(changes, from);
+    sending.sent = to;
+    if (to === changes.length) {
+      this.#sending = undefined;
+      this.#sentUpTo = this.#watch.upTo;
+    }
+    const shape = { format: stream.format, withPrev: this.#options.withBefore, from, to };
+    stream.send(this.#exchange.context.watchEventTexts.bytes(changes, shape));
+    if (to === changes.length) this.#release();
+  }
+
+  begin(format: StreamFormat): string {
+    return placeText(format, this.#sentUpTo);
+  }
+
+  /** Sends a bookmark if there were only changes of other keys. */
+  beat(format: StreamFormat): string {
+    // While a revision is only partly sent, a bookmark must not include it.
+    const upTo = this.#sending === undefined ? this.#watch.upTo : this.#sentUpTo;
+    const hasAdvanced = upTo > this.#sentUpTo;
+    this.#sentUpTo = upTo;
+    if (!hasAdvanced && format === 'events') return '';
+    return bookmarkText(format, upTo);
+  }
+
+  close(): void {
+    this.#exchange.context.places.delete(this);
+    this.#watch.close();
+  }
+}
