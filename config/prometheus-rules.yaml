@@ -1,5 +1,5 @@
 # Alerts for Prometheus. Scrape all replicas of a cluster as one job, such as `synod`, and name this
-# file under `rule_files`. docs/operations.md says what to do about each.
+# file under `rule_files`. docs/guide/operations.md says what to do about each.
 groups:
   - name: synod
     rules:

@@ -1,6 +1,6 @@
 /**
  * `npm run check-history`: checks recorded histories, for example for linearizability, and prints
- * one line per file. docs/histories.md describes the formats.
+ * one line per file. docs/internals/histories.md describes the formats.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -84,7 +84,7 @@ option or a file is invalid, 3 if one is undecided.
   --explain        also print the fewest calls that have no valid order, or what else is wrong
   --steps N        maximum number of search steps for one file; ${DEFAULT_SEARCH_LIMITS.maxSteps}
   --memory MIB     maximum memory of the search for one file; ${DEFAULT_MEMORY_MIB}
-docs/histories.md describes the formats.
+docs/internals/histories.md describes the formats.
 `;
 
 function main(): void {

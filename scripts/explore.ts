@@ -1,6 +1,7 @@
 /**
  * `npm run explore`: visits every state that a small system can reach. The system is the
- * core, the rules of the course, or the example that validates the explorer itself. See docs/testing.md.
+ * core, the rules of the course, or the example that validates the explorer itself. See
+ * docs/internals/testing.md.
  */
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { CoreSystem } from '../test/harness/explorer/core/core-system.ts';

@@ -15,7 +15,7 @@ keepDebuggerClosed();
 const HELP = `usage: npm run lab -- [NUMBER] [options]
 
 Tests your repair of a broken acceptor, proposer or learner, and explains what is still wrong. The
-first run of a lab creates your file. Without a number, it lists the labs. See docs/labs.md.
+first run of a lab creates your file. Without a number, it lists the labs. See docs/learn/labs.md.
 
   --hint         show a hint, and test nothing
   --reset        start again from the broken file; your version is kept beside it

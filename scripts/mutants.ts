@@ -1,6 +1,6 @@
 /**
  * `npm run mutants`: plants bugs in copies of the source, and runs the simulator until it finds
- * them. See docs/testing.md.
+ * them. See docs/internals/testing.md.
  */
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { UsageError } from '../src/dev/command-line.ts';

@@ -1,6 +1,6 @@
 /**
  * What a call throws. `outcome` says whether a write may have happened, `retryable` whether the same
- * call may succeed later, and `code` is the server's, as in docs/api.md.
+ * call may succeed later, and `code` is the server's, as in docs/guide/http-api.md.
  */
 
 export type Outcome = 'not_applied' | 'applied' | 'unknown';

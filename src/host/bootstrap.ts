@@ -297,7 +297,8 @@ export class Bootstrap {
     const { members, self } = this.#options;
     const asked = members.find(({ id }) => id === from);
     const own = members.find(({ id }) => id === self);
-    if (asked === undefined || own === undefined) return 'docs/operations.md, "Replace a replica"';
+    if (asked === undefined || own === undefined)
+      return 'docs/guide/operations.md, "Replace a replica"';
     const { id, peerUrl, clientUrl } = own;
     const url = `${asked.clientUrl.replace(/\/$/, '')}/v1/cluster/members/${id}/replace`;
     const body = JSON.stringify({ id, peerUrl, clientUrl });

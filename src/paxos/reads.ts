@@ -7,7 +7,7 @@
  * - The leader gives no read index before the `NOOP` of its own ballot is chosen. Until then it may
  *   not know everything that its predecessors had chosen.
  * - No round starts once the leader has proposed a stop, whether inherited or new. The next epoch
- *   may have begun, and its writes do not involve this leader (docs/protocol.md).
+ *   may have begun, and its writes do not involve this leader (docs/internals/protocol.md).
  * - Reads that arrive before a round starts share it. Later ones wait for the next round.
  * - Every attempt uses a new nonce, so a late answer confirms nothing new. Each retry waits twice
  *   as long as the one before, because otherwise slow answers would always come too late.

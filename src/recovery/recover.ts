@@ -48,7 +48,7 @@ const HELP = `usage: ${CALL} --dir PATH [--dir PATH ...] [--slots] [--scratch PA
 
 Shows what is left of a cluster that has lost a majority of its replicas for good, and changes
 nothing. With --write it makes a new cluster of one replica from the best of it.
-docs/operations.md describes the whole procedure.
+docs/guide/operations.md describes the whole procedure.
 
   --dir PATH       a remaining data directory; repeat it for each one
   --slots          report every slot separately

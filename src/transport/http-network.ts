@@ -1,7 +1,7 @@
 /**
  * The network between processes: a peer port that accepts streams from peers, and a link to each
  * peer for our own stream. Two replicas therefore have two streams between them, one in each
- * direction (docs/peers.md).
+ * direction (docs/internals/wire-format.md).
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { CALM_CLUSTER, levelOf } from '../paxos/cluster-level.ts';

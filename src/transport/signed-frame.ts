@@ -1,5 +1,5 @@
 /**
- * Signs and verifies frames. A frame is one line (docs/peers.md):
+ * Signs and verifies frames. A frame is one line (docs/internals/wire-format.md):
  *
  *   {"mac":"<64 hex digits>","frame":{"version":5,"cluster":..,"from":..,...,"body":{..}}}\n
  *

@@ -39,11 +39,11 @@ test('a file that cannot be used is named with its setting and the reason', asyn
   expect(problemOf(files)).toMatch(/damaged certificate/);
 });
 
-test('docs/tls.md explains messages that exist', () => {
+test('docs/guide/tls.md explains messages that exist', () => {
   const source = readSources('src/certificates', 'src/transport')
     .map(({ text }) => text)
     .join('\n');
-  const [, table = ''] = readFileSync('docs/tls.md', 'utf8').split('\n| message');
+  const [, table = ''] = readFileSync('docs/guide/tls.md', 'utf8').split('\n| message');
   const messages = [...table.matchAll(/^\| (`[^|]+`)/gm)].flatMap(([, cell = '']) =>
     [...cell.matchAll(/`([^`]+)`/g)].map(([, message = '']) => message),
   );

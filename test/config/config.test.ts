@@ -156,8 +156,8 @@ describe('sources', () => {
     expect(loadConfig({ argv: ['--version'], env: {} })).toEqual({ type: 'version' });
   });
 
-  test('docs/configuration.md has every setting, with its default, once', () => {
-    const page = readFileSync('docs/configuration.md', 'utf8');
+  test('docs/guide/configuration.md has every setting, with its default, once', () => {
+    const page = readFileSync('docs/guide/configuration.md', 'utf8');
     const rows = [...page.matchAll(/^\| `([\w.]+)` *\| (required|`[^`]+`)?(?: \((.+?)\))? *\|/gm)];
     const documented = rows.map(([, name, shown = '']) => `${name}: ${shown.replaceAll('`', '')}`);
     const required = ['replicaId', 'dataDir', 'members'];
@@ -178,8 +178,8 @@ describe('sources', () => {
   });
 
   test.each([
-    ['docs/configuration.md', {}],
-    ['docs/tls.md', { replicaId: 1, dataDir: 'data' }],
+    ['docs/guide/configuration.md', {}],
+    ['docs/guide/tls.md', { replicaId: 1, dataDir: 'data' }],
   ])('the settings in %s are valid', (file, others) => {
     const page = readFileSync(file, 'utf8');
     const [, text = ''] = /^ *```json\n([^]*?)^ *```$/m.exec(page) ?? [];

@@ -29,11 +29,11 @@ test.each([
     zh: /1000 万个键时只有 (\d+)%/,
   },
 ])('both READMEs quote $what as it was measured', ({ en, measured, zh }) => {
-  const figure = figureIn('docs/performance.md', measured);
+  const figure = figureIn('docs/guide/performance.md', measured);
   expect([figureIn('README.md', en), figureIn('README.zh-CN.md', zh)]).toEqual([figure, figure]);
 });
 
-test('docs/api.md gives `jsonDepth` as /v1/limits does', () => {
-  const figure = figureIn('docs/api.md', /^\| `jsonDepth` +\| (\d+)/m);
+test('docs/guide/http-api.md gives `jsonDepth` as /v1/limits does', () => {
+  const figure = figureIn('docs/guide/http-api.md', /^\| `jsonDepth` +\| (\d+)/m);
   expect(Number(figure)).toBe(DEFAULT_HTTP_LIMITS.jsonDepth);
 });

@@ -33,12 +33,12 @@ describe('the house', () => {
 });
 
 /**
- * Checks links like `[kv/apply.ts](../src/kv/apply.ts) \`apply\`, \`other\``, which name functions
+ * Checks links like `[kv/apply.ts](../../src/kv/apply.ts) \`apply\`, \`other\``, which name functions
  * of that file.
  */
-describe('docs/a-put.md', () => {
-  const page = readFileSync('docs/a-put.md', 'utf8');
-  const named = [...page.matchAll(/\]\(\.\.\/([^)]+)\)((?:,? `[#\w]+`)*)/g)];
+describe('docs/internals/write-path.md', () => {
+  const page = readFileSync('docs/internals/write-path.md', 'utf8');
+  const named = [...page.matchAll(/\]\(\.\.\/\.\.\/([^)]+)\)((?:,? `[#\w]+`)*)/g)];
   const functions = named.flatMap(([, file = '', names = '']) =>
     [...names.matchAll(/`([#\w]+)`/g)].map(([, name = '']) => ({ file, name })),
   );

@@ -8,7 +8,8 @@ import { describe, expect, test } from 'vitest';
 
 const PAGES = [
   ...readdirSync('.').filter((name) => /^(README.*|CONTRIBUTING)\.md$/.test(name)),
-  ...readdirSync('docs').map((name) => join('docs', name)),
+  ...readdirSync('docs', { recursive: true, encoding: 'utf8' }).map((name) => join('docs', name)),
+  'src/paxos/README.md',
 ].filter((page) => page.endsWith('.md'));
 
 const { scripts }: { readonly scripts: Readonly<Record<string, string>> } = JSON.parse(
@@ -61,6 +62,13 @@ describe.each(PAGES)('%s', (page) => {
     const unknown = commands.filter(([, name = '']) => !Object.hasOwn(scripts, name));
     expect(unknown.map(([command]) => command)).toEqual([]);
   });
+});
+
+test('the index names every page of the docs', () => {
+  const index = readFileSync('docs/README.md', 'utf8');
+  const pages = PAGES.flatMap((page) => /^docs\/(.+\/.+)/.exec(page)?.[1] ?? []);
+  expect(pages.length).toBeGreaterThan(20);
+  expect(pages.filter((page) => !index.includes(`](${page})`))).toEqual([]);
 });
 
 test('anchors are those of GitHub', () => {

@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 
-const page = readFileSync('docs/paxos.md', 'utf8');
+const page = readFileSync('docs/learn/paxos.md', 'utf8');
 const commands = Array.from(page.matchAll(/^```sh\n(.*?)^```$/gms), ([, block = '']) => block)
   .flatMap((block) => block.split('\n'))
   .filter((line) => line.startsWith('npm run '));

@@ -12,7 +12,7 @@ import { runProgram, type Ended } from '../processes/launcher.ts';
 
 const LIMIT_MS = 300_000;
 const [, commands = ''] =
-  /^```sh docker\n([^]*?)^```$/m.exec(readFileSync('docs/deploy.md', 'utf8')) ?? [];
+  /^```sh docker\n([^]*?)^```$/m.exec(readFileSync('docs/guide/deployment.md', 'utf8')) ?? [];
 
 /** The reason to skip these tests, or `undefined`. */
 async function findObstacle(): Promise<string | undefined> {
@@ -58,7 +58,7 @@ describe.skipIf(obstacle !== undefined)('docker-compose.yml on a real engine', (
     rmSync(folder, { recursive: true });
   }, LIMIT_MS);
 
-  test('runs the commands of docs/deploy.md', { timeout: LIMIT_MS }, async () => {
+  test('runs the commands of docs/guide/deployment.md', { timeout: LIMIT_MS }, async () => {
     const before = await volumes();
     const lines = commands.trim().split('\n');
     expect([lines[0], lines.at(-1)]).toEqual(['docker compose up --wait', 'docker compose down']);

@@ -1,8 +1,8 @@
 /**
- * Follows docs/deploy.md from three bare machines to a secured cluster. Each machine is a namespace
- * of Linux with an address and a `/etc`, `/usr` and `/var` of its own, so the commands run as they
- * are written, and nothing of them stays. `sudo`, `scp` and `systemctl` are replaced by small
- * scripts, because there is no systemd in a namespace.
+ * Follows docs/guide/deployment.md from three bare machines to a secured cluster. Each machine is a
+ * namespace of Linux with an address and a `/etc`, `/usr` and `/var` of its own, so the commands
+ * run as they are written, and nothing of them stays. `sudo`, `scp` and `systemctl` are replaced by
+ * small scripts, because there is no systemd in a namespace.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -89,10 +89,10 @@ function obstacle(): string | undefined {
 
 /** The blocks with this label, as they stand on the page. */
 function blocksOf(label: string): string {
-  const page = readFileSync('docs/deploy.md', 'utf8');
+  const page = readFileSync('docs/guide/deployment.md', 'utf8');
   const blocks = [...page.matchAll(/^```sh (.*)\n([^]*?)^```$/gm)];
   const found = blocks.filter(([, own]) => own === label).map(([, , text = '']) => text);
-  if (found.length === 0) throw new Error(`docs/deploy.md has no block for ${label}`);
+  if (found.length === 0) throw new Error(`docs/guide/deployment.md has no block for ${label}`);
   return found.join('\n');
 }
 
@@ -101,9 +101,10 @@ function quoted(text: string): string {
   return `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }
 
-test('docs/deploy.md leads from three bare machines to a secured cluster', ({ skip }) => {
+test('docs/guide/deployment.md leads from three bare machines to a secured cluster', ({ skip }) => {
   const why = obstacle();
-  if (why !== undefined) console.error(`SKIPPED: docs/deploy.md was not followed: ${why}`);
+  if (why !== undefined)
+    console.error(`SKIPPED: docs/guide/deployment.md was not followed: ${why}`);
   skip(why !== undefined, why);
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-machines-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));

@@ -181,6 +181,6 @@ test('every alert fires in a story, and is in the docs', () => {
   const alerts = rules().flatMap((rule) => ('alert' in rule ? [rule.alert] : []));
   const told = new Set(STORIES.flatMap(({ firing }) => Object.values(firing).flat()));
   expect(told).toEqual(new Set(alerts));
-  const docs = readFileSync('docs/deploy.md', 'utf8');
+  const docs = readFileSync('docs/guide/deployment.md', 'utf8');
   expect(alerts.filter((name) => !docs.includes(`\`${name}\``))).toEqual([]);
 });

@@ -1,7 +1,7 @@
 /**
  * Checks a simulated instance against facts that no player can see: which votes are durable, and so
  * which value is chosen. Each event is checked when it happens. `I1`, `I4` and so on are the
- * invariants in docs/testing.md.
+ * invariants in docs/internals/testing.md.
  */
 import { compareBallots, formatBallot, type Ballot } from '../../src/paxos/ballot.ts';
 import type { AcceptorRecord } from '../../src/paxos/single-decree/acceptor.ts';

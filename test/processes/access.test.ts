@@ -7,7 +7,7 @@ import { waitFor } from '../../src/dev/processes/wait.ts';
 import { layOutCluster } from '../support/cluster.ts';
 
 const ADMIN = 'the-admin-token-of-this-test';
-const PAGE = 'docs/access.md';
+const PAGE = 'docs/guide/access-control.md';
 const LIMIT_MS = 20_000;
 
 interface Asked {

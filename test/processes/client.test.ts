@@ -54,8 +54,8 @@ test('a killed leader costs no write, no event and no lock', async () => {
   expect(await seen).toEqual(expected.map(String));
 });
 
-test('it has the size that docs/client.md states', () => {
-  const [, stated] = /(\d+) KB with gzip/.exec(readFileSync('docs/client.md', 'utf8')) ?? [];
+test('it has the size that docs/guide/client.md states', () => {
+  const [, stated] = /(\d+) KB with gzip/.exec(readFileSync('docs/guide/client.md', 'utf8')) ?? [];
   const { length } = gzipSync(readFileSync('dist/client/client.js'));
   expect(Math.abs(length / 1000 - Number(stated)), `it has ${length} bytes`).toBeLessThan(1);
 });
@@ -86,8 +86,8 @@ describe('packed alone, in an empty folder', () => {
     expect(readdirSync(path.join('src', 'client'))).not.toContain('dist');
   });
 
-  test('the examples of docs/client.md compile and run', async () => {
-    const page = readFileSync(path.join('docs', 'client.md'), 'utf8');
+  test('the examples of docs/guide/client.md compile and run', async () => {
+    const page = readFileSync('docs/guide/client.md', 'utf8');
     const blocks = [...page.matchAll(/^```ts\n([^]*?)^```$/gm)].map(([, text = '']) => text);
     expect(blocks).toHaveLength(5);
     const source = path.join(folder, 'source');

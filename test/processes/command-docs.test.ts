@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { startCluster } from '../support/cluster.ts';
 import { runPage } from './command-page.ts';
 
-test('the commands of docs/command.md do what the page says', async () => {
+test('the commands of docs/guide/cli.md do what the page says', async () => {
   const cluster = await startCluster();
   const urls = cluster.replicas.map(({ clientUrl }) => clientUrl);
   const output = await runPage('command', { SYNOD_ENDPOINTS: urls.join(',') });

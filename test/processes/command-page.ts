@@ -1,4 +1,4 @@
-/** Runs the commands of docs/command.md, with the built command in place of an installed one. */
+/** Runs the commands of docs/guide/cli.md, with the built command in place of an installed one. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -6,7 +6,7 @@ import { expect, onTestFinished } from 'vitest';
 import { runProgram } from './launcher.ts';
 import { MAIN } from './synod-command.ts';
 
-const PAGE = 'docs/command.md';
+const PAGE = 'docs/guide/cli.md';
 /** A file and not a function, so that commands run by `synod` find it too. */
 const INSTALL = `
 mkdir bin

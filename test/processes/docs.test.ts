@@ -18,13 +18,13 @@ const LIMIT_MS = 60_000;
 
 /** Pages whose plain `sh` blocks need a cluster, and what their commands print. */
 const PAGES: Readonly<Record<string, readonly string[]>> = {
-  'docs/a-put.md': [
+  'docs/internals/write-path.md': [
     'Server-Timing: queue;dur=',
     'forward;dur=',
     '"forwarded":{"by":',
     '"op":"delete","key":"story/colour"',
   ],
-  'docs/api.md': [
+  'docs/guide/http-api.md': [
     '"prev":{"key":"api/colour","value":"blue"',
     'HTTP/1.1 304',
     '"succeeded":true',
@@ -35,13 +35,13 @@ const PAGES: Readonly<Record<string, readonly string[]>> = {
     '"trace":{"slot":',
     'event: standing\n',
   ],
-  'docs/consistency.md': [
+  'docs/guide/consistency.md': [
     'Synod-Consistency: linearizable',
     'Synod-Staleness: ',
     'Idempotency-Replayed: true',
     '-1422\n',
   ],
-  'docs/leases-and-locks.md': [
+  'docs/guide/leases-and-locks.md': [
     'Synod-Ttl: ',
     '"event":"expire"',
     '"remaining":"',
@@ -78,7 +78,9 @@ function blocksOf(page: string, ...labels: readonly string[]): readonly string[]
 
 describe('on a local cluster, the commands of', () => {
   const clusterOf = sharedLauncher();
-  const pages = readdirSync('docs').map((name) => `docs/${name}`);
+  const pages = readdirSync('docs', { recursive: true, encoding: 'utf8' }).map(
+    (name) => `docs/${name}`,
+  );
   const scripts = pages
     .filter((page) => page.endsWith('.md'))
     .map((page) => [page, blocksOf(page, 'cluster', ...(page in PAGES ? [''] : []))] as const)
@@ -100,8 +102,8 @@ describe('on a local cluster, the commands of', () => {
     for (const expected of PAGES[page] ?? []) expect(output).toContain(expected);
   });
 
-  test('docs/api.md names every path', async () => {
-    const page = readFileSync('docs/api.md', 'utf8');
+  test('docs/guide/http-api.md names every path', async () => {
+    const page = readFileSync('docs/guide/http-api.md', 'utf8');
     const response = await fetch(`http://127.0.0.1:${clusterOf().port}/openapi.json`);
     const { paths }: { readonly paths: object } = JSON.parse(await response.text());
     const families = Object.keys(paths).map((name) => name.replace(/^(\/v1\/\w+)\/.*$/, '$1'));
@@ -121,8 +123,8 @@ function onCluster(text: string, cluster: ReplicaCluster): string {
     .replaceAll('http://127.0.0.1:7600', cluster.replica(1).clientUrl);
 }
 
-describe('docs/operations.md', () => {
-  const PAGE = 'docs/operations.md';
+describe('docs/guide/operations.md', () => {
+  const PAGE = 'docs/guide/operations.md';
 
   test('back up, change the members, restore, and recover what is left', async ({ skip }) => {
     skip(!hasCurl, 'curl is missing');
@@ -198,7 +200,7 @@ describe('docs/operations.md', () => {
   });
 });
 
-test('the command of docs/configuration.md checks a configuration', async () => {
-  const [check = ''] = blocksOf('docs/configuration.md', '');
+test('the command of docs/guide/configuration.md checks a configuration', async () => {
+  const [check = ''] = blocksOf('docs/guide/configuration.md', '');
   expect(await succeeds(check)).toContain('replica 1');
 });

@@ -160,12 +160,12 @@ describe('the README', () => {
     });
   });
 
-  test('the commands for Docker, here and in docs/deploy.md, work with a fake docker', async () => {
+  test('the commands for Docker, here and in docs/guide/deployment.md, work with a fake docker', async () => {
     const { folder, port, urlOf } = clusterOf();
     const { env, calls } = fakeDocker(folder, port);
     await fetch(`${urlOf(1)}/v1/kv/greeting`, { method: 'PUT', body: 'hello' });
     const [, more = ''] =
-      /^```sh docker\n([^]*?)^```$/m.exec(readFileSync('docs/deploy.md', 'utf8')) ?? [];
+      /^```sh docker\n([^]*?)^```$/m.exec(readFileSync('docs/guide/deployment.md', 'utf8')) ?? [];
     const own = linesOf(blocksOf('docker')[0]?.text ?? '');
     expect(linesOf(more).filter((line) => own.includes(line))).toEqual(own);
     for (const line of linesOf(more)) {

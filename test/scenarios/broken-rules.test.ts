@@ -1,6 +1,6 @@
 /**
- * The table of broken rules in docs/paxos.md. Each row is planted in a copy of the core, and the
- * explorer must find it, by the invariant that the row names.
+ * The table of broken rules in docs/learn/paxos.md. Each row is planted in a copy of the core, and
+ * the explorer must find it, by the invariant that the row names.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -48,11 +48,11 @@ async function explored(rule: BrokenRule): Promise<explorer.FoundViolation | und
 }
 
 describe('a broken rule of the course', () => {
-  const rules = rulesOf('docs/paxos.md');
+  const rules = rulesOf('docs/learn/paxos.md');
 
   it('is in the table of both languages', () => {
     expect(rules).toHaveLength(6);
-    expect(rulesOf('docs/paxos.zh-CN.md')).toEqual(rules);
+    expect(rulesOf('docs/learn/paxos.zh-CN.md')).toEqual(rules);
   });
 
   it.each(rules)('is found by the explorer: $file, by $invariant', async (rule) => {
@@ -64,7 +64,7 @@ describe('a broken rule of the course', () => {
     const found = first === undefined ? undefined : await explored(first);
     const path = found?.path.map((step, index) => `${index + 1}. ${step}\n`) ?? [];
     const story = `VIOLATED: ${found?.message}\n${path.join('')}`;
-    for (const page of ['docs/paxos.md', 'docs/paxos.zh-CN.md']) {
+    for (const page of ['docs/learn/paxos.md', 'docs/learn/paxos.zh-CN.md']) {
       const text = readFileSync(page, 'utf8');
       const written = text.replace(STORY, `\`\`\`text explore\n${story}\`\`\``);
       if (isWriting) writeFileSync(page, written);

@@ -1,7 +1,7 @@
 /**
- * The scenarios of the course, docs/paxos.md, against their transcripts. To write the transcripts and
- * the drawings in both languages again, after a change or for a script of your own, run
- * `SYNOD_GOLDEN=write npx vitest run test/scenarios`, and read the difference.
+ * The scenarios of the course, docs/learn/paxos.md, against their transcripts. To write the
+ * transcripts and the drawings in both languages again, after a change or for a script of your own,
+ * run `SYNOD_GOLDEN=write npx vitest run test/scenarios`, and read the difference.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -13,8 +13,8 @@ import { play } from './scenario.ts';
 const SCRIPTS = join(import.meta.dirname, 'scripts');
 const TRANSCRIPTS = join(import.meta.dirname, 'transcripts');
 const PAGES: readonly (readonly [string, Language])[] = [
-  ['docs/paxos.md', 'en'],
-  ['docs/paxos.zh-CN.md', 'zh-CN'],
+  ['docs/learn/paxos.md', 'en'],
+  ['docs/learn/paxos.zh-CN.md', 'zh-CN'],
 ];
 /** The scenarios that the course draws. It links the others. */
 const DRAWN = ['single', 'many', 'livelock', 'blackbox', 'multi', 'forgetful', 'late-accept'];

@@ -1,6 +1,6 @@
 /**
  * Signed frames: damage is never accepted, however the bytes arrive. Also checks the example in
- * docs/peers.md.
+ * docs/internals/wire-format.md.
  */
 import { Buffer } from 'node:buffer';
 import { createHmac } from 'node:crypto';
@@ -277,9 +277,12 @@ describe('lines', () => {
   });
 });
 
-describe('docs/peers.md', () => {
+describe('docs/internals/wire-format.md', () => {
   it('shows a frame that is correct to the byte', () => {
-    const doc = readFileSync(new URL('../../docs/peers.md', import.meta.url), 'utf8');
+    const doc = readFileSync(
+      new URL('../../docs/internals/wire-format.md', import.meta.url),
+      'utf8',
+    );
     const secret = /secret is `([^`]+)`/.exec(doc)?.[1] ?? '';
     const line = /^\{"mac":"[0-9a-f]{64}".*\}$/m.exec(doc)?.[0] ?? '';
     const opened = verifyFrame(macKey(Buffer.from(secret)), Buffer.from(line));

@@ -42,7 +42,7 @@ for your own scripts, such as those in src/dev/stories
   --data DIR   the cluster of "${CLUSTER_WITH} --data DIR" (default: ./data)
   --compose    the cluster of "docker compose up" (default if no other cluster is running)
 
-See docs/faults.md for details.`;
+See docs/internals/fault-injection.md for details.`;
 
 /** `leader` is the replica that leads when the fault happens. */
 export type ReplicaChoice = number | 'leader';

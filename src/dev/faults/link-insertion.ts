@@ -1,8 +1,8 @@
 /**
  * Puts the links between the replicas of a running cluster, and takes them out again. Each member
  * gets another peer address, by the same request with which an operator moves a replica
- * (docs/operations.md). So a cluster without faults has no proxy that slows it down, and no replica
- * is restarted.
+ * (docs/guide/operations.md). So a cluster without faults has no proxy that slows it down, and no
+ * replica is restarted.
  */
 import { FAULT } from '../local-cluster/called-as.ts';
 import type { PeerAddress, RunningCluster } from '../local-cluster/running-cluster.ts';

@@ -10,7 +10,7 @@ import { findMembers, isSuspect, type Member, namesOf } from './members.ts';
 const READY_MS = 30_000;
 /** The data directory is empty. The message also says how to replace the replica. */
 const REFUSED = /^replica \d+ of cluster \w+ refused this replica: /;
-const SUSPECT_PAGE = 'docs/operations.md, "A replica may have forgotten votes"';
+const SUSPECT_PAGE = 'docs/guide/operations.md, "A replica may have forgotten votes"';
 /** States in the words of the launcher and of Docker. */
 const DOWN = new Set(['killed', 'ended', 'paused', 'exited', 'dead', 'created']);
 

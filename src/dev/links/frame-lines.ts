@@ -1,5 +1,6 @@
 /**
- * Frames as lines of text (docs/peers.md): cutting a stream into lines, reading and damaging them.
+ * Frames as lines of text (docs/internals/wire-format.md): cutting a stream into lines, reading and
+ * damaging them.
  */
 import { Buffer } from 'node:buffer';
 

@@ -4,7 +4,7 @@
  * part of one; the chain makes that visible when the log is opened.
  *
  * The record also stores what peers reported about their logs. With that, a peer that lost the end
- * of its log, and votes with it, can be told (docs/protocol.md).
+ * of its log, and votes with it, can be told (docs/internals/protocol.md).
  */
 import type { Ballot, ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';

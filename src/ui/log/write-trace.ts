@@ -1,4 +1,6 @@
-/** The steps of one write, as the server measured them for `?trace` (docs/a-put.md). */
+/**
+ * The steps of one write, as the server measured them for `?trace` (docs/internals/write-path.md).
+ */
 import { isObject, type JsonObject, listIn, numberIn, objectOf } from '../../client/json.ts';
 
 export interface Vote {

@@ -1,6 +1,7 @@
 /**
- * Turns the events of a trace into steps, and follows the state of the replicas. docs/histories.md
- * describes the events of the simulator, and docs/runs.md those of torture.
+ * Turns the events of a trace into steps, and follows the state of the replicas.
+ * docs/internals/histories.md describes the events of the simulator, and
+ * docs/learn/recorded-runs.md those of torture.
  */
 import {
   type Fields,

@@ -60,7 +60,7 @@ describe('an obstacle to readiness', () => {
     [/^it is paused$/, [{ 1: { state: 'paused' } }]],
     [/no majority: only replica 1 of 3/, [{ 2: { state: 'killed' }, 3: { state: 'paused' } }]],
     [
-      /^replicas 1, 3 may have forgotten votes.*docs\/operations.md/,
+      /^replicas 1, 3 may have forgotten votes.*docs\/guide\/operations.md/,
       [{ 1: { status: SUSPECT }, 3: { status: SUSPECT } }],
     ],
     [

@@ -248,7 +248,7 @@ function clusterChecks(stage: Stage, ctl: Etcdctl, cluster: ReplicaCluster) {
   };
 }
 
-/** The way back that docs/etcd.md describes. */
+/** The way back that docs/guide/etcd.md describes. */
 async function mirror(stage: Stage, synod: Etcdctl): Promise<string> {
   const server = await startSingleEtcd(stage.directory);
   stage.atEnd(() => server.stop());

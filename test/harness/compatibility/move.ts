@@ -1,4 +1,4 @@
-/** The steps of docs/etcd.md: a running Patroni moves from etcd to Synod, and back. */
+/** The steps of docs/guide/etcd.md: a running Patroni moves from etcd to Synod, and back. */
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
 import { allHaveRows, missingForPatroni, primaryOf, startMembers } from './patroni-members.ts';

@@ -14,7 +14,10 @@ export const CATCH_UP_MS = 60_000;
 const ELECTION_MS = 600;
 /** The cluster must serve clients after this many elections, once a quorum has started. */
 const ELECTIONS = 2;
-/** A broken connection between replicas is opened again after at most this time (docs/peers.md). */
+/**
+ * A broken connection between replicas is opened again after at most this time
+ * (docs/internals/wire-format.md).
+ */
 const RECONNECT_MS = 1_000;
 export const SERVICE_BACK_MS = ELECTIONS * ELECTION_MS + RECONNECT_MS;
 

@@ -58,7 +58,7 @@ export interface Needs {
 export interface Fault {
   /** In the style of file names, for instance `partition`. */
   readonly name: string;
-  /** As in docs/faults.md: `N5`. */
+  /** As in docs/internals/fault-injection.md: `N5`. */
   readonly id: string;
   readonly title: string;
   readonly needs?: Needs;

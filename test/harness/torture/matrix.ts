@@ -1,6 +1,7 @@
 /**
- * The matrix: which workload runs under which faults (docs/faults.md). The results are stored in
- * `runs/matrix.json`, with their commits, so that an interrupted matrix can continue.
+ * The matrix: which workload runs under which faults (docs/internals/fault-injection.md). The
+ * results are stored in `runs/matrix.json`, with their commits, so that an interrupted matrix can
+ * continue.
  */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -42,7 +42,7 @@ export interface FaultMark {
   readonly type: 'begin' | 'end' | 'once';
   /** Pairs `begin` and `end`. */
   readonly id: number;
-  /** As in docs/faults.md: `N5`. */
+  /** As in docs/internals/fault-injection.md: `N5`. */
   readonly fault: string;
   /** For people: `isolate replica 2`. */
   readonly text: string;

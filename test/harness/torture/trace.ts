@@ -1,6 +1,7 @@
 /**
- * A run as one list in the order of time, for the page of recorded runs (docs/runs.md). The lines
- * `invoke`, `return` and `violation` are like those in a trace of the simulator.
+ * A run as one list in the order of time, for the page of recorded runs
+ * (docs/learn/recorded-runs.md). The lines `invoke`, `return` and `violation` are like those in a
+ * trace of the simulator.
  */
 import type { HistoryEvent } from '../checkers/history.ts';
 import type { Finding, RunRecord, Sample } from './run-record.ts';

@@ -40,7 +40,7 @@ export const UNDISTURBED: Circumstances = { ...DEFAULT_CLOCKS, keepsHistory: tru
 export interface Workload {
   /** In the style of file names, for instance `register`. */
   readonly name: string;
-  /** As in docs/faults.md: `W1`. */
+  /** As in docs/internals/fault-injection.md: `W1`. */
   readonly id: string;
   readonly title: string;
   /**

@@ -64,8 +64,8 @@ test.each([
 });
 
 test.each([
-  ['docs/labs.md', 'en'],
-  ['docs/labs.zh-CN.md', 'zh-CN'],
+  ['docs/learn/labs.md', 'en'],
+  ['docs/learn/labs.zh-CN.md', 'zh-CN'],
 ] as const)('%s has every lab, and the real output', async (page, language) => {
   const text = readFileSync(page, 'utf8');
   for (const { file } of LABS) expect(text).toContain(file);

@@ -25,7 +25,7 @@ const TEXT: DrawingTexts = {
   later: 'late',
 };
 
-/** The example of docs/a-put.md. */
+/** The example of docs/internals/write-path.md. */
 const TRACE = {
   slot: 9,
   epoch: 1,

@@ -1,4 +1,4 @@
-/** Runs the examples of docs/histories.md. */
+/** Runs the examples of docs/internals/histories.md. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { checkBank } from '../bank/bank.ts';
@@ -15,7 +15,10 @@ import { checkSet } from '../set.ts';
 import { checkStaleness } from '../staleness/staleness.ts';
 import { checkWatch } from '../watch/watch.ts';
 
-const text = readFileSync(new URL('../../../../docs/histories.md', import.meta.url), 'utf8');
+const text = readFileSync(
+  new URL('../../../../docs/internals/histories.md', import.meta.url),
+  'utf8',
+);
 const BLOCK = /^```(?:jsonl|log|edn) ([\w-]+) ((?:not )?linearizable|passed|failed)\n(.*?)^```$/gms;
 const blocks = [...text.matchAll(BLOCK)].map(([, model = '', expected = '', example = '']) => {
   return [model, expected, example] as const;

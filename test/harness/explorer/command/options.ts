@@ -34,7 +34,7 @@ Visits every state that a small cluster can reach, and checks the invariants in 
   --heartbeats       also deliver the heartbeats that a new leader sends at once
   --no-reductions    also visit states that are known to make no difference
   --without NAME     turn off one reduction: chosenVictim, selfAtOnce or deadMessages
-  --text FILE        the text whose rules --model course follows; docs/paxos.md
+  --text FILE        the text whose rules --model course follows; docs/learn/paxos.md
   --paths            print a shortest path to everything that must be reached
   --max-states N     maximum number of states; 1000000000
   --max-memory-mb N  maximum memory for visited and pending states; 8192
@@ -92,7 +92,7 @@ export function readOrder(args: readonly string[]): Order {
     throw new Error('--text: needs --model course');
   const ofCore = args.find((word) => OF_CORE.test(word));
   if (model !== 'core' && ofCore !== undefined) throw new Error(`${ofCore}: needs --model core`);
-  const text = model === 'course' ? readFileSync(values.text ?? 'docs/paxos.md', 'utf8') : '';
+  const text = model === 'course' ? readFileSync(values.text ?? 'docs/learn/paxos.md', 'utf8') : '';
   const known = DEFAULT_CORE_SCOPE;
   const scope: CoreScope = {
     replicas: count('--replicas', values.replicas, { from: 1, or: known.replicas }),

@@ -1,6 +1,7 @@
 /**
  * An observer that sees everything in a run: what was proposed, and which replicas ever had which
- * vote or promise on disk. The replicas cannot see it. It checks the invariants of docs/testing.md.
+ * vote or promise on disk. The replicas cannot see it. It checks the invariants of
+ * docs/internals/testing.md.
  */
 import { unreachable } from '../../../../src/paxos/assert.ts';
 import {
@@ -12,7 +13,12 @@ import {
   type ReplicaId,
   ZERO_BALLOT,
 } from '../../../../src/paxos/ballot.ts';
-import { type Command, isSameCommand, type Proposal, type Slot } from '../../../../src/paxos/command.ts';
+import {
+  type Command,
+  isSameCommand,
+  type Proposal,
+  type Slot,
+} from '../../../../src/paxos/command.ts';
 import {
   type Epoch,
   isPhase1Quorum,

@@ -2,7 +2,8 @@
  * The rules of Paxos in the words of the course. The explorer obeys a clause only if the text that
  * it is given has one of its sentences, so a text is checked as a reader would follow it.
  *
- * The sentences are those of docs/paxos.md, its translation, and the two texts of the web course.
+ * The sentences are those of docs/learn/paxos.md, its translation, and the two texts of the web
+ * course.
  */
 export const CLAUSES = {
   /** Otherwise a ballot may ask for votes for a second value. */

@@ -2,20 +2,15 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { CourseSystem } from '../course/course-system.ts';
-import {
-  ALL_CLAUSES,
-  type Clause,
-  CLAUSES,
-  clausesIn,
-} from '../course/wording.ts';
+import { ALL_CLAUSES, type Clause, CLAUSES, clausesIn } from '../course/wording.ts';
 import { explore, isClean } from '../explorer.ts';
 import { CHINESE } from '../../../../src/ui/course/lesson-chinese.ts';
 import { ENGLISH } from '../../../../src/ui/course/lesson-english.ts';
 
-const PAGE = readFileSync('docs/paxos.md', 'utf8');
+const PAGE = readFileSync('docs/learn/paxos.md', 'utf8');
 const TEXTS = {
-  'docs/paxos.md': PAGE,
-  'docs/paxos.zh-CN.md': readFileSync('docs/paxos.zh-CN.md', 'utf8'),
+  'docs/learn/paxos.md': PAGE,
+  'docs/learn/paxos.zh-CN.md': readFileSync('docs/learn/paxos.zh-CN.md', 'utf8'),
   'the web course': JSON.stringify([ENGLISH.roles, ENGLISH.phases]),
   'the web course in Chinese': JSON.stringify([CHINESE.roles, CHINESE.phases]),
 };

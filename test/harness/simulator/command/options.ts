@@ -1,7 +1,12 @@
 /** The options of `npm run simulate`. */
 import { availableParallelism } from 'node:os';
 import type { parseArgs } from 'node:util';
-import { optionalWholeNumber, readCommandLine, UsageError, wholeNumber } from '../../../../src/dev/command-line.ts';
+import {
+  optionalWholeNumber,
+  readCommandLine,
+  UsageError,
+  wholeNumber,
+} from '../../../../src/dev/command-line.ts';
 
 export const USAGE = `usage: npm run simulate -- [--seeds N] [--from SEED] [--minutes M] [options]
        npm run simulate -- --seed SEED [--trace] [options]
@@ -32,7 +37,7 @@ Both:
   --help         show this text
 
 A failure is printed with the command that replays it. Then the simulator looks for the smallest
-version of it, shows it, and saves it under runs/simulate. docs/histories.md describes the format.
+version of it, shows it, and saves it under runs/simulate. See docs/internals/histories.md.
 
 Exit status: 0 if all worlds passed, 1 if one failed or none was run, 2 if an option is wrong.
 `;

@@ -1,7 +1,7 @@
 /**
  * An omniscient observer that checks the replicas at every message, every step of a core and every
- * completed write. The invariants have the numbers of docs/testing.md. Each subject has its own
- * file.
+ * completed write. The invariants have the numbers of docs/internals/testing.md. Each subject has
+ * its own file.
  */
 import type { Ballot, ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Command, EpochProposal, Slot } from '../../../../src/paxos/command.ts';

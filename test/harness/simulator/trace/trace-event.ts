@@ -1,7 +1,7 @@
 /**
- * The events of a trace: plain values that are written to a file as they are (docs/histories.md).
- * Texts are for people. Everything that a tool needs to draw a run has its own field. Ballots are
- * written as `round.leader`, for example `3.1`.
+ * The events of a trace: plain values that are written to a file as they are
+ * (docs/internals/histories.md). Texts are for people. Everything that a tool needs to draw a run
+ * has its own field. Ballots are written as `round.leader`, for example `3.1`.
  */
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';

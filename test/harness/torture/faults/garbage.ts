@@ -1,4 +1,7 @@
-/** Invalid requests for a peer port, and the status that each must get (docs/peers.md). */
+/**
+ * Invalid requests for a peer port, and the status that each must get
+ * (docs/internals/wire-format.md).
+ */
 import type { Random } from '../../simulator/random.ts';
 import { STREAM_PATH } from '../../../../src/transport/routes.ts';
 import { headOf, posted } from './peer-request.ts';

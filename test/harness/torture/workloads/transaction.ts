@@ -1,6 +1,6 @@
 /**
  * Translates transactions on keys with whole numbers from the format of histories
- * (docs/histories.md) into requests, and their answers back.
+ * (docs/internals/histories.md) into requests, and their answers back.
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { z } from 'zod';

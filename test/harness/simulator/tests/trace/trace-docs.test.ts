@@ -1,14 +1,14 @@
-/** The example of a trace in docs/histories.md, its drawing, and the events that the page names. */
+/**
+ * The example of a trace in docs/internals/histories.md, its drawing, and the events that the page
+ * names.
+ */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { drawLanes } from '../../trace/lanes.ts';
-import {
-  REPLICA_FACTS,
-  WORLD_FACTS,
-} from '../../trace/trace-event.ts';
+import { REPLICA_FACTS, WORLD_FACTS } from '../../trace/trace-event.ts';
 import { parseTrace } from '../../trace/trace-file.ts';
 
-const PAGE = readFileSync('docs/histories.md', 'utf8');
+const PAGE = readFileSync('docs/internals/histories.md', 'utf8');
 
 function block(opening: string): string {
   const parts = PAGE.split(`\`\`\`${opening}\n`);
