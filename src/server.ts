@@ -228,9 +228,9 @@ function openNetwork(parts: Parts): Promise<HttpNetwork> {
         else parts.host.serveChosen(request, done, by);
       },
       serveProbe: () => parts.host?.serveProbe(),
-      serveOrder(request, done) {
+      serveMembershipRequest(request, done) {
         if (parts.host === undefined) done({ type: 'notApplied', reason: 'notReady' });
-        else parts.host.serveOrder(request, done);
+        else parts.host.serveMembershipRequest(request, done);
       },
       serveSnapshot(from, request, done) {
         if (parts.host === undefined) done(undefined);
@@ -312,7 +312,7 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
       isPortReported = true;
       for (const warning of openPort()) logger.warn(warning);
     },
-    onLetIn: onRejoined,
+    onRejoined,
     onFatal,
   });
 }
@@ -404,10 +404,10 @@ function settingsShown({ limits, timing }: Config) {
 
 /** The limits of the replica that clients can run into. */
 function replicaLimitsShown(limits: ReplicaLimits): Readonly<Record<string, number>> {
-  const { leases, once, sampledMessagesPerSecond, tracedWrites, untakenEvents } = limits;
-  const idempotency = { idempotencyEntries: once.entries, idempotencyBytes: once.bytes };
+  const { leases, idempotency, sampledMessagesPerSecond, tracedWrites, untakenEvents } = limits;
+  const kept = { idempotencyEntries: idempotency.entries, idempotencyBytes: idempotency.bytes };
   const locks = { leases: leases.leases, lockWaiters: leases.waiters, ttlMs: MAX_TTL_MS };
-  return { sampledMessagesPerSecond, tracedWrites, untakenEvents, ...idempotency, ...locks };
+  return { sampledMessagesPerSecond, tracedWrites, untakenEvents, ...kept, ...locks };
 }
 
 function hostNamesOf({ allowedHosts = [], listen, members }: Config): readonly string[] {

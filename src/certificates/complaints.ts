@@ -5,7 +5,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { lastToExpire } from './port-certificate.ts';
 import type { PortTls } from './port-tls.ts';
-import { certificateTrouble, UNKNOWN_AUTHORITY } from './tls-failures.ts';
+import { certificateTrouble, UNKNOWN_CA } from './tls-failures.ts';
 import type { HandshakeFailure } from './trial-handshake.ts';
 
 const DAY_MS = 86_400_000;
@@ -177,7 +177,7 @@ function handshakeComplaint(
     isBroken: true,
   });
   const trouble = certificateTrouble(failure.code);
-  const isUnknown = trouble === UNKNOWN_AUTHORITY || failure.code === 'DEPTH_ZERO_SELF_SIGNED_CERT';
+  const isUnknown = trouble === UNKNOWN_CA || failure.code === 'DEPTH_ZERO_SELF_SIGNED_CERT';
   if (isUnknown && port === 'tls.peer') {
     const from = `has signed ${what}, which comes from ${oneLine(certificate.chain[0].issuer)}`;
     const advice = `put this CA into ${port}.caFile, or the certificates in between into certFile`;

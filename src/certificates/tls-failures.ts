@@ -38,7 +38,7 @@ export function addressOf(socket: Duplex & Partial<Pick<Socket, 'remoteAddress'>
 }
 
 export const NO_CERTIFICATE = 'there is none';
-export const UNKNOWN_AUTHORITY = 'no known authority has signed it';
+export const UNKNOWN_CA = 'no known authority has signed it';
 
 /** What OpenSSL's codes mean for the certificate of the other side. */
 const TROUBLES: Readonly<Record<string, string>> = {
@@ -49,10 +49,10 @@ const TROUBLES: Readonly<Record<string, string>> = {
   CERT_REVOKED: 'it has been revoked',
   INVALID_CA: 'a certificate that has signed it is not that of a CA',
   PATH_LENGTH_EXCEEDED: 'its chain is longer than one of its CAs allows',
-  UNABLE_TO_GET_ISSUER_CERT: UNKNOWN_AUTHORITY,
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNKNOWN_AUTHORITY,
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN_AUTHORITY,
-  SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_AUTHORITY,
+  UNABLE_TO_GET_ISSUER_CERT: UNKNOWN_CA,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNKNOWN_CA,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN_CA,
+  SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_CA,
   DEPTH_ZERO_SELF_SIGNED_CERT: 'it is signed by itself, and not a known one',
   // Node has no code for the rest, such as a constraint on names or a weak signature.
   UNSPECIFIED: 'it breaks a rule for certificates; `openssl verify` says which',

@@ -13,7 +13,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import { isIP } from 'node:net';
 import path from 'node:path';
 
-export interface CertificateOrder {
+export interface CertificateRequest {
   /**
    * Names and IP addresses at which replicas are reached. This machine's own (`localhost`,
    * `127.0.0.1`, `::1`) are always added.
@@ -52,7 +52,7 @@ const CERTIFICATE_MODE = 0o644;
 /** Never rejects because of the order or the disk. */
 export async function makeCertificates(
   folder: string,
-  order: CertificateOrder,
+  order: CertificateRequest,
 ): Promise<CertificatesMade> {
   const { days = DEFAULT_DAYS, mayReplace = false, name = 'replica' } = order;
   const hosts = [...new Set([...order.hosts.map(plainHost), ...OWN_HOSTS])];

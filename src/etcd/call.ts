@@ -234,10 +234,14 @@ export class Call<Response = never> {
    * Calls `done` while the store is exactly at `revision`, or fails the call. `right` is checked
    * before and after the wait, because this replica may only then have learned of a revocation.
    */
-  read(level: ReadOptions['level'], right: Right, done: (revision: number) => void): void {
+  read(
+    consistency: ReadOptions['consistency'],
+    right: Right,
+    done: (revision: number) => void,
+  ): void {
     if (!this.allows(right)) return;
     const { deadlineMs, needsLeader: requiresLeader } = this;
-    this.replica.read({ level, deadlineMs, requiresLeader }, (grant) => {
+    this.replica.read({ consistency, deadlineMs, requiresLeader }, (grant) => {
       if (grant.type === 'refused') return this.fail(notDone(grant.reason));
       try {
         if (!this.#isOver && this.allows(right)) done(grant.revision);

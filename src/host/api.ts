@@ -21,10 +21,10 @@ import type { Command, Slot } from '../paxos/command.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import type { Epoch } from '../paxos/membership.ts';
 import type {
-  MembershipOrder,
-  OrderOutcome,
+  RequestedChange,
+  MembershipOutcome,
   QuorumReport,
-} from '../transport/membership-orders.ts';
+} from '../transport/membership-request.ts';
 import type { ChangesDone, ChangesQuery } from '../storage/state/change-reader.ts';
 import type {
   KeyHistoryDone,
@@ -160,7 +160,11 @@ export interface ReplicaApi {
   deciders(): QuorumReport | undefined;
   transferLeadership(to: ReplicaId, done: (outcome: TransferOutcome) => void): void;
   /** Works on any replica. The leader decides within a few seconds. */
-  order(order: MembershipOrder, dryRun: boolean, done: (outcome: OrderOutcome) => void): void;
+  changeMembership(
+    order: RequestedChange,
+    dryRun: boolean,
+    done: (outcome: MembershipOutcome) => void,
+  ): void;
   /** Contains every write that has been acknowledged by now. The caller must close the backup. */
   backup(options: { readonly deadlineMs: number }, done: (outcome: BackupOutcome) => void): void;
   logEntries(range: LogRange, done: (result: LogResult) => void): void;

@@ -29,7 +29,7 @@ export interface BackupOptions {
 
 export function openBackup(options: BackupOptions, done: (outcome: BackupOutcome) => void): void {
   const { deadlineMs, replica } = options;
-  replica.read({ level: 'linearizable', deadlineMs }, (grant) => {
+  replica.read({ consistency: 'linearizable', deadlineMs }, (grant) => {
     if (grant.type === 'granted') waitForDisk(options, grant.readIndex, done);
     else done({ type: 'notDone', reason: grant.reason });
   });

@@ -9,7 +9,7 @@ import {
   electionOf,
   type StreamedEvent,
   type SendingFact,
-  type Standing,
+  type RoleStatus,
   type TimedEvent,
   withoutKey,
 } from './replica-events.ts';
@@ -33,7 +33,7 @@ export interface EventFeedOptions {
   readonly wallMs: () => number;
   readonly stepWatchers: StepWatchers;
   readonly limits: Pick<ReplicaLimits, 'untakenEvents' | 'sampledMessagesPerSecond'>;
-  readonly standing: () => Standing;
+  readonly roleStatus: () => RoleStatus;
 }
 
 export class EventFeed {
@@ -68,7 +68,7 @@ export class EventFeed {
 
   /** The first event describes the present situation of this replica. */
   open(): EventReader {
-    const { limits, stepWatchers, scheduler, standing, wallMs } = this.#options;
+    const { limits, stepWatchers, scheduler, roleStatus, wallMs } = this.#options;
     const reader = new PendingEvents({
       maxEvents: limits.untakenEvents,
       defer: (run) => scheduler.defer(run),
@@ -76,7 +76,7 @@ export class EventFeed {
     });
     if (this.#readers.size === 0) stepWatchers.add(this.#sampler);
     this.#readers.add(reader);
-    reader.add({ atMs: wallMs(), event: standing() });
+    reader.add({ atMs: wallMs(), event: roleStatus() });
     return reader;
   }
 

@@ -66,7 +66,7 @@ export interface HostOptions {
   readonly meter?: Meter | undefined;
   readonly watcher?: StepWatcher | undefined;
   /** The replica was readmitted in another incarnation, and must restart to begin in that one. */
-  readonly onLetIn: () => void;
+  readonly onRejoined: () => void;
   readonly onFatal: (error: Error) => void;
 }
 

@@ -14,11 +14,11 @@ import {
   type PeerMessage,
 } from '../transport/messages/messages.ts';
 import type {
-  MembershipOrder,
-  OrderOutcome,
-  OrderRequest,
+  RequestedChange,
+  MembershipOutcome,
+  MembershipRequest,
   Probed,
-} from '../transport/membership-orders.ts';
+} from '../transport/membership-request.ts';
 import {
   type ChosenAnswer,
   type ChosenRequest,
@@ -65,7 +65,7 @@ import {
   decidersOf,
   leaderKnownBy,
   runningStatus,
-  standingOf,
+  roleStatusOf,
   startingStatus,
 } from './status.ts';
 import type { WatchOptions } from './watches/watch-index.ts';
@@ -115,8 +115,8 @@ export class Host implements ReplicaApi, NetworkHandlers {
 
   constructor(given: HostOptions) {
     const stepWatchers = new StepWatchers(given.watcher);
-    const standing = () => standingOf(this.status());
-    this.#feed = new EventFeed({ ...given, stepWatchers, standing });
+    const roleStatus = () => roleStatusOf(this.status());
+    this.#feed = new EventFeed({ ...given, stepWatchers, roleStatus });
     const observe = (event: ReplicaEvent): void => {
       given.observe(event);
       this.#feed.observe(event);
@@ -226,7 +226,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
   }
 
   read(options: ReadOptions, done: (grant: ReadGrant) => void): void {
-    const timed = options.level === 'local' ? done : this.#timed(done);
+    const timed = options.consistency === 'local' ? done : this.#timed(done);
     if (this.replica !== undefined) this.replica.read(options, timed);
     else done({ type: 'refused', reason: 'notReady' });
   }
@@ -261,9 +261,13 @@ export class Host implements ReplicaApi, NetworkHandlers {
     else handOver({ ...this.#options, replica: this.replica }, done);
   }
 
-  order(order: MembershipOrder, dryRun: boolean, done: (outcome: OrderOutcome) => void): void {
+  changeMembership(
+    order: RequestedChange,
+    dryRun: boolean,
+    done: (outcome: MembershipOutcome) => void,
+  ): void {
     const request = { order, dryRun, remainingMs: ORDER_MS };
-    if (this.replica !== undefined) this.replica.orders.start(request, done);
+    if (this.replica !== undefined) this.replica.membershipRequests.start(request, done);
     else done({ type: 'notApplied', reason: 'notReady' });
   }
 
@@ -361,8 +365,11 @@ export class Host implements ReplicaApi, NetworkHandlers {
     return { incarnation, version, clusterId, disk: diskSpace.level, wallMs: wallMs() };
   }
 
-  serveOrder(request: OrderRequest, done: (outcome: OrderOutcome) => void): void {
-    if (this.replica !== undefined) this.replica.orders.carryOut(request, done);
+  serveMembershipRequest(
+    request: MembershipRequest,
+    done: (outcome: MembershipOutcome) => void,
+  ): void {
+    if (this.replica !== undefined) this.replica.membershipRequests.execute(request, done);
     else done({ type: 'notApplied', reason: 'notReady' });
   }
 

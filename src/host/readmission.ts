@@ -10,7 +10,7 @@
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { type Incarnation, type Membership, memberOf } from '../paxos/membership.ts';
-import type { OrderOutcome } from '../transport/membership-orders.ts';
+import type { MembershipOutcome } from '../transport/membership-request.ts';
 import type { Network } from '../transport/network.ts';
 import type { Clock, ReplicaEvent } from '../replica/ports.ts';
 
@@ -36,7 +36,7 @@ export interface ReadmissionOptions {
   readonly leader: () => ReplicaId | undefined;
   readonly observe: (event: ReplicaEvent) => void;
   /** The process must restart the replica. */
-  readonly onLetIn: () => void;
+  readonly onRejoined: () => void;
 }
 
 /** How often to ask the leader, and how long it may take to carry out the order. */
@@ -49,7 +49,7 @@ export class Readmission {
   #isAsking = false;
   #asked = 0;
   #refusal: string | undefined;
-  #isLetIn = false;
+  #hasRejoined = false;
 
   constructor(options: ReadmissionOptions) {
     this.#options = options;
@@ -59,7 +59,7 @@ export class Readmission {
   tick(): void {
     const { clock, directory, membership } = this.#options;
     const known = membership();
-    if (directory.suspicion === undefined || known === undefined || this.#isLetIn) return;
+    if (directory.suspicion === undefined || known === undefined || this.#hasRejoined) return;
     const others = known.members.map(({ id }) => id).filter((id) => id !== this.#options.self);
     this.#introduce(others);
     const nowMs = clock.nowMs();
@@ -70,15 +70,15 @@ export class Readmission {
 
   /** Whether the received membership readmits this replica. If so, the replica restarts. */
   takes(membership: Membership): boolean {
-    const { directory, observe, onLetIn, self } = this.#options;
-    if (directory.suspicion === undefined || this.#isLetIn) return false;
+    const { directory, observe, onRejoined, self } = this.#options;
+    if (directory.suspicion === undefined || this.#hasRejoined) return false;
     const known = this.#options.membership();
     if (known === undefined || membership.clusterId !== known.clusterId) return false;
     if (memberOf(membership, self)?.incarnation !== directory.nextIncarnation()) return false;
     directory.storeReadmission(membership);
-    this.#isLetIn = true;
+    this.#hasRejoined = true;
     observe({ type: 'letIn', epoch: membership.epoch });
-    onLetIn();
+    onRejoined();
     return true;
   }
 
@@ -98,13 +98,17 @@ export class Readmission {
     this.#isAsking = true;
     const from = directory.incarnation;
     const order = { type: 'readmit', id: self, from, to: directory.nextIncarnation() } as const;
-    network.order(to, { order, dryRun: false, remainingMs: ORDER_MS }, (outcome) => {
-      this.#isAsking = false;
-      this.#noteOutcome(outcome);
-    });
+    network.sendMembershipRequest(
+      to,
+      { order, dryRun: false, remainingMs: ORDER_MS },
+      (outcome) => {
+        this.#isAsking = false;
+        this.#noteOutcome(outcome);
+      },
+    );
   }
 
-  #noteOutcome(outcome: OrderOutcome | undefined): void {
+  #noteOutcome(outcome: MembershipOutcome | undefined): void {
     if (outcome?.type !== 'refused' || outcome.reason === this.#refusal) return;
     this.#refusal = outcome.reason;
     this.#options.observe({ type: 'notLetIn', reason: outcome.reason });

@@ -14,7 +14,7 @@ export type RoleEvent = Extract<ReplicaEvent, { type: 'role' }>;
 export type StreamedEvent =
   | Exclude<ReplicaEvent, RoleEvent>
   | Election
-  | Standing
+  | RoleStatus
   /** This acceptor has promised a higher ballot. */
   | { readonly type: 'promised'; readonly ballot: Ballot }
   | MessagePassed
@@ -37,7 +37,7 @@ export interface Election {
 }
 
 /** The situation when a client starts to read the events. It is the first event of each stream. */
-export interface Standing {
+export interface RoleStatus {
   readonly type: 'standing';
   readonly role: RoleName | 'starting';
   readonly leader?: ReplicaId;

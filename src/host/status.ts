@@ -4,11 +4,11 @@ import { isFetchingSnapshot } from '../paxos/catch-up.ts';
 import { type Level, levelOf, NEWEST_LEVEL } from '../paxos/cluster-level.ts';
 import { type CoreState, leaderOf } from '../paxos/core-state.ts';
 import { memberOf, type Membership } from '../paxos/membership.ts';
-import type { QuorumReport } from '../transport/membership-orders.ts';
+import type { QuorumReport } from '../transport/membership-request.ts';
 import type { Leader, ReplicaStatus, SnapshotTransfer } from './api.ts';
 import type { MemberStatus } from '../replica/peers.ts';
 import { levelProblem, reportOf } from '../replica/membership/change-report.ts';
-import type { Standing } from './replica-events.ts';
+import type { RoleStatus } from './replica-events.ts';
 import type { Replica } from '../replica/replica.ts';
 import { SUSPECT_ADVICE } from '../replica/lost-writes.ts';
 
@@ -98,7 +98,7 @@ export function decidersOf(replica: Replica | undefined): QuorumReport | undefin
 }
 
 /** The part of the status that is the first event in each event stream. */
-export function standingOf(status: ReplicaStatus): Standing {
+export function roleStatusOf(status: ReplicaStatus): RoleStatus {
   const { appliedUpTo, ballot, chosenUpTo, epoch, leader, role } = status;
   const members = status.members.map(({ id }) => id);
   const known = leader === undefined ? {} : { leader };

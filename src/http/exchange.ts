@@ -340,10 +340,12 @@ export function refuseRequest(
   problem: Problem,
   { fields = NO_FIELDS, hasBody, requestId, revision }: Refusal,
 ): void {
-  const isOnce = request.headers['idempotency-key'] !== undefined;
+  const hasIdempotencyKey = request.headers['idempotency-key'] !== undefined;
   const { privateId } = problem;
   const leader = privateId === undefined ? context.leaderUrl : undefined;
-  const body = Buffer.from(renderProblem(problem, privateId ?? requestId, leader, isOnce));
+  const body = Buffer.from(
+    renderProblem(problem, privateId ?? requestId, leader, hasIdempotencyKey),
+  );
   const head =
     privateId === undefined
       ? context.headOf(requestId, revision)

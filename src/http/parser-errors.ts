@@ -28,9 +28,9 @@ export function refuseBrokenStream(
     return;
   }
   const problem = problemOf(code, context.limits);
-  const isOnce =
+  const hasIdempotencyKey =
     connection.isReadingBody && connection.exchange?.headers.idempotencyKey !== undefined;
-  const refuse = (): void => writeAndClose(context, socket, problem, isOnce);
+  const refuse = (): void => writeAndClose(context, socket, problem, hasIdempotencyKey);
   if (connection.isReadingBody && connection.response?.headersSent !== true) {
     connection.exchange?.abandon();
     refuse();
@@ -81,7 +81,7 @@ function writeAndClose(
   context: HttpContext,
   socket: Duplex,
   problem: Problem,
-  isOnce = false,
+  hasIdempotencyKey = false,
 ): void {
   if (!socket.writable) {
     socket.destroy();
@@ -91,7 +91,7 @@ function writeAndClose(
   const isPrivate = context.access.isOn;
   const requestId = isPrivate ? randomUUID() : context.nextRequestId();
   const leader = isPrivate ? undefined : context.leaderUrl;
-  const body = renderProblem(problem, requestId, leader, isOnce);
+  const body = renderProblem(problem, requestId, leader, hasIdempotencyKey);
   const head = isPrivate
     ? context.privateHeadOf(requestId)
     : context.headOf(requestId, context.replica.store.revision);

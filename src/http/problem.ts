@@ -156,14 +156,14 @@ export const PROBLEM_TYPE = 'application/problem+json';
  */
 const UNDECIDED: ReadonlySet<number> = new Set([408, 429, 503, 507]);
 
-/** `isOnce` says that the request has an `Idempotency-Key`, so that it cannot be applied twice. */
+/** `hasIdempotencyKey` says that the request has an `Idempotency-Key`, so that it cannot be applied twice. */
 export function renderProblem(
   problem: Problem,
   requestId: string,
   leader: string | undefined,
-  isOnce = false,
+  hasIdempotencyKey = false,
 ): string {
-  const isUndecided = isOnce && UNDECIDED.has(problem.status);
+  const isUndecided = hasIdempotencyKey && UNDECIDED.has(problem.status);
   return JSON.stringify({
     type: `urn:synod:problem:${problem.code}`,
     title: problem.title,
@@ -172,7 +172,7 @@ export function renderProblem(
     code: problem.code,
     outcome: isUndecided ? 'unknown' : problem.outcome,
     ...(isUndecided ? { attempt: problem.outcome } : {}),
-    retryable: problem.retryable || (isOnce && problem.status === 504),
+    retryable: problem.retryable || (hasIdempotencyKey && problem.status === 504),
     requestId,
     leader: leader ?? null,
     ...problem.extra,

@@ -7,7 +7,7 @@ import type { CommandId } from './command-id.ts';
 import type { Key } from './key.ts';
 import type { LeaseId } from './lifetime.ts';
 
-export type Answer = KeptAnswer | Replayed | OnceMismatch | OnceFull;
+export type Answer = KeptAnswer | Replayed | IdempotencyMismatch | IdempotencyFull;
 
 /** The result of the operation itself, as it is kept for repeated requests. */
 export type KeptAnswer =
@@ -243,13 +243,13 @@ export interface Replayed {
 }
 
 /** A different request used the same idempotency key. Nothing was done. */
-interface OnceMismatch {
+interface IdempotencyMismatch {
   readonly type: 'onceMismatch';
   readonly revision: number;
 }
 
 /** There is no room to keep another answer. Nothing was done. */
-interface OnceFull {
+interface IdempotencyFull {
   readonly type: 'onceFull';
   readonly revision: number;
 }

@@ -19,7 +19,7 @@ import {
   findKeptAnswer,
   keepAnswer,
   MAX_DUE,
-  type OnceLimits,
+  type IdempotencyLimits,
 } from './idempotency.ts';
 import { isOpen } from './leases/lock-and-lease-grants.ts';
 import { LeaseDraft, lockOf } from './leases/lease-draft.ts';
@@ -29,7 +29,7 @@ import type { ClientCommand } from './operation.ts';
 import { type Pausable, runToEnd } from './pausable.ts';
 
 export interface CommandLimits extends EndLimits {
-  readonly once: OnceLimits;
+  readonly idempotency: IdempotencyLimits;
 }
 
 interface CommandApplied {
@@ -39,7 +39,7 @@ interface CommandApplied {
   readonly answer: Answer;
 }
 
-type Command = Pick<ClientCommand, 'operation' | 'once' | 'fence'>;
+type Command = Pick<ClientCommand, 'operation' | 'idempotency' | 'fence'>;
 type Items = Pick<View, 'item'>;
 
 export function applyCommand(
@@ -56,8 +56,12 @@ export function applyCommand(
  * key has a limited lifetime, `applyToKey` then does the same as `applyCommand`. Most commands are
  * like this, and to apply them in steps would cost several times as much.
  */
-export function plainOperation({ fence, once, operation }: Command): KeyOperation | undefined {
-  if (once !== undefined || fence !== undefined || !isOnOneKey(operation)) return undefined;
+export function plainOperation({
+  fence,
+  idempotency,
+  operation,
+}: Command): KeyOperation | undefined {
+  if (idempotency !== undefined || fence !== undefined || !isOnOneKey(operation)) return undefined;
   return operation.type === 'put' && operation.lifetime !== undefined ? undefined : operation;
 }
 
@@ -68,24 +72,24 @@ export function* commandSteps(
   context: ApplyContext,
   limits: CommandLimits,
 ): Applying<CommandApplied> {
-  const { once } = command;
-  if (once === undefined) return yield* fencedSteps(view, command, context, limits);
+  const { idempotency } = command;
+  if (idempotency === undefined) return yield* fencedSteps(view, command, context, limits);
   const known = knownAnswer(view, command, context);
   if (known !== undefined) return { writes: [], answer: known };
   const due = dueRange(view, context.timeMs);
   const queue = due === undefined ? [] : yield* scanned(view, due, MAX_DUE + 1);
   const applied = yield* fencedSteps(view, command, context, limits);
   if (!isDecided(applied.answer)) return applied;
-  return keepAnswer(view, once, applied, { ...context, queue, limits: limits.once });
+  return keepAnswer(view, idempotency, applied, { ...context, queue, limits: limits.idempotency });
 }
 
 /** The answer to a repeated request; `undefined` if the command must be applied. */
 function knownAnswer(
   view: Items,
-  { once, operation }: Command,
+  { idempotency, operation }: Command,
   context: ApplyContext,
 ): Answer | undefined {
-  const judged = once === undefined ? undefined : findKeptAnswer(view, once, context);
+  const judged = idempotency === undefined ? undefined : findKeptAnswer(view, idempotency, context);
   if (judged?.type !== 'known') return undefined;
   const { answer } = judged;
   const isReopened = answer.type === 'replayed' && isOpen(view, operation, answer.answer, context);

@@ -1,7 +1,7 @@
 /**
  * The bytes of a client's command in the log:
  *
- *   format (1 byte)  id (16 bytes)  [once: key  hash (32 bytes)]  [fence: name  number]  [sender]
+ *   format (1 byte)  id (16 bytes)  [idempotency: key  hash (32 bytes)]  [fence: name  number]  [sender]
  *   shape (1 byte)  key  [revisions of ifMatch]  [revisions of ifNoneMatch]
  *   put: contentType  [lifetime]  value (up to the end)  increment: by (numeric-value.ts)
  *
@@ -23,7 +23,7 @@ import {
 } from './access/access-codec.ts';
 import { ByteCounter, ByteReader, type ByteSink, ByteWriter, stringLength } from './bytes.ts';
 import { COMMAND_ID_BYTES, readCommandId, writeCommandId } from './command-id.ts';
-import { HASH_BYTES, MAX_ONCE_KEY_BYTES, type Once } from './idempotency.ts';
+import { HASH_BYTES, MAX_IDEMPOTENCY_KEY_BYTES, type IdempotencyKey } from './idempotency.ts';
 import { MAX_CONTENT_TYPE_BYTES, USUAL_CONTENT_TYPES } from './item.ts';
 import { type Key, MAX_KEY_BYTES, MIN_KEY_BYTES } from './key.ts';
 import {
@@ -34,7 +34,7 @@ import {
   writeLeaseOperation,
 } from './leases/lease-codec.ts';
 import type { Fence } from './leases/lease-operations.ts';
-import { readWish, writeWish } from './lifetime.ts';
+import { readRequestedLifetime, writeRequestedLifetime } from './lifetime.ts';
 import { readIncrement, writeIncrement } from './numeric-value.ts';
 import type {
   ClientCommand,
@@ -49,7 +49,7 @@ import { readTransaction, writeTransaction } from './transactions/transaction-co
 import { unreachable } from './unreachable.ts';
 
 const FORMAT = 1;
-const ONCE_UNIT = 1;
+const IDEMPOTENCY_UNIT = 1;
 const FENCE_UNIT = 2;
 const SENDER_UNIT = 4;
 const UNUSED_FORMATS = 9;
@@ -82,8 +82,9 @@ export function encodeCommand(command: ClientCommand): Uint8Array {
  * The length of a put that asks for nothing else. Most commands are such puts, and adding up three
  * lengths is cheaper than counting every byte. `undefined` for all other commands.
  */
-function plainPutLength({ by, fence, once, operation }: ClientCommand): number | undefined {
-  if (operation.type !== 'put' || once !== undefined || fence !== undefined) return undefined;
+function plainPutLength({ by, fence, idempotency, operation }: ClientCommand): number | undefined {
+  if (operation.type !== 'put' || idempotency !== undefined || fence !== undefined)
+    return undefined;
   if (by !== undefined) return undefined;
   const { condition, contentType, key, lifetime, value } = operation;
   if (condition !== undefined || lifetime !== undefined) return undefined;
@@ -100,14 +101,14 @@ function lengthOf(command: ClientCommand): number {
 }
 
 function writeCommand(sink: ByteSink, command: ClientCommand): void {
-  const { by, fence, id, once, operation } = command;
+  const { by, fence, id, idempotency, operation } = command;
   const units =
-    (once === undefined ? 0 : ONCE_UNIT) +
+    (idempotency === undefined ? 0 : IDEMPOTENCY_UNIT) +
     (fence === undefined ? 0 : FENCE_UNIT) +
     (by === undefined ? 0 : SENDER_UNIT);
   sink.writeByte(FORMAT + units);
   writeCommandId(sink, id);
-  if (once !== undefined) writeOnce(sink, once);
+  if (idempotency !== undefined) writeIdempotencyKey(sink, idempotency);
   if (fence !== undefined) writeFence(sink, fence);
   if (by !== undefined) writeSender(sink, by);
   const problem = fenceProblem(operation, fence);
@@ -136,7 +137,7 @@ function writeOperation(sink: ByteSink, operation: Operation): void {
   writeRevisions(sink, operation.condition?.ifNoneMatch);
   if (operation.type === 'put') {
     writeContentType(sink, operation.contentType);
-    if (operation.lifetime !== undefined) writeWish(sink, operation.lifetime);
+    if (operation.lifetime !== undefined) writeRequestedLifetime(sink, operation.lifetime);
     sink.writeBytes(operation.value);
   } else if (operation.type === 'increment') {
     writeIncrement(sink, operation.by);
@@ -150,7 +151,8 @@ export function decodeCommand(bytes: Uint8Array): ClientCommand {
   const units = format - FORMAT;
   if (units < 0 || format >= UNUSED_FORMATS) reader.refuse(`unknown format ${format}`);
   const id = readCommandId(reader);
-  const once = units % FENCE_UNIT === ONCE_UNIT ? readOnce(reader) : undefined;
+  const idempotency =
+    units % FENCE_UNIT === IDEMPOTENCY_UNIT ? readIdempotencyKey(reader) : undefined;
   const fence = units % SENDER_UNIT >= FENCE_UNIT ? readFence(reader) : undefined;
   const by = units >= SENDER_UNIT ? readSender(reader) : undefined;
   const operation = readOperation(reader, reader.readByte());
@@ -158,21 +160,22 @@ export function decodeCommand(bytes: Uint8Array): ClientCommand {
   const problem = fenceProblem(operation, fence);
   if (problem !== undefined) reader.refuse(problem);
   if (units === 0) return { id, operation };
-  const first = once === undefined ? {} : { once };
+  const first = idempotency === undefined ? {} : { idempotency };
   const second = fence === undefined ? {} : { fence };
   const third = by === undefined ? {} : { by };
   return { id, operation, ...first, ...second, ...third };
 }
 
-function writeOnce(sink: ByteSink, { hash, key }: Once): void {
-  const isRight = key.length > 0 && key.length <= MAX_ONCE_KEY_BYTES && hash.length === HASH_BYTES;
+function writeIdempotencyKey(sink: ByteSink, { hash, key }: IdempotencyKey): void {
+  const isRight =
+    key.length > 0 && key.length <= MAX_IDEMPOTENCY_KEY_BYTES && hash.length === HASH_BYTES;
   if (!isRight) throw new Error(`a key of ${key.length} bytes, a hash of ${hash.length}`);
   sink.writeString(key);
   sink.writeBytes(hash);
 }
 
-function readOnce(reader: ByteReader): Once {
-  const key = reader.readString(MAX_ONCE_KEY_BYTES);
+function readIdempotencyKey(reader: ByteReader): IdempotencyKey {
+  const key = reader.readString(MAX_IDEMPOTENCY_KEY_BYTES);
   if (key.length === 0) reader.refuse('an empty idempotency key');
   return { key, hash: reader.readBytes(HASH_BYTES) };
 }
@@ -265,7 +268,7 @@ function readOperation(reader: ByteReader, shape: number): Operation {
     return withCondition({ type: 'increment', key, by: readIncrement(reader) }, condition);
   }
   const contentType = reader.readString(MAX_CONTENT_TYPE_BYTES, USUAL_CONTENT_TYPES);
-  const lifetime = hasLifetime ? readWish(reader) : undefined;
+  const lifetime = hasLifetime ? readRequestedLifetime(reader) : undefined;
   const value = reader.readBytes(reader.remaining);
   const put = { type: 'put', key, value, contentType, prev } as const;
   return withCondition(lifetime === undefined ? put : { ...put, lifetime }, condition);

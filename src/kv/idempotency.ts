@@ -19,14 +19,14 @@ import type { KeyRange } from './key-range.ts';
 import type { Key } from './key.ts';
 import { nameOf, systemItem, systemKey } from './system-records.ts';
 
-export interface Once {
-  /** The key: 1 to `MAX_ONCE_KEY_BYTES` bytes. */
+export interface IdempotencyKey {
+  /** The key: 1 to `MAX_IDEMPOTENCY_KEY_BYTES` bytes. */
   readonly key: string;
   /** A hash of everything that distinguishes the request from others. */
   readonly hash: Uint8Array;
 }
 
-export interface OnceLimits {
+export interface IdempotencyLimits {
   readonly keepMs: number;
   readonly entries: number;
   /** Maximum total size of keys and answers. */
@@ -34,13 +34,13 @@ export interface OnceLimits {
 }
 
 /** Not configurable, because the states of replicas with different limits would differ. */
-export const DEFAULT_ONCE_LIMITS: OnceLimits = {
+export const DEFAULT_IDEMPOTENCY_LIMITS: IdempotencyLimits = {
   keepMs: 600_000,
   entries: 10_000_000,
   bytes: 4_294_967_296,
 };
 
-export const MAX_ONCE_KEY_BYTES = 255;
+export const MAX_IDEMPOTENCY_KEY_BYTES = 255;
 export const HASH_BYTES = 32;
 /** Larger answers are kept without the data that they returned. */
 export const MAX_KEPT_BYTES = 65_536;
@@ -70,7 +70,7 @@ interface Counters {
 }
 
 /** Like `Applied`, for a request with an idempotency key. */
-interface OnceApplied {
+interface IdempotentlyApplied {
   readonly writes: readonly Write[];
   /** Writes that need no revision of their own (deferred-writes.ts). `writes` is then empty. */
   readonly deferred?: readonly Write[];
@@ -87,12 +87,12 @@ type KeptAnswerSearch =
 /** `timeMs` is the cluster time of the slot. */
 export function findKeptAnswer(
   view: Pick<View, 'item'>,
-  once: Once,
+  idempotency: IdempotencyKey,
   { revision, timeMs }: { readonly revision: number; readonly timeMs: number },
 ): KeptAnswerSearch {
-  const kept = keptOf(view, once.key);
+  const kept = keptOf(view, idempotency.key);
   if (kept === undefined || kept.untilMs <= timeMs) return { type: 'new' };
-  if (!isSame(kept.hash, once.hash)) return known({ type: 'onceMismatch', revision });
+  if (!isSame(kept.hash, idempotency.hash)) return known({ type: 'onceMismatch', revision });
   const { answer, isCut } = kept;
   return known({ type: 'replayed', revision, answer, isCut });
 }
@@ -121,17 +121,17 @@ export function dueRange(view: Pick<View, 'item'>, timeMs: number): KeyRange | u
  */
 export function keepAnswer(
   view: Pick<View, 'item'>,
-  once: Once,
+  idempotency: IdempotencyKey,
   applied: Applied,
   at: {
     readonly revision: number;
     readonly timeMs: number;
     readonly queue: readonly Key[];
-    readonly limits: OnceLimits;
+    readonly limits: IdempotencyLimits;
     /** See `ApplyContext`. */
     readonly deferredAnswers?: number;
   },
-): OnceApplied {
+): IdempotentlyApplied {
   const { limits, queue, timeMs } = at;
   const revision = at.revision + 1;
   const writes: Write[] = [...applied.writes, ...(applied.deferred ?? [])];
@@ -140,16 +140,16 @@ export function keepAnswer(
     writes.push({ key, item });
   };
   const untilMs = Math.ceil(timeMs + limits.keepMs);
-  const own = { key: once.key, untilMs };
+  const own = { key: idempotency.key, untilMs };
   const counters = deleteExpired(view, own, at, write);
   const waits = canDefer(applied, at.deferredAnswers);
   const answer = waits ? applied.answer : { ...applied.answer, revision };
-  const kept = encodeKept(once.hash, untilMs, answer);
-  const bytes = counters.bytes + once.key.length + kept.length;
+  const kept = encodeKept(idempotency.hash, untilMs, answer);
+  const bytes = counters.bytes + idempotency.key.length + kept.length;
   const isFull = counters.entries >= limits.entries || bytes > limits.bytes;
   if (isFull) return { writes: [], answer: { type: 'onceFull', revision: at.revision } };
-  write(recordKey(once.key), kept);
-  write(queueKey(untilMs, once.key), new Uint8Array());
+  write(recordKey(idempotency.key), kept);
+  write(queueKey(untilMs, idempotency.key), new Uint8Array());
   const [left] = queue.filter((queued, at) => at >= MAX_DUE || untilOf(queued) > timeMs);
   const isUnread = queue.length === 0 && counters.entries > 0;
   const nextMs = isUnread ? counters.dueMs : untilMs;

@@ -3,7 +3,7 @@ import type { LifetimeChange, Moment, View } from './apply-context.ts';
 import type { Item } from './item.ts';
 import type { Key } from './key.ts';
 import { livingLease } from './leases/lease-draft.ts';
-import type { Lifetime, LifetimeWish } from './lifetime.ts';
+import type { Lifetime, RequestedLifetime } from './lifetime.ts';
 import { numberIn, valueOfNumber } from './numeric-value.ts';
 
 /** The content type of a number that was created by an increment. */
@@ -42,12 +42,13 @@ export function incremented(
 /** `'gone'` if the lease has ended or never existed. */
 export function lifetimeOf(
   view: Pick<View, 'item'>,
-  wish: LifetimeWish | undefined,
+  requested: RequestedLifetime | undefined,
   { timeMs }: Moment,
 ): Lifetime | 'gone' | undefined {
-  if (wish === undefined) return undefined;
-  if (wish.type === 'ttl') return { type: 'until', untilMs: Math.ceil(timeMs + wish.ttlMs) };
-  return livingLease(view, wish.lease) === undefined ? 'gone' : wish;
+  if (requested === undefined) return undefined;
+  if (requested.type === 'ttl')
+    return { type: 'until', untilMs: Math.ceil(timeMs + requested.ttlMs) };
+  return livingLease(view, requested.lease) === undefined ? 'gone' : requested;
 }
 
 /** `undefined` if the key has no limited lifetime, neither before nor after. */

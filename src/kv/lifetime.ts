@@ -13,7 +13,7 @@ export type Lifetime =
   | { readonly type: 'until'; readonly untilMs: number };
 
 /** What a put asks for: an existing lease, or a duration that starts when the put is applied. */
-export type LifetimeWish =
+export type RequestedLifetime =
   | { readonly type: 'lease'; readonly lease: LeaseId }
   | { readonly type: 'ttl'; readonly ttlMs: number };
 
@@ -38,13 +38,13 @@ export function readLifetime(reader: ByteReader): Lifetime {
   return { type: 'until', untilMs: reader.readCount() };
 }
 
-export function writeWish(sink: ByteSink, wish: LifetimeWish): void {
-  sink.writeByte(wish.type === 'lease' ? LEASE : TIME);
-  if (wish.type === 'lease') sink.writeCount(wish.lease);
-  else writeTtl(sink, wish.ttlMs);
+export function writeRequestedLifetime(sink: ByteSink, requested: RequestedLifetime): void {
+  sink.writeByte(requested.type === 'lease' ? LEASE : TIME);
+  if (requested.type === 'lease') sink.writeCount(requested.lease);
+  else writeTtl(sink, requested.ttlMs);
 }
 
-export function readWish(reader: ByteReader): LifetimeWish {
+export function readRequestedLifetime(reader: ByteReader): RequestedLifetime {
   const kind = reader.readByte();
   if (kind === LEASE) return { type: 'lease', lease: readPositive(reader) };
   if (kind !== TIME) return reader.refuse('a lifetime of an unknown kind');

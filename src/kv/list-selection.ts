@@ -7,7 +7,7 @@ import type { Item } from './item.ts';
 import { compareKeys, type Key } from './key.ts';
 import { KEY_BYTES, type Pausable, runToEnd } from './pausable.ts';
 
-export interface ListWishes {
+export interface ListOptions {
   /** Whether to count all keys of the range, whatever the limit and the filter. */
   readonly count?: boolean;
   /** Absent for ascending keys. */
@@ -37,23 +37,23 @@ export interface Selected {
 }
 
 /** Whether the first keys of the range are not enough to answer. */
-export function needsWholeRange({ count, filter, order }: ListWishes): boolean {
+export function needsWholeRange({ count, filter, order }: ListOptions): boolean {
   return count === true || order !== undefined || filter !== undefined;
 }
 
 /** Holds at most twice as many entries as the limit, however many are added. */
 export class ListSelection {
   readonly #limit: number;
-  readonly #wishes: ListWishes;
+  readonly #options: ListOptions;
   #entries: Selected[] = [];
   #count = 0;
   #passed = 0;
   #heldBytes = 0;
 
   /** `limit` may be 0 or infinite. */
-  constructor(limit: number, wishes: ListWishes) {
+  constructor(limit: number, options: ListOptions) {
     this.#limit = limit;
-    this.#wishes = wishes;
+    this.#options = options;
   }
 
   /** Call it for each key of the range. Without an order, the keys must come in ascending order. */
@@ -64,7 +64,7 @@ export class ListSelection {
 
   /** Like `add`. If it returns steps, they must be done before the next call. */
   addInSteps(entry: Selected): Pausable<void> | undefined {
-    const { filter, order } = this.#wishes;
+    const { filter, order } = this.#options;
     this.#count += 1;
     if (filter !== undefined && !passes(entry.item, filter)) return undefined;
     this.#passed += 1;
@@ -100,7 +100,7 @@ export class ListSelection {
   }
 
   *#trim(): Pausable<void> {
-    const { order } = this.#wishes;
+    const { order } = this.#options;
     if (order === undefined) return;
     this.#entries = (yield* sortInSteps(this.#entries, order)).slice(0, this.#limit);
     this.#heldBytes = this.#entries.reduce((bytes, entry) => bytes + bytesOf(entry), 0);

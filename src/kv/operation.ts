@@ -4,10 +4,10 @@
  */
 import type { AccessOperation, Sender } from './access/access-operations.ts';
 import type { CommandId } from './command-id.ts';
-import type { Once } from './idempotency.ts';
+import type { IdempotencyKey } from './idempotency.ts';
 import type { Key } from './key.ts';
 import type { Fence, LeaseOperation } from './leases/lease-operations.ts';
-import type { LifetimeWish } from './lifetime.ts';
+import type { RequestedLifetime } from './lifetime.ts';
 import type { Compact, FirstRevision } from './revisions.ts';
 import { hasAction, type Transaction } from './transactions/transaction.ts';
 import { unreachable } from './unreachable.ts';
@@ -32,7 +32,7 @@ export interface Put {
   readonly value: Uint8Array;
   readonly contentType: string;
   /** Absent if the key lives until it is deleted. */
-  readonly lifetime?: LifetimeWish | undefined;
+  readonly lifetime?: RequestedLifetime | undefined;
   readonly condition?: Condition;
   /** Whether the answer should include the previous item. */
   readonly prev: boolean;
@@ -106,7 +106,7 @@ export interface ClientCommand {
   readonly id: CommandId;
   readonly operation: Operation;
   /** The idempotency key of a request that the client may repeat. */
-  readonly once?: Once | undefined;
+  readonly idempotency?: IdempotencyKey | undefined;
   /** If set, the command only takes effect while this lock still has this fence. */
   readonly fence?: Fence | undefined;
   /** Who sends it. Absent if access control is off, and in commands that leaders order. */

@@ -11,7 +11,7 @@
  *      - access control for the whole cluster (kv/access)
  *      - members may have a `peerUrl` with TLS
  *      - long items have a record of their own on the disk (storage/state/long-items.ts)
- *   3  the operations that etcd's clients need (kv/extended-operations.ts)
+ *   3  the operations that etcd's clients need (kv/etcd-operations.ts)
  *   4  writes that survive their leader
  *
  * To add a level, add it here and name its version in replica/membership/level-versions.ts.
@@ -37,7 +37,7 @@ export const LONG_ITEMS: Level = 2;
 /** From this level on, commands can have a sender, and tokens can be created. */
 export const ACCESS_CONTROL: Level = 2;
 /** From this level on, the log may hold the operations that etcd's clients need. */
-export const EXTENDED_OPERATIONS: Level = 3;
+export const ETCD_OPERATIONS: Level = 3;
 /** From this level on, a write survives its leader, and peers may use what version 0.4.0 added. */
 export const CALM_CLUSTER: Level = 4;
 

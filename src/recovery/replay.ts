@@ -30,7 +30,7 @@ export interface ReplayOptions {
   readonly firstLevel: Level;
 }
 
-const { applyCommands, applyKeys, changedKeys, flushBytes, leases, once, unflushedBytes } =
+const { applyCommands, applyKeys, changedKeys, flushBytes, leases, idempotency, unflushedBytes } =
   DEFAULT_REPLICA_LIMITS;
 
 export async function openReplay(options: ReplayOptions): Promise<Replay> {
@@ -114,7 +114,7 @@ export class Replay {
       store,
       access: readAccess(store),
       firstLevel: this.#options.firstLevel,
-      limits: { applyCommands, applyKeys, changedKeys, leases, once, unflushedBytes },
+      limits: { applyCommands, applyKeys, changedKeys, leases, idempotency, unflushedBytes },
       defer: (resume) => void setImmediate(() => this.#guard(resume)),
       onAnswer: () => undefined,
       onApplied: () => this.#applied(),

@@ -1,7 +1,7 @@
 /** What a replica does periodically: ticks of the core, deadlines, retries, and status messages. */
 import { isPhase2Quorum } from '../paxos/membership.ts';
 import type { StateStore } from '../storage/state/state-store.ts';
-import type { AccessBeginning } from './access-beginning.ts';
+import type { AccessBootstrap } from './access-bootstrap.ts';
 import type { DiskPressure } from './disk-pressure.ts';
 import { DiskProbe, type DiskSpeed, type DiskWaits } from './disk-stalls.ts';
 import type { Expiry } from './writes/expiry.ts';
@@ -34,7 +34,7 @@ export interface HousekeepingOptions {
   readonly peers: Peers;
   readonly diskPressure: DiskPressure;
   readonly expiry: Expiry;
-  readonly accessBeginning: AccessBeginning;
+  readonly accessBootstrap: AccessBootstrap;
   readonly store: StateStore;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -189,7 +189,7 @@ export class Housekeeping {
     trimmer.tick(nowMs);
     this.#diskProbe.tick(nowMs);
     this.#options.expiry.tick(nowMs);
-    this.#options.accessBeginning.tick();
+    this.#options.accessBootstrap.tick();
     if (nowMs - this.#sweptAtMs >= limits.requestSweepMs) this.#sweep(nowMs);
     if (nowMs - this.#statusSentAtMs >= limits.statusMs - limits.tickMs / 2) {
       this.#sendStatus(nowMs);

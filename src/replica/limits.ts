@@ -1,6 +1,6 @@
 /** Every limit and interval of the loop, with its unit. */
 import { MAX_CHANGED_KEYS } from '../kv/apply-context.ts';
-import { DEFAULT_ONCE_LIMITS, type OnceLimits } from '../kv/idempotency.ts';
+import { DEFAULT_IDEMPOTENCY_LIMITS, type IdempotencyLimits } from '../kv/idempotency.ts';
 import { DEFAULT_LEASE_LIMITS, type LeaseLimits } from '../kv/leases/lease-operations.ts';
 import { type CoreLimits, DEFAULT_CORE_LIMITS } from '../paxos/core-limits.ts';
 import { DEFAULT_LOG_MARGINS, type LogMargins } from '../storage/log/trim-floor-keeper.ts';
@@ -61,7 +61,7 @@ export interface ReplicaLimits {
   /** The most keys that one command may change. Must be the same on all replicas. */
   readonly changedKeys: number;
   /** For the answers that are kept in case a client repeats its request. */
-  readonly once: OnceLimits;
+  readonly idempotency: IdempotencyLimits;
   readonly leases: LeaseLimits;
   /**
    * Writes, and slots of other leaders, that are traced at the same time. The rest get no trace.
@@ -104,7 +104,7 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
   applyCommands: 256,
   applyKeys: 500,
   changedKeys: MAX_CHANGED_KEYS,
-  once: DEFAULT_ONCE_LIMITS,
+  idempotency: DEFAULT_IDEMPOTENCY_LIMITS,
   leases: DEFAULT_LEASE_LIMITS,
   tracedWrites: 64,
   sampledMessagesPerSecond: 100,

@@ -3,7 +3,7 @@
  */
 import type { Answer } from '../kv/answer.ts';
 import type { Sender } from '../kv/access/access-operations.ts';
-import type { Once } from '../kv/idempotency.ts';
+import type { IdempotencyKey } from '../kv/idempotency.ts';
 import type { Fence } from '../kv/leases/lease-operations.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
@@ -40,7 +40,7 @@ export type UnknownReason =
 export interface Granted {
   readonly type: 'granted';
   /** The level that was reached: `lease` only if this replica holds a read lease. */
-  readonly level: ReadOptions['level'];
+  readonly consistency: ReadOptions['consistency'];
   readonly readIndex: Slot;
   readonly revision: number;
   /** How old the data may be, in ms: 0 for a linearizable read, infinite if it is not known. */
@@ -50,7 +50,7 @@ export interface Granted {
 export interface WriteOptions {
   readonly deadlineMs: number;
   /** Identifies a request that the client may repeat. */
-  readonly once?: Once | undefined;
+  readonly idempotency?: IdempotencyKey | undefined;
   /** The write is applied only if this is still the current fence of the lock. */
   readonly fence?: Fence | undefined;
   /**
@@ -76,7 +76,7 @@ export interface ReadOptions {
   /**
    * `lease`: answered from the leader's read lease if it holds one, otherwise like `linearizable`.
    */
-  readonly level: 'linearizable' | 'lease' | 'local';
+  readonly consistency: 'linearizable' | 'lease' | 'local';
   readonly minRevision?: number;
   /** The time left for the request, in ms. */
   readonly deadlineMs: number;

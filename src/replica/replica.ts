@@ -4,14 +4,14 @@
  */
 import { isAccessOperation } from '../kv/access/access-codec.ts';
 import type { AccessState } from '../kv/access/access-records.ts';
-import { isExtended } from '../kv/extended-operations.ts';
+import { isEtcdOperation } from '../kv/etcd-operations.ts';
 import { grows, type Operation } from '../kv/operation.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { peekClusterTimeMs } from '../paxos/cluster-time.ts';
 import type { Slot } from '../paxos/command.ts';
 import {
   ACCESS_CONTROL,
-  EXTENDED_OPERATIONS,
+  ETCD_OPERATIONS,
   type Level,
   levelOf,
   NEWEST_LEVEL,
@@ -23,7 +23,7 @@ import type { StateStore } from '../storage/state/state-store.ts';
 import type { PeerMessage } from '../transport/messages/messages.ts';
 import type { ChosenAnswer, ChosenRequest, KnownWrites } from '../transport/network.ts';
 import type { NotDoneReason, ReadGrant, ReadOptions, WriteDone, WriteOptions } from './outcomes.ts';
-import { AccessBeginning } from './access-beginning.ts';
+import { AccessBootstrap } from './access-bootstrap.ts';
 import { Applier } from './applier.ts';
 import { Divergence } from './divergence.ts';
 import { DiskPressure } from './disk-pressure.ts';
@@ -38,7 +38,7 @@ import { Loop, type RoleChange } from './loop.ts';
 import { type Sender, LostWriteDetector } from './lost-writes.ts';
 import { MembershipChange } from './membership/membership-change.ts';
 import { startCoreFromStorage } from './opened-storage.ts';
-import { Orders } from './membership/orders.ts';
+import { MembershipRequests } from './membership/membership-requests.ts';
 import { Patience } from './patience.ts';
 import { Peers } from './peers.ts';
 import { PendingReads } from './reads/pending-reads.ts';
@@ -61,7 +61,7 @@ export class Replica {
   readonly flusher: StateFlusher;
   readonly leadershipTransfer: LeadershipTransfer;
   readonly lostWrites: LostWriteDetector;
-  readonly orders: Orders;
+  readonly membershipRequests: MembershipRequests;
   readonly readLease: ReadLease;
   readonly change: MembershipChange;
   readonly trimmer: LogTrimmer;
@@ -155,11 +155,16 @@ export class Replica {
     this.leadershipTransfer = new LeadershipTransfer(this.#loop, network, clock);
     this.change = new MembershipChange(this.#loop, clock);
     const { change, peers } = this;
-    this.orders = new Orders({ ...options, loop: this.#loop, change, peers });
+    this.membershipRequests = new MembershipRequests({
+      ...options,
+      loop: this.#loop,
+      change,
+      peers,
+    });
     this.#loop.begin(effects);
     this.trimmer = new LogTrimmer({ ...options, loop: this.#loop });
     this.#expiry = new Expiry({ ...options, loop: this.#loop, write: this.write.bind(this) });
-    const accessBeginning = new AccessBeginning({
+    const accessBootstrap = new AccessBootstrap({
       hasAdminToken: options.hasAdminToken === true,
       loop: this.#loop,
       access: () => this.access,
@@ -176,12 +181,16 @@ export class Replica {
       readLease: this.readLease,
       leadershipTransfer: this.leadershipTransfer,
       change,
-      promotion: new Promotion({ loop: this.#loop, change, orders: this.orders }),
+      promotion: new Promotion({
+        loop: this.#loop,
+        change,
+        membershipRequests: this.membershipRequests,
+      }),
       trimmer: this.trimmer,
       peers,
       diskPressure: this.diskPressure,
       expiry: this.#expiry,
-      accessBeginning,
+      accessBootstrap,
     });
     this.#stopTicks = this.#housekeeping.start();
   }
@@ -211,19 +220,25 @@ export class Replica {
   }
 
   #grantRead(options: ReadOptions, done: (grant: ReadGrant) => void): void {
-    const { level, minRevision = 0, requiresLeader } = options;
+    const { consistency, minRevision = 0, requiresLeader } = options;
     const reason = this.#refusal(options);
-    const isAllowed = level === 'local' && reason !== 'closing' && reason !== 'removed';
+    const isAllowed = consistency === 'local' && reason !== 'closing' && reason !== 'removed';
     if (reason !== undefined && !isAllowed) return done({ type: 'refused', reason });
     const deadlineAtMs = this.#options.clock.nowMs() + options.deadlineMs;
-    if (level === 'local') {
+    if (consistency === 'local') {
       const settle = this.peers.withStaleness(this.#loop, done);
-      return this.#reads.addLocal({ level, minRevision, deadlineAtMs, requiresLeader, settle });
+      return this.#reads.addLocal({
+        consistency,
+        minRevision,
+        deadlineAtMs,
+        requiresLeader,
+        settle,
+      });
     }
-    const grant = level === 'lease' ? this.readLease.grant(minRevision) : undefined;
+    const grant = consistency === 'lease' ? this.readLease.grant(minRevision) : undefined;
     if (grant !== undefined) return done(grant);
     this.#reads.add({
-      level: 'linearizable',
+      consistency: 'linearizable',
       minRevision,
       deadlineAtMs,
       requiresLeader,
@@ -372,7 +387,7 @@ export class Replica {
     this.#loop.stop();
     this.#proposer.traces.close();
     this.leadershipTransfer.close();
-    this.orders.close();
+    this.membershipRequests.close();
     this.change.close();
   }
 
@@ -409,7 +424,7 @@ export class Replica {
   #levelRefusal(operation: Operation): NotDoneReason | undefined {
     const level = levelOf(this.core.membership);
     if (level < ACCESS_CONTROL && isAccessOperation(operation)) return 'levelTooLow';
-    return level < EXTENDED_OPERATIONS && isExtended(operation) ? 'levelTooLow' : undefined;
+    return level < ETCD_OPERATIONS && isEtcdOperation(operation) ? 'levelTooLow' : undefined;
   }
 
   /** Why new requests are refused at the moment; `undefined` if they are accepted. */

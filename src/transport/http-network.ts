@@ -25,8 +25,8 @@ import type {
   SnapshotAnswer,
   SnapshotRequest,
 } from './network.ts';
-import { ORDER } from './messages/order-messages.ts';
-import type { OrderOutcome, OrderRequest, Probed } from './membership-orders.ts';
+import { MEMBERSHIP } from './messages/order-messages.ts';
+import type { MembershipOutcome, MembershipRequest, Probed } from './membership-request.ts';
 import { NameLookup, withFamily } from './name-lookup.ts';
 import { keysFor, PeerKeys, type PeerSecrets } from './peer-keys.ts';
 import { PeerLink } from './peer-link.ts';
@@ -104,7 +104,7 @@ export class HttpNetwork implements Network {
   readonly #chosenClient: RequestClient<ChosenRequest, ChosenAnswer>;
   readonly #snapshotClient: RequestClient<SnapshotRequest, SnapshotAnswer>;
   readonly #probeClient: RequestClient<undefined, Probed>;
-  readonly #orderClient: RequestClient<OrderRequest, OrderOutcome>;
+  readonly #orderClient: RequestClient<MembershipRequest, MembershipOutcome>;
   readonly #etcdUrlClient: RequestClient<undefined, EtcdUrl>;
   readonly #links = new Map<ReplicaId, PeerLink>();
   readonly #lanes = new Map<ReplicaId, HeartbeatLane>();
@@ -147,7 +147,7 @@ export class HttpNetwork implements Network {
     this.#snapshotClient = new RequestClient(SNAPSHOT, shared);
     const quick = { ...this.#limits, fetchMs: this.#limits.probeMs };
     this.#probeClient = new RequestClient(PROBE, { ...shared, limits: quick });
-    this.#orderClient = new RequestClient(ORDER, shared);
+    this.#orderClient = new RequestClient(MEMBERSHIP, shared);
     this.#etcdUrlClient = new RequestClient(ETCD_URL, { ...shared, limits: quick });
     this.#warnings = new PeerWarnings(timers, options.onPeerWarning);
     this.#server = new PeerServer({
@@ -166,10 +166,10 @@ export class HttpNetwork implements Network {
         this.#isClosed ? done(undefined) : options.handlers.serveSnapshot(from, request, done),
       serveProbe: () => (this.#isClosed ? undefined : options.handlers.serveProbe()),
       serveEtcdUrl: () => ({ url: options.etcdUrl?.() ?? null }),
-      serveOrder: (request, done) =>
+      serveMembershipRequest: (request, done) =>
         this.#isClosed
           ? done({ type: 'notApplied', reason: 'closing' })
-          : options.handlers.serveOrder(request, done),
+          : options.handlers.serveMembershipRequest(request, done),
     });
   }
 
@@ -270,10 +270,10 @@ export class HttpNetwork implements Network {
     return this.#probeClient.fetch(to, undefined, done);
   }
 
-  order(
+  sendMembershipRequest(
     to: ReplicaId,
-    request: OrderRequest,
-    done: (outcome: OrderOutcome | undefined) => void,
+    request: MembershipRequest,
+    done: (outcome: MembershipOutcome | undefined) => void,
   ): void {
     const peer = this.#directory.peers.get(to);
     if (peer === undefined || this.#isClosed) {

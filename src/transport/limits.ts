@@ -80,7 +80,7 @@ export const MAX_REASON_CHARS = 256;
 /** In the report about a change of membership. */
 export const MAX_WARNINGS = 16;
 /** How long an operator may wait for an order: an hour. */
-export const MAX_ORDER_MS = 3_600_000;
+export const MAX_MEMBERSHIP_REQUEST_MS = 3_600_000;
 export const MAX_VERSION_CHARS = 64;
 /** Records in one chunk of a snapshot. Has room for the longest record. */
 export const MAX_SNAPSHOT_BYTES = 6_000_000;

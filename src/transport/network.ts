@@ -9,7 +9,7 @@ import type { ReplicaId } from '../paxos/ballot.ts';
 import type { EpochProposal, Slot } from '../paxos/command.ts';
 import type { Epoch } from '../paxos/membership.ts';
 import type { PeerMessage } from './messages/messages.ts';
-import type { OrderOutcome, OrderRequest, Probed } from './membership-orders.ts';
+import type { MembershipOutcome, MembershipRequest, Probed } from './membership-request.ts';
 
 export interface ChosenRequest {
   readonly epoch: Epoch;
@@ -100,10 +100,10 @@ export interface Network {
   /** Asks the replica at this address who it is. It need not be a peer. */
   probe(to: Addressed, done: (answer: Probed | undefined) => void): void;
   /** Passes an operator's order to the leader. `undefined` if the outcome is not known. */
-  order(
+  sendMembershipRequest(
     to: ReplicaId,
-    request: OrderRequest,
-    done: (outcome: OrderOutcome | undefined) => void,
+    request: MembershipRequest,
+    done: (outcome: MembershipOutcome | undefined) => void,
   ): void;
   /** Whether the peer has accepted our stream, as far as we know. */
   isLinked(to: ReplicaId): boolean;
@@ -146,5 +146,8 @@ export interface NetworkHandlers {
   ): void;
   /** Answers any replica that has the cluster's secret. `undefined` if it cannot answer yet. */
   serveProbe(): Probed | undefined;
-  serveOrder(request: OrderRequest, done: (outcome: OrderOutcome) => void): void;
+  serveMembershipRequest(
+    request: MembershipRequest,
+    done: (outcome: MembershipOutcome) => void,
+  ): void;
 }

@@ -31,7 +31,7 @@ import type { TransportLimits } from './limits.ts';
 import type { StreamMessage } from './messages/messages.ts';
 import type { NetworkHandlers } from './network.ts';
 import { ETCD_URL, type EtcdUrl } from './messages/etcd-url-messages.ts';
-import { ORDER } from './messages/order-messages.ts';
+import { MEMBERSHIP } from './messages/order-messages.ts';
 import { PROBE } from './messages/probe-messages.ts';
 import {
   answerProblem,
@@ -45,7 +45,7 @@ import {
   CHOSEN_PATH,
   ETCD_URL_PATH,
   HEARTBEATS_PATH,
-  ORDER_PATH,
+  MEMBERSHIP_PATH,
   PROBE_PATH,
   PROBLEM_TYPE,
   SNAPSHOT_PATH,
@@ -72,7 +72,7 @@ export interface PeerServerOptions {
   readonly serveChosen: NetworkHandlers['serveChosen'];
   readonly serveSnapshot: NetworkHandlers['serveSnapshot'];
   readonly serveProbe: NetworkHandlers['serveProbe'];
-  readonly serveOrder: NetworkHandlers['serveOrder'];
+  readonly serveMembershipRequest: NetworkHandlers['serveMembershipRequest'];
   readonly serveEtcdUrl: () => EtcdUrl;
 }
 
@@ -119,10 +119,10 @@ export class PeerServer {
         }),
       ],
       [
-        ORDER_PATH,
-        new RequestServer(ORDER, {
+        MEMBERSHIP_PATH,
+        new RequestServer(MEMBERSHIP, {
           ...shared,
-          serve: (_from, request, done) => options.serveOrder(request, done),
+          serve: (_from, request, done) => options.serveMembershipRequest(request, done),
         }),
       ],
       [
@@ -329,7 +329,7 @@ const PATHS: readonly (string | undefined)[] = [
   CHOSEN_PATH,
   SNAPSHOT_PATH,
   PROBE_PATH,
-  ORDER_PATH,
+  MEMBERSHIP_PATH,
   ETCD_URL_PATH,
 ];
 

@@ -4,7 +4,7 @@ export const HEARTBEATS_PATH = '/paxos/v1/heartbeats';
 export const CHOSEN_PATH = '/paxos/v1/chosen';
 export const SNAPSHOT_PATH = '/paxos/v1/snapshot';
 export const PROBE_PATH = '/paxos/v1/probe';
-export const ORDER_PATH = '/paxos/v1/order';
+export const MEMBERSHIP_PATH = '/paxos/v1/order';
 export const ETCD_URL_PATH = '/paxos/v1/etcd-url';
 
 /** One frame per line. */

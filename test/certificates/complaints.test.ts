@@ -10,7 +10,7 @@ import {
   tlsComplaints,
   tryTls,
 } from '../../src/process/port-certificates.ts';
-import { TestAuthority } from '../support/certificates.ts';
+import { TestCa } from '../support/certificates.ts';
 
 const YEAR = 24 * 365;
 const HERE = { peerUrl: 'https://127.0.0.1:7601', clientUrl: 'https://127.0.0.1:7600' };
@@ -36,7 +36,7 @@ function only(text: RegExp): readonly unknown[] {
 
 describe.each(PORTS)('the %s port', (port) => {
   test('complains about the dates of its certificate', async () => {
-    const authority = await TestAuthority.create();
+    const authority = await TestCa.create();
     const about = async (from: number, until: number) =>
       said(port, await authority.certify({ from, until }));
     expect(await about(-1, YEAR)).toEqual([]);
@@ -52,7 +52,7 @@ describe.each(PORTS)('the %s port', (port) => {
   });
 
   test('complains about the dates of its CA, unless that was renewed', async () => {
-    const authority = await TestAuthority.create('Root', { from: -1, until: 24 * 5 });
+    const authority = await TestCa.create('Root', { from: -1, until: 24 * 5 });
     const files = await authority.certify();
     expect(await said(port, files)).toEqual(only(/^warning .*caFile: .*CN=Root CA .* expires on/));
     await authority.renew({ from: 1 });
@@ -68,19 +68,19 @@ describe.each(PORTS)('the %s port', (port) => {
   });
 
   test('does not complain about a CA that lives for a day and outlasts its certificates', async () => {
-    const authority = await TestAuthority.create('Daily', { from: -4, until: 20 });
+    const authority = await TestCa.create('Daily', { from: -4, until: 20 });
     expect(await said(port, await authority.certify({ until: 1 }))).toEqual([]);
   });
 
   test('only warns of an expired CA that it does not need', async () => {
-    const files = await (await TestAuthority.create()).certify();
-    appendFileSync(files.caFile, (await TestAuthority.create('Old', { until: -1 })).pem);
+    const files = await (await TestCa.create()).certify();
+    appendFileSync(files.caFile, (await TestCa.create('Old', { until: -1 })).pem);
     expect(await said(port, files)).toEqual(only(/^warning .*CN=Old CA .* expired on/));
   });
 
   test('checks the CA between its certificate and the root', async () => {
-    const signer = await TestAuthority.create('Root');
-    const between = await TestAuthority.create('Between', { signer });
+    const signer = await TestCa.create('Root');
+    const between = await TestCa.create('Between', { signer });
     const about = async (wish: object) => {
       await between.renew({ signer, ...wish });
       return said(port, {
@@ -98,8 +98,8 @@ describe.each(PORTS)('the %s port', (port) => {
   });
 
   test('takes a caFile with only the intermediate CA, while that is valid', async () => {
-    const signer = await TestAuthority.create('Root');
-    const between = await TestAuthority.create('Between', { signer });
+    const signer = await TestCa.create('Root');
+    const between = await TestCa.create('Between', { signer });
     const files = await between.certify();
     expect(await said(port, files)).toEqual([]);
     await between.renew({ signer, until: -1 });
@@ -107,12 +107,12 @@ describe.each(PORTS)('the %s port', (port) => {
   });
 
   test('finds a key that may not sign', async () => {
-    const files = await (await TestAuthority.create()).certify({ cannotSign: true });
+    const files = await (await TestCa.create()).certify({ cannotSign: true });
     expect(await said(port, files)).toEqual(only(/^broken .* in the handshake/));
   });
 
   test('finds that the name is missing which others connect to', async () => {
-    const files = await (await TestAuthority.create()).certify({ host: 'kv.example' });
+    const files = await (await TestCa.create()).certify({ host: 'kv.example' });
     const at = (url: string) => said(port, files, { peerUrl: url, clientUrl: url });
     expect(await at('https://kv.example:7601')).toEqual([]);
     expect(await at('http://10.0.0.1:7601')).toEqual([]);
@@ -125,15 +125,15 @@ describe.each(PORTS)('the %s port', (port) => {
   });
 
   test('finds its IPv6 address', async () => {
-    const files = await (await TestAuthority.create()).certify({ host: '::1' });
+    const files = await (await TestCa.create()).certify({ host: '::1' });
     const url = 'https://[::1]:7601';
     expect(await said(port, files, { peerUrl: url, clientUrl: url })).toEqual([]);
   });
 });
 
 test('a peer needs `clientAuth`, also in its CA, if replicas ask for certificates', async () => {
-  const signer = await TestAuthority.create();
-  const between = await TestAuthority.create('Servers', { signer, purpose: 'serverAuth' });
+  const signer = await TestCa.create();
+  const between = await TestCa.create('Servers', { signer, purpose: 'serverAuth' });
   for (const files of [await signer.certify({ purpose: 'serverAuth' }), await between.certify()]) {
     expect(await said('peer', files)).toEqual(only(/^broken .*lacks the purpose `clientAuth`/));
     expect(await said('peer', { ...files, requireCertificate: false })).toEqual([]);
@@ -142,8 +142,8 @@ test('a peer needs `clientAuth`, also in its CA, if replicas ask for certificate
 });
 
 test('a peer needs a CA that replicas trust, and the client port does not', async () => {
-  const { caFile: _, ...own } = await (await TestAuthority.create()).certify();
-  const foreign = { ...own, caFile: (await TestAuthority.create('Other')).caFile };
+  const { caFile: _, ...own } = await (await TestCa.create()).certify();
+  const foreign = { ...own, caFile: (await TestCa.create('Other')).caFile };
   expect(await said('peer', foreign)).toEqual(
     only(/^broken .*no authority in .* has signed .*, which comes from CN=Test CA/),
   );
@@ -157,24 +157,24 @@ test('a peer needs a CA that replicas trust, and the client port does not', asyn
 });
 
 test('the client port is broken once the last CA of its clients has expired', async () => {
-  const own = await (await TestAuthority.create()).certify();
-  const { caFile } = await TestAuthority.create('Clients', { until: -1 });
+  const own = await (await TestCa.create()).certify();
+  const { caFile } = await TestCa.create('Clients', { until: -1 });
   expect(await said('client', { ...own, caFile })).toEqual(only(/^broken .*Clients CA .* expired/));
 });
 
 test('the client port warns of what only some clients refuse', async () => {
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const unnamed = await authority.certify({ name: 'kv.example', hasNoAltName: true });
   expect(await said('client', unnamed, { clientUrl: 'https://kv.example' })).toEqual(
     only(/^warning .*only as its common name/),
   );
-  const other = await TestAuthority.create('Other');
+  const other = await TestCa.create('Other');
   const stray = { ...(await authority.certify({ chain: [other] })), caFile: other.caFile };
   expect(await said('client', stray)).toEqual(only(/^warning .*none of those after it has signed/));
 });
 
 test('the certificate of the client port needs the name of the etcd port too', async () => {
-  const files = await (await TestAuthority.create()).certify();
+  const files = await (await TestCa.create()).certify();
   expect(await said('client', files, { ...HERE, etcdUrl: 'https://etcd.example:2379' })).toEqual(
     only(/^broken .*others connect to etcd\.example/),
   );

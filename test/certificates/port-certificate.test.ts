@@ -4,7 +4,7 @@ import { createPrivateKey } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { type CertificateFiles, readCertificate } from '../../src/certificates/port-certificate.ts';
 import { readSources } from '../house/source.ts';
-import { TestAuthority } from '../support/certificates.ts';
+import { TestCa } from '../support/certificates.ts';
 
 function problemOf(files: CertificateFiles): string {
   const read = readCertificate('tls.client', files);
@@ -12,7 +12,7 @@ function problemOf(files: CertificateFiles): string {
 }
 
 test('a file that cannot be used is named with its setting and the reason', async () => {
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const files = await authority.certify({ purpose: 'serverAuth' });
   expect(problemOf(files)).toBe('none');
   const other = await authority.certify({ purpose: 'clientAuth' });

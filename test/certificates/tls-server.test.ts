@@ -9,7 +9,7 @@ import { type CertificateFiles, readCertificate } from '../../src/certificates/p
 import { PortTls, type PortTlsSettings } from '../../src/certificates/port-tls.ts';
 import type { TlsRefusal } from '../../src/certificates/tls-failures.ts';
 import { speakTls } from '../../src/certificates/tls-server.ts';
-import { TestAuthority } from '../support/certificates.ts';
+import { TestCa } from '../support/certificates.ts';
 
 function portTls(files: CertificateFiles, settings: Partial<PortTlsSettings> = {}): PortTls {
   const read = readCertificate('tls.client', files);
@@ -59,7 +59,7 @@ function ask(scheme: 'http' | 'https', options: RequestOptions): Promise<string>
 }
 
 test('serves TLS and, if allowed, plain HTTP on the same port', async () => {
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const files = await authority.certify();
   const ca = readFileSync(files.caFile);
   const { port } = await open(portTls(files, { allowPlainText: true }));
@@ -80,7 +80,7 @@ test('serves TLS and, if allowed, plain HTTP on the same port', async () => {
 });
 
 test('tells a client without TLS what is wrong', async () => {
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const { port, refusals } = await open(portTls(await authority.certify()));
   expect(await ask('http', { port, path: '/a' })).toBe('400 ');
   expect(refusals).toEqual([
@@ -89,8 +89,8 @@ test('tells a client without TLS what is wrong', async () => {
 });
 
 test('refuses clients whose certificate is missing, expired or of a stranger, with the reason', async () => {
-  const authority = await TestAuthority.create();
-  const stranger = await TestAuthority.create('Other');
+  const authority = await TestCa.create();
+  const stranger = await TestCa.create('Other');
   const files = await authority.certify();
   const ca = readFileSync(files.caFile);
   const { port, refusals } = await open(portTls(files, { requireCertificate: true }));
@@ -117,9 +117,9 @@ test('refuses clients whose certificate is missing, expired or of a stranger, wi
 });
 
 test('trusts an intermediate CA without its root, also after a renewal, and none of its siblings', async () => {
-  const signer = await TestAuthority.create('Root');
-  const between = await TestAuthority.create('Between', { signer });
-  const sibling = await TestAuthority.create('Sibling', { signer });
+  const signer = await TestCa.create('Root');
+  const between = await TestCa.create('Between', { signer });
+  const sibling = await TestCa.create('Sibling', { signer });
   const tls = portTls(await between.certify(), { requireCertificate: true });
   const { port } = await open(tls);
   const askWith = ({ certFile, keyFile }: CertificateFiles): Promise<string> =>
@@ -137,7 +137,7 @@ test('trusts an intermediate CA without its root, also after a renewal, and none
 });
 
 test('a client without a certificate cannot get in by resuming its session', async () => {
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const files = await authority.certify();
   const ca = readFileSync(files.caFile);
   const { port, refusals } = await open(portTls(files, { requireCertificate: true }));
@@ -163,7 +163,7 @@ test('a client without a certificate cannot get in by resuming its session', asy
 });
 
 test('a new certificate is used for new connections, and open ones go on', async () => {
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const [old, renewed] = [
     await authority.certify({ name: 'old' }),
     await authority.certify({ name: 'new' }),
@@ -186,7 +186,7 @@ test('a new certificate is used for new connections, and open ones go on', async
 });
 
 test('whether clients need a certificate stays as it was when the port opened', async () => {
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const files = await authority.certify();
   const ca = readFileSync(files.caFile);
   const tls = portTls(files);
@@ -196,7 +196,7 @@ test('whether clients need a certificate stays as it was when the port opened', 
 });
 
 test('connections that say nothing keep nobody out', async () => {
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const { port, server } = await open(portTls(await authority.certify()), 1);
   const silent = connectPlain(port, '127.0.0.1');
   silent.on('error', () => {});
@@ -210,7 +210,7 @@ test('connections that say nothing keep nobody out', async () => {
 });
 
 test('connections that say nothing end with the server', async () => {
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const { close, port, server } = await open(portTls(await authority.certify()));
   const socket = connectPlain(port, '127.0.0.1');
   await new Promise((resolve) => server.once('connection', resolve));

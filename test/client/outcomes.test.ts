@@ -6,7 +6,7 @@ import { createServer as createHttpsServer } from 'node:https';
 import { createServer, type Server, type Socket } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { connect } from '../../src/client/client.ts';
-import { TestAuthority } from '../support/certificates.ts';
+import { TestCa } from '../support/certificates.ts';
 import { A, answer, broken, down, inTurn, problem, type Reply, replicas } from './replicas.ts';
 
 const text = (file: string): string => readFileSync(file, 'utf8');
@@ -28,7 +28,7 @@ async function listen(server: Server): Promise<{ host: string; sockets: Socket[]
 }
 
 async function identity(): Promise<{ ca: string; cert: string; key: string }> {
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const { certFile, keyFile } = await authority.certify();
   return { ca: text(authority.caFile), cert: text(certFile), key: text(keyFile) };
 }

@@ -3,7 +3,7 @@ import { createServer, type ServerOptions } from 'node:https';
 import { createServer as createPlainServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../src/client/client.ts';
-import { TestAuthority } from '../support/certificates.ts';
+import { TestCa } from '../support/certificates.ts';
 
 /** A server with TLS that answers every request like a replica with seven keys. */
 async function startTls(options: ServerOptions): Promise<string> {
@@ -23,7 +23,7 @@ async function startTls(options: ServerOptions): Promise<string> {
 const text = (file: string): string => readFileSync(file, 'utf8');
 
 test('a server is trusted by its authority, and a client by its certificate', async () => {
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const [server, own] = await Promise.all([authority.certify(), authority.certify()]);
   const ca = text(authority.caFile);
   const identity = { cert: text(server.certFile), key: text(server.keyFile) };
@@ -34,7 +34,7 @@ test('a server is trusted by its authority, and a client by its certificate', as
 });
 
 test('a certificate that is not trusted is explained at once', async () => {
-  const [authority, other] = await Promise.all([TestAuthority.create(), TestAuthority.create()]);
+  const [authority, other] = await Promise.all([TestCa.create(), TestCa.create()]);
   const { certFile, keyFile } = await authority.certify({ host: 'elsewhere.test' });
   const url = await startTls({ cert: text(certFile), key: text(keyFile) });
   const unknown = connect(url, { ca: text(other.caFile) }).put('a', '1');

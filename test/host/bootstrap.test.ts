@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ReplicaId } from '../../src/paxos/ballot.ts';
 import type { Membership } from '../../src/paxos/membership.ts';
-import type { Probed } from '../../src/transport/membership-orders.ts';
+import type { Probed } from '../../src/transport/membership-request.ts';
 import { Bootstrap, type GenesisStore } from '../../src/host/bootstrap.ts';
 import type { BootstrapMessage } from '../../src/transport/messages/messages.ts';
 
@@ -61,7 +61,7 @@ class Bench {
       fetchSnapshot: () => undefined,
       probe: ({ id: to }: { readonly id: ReplicaId }, done: (probed?: Probed) => void): void =>
         this.probesLost ? undefined : done(this.#probedOf(to)),
-      order: () => undefined,
+      sendMembershipRequest: () => undefined,
       isLinked: () => true,
     };
     const bootstrap = new Bootstrap({

@@ -37,7 +37,9 @@ describe('a state that a majority contradicts', () => {
     contradict(world, wrong);
     world.until(() => world.host(wrong).replica === undefined, 'an end of the wrong state');
     expect(world.host(wrong).status().ready).toBe(false);
-    expect(world.read(wrong, { level: 'local' }).answer).toMatchObject({ reason: 'notReady' });
+    expect(world.read(wrong, { consistency: 'local' }).answer).toMatchObject({
+      reason: 'notReady',
+    });
     const isBack = (): boolean => world.host(wrong).status().ready;
     world.until(isBack, 'a new state', 20_000);
     const after = world.host(wrong).replica;
@@ -249,14 +251,14 @@ test('if the state is damaged too, peers cannot fetch it, and the replica says s
 
 test.each(['linearizable', 'local'] as const)(
   'damage that a %s read finds is repaired',
-  (level) => {
+  (consistency) => {
     const world = new CalmWorld().start();
     written(world, 5);
     const [id = 0] = world.followers;
     const host = world.host(id);
     const before = host.replica;
     world.ghost.damaged(id, 'state');
-    host.read({ level, deadlineMs: LIMIT_MS }, () => {
+    host.read({ consistency, deadlineMs: LIMIT_MS }, () => {
       throw new DamagedStateError('an item', 'its checksum is wrong');
     });
     const isRepaired = (): boolean => host.replica !== before && host.status().ready;

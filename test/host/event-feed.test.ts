@@ -1,14 +1,14 @@
 /** The events that a replica streams to its readers. */
 import { describe, expect, test } from 'vitest';
 import { EventFeed, type EventReader } from '../../src/host/event-feed.ts';
-import type { StreamedEvent, Standing } from '../../src/host/replica-events.ts';
+import type { StreamedEvent, RoleStatus } from '../../src/host/replica-events.ts';
 import { StepWatchers } from '../../src/replica/traces/step-watchers.ts';
 import type { ReplicaEvent } from '../../src/replica/ports.ts';
 import { CalmWorld, put } from '../replica/calm-world.ts';
 
 const ballot = { round: 3, leader: 1 };
 
-const STANDING: Standing = {
+const ROLE_STATUS: RoleStatus = {
   type: 'standing',
   role: 'follower',
   ballot,
@@ -32,7 +32,7 @@ class Room {
     },
     stepWatchers: this.stepWatchers,
     limits: { untakenEvents: 4, sampledMessagesPerSecond: 10 },
-    standing: () => STANDING,
+    roleStatus: () => ROLE_STATUS,
   });
 
   turn(): void {
@@ -80,7 +80,7 @@ describe('a reader', () => {
     room.feed.observe({ type: 'disk', level: 'full' });
     expect(told).toEqual([]);
     room.turn();
-    expect(told).toEqual([STANDING, { type: 'disk', level: 'full' }]);
+    expect(told).toEqual([ROLE_STATUS, { type: 'disk', level: 'full' }]);
     room.feed.snapshotSent('begun', 2, 40);
     room.turn();
     expect(told.slice(2)).toEqual([{ type: 'snapshotSent', fact: 'begun', to: 2, slot: 40 }]);

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { memberOf, type Membership } from '../../src/paxos/membership.ts';
 import { MissedEpochs } from '../../src/host/missed-epochs.ts';
 import { Cores } from '../paxos/cores.ts';
-import type { OrderOutcome } from '../../src/transport/membership-orders.ts';
+import type { MembershipOutcome } from '../../src/transport/membership-request.ts';
 import { CalmWorld, memberOf as addressOf, Pending, put } from '../replica/calm-world.ts';
 import { DEFAULT_REPLICA_LIMITS } from '../../src/replica/limits.ts';
 
@@ -84,8 +84,8 @@ function replaceBy(world: CalmWorld, id: number, by: number): void {
   world.replica(by).start();
   const { clientUrl, peerUrl } = addressOf(by);
   const order = { type: 'replace', id, by, address: { clientUrl, peerUrl } } as const;
-  const ordered = new Pending<OrderOutcome>();
-  world.host(world.leader).order(order, false, (outcome) => ordered.settle(outcome));
+  const ordered = new Pending<MembershipOutcome>();
+  world.host(world.leader).changeMembership(order, false, (outcome) => ordered.settle(outcome));
   const votes = (): boolean => {
     const leader = world.replicas.find(({ host }) => host?.status().role === 'leader');
     const members = leader?.host?.status().members ?? [];
@@ -203,8 +203,8 @@ test('a replica that was away briefly gets the missing slots from the log, and v
   const { leader } = world;
   const [away = 0, other = 0] = world.followers;
   cutOff(world, away);
-  const ordered = new Pending<OrderOutcome>();
-  world.host(leader).order(QUORUMS, false, (outcome) => ordered.settle(outcome));
+  const ordered = new Pending<MembershipOutcome>();
+  world.host(leader).changeMembership(QUORUMS, false, (outcome) => ordered.settle(outcome));
   expect(world.answered(ordered)[0]?.type).toBe('changed');
   world.runMs(3_000);
   world.replica(other).crash();

@@ -1,7 +1,10 @@
 /** A suspect asks to rejoin the cluster, and restarts with an empty disk only when it may. */
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { Incarnation, Membership } from '../../src/paxos/membership.ts';
-import type { OrderOutcome, OrderRequest } from '../../src/transport/membership-orders.ts';
+import type {
+  MembershipOutcome,
+  MembershipRequest,
+} from '../../src/transport/membership-request.ts';
 import type { ReplicaEvent } from '../../src/replica/ports.ts';
 import { Readmission } from '../../src/host/readmission.ts';
 import type { PeerMessage } from '../../src/transport/messages/messages.ts';
@@ -37,8 +40,8 @@ let nowMs: number;
 let leader: number | undefined;
 let ordered: {
   readonly to: number;
-  readonly request: OrderRequest;
-  readonly done: (outcome: OrderOutcome | undefined) => void;
+  readonly request: MembershipRequest;
+  readonly done: (outcome: MembershipOutcome | undefined) => void;
 }[];
 let introduced: { readonly to: number; readonly message: PeerMessage }[];
 let events: ReplicaEvent[];
@@ -61,7 +64,7 @@ beforeEach(() => {
         introduced.push({ to, message });
         return true;
       },
-      order: (to, request, done) => ordered.push({ to, request, done }),
+      sendMembershipRequest: (to, request, done) => ordered.push({ to, request, done }),
       fetchChosen: () => undefined,
       fetchSnapshot: () => undefined,
       probe: () => undefined,
@@ -71,7 +74,7 @@ beforeEach(() => {
     membership: () => THREE,
     leader: () => leader,
     observe: (event) => events.push(event),
-    onLetIn: () => {
+    onRejoined: () => {
       begun += 1;
     },
   });

@@ -124,10 +124,10 @@ describe('a write with a key', () => {
   test.each(['/v1/kv/n?incr=1', '/v1/kv/n?incr=1&timeout=2s'])(
     'finds the answer that release 1af4307 stored for %s',
     async (target) => {
-      const once = { key: 'k', hash: releasedHash('POST', target) };
+      const idempotency = { key: 'k', hash: releasedHash('POST', target) };
       const operation = { type: 'increment', key: 'n', by: 1 } as const;
       await new Promise((resolve) => {
-        http.replica.write(operation, { deadlineMs: 1000, once }, resolve);
+        http.replica.write(operation, { deadlineMs: 1000, idempotency }, resolve);
       });
       const again = await send('k', { target });
       expect([again.body, again.fields.get('idempotency-replayed')]).toEqual(['1', 'true']);
@@ -137,12 +137,12 @@ describe('a write with a key', () => {
 
   test('stores the answer as release 1af4307 does while replicas of that release may get a repetition', async () => {
     const target = '/v1/kv/n?incr=1&timeout=2s';
-    const once = { key: 'k', hash: releasedHash('POST', target) };
+    const idempotency = { key: 'k', hash: releasedHash('POST', target) };
     const operation = { type: 'increment', key: 'n', by: 1 } as const;
     http.replica.level = 1;
     await send('k', { target });
     const outcome = await new Promise((resolve) => {
-      http.replica.write(operation, { deadlineMs: 1000, once }, resolve);
+      http.replica.write(operation, { deadlineMs: 1000, idempotency }, resolve);
     });
     expect(outcome).toMatchObject({ type: 'applied', answer: { type: 'replayed' } });
     http.replica.level = 2;
@@ -182,7 +182,7 @@ describe('a write with a key', () => {
   });
 
   test('is refused if no more answers can be stored, and can be sent again', async () => {
-    http.replica.onceLimits = { ...http.replica.onceLimits, entries: 1 };
+    http.replica.idempotencyLimits = { ...http.replica.idempotencyLimits, entries: 1 };
     await send('a');
     const { body, fields, status } = await send('b');
     expect([status, fields.get('retry-after')]).toEqual([503, '1']);

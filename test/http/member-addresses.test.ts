@@ -13,7 +13,7 @@ beforeAll(async () => {
   http = await startHttp();
 });
 beforeEach(() => {
-  http.replica.orders.length = 0;
+  http.replica.membershipRequests.length = 0;
 });
 afterAll(() => http.server.close());
 
@@ -44,7 +44,7 @@ describe('accepted', () => {
   ])('%s', async (_name, change) => {
     const address = { ...GOOD, ...change };
     expect(await verdicts(address)).toEqual([undefined, undefined]);
-    expect(http.replica.orders).toMatchObject([{ order: { type: 'add', address } }]);
+    expect(http.replica.membershipRequests).toMatchObject([{ order: { type: 'add', address } }]);
   });
 });
 
@@ -67,7 +67,7 @@ describe('refused with the same error', () => {
     const [config, api] = await verdicts({ ...GOOD, ...change });
     expect(config).toContain(why);
     expect(api).toContain(why);
-    expect(http.replica.orders).toEqual([]);
+    expect(http.replica.membershipRequests).toEqual([]);
   });
 });
 

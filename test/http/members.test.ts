@@ -2,9 +2,9 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type {
   ChangeReport,
-  MembershipOrder,
-  OrderOutcome,
-} from '../../src/transport/membership-orders.ts';
+  RequestedChange,
+  MembershipOutcome,
+} from '../../src/transport/membership-request.ts';
 import { type HttpFixture, startHttp } from './http-fixture.ts';
 import { call } from './raw-client.ts';
 
@@ -35,7 +35,7 @@ beforeAll(async () => {
   http = await startHttp();
 });
 beforeEach(() => {
-  http.replica.orders.length = 0;
+  http.replica.membershipRequests.length = 0;
   http.replica.orderOutcome = { type: 'changed', report: REPORT };
 });
 afterAll(() => http.server.close());
@@ -46,7 +46,7 @@ function order(method: string, path: string, body?: object): ReturnType<typeof c
 }
 
 describe('a change of the members', () => {
-  test.each<[string, string, string, object | undefined, number, MembershipOrder]>([
+  test.each<[string, string, string, object | undefined, number, RequestedChange]>([
     [
       'adds a replica that becomes a voter',
       'POST',
@@ -86,17 +86,19 @@ describe('a change of the members', () => {
     const answer = await order(method, path, body);
     expect(answer.status).toBe(status);
     expect(JSON.parse(answer.body)).toEqual({ dryRun: false, ...REPORT });
-    expect(http.replica.orders).toEqual([{ order: expected, dryRun: false }]);
+    expect(http.replica.membershipRequests).toEqual([{ order: expected, dryRun: false }]);
   });
 
   test('is only explained with ?dryRun', async () => {
     http.replica.orderOutcome = { type: 'planned', report: REPORT };
     const answer = await order('DELETE', 'members/3?dryRun');
     expect([answer.status, JSON.parse(answer.body)]).toEqual([200, { dryRun: true, ...REPORT }]);
-    expect(http.replica.orders).toEqual([{ order: { type: 'remove', id: 3 }, dryRun: true }]);
+    expect(http.replica.membershipRequests).toEqual([
+      { order: { type: 'remove', id: 3 }, dryRun: true },
+    ]);
   });
 
-  test.each<[OrderOutcome, number, string, string]>([
+  test.each<[MembershipOutcome, number, string, string]>([
     [{ type: 'refused', reason: 'because' }, 409, 'membership_refused', 'not_applied'],
     [{ type: 'notApplied', reason: 'noLeader' }, 503, 'no_leader', 'not_applied'],
     [{ type: 'unknown', reason: 'deadline' }, 504, 'timed_out', 'unknown'],
@@ -158,6 +160,6 @@ describe('an invalid change', () => {
   ])('%s', async (_, method, path, body, status, code) => {
     const answer = await order(method, path, body);
     expect([answer.status, JSON.parse(answer.body).code]).toEqual([status, code]);
-    expect(http.replica.orders).toEqual([]);
+    expect(http.replica.membershipRequests).toEqual([]);
   });
 });

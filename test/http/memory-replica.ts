@@ -25,8 +25,8 @@ import type { View, Write } from '../../src/kv/apply-context.ts';
 import { encodeBatch } from '../../src/kv/batch-codec.ts';
 import { encodeCommand } from '../../src/kv/command-codec.ts';
 import type { CommandId } from '../../src/kv/command-id.ts';
-import { isExtended } from '../../src/kv/extended-operations.ts';
-import { DEFAULT_ONCE_LIMITS, type OnceLimits } from '../../src/kv/idempotency.ts';
+import { isEtcdOperation } from '../../src/kv/etcd-operations.ts';
+import { DEFAULT_IDEMPOTENCY_LIMITS, type IdempotencyLimits } from '../../src/kv/idempotency.ts';
 import { decodeItem, encodeItem, type Item } from '../../src/kv/item.ts';
 import { isInRange, type KeyRange } from '../../src/kv/key-range.ts';
 import type { Key } from '../../src/kv/key.ts';
@@ -40,16 +40,16 @@ import { decodeLease, dueOf, duesFrom, leaseKey } from '../../src/kv/leases/leas
 import type { ClientCommand, Operation } from '../../src/kv/operation.ts';
 import { COMPACTION_KEY } from '../../src/kv/revisions.ts';
 import { END_OF_KEYS } from '../../src/kv/system-records.ts';
-import { EXTENDED_OPERATIONS, NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
+import { ETCD_OPERATIONS, NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
 import type {
-  MembershipOrder,
-  OrderOutcome,
+  RequestedChange,
+  MembershipOutcome,
   QuorumReport,
-} from '../../src/transport/membership-orders.ts';
+} from '../../src/transport/membership-request.ts';
 import { type Access, KnownAccess } from '../../src/host/access.ts';
 import { EventFeed, type EventReader } from '../../src/host/event-feed.ts';
 import { StepWatchers } from '../../src/replica/traces/step-watchers.ts';
-import { standingOf } from '../../src/host/status.ts';
+import { roleStatusOf } from '../../src/host/status.ts';
 import type { WriteTrace } from '../../src/transport/write-trace.ts';
 import { type HeldLock, LockWaits } from '../../src/host/watches/lock-waits.ts';
 import type { WatchOptions } from '../../src/host/watches/watch-index.ts';
@@ -194,8 +194,8 @@ export class MemoryReplica implements ReplicaApi {
   writes = 0;
   transfers: number[] = [];
   backupOutcome: BackupOutcome = { type: 'notDone', reason: 'noLeader' };
-  readonly orders: { readonly order: MembershipOrder; readonly dryRun: boolean }[] = [];
-  orderOutcome: OrderOutcome = { type: 'refused', reason: 'replica 4 is already a member' };
+  readonly membershipRequests: { readonly order: RequestedChange; readonly dryRun: boolean }[] = [];
+  orderOutcome: MembershipOutcome = { type: 'refused', reason: 'replica 4 is already a member' };
   ready = true;
   /** `undefined` on a replica that has just started and does not know its cluster yet. */
   clusterId: string | undefined = CLUSTER_ID;
@@ -216,7 +216,7 @@ export class MemoryReplica implements ReplicaApi {
   trace: WriteTrace | undefined;
   /** Cluster time. */
   timeMs = 0;
-  onceLimits: OnceLimits = DEFAULT_ONCE_LIMITS;
+  idempotencyLimits: IdempotencyLimits = DEFAULT_IDEMPOTENCY_LIMITS;
   leaseLimits: LeaseLimits = DEFAULT_LEASE_LIMITS;
   readonly #access = new KnownAccess({ hasAdminToken: false, memory: {} });
   readonly #lockWaits = new LockWaits(() => this.store);
@@ -232,7 +232,7 @@ export class MemoryReplica implements ReplicaApi {
     wallMs: () => 1_000,
     stepWatchers: this.stepWatchers,
     limits: { untakenEvents: 100, sampledMessagesPerSecond: 100 },
-    standing: () => standingOf(this.status()),
+    roleStatus: () => roleStatusOf(this.status()),
   });
   readonly #keepsHistory: boolean;
 
@@ -316,9 +316,9 @@ export class MemoryReplica implements ReplicaApi {
 
   #apply(
     operation: Operation,
-    { by, fence, once }: Pick<WriteOptions, 'by' | 'fence' | 'once'> = {},
+    { by, fence, idempotency }: Pick<WriteOptions, 'by' | 'fence' | 'idempotency'> = {},
   ): WriteOutcome {
-    if (this.level < EXTENDED_OPERATIONS && isExtended(operation)) {
+    if (this.level < ETCD_OPERATIONS && isEtcdOperation(operation)) {
       return { type: 'notApplied', reason: 'levelTooLow' };
     }
     const { store } = this;
@@ -326,12 +326,12 @@ export class MemoryReplica implements ReplicaApi {
     const slot = this.#entries.length + 1;
     const id = idOf(slot);
     const moment = { id, revision: store.revision, timeMs: this.timeMs, ballot: BALLOT };
-    const command = { operation, once, fence, by };
+    const command = { operation, idempotency, fence, by };
     if (isForbidden(readAccess(store), command)) {
       return { type: 'applied', slot, answer: { type: 'forbidden', revision: store.revision } };
     }
-    const { leaseLimits: leases, onceLimits } = this;
-    const limits = { changedKeys: CHANGED_KEYS, once: onceLimits, leases };
+    const { leaseLimits: leases, idempotencyLimits } = this;
+    const limits = { changedKeys: CHANGED_KEYS, idempotency: idempotencyLimits, leases };
     const { writes, deferred = [], answer } = applyCommand(view, command, moment, limits);
     const compaction = deferred.find(({ key }) => key === COMPACTION_KEY);
     if (compaction !== undefined) store.write(compaction, store.revision);
@@ -344,7 +344,8 @@ export class MemoryReplica implements ReplicaApi {
     if (writes.length > 0) this.#watches.applied();
     this.#lockWaits.applied(undefined);
     if (isAccessOperation(operation)) this.#access.applied(readAccess(store));
-    if (this.#keepsHistory) this.#entries.push(entryOf(slot, { id, operation, once, fence, by }));
+    if (this.#keepsHistory)
+      this.#entries.push(entryOf(slot, { id, operation, idempotency, fence, by }));
     return { type: 'applied', slot, answer };
   }
 
@@ -360,9 +361,9 @@ export class MemoryReplica implements ReplicaApi {
     if (options.minRevision !== undefined && options.minRevision > revision) {
       return { type: 'refused', reason: 'deadline' };
     }
-    const level = options.level === 'lease' ? 'linearizable' : options.level;
-    const stalenessMs = level === 'local' ? 11.2 : 0;
-    return { type: 'granted', level, readIndex: this.#entries.length, revision, stalenessMs };
+    const consistency = options.consistency === 'lease' ? 'linearizable' : options.consistency;
+    const stalenessMs = consistency === 'local' ? 11.2 : 0;
+    return { type: 'granted', consistency, readIndex: this.#entries.length, revision, stalenessMs };
   }
 
   isRemoved(): boolean {
@@ -381,8 +382,12 @@ export class MemoryReplica implements ReplicaApi {
     return { voters: MEMBERS, nonVoting: [], quorums, reachable: [1, 2], tolerates: 1 };
   }
 
-  order(order: MembershipOrder, dryRun: boolean, done: (outcome: OrderOutcome) => void): void {
-    this.orders.push({ order, dryRun });
+  changeMembership(
+    order: RequestedChange,
+    dryRun: boolean,
+    done: (outcome: MembershipOutcome) => void,
+  ): void {
+    this.membershipRequests.push({ order, dryRun });
     done(this.orderOutcome);
   }
 

@@ -53,7 +53,7 @@ describe('a key at an older revision', () => {
 
   test('makes a local read wait for it', async () => {
     await get('/v1/kv/a?revision=3&consistency=local');
-    expect(http.replica.readOptions.at(-1)).toMatchObject({ level: 'local', minRevision: 3 });
+    expect(http.replica.readOptions.at(-1)).toMatchObject({ consistency: 'local', minRevision: 3 });
   });
 });
 

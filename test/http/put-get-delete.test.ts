@@ -205,7 +205,7 @@ describe('get', () => {
     const { revision } = http.replica.store;
     const grant = {
       type: 'granted',
-      level: 'lease',
+      consistency: 'lease',
       readIndex: 1,
       revision,
       stalenessMs: 0,
@@ -216,7 +216,7 @@ describe('get', () => {
     expect(leased.fields.get('synod-staleness')).toBeUndefined();
     const absent = await send('GET', '/v1/kv/b?consistency=local');
     expect([absent.status, absent.fields.get('synod-staleness')]).toEqual([404, '12ms']);
-    const levels = http.replica.readOptions.map(({ level }) => level);
+    const levels = http.replica.readOptions.map(({ consistency }) => consistency);
     expect(levels).toEqual(['local', 'lease', 'lease', 'local']);
   });
 

@@ -4,7 +4,7 @@ import { request, type RequestOptions } from 'node:https';
 import { expect, onTestFinished, test } from 'vitest';
 import { readCertificate } from '../../src/certificates/port-certificate.ts';
 import { PortTls, type PortTlsSettings } from '../../src/certificates/port-tls.ts';
-import { TestAuthority } from '../support/certificates.ts';
+import { TestCa } from '../support/certificates.ts';
 import { DEFAULT_HTTP_LIMITS } from '../../src/http/limits.ts';
 import { buildHttpServer } from '../../src/http/server.ts';
 import { turnOn } from './access/tokens.ts';
@@ -12,7 +12,7 @@ import { MemoryReplica } from './memory-replica.ts';
 import { call } from './raw-client.ts';
 
 async function start(settings: Partial<PortTlsSettings> = {}, host = '127.0.0.1') {
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const files = await authority.certify({ host });
   const read = readCertificate('tls.client', files);
   if (read.type === 'refused') throw new Error(read.problem);

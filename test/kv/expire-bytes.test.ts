@@ -5,11 +5,11 @@
 import { expect, test } from 'vitest';
 import { applyCommand } from '../../src/kv/apply-command.ts';
 import { MAX_CHANGED_KEYS, MAX_SUPERSEDED_BYTES, type View } from '../../src/kv/apply-context.ts';
-import { DEFAULT_ONCE_LIMITS } from '../../src/kv/idempotency.ts';
+import { DEFAULT_IDEMPOTENCY_LIMITS } from '../../src/kv/idempotency.ts';
 import type { Item } from '../../src/kv/item.ts';
 import { isInRange } from '../../src/kv/key-range.ts';
 import { DEFAULT_LEASE_LIMITS } from '../../src/kv/leases/lease-operations.ts';
-import type { LifetimeWish } from '../../src/kv/lifetime.ts';
+import type { RequestedLifetime } from '../../src/kv/lifetime.ts';
 import type { Operation } from '../../src/kv/operation.ts';
 
 const MIB = 1024 * 1024;
@@ -18,7 +18,7 @@ const BALLOT = { round: 1, leader: 1 };
 const LIMITS = {
   changedKeys: MAX_CHANGED_KEYS,
   leases: DEFAULT_LEASE_LIMITS,
-  once: DEFAULT_ONCE_LIMITS,
+  idempotency: DEFAULT_IDEMPOTENCY_LIMITS,
 };
 
 class Items {
@@ -47,7 +47,7 @@ class Items {
     return bytes;
   }
 
-  put(key: string, lifetime: LifetimeWish): void {
+  put(key: string, lifetime: RequestedLifetime): void {
     this.run({ type: 'put', key, value: VALUE, contentType: '', prev: false, lifetime });
   }
 }

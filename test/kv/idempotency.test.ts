@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Answer } from '../../src/kv/answer.ts';
-import { MAX_KEPT_BYTES, type OnceLimits } from '../../src/kv/idempotency.ts';
+import { MAX_KEPT_BYTES, type IdempotencyLimits } from '../../src/kv/idempotency.ts';
 import type { Item } from '../../src/kv/item.ts';
 import { isInRange, type KeyRange } from '../../src/kv/key-range.ts';
 import { DEFAULT_LEASE_LIMITS } from '../../src/kv/leases/lease-operations.ts';
@@ -14,7 +14,7 @@ import type { Operation } from '../../src/kv/operation.ts';
 import { isSystemKey } from '../../src/kv/system-records.ts';
 import { applyAnnouncing } from './announced-scans.ts';
 
-const LIMITS: OnceLimits = { keepMs: 100, entries: 1000, bytes: 1_000_000 };
+const LIMITS: IdempotencyLimits = { keepMs: 100, entries: 1000, bytes: 1_000_000 };
 
 function hashOf(text: string): Uint8Array {
   return Uint8Array.from({ length: 32 }, (_, at) => text.charCodeAt(at % text.length));
@@ -22,12 +22,12 @@ function hashOf(text: string): Uint8Array {
 
 class Store {
   readonly items = new Map<string, Item>();
-  readonly limits: OnceLimits;
+  readonly limits: IdempotencyLimits;
   revision = 0;
   timeMs = 0;
   #commands = 0;
 
-  constructor(limits: Partial<OnceLimits> = {}) {
+  constructor(limits: Partial<IdempotencyLimits> = {}) {
     this.limits = { ...LIMITS, ...limits };
   }
 
@@ -36,13 +36,13 @@ class Store {
   }
 
   do(operation: Operation, key?: string, request = 'a'): Answer {
-    const once = key === undefined ? {} : { once: { key, hash: hashOf(request) } };
-    const command = { operation, ...once };
+    const idempotency = key === undefined ? {} : { idempotency: { key, hash: hashOf(request) } };
+    const command = { operation, ...idempotency };
     const ballot = { round: 1, leader: 1 };
     this.#commands += 1;
     const id = `${this.#commands}`.padStart(32, '0');
     const context = { id, revision: this.revision, timeMs: this.timeMs, ballot };
-    const limits = { changedKeys: 100, once: this.limits, leases: DEFAULT_LEASE_LIMITS };
+    const limits = { changedKeys: 100, idempotency: this.limits, leases: DEFAULT_LEASE_LIMITS };
     const item = (one: string): Item | undefined => this.items.get(one);
     const scan = ({ end, start }: KeyRange, limit: number): readonly string[] => {
       const keys = [...this.items.keys()].filter((one) => isInRange(one, { start, end }));

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ListSelection } from '../../src/kv/list-selection.ts';
 import { entriesIn, listed } from '../harness/simulator/ghost/model/list-model.ts';
-import { anyKey, anyListWishes } from './samples.ts';
+import { anyKey, anyListOptions } from './samples.ts';
 
 const small = fc.integer({ min: 1, max: 5 });
 const anyItem = fc.record({
@@ -16,7 +16,7 @@ const anyItem = fc.record({
 it('a selection chooses what the model does, and holds at most twice its limit', () => {
   const anyItems = fc.array(fc.tuple(anyKey, anyItem), { maxLength: 30, size: 'max' });
   const anyLimit = fc.constantFrom(0, 1, 2, 5, Number.POSITIVE_INFINITY);
-  const anyWishes = fc.record(anyListWishes(small), { requiredKeys: ['count'] });
+  const anyWishes = fc.record(anyListOptions(small), { requiredKeys: ['count'] });
   fc.assert(
     fc.property(anyItems, anyLimit, anyWishes, (items, limit, wishes) => {
       const all = entriesIn(new Map(items), '', undefined);

@@ -11,7 +11,7 @@ import type { Item } from '../../src/kv/item.ts';
 import type { LeaseOperation } from '../../src/kv/leases/lease-operations.ts';
 import {
   type Lifetime,
-  type LifetimeWish,
+  type RequestedLifetime,
   MAX_LEASE_TTL_MS,
   MAX_TTL_MS,
 } from '../../src/kv/lifetime.ts';
@@ -61,7 +61,7 @@ const anyLifetime: fc.Arbitrary<Lifetime> = fc.oneof(
   fc.record({ type: fc.constant('lease' as const), lease: anyCount }),
   fc.record({ type: fc.constant('until' as const), untilMs: anyRevision }),
 );
-const anyWish: fc.Arbitrary<LifetimeWish> = fc.oneof(
+const anyRequestedLifetime: fc.Arbitrary<RequestedLifetime> = fc.oneof(
   fc.record({ type: fc.constant('lease' as const), lease: anyCount }),
   fc.record({ type: fc.constant('ttl' as const), ttlMs: anyTtl }),
 );
@@ -132,7 +132,12 @@ function anySimpleAction(
   number: fc.Arbitrary<number>,
 ): fc.Arbitrary<Action> {
   const put = { type: fc.constant('put' as const), key, value, contentType: anyContentType };
-  const options = { lifetime: anyWish, prev: isSet, keepValue: isSet, keepLifetime: isSet };
+  const options = {
+    lifetime: anyRequestedLifetime,
+    prev: isSet,
+    keepValue: isSet,
+    keepLifetime: isSet,
+  };
   const range = { start: key, end: key };
   const list = {
     type: fc.constant('list' as const),
@@ -140,7 +145,7 @@ function anySimpleAction(
     limit: fc.oneof(fc.nat({ max: 4 }), fc.constant(ALL_ITEMS)),
     keysOnly: fc.boolean(),
     withoutValues: isSet,
-    ...anyListWishes(number.map(Math.abs)),
+    ...anyListOptions(number.map(Math.abs)),
   };
   return fc.oneof(
     fc.record(put),
@@ -160,7 +165,7 @@ function anySimpleAction(
   );
 }
 
-export function anyListWishes(revision: fc.Arbitrary<number>) {
+export function anyListOptions(revision: fc.Arbitrary<number>) {
   const bound = fc.oneof(fc.constant(0), revision);
   return {
     count: isSet,
@@ -181,7 +186,7 @@ export const anyOperation: fc.Arbitrary<Operation> = fc.oneof(
       key: anyKey,
       value: anyValue,
       contentType: anyContentType,
-      lifetime: anyWish,
+      lifetime: anyRequestedLifetime,
       condition: anyCondition,
       prev: fc.boolean(),
     },

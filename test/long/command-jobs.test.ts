@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { revokeLock, startJob, stateOf } from '../processes/jobs.ts';
 import { MAIN, SynodCommand } from '../processes/synod-command.ts';
-import { TestAuthority } from '../support/certificates.ts';
+import { TestCa } from '../support/certificates.ts';
 import { layOutCluster, sharedCluster, startCluster } from '../support/cluster.ts';
 import { makeFolder } from '../support/pipe.ts';
 
@@ -109,7 +109,7 @@ test('certificates reach an inner command, and a watch goes on with those of a n
   const folder = makeFolder();
   const fileOf = (name: string): string => path.join(folder, name);
   const install = async (name: string): Promise<void> => {
-    const made = await (await TestAuthority.create(name)).certify();
+    const made = await (await TestCa.create(name)).certify();
     for (const [to, from] of Object.entries(made)) copyFileSync(from, fileOf(to));
   };
   await install('Old');

@@ -8,14 +8,14 @@ import { startChild } from '../../src/dev/processes/child.ts';
 import { freePorts } from '../../src/dev/processes/ports.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { SynodCommand } from '../processes/synod-command.ts';
-import { TestAuthority } from '../support/certificates.ts';
+import { TestCa } from '../support/certificates.ts';
 import { startCluster } from '../support/cluster.ts';
 import { storeAt, textsOf } from '../support/copy.ts';
 
 const TOKEN = '11111111-2222-3333-4444-555555555555';
 const MOST_FLAGS = '18446744073709551615';
 
-async function startConsul(authority: TestAuthority) {
+async function startConsul(authority: TestCa) {
   const { caFile, certFile, keyFile } = await authority.certify();
   const [http, https, server, gossip] = await freePorts(4);
   const config = {
@@ -55,7 +55,7 @@ async function startConsul(authority: TestAuthority) {
 
 test('copies keys and flags from Consul, and catches up', async ({ skip }) => {
   skip(findProgram('consul') === undefined, 'consul is not installed');
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const { send, session, url } = await startConsul(authority);
   const { clientUrl } = (await startCluster({ replicas: 1 })).replica(1);
   const store = storeAt(clientUrl);

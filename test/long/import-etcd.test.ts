@@ -7,7 +7,7 @@ import { type EtcdOptions, startSingleEtcd } from '../harness/compatibility/sing
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { leaseIdOf } from '../../src/cli/keys/copy/copied-leases.ts';
 import { SynodCommand } from '../processes/synod-command.ts';
-import { TestAuthority } from '../support/certificates.ts';
+import { TestCa } from '../support/certificates.ts';
 import { startCluster } from '../support/cluster.ts';
 import { beforeFirst, EtcdWriter, interpose, storeAt, textsOf } from '../support/copy.ts';
 import { makeFolder } from '../support/pipe.ts';
@@ -135,7 +135,7 @@ test('names keys and values that are too large, and writes nothing', async () =>
 });
 
 test('signs in over TLS, with a password or a certificate, and says what is missing', async () => {
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const [tls, own] = [await authority.certify(), await authority.certify({ name: 'root' })];
   const { copy, etcd, folder, store } = await startBoth({ tls });
   const files = [`cacert=${own.caFile}`, `cert=${own.certFile}`, `key=${own.keyFile}`];

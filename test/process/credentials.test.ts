@@ -9,7 +9,7 @@ import { Credentials } from '../../src/process/credentials.ts';
 import { openPortWarning } from '../../src/process/open-port.ts';
 import { openTls } from '../../src/process/port-certificates.ts';
 import type { PeerSecrets } from '../../src/transport/peer-keys.ts';
-import { TestAuthority } from '../support/certificates.ts';
+import { TestCa } from '../support/certificates.ts';
 import { makeFolder } from '../support/pipe.ts';
 
 const MEMBERS = [{ id: 1, peerUrl: 'http://127.0.0.1:7601', clientUrl: 'http://127.0.0.1:7600' }];
@@ -36,7 +36,7 @@ async function open(loaded: RunnableConfig) {
 }
 
 test('a certificate that expires soon, or lacks the name of the replica, causes one warning until it is replaced', async () => {
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const before = configOf({ tls: { peer: await authority.certify({ from: -2000, until: 24 }) } });
   const { credentials, log } = await open(before);
   expect(log).toEqual([expect.stringMatching(/^tls\.peer\.certFile: .* expires on .*replace it$/)]);
@@ -54,7 +54,7 @@ test('a certificate that expires soon, or lacks the name of the replica, causes 
 });
 
 test('a certificate that works is not replaced by one that has expired', async () => {
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const { credentials } = await open(configOf({ tls: { peer: await authority.certify() } }));
   const before = credentials.certificates;
   const expired = await authority.certify({ from: -2, until: -1 });
@@ -71,7 +71,7 @@ test('a certificate that works is not replaced by one that has expired', async (
 test('a running replica does not wait for a named pipe', async () => {
   const pipe = path.join(makeFolder(), 'pipe');
   execFileSync('mkfifo', [pipe]);
-  const peer = await (await TestAuthority.create()).certify();
+  const peer = await (await TestCa.create()).certify();
   const { credentials } = await open(configOf({ tls: { peer } }));
   await credentials.reload(configOf({ tls: { peer: { ...peer, certFile: pipe } } }));
   expect(credentials.warnings).toEqual([
@@ -85,7 +85,7 @@ test('a running replica does not wait for a named pipe', async () => {
 });
 
 test('a peer certificate that works is not replaced by one without `clientAuth`', async () => {
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const peer = { ...(await authority.certify()), requireCertificate: true };
   const { credentials } = await open(configOf({ tls: { peer } }));
   credentials.tls.peer?.onReplaced(() => expect.unreachable());
@@ -100,7 +100,7 @@ test('a peer certificate that works is not replaced by one without `clientAuth`'
 });
 
 test('a port that asks for certificates never falls back to the CAs of the machine', async () => {
-  const { caFile, ...own } = await (await TestAuthority.create()).certify();
+  const { caFile, ...own } = await (await TestCa.create()).certify();
   const client = { ...own, caFile, requireCertificate: true };
   const { credentials } = await open(configOf({ tls: { client } }));
   await credentials.reload(configOf({ tls: { client: own } }));
@@ -109,7 +109,7 @@ test('a port that asks for certificates never falls back to the CAs of the machi
 });
 
 test('the metrics have the end of the CA if that comes first', async () => {
-  const authority = await TestAuthority.create('Old', { until: 48 });
+  const authority = await TestCa.create('Old', { until: 48 });
   const { credentials } = await open(configOf({ tls: { peer: await authority.certify() } }));
   const { validTo } = new X509Certificate(authority.pem);
   expect(credentials.certificates['peer']?.validUntilMs).toBe(Date.parse(validTo));
@@ -138,7 +138,7 @@ test('the secret before a change is accepted until every replica uses the new on
 });
 
 test('a certificate that OpenSSL does not take leaves the port as it is', async () => {
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const { credentials } = await open(configOf({ tls: { peer: await authority.certify() } }));
   credentials.tls.peer?.onReplaced(() => expect.unreachable());
   await credentials.reload(configOf({ tls: { peer: await authority.certify({ isWeak: true }) } }));
@@ -178,7 +178,7 @@ test.each<[string, object, boolean, RegExp]>([
 
 test('a client port with TLS, its own or that of a proxy, only lacks access control', async () => {
   const listen = { client: { host: '0.0.0.0' } };
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const own = configOf({ listen, tls: { client: await authority.certify() } });
   const members = [{ ...MEMBERS[0], clientUrl: 'https://kv.example' }];
   for (const { config } of [own, configOf({ listen, members })]) {

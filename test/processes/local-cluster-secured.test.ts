@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { fetchWith } from '../../src/client/tls.ts';
-import { TestAuthority } from '../support/certificates.ts';
+import { TestCa } from '../support/certificates.ts';
 import { freeBasePort, LauncherProcess, makeFolder, runScript } from './launcher.ts';
 
 const ADMIN = 'the-admin-token-of-this-test';
@@ -14,7 +14,7 @@ function setVariable(name: string, value: string): void {
 
 test('takes the token from a variable and TLS from flags, and faults still work', async () => {
   const [folder, port] = [makeFolder(), await freeBasePort()];
-  const { caFile, certFile, keyFile } = await (await TestAuthority.create()).certify();
+  const { caFile, certFile, keyFile } = await (await TestCa.create()).certify();
   const tls = ['--tls-client-cert-file', certFile, '--tls-client-key-file', keyFile];
   setVariable('SYNOD_ADMIN_TOKEN', ADMIN);
   const launcher = await new LauncherProcess(folder, '--port', `${port}`, ...tls).ready();

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { connect as connectPlain, type Socket } from 'node:net';
 import { connect, type ConnectionOptions } from 'node:tls';
 import { expect, test } from 'vitest';
-import { TestAuthority } from '../support/certificates.ts';
+import { TestCa } from '../support/certificates.ts';
 import { freeBasePort, makeFolder } from './launcher.ts';
 import { SingleReplica } from './single-replica.ts';
 
@@ -23,7 +23,7 @@ function closed(socket: Socket): Promise<unknown> {
 }
 
 test('ports with TLS say why a client cannot connect, once for each cause', async () => {
-  const { caFile, certFile, keyFile } = await (await TestAuthority.create()).certify();
+  const { caFile, certFile, keyFile } = await (await TestCa.create()).certify();
   const flags = ['client', 'peer'].flatMap((port) => [
     `--tls-${port}-cert-file=${certFile}`,
     `--tls-${port}-key-file=${keyFile}`,

@@ -97,12 +97,12 @@ describe('from one remaining directory', () => {
   });
 
   test('an answer that waited for the next revision is known, and written with that revision', async () => {
-    const once = { key: 'k', hash: new Uint8Array(32) };
+    const idempotency = { key: 'k', hash: new Uint8Array(32) };
     const id = '1'.repeat(32);
     const remove = encodeCommand({
       id,
       operation: { type: 'delete', key: 'no', prev: false },
-      once,
+      idempotency,
     });
     const keyed: Command = { type: 'batch', timeMs: 1, bytes: encodeBatch([remove]) };
     const root = await writeDirectory(join(folder(), 'a'), {

@@ -11,7 +11,7 @@ import type { Write } from '../../src/kv/apply-context.ts';
 import { encodeBatch } from '../../src/kv/batch-codec.ts';
 import { encodeCommand } from '../../src/kv/command-codec.ts';
 import { NO_DEFERRED_WRITES } from '../../src/kv/deferred-writes.ts';
-import { DEFAULT_ONCE_LIMITS } from '../../src/kv/idempotency.ts';
+import { DEFAULT_IDEMPOTENCY_LIMITS } from '../../src/kv/idempotency.ts';
 import type { Item } from '../../src/kv/item.ts';
 import { isInRange } from '../../src/kv/key-range.ts';
 import type { Key } from '../../src/kv/key.ts';
@@ -27,7 +27,7 @@ const LIMITS = {
   applyKeys: 2_000,
   changedKeys: 3,
   unflushedBytes: 1_000,
-  once: DEFAULT_ONCE_LIMITS,
+  idempotency: DEFAULT_IDEMPOTENCY_LIMITS,
   leases: DEFAULT_LEASE_LIMITS,
 };
 

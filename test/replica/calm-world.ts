@@ -128,7 +128,7 @@ export class CalmWorld {
 
   read(at: ReplicaId, options: Partial<ReadOptions> = {}): Pending<ReadGrant> {
     const pending = new Pending<ReadGrant>();
-    const all = { level: 'linearizable', deadlineMs: 2_000, ...options } as const;
+    const all = { consistency: 'linearizable', deadlineMs: 2_000, ...options } as const;
     this.host(at).read(all, (grant) => pending.settle(grant));
     return pending;
   }

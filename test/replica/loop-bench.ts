@@ -70,7 +70,7 @@ export class LoopBench {
         fetchChosen: () => undefined,
         fetchSnapshot: () => undefined,
         probe: () => undefined,
-        order: () => undefined,
+        sendMembershipRequest: () => undefined,
         isLinked: () => true,
       },
       clock: { nowMs: () => 0 },

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { NO_ACCESS_CONTROL } from '../../src/kv/access/access-records.ts';
 import { NO_DEFERRED_WRITES } from '../../src/kv/deferred-writes.ts';
-import { DEFAULT_ONCE_LIMITS } from '../../src/kv/idempotency.ts';
+import { DEFAULT_IDEMPOTENCY_LIMITS } from '../../src/kv/idempotency.ts';
 import { DEFAULT_LEASE_LIMITS } from '../../src/kv/leases/lease-operations.ts';
 import { Applier } from '../../src/replica/applier.ts';
 import { StateFlusher } from '../../src/replica/state-flusher.ts';
@@ -62,7 +62,7 @@ class Bench extends LoopBench {
         applyKeys: 1,
         changedKeys: 1,
         unflushedBytes: 1,
-        once: DEFAULT_ONCE_LIMITS,
+        idempotency: DEFAULT_IDEMPOTENCY_LIMITS,
         leases: DEFAULT_LEASE_LIMITS,
       },
       defer: () => undefined,

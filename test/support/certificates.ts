@@ -23,16 +23,16 @@ export interface Wish {
   /** Names the host as its common name only. */
   readonly hasNoAltName?: boolean;
   /** The certificates of these follow it in its file. */
-  readonly chain?: readonly TestAuthority[];
+  readonly chain?: readonly TestCa[];
 }
 
-export interface AuthorityWish extends Pick<Wish, 'from' | 'purpose' | 'until'> {
+export interface CaOptions extends Pick<Wish, 'from' | 'purpose' | 'until'> {
   /** Makes it an intermediate CA. */
-  readonly signer?: TestAuthority;
+  readonly signer?: TestCa;
   readonly isCa?: boolean;
 }
 
-export class TestAuthority {
+export class TestCa {
   readonly folder = makeFolder();
   readonly caFile = path.join(this.folder, 'ca.crt');
   readonly #keys: webcrypto.CryptoKeyPair;
@@ -44,8 +44,8 @@ export class TestAuthority {
     this.#subject = subject;
   }
 
-  static async create(name = 'Test', wish: AuthorityWish = {}): Promise<TestAuthority> {
-    const authority = new TestAuthority(await newKeys(), `CN=${name} CA`);
+  static async create(name = 'Test', wish: CaOptions = {}): Promise<TestCa> {
+    const authority = new TestCa(await newKeys(), `CN=${name} CA`);
     await authority.renew(wish);
     return authority;
   }
@@ -55,7 +55,7 @@ export class TestAuthority {
   }
 
   /** Replaces its certificate by one with the same name and key. */
-  async renew(wish: AuthorityWish = {}): Promise<void> {
+  async renew(wish: CaOptions = {}): Promise<void> {
     const { from = -24 * 365, isCa = true, purpose, signer = this, until = 24 * 3650 } = wish;
     const x509 = await library();
     const usages = purpose === undefined ? [] : [x509.ExtendedKeyUsage[purpose]];

@@ -44,7 +44,7 @@ export class Station {
   serveChosen: (request: ChosenRequest, done: (answer: ChosenAnswer | undefined) => void) => void =
     (_request, done) => done(undefined);
   serveProbe: NetworkHandlers['serveProbe'] = () => undefined;
-  serveOrder: NetworkHandlers['serveOrder'] = (_request, done) =>
+  serveMembershipRequest: NetworkHandlers['serveMembershipRequest'] = (_request, done) =>
     done({ type: 'notApplied', reason: 'notReady' });
   #network: HttpNetwork | undefined;
 
@@ -74,7 +74,7 @@ export class Station {
         serveChosen: (request, done) => this.serveChosen(request, done),
         serveSnapshot: (from, request, done) => this.serveSnapshot(from, request, done),
         serveProbe: () => this.serveProbe(),
-        serveOrder: (request, done) => this.serveOrder(request, done),
+        serveMembershipRequest: (request, done) => this.serveMembershipRequest(request, done),
       },
       onPeerWarning: (news) => void this.troubles.push(news),
       onLinkChange: (change) => void this.changes.push(change),

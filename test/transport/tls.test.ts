@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { type CertificateFiles, readCertificate } from '../../src/certificates/port-certificate.ts';
 import { PortTls, type PortTlsSettings } from '../../src/certificates/port-tls.ts';
-import { TestAuthority } from '../support/certificates.ts';
+import { TestCa } from '../support/certificates.ts';
 import { heartbeat, membershipOf, Station, until } from './network-kit.ts';
 
 const open: Station[] = [];
@@ -41,7 +41,7 @@ function textsOf({ troubles }: Station): string {
 
 describe('two replicas with TLS', () => {
   it('exchange messages and requests, and show each other their certificates', async () => {
-    const authority = await TestAuthority.create();
+    const authority = await TestCa.create();
     const settings = { requireCertificate: true };
     const [one, two] = await pair([
       portTls(await authority.certify(), settings),
@@ -59,7 +59,7 @@ describe('two replicas with TLS', () => {
   });
 
   it('work together if only one of them has moved to TLS yet', async () => {
-    const authority = await TestAuthority.create();
+    const authority = await TestCa.create();
     const files = await authority.certify();
     const both = portTls(files, { allowPlainText: true });
     const [one, two] = await pair([both, both], ['https', 'http']);
@@ -70,12 +70,12 @@ describe('two replicas with TLS', () => {
 
 describe('a replica whose peer cannot connect says why', () => {
   it('if the certificate has another name, an unknown authority or a date in the past', async () => {
-    const authority = await TestAuthority.create();
+    const authority = await TestCa.create();
     const good = portTls(await authority.certify());
     const cases = [
       [await authority.certify({ host: 'kv.example' }), /it has another name \(.*127\.0\.0\.1/],
       [await authority.certify({ from: -2, until: -1 }), /it has expired/],
-      [await (await TestAuthority.create('Other')).certify(), /no known authority has signed it/],
+      [await (await TestCa.create('Other')).certify(), /no known authority has signed it/],
     ] as const;
     for (const [files, why] of cases) {
       const [one] = await pair([good, portTls(files)]);
@@ -87,7 +87,7 @@ describe('a replica whose peer cannot connect says why', () => {
   });
 
   it('if one of them speaks TLS and the other does not', async () => {
-    const authority = await TestAuthority.create();
+    const authority = await TestCa.create();
     const tls = portTls(await authority.certify());
     const [one, two] = await pair([tls, undefined], ['http', 'https']);
     await until(() => one.troubles.length > 1 && two.troubles.length > 0);
@@ -97,8 +97,8 @@ describe('a replica whose peer cannot connect says why', () => {
   });
 
   it('if the peer has no certificate of its own, at both ends', async () => {
-    const authority = await TestAuthority.create();
-    const stranger = await TestAuthority.create('Other');
+    const authority = await TestCa.create();
+    const stranger = await TestCa.create('Other');
     const strict = portTls(await authority.certify(), { requireCertificate: true });
     const files = { ...(await stranger.certify()), caFile: authority.caFile };
     const [one, two] = await pair([strict, portTls(files)]);

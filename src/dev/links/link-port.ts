@@ -4,7 +4,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { isFromBrowser } from '../../transport/browser-requests.ts';
 import { answerProblem } from '../../transport/refusal.ts';
-import { CHOSEN_PATH, ORDER_PATH, PROBE_PATH, SNAPSHOT_PATH } from '../../transport/routes.ts';
+import { CHOSEN_PATH, MEMBERSHIP_PATH, PROBE_PATH, SNAPSHOT_PATH } from '../../transport/routes.ts';
 import { ExchangeRelay } from './exchange-relay.ts';
 import type { LinkTarget } from './links.ts';
 import type { Relay, RelayOptions } from './relay.ts';
@@ -16,7 +16,7 @@ const EXCHANGES: readonly (string | undefined)[] = [
   CHOSEN_PATH,
   SNAPSHOT_PATH,
   PROBE_PATH,
-  ORDER_PATH,
+  MEMBERSHIP_PATH,
 ];
 
 export class LinkPort {

@@ -2,7 +2,7 @@
  * gRPC's health service. The empty name stands for the process, as in etcd: a liveness probe must not
  * restart it for lack of a leader. The name of a service is healthy when `/health` is.
  */
-import { EXTENDED_OPERATIONS } from '../../paxos/cluster-level.ts';
+import { ETCD_OPERATIONS } from '../../paxos/cluster-level.ts';
 import { CODE, Failure } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';
 import type { PortContext } from '../port-context.ts';
@@ -26,7 +26,7 @@ export const HEALTH_SERVICE: Handlers = {
 export function illnessOf({ isClosing, replica }: PortContext): string {
   const { leader, level, ready } = replica.status();
   if (leader === undefined) return 'RAFT NO LEADER';
-  if (level < EXTENDED_OPERATIONS) return 'CLUSTER LEVEL TOO LOW';
+  if (level < ETCD_OPERATIONS) return 'CLUSTER LEVEL TOO LOW';
   return ready && !isClosing ? '' : 'NOT READY';
 }
 

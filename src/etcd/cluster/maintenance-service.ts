@@ -29,7 +29,7 @@ export function maintenanceService(stateBytes: () => Promise<number>): Handlers 
     },
     HashKV({ revision }, call) {
       answerByReading(call, {
-        level: 'local',
+        consistency: 'local',
         right: mayReadCluster,
         work: (reading) => hash(call, reading, revision),
       });

@@ -3,7 +3,7 @@
  * this replica asks for it on the peer port, and again whenever that member connects anew.
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
-import { EXTENDED_OPERATIONS } from '../../paxos/cluster-level.ts';
+import { ETCD_OPERATIONS } from '../../paxos/cluster-level.ts';
 import type { EtcdUrl } from '../../transport/messages/etcd-url-messages.ts';
 import type { EtcdReplica } from '../port-context.ts';
 
@@ -46,7 +46,7 @@ export class MemberUrls {
   async refresh(): Promise<void> {
     const { level, members, replicaId } = this.#options.replica.status();
     // Below this level a peer may have a version that does not know the request.
-    if (level < EXTENDED_OPERATIONS) return;
+    if (level < ETCD_OPERATIONS) return;
     const answers = members
       .filter(({ id, reachable }) => reachable && id !== replicaId && !this.#current.has(id))
       .map(({ id }) => this.#asked.get(id) ?? this.#ask(id));

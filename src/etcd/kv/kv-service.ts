@@ -53,7 +53,7 @@ function range(request: RequestOf<'Range'>, call: CallOf<'Range'>, counter: Rang
   if (query instanceof Failure) return call.fail(query);
   call.asksFor(() => [nameOfRange(query.range)]);
   answerByReading(call, {
-    level: request.serializable ? 'local' : 'linearizable',
+    consistency: request.serializable ? 'local' : 'linearizable',
     right: (rules) => mayReadRange(rules, query.range) === 'all',
     work: (reading) =>
       readRange(query, { reading, counter, header: call.header(reading.revision) }),
@@ -110,7 +110,7 @@ function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>, counter: RangeCoun
     const isLocal = ranges.length > 0 && ranges.every(({ isSerializable }) => isSerializable);
     call.asksFor(() => namesInRefused(operation));
     return answerByReading(call, {
-      level: isLocal ? 'local' : 'linearizable',
+      consistency: isLocal ? 'local' : 'linearizable',
       right: (rules: Rules) => mayDo(rules, { operation }),
       work(reading) {
         const header = call.header(reading.revision);

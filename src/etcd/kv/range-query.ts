@@ -1,7 +1,7 @@
 /** What a `Range` request asks for, in the store's terms. */
 import type { KeyRange } from '../../kv/key-range.ts';
 import { type Key, MAX_KEY_BYTES } from '../../kv/key.ts';
-import type { ListOrder, ListWishes, RevisionFilter } from '../../kv/list-selection.ts';
+import type { ListOrder, ListOptions, RevisionFilter } from '../../kv/list-selection.ts';
 import { type Failure, FAILURES } from '../failures.ts';
 import { rangeOf } from '../keys.ts';
 import type { Received } from '../protocol/messages.ts';
@@ -14,7 +14,7 @@ export interface RangeQuery {
   readonly limit: number;
   readonly revision: number;
   readonly keysOnly: boolean;
-  readonly wishes: Omit<ListWishes, 'count'>;
+  readonly wishes: Omit<ListOptions, 'count'>;
 }
 
 /** By the numbers of `SortTarget`. */

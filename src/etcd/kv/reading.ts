@@ -21,8 +21,8 @@ type Wait = (done: (failure?: Failure) => void) => void;
 
 export type Work<Result> = Generator<Wait, Result, void>;
 
-export interface ReadWish<Response> {
-  readonly level: ReadOptions['level'];
+export interface ReadRequest<Response> {
+  readonly consistency: ReadOptions['consistency'];
   readonly right: Right;
   readonly work: (reading: Reading) => Work<Response>;
 }
@@ -83,11 +83,11 @@ export function failureOf({ type }: ScanStop): Failure {
 /** Answers the call with the result of the work. */
 export function answerByReading<Response>(
   call: Call<Response>,
-  wish: ReadWish<Response>,
+  wish: ReadRequest<Response>,
   attempt = 1,
   deadline = deadlineOf(call),
 ): void {
-  call.read(wish.level, wish.right, (revision) => {
+  call.read(wish.consistency, wish.right, (revision) => {
     const reading = new Reading(call, revision, deadline);
     const work = wish.work(reading);
     const step = (failure?: Failure): void => {

@@ -77,7 +77,7 @@ function timeToLive(request: RequestOf<'LeaseTimeToLive'>, call: CallOf<'LeaseTi
     if (!wantsKeys || lease.keys === 0) return { header, ID: id, ...times };
     return { header, ID: id, ...times, keys: yield* keysOfLease(call, reading, id) };
   }
-  answerByReading(call, { level: 'linearizable', right: mayReadLeases, work });
+  answerByReading(call, { consistency: 'linearizable', right: mayReadLeases, work });
 }
 
 /** Leaves out the keys that the caller may not read by the time they have all been found. */
@@ -111,5 +111,5 @@ function list(call: CallOf<'LeaseLeases'>): void {
     yield* reading.walk(leasesRange(1), reading.revision, take, 'keys');
     return { header: call.header(reading.revision), leases };
   }
-  answerByReading(call, { level: 'linearizable', right: mayReadLeases, work });
+  answerByReading(call, { consistency: 'linearizable', right: mayReadLeases, work });
 }

@@ -9,7 +9,7 @@ import {
   mayUseLeases,
   mayWriteCluster,
 } from '../../kv/access/rules.ts';
-import { EXTENDED_OPERATIONS } from '../../paxos/cluster-level.ts';
+import { ETCD_OPERATIONS } from '../../paxos/cluster-level.ts';
 import { Call, type CallHead, type Right, type Wire } from '../call.ts';
 import { type Failure, FAILURES, notDone, ofServer } from '../failures.ts';
 import type { PortContext } from '../port-context.ts';
@@ -139,7 +139,7 @@ function refusalOf(port: PortContext, { method, needsLeader }: CallHead): Failur
   if (method === 'Check' || method === 'HealthWatch') return undefined;
   const status = replica.briefStatus();
   if (status === undefined) return FAILURES.noLeader;
-  if (status.level < EXTENDED_OPERATIONS) return FAILURES.levelTooLow;
+  if (status.level < ETCD_OPERATIONS) return FAILURES.levelTooLow;
   if (replica.isRemoved()) return FAILURES.removed;
   // The Go client opens a stream again as soon as its member has died, which is just when the
   // others elect.

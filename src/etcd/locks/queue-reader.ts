@@ -41,7 +41,7 @@ export function readQueue(
   const right = mayReadQueue(query.prefix);
   call.asksFor(() => [`${nameOf(query.prefix)}*`]);
   if (call.isOver || !call.allows(right)) return;
-  call.replica.read({ level: 'linearizable', deadlineMs: call.deadlineMs }, (grant) => {
+  call.replica.read({ consistency: 'linearizable', deadlineMs: call.deadlineMs }, (grant) => {
     if (call.isOver || !call.allows(right)) return;
     if (grant.type === 'refused') done(notDone(grant.reason));
     else viewAt(call, { ...query, revision: grant.revision }, done);

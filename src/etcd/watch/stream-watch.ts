@@ -13,12 +13,12 @@ import type { Sent } from '../protocol/messages.ts';
 import { eventOf, fragmentsOf } from './events.ts';
 import { KeyWatch, needsNoHistory } from './key-watch.ts';
 import type { WatchOutput } from './watch-output.ts';
-import type { WatchWish } from './watch-wish.ts';
+import type { WatchRequest } from './watch-wish.ts';
 
 interface StreamWatchOptions {
   readonly id: number;
   readonly after: number;
-  readonly wish: WatchWish;
+  readonly wish: WatchRequest;
   readonly output: WatchOutput;
   /** Its client has asked for progress and heard nothing for `progressMs`, or needs a new place. */
   readonly onSilent: (watch: StreamWatch) => void;

@@ -15,10 +15,10 @@ import type { Received } from '../protocol/messages.ts';
 import { Progress } from './progress.ts';
 import { StreamWatch } from './stream-watch.ts';
 import { WatchOutput, type WatchTotals } from './watch-output.ts';
-import { NO_WATCH_ID, type WatchWish, watchWishOf } from './watch-wish.ts';
+import { NO_WATCH_ID, type WatchRequest, watchRequestOf } from './watch-wish.ts';
 
 type Request =
-  | { readonly type: 'create'; readonly wish: WatchWish }
+  | { readonly type: 'create'; readonly wish: WatchRequest }
   | { readonly type: 'refuse'; readonly reason: string }
   | { readonly type: 'cancel'; readonly id: number }
   | { readonly type: 'progress' };
@@ -85,7 +85,7 @@ export class WatchStream implements StreamListener<Received<'WatchRequest'>> {
     const call = this.#call;
     const { replica } = call;
     const { deadlineMs } = call;
-    replica.read({ level: 'linearizable', deadlineMs, requiresLeader: true }, (grant) => {
+    replica.read({ consistency: 'linearizable', deadlineMs, requiresLeader: true }, (grant) => {
       if (grant.type === 'granted') return done(grant.revision);
       if (grant.reason === 'noLeader') return done(replica.store.revision);
       // Go clients give their watches up at any other code, and at the text "no leader".
@@ -111,7 +111,7 @@ export class WatchStream implements StreamListener<Received<'WatchRequest'>> {
     }
   }
 
-  #create(wish: WatchWish, revision: number): void {
+  #create(wish: WatchRequest, revision: number): void {
     const reason = this.#reasonAgainst(wish);
     if (reason !== undefined) return this.#refuse(reason, revision);
     const { watches } = this.#call.port.limits;
@@ -136,7 +136,7 @@ export class WatchStream implements StreamListener<Received<'WatchRequest'>> {
   }
 
   /** The rights are checked only here, because the port ends the stream when they change. */
-  #reasonAgainst({ id, watched }: WatchWish): string | undefined {
+  #reasonAgainst({ id, watched }: WatchRequest): string | undefined {
     const range = rangeOfWatched(watched);
     this.#call.asksFor(() => [nameOfRange(range)]);
     const refusal = this.#call.refusalOf((rules) => mayReadRange(rules, range) === 'all');
@@ -174,7 +174,7 @@ export class WatchStream implements StreamListener<Received<'WatchRequest'>> {
 function requestOf(message: Received<'WatchRequest'>): Request | undefined {
   const { cancel_request: cancel, create_request: create, progress_request: progress } = message;
   if (create !== null) {
-    const wish = watchWishOf(create);
+    const wish = watchRequestOf(create);
     return typeof wish === 'string' ? { type: 'refuse', reason: wish } : { type: 'create', wish };
   }
   if (cancel !== null) return { type: 'cancel', id: cancel.watch_id };

@@ -8,7 +8,7 @@ import { FILTER_TYPE, type Received } from '../protocol/messages.ts';
 /** In an answer, it stands for no watch or for all of them. */
 export const NO_WATCH_ID = -1;
 
-export interface WatchWish {
+export interface WatchRequest {
   /** `undefined` if the stream chooses it. */
   readonly id: number | undefined;
   readonly watched: Watched;
@@ -26,7 +26,7 @@ type CreateRequest = Received<'WatchCreateRequest'>;
 const ZERO_BYTE = Uint8Array.of(0);
 
 /** Returns the `cancel_reason` if there can be no such watch. Keeps no part of the request. */
-export function watchWishOf(request: CreateRequest): WatchWish | string {
+export function watchRequestOf(request: CreateRequest): WatchRequest | string {
   const { filters, range_end: end, start_revision: start, watch_id: id } = request;
   const key = request.key.length === 0 ? ZERO_BYTE : request.key;
   const hasEnd = end.length > 0 && Buffer.compare(end, ZERO_BYTE) !== 0;

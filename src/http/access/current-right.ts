@@ -12,7 +12,7 @@ import { forbidden } from './refusals.ts';
 export function whileAllowed(exchange: HttpExchange, change: () => void): void {
   const { limits, replica } = exchange.context;
   if (exchange.caller === undefined) return change();
-  replica.read({ level: 'linearizable', deadlineMs: limits.requestMs }, (grant) => {
+  replica.read({ consistency: 'linearizable', deadlineMs: limits.requestMs }, (grant) => {
     const { caller } = exchange;
     if (grant.type === 'refused') exchange.refuse(notDone(grant.reason));
     else if (caller !== undefined && !mayWriteCluster(caller.rules)) exchange.refuse(forbidden());

@@ -9,9 +9,9 @@ import type { ReplicaId } from '../../paxos/ballot.ts';
 import { NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
 import type {
   ChangeReport,
-  MembershipOrder,
-  OrderOutcome,
-} from '../../transport/membership-orders.ts';
+  RequestedChange,
+  MembershipOutcome,
+} from '../../transport/membership-request.ts';
 import { whileAllowed } from '../access/current-right.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone, unknownOutcome } from '../response/outcome.ts';
@@ -203,7 +203,7 @@ function withMember(exchange: HttpExchange, done: (id: ReplicaId) => void): void
 
 type Order = Pick<typeof REMOVE, 'query'>;
 
-function withoutBody(exchange: HttpExchange, { query }: Order, order: MembershipOrder): void {
+function withoutBody(exchange: HttpExchange, { query }: Order, order: RequestedChange): void {
   const dryRun = dryRunOf(exchange, query);
   if (dryRun === undefined || refusesBody(exchange) || redirectsToLeader(exchange)) return;
   sendOrder(exchange, order, dryRun);
@@ -212,7 +212,7 @@ function withoutBody(exchange: HttpExchange, { query }: Order, order: Membership
 function withBody<Schema extends z.ZodType>(
   exchange: HttpExchange,
   { body, query }: Order & { readonly body: { readonly schema: Schema } },
-  orderOf: (json: z.infer<Schema>) => MembershipOrder,
+  orderOf: (json: z.infer<Schema>) => RequestedChange,
 ): void {
   const dryRun = dryRunOf(exchange, query);
   if (dryRun === undefined || redirectsToLeader(exchange)) return;
@@ -229,20 +229,22 @@ export function dryRunOf(exchange: HttpExchange, table: Order['query']): boolean
   return undefined;
 }
 
-function sendOrder(exchange: HttpExchange, order: MembershipOrder, dryRun: boolean): void {
+function sendOrder(exchange: HttpExchange, order: RequestedChange, dryRun: boolean): void {
   if (!dryRun) exchange.willChange(replicasIn(order));
   whileAllowed(exchange, () => {
-    exchange.context.replica.order(order, dryRun, (outcome) => answer(exchange, order, outcome));
+    exchange.context.replica.changeMembership(order, dryRun, (outcome) =>
+      answer(exchange, order, outcome),
+    );
   });
 }
 
-function replicasIn(order: MembershipOrder): readonly string[] {
+function replicasIn(order: RequestedChange): readonly string[] {
   if (order.type === 'replace') return [`${order.id}`, `${order.by}`];
   return 'id' in order ? [`${order.id}`] : [];
 }
 
 /** Answers 202 if a new member still has to catch up. */
-function answer(exchange: HttpExchange, order: MembershipOrder, outcome: OrderOutcome): void {
+function answer(exchange: HttpExchange, order: RequestedChange, outcome: MembershipOutcome): void {
   const { revision } = exchange.context.replica.store;
   switch (outcome.type) {
     case 'planned':
@@ -267,7 +269,7 @@ function answer(exchange: HttpExchange, order: MembershipOrder, outcome: OrderOu
 }
 
 function jsonReport(
-  order: MembershipOrder,
+  order: RequestedChange,
   { after, before, epoch, warnings }: ChangeReport,
   dryRun: boolean,
 ): string {

@@ -141,7 +141,7 @@ function serveCurrent(exchange: HttpExchange, get: GetRequest, grant: Granted): 
   }
   waitForChange(exchange, { key, after: grant.revision, waitMs }, (hasChanged) => {
     const { revision } = exchange.context.replica.store;
-    if (hasChanged && options.level !== 'local') {
+    if (hasChanged && options.consistency !== 'local') {
       return serveCurrent(exchange, get, { ...grant, revision });
     }
     // The grant from before the wait cannot tell how old the data is now, or that nothing has
@@ -166,16 +166,16 @@ function serveWhenRoom(
 
 /** Any state from the grant on is as good an answer, so the leader is not asked again. */
 function serveLater(exchange: HttpExchange, get: GetRequest, grant: Granted): void {
-  const maxStalenessMs = grant.level === 'local' ? get.options.maxStalenessMs : Infinity;
+  const maxStalenessMs = grant.consistency === 'local' ? get.options.maxStalenessMs : Infinity;
   const options = {
     ...get.options,
-    level: 'local',
+    consistency: 'local',
     minRevision: grant.revision,
     maxStalenessMs,
   } as const;
   exchange.context.capacity.turns.later(() =>
     readWith(exchange, options, (now) =>
-      serveCurrent(exchange, get, { ...now, level: grant.level }),
+      serveCurrent(exchange, get, { ...now, consistency: grant.consistency }),
     ),
   );
 }

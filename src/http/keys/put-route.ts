@@ -2,7 +2,7 @@
  * `PUT /v1/kv/{key}`: puts a value, creates a key, or compares and sets. This is the busiest route.
  */
 import type { Key } from '../../kv/key.ts';
-import type { LifetimeWish } from '../../kv/lifetime.ts';
+import type { RequestedLifetime } from '../../kv/lifetime.ts';
 import type { Condition } from '../../kv/operation.ts';
 import type { HttpExchange } from '../exchange.ts';
 import type { Done } from '../response/outcome.ts';
@@ -63,7 +63,7 @@ interface PutRequest {
   readonly contentType: string;
   readonly condition: Condition | undefined;
   readonly prev: boolean;
-  readonly lifetime: LifetimeWish | undefined;
+  readonly lifetime: RequestedLifetime | undefined;
   readonly writeOptions: WriteOptions;
 }
 

@@ -1,5 +1,5 @@
 /** The order and the filter of a list, in a query and in a transaction. */
-import { type ListOrder, type ListWishes, ORDERS } from '../../kv/list-selection.ts';
+import { type ListOrder, type ListOptions, ORDERS } from '../../kv/list-selection.ts';
 import { Problem } from '../problem.ts';
 import { invalid, MAX_WHOLE, type Parameters, type Query } from '../request/query.ts';
 import { quoteBytes } from '../request/quoting.ts';
@@ -38,7 +38,7 @@ interface Asked extends Readonly<Filter> {
 }
 
 /** Leaves out what changes nothing, since each wish makes the list read more keys. */
-export function wishesOf(asked: Asked): ListWishes {
+export function wishesOf(asked: Asked): ListOptions {
   const { descending = false, order: by = 'key' } = asked;
   const { maxCreateRevision = 0, maxRevision = 0, minCreateRevision = 0, minRevision = 0 } = asked;
   const filter = { minRevision, maxRevision, minCreateRevision, maxCreateRevision };
@@ -48,7 +48,7 @@ export function wishesOf(asked: Asked): ListWishes {
   };
 }
 
-export function parseWishes(query: Query<keyof typeof WISH_PARAMETERS>): ListWishes | Problem {
+export function parseWishes(query: Query<keyof typeof WISH_PARAMETERS>): ListOptions | Problem {
   const text = query.text('order') ?? 'key';
   const order = ORDERS.find((one) => one === text);
   if (order === undefined) {

@@ -5,7 +5,12 @@ import type { ItemPage } from '../../host/api.ts';
 import type { Item } from '../../kv/item.ts';
 import { hasPrefix, isInRange, keyAfter, type KeyRange, prefixEnd } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
-import { type ListOrder, type ListWishes, passes, type Selected } from '../../kv/list-selection.ts';
+import {
+  type ListOrder,
+  type ListOptions,
+  passes,
+  type Selected,
+} from '../../kv/list-selection.ts';
 import type { HttpContext } from '../context.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';
@@ -28,7 +33,7 @@ export interface ListRequest {
   /** The most items and prefixes on one page. */
   readonly limit: number;
   readonly shape: 'items' | 'keys' | 'count';
-  readonly wishes: ListWishes;
+  readonly wishes: ListOptions;
   /** Whether to send everything as lines of JSON, up to `streamLimit`. */
   readonly isStream: boolean;
   readonly streamLimit: number | undefined;

@@ -1,6 +1,6 @@
 /** `GET /v1/kv`: lists or counts keys. All pages of a list show the same revision. */
 import { Deadline } from '../../api/deadline.ts';
-import type { ListWishes } from '../../kv/list-selection.ts';
+import type { ListOptions } from '../../kv/list-selection.ts';
 import { refusesRange } from '../access/readable-keys.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { futureRevision } from '../response/outcome.ts';
@@ -143,7 +143,7 @@ export function parseList(exchange: HttpExchange): ListRequest | Problem {
   if (revision instanceof Problem) return revision;
   const scope = parseScope(query, limits.keyBytes);
   if (scope instanceof Problem) return scope;
-  const wishes = parseListWishes(query, isStream);
+  const wishes = parseListOptions(query, isStream);
   if (wishes instanceof Problem) return wishes;
   const most = limit ?? limits.listItemsByDefault;
   const clusterId = context.replica.status().clusterId;
@@ -190,7 +190,7 @@ function parseScope(query: ListQuery, keyBytes: number): Scope | Problem {
   return { prefix: bounds.prefix ?? '', ...rangeWithin(bounds), delimiter };
 }
 
-function parseListWishes(query: ListQuery, isStream: boolean): ListWishes | Problem {
+function parseListOptions(query: ListQuery, isStream: boolean): ListOptions | Problem {
   const wishes = parseWishes(query);
   if (wishes instanceof Problem) return wishes;
   if (wishes.order !== undefined && (isStream || query.has('delimiter'))) {
@@ -203,6 +203,6 @@ function parseListWishes(query: ListQuery, isStream: boolean): ListWishes | Prob
 }
 
 /** Adds nothing for a plain list, whose cursors must stay valid on replicas of older versions. */
-function digestParts({ filter, order }: ListWishes): readonly string[] {
+function digestParts({ filter, order }: ListOptions): readonly string[] {
   return filter === undefined && order === undefined ? [] : [JSON.stringify([order, filter])];
 }

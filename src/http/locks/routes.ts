@@ -6,7 +6,7 @@
 import type { HeldLock } from '../../host/watches/lock-waits.ts';
 import { ADMIN } from '../../kv/access/rules.ts';
 import type { CommandId } from '../../kv/command-id.ts';
-import type { Once } from '../../kv/idempotency.ts';
+import type { IdempotencyKey } from '../../kv/idempotency.ts';
 import type { Key } from '../../kv/key.ts';
 import { lockOf } from '../../kv/leases/lease-draft.ts';
 import type { WriteOutcome } from '../../replica/outcomes.ts';
@@ -134,7 +134,7 @@ interface Place {
   /** The command that joined the queue. */
   readonly waiter: CommandId;
   /** Defined if the client may repeat the request. */
-  readonly once: Once | undefined;
+  readonly idempotency: IdempotencyKey | undefined;
 }
 
 export function serveAcquire(exchange: HttpExchange): void {
@@ -149,10 +149,10 @@ export function serveAcquire(exchange: HttpExchange): void {
     // The place must stay in the queue until the wait here is certainly over.
     const queuedMs = request.waitMs === 0 ? 0 : request.waitMs + requestMs;
     const operation = { ...request, type: 'lockAcquire', waitMs: queuedMs } as const;
-    write(exchange, operation, { ...writeOptions, body }, (answer, once) => {
+    write(exchange, operation, { ...writeOptions, body }, (answer, idempotency) => {
       if (answer.type === 'lockHeld') answerHeld(exchange, name, answer);
       else if (answer.type === 'lockQueued') {
-        waitInQueue(exchange, request.waitMs, { name, waiter: answer.waiter, once });
+        waitInQueue(exchange, request.waitMs, { name, waiter: answer.waiter, idempotency });
       } else throw new Error(`unexpected answer: ${answer.type}`);
     });
   });
@@ -168,14 +168,14 @@ function answerHeld(exchange: HttpExchange, name: Key, held: HeldLock): void {
 
 function waitInQueue(exchange: HttpExchange, waitMs: number, place: Place): void {
   const { replica } = exchange.context;
-  const { name, once, waiter } = place;
+  const { name, idempotency, waiter } = place;
   waitFor<HeldLock>(exchange, {
     waitMs,
     begin: (found) => replica.awaitLock(name, waiter, found),
     done: (held) => {
       // With an idempotency key, the answer is stored before it is sent, so that a repetition gets
       // it too.
-      if (held === undefined || once !== undefined) leaveQueue(exchange, place);
+      if (held === undefined || idempotency !== undefined) leaveQueue(exchange, place);
       else answerHeld(exchange, name, held);
     },
     // With an idempotency key, the lock is released only if no repetition was told that it holds
@@ -198,7 +198,7 @@ function leaveQueue(exchange: HttpExchange, place: Place): void {
 
 function leave(
   { context }: HttpExchange,
-  { name, once, waiter }: Place,
+  { name, idempotency, waiter }: Place,
   givesBack: boolean,
   done: (outcome: WriteOutcome) => void = () => undefined,
 ): void {
@@ -206,7 +206,7 @@ function leave(
   const operation = { type: 'lockLeave', name, waiter, givesBack } as const;
   // The client may have lost its token while it waited.
   const by = context.access.isOn ? { name: ADMIN } : undefined;
-  context.replica.write(operation, { deadlineMs, once, by }, (outcome) => done(outcome));
+  context.replica.write(operation, { deadlineMs, idempotency, by }, (outcome) => done(outcome));
 }
 
 export function serveLockRenew(exchange: HttpExchange): void {

@@ -5,8 +5,8 @@ import { decodeCommand } from '../../kv/command-codec.ts';
 import { ADMIN, mayReadAccess, type Rules } from '../../kv/access/rules.ts';
 import type { LeaseOperation } from '../../kv/leases/lease-operations.ts';
 import { isLeaseOperation } from '../../kv/leases/lease-codec.ts';
-import type { LifetimeWish } from '../../kv/lifetime.ts';
-import type { Once } from '../../kv/idempotency.ts';
+import type { RequestedLifetime } from '../../kv/lifetime.ts';
+import type { IdempotencyKey } from '../../kv/idempotency.ts';
 import type { Condition, Operation } from '../../kv/operation.ts';
 import type { AccessOperation, Sender } from '../../kv/access/access-operations.ts';
 import type {
@@ -26,7 +26,7 @@ import { jsonValueMembers, valueTexts } from '../keys/item-json.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
 
 /** `,"ttl":...` or `,"lease":...` of a put, or an empty string. */
-function jsonLifetime(lifetime: LifetimeWish | undefined): string {
+function jsonLifetime(lifetime: RequestedLifetime | undefined): string {
   if (lifetime === undefined) return '';
   if (lifetime.type === 'lease') return `,"lease":"${lifetime.lease}"`;
   return `,"ttl":"${formatDuration(lifetime.ttlMs)}"`;
@@ -91,10 +91,14 @@ function jsonCommand({ command }: LogEntry, rules: Rules | undefined): Texts {
     }
     case 'batch': {
       const commands = withCommas(decodeBatch(command.bytes), (bytes) => {
-        const { by, id, once, operation } = decodeCommand(bytes);
+        const { by, id, idempotency, operation } = decodeCommand(bytes);
         const isHidden = rules !== undefined && !maySee(rules, operation);
         if (isHidden) return `{"id":"${id}","op":"hidden"}`;
-        return [`{"id":"${id}",`, jsonOperationMembers(operation), `${jsonOnce(once, by, rules)}}`];
+        return [
+          `{"id":"${id}",`,
+          jsonOperationMembers(operation),
+          `${jsonOnce(idempotency, by, rules)}}`,
+        ];
       });
       const ballot = ballotOfBatch(command.bytes);
       const stamp = ballot === undefined ? '' : `"ballot":${JSON.stringify(ballot)},`;
@@ -231,14 +235,14 @@ function jsonWantsPrev({ prev }: { readonly prev?: boolean }): string {
  * While access control was off, a command did not say whether it came with a token.
  */
 function jsonOnce(
-  once: Once | undefined,
+  idempotency: IdempotencyKey | undefined,
   by: Sender | undefined,
   rules: Rules | undefined,
 ): string {
-  if (once === undefined) return '';
+  if (idempotency === undefined) return '';
   const mayShowAll = rules === undefined || mayReadAccess(rules) || by?.name === ADMIN;
-  const key = mayShowAll ? once.key : once.key.replace(/^[a-z0-9-]+:/, '');
-  if (key !== once.key && by === undefined) return '';
+  const key = mayShowAll ? idempotency.key : idempotency.key.replace(/^[a-z0-9-]+:/, '');
+  if (key !== idempotency.key && by === undefined) return '';
   // The key may contain quotes and backslashes, which need an escape.
   return `,"idempotencyKey":${JSON.stringify(key)}`;
 }

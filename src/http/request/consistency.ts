@@ -13,7 +13,7 @@ export interface ConsistencyOptions extends ReadOptions {
   readonly maxStalenessMs: number;
 }
 
-const LEVELS: ReadonlyMap<string, ReadOptions['level']> = new Map([
+const CONSISTENCIES: ReadonlyMap<string, ReadOptions['consistency']> = new Map([
   ['linearizable', 'linearizable'],
   ['lease', 'lease'],
   ['local', 'local'],
@@ -24,8 +24,8 @@ export function parseReadOptions(
   query: Query<keyof typeof READ_PARAMETERS>,
 ): ConsistencyOptions | Problem {
   const name = query.text('consistency');
-  const level = name === undefined ? 'linearizable' : LEVELS.get(name);
-  if (level === undefined) {
+  const consistency = name === undefined ? 'linearizable' : CONSISTENCIES.get(name);
+  if (consistency === undefined) {
     const rule = 'must be linearizable, lease or local';
     return invalid('consistency', `${rule}, not ${quoteBytes(name ?? '')}`);
   }
@@ -35,7 +35,7 @@ export function parseReadOptions(
   if (maxStalenessMs instanceof Problem) return maxStalenessMs;
   const field = exchange.headers.minRevision;
   const requiresLeader = prefersLeader(exchange);
-  if (field === undefined) return { level, deadlineMs, maxStalenessMs, requiresLeader };
+  if (field === undefined) return { consistency, deadlineMs, maxStalenessMs, requiresLeader };
   const minRevision = parseWhole(field);
   if (minRevision === undefined) {
     return new Problem(
@@ -43,7 +43,7 @@ export function parseReadOptions(
       wrongHeader('Min-Revision', 'a revision such as 17', field),
     );
   }
-  return { level, deadlineMs, maxStalenessMs, requiresLeader, minRevision };
+  return { consistency, deadlineMs, maxStalenessMs, requiresLeader, minRevision };
 }
 
 /** Infinite if the header is absent. */
@@ -62,7 +62,7 @@ export function optionsAt(
   options: ConsistencyOptions,
   revision: number | undefined,
 ): ConsistencyOptions {
-  if (revision === undefined || options.level !== 'local') return options;
+  if (revision === undefined || options.consistency !== 'local') return options;
   return { ...options, minRevision: Math.max(revision, options.minRevision ?? 0) };
 }
 
@@ -102,11 +102,11 @@ function refusedRead(
  * linearizable, and says so.
  */
 export function consistencyHeaders({
-  level,
+  consistency,
   stalenessMs,
-}: Pick<Granted, 'level' | 'stalenessMs'>): string[] {
-  const fields = ['Synod-Consistency', level];
-  if (level === 'local') {
+}: Pick<Granted, 'consistency' | 'stalenessMs'>): string[] {
+  const fields = ['Synod-Consistency', consistency];
+  if (consistency === 'local') {
     const isKnown = Number.isFinite(stalenessMs);
     fields.push('Synod-Staleness', isKnown ? `${Math.ceil(stalenessMs)}ms` : 'unknown');
   }

@@ -6,7 +6,7 @@
 import type { IncomingMessage } from 'node:http';
 import { MAX_KEY_BYTES } from '../../kv/key.ts';
 import type { Fence } from '../../kv/leases/lease-operations.ts';
-import { MAX_ONCE_KEY_BYTES } from '../../kv/idempotency.ts';
+import { MAX_IDEMPOTENCY_KEY_BYTES } from '../../kv/idempotency.ts';
 import { Problem, tooLarge } from '../problem.ts';
 import { isUtf8Bytes, percentDecode } from './key-encoding.ts';
 import { parseWhole } from './numbers-and-durations.ts';
@@ -36,7 +36,7 @@ export interface RequestHeaders {
   fetchSite: string | undefined;
 }
 
-const IDEMPOTENCY_KEY = new RegExp(`^[\\x21-\\x7e]{1,${MAX_ONCE_KEY_BYTES}}$`);
+const IDEMPOTENCY_KEY = new RegExp(`^[\\x21-\\x7e]{1,${MAX_IDEMPOTENCY_KEY_BYTES}}$`);
 
 type Rule = (headers: RequestHeaders, value: string, isWrite: boolean) => Problem | undefined;
 
@@ -233,7 +233,7 @@ function takeIdempotencyKey(
     );
   if (headers.idempotencyKey !== undefined) return repeated('Idempotency-Key');
   if (!IDEMPOTENCY_KEY.test(value)) {
-    const detail = `\`Idempotency-Key\` must have 1 to ${MAX_ONCE_KEY_BYTES} visible ASCII characters`;
+    const detail = `\`Idempotency-Key\` must have 1 to ${MAX_IDEMPOTENCY_KEY_BYTES} visible ASCII characters`;
     return new Problem('invalid_header', detail);
   }
   headers.idempotencyKey = value;

@@ -1,6 +1,6 @@
 /** The lifetime of a key: parsing `ttl` and `lease`, and the time that is left. */
 import { type Lease, decodeLease, leaseKey } from '../../kv/leases/lease-records.ts';
-import { type LeaseId, type LifetimeWish, MAX_TTL_MS } from '../../kv/lifetime.ts';
+import { type LeaseId, type RequestedLifetime, MAX_TTL_MS } from '../../kv/lifetime.ts';
 import type { Item } from '../../kv/item.ts';
 import type { ReplicaApi } from '../../host/api.ts';
 import { formatDuration, parseDuration, parseWhole } from './numbers-and-durations.ts';
@@ -14,7 +14,7 @@ export type TtlOf = (item: Item) => number | undefined;
 /** Parses `?ttl=30s` and `?lease=ID`. */
 export function parseLifetime(
   query: Query<keyof typeof LIFETIME_PARAMETERS>,
-): LifetimeWish | undefined | Problem {
+): RequestedLifetime | undefined | Problem {
   const ttl = query.text('ttl');
   const lease = query.text('lease');
   if (ttl === undefined && lease === undefined) return undefined;
@@ -31,7 +31,7 @@ export function parseLifetime(
 export function lifetimeOf(
   ttlMs: number | undefined,
   lease: LeaseId | undefined,
-): LifetimeWish | undefined {
+): RequestedLifetime | undefined {
   if (ttlMs !== undefined) return { type: 'ttl', ttlMs };
   return lease === undefined ? undefined : { type: 'lease', lease };
 }

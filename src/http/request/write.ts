@@ -6,7 +6,7 @@
  */
 import { createHash } from 'node:crypto';
 import { ADMIN } from '../../kv/access/rules.ts';
-import { MAX_ONCE_KEY_BYTES, type Once } from '../../kv/idempotency.ts';
+import { MAX_IDEMPOTENCY_KEY_BYTES, type IdempotencyKey } from '../../kv/idempotency.ts';
 import type { Operation } from '../../kv/operation.ts';
 import { BARE_REQUESTS } from '../../paxos/cluster-level.ts';
 import type { WriteDone } from '../../replica/outcomes.ts';
@@ -47,13 +47,13 @@ export function write(
   exchange: HttpExchange,
   operation: Operation,
   { body, deadlineMs, trace }: WriteOptions,
-  done: (answer: Done, idempotency: Once | undefined) => void,
+  done: (answer: Done, idempotency: IdempotencyKey | undefined) => void,
 ): void {
   const { context, headers } = exchange;
   const { fence, idempotencyKey } = headers;
   if (!exchange.mayWrite(operation)) return exchange.refuse(forbidden());
   const answerFor =
-    (idempotency: Once | undefined): WriteDone =>
+    (idempotency: IdempotencyKey | undefined): WriteDone =>
     (outcome, steps) => {
       const reply = replyOf(outcome, operation);
       if (trace) exchange.trace(steps ?? null);
@@ -64,7 +64,7 @@ export function write(
   const by = exchange.sender;
   const requiresLeader = prefersLeader(exchange);
   if (idempotencyKey === undefined) {
-    const options = { deadlineMs, once: undefined, fence, by, trace, requiresLeader };
+    const options = { deadlineMs, idempotency: undefined, fence, by, trace, requiresLeader };
     context.replica.write(operation, options, answerFor(undefined));
     return;
   }
@@ -74,12 +74,19 @@ export function write(
   const [idempotency, previousForm] = idempotencyKeysOf(exchange, key, body);
   context.replica.write(
     operation,
-    { deadlineMs, once: idempotency, fence, by, trace, requiresLeader },
+    { deadlineMs, idempotency, fence, by, trace, requiresLeader },
     (outcome, steps) => {
       const isMismatch = outcome.type === 'applied' && outcome.answer.type === 'onceMismatch';
       if (!isMismatch || previousForm === undefined) return answerFor(idempotency)(outcome, steps);
       const leftMs = Math.max(1, deadlineMs - (context.clock.nowMs() - startedAtMs));
-      const options = { deadlineMs: leftMs, once: previousForm, fence, by, trace, requiresLeader };
+      const options = {
+        deadlineMs: leftMs,
+        idempotency: previousForm,
+        fence,
+        by,
+        trace,
+        requiresLeader,
+      };
       context.replica.write(operation, options, answerFor(previousForm));
     },
   );
@@ -101,7 +108,7 @@ function refuse(exchange: HttpExchange, problem: Problem, revision: number | und
 function keyOfOwner(key: string, token = ADMIN): string {
   if (token === ADMIN) return key;
   const own = `${token}:${key}`;
-  return own.length <= MAX_ONCE_KEY_BYTES
+  return own.length <= MAX_IDEMPOTENCY_KEY_BYTES
     ? own
     : createHash('sha256').update(own).digest('base64url');
 }
@@ -131,7 +138,7 @@ function idempotencyKeysOf(
   exchange: HttpExchange,
   key: string,
   body: Uint8Array = new Uint8Array(),
-): readonly Once[] {
+): readonly IdempotencyKey[] {
   const { context, target } = exchange;
   const { origin } = target;
   const asked = withoutIgnoredParameters(origin);

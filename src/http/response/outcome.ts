@@ -13,7 +13,7 @@ import type {
 } from '../../kv/answer.ts';
 import { isAccessOperation } from '../../kv/access/access-codec.ts';
 import type { Operation } from '../../kv/operation.ts';
-import { ACCESS_CONTROL, EXTENDED_OPERATIONS, type Level } from '../../paxos/cluster-level.ts';
+import { ACCESS_CONTROL, ETCD_OPERATIONS, type Level } from '../../paxos/cluster-level.ts';
 import { firstVersionOf } from '../../replica/membership/level-versions.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 
@@ -26,7 +26,7 @@ const NOT_DONE: Readonly<Record<NotDoneReason, readonly [ProblemCode, string]>> 
   overloaded: ['overloaded', 'too many requests are waiting at this replica: try again later'],
   deadline: ['deadline', 'the request timed out before it was started: try again'],
   removed: ['removed', 'this replica is no longer a member of its cluster: use another replica'],
-  levelTooLow: ['level_too_low', needsLevel(EXTENDED_OPERATIONS)],
+  levelTooLow: ['level_too_low', needsLevel(ETCD_OPERATIONS)],
   notReady: [
     'not_ready',
     'this replica is starting or catching up: use another replica, or see /readyz?verbose',

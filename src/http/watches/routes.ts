@@ -135,7 +135,7 @@ function beginOnceReady(exchange: HttpExchange, watch: WatchRequest, after: numb
   if (refusesAnotherWatch(exchange)) return;
   const { format, options, prev, watched } = watch;
   const fields = consistencyHeaders(unreadConsistency(options));
-  const linearizable = { level: 'linearizable', deadlineMs: options.deadlineMs } as const;
+  const linearizable = { consistency: 'linearizable', deadlineMs: options.deadlineMs } as const;
   // If `after` comes from another cluster, a local read would wait for ever. The leader can tell.
   const reads = [optionsAt(options, after), linearizable] as const;
   streamWatchOnceReady(exchange, { watched, after, withBefore: prev }, reads, { format, fields });
@@ -179,9 +179,14 @@ function waitUntilReady(exchange: HttpExchange, watch: WatchRequest): void {
 }
 
 /** What the headers can say about the consistency before anything was read. */
-function unreadConsistency({ level }: ConsistencyOptions): Pick<Granted, 'level' | 'stalenessMs'> {
-  const isLocal = level === 'local';
-  return { level: isLocal ? level : 'linearizable', stalenessMs: Number.POSITIVE_INFINITY };
+function unreadConsistency({
+  consistency,
+}: ConsistencyOptions): Pick<Granted, 'consistency' | 'stalenessMs'> {
+  const isLocal = consistency === 'local';
+  return {
+    consistency: isLocal ? consistency : 'linearizable',
+    stalenessMs: Number.POSITIVE_INFINITY,
+  };
 }
 
 function parseWatch(exchange: HttpExchange): WatchRequest | Problem {

@@ -6,7 +6,7 @@
  */
 import type { ClientCommand, Operation } from '../operation.ts';
 import type { Action, Guard, Transaction } from '../transactions/transaction.ts';
-import type { LifetimeWish } from '../lifetime.ts';
+import type { RequestedLifetime } from '../lifetime.ts';
 import { unreachable } from '../unreachable.ts';
 import type { AccessState } from './access-records.ts';
 import {
@@ -87,7 +87,7 @@ export function mayDo(
 /** A key that belongs to a lease is deleted with it. */
 function mayPut(
   rules: Rules,
-  { key, lifetime }: { readonly key: string; readonly lifetime?: LifetimeWish | undefined },
+  { key, lifetime }: { readonly key: string; readonly lifetime?: RequestedLifetime | undefined },
 ): boolean {
   return mayWriteKey(rules, key) && (lifetime?.type !== 'lease' || mayUseLeases(rules));
 }

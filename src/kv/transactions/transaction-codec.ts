@@ -13,7 +13,7 @@
 import type { ByteReader, ByteSink } from '../bytes.ts';
 import { MAX_CONTENT_TYPE_BYTES, USUAL_CONTENT_TYPES } from '../item.ts';
 import { type Key, MAX_KEY_BYTES, MIN_KEY_BYTES } from '../key.ts';
-import { readWish, writeWish } from '../lifetime.ts';
+import { readRequestedLifetime, writeRequestedLifetime } from '../lifetime.ts';
 import { type ListOrder, ORDERS, type RevisionFilter } from '../list-selection.ts';
 import { readIncrement, writeIncrement } from '../numeric-value.ts';
 import { END_OF_KEYS } from '../system-records.ts';
@@ -156,8 +156,8 @@ function optionsOf(action: Action): number {
       return bit(action.prev, 0);
     case 'list': {
       const { count, filter, order, withoutValues } = action;
-      const wishes = bit(order !== undefined, 2) + bit(filter !== undefined, 3);
-      return bit(count, 0) + bit(withoutValues, 1) + wishes;
+      const options = bit(order !== undefined, 2) + bit(filter !== undefined, 3);
+      return bit(count, 0) + bit(withoutValues, 1) + options;
     }
     case 'deletePrefix':
     case 'get':
@@ -248,7 +248,7 @@ function writePut(sink: ByteSink, { contentType, key, lifetime, value }: PutActi
   }
   sink.writeString(contentType);
   sink.writeByte(lifetime === undefined ? NONE : SOME);
-  if (lifetime !== undefined) writeWish(sink, lifetime);
+  if (lifetime !== undefined) writeRequestedLifetime(sink, lifetime);
   writeBytes(sink, value);
 }
 
@@ -256,7 +256,7 @@ function writePut(sink: ByteSink, { contentType, key, lifetime, value }: PutActi
 function readPut(reader: ByteReader, options: number): PutAction {
   const key = readKey(reader, MIN_KEY_BYTES);
   const contentType = reader.readString(MAX_CONTENT_TYPE_BYTES, USUAL_CONTENT_TYPES);
-  const lifetime = reader.readFlag() ? readWish(reader) : undefined;
+  const lifetime = reader.readFlag() ? readRequestedLifetime(reader) : undefined;
   const value = readBytes(reader);
   const put: { -readonly [Name in keyof PutAction]: PutAction[Name] } = {
     type: 'put',

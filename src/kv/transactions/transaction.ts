@@ -4,8 +4,8 @@
  * revision.
  */
 import type { Key } from '../key.ts';
-import type { LifetimeWish } from '../lifetime.ts';
-import type { ListWishes } from '../list-selection.ts';
+import type { RequestedLifetime } from '../lifetime.ts';
+import type { ListOptions } from '../list-selection.ts';
 
 export type Comparison = '=' | '!=' | '<' | '>';
 
@@ -59,7 +59,7 @@ export interface PutAction {
   readonly value: Uint8Array;
   readonly contentType: string;
   /** Absent if the key lives until it is deleted. */
-  readonly lifetime?: LifetimeWish | undefined;
+  readonly lifetime?: RequestedLifetime | undefined;
   /** Whether the result should include the previous item. */
   readonly prev?: boolean;
   /** Keeps the value and content type of the key, which must exist. Those above are ignored. */
@@ -96,7 +96,7 @@ export interface Get {
   readonly key: Key;
 }
 
-export interface List extends ListWishes {
+export interface List extends ListOptions {
   readonly type: 'list';
   /** Inclusive. */
   readonly start: Key;

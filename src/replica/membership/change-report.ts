@@ -5,10 +5,10 @@ import type { CoreState } from '../../paxos/core-state.ts';
 import { type Membership, memberOf, votersOf } from '../../paxos/membership.ts';
 import type {
   ChangeReport,
-  MembershipOrder,
+  RequestedChange,
   Probed,
   QuorumReport,
-} from '../../transport/membership-orders.ts';
+} from '../../transport/membership-request.ts';
 import type { MemberStatus } from '../peers.ts';
 import { firstVersionOf, newestLevelOf } from './level-versions.ts';
 
@@ -19,7 +19,7 @@ const MAX_SKEW_MS = 1_000;
 
 export interface CheckedChange {
   readonly core: CoreState;
-  readonly order: MembershipOrder;
+  readonly order: RequestedChange;
   readonly next: Membership;
   /** The current members, as the leader sees them. */
   readonly members: readonly MemberStatus[];
@@ -73,7 +73,7 @@ export function reportOf(membership: Membership, members: readonly MemberStatus[
 }
 
 /** The id of the replica that joins or moves. */
-function probedId(order: MembershipOrder): ReplicaId {
+function probedId(order: RequestedChange): ReplicaId {
   return order.type === 'replace' ? order.by : 'id' in order ? order.id : 0;
 }
 

@@ -1,7 +1,7 @@
 /** Ends the current epoch at the leader, so that the next one has another membership. */
 import { canStop } from '../../paxos/leader.ts';
 import { isSameMembership, type Membership, successorProblem } from '../../paxos/membership.ts';
-import type { OrderNotDone } from '../../transport/membership-orders.ts';
+import type { MembershipNotDone } from '../../transport/membership-request.ts';
 import type { Clock } from '../ports.ts';
 import type { Loop, RoleChange } from '../loop.ts';
 
@@ -10,7 +10,7 @@ export type ChangeOutcome =
   | { readonly type: 'changed' }
   /** `reason` is text for the operator. */
   | { readonly type: 'refused'; readonly reason: string }
-  | { readonly type: 'notApplied'; readonly reason: OrderNotDone }
+  | { readonly type: 'notApplied'; readonly reason: MembershipNotDone }
   /** The stop command may have been chosen, or may still be. */
   | { readonly type: 'unknown'; readonly reason: 'deadline' | 'steppedDown' };
 

@@ -17,7 +17,7 @@ import {
   type QuorumSizes,
   votersOf,
 } from '../../paxos/membership.ts';
-import type { MembershipOrder } from '../../transport/membership-orders.ts';
+import type { RequestedChange } from '../../transport/membership-request.ts';
 
 /** Text for the operator. */
 type Refusal = string;
@@ -28,7 +28,7 @@ const UPGRADE_FIRST =
 /** `incarnation`: reported by the replica that is added or that replaces another one. */
 export function planChange(
   membership: Membership,
-  order: MembershipOrder,
+  order: RequestedChange,
   incarnation: Incarnation | undefined,
 ): Membership | Refusal {
   if ('address' in order && order.address.peerUrl.startsWith('https:')) {
@@ -56,7 +56,7 @@ type Changed = Pick<Membership, 'members' | 'quorums' | 'level'>;
 
 function changeOf(
   membership: Membership,
-  order: MembershipOrder,
+  order: RequestedChange,
   incarnation: Incarnation | undefined,
 ): Changed | Refusal {
   switch (order.type) {
@@ -83,7 +83,7 @@ function changeOf(
 
 function add(
   membership: Membership,
-  { address, id, role }: Extract<MembershipOrder, { type: 'add' }>,
+  { address, id, role }: Extract<RequestedChange, { type: 'add' }>,
   incarnation: Incarnation | undefined,
 ): Changed | Refusal {
   if (memberOf(membership, id) !== undefined) return `replica ${id} is already a member`;
@@ -114,7 +114,7 @@ function promote(membership: Membership, id: ReplicaId): Changed | Refusal {
  */
 function replace(
   membership: Membership,
-  { address, by, id }: Extract<MembershipOrder, { type: 'replace' }>,
+  { address, by, id }: Extract<RequestedChange, { type: 'replace' }>,
   incarnation: Incarnation | undefined,
 ): Changed | Refusal {
   const { members } = membership;
@@ -143,7 +143,7 @@ function replace(
 /** Gives a member another incarnation. A voter starts as a joining member again. */
 function readmit(
   membership: Membership,
-  { from, id, to }: Extract<MembershipOrder, { type: 'readmit' }>,
+  { from, id, to }: Extract<RequestedChange, { type: 'readmit' }>,
 ): Changed | Refusal {
   const old = memberOf(membership, id);
   if (old === undefined) return noMember(id);

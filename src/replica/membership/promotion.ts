@@ -4,7 +4,7 @@
  */
 import type { Loop } from '../loop.ts';
 import type { MembershipChange } from './membership-change.ts';
-import type { Orders } from './orders.ts';
+import type { MembershipRequests } from './membership-requests.ts';
 
 /** Try again this often, in ms: the reason for a refusal may disappear by itself. */
 const EVERY_MS = 500;
@@ -13,7 +13,7 @@ const DEADLINE_MS = 5_000;
 export interface PromotionOptions {
   readonly loop: Loop;
   readonly change: MembershipChange;
-  readonly orders: Orders;
+  readonly membershipRequests: MembershipRequests;
 }
 
 export class Promotion {
@@ -26,7 +26,7 @@ export class Promotion {
   }
 
   tick(nowMs: number): void {
-    const { change, loop, orders } = this.#options;
+    const { change, loop, membershipRequests } = this.#options;
     const { core } = loop;
     if (core.role.name !== 'leader' || this.#isUnderWay || !change.isIdle) return;
     if (nowMs - this.#triedAtMs < EVERY_MS) return;
@@ -37,7 +37,7 @@ export class Promotion {
       if (this.#isUnderWay) return;
       this.#isUnderWay = true;
       const order = { type: 'promote', id } as const;
-      orders.carryOut({ order, dryRun: false, remainingMs: DEADLINE_MS }, () => {
+      membershipRequests.execute({ order, dryRun: false, remainingMs: DEADLINE_MS }, () => {
         this.#isUnderWay = false;
       });
     }

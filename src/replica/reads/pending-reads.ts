@@ -15,7 +15,7 @@ export interface ReadRequest {
   readonly minRevision: number;
   readonly deadlineAtMs: number;
   /** Returned with the grant. */
-  readonly level: 'linearizable' | 'local';
+  readonly consistency: 'linearizable' | 'local';
   readonly requiresLeader?: boolean | undefined;
   readonly settle: (grant: ReadGrant) => void;
 }
@@ -163,6 +163,6 @@ export class PendingReads {
   }
 }
 
-function granted({ level }: ReadRequest, readIndex: Slot, revision: number): Granted {
-  return { type: 'granted', level, readIndex, revision, stalenessMs: 0 };
+function granted({ consistency }: ReadRequest, readIndex: Slot, revision: number): Granted {
+  return { type: 'granted', consistency, readIndex, revision, stalenessMs: 0 };
 }

@@ -50,7 +50,13 @@ export class ReadLease {
     const { appliedUpTo, revision } = store;
     if (revision < minRevision || !this.isHeld) return undefined;
     if (appliedUpTo < loop.core.learner.chosenUpTo) return undefined;
-    return { type: 'granted', level: 'lease', readIndex: appliedUpTo, revision, stalenessMs: 0 };
+    return {
+      type: 'granted',
+      consistency: 'lease',
+      readIndex: appliedUpTo,
+      revision,
+      stalenessMs: 0,
+    };
   }
 
   /** Call it only within a turn of the loop. */

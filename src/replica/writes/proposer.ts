@@ -66,14 +66,14 @@ export class Proposer {
     const { bootNonce, clock, loop, writes } = this.#options;
     this.#counter += 1;
     const id = commandId(bootNonce, this.#counter);
-    const { deadlineMs, fence, once, requiresLeader } = options;
+    const { deadlineMs, fence, idempotency, requiresLeader } = options;
     // Version 0.1.0 cannot read a command with a sender.
     const isKnown = options.by !== undefined && levelOf(loop.core.membership) >= ACCESS_CONTROL;
     const by = isKnown ? options.by : undefined;
     const trace = options.trace === true ? this.traces.begin() : undefined;
     writes.add({
       id,
-      bytes: encodeCommand({ id, operation, once, fence, by }),
+      bytes: encodeCommand({ id, operation, idempotency, fence, by }),
       deadlineAtMs: clock.nowMs() + deadlineMs,
       origin: undefined,
       settle: this.traces.settling(trace, done),

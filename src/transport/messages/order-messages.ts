@@ -4,18 +4,23 @@
  * their length is limited but their content is not checked.
  */
 import { type Address, MAX_MEMBERS } from '../../paxos/membership.ts';
-import { MAX_ORDER_MS, MAX_REASON_CHARS, MAX_REPLICA_ID, MAX_WARNINGS } from '../limits.ts';
+import {
+  MAX_MEMBERSHIP_REQUEST_MS,
+  MAX_REASON_CHARS,
+  MAX_REPLICA_ID,
+  MAX_WARNINGS,
+} from '../limits.ts';
 import {
   type ChangeReport,
-  type MembershipOrder,
-  ORDER_NOT_DONE,
-  type OrderOutcome,
-  type OrderRequest,
+  type RequestedChange,
+  MEMBERSHIP_NOT_DONE,
+  type MembershipOutcome,
+  type MembershipRequest,
   type QuorumReport,
-} from '../membership-orders.ts';
+} from '../membership-request.ts';
 import { parseClientUrl, parseLevel, parsePeerUrl, parseQuorums } from './proposal-json.ts';
 import type { RequestKind } from '../request-kind.ts';
-import { ORDER_PATH } from '../routes.ts';
+import { MEMBERSHIP_PATH } from '../routes.ts';
 import {
   exactFields,
   flag,
@@ -30,8 +35,8 @@ import {
 
 const TYPE = 'order';
 
-export const ORDER: RequestKind<OrderRequest, OrderOutcome> = {
-  path: ORDER_PATH,
+export const MEMBERSHIP: RequestKind<MembershipRequest, MembershipOutcome> = {
+  path: MEMBERSHIP_PATH,
   type: TYPE,
   encodeRequest: (nonce, { order, dryRun, remainingMs }) =>
     JSON.stringify({ type: TYPE, nonce, order, dryRun, remainingMs: Math.floor(remainingMs) }),
@@ -41,7 +46,7 @@ export const ORDER: RequestKind<OrderRequest, OrderOutcome> = {
     const request = {
       order: parseOrder(fields['order']),
       dryRun: flag(fields['dryRun']),
-      remainingMs: integer(fields.remainingMs, 0, MAX_ORDER_MS),
+      remainingMs: integer(fields.remainingMs, 0, MAX_MEMBERSHIP_REQUEST_MS),
     };
     return { nonce: hex128(fields.nonce), request };
   },
@@ -55,7 +60,7 @@ export const ORDER: RequestKind<OrderRequest, OrderOutcome> = {
   },
 };
 
-function withShortTexts(outcome: OrderOutcome): OrderOutcome {
+function withShortTexts(outcome: MembershipOutcome): MembershipOutcome {
   if (outcome.type === 'refused') return { ...outcome, reason: shortened(outcome.reason) };
   if (!('report' in outcome)) return outcome;
   const { report } = outcome;
@@ -66,7 +71,7 @@ function shortened(words: string): string {
   return words.slice(0, MAX_REASON_CHARS);
 }
 
-function parseOrder(value: unknown): MembershipOrder {
+function parseOrder(value: unknown): RequestedChange {
   const type = typeOf(value);
   switch (type) {
     case 'add': {
@@ -109,7 +114,7 @@ function parseAddress(value: unknown): Address {
   return { peerUrl: parsePeerUrl(peerUrl), clientUrl: parseClientUrl(clientUrl) };
 }
 
-function parseOutcome(value: unknown): OrderOutcome {
+function parseOutcome(value: unknown): MembershipOutcome {
   const type = typeOf(value);
   switch (type) {
     case 'planned':
@@ -119,7 +124,7 @@ function parseOutcome(value: unknown): OrderOutcome {
       return { type, reason: reasonOf(exactFields(value, ['type', 'reason'])) };
     case 'notApplied': {
       const said = reasonOf(exactFields(value, ['type', 'reason']));
-      const reason = ORDER_NOT_DONE.find((known) => known === said);
+      const reason = MEMBERSHIP_NOT_DONE.find((known) => known === said);
       return reason === undefined ? refuse('an unknown reason') : { type, reason };
     }
     case 'unknown': {

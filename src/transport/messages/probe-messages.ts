@@ -4,7 +4,7 @@
  */
 import { MAX_VERSION_CHARS } from '../limits.ts';
 import { PROBE_TYPE } from './messages.ts';
-import type { Probed } from '../membership-orders.ts';
+import type { Probed } from '../membership-request.ts';
 import type { RequestKind } from '../request-kind.ts';
 import { PROBE_PATH } from '../routes.ts';
 import { parseDiskLevel } from './message-decoder.ts';

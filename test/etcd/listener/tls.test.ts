@@ -12,7 +12,7 @@ import {
 import { PortTls } from '../../../src/certificates/port-tls.ts';
 import { closeSoon, destroySoon } from '../../../src/etcd/http2-teardown.ts';
 import { grpcPathOf } from '../../../src/etcd/protocol/methods.ts';
-import { TestAuthority } from '../../support/certificates.ts';
+import { TestCa } from '../../support/certificates.ts';
 import { servePort } from '../served-port.ts';
 
 function partsOf(files: CertificateFiles): ConstructorParameters<typeof PortTls> {
@@ -24,7 +24,7 @@ function partsOf(files: CertificateFiles): ConstructorParameters<typeof PortTls>
 const same = (bytes: Buffer): Buffer => bytes;
 
 test('with TLS, gRPC and JSON share the port, clients need a certificate, and its own can be replaced', async () => {
-  const authority = await TestAuthority.create();
+  const authority = await TestCa.create();
   const tls = new PortTls(
     ...partsOf(await authority.certify({ name: 'first', host: 'localhost' })),
   );

@@ -8,7 +8,7 @@ import { COMPACTION } from './catalogue/compaction.ts';
 import { DISK_AND_PROCESS } from './catalogue/disk-and-process.ts';
 import { DURABILITY } from './catalogue/durability.ts';
 import { EPOCHS } from './catalogue/epochs.ts';
-import { EXTENDED_OPERATIONS } from './catalogue/extended-operations.ts';
+import { ETCD_OPERATIONS } from './catalogue/extended-operations.ts';
 import { READ_LEASES } from './catalogue/read-leases.ts';
 import { CLIENT_LEASES } from './catalogue/client-leases.ts';
 import { LONG_ITEMS } from './catalogue/long-items.ts';
@@ -48,7 +48,7 @@ export const CATALOGUE: readonly Mutant[] = [
   ...CLIENT_LEASES,
   ...ACCESS,
   ...LONG_ITEMS,
-  ...EXTENDED_OPERATIONS,
+  ...ETCD_OPERATIONS,
 ].toSorted((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
 
 export const OMISSIONS: readonly Omission[] = [

@@ -30,7 +30,7 @@ function receiverOf(open: StagingArea['open']) {
       fetchChosen: none,
       fetchSnapshot: (to) => void told.push(`asks ${to}`),
       probe: none,
-      order: none,
+      sendMembershipRequest: none,
       isLinked: () => world.isLinked,
     },
     area: { open, adopt: none, setAside: none, hasSetAside: none, discardDamaged: none },

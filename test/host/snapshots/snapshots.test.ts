@@ -100,7 +100,11 @@ describe('a replica that lacks trimmed slots', () => {
     };
     world.until(isPulling, 'a transfer');
     const write = world.write(away, put('through it'), 100_000);
-    const read = world.read(away, { level: 'local', minRevision: 1_000, deadlineMs: 100_000 });
+    const read = world.read(away, {
+      consistency: 'local',
+      minRevision: 1_000,
+      deadlineMs: 100_000,
+    });
     world.until(
       () => (world.replica(away).host?.replica?.store.base ?? 0) > 0,
       'a snapshot',
@@ -211,7 +215,7 @@ test('a closing replica fetches no snapshot, and leaves no timer', () => {
   replica.start();
   world.until(() => replica.host?.replica !== undefined, 'a replica at work');
   // This read keeps the replica waiting until its time to close is over.
-  world.read(away, { level: 'local', minRevision: 1_000, deadlineMs: 100_000 });
+  world.read(away, { consistency: 'local', minRevision: 1_000, deadlineMs: 100_000 });
   let isClosed = false;
   replica.close(2_000, () => {
     isClosed = true;

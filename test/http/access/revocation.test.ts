@@ -210,7 +210,7 @@ test.each([
   await revoke(replica, 'mine');
   for (const grant of grants) grant();
   expect((await answer).status).toBe(403);
-  expect([replica.transfers, replica.orders]).toEqual([[], []]);
+  expect([replica.transfers, replica.membershipRequests]).toEqual([[], []]);
 });
 
 test('a renewed token keeps its name and rules, but the old text ends', async () => {

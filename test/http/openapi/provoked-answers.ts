@@ -9,8 +9,8 @@ import { digestOf, formatCursor } from '../../../src/http/request/cursor.ts';
 import type { HttpLimits } from '../../../src/http/limits.ts';
 import { exampleTarget } from '../../../src/http/openapi/document.ts';
 import type { Route } from '../../../src/http/routes.ts';
-import type { LifetimeWish } from '../../../src/kv/lifetime.ts';
-import type { ChangeReport } from '../../../src/transport/membership-orders.ts';
+import type { RequestedLifetime } from '../../../src/kv/lifetime.ts';
+import type { ChangeReport } from '../../../src/transport/membership-request.ts';
 import type { Backup } from '../../../src/host/api.ts';
 import { addToken, bearer, turnOn } from '../access/tokens.ts';
 import { CLUSTER_ID, type MemoryReplica } from '../memory-replica.ts';
@@ -52,7 +52,12 @@ const HISTORY_CURSOR = formatCursor(
   digestOf([CLUSTER_ID, 'history', 'greeting', 10]),
 );
 
-function put(replica: MemoryReplica, key: string, text: string, lifetime?: LifetimeWish): void {
+function put(
+  replica: MemoryReplica,
+  key: string,
+  text: string,
+  lifetime?: RequestedLifetime,
+): void {
   const operation = {
     ...({ type: 'put', key, value: Buffer.from(text), prev: false } as const),
     contentType: 'text/plain',

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Answer } from '../../../src/kv/answer.ts';
 import type { Write } from '../../../src/kv/apply-context.ts';
-import { DEFAULT_ONCE_LIMITS } from '../../../src/kv/idempotency.ts';
+import { DEFAULT_IDEMPOTENCY_LIMITS } from '../../../src/kv/idempotency.ts';
 import type { Item } from '../../../src/kv/item.ts';
 import { isInRange, type KeyRange } from '../../../src/kv/key-range.ts';
 import type { Expire, Fence, LeaseLimits } from '../../../src/kv/leases/lease-operations.ts';
@@ -29,7 +29,11 @@ const LEASES: LeaseLimits = { leases: 3, waiters: 2 };
 
 class Store {
   readonly items = new Map<string, Item>();
-  readonly limits = { changedKeys: CHANGED_KEYS, once: DEFAULT_ONCE_LIMITS, leases: LEASES };
+  readonly limits = {
+    changedKeys: CHANGED_KEYS,
+    idempotency: DEFAULT_IDEMPOTENCY_LIMITS,
+    leases: LEASES,
+  };
   revision = 0;
   timeMs = 0;
   ballot = BALLOT;

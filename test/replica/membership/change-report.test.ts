@@ -4,7 +4,7 @@
  */
 import { expect, test } from 'vitest';
 import { ZERO_BALLOT } from '../../../src/paxos/ballot.ts';
-import type { Probed } from '../../../src/transport/membership-orders.ts';
+import type { Probed } from '../../../src/transport/membership-request.ts';
 import { checkChange } from '../../../src/replica/membership/change-report.ts';
 import { Cores } from '../../paxos/cores.ts';
 

@@ -5,7 +5,7 @@ import { levelProblem } from '../../../src/replica/membership/change-report.ts';
 import type { MemberStatus } from '../../../src/replica/peers.ts';
 import { levelWarning } from '../../../src/host/status.ts';
 import { firstVersionOf, newestLevelOf } from '../../../src/replica/membership/level-versions.ts';
-import type { OrderOutcome } from '../../../src/transport/membership-orders.ts';
+import type { MembershipOutcome } from '../../../src/transport/membership-request.ts';
 import type { SimulatedReplica } from '../../harness/simulator/replica/simulated-replica.ts';
 import { CalmWorld, Pending, put } from '../calm-world.ts';
 
@@ -18,9 +18,9 @@ function memberWith(id: number, version: string, reachable = true): MemberStatus
   return { id, role: 'voter', ...urls, ballot, ...place, disk: 'ok', version, reachable };
 }
 
-function order(world: CalmWorld, at: number, dryRun: boolean): OrderOutcome {
-  const pending = new Pending<OrderOutcome>();
-  world.host(at).order(RAISE, dryRun, (outcome) => pending.settle(outcome));
+function order(world: CalmWorld, at: number, dryRun: boolean): MembershipOutcome {
+  const pending = new Pending<MembershipOutcome>();
+  world.host(at).changeMembership(RAISE, dryRun, (outcome) => pending.settle(outcome));
   const [outcome] = world.answered(pending);
   if (outcome === undefined) throw new Error('no outcome');
   return outcome;
@@ -123,7 +123,7 @@ describe('an upgrade', () => {
     const holdsStop = ({ host }: SimulatedReplica): boolean =>
       host?.replica?.log.get(stopAt)?.command.type === 'stop';
     const seen = new Set<string>();
-    world.host(world.leader).order(RAISE, false, () => undefined);
+    world.host(world.leader).changeMembership(RAISE, false, () => undefined);
     world.until(() => {
       for (const replica of world.replicas) {
         const { directory, host } = replica;

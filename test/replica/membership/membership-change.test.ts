@@ -64,7 +64,7 @@ describe('a change of membership', () => {
     expect(reasons.join()).toContain('not been a member of its cluster since epoch 2');
     const refused = world.write(out, put('x'));
     expect(refused.answer).toEqual({ type: 'notApplied', reason: 'removed' });
-    expect(world.read(out, { level: 'local' }).answer).toMatchObject({ reason: 'removed' });
+    expect(world.read(out, { consistency: 'local' }).answer).toMatchObject({ reason: 'removed' });
   });
 
   test('removes the leader, and another replica leads', () => {

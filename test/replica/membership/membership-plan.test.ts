@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { majorities, type Member, type Membership } from '../../../src/paxos/membership.ts';
 import { planChange } from '../../../src/replica/membership/membership-plan.ts';
-import type { MembershipOrder } from '../../../src/transport/membership-orders.ts';
+import type { RequestedChange } from '../../../src/transport/membership-request.ts';
 
 const LIFE = 'e'.repeat(32);
 
@@ -30,7 +30,7 @@ const TAKING_OVER: Membership = {
   members: [...THREE.members, memberOf(4, { role: 'joining', replaces: 2 })],
 };
 
-function planned(from: Membership, order: MembershipOrder, incarnation = LIFE) {
+function planned(from: Membership, order: RequestedChange, incarnation = LIFE) {
   const next = planChange(from, order, incarnation);
   if (typeof next === 'string') return next;
   expect(next).toMatchObject({ clusterId: from.clusterId, epoch: from.epoch + 1 });
@@ -114,7 +114,7 @@ describe('the next membership', () => {
 });
 
 describe('an order is refused if', () => {
-  test.each<[string, Membership, MembershipOrder, RegExp]>([
+  test.each<[string, Membership, RequestedChange, RegExp]>([
     [
       'the id is taken',
       THREE,

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { CalmWorld, put } from '../calm-world.ts';
 
 function ageMs(world: CalmWorld, id: number): number {
-  const grant = world.read(id, { level: 'local' }).answer;
+  const grant = world.read(id, { consistency: 'local' }).answer;
   return grant.type === 'granted' ? grant.stalenessMs : Number.NaN;
 }
 

@@ -34,8 +34,11 @@ class Bench {
 function waiter(options: Partial<ReadRequest>): { grants: ReadGrant[]; request: ReadRequest } {
   const grants: ReadGrant[] = [];
   const settle = (grant: ReadGrant): unknown => grants.push(grant);
-  const level = 'linearizable';
-  return { grants, request: { level, minRevision: 0, deadlineAtMs: 1_000, settle, ...options } };
+  const consistency = 'linearizable';
+  return {
+    grants,
+    request: { consistency, minRevision: 0, deadlineAtMs: 1_000, settle, ...options },
+  };
 }
 
 describe('a read', () => {

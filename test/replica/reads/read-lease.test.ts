@@ -22,13 +22,13 @@ function isHeld(world: CalmWorld, id: ReplicaId): boolean {
 
 /** The level of an answer that comes at once; `none` if the read has to wait. */
 function levelNow(world: CalmWorld, id: ReplicaId, minRevision = 0): string {
-  const [grant] = world.read(id, { level: 'lease', minRevision }).answers;
-  return grant?.type === 'granted' ? grant.level : 'none';
+  const [grant] = world.read(id, { consistency: 'lease', minRevision }).answers;
+  return grant?.type === 'granted' ? grant.consistency : 'none';
 }
 
 function levelLater(world: CalmWorld, id: ReplicaId, minRevision = 0): string {
-  const [grant] = world.answered(world.read(id, { level: 'lease', minRevision }));
-  return grant?.type === 'granted' ? grant.level : `${grant?.reason}`;
+  const [grant] = world.answered(world.read(id, { consistency: 'lease', minRevision }));
+  return grant?.type === 'granted' ? grant.consistency : `${grant?.reason}`;
 }
 
 function cutOff(world: CalmWorld, id: ReplicaId): void {
@@ -41,10 +41,10 @@ test('the leader answers at once, and includes every acknowledged write', () => 
   const { leader } = world;
   const [written] = world.answered(world.write(leader, put('a')));
   if (written?.type !== 'applied') throw new Error('not applied');
-  const [grant] = world.read(leader, { level: 'lease' }).answers;
+  const [grant] = world.read(leader, { consistency: 'lease' }).answers;
   expect(grant).toEqual({
     type: 'granted',
-    level: 'lease',
+    consistency: 'lease',
     readIndex: written.slot,
     revision: written.answer.revision,
     stalenessMs: 0,
@@ -66,11 +66,11 @@ test('a lease read waits for a minimum revision that does not exist yet', () => 
   const world = start();
   const { leader } = world;
   const next = world.host(leader).store.revision + 1;
-  const pending = world.read(leader, { level: 'lease', minRevision: next });
+  const pending = world.read(leader, { consistency: 'lease', minRevision: next });
   expect(pending.answers).toEqual([]);
   world.answered(world.write(leader, put('a')));
   const [grant] = world.answered(pending);
-  expect(grant).toMatchObject({ type: 'granted', level: 'linearizable', revision: next });
+  expect(grant).toMatchObject({ type: 'granted', consistency: 'linearizable', revision: next });
 });
 
 test('a leader that is cut off stops answering when its lease has expired', () => {

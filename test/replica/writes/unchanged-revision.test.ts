@@ -10,8 +10,8 @@ const REMOVE: Operation = { type: 'delete', key: 'absent', prev: false };
 
 function ask(world: CalmWorld, key: string, operation: Operation): Pending<WriteOutcome> {
   const pending = new Pending<WriteOutcome>();
-  const once = { key, hash: new Uint8Array(32) };
-  const options = { deadlineMs: 2_000, once };
+  const idempotency = { key, hash: new Uint8Array(32) };
+  const options = { deadlineMs: 2_000, idempotency };
   world.host(world.leader).write(operation, options, (outcome) => pending.settle(outcome));
   return pending;
 }

@@ -1,7 +1,7 @@
 /** The operations of level 3. */
 import type { Mutant } from '../mutant.ts';
 
-export const EXTENDED_OPERATIONS: readonly Mutant[] = [
+export const ETCD_OPERATIONS: readonly Mutant[] = [
   {
     id: 'O150',
     priority: 'P0',
@@ -143,8 +143,8 @@ export const EXTENDED_OPERATIONS: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/replica.ts',
-        find: 'return level < EXTENDED_OPERATIONS && isExtended',
-        replace: 'return level < ACCESS_CONTROL && isExtended',
+        find: 'return level < ETCD_OPERATIONS && isEtcdOperation',
+        replace: 'return level < ACCESS_CONTROL && isEtcdOperation',
       },
     ],
     hints: [7],
@@ -156,7 +156,7 @@ export const EXTENDED_OPERATIONS: readonly Mutant[] = [
     expected: ['I27'],
     mutations: [
       {
-        file: 'kv/extended-operations.ts',
+        file: 'kv/etcd-operations.ts',
         find: 'return operation.lease !== undefined || operation.ttlMs > MAX_TTL_MS;',
         replace: 'return operation.ttlMs > MAX_TTL_MS;',
       },

@@ -214,7 +214,9 @@ export const REPLICA: readonly Mutant[] = [
     priority: 'P0',
     title: 'an order that waits for another replica gets no answer when its own shuts down',
     expected: ['L2'],
-    mutations: [{ file: 'replica/replica.ts', find: '    this.orders.close();\n', replace: '' }],
+    mutations: [
+      { file: 'replica/replica.ts', find: '    this.membershipRequests.close();\n', replace: '' },
+    ],
     hints: [1500],
   },
   {

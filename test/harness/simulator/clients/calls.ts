@@ -3,13 +3,18 @@
  * recorded for the history, and added to the trace.
  */
 import type { StoreReader } from '../../../../src/host/api.ts';
-import type { Once } from '../../../../src/kv/idempotency.ts';
+import type { IdempotencyKey } from '../../../../src/kv/idempotency.ts';
 import type { Item } from '../../../../src/kv/item.ts';
 import type { Fence } from '../../../../src/kv/leases/lease-operations.ts';
 import type { Operation } from '../../../../src/kv/operation.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';
 import { memberOf } from '../../../../src/paxos/membership.ts';
-import type { Granted, ReadGrant, ReadOptions, WriteOutcome } from '../../../../src/replica/outcomes.ts';
+import type {
+  Granted,
+  ReadGrant,
+  ReadOptions,
+  WriteOutcome,
+} from '../../../../src/replica/outcomes.ts';
 import type { PageQuery } from '../../../../src/storage/state/state-reader.ts';
 import type { Ghost } from '../ghost/ghost.ts';
 import { check, violate } from '../ghost/invariant.ts';
@@ -44,13 +49,13 @@ export interface Call {
   readonly at: SimulatedReplica;
   readonly deadlineMs: number;
   /** Set if the request may be repeated. */
-  readonly once?: Once | undefined;
+  readonly idempotency?: IdempotencyKey | undefined;
   readonly fence?: Fence | undefined;
   readonly requiresLeader?: boolean | undefined;
 }
 
 export interface ReadRequest extends Call {
-  readonly level: ReadOptions['level'];
+  readonly consistency: ReadOptions['consistency'];
   readonly key: string;
   readonly minRevision: number;
 }
@@ -91,7 +96,7 @@ export class Calls {
     make: (number: number) => Operation,
     done: (outcome: WriteOutcome) => void,
   ): () => void {
-    const { at, deadlineMs, fence, once, requiresLeader } = call;
+    const { at, deadlineMs, fence, idempotency, requiresLeader } = call;
     const { host } = at;
     if (host === undefined) throw new Error(`replica ${at.id} is down`);
     const by = this.#options.wallets?.senderOf(call.client, host.access());
@@ -105,22 +110,26 @@ export class Calls {
     const removal = new RemovalCheck(at, this.#options.ghost, this.#options.probes);
     let isGivenUp = false;
     const ended = this.patient.begin(at, deadlineMs);
-    host.write(write.operation, { deadlineMs, once, fence, by, requiresLeader }, (outcome) => {
-      this.open -= 1;
-      ended(outcome);
-      if (outcome.type !== 'notApplied') removal.served();
-      this.#writes.settle(write, at.id, outcome);
-      this.#end(call, operation, outcome);
-      writeAnswered(this.#options.probes, outcome);
-      if (isGivenUp) {
-        this.#options.probes.reached('answerAfterGivenUp');
-        return;
-      }
-      write.returned = this.#nextEvent();
-      this.reads.acknowledge(outcome);
-      if (outcome.type === 'applied') this.applied += 1;
-      done(outcome);
-    });
+    host.write(
+      write.operation,
+      { deadlineMs, idempotency, fence, by, requiresLeader },
+      (outcome) => {
+        this.open -= 1;
+        ended(outcome);
+        if (outcome.type !== 'notApplied') removal.served();
+        this.#writes.settle(write, at.id, outcome);
+        this.#end(call, operation, outcome);
+        writeAnswered(this.#options.probes, outcome);
+        if (isGivenUp) {
+          this.#options.probes.reached('answerAfterGivenUp');
+          return;
+        }
+        write.returned = this.#nextEvent();
+        this.reads.acknowledge(outcome);
+        if (outcome.type === 'applied') this.applied += 1;
+        done(outcome);
+      },
+    );
     return () => {
       isGivenUp = true;
     };
@@ -128,20 +137,20 @@ export class Calls {
 
   /** `seen` is called while the grant is valid. Undefined: the read was refused. */
   read(request: ReadRequest, seen: (seen: Seen | undefined) => void): void {
-    const { at, deadlineMs, key, level, minRevision, requiresLeader } = request;
+    const { at, deadlineMs, key, consistency, minRevision, requiresLeader } = request;
     const { host } = at;
     if (host === undefined) throw new Error(`replica ${at.id} is down`);
     const invoked = this.#nextEvent();
     const before = this.reads.acknowledged;
     const shown = host.store.revision;
-    const operation = this.#begin(request, () => `${level} read of ${key}`);
+    const operation = this.#begin(request, () => `${consistency} read of ${key}`);
     const removal = new RemovalCheck(at, this.#options.ghost, this.#options.probes);
     const ended = this.patient.begin(at, deadlineMs);
-    host.read({ level, minRevision, deadlineMs, requiresLeader }, (grant) => {
+    host.read({ consistency, minRevision, deadlineMs, requiresLeader }, (grant) => {
       this.open -= 1;
       ended(grant);
       if (grant.type === 'granted') removal.served();
-      readAnswered(this.#options.probes, level, grant);
+      readAnswered(this.#options.probes, consistency, grant);
       if (grant.type === 'refused') {
         this.#end(request, operation, grant);
         seen(undefined);
@@ -152,13 +161,13 @@ export class Calls {
       if (revision < minRevision) {
         violate('I15: a read waits for its minimum revision', `${revision} at replica ${at.id}`);
       }
-      if (level === 'local') {
+      if (consistency === 'local') {
         this.reads.grantedLocally(at.id, grant, store);
         this.#seenLocally(grant, before.revision, shown < minRevision);
       } else this.reads.granted(at.id, grant, before);
-      if (grant.level === 'lease') this.#options.ghost.leases.checkOnlyHolder(at.id);
+      if (grant.consistency === 'lease') this.#options.ghost.leases.checkOnlyHolder(at.id);
       const item = this.reads.item(at.id, store, key, revision);
-      if (level !== 'local') {
+      if (consistency !== 'local') {
         const value = item === undefined ? null : contentName(item);
         this.#readCalls.push({ key, invoked, returned: this.#nextEvent(), value });
         this.granted += 1;

@@ -1,6 +1,6 @@
 /** One client. It pauses, sends one request to one replica, and handles the answer. */
 import type { Answer } from '../../../../src/kv/answer.ts';
-import { HASH_BYTES, type Once } from '../../../../src/kv/idempotency.ts';
+import { HASH_BYTES, type IdempotencyKey } from '../../../../src/kv/idempotency.ts';
 import type { Condition, Operation } from '../../../../src/kv/operation.ts';
 import type { WriteOutcome } from '../../../../src/replica/outcomes.ts';
 import type { Choices } from '../choices.ts';
@@ -23,7 +23,7 @@ export interface ClientOptions {
   readonly time: VirtualTime;
   readonly choices: Choices;
   readonly calls: Calls;
-  readonly leases: ReadLevels;
+  readonly leases: ReadConsistencies;
 }
 
 /** The size of keys and values in one page. */
@@ -90,7 +90,7 @@ export class Client {
     time.after(usual.deadlineMs, goOn);
     if (request.kind === 'read') {
       const key = this.#keyOf(request);
-      calls.read({ ...call, level: leases.level(), key, minRevision: 0 }, goOn);
+      calls.read({ ...call, consistency: leases.consistency(), key, minRevision: 0 }, goOn);
     } else {
       calls.write(call, this.#maker(request), (outcome) => {
         this.#learn(outcome);
@@ -102,12 +102,12 @@ export class Client {
   #write(request: ClientRequest, at: SimulatedReplica): void {
     const { calls, time } = this.#options;
     let isOver = false;
-    const once = this.#onceOf(request);
-    const call = { ...this.#callOf(request, at), once };
+    const idempotency = this.#idempotencyOf(request);
+    const call = { ...this.#callOf(request, at), idempotency };
     const giveUp = calls.write(call, this.#maker(request), (outcome) => {
       isOver = true;
       this.#learn(outcome);
-      if (outcome.type !== 'applied' && request.isRetried) this.#retry(request, once);
+      if (outcome.type !== 'applied' && request.isRetried) this.#retry(request, idempotency);
       else this.think();
     });
     if (!request.isAbandoned) return;
@@ -122,7 +122,7 @@ export class Client {
    * Sometimes a request is repeated that was answered long ago, and sometimes another request uses
    * its key.
    */
-  #onceOf({ isRetried, seed }: ClientRequest): Once | undefined {
+  #idempotencyOf({ isRetried, seed }: ClientRequest): IdempotencyKey | undefined {
     if (!isRetried || seed % 2 === 1) return undefined;
     const { number } = this.#options;
     this.#onces += seed % 8 === 0 && this.#onces > 0 ? 0 : 1;
@@ -134,14 +134,14 @@ export class Client {
   /**
    * Sends the same operation to any replica as a new command. The first one may still be applied.
    */
-  #retry(request: ClientRequest, once: Once | undefined): void {
+  #retry(request: ClientRequest, idempotency: IdempotencyKey | undefined): void {
     const { calls } = this.#options;
     const at = this.#replica(request.elsewhere);
     if (at === undefined || this.#isStopped) {
       this.think();
       return;
     }
-    calls.write({ ...this.#callOf(request, at), once }, this.#maker(request), (outcome) => {
+    calls.write({ ...this.#callOf(request, at), idempotency }, this.#maker(request), (outcome) => {
       this.#learn(outcome);
       this.think();
     });
@@ -218,10 +218,10 @@ export class Client {
   #read(request: ClientRequest, at: SimulatedReplica): void {
     const { calls, leases } = this.#options;
     const key = this.#keyOf(request);
-    const level = request.kind === 'localRead' ? 'local' : leases.level();
+    const consistency = request.kind === 'localRead' ? 'local' : leases.consistency();
     const least = { none: 0, seen: this.#revision, next: this.#revision + 1 };
     const minRevision = least[request.minRevision];
-    calls.read({ ...this.#callOf(request, at), level, key, minRevision }, (seen) => {
+    calls.read({ ...this.#callOf(request, at), consistency, key, minRevision }, (seen) => {
       if (seen !== undefined) {
         this.#revision = Math.max(this.#revision, seen.revision);
         if (seen.item !== undefined) this.#lastSeen.set(key, seen.item.revision);
@@ -264,7 +264,7 @@ function rangeOf({ revision }: ClientRequest, key: string): string {
 }
 
 /** Decides which reads ask for the lease level. It has its own random stream. */
-export class ReadLevels {
+export class ReadConsistencies {
   readonly #random: Random;
   readonly #share: number;
 
@@ -274,7 +274,7 @@ export class ReadLevels {
   }
 
   /** The level of the next read. */
-  level(): 'linearizable' | 'lease' {
+  consistency(): 'linearizable' | 'lease' {
     return this.#share > 0 && this.#random.chance(this.#share) ? 'lease' : 'linearizable';
   }
 }

@@ -16,7 +16,7 @@ import type { Trace } from '../trace/trace.ts';
 import type { VirtualTime } from '../time/virtual-time.ts';
 import { Calls } from './calls.ts';
 import { AgeCheck } from './reads.ts';
-import { Client, ReadLevels } from './client.ts';
+import { Client, ReadConsistencies } from './client.ts';
 import { markedContent } from './content.ts';
 import { ExtendedClient } from './extended-client.ts';
 import { LeaseClient } from './lease-client.ts';
@@ -61,7 +61,7 @@ export class Clients {
       const own = new Random(random.integer(32));
       const { deadlineMs, leaseReads, thinkMs } = plan;
       const number = index + 1;
-      const leases = new ReadLevels(streams.of(`lease reads ${number}`), leaseReads);
+      const leases = new ReadConsistencies(streams.of(`lease reads ${number}`), leaseReads);
       return new Client({ ...shared, number, random: own, thinkMs, deadlineMs, leases });
     });
     const holders = new Map<string, string>();

@@ -3,7 +3,7 @@
  * with ids of its choice, and compactions. It also reads pages on both sides of its last compaction.
  */
 import type { Answer } from '../../../../src/kv/answer.ts';
-import { HASH_BYTES, type Once } from '../../../../src/kv/idempotency.ts';
+import { HASH_BYTES, type IdempotencyKey } from '../../../../src/kv/idempotency.ts';
 import { MAX_LEASE_TTL_MS } from '../../../../src/kv/lifetime.ts';
 import type { Operation } from '../../../../src/kv/operation.ts';
 import { Random } from '../random.ts';
@@ -75,16 +75,16 @@ export class ExtendedClient {
     const isFirst = this.#revision === 0 && random.chance(0.3);
     const kind = isFirst ? 'firstRevision' : random.pick(KINDS);
     if (kind === 'page') return this.#page(random, call);
-    const once = this.#onceOf(random, kind);
+    const idempotency = this.#idempotencyOf(random, kind);
     const make = (write: number): Operation => this.#operation(random, kind, write);
-    calls.write({ ...call, once }, make, (outcome) => {
+    calls.write({ ...call, idempotency }, make, (outcome) => {
       if (outcome.type === 'applied') this.#learn(kind, outcome.answer);
       this.think();
     });
   }
 
   /** Sometimes it uses the key of its last request again, and gets that answer. */
-  #onceOf(random: Random, kind: Kind): Once | undefined {
+  #idempotencyOf(random: Random, kind: Kind): IdempotencyKey | undefined {
     if (kind === 'grant' || kind === 'namedGrant' || random.chance(0.6)) return undefined;
     if (random.chance(0.8)) this.#requests += 1;
     return { key: `c${this.#options.number}-${this.#requests}`, hash: HASH };
@@ -139,13 +139,16 @@ export class ExtendedClient {
   #page(random: Random, call: Call): void {
     const { calls, keys } = this.#options;
     const wished = Math.max(0, this.#compacted - random.between(0, 1));
-    calls.read({ ...call, level: 'local', key: random.pick(keys), minRevision: 0 }, (seen) => {
-      if (seen !== undefined) {
-        const revision = Math.min(wished, seen.revision);
-        const query = { start: '', end: undefined, revision, limit: MANY, maxBytes: MANY * MANY };
-        calls.page(call.at, seen, query);
-      }
-      this.think();
-    });
+    calls.read(
+      { ...call, consistency: 'local', key: random.pick(keys), minRevision: 0 },
+      (seen) => {
+        if (seen !== undefined) {
+          const revision = Math.min(wished, seen.revision);
+          const query = { start: '', end: undefined, revision, limit: MANY, maxBytes: MANY * MANY };
+          calls.page(call.at, seen, query);
+        }
+        this.think();
+      },
+    );
   }
 }

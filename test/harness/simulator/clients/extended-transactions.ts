@@ -1,5 +1,5 @@
 /** Draws transactions with the guards and actions of level 3, as the API would accept them. */
-import { type ListWishes, ORDERS } from '../../../../src/kv/list-selection.ts';
+import { type ListOptions, ORDERS } from '../../../../src/kv/list-selection.ts';
 import { END_OF_KEYS } from '../../../../src/kv/system-records.ts';
 import {
   type Action,
@@ -140,7 +140,7 @@ class Drawing {
     };
   }
 
-  #wishes(): ListWishes {
+  #wishes(): ListOptions {
     const random = this.#random;
     const order = { by: random.pick(ORDERS), descending: random.chance(0.5) };
     const filter = {

@@ -5,7 +5,7 @@
 import type { Answer } from '../../../../src/kv/answer.ts';
 import type { CommandId } from '../../../../src/kv/command-id.ts';
 import type { Fence } from '../../../../src/kv/leases/lease-operations.ts';
-import type { LifetimeWish } from '../../../../src/kv/lifetime.ts';
+import type { RequestedLifetime } from '../../../../src/kv/lifetime.ts';
 import type { Operation } from '../../../../src/kv/operation.ts';
 import type { WriteOutcome } from '../../../../src/replica/outcomes.ts';
 import type { HeldLock } from '../../../../src/host/watches/lock-waits.ts';
@@ -227,7 +227,7 @@ export class LeaseClient {
 
 function putOf(
   { bytes, key }: LeaseRequest,
-  lifetime: LifetimeWish | undefined,
+  lifetime: RequestedLifetime | undefined,
 ): (number: number) => Operation {
   return (number) => {
     const put = { type: 'put', key, ...markedContent(number, bytes), prev: false } as const;

@@ -10,7 +10,10 @@ import type { GenesisStore } from '../../../../src/host/bootstrap.ts';
 import type { MembershipStore } from '../../../../src/replica/ports.ts';
 import type { ReadmissionStore } from '../../../../src/host/readmission.ts';
 import type { SuspicionStore } from '../../../../src/replica/lost-writes.ts';
-import { type GenesisStored, judgeGenesis } from '../../../../src/storage/directory/genesis-rules.ts';
+import {
+  type GenesisStored,
+  judgeGenesis,
+} from '../../../../src/storage/directory/genesis-rules.ts';
 import type { LogIdentity } from '../../../../src/storage/log/log-records.ts';
 
 export class SimulatedDirectory
@@ -94,7 +97,7 @@ export class SimulatedDirectory
   }
 
   /** Called at a start. Returns whether it is the first one in a new incarnation. */
-  beginLetIn(): boolean {
+  beginRejoined(): boolean {
     if (this.#checkReturning === undefined) return false;
     this.#incarnation = this.nextIncarnation();
     this.#genesis = this.#checkReturning;

@@ -3,7 +3,7 @@
  * needs is drawn before it is decided whether the fault strikes. So leaving one out does not change
  * the others.
  */
-import type { OrderOutcome } from '../../../../src/transport/membership-orders.ts';
+import type { MembershipOutcome } from '../../../../src/transport/membership-request.ts';
 import {
   drawOrder,
   drawVoterChange,
@@ -256,7 +256,7 @@ export class Faults {
     };
   }
 
-  #ordered({ type }: OperatorOrder, outcome: OrderOutcome): void {
+  #ordered({ type }: OperatorOrder, outcome: MembershipOutcome): void {
     const { probes } = this.#options;
     if (outcome.type === 'refused') probes.reached('orderRefused');
     if (outcome.type !== 'changed') return;

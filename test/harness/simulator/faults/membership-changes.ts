@@ -3,7 +3,10 @@ import type { Host } from '../../../../src/host/host.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import { majorities, type Membership } from '../../../../src/paxos/membership.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
-import type { MembershipOrder, OrderOutcome } from '../../../../src/transport/membership-orders.ts';
+import type {
+  RequestedChange,
+  MembershipOutcome,
+} from '../../../../src/transport/membership-request.ts';
 import { check } from '../ghost/invariant.ts';
 import type { ProbeName } from '../probes/probes.ts';
 import type { Random } from '../random.ts';
@@ -13,7 +16,7 @@ import { addressOf } from '../replica/simulated-replica.ts';
 const DRY_RUNS = 0.1;
 
 /** Suspects ask to rejoin by themselves, and upgrades raise the level. */
-export type OperatorOrder = Exclude<MembershipOrder, { readonly type: 'readmit' | 'level' }>;
+export type OperatorOrder = Exclude<RequestedChange, { readonly type: 'readmit' | 'level' }>;
 
 export interface DrawnOrder {
   readonly order: OperatorOrder;
@@ -52,7 +55,7 @@ export const ORDER_PROBES = {
   quorums: 'orderedQuorums',
 } as const satisfies Record<OperatorOrder['type'], ProbeName>;
 
-type Ordered = Pick<Host, 'order'>;
+type Ordered = Pick<Host, 'changeMembership'>;
 
 /**
  * L2 for operators: each order gets exactly one answer, even if the replica is asked to shut down
@@ -63,12 +66,12 @@ export class OpenOrders {
 
   give(
     host: Ordered,
-    { dryRun, order }: { readonly order: MembershipOrder; readonly dryRun: boolean },
-    done: (outcome: OrderOutcome) => void,
+    { dryRun, order }: { readonly order: RequestedChange; readonly dryRun: boolean },
+    done: (outcome: MembershipOutcome) => void,
   ): void {
     this.#count(host, 1);
     let isAnswered = false;
-    host.order(order, dryRun, (outcome) => {
+    host.changeMembership(order, dryRun, (outcome) => {
       check(!isAnswered, 'L2: an order gets only one answer', order.type);
       isAnswered = true;
       this.#count(host, -1);

@@ -92,7 +92,7 @@ export class Upgrades {
     const asked = [replica, ...replicas].find((one) => !isOld(one) && isReady(one));
     if (asked?.host === undefined) return;
     this.#isOrdered ||= !dryRun;
-    asked.host.order({ type: 'level', level: NEWEST_LEVEL }, dryRun, ({ type }) => {
+    asked.host.changeMembership({ type: 'level', level: NEWEST_LEVEL }, dryRun, ({ type }) => {
       if (type === 'refused') probes.reached('levelRefused');
       if (type === 'changed') probes.reached('levelRaised');
     });

@@ -6,8 +6,11 @@ import { encodeAnswer } from '../../../../src/kv/answer-codec.ts';
 import type { Answer, KeptAnswer } from '../../../../src/kv/answer.ts';
 import { ballotOfBatch, decodeBatch } from '../../../../src/kv/batch-codec.ts';
 import { decodeCommand } from '../../../../src/kv/command-codec.ts';
-import { MAX_DEFERRED_ANSWER_BYTES, MAX_DEFERRED_ANSWERS } from '../../../../src/kv/deferred-writes.ts';
-import type { OnceLimits } from '../../../../src/kv/idempotency.ts';
+import {
+  MAX_DEFERRED_ANSWER_BYTES,
+  MAX_DEFERRED_ANSWERS,
+} from '../../../../src/kv/deferred-writes.ts';
+import type { IdempotencyLimits } from '../../../../src/kv/idempotency.ts';
 import type { LeaseLimits } from '../../../../src/kv/leases/lease-operations.ts';
 import type { ClientCommand } from '../../../../src/kv/operation.ts';
 import { type Ballot, ZERO_BALLOT } from '../../../../src/paxos/ballot.ts';
@@ -21,7 +24,7 @@ import { unknownIn } from '../replica/released-shapes.ts';
 import type { ModelAccess } from './model/access-model.ts';
 import { type ContentHash, EMPTY_HASH } from './model/content-hash.ts';
 import { violate } from './invariant.ts';
-import { OnceModel } from './model/once-model.ts';
+import { IdempotencyModel } from './model/idempotency-model.ts';
 import { NO_RANK, type Rank, rankOf } from './ranks.ts';
 import { type ModelWrite, StoreModel } from './model/store-model.ts';
 
@@ -60,7 +63,7 @@ export interface SlotResult {
 
 export interface ModelLimits {
   readonly changedKeys: number;
-  readonly once: OnceLimits;
+  readonly idempotency: IdempotencyLimits;
   readonly leases: LeaseLimits;
 }
 
@@ -88,7 +91,7 @@ export class ChosenLog {
   readonly model: StoreModel;
   readonly #results: SlotResult[] = [BEFORE_ALL];
   readonly #slotOf = new Map<string, Slot>();
-  readonly #once: OnceModel;
+  readonly #idempotency: IdempotencyModel;
   readonly #firstLevel: () => Level;
   /** The level of the epoch to which the next slot belongs. Undefined: the first level. */
   #level: Level | undefined;
@@ -110,7 +113,7 @@ export class ChosenLog {
     this.#probes = probes;
     this.#chosen = chosen;
     this.model = new StoreModel(limits.changedKeys, limits.leases);
-    this.#once = new OnceModel(limits.once);
+    this.#idempotency = new IdempotencyModel(limits.idempotency);
   }
 
   /** Undefined if a slot up to this one is not chosen. */
@@ -173,7 +176,7 @@ export class ChosenLog {
         const { answer, writes } = this.#apply(decoded, timeMs);
         const made = this.model.revision > revision ? revision + 1 : undefined;
         if (made !== undefined) this.#waiting = 0;
-        if (answer.type === 'compacted' && decoded.once === undefined) this.#waiting += 1;
+        if (answer.type === 'compacted' && decoded.idempotency === undefined) this.#waiting += 1;
         commands.push({ command: decoded, answer, made });
         if (made !== undefined) revisions.push({ revision: made, writes });
       }
@@ -223,14 +226,14 @@ export class ChosenLog {
     command: ClientCommand,
     timeMs: number,
   ): Pick<CommandResult, 'writes'> & { readonly answer: Answer } {
-    const { once } = command;
+    const { idempotency } = command;
     const { access, revision } = this.model;
     if (access.forbids(command)) {
       this.#probes.reached('forbidden');
       return { writes: [], answer: { type: 'forbidden', revision } };
     }
-    if (once === undefined) return this.#applyFenced(command, timeMs);
-    const verdict = this.#once.judge(once, timeMs);
+    if (idempotency === undefined) return this.#applyFenced(command, timeMs);
+    const verdict = this.#idempotency.judge(idempotency, timeMs);
     switch (verdict.type) {
       case 'isKnown': {
         this.#probes.reached('replayed');
@@ -250,7 +253,7 @@ export class ChosenLog {
         if (waits) this.#waiting += 1;
         if (answer.type === 'compacted') this.#probes.reached('compactedOnce');
         const kept = { ...answer, revision: this.model.revision };
-        this.#once.keep(once, timeMs, kept);
+        this.#idempotency.keep(idempotency, timeMs, kept);
         return { writes, answer: kept };
       }
       default:

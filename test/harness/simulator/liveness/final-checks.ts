@@ -109,8 +109,8 @@ export function checkRejoined(
 ): void {
   for (const replica of replicas) {
     const why = replica.host?.status().reasons.join('; ') ?? 'it is down';
-    const isLetIn = isReady(replica) && haveRejoined(world, [replica]);
-    check(isLetIn, 'L4: a replica that forgot votes rejoins', `replica ${replica.id}: ${why}`);
+    const hasRejoined = isReady(replica) && haveRejoined(world, [replica]);
+    check(hasRejoined, 'L4: a replica that forgot votes rejoins', `replica ${replica.id}: ${why}`);
   }
 }
 

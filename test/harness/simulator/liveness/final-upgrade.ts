@@ -3,7 +3,7 @@
  * after the other, and then an order raises the level. All members must continue at the new level.
  */
 import { NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
-import type { OrderOutcome } from '../../../../src/transport/membership-orders.ts';
+import type { MembershipOutcome } from '../../../../src/transport/membership-request.ts';
 import { check } from '../ghost/invariant.ts';
 import { isChanging } from './final-checks.ts';
 import { NEW_VERSION, type SimulatedReplica } from '../replica/simulated-replica.ts';
@@ -45,8 +45,8 @@ export function upgradeAll(world: LivenessOptions, withinMs: number): void {
 
 /** Sends the order to an upgraded replica while a member still runs the old version. */
 function orderTooEarly(world: LivenessOptions, at: SimulatedReplica, withinMs: number): void {
-  let outcome: OrderOutcome | undefined;
-  at.host?.order({ type: 'level', level: NEWEST_LEVEL }, false, (answer) => {
+  let outcome: MembershipOutcome | undefined;
+  at.host?.changeMembership({ type: 'level', level: NEWEST_LEVEL }, false, (answer) => {
     outcome = answer;
   });
   runUntil(world, () => outcome !== undefined, withinMs);
@@ -66,13 +66,13 @@ function raiseLevel(
   withinMs: number,
 ): void {
   const { plan, time } = world;
-  let outcome: OrderOutcome | undefined;
+  let outcome: MembershipOutcome | undefined;
   let isAsked = false;
   const ask = (): void => {
     const host = members().find(isReady)?.host;
     if (isAsked || host === undefined) return;
     isAsked = true;
-    host.order({ type: 'level', level: NEWEST_LEVEL }, false, (answer) => {
+    host.changeMembership({ type: 'level', level: NEWEST_LEVEL }, false, (answer) => {
       outcome = answer;
       time.after(AGAIN_TICKS * plan.limits.tickMs, () => {
         isAsked = false;

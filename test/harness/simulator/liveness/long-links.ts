@@ -35,7 +35,7 @@ export function checkReadsOverLongLinks(world: LivenessOptions): boolean {
   const waiting = new Set(replicas.map((replica) => replica.id));
   const refused: string[] = [];
   for (const { host, id } of replicas) {
-    host?.read({ level: 'linearizable', deadlineMs: 2 * withinMs }, (grant) => {
+    host?.read({ consistency: 'linearizable', deadlineMs: 2 * withinMs }, (grant) => {
       waiting.delete(id);
       if (grant.type === 'refused' && !(grant.reason === 'notReady' && mayBeDamaged(plan)))
         refused.push(`${id}: ${grant.reason}`);

@@ -1,6 +1,10 @@
 /** The requests that simulated replicas send to each other, as the transport does. */
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
-import type { OrderOutcome, OrderRequest, Probed } from '../../../../src/transport/membership-orders.ts';
+import type {
+  MembershipOutcome,
+  MembershipRequest,
+  Probed,
+} from '../../../../src/transport/membership-request.ts';
 import type {
   ChosenAnswer,
   ChosenRequest,
@@ -82,14 +86,14 @@ export function probeRequest(done: (answer: Probed | undefined) => void): Simula
 }
 
 export function orderRequest(
-  request: OrderRequest,
-  done: (outcome: OrderOutcome | undefined) => void,
-): SimulatedRequest<OrderOutcome> {
+  request: MembershipRequest,
+  done: (outcome: MembershipOutcome | undefined) => void,
+): SimulatedRequest<MembershipOutcome> {
   return {
     type: 'order',
     asked: { type: 'order', text: request.order.type },
     answered: (outcome) => ({ type: 'ordered', text: outcome?.type ?? 'nothing' }),
-    serve: (handlers, _from, _to, answer) => handlers.serveOrder(request, answer),
+    serve: (handlers, _from, _to, answer) => handlers.serveMembershipRequest(request, answer),
     done,
     content: { type: 'order', ...request },
     answeredTo: (reader, answer) => reader.knows('answer', answer),

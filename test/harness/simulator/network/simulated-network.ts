@@ -8,7 +8,11 @@ import type { EpochProposal } from '../../../../src/paxos/command.ts';
 import type { Incarnation } from '../../../../src/paxos/membership.ts';
 import { DEFAULT_LIMITS } from '../../../../src/transport/limits.ts';
 import type { PeerMessage } from '../../../../src/transport/messages/messages.ts';
-import type { Network, NetworkHandlers, SnapshotAnswer } from '../../../../src/transport/network.ts';
+import type {
+  Network,
+  NetworkHandlers,
+  SnapshotAnswer,
+} from '../../../../src/transport/network.ts';
 import type { PeerDirectory } from '../../../../src/transport/peer-directory.ts';
 import type { Choices } from '../choices.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -166,7 +170,8 @@ export class SimulatedNetwork {
         this.#ask(from, to, snapshotChunkRequest(request, arrived), directory);
       },
       probe: ({ id }, done) => this.#ask(from, id, probeRequest(done), directory),
-      order: (to, request, done) => this.#ask(from, to, orderRequest(request, done), directory),
+      sendMembershipRequest: (to, request, done) =>
+        this.#ask(from, to, orderRequest(request, done), directory),
       isLinked: (to) => this.#isLinked(from, to),
     };
   }

@@ -15,7 +15,7 @@ import {
   drawHistory,
   drawLeases,
   drawLimits,
-  drawOnce,
+  drawIdempotencyLimits,
   UNBOUNDED,
 } from './replica-limits.ts';
 import {
@@ -194,12 +194,12 @@ export function drawPlan(random: Random, options: PlanOptions = {}): Plan {
   const watchers = random.pick([0, 1, 2, 3]);
   const kept = drawHistory(random, pace);
   const watchesPerTurn = random.pick([1, 64]);
-  const once = drawOnce(random, pace);
+  const idempotency = drawIdempotencyLimits(random, pace);
   const leases = drawLeases(random, pace);
   const openBytes = random.chance(0.1) ? random.pick([1, 300]) : plan.limits.core.openBytes;
   const core = { ...plan.limits.core, openBytes };
   const history = { ...kept, changeListBytes: random.pick([1, 60, UNBOUNDED]) };
-  const limits = { ...compacting.limits, watchesPerTurn, once, leases: leases.limits, core };
+  const limits = { ...compacting.limits, watchesPerTurn, idempotency, leases: leases.limits, core };
   const { leaseClients, ttlsMs } = leases;
   const clients = { watchers, leaseClients, ttlsMs };
   return { ...compacting, ...stopping, ...clients, damagedChunk, history, limits };

@@ -4,7 +4,7 @@
  * for a moment needs a snapshot.
  */
 import type { LeaseLimits } from '../../../../src/kv/leases/lease-operations.ts';
-import type { OnceLimits } from '../../../../src/kv/idempotency.ts';
+import type { IdempotencyLimits } from '../../../../src/kv/idempotency.ts';
 import { DEFAULT_CORE_LIMITS } from '../../../../src/paxos/core-limits.ts';
 import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from '../../../../src/replica/limits.ts';
 import type { Random } from '../random.ts';
@@ -101,7 +101,7 @@ export function drawHistory(random: Random, pace: number): Plan['history'] {
  * How long and how many answers are kept for repeated requests. With small limits, all due answers
  * are dropped at once.
  */
-export function drawOnce(random: Random, pace: number): OnceLimits {
+export function drawIdempotencyLimits(random: Random, pace: number): IdempotencyLimits {
   return {
     keepMs: random.pick([300 * pace, 3_000 * pace, UNBOUNDED]),
     entries: random.pick([3, UNBOUNDED, UNBOUNDED]),

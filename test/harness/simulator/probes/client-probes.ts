@@ -57,9 +57,13 @@ function unknownProbe(reason: Extract<WriteOutcome, { type: 'unknown' }>['reason
   }
 }
 
-export function readAnswered(probes: Probes, level: ReadOptions['level'], grant: ReadGrant): void {
-  if (grant.type === 'granted' && level === 'lease') {
-    probes.reached(grant.level === 'lease' ? 'leaseRead' : 'leaseReadWithout');
+export function readAnswered(
+  probes: Probes,
+  consistency: ReadOptions['consistency'],
+  grant: ReadGrant,
+): void {
+  if (grant.type === 'granted' && consistency === 'lease') {
+    probes.reached(grant.consistency === 'lease' ? 'leaseRead' : 'leaseReadWithout');
   }
   if (grant.type === 'granted') return;
   if (grant.reason === 'overloaded') probes.reached('readsFull');

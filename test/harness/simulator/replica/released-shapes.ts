@@ -125,8 +125,8 @@ lifetime lease: lease
 lifetime until: untilMs
 lifetime ttl: ttlMs
 
-clientCommand: id operation once? fence?
-once: key hash
+clientCommand: id operation idempotency? fence?
+idempotency: key hash
 fence: name fence
 operation put: key value contentType prev lifetime? condition?
 operation delete: key prev condition?
@@ -174,7 +174,7 @@ answer tokenExists: revision
 answer tokenAbsent: revision
 answer tooManyTokens: revision
 answer forbidden: revision
-clientCommand: id operation once? fence? by
+clientCommand: id operation idempotency? fence? by
 by: name issuedRevision?
 operation accessBegin:
 operation accessSwitch: isOn

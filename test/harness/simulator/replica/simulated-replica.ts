@@ -106,7 +106,7 @@ export class SimulatedReplica {
   start(): void {
     if (this.staysDown || this.isUp) return;
     const { ghost, id, network, time } = this.#options;
-    if (this.directory.beginLetIn()) this.#startOver();
+    if (this.directory.beginRejoined()) this.#startOver();
     this.#boots += 1;
     const processor = new Processor(time, this.clock);
     const self = { replicaId: id, incarnation: this.directory.incarnation };
@@ -298,7 +298,7 @@ export class SimulatedReplica {
         ghost.event(id, event);
       },
       watcher: ghost.watcherOf(id, () => this.host?.replica, this.clock),
-      onLetIn: () => this.close(CLOSE_MS, () => this.start()),
+      onRejoined: () => this.close(CLOSE_MS, () => this.start()),
       onFatal: (error) => this.#fail(error),
     };
   }

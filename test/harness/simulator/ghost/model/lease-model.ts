@@ -9,7 +9,7 @@ import type {
   LeaseLimits,
   LeaseOperation,
 } from '../../../../../src/kv/leases/lease-operations.ts';
-import type { Lifetime, LifetimeWish } from '../../../../../src/kv/lifetime.ts';
+import type { Lifetime, RequestedLifetime } from '../../../../../src/kv/lifetime.ts';
 import { unreachable } from '../../../../../src/paxos/assert.ts';
 
 interface ModelLease {
@@ -79,7 +79,7 @@ export class LeaseModel {
   }
 
   /** Returns `'gone'` if the lease has ended. */
-  lifetimeOf(wish: LifetimeWish | undefined, timeMs: number): Lifetime | undefined | 'gone' {
+  lifetimeOf(wish: RequestedLifetime | undefined, timeMs: number): Lifetime | undefined | 'gone' {
     if (wish === undefined) return undefined;
     if (wish.type === 'ttl') return { type: 'until', untilMs: Math.ceil(timeMs + wish.ttlMs) };
     return this.#living(wish.lease) === undefined ? 'gone' : wish;

@@ -10,7 +10,7 @@ import {
   type LeaseLimits,
   type LeaseOperation,
 } from '../../../../../src/kv/leases/lease-operations.ts';
-import type { LifetimeWish } from '../../../../../src/kv/lifetime.ts';
+import type { RequestedLifetime } from '../../../../../src/kv/lifetime.ts';
 import type {
   Condition,
   Delete,
@@ -188,7 +188,8 @@ export class StoreModel {
   #transaction(transaction: Transaction, { timeMs }: ModelMoment): ModelResult {
     const next = this.#revision + 1;
     const maxChangedKeys = this.#maxChangedKeys;
-    const lifetimeOf = (wish: LifetimeWish | undefined) => this.leases.lifetimeOf(wish, timeMs);
+    const lifetimeOf = (wish: RequestedLifetime | undefined) =>
+      this.leases.lifetimeOf(wish, timeMs);
     const bounds = { maxChangedKeys, lifetimeOf };
     const outcome = modelTransaction(this.#items, transaction, next, bounds);
     const { after, answer, written } = outcome;

@@ -4,7 +4,7 @@
  */
 import type { ActionResult, ListedItem, Unrevised } from '../../../../../src/kv/answer.ts';
 import type { Item } from '../../../../../src/kv/item.ts';
-import type { Lifetime, LifetimeWish } from '../../../../../src/kv/lifetime.ts';
+import type { Lifetime, RequestedLifetime } from '../../../../../src/kv/lifetime.ts';
 import type {
   Action,
   Guard,
@@ -21,7 +21,7 @@ type Items = ReadonlyMap<string, Item>;
 export interface TransactionBounds {
   readonly maxChangedKeys: number;
   /** The lifetime that a put requests. `'gone'`: its lease has ended. */
-  readonly lifetimeOf: (wish: LifetimeWish | undefined) => Lifetime | undefined | 'gone';
+  readonly lifetimeOf: (wish: RequestedLifetime | undefined) => Lifetime | undefined | 'gone';
 }
 
 export interface TransactionOutcome {

@@ -1,17 +1,20 @@
 /** An operator's order gets exactly one answer before its replica shuts down. */
 import { expect, test } from 'vitest';
-import type { MembershipOrder, OrderOutcome } from '../../../../../src/transport/membership-orders.ts';
+import type {
+  RequestedChange,
+  MembershipOutcome,
+} from '../../../../../src/transport/membership-request.ts';
 import { OpenOrders } from '../../faults/membership-changes.ts';
 
-type Done = (outcome: OrderOutcome) => void;
+type Done = (outcome: MembershipOutcome) => void;
 
 const GIVEN = { order: { type: 'remove', id: 2 }, dryRun: false } as const;
-const CLOSING: OrderOutcome = { type: 'notApplied', reason: 'closing' };
+const CLOSING: MembershipOutcome = { type: 'notApplied', reason: 'closing' };
 
 class Asked {
   readonly waiting: Done[] = [];
 
-  order(_order: MembershipOrder, _dryRun: boolean, done: Done): void {
+  changeMembership(_order: RequestedChange, _dryRun: boolean, done: Done): void {
     this.waiting.push(done);
   }
 }
@@ -19,7 +22,7 @@ class Asked {
 test('an unanswered order is noticed when its replica has shut down', () => {
   const orders = new OpenOrders();
   const [host, other] = [new Asked(), new Asked()];
-  const outcomes: OrderOutcome[] = [];
+  const outcomes: MembershipOutcome[] = [];
   for (const asked of [host, host, other]) orders.give(asked, GIVEN, (o) => outcomes.push(o));
   host.waiting[0]?.(CLOSING);
   expect(outcomes).toEqual([CLOSING]);

@@ -1,23 +1,24 @@
 /** The clients' answers are compared with the log, the model and each other (I14, I15, I16). */
 import { DEFAULT_LEASE_LIMITS } from '../../../../../src/kv/leases/lease-operations.ts';
-import { DEFAULT_ONCE_LIMITS } from '../../../../../src/kv/idempotency.ts';
+import { DEFAULT_IDEMPOTENCY_LIMITS } from '../../../../../src/kv/idempotency.ts';
 import { describe, expect, test } from 'vitest';
 import type { Operation, Put } from '../../../../../src/kv/operation.ts';
 import type { StoreReader } from '../../../../../src/host/api.ts';
 import type { Granted, WriteOutcome } from '../../../../../src/replica/outcomes.ts';
 import { Histories } from '../../clients/histories.ts';
 import { AgeCheck, Reads } from '../../clients/reads.ts';
-import {
-  markedContent,
-  markedRevision,
-} from '../../clients/content.ts';
+import { markedContent, markedRevision } from '../../clients/content.ts';
 import { Writes } from '../../clients/writes.ts';
 import { ChosenLog } from '../../ghost/chosen-log.ts';
 import { Proposals } from '../../ghost/proposals.ts';
 import { Probes } from '../../probes/probes.ts';
 import { batchOf, choose, FIRST, proposalOf, violated } from './forbidden.ts';
 
-const LIMITS = { changedKeys: 2, once: DEFAULT_ONCE_LIMITS, leases: DEFAULT_LEASE_LIMITS };
+const LIMITS = {
+  changedKeys: 2,
+  idempotency: DEFAULT_IDEMPOTENCY_LIMITS,
+  leases: DEFAULT_LEASE_LIMITS,
+};
 
 const put = (number: number): Put => ({
   type: 'put',
@@ -125,7 +126,7 @@ describe('I14: at the end', () => {
 });
 
 function granted(readIndex: number, revision: number): Granted {
-  return { type: 'granted', level: 'linearizable', readIndex, revision, stalenessMs: 0 };
+  return { type: 'granted', consistency: 'linearizable', readIndex, revision, stalenessMs: 0 };
 }
 
 const storeAt = (revision: number, number?: number): StoreReader => ({

@@ -3,7 +3,7 @@
  * and it is complete on disk.
  */
 import { DEFAULT_LEASE_LIMITS } from '../../../../../src/kv/leases/lease-operations.ts';
-import { DEFAULT_ONCE_LIMITS } from '../../../../../src/kv/idempotency.ts';
+import { DEFAULT_IDEMPOTENCY_LIMITS } from '../../../../../src/kv/idempotency.ts';
 import { describe, expect, test } from 'vitest';
 import type { Operation } from '../../../../../src/kv/operation.ts';
 import type { AcceptorLog } from '../../../../../src/storage/log/acceptor-log.ts';
@@ -17,7 +17,11 @@ import { StoreModel } from '../../ghost/model/store-model.ts';
 import { Probes } from '../../probes/probes.ts';
 import { batchOf, choose, FIRST, proposalOf, putOf, violated } from './forbidden.ts';
 
-const LIMITS = { changedKeys: 2, once: DEFAULT_ONCE_LIMITS, leases: DEFAULT_LEASE_LIMITS };
+const LIMITS = {
+  changedKeys: 2,
+  idempotency: DEFAULT_IDEMPOTENCY_LIMITS,
+  leases: DEFAULT_LEASE_LIMITS,
+};
 
 const IDENTITY = { clusterId: 'c', replicaId: 1, incarnation: 'i' };
 

@@ -43,6 +43,6 @@ test('the run ends if a repeated request gets another answer', async () => {
   const one = await memoryRun();
   const write = one.replica.write.bind(one.replica);
   one.replica.write = (operation, options, done) =>
-    write(operation, { ...options, once: undefined }, done);
+    write(operation, { ...options, idempotency: undefined }, done);
   await expect(one.run(counterWorkload(), 10 * EVENTS)).rejects.toThrow(WrongAnswer);
 });

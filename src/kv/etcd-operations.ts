@@ -17,28 +17,28 @@ import { unreachable } from './unreachable.ts';
 /** Below level 3: the maximum number of actions on ranges, in both branches together. */
 const MAX_BASIC_RANGES = 16;
 
-export function isExtended(operation: Operation): boolean {
-  if (operation.type === 'transaction') return isExtendedTransaction(operation);
+export function isEtcdOperation(operation: Operation): boolean {
+  if (operation.type === 'transaction') return isEtcdTransaction(operation);
   if (operation.type === 'leaseGrant') {
     return operation.lease !== undefined || operation.ttlMs > MAX_TTL_MS;
   }
   return operation.type === 'compact' || operation.type === 'firstRevision';
 }
 
-function isExtendedTransaction({ guards, otherwise = [], whenMet }: Transaction): boolean {
+function isEtcdTransaction({ guards, otherwise = [], whenMet }: Transaction): boolean {
   const actions = [...whenMet, ...otherwise];
   return (
-    guards.some(isExtendedGuard) ||
-    actions.some(isExtendedAction) ||
+    guards.some(isEtcdGuard) ||
+    actions.some(isEtcdAction) ||
     actions.filter(isOnRange).length > MAX_BASIC_RANGES
   );
 }
 
-function isExtendedGuard({ end, type }: Guard): boolean {
+function isEtcdGuard({ end, type }: Guard): boolean {
   return end !== undefined || type === 'createRevision' || type === 'lease';
 }
 
-function isExtendedAction(action: Action): boolean {
+function isEtcdAction(action: Action): boolean {
   switch (action.type) {
     case 'put':
       return action.prev === true || action.keepValue === true || action.keepLifetime === true;

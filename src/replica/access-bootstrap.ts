@@ -9,7 +9,7 @@ import { ACCESS_CONTROL, levelOf } from '../paxos/cluster-level.ts';
 import type { Loop } from './loop.ts';
 import type { WriteOptions } from './outcomes.ts';
 
-export interface AccessBeginningOptions {
+export interface AccessBootstrapOptions {
   readonly hasAdminToken: boolean;
   readonly loop: Pick<Loop, 'core'>;
   readonly access: () => AccessState;
@@ -19,11 +19,11 @@ export interface AccessBeginningOptions {
 /** If the outcome is not known after this, the leader tries again. */
 const DEADLINE_MS = 5_000;
 
-export class AccessBeginning {
-  readonly #options: AccessBeginningOptions;
+export class AccessBootstrap {
+  readonly #options: AccessBootstrapOptions;
   #isBusy = false;
 
-  constructor(options: AccessBeginningOptions) {
+  constructor(options: AccessBootstrapOptions) {
     this.#options = options;
   }
 

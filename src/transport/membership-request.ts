@@ -7,7 +7,7 @@ import type { Level } from '../paxos/cluster-level.ts';
 import type { Address, Epoch, Incarnation, QuorumSizes } from '../paxos/membership.ts';
 import type { DiskLevel } from '../paxos/messages.ts';
 
-export type MembershipOrder =
+export type RequestedChange =
   /** `nonVoting`: the replica gets no vote until an operator promotes it. */
   | {
       readonly type: 'add';
@@ -70,24 +70,30 @@ export interface ChangeReport {
 }
 
 /** Reasons why an order was not carried out. It may be given again. */
-export const ORDER_NOT_DONE = ['noLeader', 'notReady', 'closing', 'deadline', 'removed'] as const;
+export const MEMBERSHIP_NOT_DONE = [
+  'noLeader',
+  'notReady',
+  'closing',
+  'deadline',
+  'removed',
+] as const;
 
-export type OrderNotDone = (typeof ORDER_NOT_DONE)[number];
+export type MembershipNotDone = (typeof MEMBERSHIP_NOT_DONE)[number];
 
-export interface OrderRequest {
-  readonly order: MembershipOrder;
+export interface MembershipRequest {
+  readonly order: RequestedChange;
   /** Reports what would change, without changing anything. */
   readonly dryRun: boolean;
   /** How long the operator still waits. Sent as whole milliseconds. */
   readonly remainingMs: number;
 }
 
-export type OrderOutcome =
+export type MembershipOutcome =
   /** The result of a dry run. Nothing was changed. */
   | { readonly type: 'planned'; readonly report: ChangeReport }
   | { readonly type: 'changed'; readonly report: ChangeReport }
   /** `reason` is a text for the operator. */
   | { readonly type: 'refused'; readonly reason: string }
-  | { readonly type: 'notApplied'; readonly reason: OrderNotDone }
+  | { readonly type: 'notApplied'; readonly reason: MembershipNotDone }
   /** The change may have happened, or may still happen. */
   | { readonly type: 'unknown'; readonly reason: 'deadline' | 'steppedDown' | 'leaderLost' };

@@ -2,13 +2,13 @@
  * Probes and membership orders over HTTP: who may send them, what is answered, and what is refused.
  */
 import { afterEach, describe, expect, it } from 'vitest';
-import { ORDER } from '../../src/transport/messages/order-messages.ts';
+import { MEMBERSHIP } from '../../src/transport/messages/order-messages.ts';
 import type {
-  MembershipOrder,
-  OrderOutcome,
-  OrderRequest,
+  RequestedChange,
+  MembershipOutcome,
+  MembershipRequest,
   Probed,
-} from '../../src/transport/membership-orders.ts';
+} from '../../src/transport/membership-request.ts';
 import { PROBE } from '../../src/transport/messages/probe-messages.ts';
 import { Malformed } from '../../src/transport/messages/json-checks.ts';
 import { type Cluster, openCluster, Station } from './network-kit.ts';
@@ -30,7 +30,7 @@ const SOME = {
   tolerates: 0,
 };
 const REPORT = { epoch: 7, before: SOME, after: { ...SOME, voters: [1] }, warnings: ['careful'] };
-const ORDERS: readonly MembershipOrder[] = [
+const ORDERS: readonly RequestedChange[] = [
   { type: 'add', id: 4, address: ADDRESS, role: 'nonVoting' },
   { type: 'remove', id: 65_535 },
   { type: 'promote', id: 1 },
@@ -39,7 +39,7 @@ const ORDERS: readonly MembershipOrder[] = [
   { type: 'readmit', id: 2, from: 'a'.repeat(32), to: 'b'.repeat(32) },
   { type: 'quorums', quorums: { phase1: 2, phase2: 3 } },
 ];
-const OUTCOMES: readonly OrderOutcome[] = [
+const OUTCOMES: readonly MembershipOutcome[] = [
   { type: 'changed', report: REPORT },
   { type: 'planned', report: REPORT },
   { type: 'refused', reason: 'because' },
@@ -58,8 +58,8 @@ async function linked(): Promise<Cluster> {
   return cluster.linked();
 }
 
-function give(station: Station, to: number, request: OrderRequest) {
-  return new Promise((resolve) => station.network.order(to, request, resolve));
+function give(station: Station, to: number, request: MembershipRequest) {
+  return new Promise((resolve) => station.network.sendMembershipRequest(to, request, resolve));
 }
 
 function probe(station: Station, id: number, peerUrl: string) {
@@ -70,8 +70,8 @@ describe('an order to change the membership', () => {
   it.each(ORDERS)('arrives as it was sent: %j', async (order) => {
     const cluster = await linked();
     const request = { order, dryRun: true, remainingMs: 5_000 };
-    const asked: OrderRequest[] = [];
-    cluster.station(2).serveOrder = (got, done) => {
+    const asked: MembershipRequest[] = [];
+    cluster.station(2).serveMembershipRequest = (got, done) => {
       asked.push(got);
       done({ type: 'refused', reason: 'no' });
     };
@@ -81,8 +81,8 @@ describe('an order to change the membership', () => {
 
   it.each(OUTCOMES)('returns its outcome: %j', async (outcome) => {
     const cluster = await linked();
-    cluster.station(2).serveOrder = (_request, done) => done(outcome);
-    const request: OrderRequest = {
+    cluster.station(2).serveMembershipRequest = (_request, done) => done(outcome);
+    const request: MembershipRequest = {
       order: { type: 'remove', id: 1 },
       dryRun: false,
       remainingMs: 1,
@@ -93,8 +93,9 @@ describe('an order to change the membership', () => {
   it('with a very long reason for its refusal still returns the refusal', async () => {
     const cluster = await linked();
     const reason = 'x'.repeat(5_000);
-    cluster.station(2).serveOrder = (_request, done) => done({ type: 'refused', reason });
-    const request: OrderRequest = {
+    cluster.station(2).serveMembershipRequest = (_request, done) =>
+      done({ type: 'refused', reason });
+    const request: MembershipRequest = {
       order: { type: 'remove', id: 1 },
       dryRun: false,
       remainingMs: 1,
@@ -105,7 +106,7 @@ describe('an order to change the membership', () => {
 
   it('is not sent to a replica that is not a peer', async () => {
     const cluster = await linked();
-    const request: OrderRequest = {
+    const request: MembershipRequest = {
       order: { type: 'remove', id: 1 },
       dryRun: false,
       remainingMs: 1,
@@ -158,8 +159,8 @@ describe('the bodies', () => {
     ['with a string instead of a boolean', { dryRun: 'yes' }],
     ['without a nonce', { nonce: '' }],
   ])('an order %s', (_, change) => {
-    expect(() => ORDER.parseRequest(requestWith({}))).not.toThrow();
-    expect(() => ORDER.parseRequest(requestWith(change))).toThrow(Malformed);
+    expect(() => MEMBERSHIP.parseRequest(requestWith({}))).not.toThrow();
+    expect(() => MEMBERSHIP.parseRequest(requestWith(change))).toThrow(Malformed);
   });
 
   it.each([
@@ -170,8 +171,12 @@ describe('the bodies', () => {
     ['with half a report', { outcome: { type: 'changed', report: { epoch: 1 } } }],
   ])('an outcome %s', (_, change) => {
     const answer = { type: 'order', nonce: NONCE, outcome: OUTCOMES[2], ...change };
-    const asked: OrderRequest = { order: { type: 'remove', id: 1 }, dryRun: false, remainingMs: 1 };
-    expect(() => ORDER.parseAnswer(answer, NONCE, asked)).toThrow(Malformed);
+    const asked: MembershipRequest = {
+      order: { type: 'remove', id: 1 },
+      dryRun: false,
+      remainingMs: 1,
+    };
+    expect(() => MEMBERSHIP.parseAnswer(answer, NONCE, asked)).toThrow(Malformed);
   });
 
   it.each([

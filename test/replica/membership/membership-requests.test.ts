@@ -1,7 +1,10 @@
 /** An operator's membership orders in a simulated cluster, and the reasons for refusals. */
 import { describe, expect, test } from 'vitest';
 import type { ReplicaId } from '../../../src/paxos/ballot.ts';
-import type { MembershipOrder, OrderOutcome } from '../../../src/transport/membership-orders.ts';
+import type {
+  RequestedChange,
+  MembershipOutcome,
+} from '../../../src/transport/membership-request.ts';
 import { CalmWorld, memberOf, Pending, put } from '../calm-world.ts';
 
 const JOIN_MS = 60_000;
@@ -11,18 +14,18 @@ function addressOf(id: ReplicaId) {
   return { clientUrl, peerUrl };
 }
 
-function addOf(id: ReplicaId): MembershipOrder {
+function addOf(id: ReplicaId): RequestedChange {
   return { type: 'add', id, address: addressOf(id), role: 'joining' };
 }
 
-function replaceOf(id: ReplicaId, by: ReplicaId): MembershipOrder {
+function replaceOf(id: ReplicaId, by: ReplicaId): RequestedChange {
   return { type: 'replace', id, by, address: addressOf(by) };
 }
 
-function ordered(world: CalmWorld, order: MembershipOrder, more: Partial<Where> = {}) {
+function ordered(world: CalmWorld, order: RequestedChange, more: Partial<Where> = {}) {
   const { at = world.leader, dryRun = false } = more;
-  const pending = new Pending<OrderOutcome>();
-  world.host(at).order(order, dryRun, (outcome) => pending.settle(outcome));
+  const pending = new Pending<MembershipOutcome>();
+  world.host(at).changeMembership(order, dryRun, (outcome) => pending.settle(outcome));
   world.until(() => pending.answers.length > 0, 'an outcome', JOIN_MS);
   return pending.answer;
 }
@@ -127,11 +130,11 @@ describe('a replica that is added', () => {
 
   test('gets an answer even if the leader closes while it asks the new replica', () => {
     const world = new CalmWorld(3, {}, 1).start();
-    const pending = new Pending<OrderOutcome>();
+    const pending = new Pending<MembershipOutcome>();
     const leader = world.host(world.leader);
     world.replica(4).start();
     world.replica(4).pause(Number.POSITIVE_INFINITY);
-    leader.order(addOf(4), false, (outcome) => pending.settle(outcome));
+    leader.changeMembership(addOf(4), false, (outcome) => pending.settle(outcome));
     leader.close(0, () => undefined);
     world.until(() => pending.answers.length > 0, 'an outcome', JOIN_MS);
     expect(pending.answer).toEqual({ type: 'notApplied', reason: 'closing' });

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { mayDo } from '../../src/kv/access/access-check.ts';
 import type { Rules } from '../../src/kv/access/rules.ts';
 import { apply } from '../../src/kv/apply.ts';
-import { isExtended } from '../../src/kv/extended-operations.ts';
+import { isEtcdOperation } from '../../src/kv/etcd-operations.ts';
 import { MAX_LEASE_TTL_MS, MAX_TTL_MS } from '../../src/kv/lifetime.ts';
 import type { Operation } from '../../src/kv/operation.ts';
 import { END_OF_KEYS } from '../../src/kv/system-records.ts';
@@ -39,7 +39,7 @@ describe('an operation is extended', () => {
     fc.assert(
       fc.property(anyCommand, ({ operation }) => {
         const isUnknown = unknownIn('operation', operation, '0.2.0') !== undefined;
-        expect(isExtended(operation)).toBe(isUnknown);
+        expect(isEtcdOperation(operation)).toBe(isUnknown);
         if (operation.type === 'transaction') seen.add(isUnknown);
       }),
       { numRuns: 3000 },
@@ -48,8 +48,8 @@ describe('an operation is extended', () => {
   });
 
   it('just above the limits of that version', () => {
-    expect(beyond(0).map(isExtended)).toEqual([false, false, false, false]);
-    expect(beyond(1).map(isExtended)).toEqual([true, true, true, true]);
+    expect(beyond(0).map(isEtcdOperation)).toEqual([false, false, false, false]);
+    expect(beyond(1).map(isEtcdOperation)).toEqual([true, true, true, true]);
   });
 });
 

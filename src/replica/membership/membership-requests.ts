@@ -11,11 +11,11 @@ import type { Incarnation, Membership } from '../../paxos/membership.ts';
 import type { Network } from '../../transport/network.ts';
 import type {
   ChangeReport,
-  MembershipOrder,
-  OrderOutcome,
-  OrderRequest,
+  RequestedChange,
+  MembershipOutcome,
+  MembershipRequest,
   Probed,
-} from '../../transport/membership-orders.ts';
+} from '../../transport/membership-request.ts';
 import { checkChange, levelProblem, reportOf } from './change-report.ts';
 import type { Loop } from '../loop.ts';
 import type { MembershipChange } from './membership-change.ts';
@@ -26,10 +26,10 @@ import type { Clock } from '../ports.ts';
 /** A relayed order gets this much less time, so that its answer can travel back. */
 const RELAY_MS = 250;
 
-type Done = (outcome: OrderOutcome) => void;
+type Done = (outcome: MembershipOutcome) => void;
 
-const CLOSING: OrderOutcome = { type: 'notApplied', reason: 'closing' };
-const LOST: OrderOutcome = { type: 'unknown', reason: 'leaderLost' };
+const CLOSING: MembershipOutcome = { type: 'notApplied', reason: 'closing' };
+const LOST: MembershipOutcome = { type: 'unknown', reason: 'leaderLost' };
 
 /** Stands for a replica that has not answered yet. No replica has this incarnation. */
 const UNKNOWN: Incarnation = '0'.repeat(32);
@@ -40,7 +40,7 @@ interface ProbeResult {
   readonly missing?: string;
 }
 
-export interface OrdersOptions {
+export interface MembershipRequestsOptions {
   readonly self: ReplicaId;
   readonly loop: Loop;
   readonly change: MembershipChange;
@@ -52,20 +52,20 @@ export interface OrdersOptions {
   readonly wallMs: () => number;
 }
 
-export class Orders {
-  readonly #options: OrdersOptions;
+export class MembershipRequests {
+  readonly #options: MembershipRequestsOptions;
   /** Orders that wait for another replica, with their outcome in case this one stops first. */
-  readonly #waiting = new Map<Done, OrderOutcome>();
+  readonly #waiting = new Map<Done, MembershipOutcome>();
 
-  constructor(options: OrdersOptions) {
+  constructor(options: MembershipRequestsOptions) {
     this.#options = options;
   }
 
   /** Takes an order from a client of this replica. `done` is called once. */
-  start(request: OrderRequest, done: Done): void {
+  start(request: MembershipRequest, done: Done): void {
     const { loop, network, self } = this.#options;
     const leader = leaderOf(loop.core);
-    if (loop.isStopped || leader === self) return this.carryOut(request, done);
+    if (loop.isStopped || leader === self) return this.execute(request, done);
     if (leader === undefined) {
       return done({ type: 'notApplied', reason: loop.core.isNamed ? 'noLeader' : 'removed' });
     }
@@ -74,13 +74,13 @@ export class Orders {
     if (problem !== undefined) return done({ type: 'refused', reason: problem });
     const remainingMs = Math.max(0, request.remainingMs - RELAY_MS);
     this.#waiting.set(done, LOST);
-    network.order(leader, { ...request, remainingMs }, (outcome) => {
+    network.sendMembershipRequest(leader, { ...request, remainingMs }, (outcome) => {
       if (this.#waiting.delete(done)) done(outcome ?? LOST);
     });
   }
 
   /** Carries out an order at the leader. Any other replica refuses. `done` is called once. */
-  carryOut(request: OrderRequest, done: Done): void {
+  execute(request: MembershipRequest, done: Done): void {
     const { clock, loop, network } = this.#options;
     if (loop.isStopped) return done(CLOSING);
     if (loop.core.role.name !== 'leader') return done({ type: 'notApplied', reason: 'noLeader' });
@@ -114,7 +114,7 @@ export class Orders {
   }
 
   #decide(
-    { dryRun, order }: OrderRequest,
+    { dryRun, order }: MembershipRequest,
     { missing, probed }: ProbeResult,
     deadlineAtMs: number,
     done: Done,
@@ -145,7 +145,7 @@ export class Orders {
     });
   }
 
-  #levelProblem(order: MembershipOrder): string | undefined {
+  #levelProblem(order: RequestedChange): string | undefined {
     const { loop, peers } = this.#options;
     // If the cluster is already at this level, its leader knows the level.
     if (order.type !== 'level' || order.level <= levelOf(loop.core.membership)) return undefined;
@@ -161,7 +161,7 @@ export class Orders {
   }
 
   #check(
-    order: MembershipOrder,
+    order: RequestedChange,
     next: Membership,
     probed: Probed | undefined,
   ): ReturnType<typeof checkChange> {
@@ -181,7 +181,7 @@ export class Orders {
 
 /** The replica whose identity is needed before the change; `undefined` if none joins or moves. */
 function replicaToAsk(
-  order: MembershipOrder,
+  order: RequestedChange,
 ): { readonly id: ReplicaId; readonly peerUrl: string } | undefined {
   switch (order.type) {
     case 'add':

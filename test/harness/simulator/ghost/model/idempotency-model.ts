@@ -3,7 +3,7 @@
  * description.
  */
 import type { KeptAnswer } from '../../../../../src/kv/answer.ts';
-import type { Once, OnceLimits } from '../../../../../src/kv/idempotency.ts';
+import type { IdempotencyKey, IdempotencyLimits } from '../../../../../src/kv/idempotency.ts';
 import { isSameBytes } from '../proposals.ts';
 
 interface Entry {
@@ -12,22 +12,22 @@ interface Entry {
   readonly answer: KeptAnswer;
 }
 
-export type OnceVerdict =
+export type IdempotencyVerdict =
   | { readonly type: 'isNew' }
   | { readonly type: 'isFull' }
   | { readonly type: 'isOther' }
   | { readonly type: 'isKnown'; readonly answer: KeptAnswer };
 
-export class OnceModel {
-  readonly #limits: OnceLimits;
+export class IdempotencyModel {
+  readonly #limits: IdempotencyLimits;
   readonly #entries = new Map<string, Entry>();
 
-  constructor(limits: OnceLimits) {
+  constructor(limits: IdempotencyLimits) {
     this.#limits = limits;
   }
 
   /** `timeMs`: cluster time. */
-  judge({ hash, key }: Once, timeMs: number): OnceVerdict {
+  judge({ hash, key }: IdempotencyKey, timeMs: number): IdempotencyVerdict {
     const entry = this.#entries.get(key);
     if (entry !== undefined && timeMs < entry.untilMs) {
       if (!isSameBytes(entry.hash, hash)) return { type: 'isOther' };
@@ -39,7 +39,7 @@ export class OnceModel {
     return { type: this.#entries.size < this.#limits.entries ? 'isNew' : 'isFull' };
   }
 
-  keep({ hash, key }: Once, timeMs: number, answer: KeptAnswer): void {
+  keep({ hash, key }: IdempotencyKey, timeMs: number, answer: KeptAnswer): void {
     const untilMs = Math.ceil(timeMs + this.#limits.keepMs);
     this.#entries.set(key, { hash, untilMs, answer });
   }
