@@ -127,3 +127,24 @@ export function jsonOf(value: unknown): string {
   if (text !== undefined) return text;
   throw new TypeError(`putJson: ${described(value)} cannot be written as JSON`);
 }
+
+/** Checks one argument of the call with this name. */
+export type Check = (call: string, value: unknown) => void;
+
+export function argument(what: string, wanted: Kind): Check {
+  return (call, value) => check(`${call}: ${what}`, value, wanted);
+}
+
+/** An object that may be left out, like each of its fields. */
+export function options(kinds: Kinds, noun?: string): Check {
+  return (call, value = {}) => checkOptions(call, value, kinds, noun);
+}
+
+export function fields(required: Kinds, optional: Kinds = {}): Check {
+  return (call, value) => {
+    checkOptions(call, value, { ...required, ...optional }, 'field');
+    for (const [name, wanted] of Object.entries(required)) {
+      check(`${call}: ${name}`, isRecord(value) ? value[name] : undefined, wanted);
+    }
+  };
+}

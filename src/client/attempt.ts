@@ -1,43 +1,11 @@
 /** One attempt of a request at one replica, and what its failure means. */
-import { textOf } from './bytes.ts';
 import type { Cutoff } from './cutoff.ts';
 import type { Failure, Outcome } from './errors.ts';
-import { isObject, type JsonObject, wrongAnswer } from './json.ts';
+import { isObject, type JsonObject } from './json.ts';
+import type { BufferedResponse } from './responses.ts';
 
 /** What is needed of the platform's `fetch`. */
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
-
-export class Answer {
-  readonly status: number;
-  readonly headers: Headers;
-  readonly body: Uint8Array;
-  /** When the attempt began that got this answer, by `performance.now()`. */
-  readonly sentAtMs: number;
-
-  constructor({ headers, status }: Response, body: Uint8Array, sentAtMs: number) {
-    this.status = status;
-    this.headers = headers;
-    this.body = body;
-    this.sentAtMs = sentAtMs;
-  }
-
-  get text(): string {
-    return textOf(this.body);
-  }
-
-  /** The revision of the store that the answer reflects. */
-  get revision(): number {
-    return Number(this.headers.get('synod-revision') ?? Number.NaN);
-  }
-
-  json(): unknown {
-    try {
-      return JSON.parse(this.text);
-    } catch {
-      throw wrongAnswer(`expected JSON, but found ${JSON.stringify(this.text.slice(0, 100))}`);
-    }
-  }
-}
 
 /** `outcome` is that of this attempt alone. */
 export interface Failed extends Failure {
@@ -114,7 +82,7 @@ function isLater(error: unknown): boolean {
  * The server refused the request. `isFirst`: nobody can have sent it before this call, so that only
  * the outcome of the attempt counts.
  */
-export function refusalOf(answer: Answer, endpoint: string, isFirst: boolean): Failed {
+export function refusalOf(answer: BufferedResponse, endpoint: string, isFirst: boolean): Failed {
   const { headers, revision, status } = answer;
   const problem = problemIn(answer);
   const { attempt, code, detail, outcome, retryable } = problem;
@@ -138,7 +106,7 @@ function outcomeOf(outcome: unknown, status: number): Outcome {
   return status < 500 ? 'not_applied' : 'unknown';
 }
 
-function problemIn({ text }: Answer): JsonObject {
+function problemIn({ text }: BufferedResponse): JsonObject {
   try {
     const json: unknown = JSON.parse(text);
     return isObject(json) ? json : {};

@@ -3,6 +3,7 @@
  * The client of Synod. It has no dependencies, and runs in Node, browsers, Deno and Bun.
  *
  *     Client            what can be done with a store
+ *       routes/         the request of each route, and the type of its response
  *       Requests        sends a request to one replica after another, until one answers
  *         Endpoints     which replica is next
  *         fetch         that of the platform
@@ -20,42 +21,29 @@ import {
   VALUE,
   WHOLE,
 } from './arguments.ts';
-import type { Answer } from './attempt.ts';
-
 import { LeaseLost, SynodError } from './errors.ts';
-import { apiDuration, deletedItemsIn, Item, itemOrUndefined } from './item.ts';
+import { apiDuration, deletedItemsIn, Item, itemOrUndefined, keyedOf } from './item.ts';
 import { isObject, type JsonObject, numberIn, objectOf } from './json.ts';
 import {
   acquireLock,
+  GRANT,
   grantLease,
   type GrantOptions,
   type Lease,
   type LeaseOptions,
+  LOCK,
   type Lock,
   type LockOptions,
 } from './lease.ts';
+import { type HistoryEntry, Listing, type Range, type Selection } from './listing.ts';
+import { type Key, type Keyed, keyMember } from './names.ts';
 import {
-  historyOf,
-  type HistoryEntry,
-  itemsOf,
-  keysOf,
-  type Listing,
-  type Range,
-  rangeQuery,
-  type Selection,
-  selectionQuery,
-} from './listing.ts';
-import { type Key, type Keyed, keyMember, placeOf } from './names.ts';
-import type { OpenAnswer } from './open-answer.ts';
-import {
-  checkRange,
+  checkedRange,
   CONDITION,
   CONNECT,
   DELETE,
   DELETE_PREFIX,
   DELETE_RANGE,
-  GRANT,
-  LOCK,
   OPEN,
   PATH,
   PUT,
@@ -63,7 +51,6 @@ import {
   READ,
   READ_AT,
   REQUEST,
-  WATCH,
   WRITE,
   type ConditionOptions,
   type ConnectOptions,
@@ -74,7 +61,14 @@ import {
   type RequestOptions,
   type RevisionOptions,
 } from './options.ts';
-import { type CallOptions, isWriting, type Query, Requests } from './requests.ts';
+import { type CallOptions, isWriting, type Query, type Request, Requests } from './requests.ts';
+import type { BufferedResponse, StreamedResponse } from './responses.ts';
+import { AUTH } from './routes/auth.ts';
+import { type Call, type Methods, methodsOf, send } from './routes/call.ts';
+import { CLUSTER } from './routes/cluster.ts';
+import { KV } from './routes/kv.ts';
+import { LEASES, LOCKS } from './routes/leases.ts';
+import { MAINTENANCE } from './routes/maintenance.ts';
 import { nodeFetch } from './tls.ts';
 import {
   type Transaction,
@@ -83,8 +77,8 @@ import {
   transactionJson,
   writtenOf,
 } from './transaction.ts';
-import { Watch, type WatchEvent, type WatchOptions } from './watch.ts';
-import { type Fence, type WriteOptions, type WriteParts, writeRequest } from './write.ts';
+import { WATCH, Watch, type WatchEvent, type WatchOptions } from './watch.ts';
+import { type Fence, type WriteOptions, writeRequest } from './write.ts';
 
 export {
   Aborted,
@@ -99,7 +93,30 @@ export {
   UnknownOutcome,
 } from './errors.ts';
 export { Item } from './item.ts';
-export type { Answer, CallOptions, HistoryEntry, Key, Keyed, Listing, Query, Range, Selection };
+export { type Page, pagesOf } from './listing.ts';
+export type * from './routes/auth.ts';
+export type { Ballot, Trace } from './routes/call.ts';
+export type * from './routes/cluster.ts';
+export type * from './routes/kv.ts';
+export type * from './routes/leases.ts';
+export type * from './routes/maintenance.ts';
+export type { PageOptions } from './options.ts';
+export type { TracedOptions } from './write.ts';
+/** @deprecated Use `BufferedResponse`. */
+export type Answer = BufferedResponse;
+/** @deprecated Use `StreamedResponse`. */
+export type OpenAnswer = StreamedResponse;
+export type {
+  BufferedResponse,
+  CallOptions,
+  HistoryEntry,
+  Key,
+  Keyed,
+  Listing,
+  Query,
+  Range,
+  Selection,
+};
 export type { Action, ActionResult, Guard } from './transaction.ts';
 export type { Transaction, TransactionDone };
 export type {
@@ -119,7 +136,7 @@ export type {
   LeaseOptions,
   Lock,
   LockOptions,
-  OpenAnswer,
+  StreamedResponse,
   Watch,
   WatchEvent,
   WatchOptions,
@@ -170,6 +187,13 @@ export function connect(
 }
 
 export class Client implements AsyncDisposable {
+  /** These six have a call for each route: one request each, and the JSON of the API as it is. */
+  readonly kv: Methods<typeof KV>;
+  readonly leases: Methods<typeof LEASES>;
+  readonly locks: Methods<typeof LOCKS>;
+  readonly cluster: Methods<typeof CLUSTER>;
+  readonly auth: Methods<typeof AUTH>;
+  readonly maintenance: Methods<typeof MAINTENANCE>;
   readonly #requests: Requests;
 
   constructor(endpoints: readonly string[], options: ConnectOptions) {
@@ -192,77 +216,70 @@ export class Client implements AsyncDisposable {
       tokenGraceMs,
       close: node?.close,
     });
+    this.kv = methodsOf(this.#requests, 'kv', KV);
+    this.leases = methodsOf(this.#requests, 'leases', LEASES);
+    this.locks = methodsOf(this.#requests, 'locks', LOCKS);
+    this.cluster = methodsOf(this.#requests, 'cluster', CLUSTER);
+    this.auth = methodsOf(this.#requests, 'auth', AUTH);
+    this.maintenance = methodsOf(this.#requests, 'maintenance', MAINTENANCE);
   }
 
   /** `undefined` if there is no such key. */
   async get(key: Key, options: RevisionOptions = {}): Promise<Item | undefined> {
     check('get: the key', key, KEY);
     checkOptions('get', options, READ_AT);
-    const { path, query } = placeOf('/v1/kv', key);
-    const answer = await this.#read(path, { ...query, revision: options.revision }, options);
+    const answer = await this.send(KV.value(key, options)).catch(unlessAbsent);
     return answer === undefined ? undefined : itemFrom(key, answer);
   }
 
   /** All items of a range, or with a prefix, in the order of their keys unless you give another. */
   list(range: string | Selection = {}, options: RevisionOptions = {}): Listing<Item> {
-    checkRange('list', range);
+    const selection = checkedRange('list', range);
     checkOptions('list', options, READ_AT);
-    return itemsOf(this.#pagesOf(selectionQuery(range), options));
+    const page = (cursor?: string) => this.send(KV.range(selection, { ...options, cursor }));
+    return new Listing(page, (json) => new Item(objectOf(json)));
   }
 
   /** Like `list`, without the values. */
   keys(range: string | Selection = {}, options: RevisionOptions = {}): Listing<Keyed> {
-    checkRange('keys', range);
+    const selection = checkedRange('keys', range);
     checkOptions('keys', options, READ_AT);
-    return keysOf(this.#pagesOf({ ...selectionQuery(range), keys: true }, options));
+    return new Listing((cursor) => this.send(KV.keys(selection, { ...options, cursor })), keyedOf);
   }
 
   async count(range: string | Range = {}, options: RevisionOptions = {}): Promise<number> {
-    checkRange('count', range);
+    const selection = checkedRange('count', range);
     checkOptions('count', options, READ_AT);
-    const page = this.#pagesOf(selectionQuery(range), options);
-    return numberIn(objectOf(await page({ count: true })), 'count');
+    return (await this.send(KV.count(selection, options))).count;
   }
 
   /** What the key was, the newest first, as far back as the history is kept. */
   history(key: Key, options: ReadOptions = {}): Listing<HistoryEntry> {
     check('history: the key', key, KEY);
     checkOptions('history', options, READ);
-    const { path, query } = placeOf('/v1/history', key);
-    return historyOf(async (page) => {
-      const answer = await this.#read(path, { ...query, ...page }, options);
-      return answer?.json() ?? { revision: 0, items: [], next: null };
-    });
+    return new Listing(async (cursor) => {
+      const page = await this.send(KV.history(key, { ...options, cursor })).catch(unlessAbsent);
+      return page ?? { revision: 0, items: [], next: null };
+    }, historyEntryOf);
   }
 
   async put(key: Key, value: string | Uint8Array, options: PutOptions = {}): Promise<PutDone> {
     check('put: the key', key, KEY);
     check('put: the value', value, VALUE);
     checkOptions('put', options, PUT);
-    const type = typeof value === 'string' ? 'text/plain; charset=utf-8' : undefined;
-    return this.#put(key, value, type ?? 'application/octet-stream', options);
+    return this.#put(key, value, options);
   }
 
   async putJson(key: Key, value: unknown, options: PutOptions = {}): Promise<PutDone> {
     check('putJson: the key', key, KEY);
     checkOptions('putJson', options, PUT);
-    return this.#put(key, jsonOf(value), 'application/json', options);
+    const { contentType = 'application/json' } = options;
+    return this.#put(key, jsonOf(value), { ...options, contentType });
   }
 
-  async #put(
-    key: Key,
-    body: string | Uint8Array,
-    type: string,
-    options: PutOptions,
-  ): Promise<PutDone> {
-    const { contentType = type, lease, prev, ttlMs } = options;
-    const { path, query } = placeOf('/v1/kv', key);
-    const answer = await this.#write('PUT', path, options, {
-      query: { ...query, lease, prev, ttl: ttlMs === undefined ? undefined : apiDuration(ttlMs) },
-      headers: { 'content-type': contentType, ...conditionHeaders(options) },
-      body,
-    });
-    const json = answerJson(answer);
+  async #put(key: Key, body: string | Uint8Array, options: PutOptions): Promise<PutDone> {
+    const ttl = options.ttlMs === undefined ? undefined : apiDuration(options.ttlMs);
+    const json = await this.#write(KV.put(key, body, { ...options, ttl }));
     return { ...writtenOf(json), prev: itemOrUndefined(json['prev'] ?? null) };
   }
 
@@ -270,11 +287,8 @@ export class Client implements AsyncDisposable {
   async delete(key: Key, options: DeleteOptions = {}): Promise<DeleteDone> {
     check('delete: the key', key, KEY);
     checkOptions('delete', options, DELETE);
-    const { path, query } = placeOf('/v1/kv', key);
     try {
-      const headers = conditionHeaders(options);
-      const parts = { query: { ...query, prev: options.prev }, headers };
-      return deletedOf(await this.#write('DELETE', path, options, parts));
+      return deletedOf(await this.#write(KV.delete(key, options)));
     } catch (error) {
       if (!(error instanceof SynodError) || error.code !== 'key_not_found') throw error;
       return { deleted: 0, revision: error.revision ?? 0, prev: undefined };
@@ -288,16 +302,14 @@ export class Client implements AsyncDisposable {
   ): Promise<DeleteDone> {
     check('deletePrefix: the prefix', prefix, NAME);
     checkOptions('deletePrefix', options, DELETE_PREFIX);
-    const query = { prefix, all: options.all };
-    return deletedOf(await this.#write('DELETE', '/v1/kv', options, { query }));
+    return deletedOf(await this.#write(KV.deleteRange({ prefix }, options)));
   }
 
   /** Deletes all keys of the range, in one revision. */
   async deleteRange(range: Range, options: DeleteRangeOptions = {}): Promise<DeleteRangeDone> {
-    checkRange('deleteRange', range, RANGE);
+    const given = checkedRange('deleteRange', range, RANGE);
     checkOptions('deleteRange', options, DELETE_RANGE);
-    const query = { ...rangeQuery(range), all: options.all, prev: options.prev };
-    const json = answerJson(await this.#write('DELETE', '/v1/kv', options, { query }));
+    const json = await this.#write(KV.deleteRange(given, options));
     const prev = deletedItemsIn(json);
     return { deleted: numberIn(json, 'deleted'), revision: numberIn(json, 'revision'), prev };
   }
@@ -307,11 +319,7 @@ export class Client implements AsyncDisposable {
     check('increment: the key', key, KEY);
     check('increment: the amount', by, NUMBER);
     checkOptions('increment', options, CONDITION);
-    const { path, query } = placeOf('/v1/kv', key);
-    const headers = conditionHeaders(options);
-    const parts = { query: { ...query, incr: by }, headers };
-    const answer = await this.#write('POST', path, options, parts);
-    return Number(answer.text);
+    return this.send(KV.increment(key, by, options));
   }
 
   /** Changes several keys at once, in one revision, or none of them. */
@@ -320,10 +328,8 @@ export class Client implements AsyncDisposable {
     options: WriteOptions = {},
   ): Promise<TransactionDone> {
     checkOptions('transaction', options, WRITE);
-    const headers = { 'content-type': 'application/json' };
-    const body = transactionJson(transaction);
-    const answer = await this.#write('POST', '/v1/txn', options, { headers, body });
-    return transactionDone(transaction, answerJson(answer));
+    const json = await this.#write(KV.txn(transactionJson(transaction), options));
+    return transactionDone(transaction, json);
   }
 
   /**
@@ -333,16 +339,23 @@ export class Client implements AsyncDisposable {
   async compact(revision: number, options: WriteOptions = {}): Promise<void> {
     check('compact: the revision', revision, WHOLE);
     checkOptions('compact', options, WRITE);
-    const headers = { 'content-type': 'application/json' };
-    const body = JSON.stringify({ revision });
-    await this.#write('POST', '/v1/compact', options, { headers, body });
+    await this.send(KV.compact(revision, options));
+  }
+
+  /** Sends a call of `routes/`. For code that also needs the request as data, like the web UI. */
+  send<Result>(call: Call<Result>): Promise<Result> {
+    return send(this.#requests, call);
   }
 
   /**
    * Any request of the API. `path` is percent-encoded and has no query. Throws for every status from
    * 400 on, and moves on to another replica as all other calls do.
    */
-  async request(method: string, path: string, options: RequestOptions = {}): Promise<Answer> {
+  async request(
+    method: string,
+    path: string,
+    options: RequestOptions = {},
+  ): Promise<BufferedResponse> {
     check('request: the method', method, TEXT);
     check('request: the path', path, PATH);
     checkOptions('request', options, REQUEST);
@@ -356,7 +369,7 @@ export class Client implements AsyncDisposable {
   }
 
   /** The answer as it arrives, for long ones. The time limits end with its headers. */
-  async open(path: string, options: RequestOptions = {}): Promise<OpenAnswer> {
+  async open(path: string, options: RequestOptions = {}): Promise<StreamedResponse> {
     check('open: the path', path, PATH);
     checkOptions('open', options, OPEN);
     return this.#requests.open({ ...options, method: 'GET', path, isRepeatable: true });
@@ -448,42 +461,23 @@ export class Client implements AsyncDisposable {
     return this.close();
   }
 
-  /** `undefined` if there is nothing. */
-  async #read(path: string, query: Query, options: ReadOptions): Promise<Answer | undefined> {
-    const { consistency, maxStalenessMs, minRevision, signal, timeoutMs } = options;
-    const headers = {
-      'min-revision': minRevision === undefined ? undefined : `${minRevision}`,
-      'max-staleness': maxStalenessMs === undefined ? undefined : apiDuration(maxStalenessMs),
-    };
-    try {
-      const parts = { query: { ...query, consistency }, headers, signal, timeoutMs };
-      return await this.request('GET', path, parts);
-    } catch (error) {
-      if (error instanceof SynodError && error.code === 'key_not_found') return undefined;
-      throw error;
-    }
-  }
-
-  #write(method: string, path: string, options: WriteOptions, parts: WriteParts): Promise<Answer> {
-    return this.#requests.ask(writeRequest(method, path, options, parts));
-  }
-
-  #pagesOf(asked: Query, options: RevisionOptions) {
-    const { revision } = options;
-    return async (page: Query): Promise<unknown> => {
-      const query = { ...asked, revision, ...page };
-      return (await this.#read('/v1/kv', query, options))?.json();
-    };
+  async #write(request: Request): Promise<JsonObject> {
+    return answerJson(await this.#requests.ask(request));
   }
 }
 
-function conditionHeaders(options: ConditionOptions): Readonly<Record<string, string>> {
-  if (!('ifRevision' in options)) return {};
-  const { ifRevision = 0 } = options;
-  return String(ifRevision) === '0' ? { 'if-none-match': '*' } : { 'if-match': `"${ifRevision}"` };
+function unlessAbsent(error: unknown): undefined {
+  if (error instanceof SynodError && error.code === 'key_not_found') return undefined;
+  throw error;
 }
 
-function itemFrom(key: Key, { body, headers, revision }: Answer): Item {
+function historyEntryOf(json: unknown): HistoryEntry {
+  const entry = objectOf(json);
+  const item = entry['deleted'] === true ? undefined : new Item(entry);
+  return { revision: numberIn(entry, 'revision'), item };
+}
+
+function itemFrom(key: Key, { body, headers, revision }: BufferedResponse): Item {
   const header = (name: string): string | undefined => headers.get(name) ?? undefined;
   const changed = Number(/^"([0-9]+)"$/.exec(header('etag') ?? '')?.[1] ?? revision);
   const json = {
@@ -498,14 +492,13 @@ function itemFrom(key: Key, { body, headers, revision }: Answer): Item {
   return new Item(json, body);
 }
 
-function deletedOf(answer: Answer): DeleteDone {
-  const json = answerJson(answer);
+function deletedOf(json: JsonObject): DeleteDone {
   const prev = itemOrUndefined(json['prev'] ?? null);
   return { deleted: numberIn(json, 'deleted'), revision: numberIn(json, 'revision'), prev };
 }
 
 /** The server keeps only the start of a long answer for those who ask again. */
-function answerJson(answer: Answer): JsonObject {
+function answerJson(answer: BufferedResponse): JsonObject {
   const json = answer.json();
   if (!isObject(json) || json['truncated'] !== true) return objectOf(json);
   throw new SynodError({

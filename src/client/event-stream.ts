@@ -1,10 +1,32 @@
 /** Reads server-sent events, as far as Synod sends them. */
+import { Unavailable } from './errors.ts';
+import type { StreamedResponse } from './responses.ts';
 
 export interface ServerEvent {
   /** `undefined` if there is only an id. */
   readonly event: string | undefined;
   readonly data: string;
   readonly id: string | undefined;
+}
+
+/** Two heartbeats of the server, and some time for the network. */
+const SILENCE_MS = 35_000;
+
+/** Throws `Unavailable` if the stream breaks, is ended by a signal, or is silent for too long. */
+export async function* serverEventsIn(
+  response: StreamedResponse,
+): AsyncGenerator<ServerEvent, void, undefined> {
+  const decoder = new TextDecoder();
+  const parser = new EventParser();
+  try {
+    for await (const piece of response.pieces(SILENCE_MS)) {
+      yield* parser.push(decoder.decode(piece, { stream: true }));
+    }
+  } catch (cause) {
+    const detail = `the connection to ${response.endpoint} was lost`;
+    const outcome = 'not_applied';
+    throw new Unavailable({ code: 'connection_lost', detail, outcome, retryable: true, cause });
+  }
 }
 
 /** Turns pieces of text into events. A piece can end anywhere. */

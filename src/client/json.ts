@@ -27,11 +27,11 @@ export function listIn(object: JsonObject, name: string): readonly unknown[] {
 }
 
 function refuse(expected: string, value: unknown): never {
-  throw wrongAnswer(`expected ${expected}, but found ${JSON.stringify(value) ?? 'nothing'}`);
+  throw wrongResponse(`expected ${expected}, but found ${JSON.stringify(value) ?? 'nothing'}`);
 }
 
 /** The request was answered with success, so a write was done, whatever the answer looks like. */
-export function wrongAnswer(detail: string): SynodError {
+export function wrongResponse(detail: string): SynodError {
   return new SynodError({
     code: 'wrong_answer',
     detail: `the answer is not one of Synod: ${detail}`,

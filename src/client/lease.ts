@@ -1,14 +1,15 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /** Leases and locks. They are renewed until they are released, and say when they were lost. */
-import type { Answer } from './attempt.ts';
+import { type Kinds, NUMBER } from './arguments.ts';
 import { pause } from './cutoff.ts';
 import { LeaseLost, LockHeld, SynodError } from './errors.ts';
 import { apiDuration } from './item.ts';
-import { type JsonObject, numberIn, objectOf, textIn } from './json.ts';
-import { encodeName } from './names.ts';
-import { Renewal, type RenewOptions } from './renewal.ts';
+import { CALL, LEASE, TIME, WRITE } from './options.ts';
+import { Renewal } from './renewal.ts';
 import type { CallOptions, Request, Requests } from './requests.ts';
-import { type Fence, fenceHeader, writeRequest } from './write.ts';
+import type { BufferedResponse } from './responses.ts';
+import { LEASES, LOCKS } from './routes/leases.ts';
+import type { Fence, WriteOptions } from './write.ts';
 
 export interface LeaseOptions extends CallOptions {
   /** How long the lease outlives this client if the client disappears; 10 s unless given. */
@@ -25,16 +26,18 @@ export interface LockOptions extends LeaseOptions {
   readonly waitMs?: number | undefined;
 }
 
+export const GRANT: Kinds<GrantOptions & WriteOptions> = { ttlMs: NUMBER, id: LEASE, ...WRITE };
+export const LOCK: Kinds<LockOptions> = { ttlMs: NUMBER, waitMs: TIME, ...CALL };
+
 const TTL_MS = 10_000;
 /** Clients are served in order. One that has waited for so long asks again, as the last. */
 const WAIT_MS = 30_000;
 const AGAIN_MS = 100;
-const JSON_TYPE = { 'content-type': 'application/json' } as const;
 
-/** Where and how something is renewed and released. */
-interface Place {
-  readonly path: string;
-  readonly headers: Readonly<Record<string, string>>;
+/** How something is renewed and released. */
+interface Holding {
+  readonly keepAlive: Request;
+  readonly release: Request;
   readonly ttlMs: number;
   /** When the request was sent that began it, or renewed it last. */
   readonly sentAtMs: number;
@@ -42,15 +45,17 @@ interface Place {
 
 class Held implements AsyncDisposable {
   readonly #requests: Requests;
-  readonly #place: Place;
+  readonly #holding: Holding;
   readonly #renewal: Renewal;
   #released: Promise<void> | undefined;
 
-  constructor(requests: Requests, place: Place) {
+  constructor(requests: Requests, holding: Holding) {
     this.#requests = requests;
-    this.#place = place;
-    const renew = (options: RenewOptions): Promise<number> => renewOnce(requests, place, options);
-    this.#renewal = new Renewal({ ...place, renew });
+    this.#holding = holding;
+    this.#renewal = new Renewal({
+      ...holding,
+      renew: async (options) => (await requests.ask({ ...holding.keepAlive, ...options })).sentAtMs,
+    });
     requests.held.add(this);
   }
 
@@ -78,8 +83,7 @@ class Held implements AsyncDisposable {
     this.#requests.held.delete(this);
     await this.#renewal.stop();
     this.signal.throwIfAborted();
-    const { headers, path } = this.#place;
-    await this.#requests.ask(writeRequest('DELETE', path, {}, { headers }));
+    await this.#requests.ask(this.#holding.release);
   }
 }
 
@@ -87,8 +91,8 @@ class Held implements AsyncDisposable {
 export class Lease extends Held {
   readonly id: string;
 
-  constructor(requests: Requests, id: string, place: Place) {
-    super(requests, place);
+  constructor(requests: Requests, id: string, holding: Holding) {
+    super(requests, holding);
     this.id = id;
   }
 }
@@ -99,8 +103,8 @@ export class Lock extends Held {
   /** The id of the lease that holds the lock. It can carry keys. */
   readonly lease: string;
 
-  constructor(requests: Requests, fence: Fence, lease: string, place: Place) {
-    super(requests, place);
+  constructor(requests: Requests, fence: Fence, lease: string, holding: Holding) {
+    super(requests, holding);
     this.fence = fence;
     this.lease = lease;
   }
@@ -108,13 +112,11 @@ export class Lock extends Held {
 
 export async function grantLease(requests: Requests, options: GrantOptions): Promise<Lease> {
   const { ttlMs = TTL_MS } = options;
-  const body = JSON.stringify({ ttl: apiDuration(ttlMs), id: options.id?.toString() });
-  const parts = { headers: JSON_TYPE, body };
-  const answer = await requests.ask(writeRequest('POST', '/v1/leases', options, parts));
-  const id = textIn(objectOf(answer.json()), 'id');
-  const place = { path: `/v1/leases/${id}`, headers: {}, ttlMs };
-  const sentAtMs = await confirm(requests, place, answer, options);
-  return new Lease(requests, id, { ...place, sentAtMs });
+  const grant = LEASES.grant(apiDuration(ttlMs), options);
+  const answer = await requests.ask(grant);
+  const { id } = grant.parse(answer);
+  const holding = { keepAlive: LEASES.keepAlive(id), release: LEASES.revoke(id), ttlMs };
+  return new Lease(requests, id, await confirm(requests, holding, answer, options));
 }
 
 /** Waits until the lock is free. */
@@ -143,46 +145,33 @@ async function acquireOnce(
   options: LockOptions & { readonly ttlMs: number; readonly waitMs: number },
 ): Promise<Lock> {
   const { signal, timeoutMs, ttlMs } = options;
-  const path = lockPath(name);
   const waitMs = Math.floor(Math.min(options.waitMs, WAIT_MS));
-  const body = JSON.stringify({ ttl: apiDuration(ttlMs), wait: `${waitMs}ms` });
-  const parts = { headers: JSON_TYPE, body, waitMs };
-  const answer = await requests.ask(writeRequest('POST', path, { signal, timeoutMs }, parts));
-  const json: JsonObject = objectOf(answer.json());
-  const fence = { name, number: numberIn(json, 'fence') };
-  const place = { path, headers: fenceHeader(fence), ttlMs };
-  const sentAtMs = await confirm(requests, place, answer, options);
-  return new Lock(requests, fence, textIn(json, 'lease'), { ...place, sentAtMs });
-}
-
-/** A URL has no segment `.` or `..`, encoded or not. */
-function lockPath(name: string): string {
-  if (name === '.' || name === '..') throw new TypeError(`a lock cannot have the name "${name}"`);
-  return `/v1/locks/${encodeName(name)}`;
+  const acquire = LOCKS.acquire(name, apiDuration(ttlMs), { signal, timeoutMs, waitMs });
+  const answer = await requests.ask(acquire);
+  const { fence: number, lease } = acquire.parse(answer);
+  const fence = { name, number };
+  const holding = { keepAlive: LOCKS.keepAlive(fence), release: LOCKS.release(fence), ttlMs };
+  return new Lock(requests, fence, lease, await confirm(requests, holding, answer, options));
 }
 
 /**
- * Resolves to a time from which the lease lasts for its whole `ttl`. After a wait, or if an earlier
+ * Adds a time from which the lease lasts for its whole `ttl`. After a wait, or if an earlier
  * attempt got it, that is only known after a renewal.
  */
 async function confirm(
   requests: Requests,
-  place: Omit<Place, 'sentAtMs'>,
-  { headers, sentAtMs }: Answer,
+  holding: Omit<Holding, 'sentAtMs'>,
+  { headers, sentAtMs }: BufferedResponse,
   { signal, timeoutMs }: CallOptions,
-): Promise<number> {
-  const isFresh = performance.now() - sentAtMs < place.ttlMs / 3;
-  if (isFresh && headers.get('idempotency-replayed') === null) return sentAtMs;
+): Promise<Holding> {
+  const isFresh = performance.now() - sentAtMs < holding.ttlMs / 3;
+  if (isFresh && headers.get('idempotency-replayed') === null) return { ...holding, sentAtMs };
   // It was granted, so a failure must not say that nothing happened.
-  return renewOnce(requests, place, { signal, timeoutMs, isContinued: true });
-}
-
-/** Without a key, so that each attempt renews. */
-async function renewOnce(
-  requests: Requests,
-  { headers, path }: Omit<Place, 'sentAtMs'>,
-  options: Pick<Request, 'attemptMs' | 'isContinued' | 'signal' | 'timeoutMs'>,
-): Promise<number> {
-  const request = { method: 'POST', path: `${path}/keepalive`, headers, isRepeatable: true };
-  return (await requests.ask({ ...request, ...options })).sentAtMs;
+  const renewed = await requests.ask({
+    ...holding.keepAlive,
+    signal,
+    timeoutMs,
+    isContinued: true,
+  });
+  return { ...holding, sentAtMs: renewed.sentAtMs };
 }

@@ -1,8 +1,5 @@
 /** Lists, page by page. All pages show the same revision, whichever replicas send them. */
-import { Item, keyedOf } from './item.ts';
-import { listIn, numberIn, objectOf } from './json.ts';
-import type { Keyed } from './names.ts';
-import type { Query } from './requests.ts';
+import type { Item } from './item.ts';
 
 /** Keys in the order of their bytes. */
 export interface Range {
@@ -24,29 +21,39 @@ export interface Selection extends Range {
   readonly maxCreateRevision?: number | undefined;
 }
 
-/** A string is a prefix. Other members, such as the options of a watch, are left out. */
-export function rangeQuery(range: string | Range): Query {
-  const { end, prefix, start } = typeof range === 'string' ? { prefix: range } : range;
-  return { prefix, start, end };
+/** What a key was at one revision. `item` is `undefined` if it was deleted then. */
+export interface HistoryEntry {
+  readonly revision: number;
+  readonly item: Item | undefined;
 }
 
-export function selectionQuery(selection: string | Selection): Query {
-  if (typeof selection === 'string') return rangeQuery(selection);
-  const { descending, maxCreateRevision, maxRevision, minCreateRevision, minRevision, order } =
-    selection;
-  const filter = { minRevision, maxRevision, minCreateRevision, maxCreateRevision };
-  return { ...rangeQuery(selection), order, descending, ...filter };
+export interface Page<Entry> {
+  readonly revision: number;
+  readonly items: readonly Entry[];
+  /** The `cursor` of the next page. */
+  readonly next: string | null;
 }
 
-type Page = (query: Query) => Promise<unknown>;
+/** One page after the other. `read` asks for one. */
+export async function* pagesOf<One extends { readonly next?: string | null }>(
+  read: (cursor: string | undefined) => Promise<One>,
+): AsyncGenerator<One, void, undefined> {
+  let cursor: string | undefined;
+  do {
+    const page = await read(cursor);
+    yield page;
+    cursor = page.next ?? undefined;
+  } while (cursor !== undefined);
+}
+
+type ReadPage = (cursor: string | undefined) => Promise<Page<unknown>>;
 
 export class Listing<T> implements AsyncIterable<T> {
-  readonly #page: Page;
+  readonly #page: ReadPage;
   readonly #read: (json: unknown) => T;
   #revision: number | undefined;
 
-  /** `page` asks for one page. */
-  constructor(page: Page, read: (json: unknown) => T) {
+  constructor(page: ReadPage, read: (json: unknown) => T) {
     this.#page = page;
     this.#read = read;
   }
@@ -63,13 +70,10 @@ export class Listing<T> implements AsyncIterable<T> {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<T, void, undefined> {
-    let cursor: unknown;
-    do {
-      const page = objectOf(await this.#page(typeof cursor === 'string' ? { cursor } : {}));
-      this.#revision = numberIn(page, 'revision');
-      for (const json of listIn(page, 'items')) yield this.#read(json);
-      cursor = page['next'];
-    } while (typeof cursor === 'string');
+    for await (const { items, revision } of pagesOf(this.#page)) {
+      this.#revision = revision;
+      for (const json of items) yield this.#read(json);
+    }
   }
 
   /** Everything at once. */
@@ -78,26 +82,4 @@ export class Listing<T> implements AsyncIterable<T> {
     for await (const one of this) all.push(one);
     return all;
   }
-}
-
-export function itemsOf(page: Page): Listing<Item> {
-  return new Listing(page, (json) => new Item(objectOf(json)));
-}
-
-export function keysOf(page: Page): Listing<Keyed> {
-  return new Listing(page, keyedOf);
-}
-
-/** What a key was at one revision. `item` is `undefined` if it was deleted then. */
-export interface HistoryEntry {
-  readonly revision: number;
-  readonly item: Item | undefined;
-}
-
-export function historyOf(page: Page): Listing<HistoryEntry> {
-  return new Listing(page, (json) => {
-    const entry = objectOf(json);
-    const item = entry['deleted'] === true ? undefined : new Item(entry);
-    return { revision: numberIn(entry, 'revision'), item };
-  });
 }

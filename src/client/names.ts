@@ -30,6 +30,12 @@ export function encodeName(name: string): string {
   }
 }
 
+/** A URL has no segment `.` or `..`, encoded or not. `owner` begins the error: `a lock`. */
+export function nameSegment(owner: string, name: string): string {
+  if (name === '.' || name === '..') throw new TypeError(`${owner} cannot have the name "${name}"`);
+  return encodeName(name);
+}
+
 /** As a member of a JSON body. */
 export function keyMember(key: Key): { readonly key: string } | { readonly key64: string } {
   return typeof key === 'string' ? { key } : { key64: toBase64Url(key) };

@@ -5,7 +5,6 @@ import {
   isBytes,
   isNumeric,
   isRecord,
-  KEY,
   kind,
   type Kinds,
   NAME,
@@ -15,12 +14,10 @@ import {
   VALUE,
 } from './arguments.ts';
 import type { Fetch } from './attempt.ts';
-import type { GrantOptions, LockOptions } from './lease.ts';
 import type { Range, Selection } from './listing.ts';
 import type { CallOptions, Query } from './requests.ts';
 import type { TlsOptions } from './tls.ts';
-import type { WatchOptions } from './watch.ts';
-import type { WriteOptions } from './write.ts';
+import type { TracedOptions, WriteOptions } from './write.ts';
 
 /** `ca`, `cert` and `key` are for Node. */
 export interface ConnectOptions extends TlsOptions {
@@ -49,6 +46,13 @@ export interface ReadOptions extends CallOptions {
 export interface RevisionOptions extends ReadOptions {
   /** Reads the store as it was at this revision. */
   readonly revision?: number | undefined;
+}
+
+export interface PageOptions extends ReadOptions {
+  /** The most entries in the page. */
+  readonly limit?: number | undefined;
+  /** `next` of the page before. Keep everything else the same. */
+  readonly cursor?: string | undefined;
 }
 
 export interface ConditionOptions extends WriteOptions {
@@ -93,10 +97,18 @@ export interface RequestOptions extends CallOptions {
   readonly idempotencyKey?: string | false | undefined;
 }
 
-const FLAG = kind('true or false', (value) => /^(true|false)$/.test(String(value)));
+export const FLAG = kind('true or false', (value) => /^(true|false)$/.test(String(value)));
 /** For the client's own timers. It may be `Infinity`. */
-const TIME = kind('a number', (value) => typeof value === 'number' && !Number.isNaN(value));
-const LEASE = kind('the id of a lease (lease.id)', (id) => TEXT.accepts(id) || isNumeric(id));
+export const TIME = kind('a number', (value) => typeof value === 'number' && !Number.isNaN(value));
+export const DURATION = kind('a string such as "30s"', TEXT.accepts);
+export const FENCE = kind(
+  'the fence of a lock (lock.fence)',
+  (fence) => isRecord(fence) && NAME.accepts(fence['name']) && isNumeric(fence['number']),
+);
+export const LEASE = kind(
+  'the id of a lease (lease.id)',
+  (id) => TEXT.accepts(id) || isNumeric(id),
+);
 const PEM = kind('the content of a PEM file', (value) =>
   [value]
     .flat()
@@ -123,7 +135,7 @@ export const CONNECT: Kinds<ConnectOptions> = {
   fetch: FUNCTION,
 };
 
-const CALL: Kinds<CallOptions> = {
+export const CALL: Kinds<CallOptions> = {
   timeoutMs: TIME,
   signal: kind('an AbortSignal', (signal) => 'aborted' in Object(signal)),
 };
@@ -134,27 +146,23 @@ export const READ: Kinds<ReadOptions> = {
   maxStalenessMs: NUMBER,
   ...CALL,
 };
+export const PAGE: Kinds<PageOptions> = { limit: NUMBER, cursor: TEXT, ...READ };
 export const READ_AT: Kinds<RevisionOptions> = { revision: NUMBER, ...READ };
 
 export const WRITE: Kinds<WriteOptions> = {
-  fence: kind(
-    'the fence of a lock (lock.fence)',
-    (fence) => isRecord(fence) && NAME.accepts(fence['name']) && isNumeric(fence['number']),
-  ),
+  fence: FENCE,
   idempotencyKey: kind(
     'a string or false',
     (key) => key === false || key === null || NAME.accepts(key),
   ),
   ...CALL,
 };
+export const TRACED: Kinds<TracedOptions> = { trace: FLAG, ...WRITE };
 export const CONDITION: Kinds<ConditionOptions> = { ifRevision: NUMBER, ...WRITE };
 export const DELETE: Kinds<DeleteOptions> = { prev: FLAG, ...CONDITION };
 export const PUT: Kinds<PutOptions> = { ttlMs: NUMBER, lease: LEASE, contentType: TEXT, ...DELETE };
 export const DELETE_PREFIX: Kinds = { all: FLAG, ...WRITE };
 export const DELETE_RANGE: Kinds<DeleteRangeOptions> = { all: FLAG, prev: FLAG, ...WRITE };
-
-export const GRANT: Kinds<GrantOptions & WriteOptions> = { ttlMs: NUMBER, id: LEASE, ...WRITE };
-export const LOCK: Kinds<LockOptions> = { ttlMs: NUMBER, waitMs: TIME, ...CALL };
 
 export const OPEN: Kinds = { query: FIELDS, headers: FIELDS, attemptMs: TIME, ...CALL };
 export const REQUEST: Kinds<RequestOptions & WriteOptions> = {
@@ -172,7 +180,7 @@ export const PATH = kind(
 
 export const ORDER = oneOf('key', 'version', 'createRevision', 'revision', 'value');
 export const RANGE: Kinds<Range> = { prefix: NAME, start: NAME, end: NAME };
-const SELECTION: Kinds<Selection> = {
+export const SELECTION: Kinds<Selection> = {
   ...RANGE,
   order: ORDER,
   descending: FLAG,
@@ -181,15 +189,13 @@ const SELECTION: Kinds<Selection> = {
   minCreateRevision: NUMBER,
   maxCreateRevision: NUMBER,
 };
-export const WATCH: Kinds<WatchOptions> = {
-  key: KEY,
-  ...RANGE,
-  since: NUMBER,
-  prev: FLAG,
-  ...CALL,
-};
-
 /** A string is a prefix. */
-export function checkRange(call: string, range: unknown, kinds: Kinds = SELECTION): void {
-  checkOptions(call, typeof range === 'string' ? { prefix: range } : range, kinds, 'range option');
+export function checkedRange<Given extends Range>(
+  call: string,
+  range: string | Given,
+  kinds: Kinds = SELECTION,
+): Given | Range {
+  const given = typeof range === 'string' ? { prefix: range } : range;
+  checkOptions(call, given, kinds, 'range option');
+  return given;
 }

@@ -4,11 +4,11 @@
  * What has no effect twice is repeated: reads, and writes with an `Idempotency-Key`. Any other write
  * is only repeated if the attempt before certainly did nothing.
  */
-import { Answer, type Failed, failureOf, type Fetch, refusalOf, unsent } from './attempt.ts';
+import { type Failed, failureOf, type Fetch, refusalOf, unsent } from './attempt.ts';
 import { Cutoff, pause } from './cutoff.ts';
 import { Endpoints } from './endpoints.ts';
 import { Aborted, errorOf, type Outcome } from './errors.ts';
-import { OpenAnswer } from './open-answer.ts';
+import { BufferedResponse, StreamedResponse } from './responses.ts';
 
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
@@ -29,12 +29,18 @@ export interface Request extends CallOptions {
   readonly body?: string | Uint8Array | undefined;
   /** It has no effect if it is carried out once more. */
   readonly isRepeatable: boolean;
+  /** `true`: a new one each time that this is sent, which all its attempts share. */
+  readonly idempotencyKey?: string | boolean | undefined;
   /** An attempt before this call may have had an effect, because the caller chose the key. */
   readonly isContinued?: boolean | undefined;
   /** How long the first attempt may take. Each one gets twice the time of the one before. */
   readonly attemptMs?: number | undefined;
   /** How long a replica may keep it on purpose. That time is added to the limits. */
   readonly waitMs?: number | undefined;
+  /** An attempt that has a connection may take all the time that is left. */
+  readonly isPatient?: boolean | undefined;
+  /** A status from 300 on that is a result, not a failure. */
+  readonly expectedStatus?: number | undefined;
 }
 
 export interface RequestsOptions {
@@ -46,6 +52,7 @@ export interface RequestsOptions {
   readonly tokenGraceMs: number;
 }
 
+const KEY_BYTES = 16;
 const ATTEMPT_MS = 2_000;
 const MAX_ATTEMPT_MS = 60_000;
 const FIRST_PAUSE_MS = 50;
@@ -81,6 +88,8 @@ interface Attempt<T> {
   readonly endpoint: string;
   readonly headers: Headers;
   readonly limitMs: number;
+  /** Added to the limit if there is a connection by then. */
+  readonly extraMs: number;
   readonly read: Read<T>;
 }
 
@@ -119,19 +128,20 @@ export class Requests {
   }
 
   /** Resolves when the whole answer has arrived. */
-  ask(request: Request): Promise<Answer> {
+  ask(request: Request): Promise<BufferedResponse> {
     return this.#untilAnswered(request, readWhole);
   }
 
   /** Resolves when the headers have arrived. The limits of time end there; the signal does not. */
-  open(request: Request): Promise<OpenAnswer> {
+  open(request: Request): Promise<StreamedResponse> {
     return this.#untilAnswered(request, (response, { cutoff, endpoint }) => {
       cutoff.limit(undefined);
-      return Promise.resolve(new OpenAnswer(endpoint, response, cutoff));
+      return Promise.resolve(new StreamedResponse(endpoint, response, cutoff));
     });
   }
 
-  async #untilAnswered<T>(request: Request, read: Read<T>): Promise<T> {
+  async #untilAnswered<T>(given: Request, read: Read<T>): Promise<T> {
+    const request = withKey(given);
     const { isRepeatable, signal, timeoutMs = this.#options.timeoutMs } = request;
     const { token } = this.#options;
     const isWrite = isWriting(request);
@@ -149,7 +159,9 @@ export class Requests {
       const beganMs = performance.now();
       const limitMs = Math.max(0, Math.min(attemptMs(request, tries), untilMs - beganMs));
       const headers = headersOf(request, text);
-      const tried = await this.#try(request, { endpoint, headers, limitMs, read });
+      const leftMs = Math.min(untilMs - beganMs - limitMs, REPEATED_MS);
+      const extraMs = request.isPatient === true ? Math.max(0, leftMs) : (request.waitMs ?? 0);
+      const tried = await this.#try(request, { endpoint, headers, limitMs, extraMs, read });
       if (tried.type === 'answered') return tried.value;
       const { failed } = tried;
       if (isWrite) outcome = outcomeOfAll(failed, outcome);
@@ -178,12 +190,12 @@ export class Requests {
   }
 
   async #try<T>(request: Request, attempt: Attempt<T>): Promise<Tried<T>> {
-    const { body, isContinued, method, signal, waitMs = 0 } = request;
-    const { endpoint, headers, read } = attempt;
+    const { body, expectedStatus, isContinued, method, signal } = request;
+    const { endpoint, extraMs, headers, read } = attempt;
     // Outside of `try`: it is a mistake of the caller if this cannot be made.
     const url = `${endpoint}${request.path}${queryText(request.query)}`;
     const cutoff = new Cutoff(signal, this.#closing.signal);
-    const longerMs = (): number => (unsent.has(cutoff.signal) ? 0 : waitMs);
+    const longerMs = (): number => (unsent.has(cutoff.signal) ? 0 : extraMs);
     cutoff.limit(attempt.limitMs, longerMs);
     const sent = { endpoint, sentAtMs: performance.now(), cutoff };
     try {
@@ -192,7 +204,7 @@ export class Requests {
       const response = await cutoff.race(fetched);
       this.#endpoints.follow(response.headers.get('synod-leader'));
       // A redirect is none of the answers that a replica gives.
-      if (response.status < 300 || response.status === 304) {
+      if (response.status < 300 || response.status === 304 || response.status === expectedStatus) {
         this.#graceEndsMs = undefined;
         return { type: 'answered', value: await read(response, sent) };
       }
@@ -205,6 +217,19 @@ export class Requests {
       return { type: 'failed', failed: failureOf(error, { cutoff, endpoint, limitMs }) };
     }
   }
+}
+
+function withKey(request: Request): Request {
+  const { headers, idempotencyKey = false } = request;
+  if (idempotencyKey === false) return request;
+  const key = idempotencyKey === true ? newKey() : idempotencyKey;
+  return { ...request, headers: { ...headers, 'idempotency-key': key } };
+}
+
+/** `crypto.randomUUID` would need a page that was loaded over TLS. */
+function newKey(): string {
+  const bytes = crypto.getRandomValues(new Uint8Array(KEY_BYTES));
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
 function headersOf(request: Request, token: unknown): Headers {
@@ -255,17 +280,20 @@ function isUnshared(bytes: Uint8Array): bytes is Uint8Array<ArrayBuffer> {
   return bytes.buffer instanceof ArrayBuffer;
 }
 
-async function readWhole(response: Response, { cutoff, sentAtMs }: Sent): Promise<Answer> {
+async function readWhole(
+  response: Response,
+  { cutoff, sentAtMs }: Sent,
+): Promise<BufferedResponse> {
   const body = new Uint8Array(await cutoff.race(response.arrayBuffer()));
   cutoff.release();
-  return new Answer(response, body, sentAtMs);
+  return new BufferedResponse(response, body, sentAtMs);
 }
 
 export function isWriting({ method }: Pick<Request, 'method'>): boolean {
   return method !== 'GET' && method !== 'HEAD';
 }
 
-function queryText(query: Query = {}): string {
+export function queryText(query: Query = {}): string {
   const parts = Object.entries(query).flatMap(([name, value]) => {
     if (value === undefined || value === false) return [];
     return value === true ? [name] : [`${name}=${encodeURIComponent(value)}`];

@@ -13,7 +13,7 @@ import {
 } from './arguments.ts';
 import { toBase64 } from './bytes.ts';
 import { apiDuration, deletedItemsIn, Item, itemOrUndefined, keyedOf } from './item.ts';
-import { type JsonObject, listIn, numberIn, objectOf, wrongAnswer } from './json.ts';
+import { type JsonObject, listIn, numberIn, objectOf, wrongResponse } from './json.ts';
 import type { Range, Selection } from './listing.ts';
 import { type Key, type Keyed, keyMember } from './names.ts';
 import { ORDER } from './options.ts';
@@ -275,7 +275,7 @@ function resultOf(action: Action | undefined, result: unknown): ActionResult {
       };
     }
     default:
-      throw wrongAnswer('it has more results than the transaction has actions');
+      throw wrongResponse('it has more results than the transaction has actions');
   }
 }
 

@@ -5,16 +5,18 @@
  * Only the last event of a revision has an id to go on from. If a stream breaks before it, the next
  * one sends the whole revision again, and the events that were given out already are left out.
  */
+import { KEY, type Kinds, NUMBER } from './arguments.ts';
 import { toBase64Url } from './bytes.ts';
 import { pause } from './cutoff.ts';
-import { HistoryGone, SynodError } from './errors.ts';
-import { EventParser, type ServerEvent } from './event-stream.ts';
+import { HistoryGone, SynodError, Unavailable } from './errors.ts';
+import { type ServerEvent, serverEventsIn } from './event-stream.ts';
 import { Item, itemOrUndefined } from './item.ts';
 import { type JsonObject, numberIn, objectOf } from './json.ts';
-import { rangeQuery } from './listing.ts';
 import { type Key, Keyed } from './names.ts';
-import type { OpenAnswer } from './open-answer.ts';
+import { CALL, FLAG, RANGE } from './options.ts';
 import type { CallOptions, Requests } from './requests.ts';
+import type { StreamedResponse } from './responses.ts';
+import { rangeQuery } from './routes/kv.ts';
 
 export interface WatchOptions extends CallOptions {
   /** Watches all keys that begin with this; every key, if it is empty. */
@@ -51,8 +53,14 @@ export class WatchEvent extends Keyed {
   }
 }
 
-/** Two heartbeats of the server, and some time for the network. */
-const SILENCE_MS = 35_000;
+export const WATCH: Kinds<WatchOptions> = {
+  key: KEY,
+  ...RANGE,
+  since: NUMBER,
+  prev: FLAG,
+  ...CALL,
+};
+
 const AGAIN_MS = 100;
 
 export class Watch implements AsyncIterable<WatchEvent> {
@@ -88,9 +96,13 @@ export class Watch implements AsyncIterable<WatchEvent> {
     while (!this.#requests.isClosed) {
       const answer = await this.#open();
       if (answer === undefined) return;
-      for await (const event of eventsIn(answer)) {
-        const found = this.#take(event);
-        if (found !== undefined) yield found;
+      try {
+        for await (const event of serverEventsIn(answer)) {
+          const found = this.#take(event);
+          if (found !== undefined) yield found;
+        }
+      } catch (error) {
+        if (!(error instanceof Unavailable)) throw error;
       }
       // A replica that shuts down ends each stream at once.
       this.#requests.leave(answer.endpoint);
@@ -99,7 +111,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   /** `undefined` if the client was closed meanwhile. */
-  async #open(): Promise<OpenAnswer | undefined> {
+  async #open(): Promise<StreamedResponse | undefined> {
     const { key, prev, signal, timeoutMs = Number.POSITIVE_INFINITY } = this.#options;
     const isText = typeof key === 'string';
     const keyQuery = isText || key === undefined ? { key } : { key64: toBase64Url(key) };
@@ -145,20 +157,4 @@ function historyGone(problem: JsonObject): HistoryGone {
     'present, and watch from its revision on';
   const outcome = 'not_applied';
   return new HistoryGone({ code: 'compacted', detail, outcome, retryable: false, problem });
-}
-
-/** Ends when the stream ends, breaks, or is silent for too long. */
-async function* eventsIn(answer: OpenAnswer): AsyncGenerator<ServerEvent, void, undefined> {
-  const decoder = new TextDecoder();
-  const parser = new EventParser();
-  const pieces = answer.pieces(SILENCE_MS);
-  try {
-    for (;;) {
-      const piece = await pieces.next().catch(() => undefined);
-      if (piece === undefined || piece.done === true) return;
-      yield* parser.push(decoder.decode(piece.value, { stream: true }));
-    }
-  } finally {
-    await pieces.return();
-  }
 }

@@ -19,34 +19,29 @@ export interface WriteOptions extends CallOptions {
   readonly idempotencyKey?: string | false | undefined;
 }
 
-export type WriteParts = Pick<Request, 'attemptMs' | 'body' | 'headers' | 'query' | 'waitMs'>;
+export interface TracedOptions extends WriteOptions {
+  /** Adds `trace` to the result: what happened to the write, and when. */
+  readonly trace?: boolean | undefined;
+}
 
-const KEY_BYTES = 16;
+export type WriteParts = Pick<Request, 'attemptMs' | 'body' | 'headers' | 'query' | 'waitMs'>;
 
 export function writeRequest(
   method: string,
   path: string,
-  options: WriteOptions,
+  options: TracedOptions,
   parts: WriteParts = {},
 ): Request {
-  const { fence, idempotencyKey, signal, timeoutMs } = options;
-  const key = idempotencyKey ?? newKey();
-  const headers = {
-    ...parts.headers,
-    ...(key === false ? {} : { 'idempotency-key': key }),
-    ...(fence === undefined ? {} : fenceHeader(fence)),
-  };
-  const isRepeatable = key !== false;
-  const isContinued = isRepeatable && key === idempotencyKey;
-  return { ...parts, method, path, headers, signal, timeoutMs, isRepeatable, isContinued };
+  const { fence, signal, timeoutMs, trace } = options;
+  const idempotencyKey = options.idempotencyKey ?? true;
+  const isRepeatable = idempotencyKey !== false;
+  const isContinued = isRepeatable && idempotencyKey !== true;
+  const query = { ...parts.query, ...(trace !== undefined && { trace }) };
+  const headers = { ...parts.headers, ...(fence !== undefined && fenceHeader(fence)) };
+  const retries = { idempotencyKey, isRepeatable, isContinued };
+  return { ...parts, method, path, query, headers, signal, timeoutMs, ...retries };
 }
 
 export function fenceHeader({ name, number }: Fence): { readonly fence: string } {
   return { fence: `${encodeName(name)}=${number}` };
-}
-
-/** `crypto.randomUUID` would need a page that was loaded over TLS. */
-function newKey(): string {
-  const bytes = crypto.getRandomValues(new Uint8Array(KEY_BYTES));
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }

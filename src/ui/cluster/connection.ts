@@ -11,7 +11,7 @@
 import { effect, signal } from '@preact/signals';
 import { type Client, connect, type Query } from '../../client/client.ts';
 import { pause } from '../../client/cutoff.ts';
-import { EventParser, type ServerEvent } from '../../client/event-stream.ts';
+import { type ServerEvent, serverEventsIn } from '../../client/event-stream.ts';
 import { SynodError } from '../../client/errors.ts';
 import { type JsonObject, objectOf } from '../../client/json.ts';
 import { askForToken, currentToken, loadRights, question } from './access.ts';
@@ -21,8 +21,6 @@ import { REPLICA_URL } from './replica-url.ts';
 /** When the replica last failed to answer; `undefined` as soon as it answers again. By `Date.now()`. */
 export const lostAtMs = signal<number | undefined>(undefined);
 
-/** Two heartbeats of the server, and some time for the network. */
-const SILENCE_MS = 35_000;
 const AGAIN_MS = 1_000;
 /** Longer than the deadline of the server, so that its own answer arrives. */
 const CHANGE_MS = 10_000;
@@ -110,17 +108,10 @@ export async function* streamOf(
     const headers = { accept: 'text/event-stream' };
     const timeoutMs = Number.POSITIVE_INFINITY;
     const answer = await client.open(path, { query, headers, signal: ending, timeoutMs });
-    const decoder = new TextDecoder();
-    const parser = new EventParser();
-    const pieces = answer.pieces(SILENCE_MS);
     try {
-      for (;;) {
-        const piece = await pieces.next().catch(() => undefined);
-        if (piece === undefined || piece.done === true) break;
-        yield* parser.push(decoder.decode(piece.value, { stream: true }));
-      }
-    } finally {
-      await pieces.return();
+      yield* serverEventsIn(answer);
+    } catch {
+      // Connects again.
     }
     await pause(AGAIN_MS, ending);
   }

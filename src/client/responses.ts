@@ -1,7 +1,42 @@
-/** An answer that is read while it arrives. Its end, or that of the loop over it, closes it. */
+/** A response: one that has arrived whole, or one that is read while it arrives. */
+import { textOf } from './bytes.ts';
 import type { Cutoff } from './cutoff.ts';
+import { wrongResponse } from './json.ts';
 
-export class OpenAnswer implements AsyncIterable<Uint8Array> {
+export class BufferedResponse {
+  readonly status: number;
+  readonly headers: Headers;
+  readonly body: Uint8Array;
+  /** When the attempt began that got this answer, by `performance.now()`. */
+  readonly sentAtMs: number;
+
+  constructor({ headers, status }: Response, body: Uint8Array, sentAtMs: number) {
+    this.status = status;
+    this.headers = headers;
+    this.body = body;
+    this.sentAtMs = sentAtMs;
+  }
+
+  get text(): string {
+    return textOf(this.body);
+  }
+
+  /** The revision of the store that the answer reflects. */
+  get revision(): number {
+    return Number(this.headers.get('synod-revision') ?? Number.NaN);
+  }
+
+  json(): unknown {
+    try {
+      return JSON.parse(this.text);
+    } catch {
+      throw wrongResponse(`expected JSON, but found ${JSON.stringify(this.text.slice(0, 100))}`);
+    }
+  }
+}
+
+/** Its end, or that of the loop over it, closes it. */
+export class StreamedResponse implements AsyncIterable<Uint8Array> {
   readonly endpoint: string;
   readonly headers: Headers;
   readonly #body: ReadableStream<Uint8Array> | null;

@@ -1,0 +1,110 @@
+/** `client.auth`: access control, and its tokens. */
+import { argument, fields, kind, options, TEXT, WHOLE } from '../arguments.ts';
+import { nameSegment } from '../names.ts';
+import { CALL, FLAG, READ, type ReadOptions } from '../options.ts';
+import type { CallOptions, Request } from '../requests.ts';
+import { change, get, jsonBody, read, returning, route, type Traced } from './call.ts';
+
+/** A rule has `allow` and one other field. `keys` and `locks` are prefixes; `64` is base64url. */
+export interface Rule {
+  /** `write` includes `read`. */
+  readonly allow: 'read' | 'write';
+  readonly keys?: string;
+  readonly keys64?: string;
+  readonly locks?: string;
+  readonly locks64?: string;
+  readonly leases?: true;
+  readonly cluster?: true;
+  readonly access?: true;
+}
+
+export interface Permissions {
+  readonly rules: readonly Rule[];
+  /** Requests a second to each replica; any number unless given. */
+  readonly ratePerSecond?: number | undefined;
+}
+
+export interface Token extends Permissions {
+  readonly name: string;
+}
+
+export interface AuthStatus {
+  /** Whether clients need a token. */
+  readonly enabled: boolean;
+  readonly tokens: readonly (Token & { readonly createdRevision: number })[];
+  /** The `cursor` of the next page. */
+  readonly next?: string;
+}
+
+export interface OwnAccess extends Permissions {
+  readonly enabled: boolean;
+  /** `null` if clients need no token. */
+  readonly name: string | null;
+}
+
+interface AuthChanged extends Traced {
+  readonly revision: number;
+}
+
+export interface IssuedToken extends AuthChanged {
+  readonly name: string;
+  /** What clients send. No other response ever has it. */
+  readonly token: string;
+}
+
+type AuthOptions = CallOptions & { readonly trace?: boolean | undefined };
+
+const TOKENS = '/v1/access/tokens';
+const NAME = argument('the name', TEXT);
+const RULES = { rules: kind('an array', Array.isArray) };
+const RATE = { ratePerSecond: WHOLE };
+const CHANGE = options({ trace: FLAG, ...CALL });
+
+export const AUTH = {
+  /** Whether access control is on, and a page of the tokens. */
+  status: route(
+    [options({ cursor: TEXT, ...READ })],
+    (options?: ReadOptions & { readonly cursor?: string | undefined }) =>
+      returning<AuthStatus>('tokens', read('/v1/access', options, { cursor: options?.cursor })),
+  ),
+  /** What the token of this client may do. */
+  self: route([options(CALL)], (options?: CallOptions) =>
+    returning<OwnAccess>('rules', get('/v1/access/self', options)),
+  ),
+  enable: route([CHANGE], (options?: AuthOptions) => turn(true, options)),
+  disable: route([CHANGE], (options?: AuthOptions) => turn(false, options)),
+  tokenAdd: route(
+    [fields({ name: TEXT, ...RULES }, RATE), CHANGE],
+    (token: Token, options?: AuthOptions) =>
+      returning<IssuedToken>('token', { ...traced('POST', TOKENS, options), ...jsonBody(token) }),
+  ),
+  /** Replaces all its rules, and its rate. */
+  tokenUpdate: route(
+    [NAME, fields(RULES, RATE), CHANGE],
+    (name: string, permissions: Permissions, options?: AuthOptions) =>
+      returning<Token & AuthChanged>('rules', {
+        ...traced('PUT', tokenPath(name), options),
+        ...jsonBody(permissions),
+      }),
+  ),
+  /** Gives it a new secret, and ends the old one. */
+  tokenRenew: route([NAME, CHANGE], (name: string, options?: AuthOptions) =>
+    returning<IssuedToken>('token', traced('POST', `${tokenPath(name)}/renew`, options)),
+  ),
+  tokenDelete: route([NAME, CHANGE], (name: string, options?: AuthOptions) =>
+    returning<Omit<IssuedToken, 'token'>>('name', traced('DELETE', tokenPath(name), options)),
+  ),
+};
+
+function turn(enabled: boolean, options?: AuthOptions) {
+  const request = { ...traced('PUT', '/v1/access', options), ...jsonBody({ enabled }) };
+  return returning<AuthChanged & { readonly enabled: boolean }>('enabled', request);
+}
+
+function traced(method: string, path: string, options?: AuthOptions): Request {
+  return { ...change(method, path, options), query: { trace: options?.trace } };
+}
+
+function tokenPath(name: string): string {
+  return `${TOKENS}/${nameSegment('a token', name)}`;
+}

@@ -1,0 +1,140 @@
+/**
+ * A call is a request as data, with the function that reads its response. Each file of this folder
+ * has a table of routes: functions that make calls and send nothing. `Client` turns each table into
+ * methods that check their arguments and send the call; the web UI also shows calls as `curl`.
+ */
+import type { Check } from '../arguments.ts';
+import { apiDuration } from '../item.ts';
+import { objectOf, wrongResponse } from '../json.ts';
+import type { ReadOptions } from '../options.ts';
+import type { CallOptions, Query, Request, Requests } from '../requests.ts';
+import type { BufferedResponse, StreamedResponse } from '../responses.ts';
+
+export type Call<Result> = BufferedCall<Result> | StreamedCall<Result>;
+
+export interface BufferedCall<Result> extends Request {
+  readonly parse: (response: BufferedResponse) => Result;
+}
+
+/** It resolves when the headers have arrived. */
+export interface StreamedCall<Result> extends Request {
+  readonly follow: (response: StreamedResponse) => Result;
+}
+
+/** An attempt to lead. Ballots are ordered by round, then by leader. */
+export interface Ballot {
+  readonly round: number;
+  readonly leader: number;
+}
+
+/** The steps of a write, in ms since it reached the leader. */
+export interface Trace {
+  readonly slot: number;
+  readonly epoch: number;
+  readonly ballot: Ballot;
+  /** How many commands share the slot. */
+  readonly commands: number;
+  readonly proposedAtMs: number;
+  /** How long the leader took to write to its own disk. */
+  readonly syncMs?: number;
+  /** In the order in which the leader counted them. `networkMs` is there and back. */
+  readonly accepted: readonly {
+    readonly id: number;
+    readonly atMs: number;
+    readonly heldMs?: number;
+    readonly networkMs?: number;
+  }[];
+  readonly chosenAtMs?: number;
+  readonly appliedAtMs?: number;
+  /** By a follower that got the request first. */
+  readonly forwarded?: {
+    readonly by: number;
+    readonly waitedMs: number;
+    readonly roundTripMs: number;
+  };
+}
+
+export interface Traced {
+  /** With the option `trace`; `null` if the steps are not known. */
+  readonly trace?: Trace | null;
+}
+
+type MakeCall = (...args: never[]) => Call<unknown>;
+type Table = Readonly<Record<string, MakeCall & { readonly checks: readonly Check[] }>>;
+
+/** What `Client` makes of a table. */
+export type Methods<Routes> = {
+  readonly [Name in keyof Routes]: Routes[Name] extends (...args: infer Args) => Call<infer Result>
+    ? (...args: Args) => Promise<Result>
+    : never;
+};
+
+/** `checks` has one check for each argument. */
+export function route<Make extends MakeCall>(checks: readonly Check[], make: Make) {
+  return Object.assign(make, { checks });
+}
+
+export function methodsOf<Routes extends Table>(
+  requests: Requests,
+  group: string,
+  routes: Routes,
+): Methods<Routes>;
+export function methodsOf(requests: Requests, group: string, routes: Table): object {
+  const methods = Object.entries(routes).map(([name, make]) => [
+    name,
+    async (...args: never[]) => {
+      for (const [at, check] of make.checks.entries()) check(`${group}.${name}`, args[at]);
+      return send(requests, make(...args));
+    },
+  ]);
+  return Object.fromEntries(methods);
+}
+
+export async function send<Result>(requests: Requests, call: Call<Result>): Promise<Result> {
+  if ('parse' in call) return call.parse(await requests.ask(call));
+  return call.follow(await requests.open(call));
+}
+
+/** A read of what one replica knows by itself. */
+export function get(path: string, options: CallOptions = {}, query: Query = {}): Request {
+  const { signal, timeoutMs } = options;
+  return { method: 'GET', path, query, signal, timeoutMs, isRepeatable: true };
+}
+
+/** A read of the store, as fresh as the options say. */
+export function read(path: string, options: ReadOptions = {}, query: Query = {}): Request {
+  const { consistency, maxStalenessMs, minRevision } = options;
+  const headers = {
+    'min-revision': minRevision === undefined ? undefined : `${minRevision}`,
+    'max-staleness': maxStalenessMs === undefined ? undefined : apiDuration(maxStalenessMs),
+  };
+  return { ...get(path, options, { ...query, consistency }), headers };
+}
+
+/**
+ * A write whose response the server does not remember. Once it may have arrived it is never sent
+ * again, so that attempt gets all the time of the call.
+ */
+export function change(
+  method: string,
+  path: string,
+  { signal, timeoutMs }: CallOptions = {},
+): Request {
+  return { method, path, signal, timeoutMs, isRepeatable: false, isPatient: true };
+}
+
+export function jsonBody(json: object | string): Pick<Request, 'body' | 'headers'> {
+  const body = typeof json === 'string' ? json : JSON.stringify(json);
+  return { headers: { 'content-type': 'application/json' }, body };
+}
+
+/** The response is JSON. It counts as Synod's if it has this field; the rest is trusted. */
+export function returning<Json>(field: keyof Json & string, request: Request): BufferedCall<Json> {
+  const isWanted = (json: unknown): json is Json => field in objectOf(json);
+  const parse = (response: BufferedResponse): Json => {
+    const json = response.json();
+    if (isWanted(json)) return json;
+    throw wrongResponse(`it does not have the field "${field}"`);
+  };
+  return { ...request, parse };
+}

@@ -1,0 +1,162 @@
+/** `client.cluster`: the members, the leader, the quorums and upgrades. */
+import { argument, fields, oneOf, options, TEXT, WHOLE } from '../arguments.ts';
+import { CALL, FLAG } from '../options.ts';
+import type { CallOptions, Request } from '../requests.ts';
+import { type Ballot, change, get, jsonBody, returning, route } from './call.ts';
+
+/** How many voters each phase of Paxos needs. */
+export interface Quorums {
+  readonly phase1: number;
+  readonly phase2: number;
+}
+
+export interface MemberAddress {
+  readonly peerUrl: string;
+  readonly clientUrl: string;
+}
+
+export interface NewMember extends MemberAddress {
+  readonly id: number;
+  /** A `voter`, the default, votes once it has caught up; `nonVoting` only when it is promoted. */
+  readonly role?: 'voter' | 'nonVoting' | undefined;
+}
+
+export interface Member extends MemberAddress {
+  readonly id: number;
+  readonly role: 'voter' | 'nonVoting' | 'joining' | 'suspect';
+  readonly ballot: Ballot;
+  readonly chosenUpTo: number;
+  readonly appliedUpTo: number;
+  /** Slots up to this one are no longer in its log. */
+  readonly floor: number;
+  /** How many chosen slots it has not applied yet. */
+  readonly lag: number;
+  readonly stateHash: string | null;
+  readonly disk: 'ok' | 'low' | 'full';
+  readonly version: string;
+  readonly reachable: boolean;
+}
+
+/** A snapshot that is being sent or received. */
+export interface Transfer {
+  readonly direction: 'to' | 'from';
+  readonly peer: number;
+  readonly slot: number;
+  readonly records: number;
+  readonly bytes: number;
+}
+
+export interface ClusterStatus {
+  readonly clusterId: string | null;
+  readonly epoch: number;
+  /** Which features the cluster uses. The first release sends neither this nor `quorums`. */
+  readonly level: number;
+  readonly quorums: Quorums | null;
+  readonly leader: number | null;
+  readonly leaderUrl: string | null;
+  /** The replica that responded. The fields below are its own. */
+  readonly replica: number;
+  readonly role: 'leader' | 'follower' | 'candidate' | 'starting';
+  readonly ballot: Ballot;
+  readonly ready: boolean;
+  /** Why it is not ready. */
+  readonly reasons: readonly string[];
+  readonly warnings: readonly string[];
+  readonly chosenUpTo: number;
+  readonly appliedUpTo: number;
+  readonly revision: number;
+  readonly floor: number;
+  readonly transfers: readonly Transfer[];
+  readonly members: readonly Member[];
+}
+
+export interface QuorumReport {
+  readonly voters: readonly number[];
+  readonly nonVoting: readonly number[];
+  readonly quorums: Quorums;
+  readonly reachable: readonly number[];
+  /** How many voters can fail without stopping the cluster. */
+  readonly tolerates: number;
+}
+
+export interface ChangeReport {
+  readonly dryRun: boolean;
+  readonly epoch: number;
+  readonly before: QuorumReport;
+  readonly after: QuorumReport;
+  readonly warnings: readonly string[];
+}
+
+/** The new leader or, of a dry run, the present one with a report. */
+export type LeaderMoved =
+  | { readonly leader: number }
+  | (ChangeReport & { readonly leader: number; readonly to: number });
+
+export interface ChangeOptions extends CallOptions {
+  /** Changes nothing, and reports what would happen. */
+  readonly dryRun?: boolean | undefined;
+}
+
+const MEMBERS = '/v1/cluster/members';
+const ID = argument('the id', WHOLE);
+const ADDRESS = { peerUrl: TEXT, clientUrl: TEXT };
+const CHANGE = options({ dryRun: FLAG, ...CALL });
+
+export const CLUSTER = {
+  /** The cluster as the replica that responds sees it, with its members. */
+  status: route([options(CALL)], (options?: CallOptions) =>
+    returning<ClusterStatus>('members', get('/v1/cluster', options)),
+  ),
+  memberAdd: route(
+    [fields({ id: WHOLE, ...ADDRESS }, { role: oneOf('voter', 'nonVoting') }), CHANGE],
+    (member: NewMember, options?: ChangeOptions) =>
+      report(change('POST', MEMBERS, options), options, member),
+  ),
+  /** Gives a member a new address. */
+  memberUpdate: route(
+    [ID, fields(ADDRESS), CHANGE],
+    (id: number, address: MemberAddress, options?: ChangeOptions) =>
+      report(change('PUT', `${MEMBERS}/${id}`, options), options, address),
+  ),
+  memberRemove: route([ID, CHANGE], (id: number, options?: ChangeOptions) =>
+    report(change('DELETE', `${MEMBERS}/${id}`, options), options),
+  ),
+  memberPromote: route([ID, CHANGE], (id: number, options?: ChangeOptions) =>
+    report(change('POST', `${MEMBERS}/${id}/promote`, options), options),
+  ),
+  /** The successor takes over the vote once it has caught up. It may have the same id. */
+  memberReplace: route(
+    [ID, fields({ id: WHOLE, ...ADDRESS }), CHANGE],
+    (id: number, successor: Omit<NewMember, 'role'>, options?: ChangeOptions) =>
+      report(change('POST', `${MEMBERS}/${id}/replace`, options), options, successor),
+  ),
+  moveLeader: route([ID, CHANGE], (to: number, options?: ChangeOptions) =>
+    returning<LeaderMoved>(
+      'leader',
+      planned(change('POST', '/v1/cluster/leader', options), options, { to }),
+    ),
+  ),
+  setQuorums: route(
+    [fields({ phase1: WHOLE, phase2: WHOLE }), CHANGE],
+    (quorums: Quorums, options?: ChangeOptions) =>
+      report(change('PUT', '/v1/cluster/quorums', options), options, quorums),
+  ),
+  /** Raises the level. After this, the only way back to an older version is a backup. */
+  finishUpgrade: route([CHANGE], (options?: ChangeOptions) =>
+    returning<ChangeReport & { readonly level: number }>(
+      'level',
+      planned(change('POST', '/v1/cluster/level', options), options),
+    ),
+  ),
+};
+
+function report(request: Request, options?: ChangeOptions, body?: object) {
+  return returning<ChangeReport>('after', planned(request, options, body));
+}
+
+/** A dry run changes nothing, so it is repeated like a read. */
+function planned(request: Request, { dryRun }: ChangeOptions = {}, body?: object): Request {
+  const isRepeatable = String(dryRun) === 'true';
+  const retries = { isRepeatable, isPatient: !isRepeatable };
+  return { ...request, ...retries, query: { dryRun }, ...(body && jsonBody(body)) };
+}

@@ -1,0 +1,238 @@
+/** `client.kv`: single requests about keys, with the JSON of the API as it is. */
+import {
+  argument,
+  isBytes,
+  KEY,
+  kind,
+  NAME,
+  NUMBER,
+  options,
+  TEXT,
+  VALUE,
+  WHOLE,
+} from '../arguments.ts';
+import { toBase64Url } from '../bytes.ts';
+import type { Page, Selection } from '../listing.ts';
+import { type Key, placeOf } from '../names.ts';
+import {
+  CONDITION,
+  type ConditionOptions,
+  DELETE,
+  DELETE_RANGE,
+  type DeleteOptions,
+  type DeleteRangeOptions,
+  DURATION,
+  FLAG,
+  LEASE,
+  PAGE,
+  type PageOptions,
+  type PutOptions,
+  READ_AT,
+  type RevisionOptions,
+  SELECTION,
+  TRACED,
+} from '../options.ts';
+import type { Query, Request } from '../requests.ts';
+import type { BufferedResponse } from '../responses.ts';
+import { type Transaction, transactionJson } from '../transaction.ts';
+import { type TracedOptions, type WriteParts, writeRequest } from '../write.ts';
+import { jsonBody, read, returning, route, type Traced } from './call.ts';
+
+/** A key alone: a string or, if it is not UTF-8, its bytes in base64url. */
+export type KeyJson = string | { readonly key64: string };
+
+/** It has `key` or `key64`. */
+export interface ItemJson {
+  readonly key?: string;
+  readonly key64?: string;
+  readonly value: string;
+  readonly encoding: 'utf8' | 'base64';
+  readonly contentType: string;
+  readonly createRevision: number;
+  readonly revision: number;
+  readonly version: number;
+  /** What is left of it, such as `30s` or `1500ms`. */
+  readonly ttl?: string;
+  readonly lease?: string;
+}
+
+export interface RangePage<Entry> extends Page<Entry> {
+  /** With `delimiter`: one for each group of keys, up to and including the delimiter. */
+  readonly prefixes: readonly KeyJson[];
+  readonly count?: number;
+}
+
+export type HistoryJson = ItemJson | { readonly revision: number; readonly deleted: true };
+
+/** Of a write that was repeated, if its first response was too long to be kept. */
+export interface Truncated {
+  readonly revision: number;
+  readonly truncated: true;
+}
+
+export interface PutJson extends Traced, Pick<ItemJson, 'key' | 'key64' | 'revision' | 'version'> {
+  readonly created: boolean;
+  readonly prev?: ItemJson | null;
+}
+
+export interface DeleteJson<Prev = ItemJson | null> extends Traced {
+  readonly deleted: number;
+  readonly revision: number;
+  readonly prev?: Prev;
+}
+
+export interface TransactionJson extends Traced {
+  readonly succeeded: boolean;
+  readonly revision: number;
+  /** One for each action. `Client.transaction` reads them. */
+  readonly results: readonly unknown[];
+}
+
+/** A `Range` whose bounds may be any bytes. */
+export type KeyRange = { readonly [Bound in (typeof BOUNDS)[number]]?: Key | undefined };
+export type KeySelection = KeyRange & Omit<Selection, keyof KeyRange>;
+
+export interface RangeOptions extends PageOptions, RevisionOptions {
+  /** Groups the keys that have this after the prefix. */
+  readonly delimiter?: string | undefined;
+  /** Adds `count`: all keys of the range, whatever the limit and the filter. */
+  readonly withCount?: boolean | undefined;
+}
+
+export interface KvPutOptions extends Omit<PutOptions, 'ttlMs'>, TracedOptions {
+  /** The key is deleted after this time, such as `30s`. */
+  readonly ttl?: string | undefined;
+}
+
+const KEYS = '/v1/kv';
+const BOUNDS = ['prefix', 'start', 'end'] as const;
+const THE_KEY = argument('the key', KEY);
+const RANGE = { prefix: KEY, start: KEY, end: KEY };
+const SELECTED = options({ ...SELECTION, ...RANGE }, 'range option');
+const LISTED = [SELECTED, options({ delimiter: TEXT, withCount: FLAG, ...PAGE, ...READ_AT })];
+const PUT = { ttl: DURATION, lease: LEASE, contentType: TEXT, ...DELETE, ...TRACED };
+const TRANSACTION = kind('a transaction or its JSON', (given) => given !== undefined);
+
+export const KV = {
+  /** Throws the code `key_not_found` if there is no such key, as do `value` and `delete`. */
+  get: route([THE_KEY, options(READ_AT)], (key: Key, options?: RevisionOptions) =>
+    returning<ItemJson>('value', readKey(key, options, { meta: true })),
+  ),
+  /** The value as its body, and the rest of the item as its headers. */
+  value: route([THE_KEY, options(READ_AT)], (key: Key, options?: RevisionOptions) => ({
+    ...readKey(key, options),
+    parse: (response: BufferedResponse) => response,
+  })),
+  /** A page of items. All pages show the revision of the first. */
+  range: route(LISTED, (range?: KeySelection, options?: RangeOptions) =>
+    returning<RangePage<ItemJson>>('items', readRange(range, options)),
+  ),
+  /** Like `range`, without the values. */
+  keys: route(LISTED, (range?: KeySelection, options?: RangeOptions) =>
+    returning<RangePage<KeyJson>>('items', readRange(range, options, { keys: true })),
+  ),
+  count: route([SELECTED, options(READ_AT)], (range?: KeySelection, options?: RevisionOptions) =>
+    returning<{ readonly revision: number; readonly count: number }>(
+      'count',
+      readRange(range, options, { count: true }),
+    ),
+  ),
+  /** A page of what the key was, the newest first. */
+  history: route([THE_KEY, options(PAGE)], (key: Key, options: PageOptions = {}) => {
+    const { path, query } = placeOf('/v1/history', key);
+    const page = { ...query, limit: options.limit, cursor: options.cursor };
+    return returning<Page<HistoryJson>>('items', read(path, options, page));
+  }),
+  put: route(
+    [THE_KEY, argument('the value', VALUE), options(PUT)],
+    (key: Key, body: string | Uint8Array, options: KvPutOptions = {}) => {
+      const type = typeof body === 'string' ? 'text/plain; charset=utf-8' : undefined;
+      const { contentType = type ?? 'application/octet-stream', lease, prev, ttl } = options;
+      const parts = { query: { ttl, lease, prev }, headers: { 'content-type': contentType }, body };
+      return returning<PutJson | Truncated>('revision', writeKey('PUT', key, options, parts));
+    },
+  ),
+  delete: route(
+    [THE_KEY, options({ ...DELETE, ...TRACED })],
+    (key: Key, options: DeleteOptions & TracedOptions = {}) => {
+      const request = writeKey('DELETE', key, options, { query: { prev: options.prev } });
+      return returning<DeleteJson | Truncated>('revision', request);
+    },
+  ),
+  deleteRange: route(
+    [options(RANGE, 'range option'), options({ ...DELETE_RANGE, ...TRACED })],
+    (range: KeyRange, options: DeleteRangeOptions & TracedOptions = {}) => {
+      const query = { ...rangeQuery(range), all: options.all, prev: options.prev };
+      const request = writeRequest('DELETE', KEYS, options, { query });
+      return returning<DeleteJson<readonly ItemJson[]> | Truncated>('revision', request);
+    },
+  ),
+  /** Resolves to the sum. */
+  increment: route(
+    [THE_KEY, argument('the amount', NUMBER), options(CONDITION)],
+    (key: Key, by: number, options: ConditionOptions = {}) => ({
+      ...writeKey('POST', key, options, { query: { incr: by } }),
+      parse: ({ text }: BufferedResponse) => Number(text),
+    }),
+  ),
+  /** A string is the JSON of the API, and is sent as it is. */
+  txn: route(
+    [argument('the first argument', TRANSACTION), options(TRACED)],
+    (transaction: Transaction | string, options: TracedOptions = {}) => {
+      const json = typeof transaction === 'string' ? transaction : transactionJson(transaction);
+      const request = writeRequest('POST', '/v1/txn', options, jsonBody(json));
+      return returning<TransactionJson | Truncated>('revision', request);
+    },
+  ),
+  /** Discards the history below this revision. */
+  compact: route(
+    [argument('the revision', WHOLE), options(TRACED)],
+    (revision: number, options: TracedOptions = {}) =>
+      returning<Traced & { readonly compacted: number; readonly revision: number }>(
+        'revision',
+        writeRequest('POST', '/v1/compact', options, jsonBody({ revision })),
+      ),
+  ),
+};
+
+function readKey(key: Key, options: RevisionOptions = {}, more: Query = {}): Request {
+  const { path, query } = placeOf(KEYS, key);
+  return read(path, options, { ...query, revision: options.revision, ...more });
+}
+
+function readRange(
+  range: KeySelection = {},
+  options: RangeOptions = {},
+  more: Query = {},
+): Request {
+  const { prefix: _prefix, start: _start, end: _end, ...orderAndFilter } = range;
+  const { cursor, delimiter, limit, revision, withCount } = options;
+  const page = { revision, delimiter, ...more, withCount, limit, cursor };
+  return read(KEYS, options, { ...rangeQuery(range), ...orderAndFilter, ...page });
+}
+
+/** Other fields, such as the options of a watch, are left out. */
+export function rangeQuery(range: KeyRange): Query {
+  const bounds = BOUNDS.map((name) => {
+    const bound = range[name];
+    const isBinary = isBytes(bound) && !NAME.accepts(bound);
+    return isBinary ? [`${name}64`, toBase64Url(bound)] : [name, bound?.toString()];
+  });
+  return Object.fromEntries(bounds);
+}
+
+function writeKey(method: string, key: Key, options: ConditionOptions, parts: WriteParts): Request {
+  const { path, query } = placeOf(KEYS, key);
+  const headers = { ...conditionHeaders(options), ...parts.headers };
+  return writeRequest(method, path, options, {
+    ...parts,
+    query: { ...query, ...parts.query },
+    headers,
+  });
+}
+
+function conditionHeaders(options: ConditionOptions): Readonly<Record<string, string>> {
+  if (!('ifRevision' in options)) return {};
+  const { ifRevision = 0 } = options;
+  return String(ifRevision) === '0' ? { 'if-none-match': '*' } : { 'if-match': `"${ifRevision}"` };
+}

@@ -1,0 +1,130 @@
+/** `client.leases` and `client.locks`: single requests. Nothing here is renewed by itself. */
+import { argument, NAME, options, WHOLE } from '../arguments.ts';
+import type { Page } from '../listing.ts';
+import { nameSegment } from '../names.ts';
+import {
+  CALL,
+  DURATION,
+  FENCE,
+  LEASE,
+  PAGE,
+  type PageOptions,
+  READ,
+  type ReadOptions,
+  TRACED,
+} from '../options.ts';
+import type { CallOptions, Request } from '../requests.ts';
+import { type Fence, fenceHeader, type TracedOptions, writeRequest } from '../write.ts';
+import { jsonBody, read, returning, route, type Traced } from './call.ts';
+import type { KeyJson } from './kv.ts';
+
+/** Durations are strings such as `30s` or `1500ms`. */
+export interface LeaseRenewed extends Traced {
+  readonly id: string;
+  readonly ttl: string;
+  readonly remaining: string;
+}
+
+export interface LeaseJson extends LeaseRenewed {
+  /** Those that the token may read. */
+  readonly keys: readonly KeyJson[];
+  /** It has more keys than are listed. */
+  readonly more?: true;
+  /** The lock that it holds. */
+  readonly lock?: string;
+}
+
+interface Ended extends Traced {
+  /** How many keys were deleted with the lease. */
+  readonly deleted: number;
+  readonly revision: number;
+}
+
+export interface LockAcquired extends Traced {
+  readonly name: string;
+  readonly fence: number;
+  readonly lease: string;
+  readonly ttl: string;
+}
+
+export interface LockJson extends LockAcquired {
+  readonly remaining: string;
+}
+
+const ID = argument('the id', LEASE);
+const LOCK_NAME = argument('the name', NAME);
+const TTL = argument('the ttl', DURATION);
+const HELD = argument('the fence', FENCE);
+
+export const LEASES = {
+  grant: route(
+    [TTL, options({ id: LEASE, ...TRACED })],
+    (ttl: string, options: TracedOptions & { readonly id?: string | undefined } = {}) => {
+      const body = jsonBody({ ttl, id: options.id?.toString() });
+      return returning<LeaseJson>('id', writeRequest('POST', '/v1/leases', options, body));
+    },
+  ),
+  /** A page of the leases, sorted by id. */
+  list: route([options(PAGE)], (options: PageOptions = {}) => {
+    const { cursor, limit } = options;
+    return returning<Page<LeaseJson>>('items', read('/v1/leases', options, { limit, cursor }));
+  }),
+  /** Throws `LeaseLost` if there is no such lease, as do `keepAlive` and `revoke`. */
+  get: route([ID, options(READ)], (id: string, options?: ReadOptions) =>
+    returning<LeaseJson>('id', read(leasePath(id), options)),
+  ),
+  keepAlive: route([ID, options(CALL)], (id: string, options?: CallOptions) =>
+    returning<LeaseRenewed>('remaining', keepAlive(leasePath(id), options)),
+  ),
+  /** Ends the lease, and deletes its keys. */
+  revoke: route([ID, options(TRACED)], (id: string, options: TracedOptions = {}) =>
+    returning<Ended & { readonly id: string }>(
+      'deleted',
+      writeRequest('DELETE', leasePath(id), options),
+    ),
+  ),
+};
+
+export const LOCKS = {
+  /** Throws `LockHeld` if the lock is not free within `waitMs`; at once unless given. */
+  acquire: route(
+    [LOCK_NAME, TTL, options({ waitMs: WHOLE, ...TRACED })],
+    (name: string, ttl: string, options: TracedOptions & Pick<Request, 'waitMs'> = {}) => {
+      const { waitMs } = options;
+      const body = jsonBody({ ttl, wait: waitMs === undefined ? undefined : `${waitMs}ms` });
+      const request = writeRequest('POST', lockPath(name), options, { ...body, waitMs });
+      return returning<LockAcquired>('fence', request);
+    },
+  ),
+  /** Throws the code `lock_free` if nobody holds it. */
+  get: route([LOCK_NAME, options(READ)], (name: string, options?: ReadOptions) =>
+    returning<LockJson>('fence', read(lockPath(name), options)),
+  ),
+  keepAlive: route([HELD, options(CALL)], (fence: Fence, options?: CallOptions) =>
+    returning<LockJson>('remaining', {
+      ...keepAlive(lockPath(fence.name), options),
+      headers: fenceHeader(fence),
+    }),
+  ),
+  release: route(
+    [HELD, options({ idempotencyKey: TRACED.idempotencyKey, trace: TRACED.trace, ...CALL })],
+    (fence: Fence, options?: Omit<TracedOptions, 'fence'>) =>
+      returning<Ended & Pick<LockAcquired, 'fence' | 'name'>>(
+        'deleted',
+        writeRequest('DELETE', lockPath(fence.name), { ...options, fence }),
+      ),
+  ),
+};
+
+/** Without an idempotency key, so that each attempt renews. */
+function keepAlive(path: string, { signal, timeoutMs }: CallOptions = {}): Request {
+  return { method: 'POST', path: `${path}/keepalive`, signal, timeoutMs, isRepeatable: true };
+}
+
+function leasePath(id: string): string {
+  return `/v1/leases/${nameSegment('a lease', id)}`;
+}
+
+function lockPath(name: string): string {
+  return `/v1/locks/${nameSegment('a lock', name)}`;
+}
