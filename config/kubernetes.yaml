@@ -1,7 +1,7 @@
 # Three replicas in Kubernetes 1.28 or later.
 #
 # 1. Build the image from the Dockerfile, push it to your registry, and put its name below.
-# 2. Create the secret of the cluster and the token of its administrator:
+# 2. Create the secret of the cluster and the admin token:
 #
 #      kubectl create secret generic synod \
 #        --from-literal=secret="$(openssl rand -hex 32)" \
@@ -143,7 +143,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 2
           # First the Service stops sending clients here. Then SIGTERM makes the replica hand
-          # leadership over, answer the requests in flight, and end.
+          # leadership over, finish the requests in flight, and exit.
           lifecycle:
             preStop:
               exec: { command: [sleep, '5'] }

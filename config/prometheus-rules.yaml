@@ -3,7 +3,7 @@
 groups:
   - name: synod
     rules:
-      # The targets that are replicas: those of the job `synod`, and any that has ever answered as one.
+      # The targets that are replicas: those of the job `synod`, and any that ever responded as one.
       # The rule refers to itself, so a target stays known for as long as Prometheus scrapes it.
       - record: synod:up
         expr: >-

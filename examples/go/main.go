@@ -39,38 +39,38 @@ type headers map[string]string
 
 var client = &http.Client{Timeout: 3 * time.Second}
 
-// request asks one replica after another until one answers. All attempts of a write have the same
+// request tries one replica after another until one responds. All attempts of a write have the same
 // Idempotency-Key, so that it cannot take effect twice.
 func request(method, path string, body []byte, fields headers) ([]byte, http.Header, error) {
 	key := make([]byte, 16)
 	rand.Read(key)
 	until := time.Now().Add(10 * time.Second)
 	for tries := 1; ; tries++ {
-		asked, err := http.NewRequest(method, endpoints[0]+path, bytes.NewReader(body))
+		outgoing, err := http.NewRequest(method, endpoints[0]+path, bytes.NewReader(body))
 		if err != nil {
 			return nil, nil, err
 		}
 		if method != http.MethodGet {
-			asked.Header.Set("Idempotency-Key", hex.EncodeToString(key))
+			outgoing.Header.Set("Idempotency-Key", hex.EncodeToString(key))
 		}
 		for name, value := range fields {
-			asked.Header.Set(name, value)
+			outgoing.Header.Set(name, value)
 		}
-		answer, err := client.Do(asked)
+		response, err := client.Do(outgoing)
 		if err == nil {
-			text, lost := io.ReadAll(answer.Body)
-			answer.Body.Close()
-			if lost == nil && answer.StatusCode < 300 {
-				return text, answer.Header, nil
+			text, lost := io.ReadAll(response.Body)
+			response.Body.Close()
+			if lost == nil && response.StatusCode < 300 {
+				return text, response.Header, nil
 			}
-			if lost == nil && !isTemporary(answer.StatusCode) {
-				refused := &Refused{Detail: answer.Status}
+			if lost == nil && !isTemporary(response.StatusCode) {
+				refused := &Refused{Detail: response.Status}
 				json.Unmarshal(text, refused)
 				return nil, nil, refused
 			}
 		}
 		if time.Now().After(until) {
-			return nil, nil, fmt.Errorf("no replica answered %s %s; a write may have happened", method, path)
+			return nil, nil, fmt.Errorf("no replica responded to %s %s; a write may have happened", method, path)
 		}
 		moveOn()
 		if tries%len(endpoints) == 0 {
@@ -89,10 +89,10 @@ func pathOf(key string) string { return "/v1/kv/" + url.PathEscape(key) }
 
 // put returns the revision of the write.
 func put(key, value string, fields headers) (int, error) {
-	answer, _, err := request(http.MethodPut, pathOf(key), []byte(value), fields)
+	response, _, err := request(http.MethodPut, pathOf(key), []byte(value), fields)
 	var done struct{ Revision int }
 	if err == nil {
-		err = json.Unmarshal(answer, &done)
+		err = json.Unmarshal(response, &done)
 	}
 	return done.Revision, err
 }
@@ -103,7 +103,7 @@ func get(key string) (string, string, error) {
 	return string(value), fields.Get("ETag"), err
 }
 
-// update is compare and set: if somebody else was faster, it reads again and repeats.
+// update is compare and set: if somebody else was faster, it reads again and retries.
 func update(key string, change func(string) string) error {
 	for {
 		value, etag, err := get(key)
@@ -123,7 +123,7 @@ type Change struct {
 	Revision          int
 }
 
-// watch gives out every change after the revision since, once and in order, whichever replicas end
+// watch reports every change after the revision since, once and in order, whichever replicas fail
 // meanwhile, until give returns false.
 func watch(prefix string, since int, give func(Change) bool) error {
 	given := map[string]bool{} // Of the latest revision: if the stream breaks inside it, it is sent again.
@@ -203,10 +203,10 @@ func main() {
 
 	// The lock lasts for 10 s. Renew it with a POST to /v1/locks/example/keepalive if you need longer.
 	body := []byte(`{"ttl":"10s","wait":"2s"}`)
-	answer, _, err := request(http.MethodPost, "/v1/locks/example", body, headers{"Content-Type": "application/json"})
+	response, _, err := request(http.MethodPost, "/v1/locks/example", body, headers{"Content-Type": "application/json"})
 	must(err)
 	var lock struct{ Fence int }
-	must(json.Unmarshal(answer, &lock))
+	must(json.Unmarshal(response, &lock))
 	fence := headers{"Fence": fmt.Sprintf("example=%d", lock.Fence)}
 	_, err = put("example/page", "written under the lock", fence)
 	must(err)

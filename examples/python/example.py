@@ -17,7 +17,7 @@ LOST = (urllib.error.URLError, http.client.HTTPException, OSError)
 
 
 class Refused(Exception):
-    """The store answered with an error. `code` says which, `outcome` whether a write may have happened."""
+    """The store returned an error. `code` says which, `outcome` whether a write may have happened."""
 
     def __init__(self, status, problem):
         super().__init__(problem.get("detail", f"status {status}"))
@@ -25,7 +25,7 @@ class Refused(Exception):
 
 
 def request(method, path, body=None, headers=None, limit=10):
-    """Asks one replica after another until one answers.
+    """Tries one replica after another until one responds.
 
     All attempts of a write have the same Idempotency-Key, so that it cannot take effect twice.
     """
@@ -35,19 +35,19 @@ def request(method, path, body=None, headers=None, limit=10):
     until = time.monotonic() + limit
     while True:
         for _ in ENDPOINTS:
-            asked = urllib.request.Request(ENDPOINTS[0] + path, body, headers, method=method)
+            outgoing = urllib.request.Request(ENDPOINTS[0] + path, body, headers, method=method)
             try:
-                with urllib.request.urlopen(asked, timeout=3) as answer:
-                    return answer.read(), answer.headers
+                with urllib.request.urlopen(outgoing, timeout=3) as response:
+                    return response.read(), response.headers
             except urllib.error.HTTPError as error:
                 text = error.read()
                 if error.code not in (408, 429, 502, 503, 504):
                     raise Refused(error.code, json.loads(text)) from None
             except LOST:
-                pass  # It is down, or the answer was lost.
+                pass  # It is down, or the response was lost.
             ENDPOINTS.append(ENDPOINTS.pop(0))
         if time.monotonic() > until:
-            raise TimeoutError(f"no replica answered {method} {path}; a write may have happened")
+            raise TimeoutError(f"no replica responded to {method} {path}; a write may have happened")
         time.sleep(0.1)
 
 
@@ -58,8 +58,8 @@ def path_of(key):
 def put(key, value, **headers):
     """`If_Match='"7"'` stands for the header `If-Match`."""
     sent = {name.replace("_", "-"): text for name, text in headers.items()}
-    answer, _ = request("PUT", path_of(key), value.encode(), {"Content-Type": "text/plain", **sent})
-    return json.loads(answer)
+    response, _ = request("PUT", path_of(key), value.encode(), {"Content-Type": "text/plain", **sent})
+    return json.loads(response)
 
 
 def get(key):
@@ -74,7 +74,7 @@ def get(key):
 
 
 def update(key, change):
-    """Compare and set: if somebody else was faster, reads again and repeats."""
+    """Compare and set: if somebody else was faster, reads again and retries."""
     while True:
         value, etag = get(key)
         try:
@@ -85,7 +85,7 @@ def update(key, change):
 
 
 def watch(prefix, since):
-    """Every change after the revision `since`, once and in order, whichever replicas end meanwhile."""
+    """Every change after the revision `since`, once and in order, whichever replicas fail meanwhile."""
     given = set()  # Of the latest revision: if the stream breaks inside it, it is sent again.
     while True:
         query = urllib.parse.urlencode({"prefix": prefix, "since": since})
@@ -132,8 +132,8 @@ def main():
 
     # The lock lasts for 10 s. Renew it with a POST to /v1/locks/example/keepalive if you need longer.
     body = json.dumps({"ttl": "10s", "wait": "2s"}).encode()
-    answer, _ = request("POST", "/v1/locks/example", body, {"Content-Type": "application/json"})
-    fence = f"example={json.loads(answer)['fence']}"
+    response, _ = request("POST", "/v1/locks/example", body, {"Content-Type": "application/json"})
+    fence = f"example={json.loads(response)['fence']}"
     put("example/page", "written under the lock", Fence=fence)
     request("DELETE", "/v1/locks/example", headers={"Fence": fence})
     try:

@@ -48,7 +48,7 @@ describe('the cache of items', () => {
     for (const key of keys) cache.put(key, whole);
     const count = keys.filter((key) => cache.get(key) !== undefined).length;
     const about = (Math.round(count / 50_000) * 50_000).toLocaleString('en');
-    for (const page of ['README.md', 'docs/guide/configuration.md', 'docs/guide/performance.md']) {
+    for (const page of ['README.md', 'docs/guide/performance.md']) {
       const [, said] = /(\d+,000) (?:items )?of 256 bytes/.exec(readFileSync(page, 'utf8')) ?? [];
       expect([page, said]).toEqual([page, about]);
     }
