@@ -4,6 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
+import { type ApiContext, createApiContext } from './api/api-context.ts';
 import type { Logger } from './api/logger.ts';
 import { Monitor } from './api/metrics/monitor.ts';
 import { runningMetrics } from './api/metrics/replica-metrics.ts';
@@ -14,7 +15,7 @@ import { etcdAddressOf, etcdUrlOf } from './config/etcd-settings.ts';
 import { LEADERLESS_TIMEOUTS } from './etcd/limits.ts';
 import type { EtcdPort } from './etcd/port.ts';
 import { DEFAULT_HTTP_LIMITS, type HttpLimits } from './http/limits.ts';
-import { buildHttpServer, type HttpServer } from './http/server.ts';
+import { buildHttpServer } from './http/server.ts';
 import { assert } from './paxos/assert.ts';
 import { DEFAULT_CORE_LIMITS } from './paxos/core-limits.ts';
 import { memberOf, type Membership } from './paxos/membership.ts';
@@ -113,7 +114,18 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     const stopMs = STOP_SHARE * config.timing.closeMs;
     opened.push(() => new Promise((done) => host.close(stopMs, done)));
     const { tls } = options.credentials;
+    const api = createApiContext({
+      replica: host,
+      limits: httpLimits(config),
+      clock: CLOCK,
+      metrics: monitor.metrics,
+      certificates: () => options.credentials.certificates,
+      adminToken: options.adminToken,
+      hostNames: hostNamesOf(config),
+      logger,
+    });
     const http = buildHttpServer({
+      api,
       replica: host,
       limits: httpLimits(config),
       clock: CLOCK,
@@ -121,17 +133,13 @@ export async function openServer(options: ServerOptions): Promise<Server> {
       bootNonce: randomBytes(BOOT_NONCE_BYTES).toString('hex'),
       version: options.version,
       pageFolder: options.pageFolder,
-      metrics: monitor.metrics,
       peerRefusals: () => network.refusals,
       droppedLogLines: options.droppedLines,
-      certificates: () => options.credentials.certificates,
-      adminToken: options.adminToken,
-      hostNames: hostNamesOf(config),
       logger,
       tls: tls.client,
       onTlsFailure: tlsFailureLog('client', (text) => logger.warn(text)),
     });
-    const etcd = await openEtcdPort(parts, { host, http, network });
+    const etcd = await openEtcdPort(parts, { api, host, network });
     await http.listen(config.listen.client).catch(async (error: unknown) => {
       await etcd?.close();
       throw error;
@@ -146,7 +154,7 @@ export async function openServer(options: ServerOptions): Promise<Server> {
         onHandedOver?.();
         await Promise.all([http.close(), etcd?.close()]);
         await closeAll();
-        http.shared.audit.flush();
+        api.audit.flush();
       },
     };
   } catch (error) {
@@ -168,14 +176,14 @@ interface Parts {
 /** Its code is loaded only if it is on. */
 async function openEtcdPort(
   parts: Parts,
-  { host, http, network }: { host: Host; http: HttpServer; network: HttpNetwork },
+  { api, host, network }: { api: ApiContext; host: Host; network: HttpNetwork },
 ): Promise<EtcdPort | undefined> {
   const { config, credentials } = parts.options;
   const address = etcdAddressOf(config);
   if (address === undefined) return undefined;
   const { EtcdPort } = await import('./etcd/port.ts');
   parts.etcd = new EtcdPort({
-    ...http.shared,
+    api,
     replica: host,
     limits: {
       ...httpLimits(config),

@@ -5,25 +5,18 @@
  * has passed. Whatever a service sends after that is dropped. The port also ends lasting calls: when
  * it closes, when their token changes, and when they need a leader and there has long been none.
  */
-import { randomUUID } from 'node:crypto';
-import { namesIn, namesInRefused } from '../api/access/audited-names.ts';
-import type { AuditedRequest } from '../api/access/audit.ts';
+import { type Caller, mayPropose, type Right, type Subject } from '../api/caller.ts';
 import type { Share } from '../api/memory-budget.ts';
-import type { Caller } from '../api/access/access-control.ts';
-import { mayPropose } from '../api/access/rights.ts';
-import type { Sender } from '../kv/access/access-operations.ts';
-import type { Rules } from '../kv/access/rules.ts';
 import type { Answer } from '../kv/answer.ts';
 import type { Operation } from '../kv/operation.ts';
 import type { ReadOptions, WriteOutcome } from '../replica/outcomes.ts';
-import { Failure, FAILURES, notDone, refusalIn } from './failures.ts';
+import { denied, Failure, FAILURES, notDone, refusalIn } from './failures.ts';
 import type { EtcdReplica, PortContext } from './port-context.ts';
 import type { Sent } from './protocol/messages.ts';
 import type { MethodName } from './protocol/methods.ts';
 
 /** What carries a call. */
 export interface Wire<Response> {
-  readonly remoteAddress: string | undefined;
   readonly share: Share;
   /** Returns false if the client is behind with reading. The wire then calls `drained` later. */
   send(response: Response): boolean;
@@ -40,37 +33,33 @@ export interface Wire<Response> {
 /** What the client has said in its headers. */
 export interface CallHead {
   readonly method: MethodName;
-  readonly token: string | undefined;
+  readonly caller: Caller;
   /** Infinite if the client has set no deadline. */
   readonly timeoutMs: number;
   readonly needsLeader: boolean;
 }
 
-/** The rights that a request needs, such as `mayReadLeases`. */
-export type Right = (rules: Rules) => boolean;
-
 export class Call<Response = never> {
   readonly port: PortContext;
   readonly method: MethodName;
+  readonly caller: Caller;
   /** Whether the client has sent `hasleader`. */
   readonly needsLeader: boolean;
   readonly #wire: Wire<Response>;
   readonly #untilMs: number;
-  /** As it was when the call began; `undefined` while access control was off. */
-  readonly #token: Caller | undefined;
   #onEnd: Set<() => void> | undefined;
   #onDrain: (() => void) | undefined;
-  #subject: (() => readonly string[]) | undefined;
+  #subject: (() => Subject) | undefined;
   #isOver = false;
   #isLasting = false;
 
-  constructor(port: PortContext, wire: Wire<Response>, head: CallHead, token: Caller | undefined) {
+  constructor(port: PortContext, wire: Wire<Response>, head: CallHead) {
     this.port = port;
     this.method = head.method;
+    this.caller = head.caller;
     this.needsLeader = head.needsLeader;
     this.#wire = wire;
     this.#untilMs = port.clock.nowMs() + head.timeoutMs;
-    this.#token = token;
     port.requests += 1;
   }
 
@@ -104,20 +93,6 @@ export class Call<Response = never> {
 
   get isOverdue(): boolean {
     return this.port.clock.nowMs() > this.#untilMs;
-  }
-
-  /** The rules that the token has now; `undefined` if the call needs no token. */
-  get rules(): Rules | undefined {
-    const { access } = this.port;
-    if (this.#token === undefined) return access.isOn ? [] : undefined;
-    return access.currentOf(this.#token)?.rules ?? [];
-  }
-
-  /** Goes with a write, so that the rights are checked again when it is applied. */
-  get sender(): Sender | undefined {
-    if (this.#token === undefined) return undefined;
-    const { issuedRevision, name } = this.#token;
-    return issuedRevision === undefined ? { name } : { name, issuedRevision };
   }
 
   header(revision?: number): Sent<'ResponseHeader'> {
@@ -199,22 +174,14 @@ export class Call<Response = never> {
     return this.#isLasting;
   }
 
-  /** Names for the audit what the call asks for, in case that it is refused. */
-  asksFor(names: () => readonly string[]): void {
-    this.#subject = names;
+  /** Names for the audit what the call asks for, in case it is refused. */
+  asksFor(subject: () => Subject): void {
+    this.#subject = subject;
   }
 
   /** Why the caller does not have this right, which is noted in the audit; else `undefined`. */
-  refusalOf(right: Right, names = this.#subject): Failure | undefined {
-    const { rules } = this;
-    if (rules === undefined || right(rules)) return undefined;
-    const failure = this.#denial();
-    this.recordRefusal(failure, names?.());
-    return failure;
-  }
-
-  recordRefusal({ httpStatus }: Failure, names: readonly string[] = []): void {
-    this.port.audit.recordRefusal(this.#audited(httpStatus, names));
+  refusalOf(right: Right, subject = this.#subject): Failure | undefined {
+    return this.caller.has(right) ? undefined : this.#deny(subject?.() ?? []);
   }
 
   /** Fails the call unless the caller has this right. */
@@ -225,9 +192,7 @@ export class Call<Response = never> {
   }
 
   hasLostAccess(): boolean {
-    if (this.#isPublicStream) return false;
-    const { access } = this.port;
-    return this.#token === undefined ? access.isOn : !access.isUnchanged(this.#token);
+    return !this.#isPublicStream && this.caller.hasLostAccess();
   }
 
   /**
@@ -270,36 +235,26 @@ export class Call<Response = never> {
     done: (result: Answer | Failure) => void,
     deadlineMs = this.deadlineMs,
   ): void {
-    const { rules } = this;
-    if (rules !== undefined && !mayPropose(rules, { operation })) {
-      const names = (): readonly string[] => namesInRefused(operation);
-      return done(this.refusalOf(() => false, names) ?? FAILURES.permissionDenied);
-    }
-    const options = { deadlineMs, by: this.sender, requiresLeader: this.needsLeader };
+    const { caller } = this;
+    if (!caller.has(mayPropose({ operation }))) return done(this.#deny(operation));
+    const options = { deadlineMs, by: caller.sender, requiresLeader: this.needsLeader };
     this.replica.write(operation, options, (outcome) => {
-      const found = resultOf(outcome);
-      const result = found === FAILURES.permissionDenied ? this.#denial() : found;
-      if (this.#isAudited) this.record(namesOf(operation, result), result);
+      const result = resultOf(outcome);
+      if (result === FAILURES.permissionDenied) return done(this.#deny(operation));
+      const isGranted = !(result instanceof Failure) && result.type === 'leaseGranted';
+      this.record(isGranted ? [`${result.lease}`] : operation, result);
       done(result);
     });
   }
 
   /** Notes a change in the audit. `write` and `tryWrite` do this themselves. */
-  record(names: readonly string[], result: Failure | { readonly revision?: number }): void {
-    if (!this.#isAudited) return;
-    const { audit } = this.port;
+  record(subject: Subject, result: Failure | { readonly revision?: number }): void {
+    if (!this.caller.isAudited) return;
     if (result instanceof Failure) {
       // To the audit, 504 means that the outcome is unknown.
       const status = result === FAILURES.unknownOutcome ? 504 : result.httpStatus;
-      return audit.record(this.#audited(status, names));
-    }
-    const { revision } = result;
-    audit.record({ ...this.#audited(200, names), ...(revision === undefined ? {} : { revision }) });
-  }
-
-  /** For the wire: counts a request of a stream. Returns how many ms the next one has to wait. */
-  countMessage(): number {
-    return this.#token === undefined ? 0 : this.port.access.countMessage(this.#token);
+      this.caller.recordChange(subject, { status });
+    } else this.caller.recordChange(subject, { status: 200, revision: result.revision });
   }
 
   /** For the wire: the client has read what was sent. */
@@ -318,21 +273,10 @@ export class Call<Response = never> {
     return this.method === 'HealthWatch';
   }
 
-  get #isAudited(): boolean {
-    return this.#token !== undefined || this.port.audit.isConfigured;
-  }
-
-  /** A client whose token is missing or revoked should authenticate again. */
-  #denial(): Failure {
-    if (this.#token === undefined) return FAILURES.noToken;
-    const isRevoked = this.port.access.currentOf(this.#token) === undefined;
-    return isRevoked ? FAILURES.invalidToken : FAILURES.permissionDenied;
-  }
-
-  #audited(status: number, names: readonly string[]): AuditedRequest {
-    const operation = `etcd.${this.method}`;
-    const request = { socket: this.#wire };
-    return { request, requestId: randomUUID(), caller: this.#token, operation, names, status };
+  #deny(subject: Subject): Failure {
+    const failure = denied(this.caller.denial);
+    this.caller.recordRefusal(subject, failure.httpStatus);
+    return failure;
   }
 
   #release(): void {
@@ -341,11 +285,6 @@ export class Call<Response = never> {
     if (this.#onEnd !== undefined) for (const listener of this.#onEnd) listener();
     this.#onEnd = undefined;
   }
-}
-
-function namesOf(operation: Operation, result: Answer | Failure): readonly string[] {
-  const isGranted = !(result instanceof Failure) && result.type === 'leaseGranted';
-  return isGranted ? [`${result.lease}`] : namesIn(operation);
 }
 
 function resultOf(outcome: WriteOutcome): Answer | Failure {

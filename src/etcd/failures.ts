@@ -1,4 +1,5 @@
 /** The errors of the etcd port. Clients go by the code, and some by the text, so both are etcd's. */
+import type { Denial } from '../api/caller.ts';
 import type { Answer } from '../kv/answer.ts';
 import { MAX_KEY_BYTES } from '../kv/key.ts';
 import type { NotDoneReason } from '../replica/outcomes.ts';
@@ -118,6 +119,18 @@ const NOT_DONE: Readonly<Record<NotDoneReason, Failure>> = {
 
 export function notDone(reason: NotDoneReason): Failure {
   return NOT_DONE[reason];
+}
+
+const DENIALS: Readonly<Record<Denial['type'], Failure>> = {
+  noToken: FAILURES.noToken,
+  invalidToken: FAILURES.invalidToken,
+  tokensUnknown: FAILURES.starting,
+  overRate: FAILURES.tooManyRequests,
+  forbidden: FAILURES.permissionDenied,
+};
+
+export function denied({ type }: Denial): Failure {
+  return DENIALS[type];
 }
 
 const REFUSALS: Readonly<Partial<Record<Answer['type'], Failure>>> = {

@@ -1,24 +1,7 @@
 /** The limits of the etcd port. */
-import type { HttpLimits } from '../http/limits.ts';
+import type { ApiLimits } from '../api/limits.ts';
 
-/** Those that it shares with the client port have the same values. Each port counts for itself, but `unsentBytes` is for both together. */
-export interface EtcdLimits extends Pick<
-  HttpLimits,
-  | 'valueBytes'
-  | 'requestMs'
-  | 'headersMs'
-  | 'receiveMs'
-  | 'keepAliveMs'
-  | 'sendMs'
-  | 'drainMs'
-  | 'headerBytes'
-  | 'connections'
-  | 'inFlightRequests'
-  | 'pipelinedRequests'
-  | 'heldBodyBytes'
-  | 'unsentBytes'
-  | 'watches'
-> {
+export interface EtcdLimits extends ApiLimits {
   /** One request in the binary format. */
   readonly requestBytes: number;
   /** The same for a call that needs no token, and for a token without a right to any key. */

@@ -1,12 +1,7 @@
 /** What all calls on the etcd port share. */
-import type { Metrics } from '../api/metrics/metrics.ts';
+import type { ApiContext } from '../api/api-context.ts';
 import type { ReplicaApi } from '../host/api.ts';
 import type { BriefStatus } from '../host/status.ts';
-import type { AccessControl } from '../api/access/access-control.ts';
-import type { Audit } from '../api/access/audit.ts';
-import type { Capacity } from '../api/capacity.ts';
-import type { Intake } from '../api/intake.ts';
-import { PlaceKeeper } from '../api/place-keeper.ts';
 import type { Clock } from '../api/deadline.ts';
 import type { KeySource } from '../storage/state/key-reader.ts';
 import type { Failure } from './failures.ts';
@@ -23,12 +18,7 @@ export interface PortOptions {
   readonly replica: EtcdReplica;
   readonly limits: EtcdLimits;
   readonly clock: Clock;
-  /** Those of the client port, so that a token has one rate on both. */
-  readonly access: AccessControl;
-  readonly audit: Audit;
-  readonly capacity: Capacity;
-  readonly intake: Intake;
-  readonly metrics: Metrics;
+  readonly api: ApiContext;
 }
 
 /** A stream, or a call that waits for other clients. */
@@ -46,12 +36,7 @@ export class PortContext {
   readonly replica: EtcdReplica;
   readonly limits: EtcdLimits;
   readonly clock: Clock;
-  readonly access: AccessControl;
-  readonly audit: Audit;
-  readonly capacity: Capacity;
-  readonly intake: Intake;
-  readonly metrics: Metrics;
-  readonly places: PlaceKeeper;
+  readonly api: ApiContext;
   readonly lasting = new Set<LastingCall>();
   /** Calls in flight that are not lasting. */
   requests = 0;
@@ -63,16 +48,11 @@ export class PortContext {
   #clusterNumber = 1;
   #term = 1;
 
-  constructor({ access, audit, capacity, clock, intake, limits, metrics, replica }: PortOptions) {
+  constructor({ api, clock, limits, replica }: PortOptions) {
     this.replica = replica;
     this.limits = limits;
     this.clock = clock;
-    this.access = access;
-    this.audit = audit;
-    this.capacity = capacity;
-    this.intake = intake;
-    this.metrics = metrics;
-    this.places = new PlaceKeeper(replica, capacity.turns);
+    this.api = api;
     this.leaderSeenAtMs = clock.nowMs();
     this.hasSeenLeader = replica.leader() !== undefined;
   }

@@ -7,9 +7,9 @@
  *     listener/exchange.ts        reads requests and sends responses, within the limits
  *     services.ts                 the handler of the method, which sees only a `Call` (call.ts)
  */
+import type { ApiLimits } from '../api/limits.ts';
 import type { PortTls } from '../certificates/port-tls.ts';
 import type { OnTlsFailure } from '../certificates/tls-failures.ts';
-import type { HttpLimits } from '../http/limits.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { MemberUrls, type UrlOptions } from './cluster/member-urls.ts';
 import { stateSizeIn } from './cluster/state-size.ts';
@@ -24,8 +24,8 @@ import { type LastingCall, PortContext, type PortOptions } from './port-context.
 import { handlersOf } from './services.ts';
 
 export interface EtcdPortOptions extends Omit<PortOptions, 'limits'>, Omit<UrlOptions, 'replica'> {
-  /** Those of the client port, and any of its own that differ from the defaults. */
-  readonly limits: HttpLimits & Partial<EtcdLimits> & Pick<EtcdLimits, 'leaderlessMs'>;
+  /** Those of both ports, and any of its own that differ from the defaults. */
+  readonly limits: ApiLimits & Partial<EtcdLimits> & Pick<EtcdLimits, 'leaderlessMs'>;
   readonly dataDir: string;
   readonly tls?: PortTls | undefined;
   readonly onTlsFailure?: OnTlsFailure;
@@ -43,7 +43,7 @@ export class EtcdPort {
   #ticks = 0;
 
   constructor(options: EtcdPortOptions) {
-    const { access, clock, dataDir, metrics, replica, tls } = options;
+    const { api, clock, dataDir, replica, tls } = options;
     const requestBytes = Math.max(ETCD_LIMITS.requestBytes, options.limits.valueBytes);
     const limits = { ...ETCD_LIMITS, requestBytes, ...options.limits };
     const port = new PortContext({ ...options, limits });
@@ -57,12 +57,14 @@ export class EtcdPort {
       stateBytes: stateSizeIn(dataDir, clock),
     };
     this.#listener = new Listener(
-      { port, load, metrics, routes: routesOf(handlersOf(port, parts)) },
+      { port, load, routes: routesOf(handlersOf(parts)) },
       tls,
       options.onTlsFailure,
     );
-    metrics.add(metricsOf(port, load, this.#listener));
-    access.onChange(() => this.#endLasting(FAILURES.invalidToken, (call) => call.hasLostAccess()));
+    api.metrics.add(metricsOf(port, load, this.#listener));
+    api.access.onChange(() =>
+      this.#endLasting(FAILURES.invalidToken, (call) => call.hasLostAccess()),
+    );
   }
 
   /** Resolves to the port that it listens on; port 0 picks a free one. */

@@ -10,7 +10,6 @@ import type { RangeCounter } from './kv/range-counter.ts';
 import { leaseService } from './leases/lease-service.ts';
 import { electionService } from './locks/election-service.ts';
 import { lockService } from './locks/lock-service.ts';
-import type { PortContext } from './port-context.ts';
 import { watchService } from './watch/watch-service.ts';
 
 export interface ServiceParts {
@@ -19,7 +18,7 @@ export interface ServiceParts {
   readonly stateBytes: () => Promise<number>;
 }
 
-export function handlersOf(_port: PortContext, parts: ServiceParts): Handlers {
+export function handlersOf(parts: ServiceParts): Handlers {
   return {
     ...watchService(),
     ...leaseService(),

@@ -4,14 +4,17 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { NOBODY } from '../api/access/access-control.ts';
-import { admitCaller, tokenOf } from './access/bearer.ts';
-import { type Admitted, GuardedExchange } from './access/guarded-exchange.ts';
-import { namesInTarget, type Place } from './access/route-rule.ts';
+import { assert } from '../paxos/assert.ts';
+import { Caller } from '../api/caller.ts';
+import { hostsOfBrowser } from '../transport/browser-requests.ts';
+import { bearerOf } from './access/bearer.ts';
+import { GuardedExchange } from './access/guarded-exchange.ts';
+import { denied } from './access/refusals.ts';
+import { isAllowed, isPublic, namesInTarget, type Place } from './access/route-rule.ts';
 import { HttpExchange } from './exchange.ts';
 import type { HttpContext } from './context.ts';
 import { Problem } from './problem.ts';
-import { scanHeaders } from './request/headers.ts';
+import { type RequestHeaders, scanHeaders } from './request/headers.ts';
 import type { Target } from './request/target.ts';
 import { allowedMethods, routeOf } from './routes.ts';
 
@@ -22,21 +25,35 @@ const PROBES: ReadonlySet<string> = new Set(['/', '/livez', '/readyz', '/metrics
  */
 const SERVED_UNDER_OVERLOAD: ReadonlySet<string> = new Set([...PROBES, '/v1/watch']);
 
-/** `target` is what `parseTarget` made of the request's URL. */
+/**
+ * `target` is what `parseTarget` made of the request's URL. The token comes first, so that nobody
+ * without one learns anything from the mistakes in a request. Neither does a token without a right
+ * to what the path names.
+ */
 export function admit(
   context: HttpContext,
   request: IncomingMessage,
   response: ServerResponse,
   target: Target | Problem | undefined,
 ): HttpExchange | Problem {
-  const foreign = context.access.names.refusalOf(request);
-  // A page cannot know a token, so whoever has one may use any name.
-  if (foreign !== undefined && tokenOf(context.access, request) === undefined) {
-    return new Problem('foreign_host', foreign).privately(randomUUID());
-  }
-  return context.isGuarded || changesAccess(request, target)
-    ? admitGuarded(context, request, response, target)
-    : check(context, request, response, target, openExchange);
+  const { headers: sent, socket } = request;
+  const secret = bearerOf(request);
+  const foreign = context.access.refusalOfHosts(hostsOfBrowser(sent), socket, secret);
+  if (foreign !== undefined) return new Problem('foreign_host', foreign).privately(randomUUID());
+  const place = placeOf(request, target);
+  const caller = new Caller(context, { secret, socket, operation: place?.route.operation.id });
+  const refusal = refuseCaller(caller, place);
+  if (refusal !== undefined) return refusal;
+  const headers = check(context, request, target);
+  if (headers instanceof Problem)
+    return caller.isStranger ? headers.privately(caller.requestId) : headers;
+  assert(place !== undefined, 'a request without a route is refused');
+  if (!caller.isAudited && !changesAccess(request, target))
+    return new HttpExchange(context, request, response, headers, place.target, caller);
+  return new GuardedExchange(
+    [context, request, response, headers, place.target, caller],
+    place.route,
+  );
 }
 
 /** Recorded also while access control is off, because it decides who gets in later. */
@@ -45,19 +62,11 @@ function changesAccess(request: IncomingMessage, target: Target | Problem | unde
   return target.route.startsWith('/v1/access') && request.method !== 'GET';
 }
 
-type NewExchange = (...admitted: Admitted) => HttpExchange;
-
-/** Runs for every request, so it spreads no arguments. */
-const openExchange: NewExchange = (context, request, response, headers, target) =>
-  new HttpExchange(context, request, response, headers, target);
-
 function check(
   context: HttpContext,
   request: IncomingMessage,
-  response: ServerResponse,
   target: Target | Problem | undefined,
-  exchangeOf: NewExchange,
-): HttpExchange | Problem {
+): RequestHeaders | Problem {
   if (request.httpVersion !== '1.1' && !isOldProbe(request, target)) {
     return wrongVersion(request.httpVersion);
   }
@@ -68,29 +77,7 @@ function check(
     return new Problem('route_not_found', 'there is no such path: /docs lists all paths');
   }
   const refusal = refuseMethod(request.method, target) ?? refuseOverload(context, target);
-  return refusal ?? exchangeOf(context, request, response, headers, target);
-}
-
-/**
- * The token comes first, so that nobody without one learns anything from the mistakes in a request.
- * Neither does a token without a right to what the path names.
- */
-function admitGuarded(
-  context: HttpContext,
-  request: IncomingMessage,
-  response: ServerResponse,
-  target: Target | Problem | undefined,
-): HttpExchange | Problem {
-  const place = placeOf(request, target);
-  const caller = admitCaller(context.access, request, place);
-  if (caller instanceof Problem) return refuseAccess(context, request, caller, place);
-  const exchangeOf: NewExchange = (...admitted) =>
-    place === undefined
-      ? openExchange(...admitted)
-      : new GuardedExchange(admitted, place.route, caller);
-  const admitted = check(context, request, response, target, exchangeOf);
-  const isPrivate = admitted instanceof Problem && caller === NOBODY;
-  return isPrivate ? admitted.privately(randomUUID()) : admitted;
+  return refusal ?? headers;
 }
 
 function placeOf(
@@ -102,19 +89,16 @@ function placeOf(
   return route === undefined ? undefined : { route, target };
 }
 
-function refuseAccess(
-  { access, audit }: HttpContext,
-  request: IncomingMessage,
-  problem: Problem,
-  place: Place | undefined,
-): Problem {
-  const requestId = randomUUID();
-  const caller = tokenOf(access, request);
-  const names = place === undefined ? [] : namesInTarget(place.target);
-  const operation = place?.route.operation.id;
-  const { status } = problem;
-  audit.recordRefusal({ request, requestId, caller, operation, names, status });
-  return problem.privately(requestId);
+/** Without a `place`, the request has no known path and method. */
+function refuseCaller(caller: Caller, place: Place | undefined): Problem | undefined {
+  if (place !== undefined && isPublic(place.route.access)) return undefined;
+  const denial = caller.admit(
+    (rules) => place === undefined || isAllowed(place.route.access, rules, place.target),
+  );
+  if (denial === undefined) return undefined;
+  const problem = denied(denial);
+  caller.recordRefusal(place === undefined ? [] : namesInTarget(place.target), problem.status);
+  return problem.privately(caller.requestId);
 }
 
 function refuseMethod(method = '', { route }: Target): Problem | undefined {

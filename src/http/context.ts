@@ -1,19 +1,14 @@
 /** What all requests on the client port share. */
-import { Metrics } from '../api/metrics/metrics.ts';
-import {
-  certificateMetrics,
-  statusMetrics,
-  type Validity,
-} from '../api/metrics/replica-metrics.ts';
-import { AccessControl } from '../api/access/access-control.ts';
-import { Capacity } from '../api/capacity.ts';
+import type { ApiContext } from '../api/api-context.ts';
+import type { Metrics } from '../api/metrics/metrics.ts';
+import type { AccessControl } from '../api/access/access-control.ts';
+import type { Capacity } from '../api/capacity.ts';
 import type { Clock } from '../api/deadline.ts';
 import type { Steps } from '../api/turns.ts';
-import { Intake } from '../api/intake.ts';
+import type { Intake } from '../api/intake.ts';
 import type { WriteLine } from '../api/logger.ts';
-import { Audit, type AuditLog } from '../api/access/audit.ts';
-import { PlaceKeeper } from '../api/place-keeper.ts';
-import type { AuditEntry } from '../api/access/audit-entry.ts';
+import type { Audit } from '../api/access/audit.ts';
+import type { ResumePoints } from '../api/resume-points.ts';
 import type { HttpExchange } from './exchange.ts';
 import { ttlOf, type TtlOf } from './request/lifetime.ts';
 import { Load, UnsentAnswers } from './load.ts';
@@ -24,11 +19,12 @@ import { PageFiles } from './web-ui/files.ts';
 import { WatchEventTexts } from './watches/watch-events.ts';
 import { Traffic } from './status/traffic.ts';
 
-interface HttpLogger extends AuditLog {
+interface HttpLogger {
   readonly error: WriteLine;
 }
 
 export interface HttpOptions {
+  readonly api: ApiContext;
   readonly replica: ReplicaApi;
   readonly limits: HttpLimits;
   readonly clock: Clock;
@@ -44,26 +40,10 @@ export interface HttpOptions {
   readonly pageFolder?: string;
   /** More limits to show in `GET /v1/limits`. */
   readonly otherLimits?: OtherLimits;
-  /** Those of the replica, to which the port adds its own. */
-  readonly metrics?: Metrics;
   /** How many messages and requests the peer port has refused since the start, by reason. */
   readonly peerRefusals: () => Readonly<Record<string, number>>;
   /** How many log lines were dropped since the start, because they could not be written. */
   readonly droppedLogLines?: () => number;
-  /** The certificate in use on each port with TLS. */
-  readonly certificates?: () => Readonly<Record<string, Validity>>;
-  /**
-   * The token that may do everything, from the configuration. If there is one, every request needs
-   * a token, unless an admin has turned access control off.
-   */
-  readonly adminToken?: string | undefined;
-  /** Under which browsers may use this replica, beside those of the members (own-names.ts). */
-  readonly hostNames?: readonly string[];
-  /**
-   * Takes one entry for each change and each refused request, ready to be written as a line of
-   * JSON. If absent, changes are recorded in `logger`, and only while access control is on.
-   */
-  readonly audit?: ((entry: AuditEntry) => void) | undefined;
 }
 
 const MS_PER_S = 1000;
@@ -84,7 +64,7 @@ export interface ApiPages {
   readonly docsPolicy: string;
 }
 
-export class HttpContext {
+export class HttpContext implements ApiContext {
   readonly replica: ReplicaApi;
   readonly limits: HttpLimits;
   readonly clock: Clock;
@@ -102,9 +82,7 @@ export class HttpContext {
   readonly access: AccessControl;
   readonly audit: Audit;
   readonly capacity: Capacity;
-  readonly intake = new Intake();
-  /** Whether requests need a token or changes are recorded. Read for every request. */
-  isGuarded: boolean;
+  readonly intake: Intake;
   isClosing = false;
   /** How many backups are being read. */
   backups = 0;
@@ -116,7 +94,7 @@ export class HttpContext {
   /** Gives the remaining time to live of an item. */
   readonly ttlOf: TtlOf;
   readonly watchEventTexts: WatchEventTexts;
-  readonly places: PlaceKeeper;
+  readonly resumePoints: ResumePoints;
   /** Requests that are waiting. Each one stops waiting when the server closes. */
   readonly waits = new Set<{ readonly exchange: HttpExchange; end(): void }>();
   /** All answers that are streams, until they end. */
@@ -128,6 +106,7 @@ export class HttpContext {
   #requests = 0;
 
   constructor(options: HttpOptions, pages: ApiPages) {
+    const { api } = options;
     this.pages = pages;
     this.page = new PageFiles(options.pageFolder);
     this.replica = options.replica;
@@ -140,21 +119,16 @@ export class HttpContext {
     this.peerRefusals = options.peerRefusals;
     this.droppedLogLines = options.droppedLogLines ?? (() => 0);
     this.load = new Load(options.limits);
-    this.capacity = new Capacity(options.limits, options.clock);
-    this.places = new PlaceKeeper(options.replica, this.capacity.turns);
+    this.access = api.access;
+    this.audit = api.audit;
+    this.capacity = api.capacity;
+    this.intake = api.intake;
+    this.metrics = api.metrics;
+    this.resumePoints = api.resumePoints;
     this.unsent = new UnsentAnswers(options.limits, options.clock, this.capacity.memory);
     this.traffic = new Traffic(options.clock.nowMs());
-    this.metrics = options.metrics ?? new Metrics();
-    this.metrics.add({ ...statusMetrics(options.replica), ...metricsOf(this) });
-    this.metrics.add(certificateMetrics(options.certificates ?? (() => ({}))));
-    const { adminToken, clock, hostNames, replica } = options;
-    this.access = new AccessControl({ adminToken, clock, hostNames, replica });
-    this.audit = new Audit(options);
-    this.isGuarded = this.access.isOn || this.audit.isConfigured;
-    this.access.onChange(() => {
-      this.isGuarded = this.access.isOn || this.audit.isConfigured;
-      this.#endLostRequests();
-    });
+    this.metrics.add(metricsOf(this));
+    this.access.onChange(() => this.#endLostRequests());
     this.keepAlive = `timeout=${Math.floor(options.limits.keepAliveMs / MS_PER_S)}`;
     this.#replicaId = `${options.replica.replicaId}`;
     this.#bootNonce = options.bootNonce;
@@ -173,7 +147,7 @@ export class HttpContext {
   #endLostRequests(): void {
     const waiting = [...this.waits].map(({ exchange }) => exchange);
     for (const exchange of [...this.streams, ...waiting]) {
-      if (exchange.hasLostAccess()) exchange.response.destroy();
+      if (exchange.caller.hasLostAccess()) exchange.response.destroy();
     }
   }
 

@@ -4,9 +4,7 @@
  * once.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Sender } from '../kv/access/access-operations.ts';
-import type { Token } from '../kv/access/rules.ts';
-import type { Operation } from '../kv/operation.ts';
+import type { Caller, Subject } from '../api/caller.ts';
 import type { WriteTrace } from '../transport/write-trace.ts';
 import { isRefusedAccess, unauthorized } from './access/refusals.ts';
 import type { Caching, HttpContext } from './context.ts';
@@ -29,6 +27,7 @@ export class HttpExchange {
   readonly requestId: string;
   readonly headers: RequestHeaders;
   readonly target: Target;
+  readonly caller: Caller;
   /** The name of its operation, for the metrics. */
   kind = 'unknown';
   /** Bytes of the body that count against `heldBodyBytes` until the request is answered. */
@@ -51,12 +50,14 @@ export class HttpExchange {
     response: ServerResponse,
     headers: RequestHeaders,
     target: Target,
+    caller: Caller,
   ) {
     this.context = context;
     this.request = request;
     this.response = response;
     this.headers = headers;
     this.target = target;
+    this.caller = caller;
     this.requestId = context.nextRequestId();
     this.#arrivedAtMs = context.clock.nowMs();
     this.#startMs = this.#arrivedAtMs;
@@ -82,44 +83,17 @@ export class HttpExchange {
     this.#trace = trace;
   }
 
-  /** The token of the request; `undefined` while access control is off. */
-  get caller(): Token | undefined {
-    return undefined;
-  }
-
-  /** Goes with a write, so that the rights are checked again when it is applied. */
-  get sender(): Sender | undefined {
-    return undefined;
-  }
-
-  /**
-   * Whether the token of the request has been revoked or changed. This request has none, so it is
-   * from before access control was turned on.
-   */
-  hasLostAccess(): boolean {
-    return this.context.access.isOn;
-  }
-
-  /**
-   * Why a read may no longer be answered. A replica that catches up may learn only now that its
-   * cluster has long asked for tokens.
-   */
+  /** Why a read may no longer be answered. This request came before access control was turned on. */
   protected lostRight(): Problem | undefined {
-    const { access, isGuarded } = this.context;
-    return isGuarded && access.isOn && this.isRead ? unauthorized() : undefined;
+    return this.caller.hasLostAccess() && this.isRead ? unauthorized() : undefined;
   }
 
   protected get isRead(): boolean {
     return SAFE_METHODS.has(this.request.method ?? '');
   }
 
-  /** Whether the caller has the rights for this write. Every write passes here. */
-  mayWrite(_operation: Operation): boolean {
-    return true;
-  }
-
-  /** Names for the audit what the request changes, unless the operation of its write tells. */
-  willChange(_names: readonly string[]): void {}
+  /** Names for the audit what the request changes. */
+  willChange(_subject: Subject): void {}
 
   /** Lets caches store the answer and revalidate it, by its `ETag` or its URL. */
   allowCaching(caching: Caching = 'no-cache'): void {
@@ -221,7 +195,7 @@ export class HttpExchange {
     response.once('close', () => context.streams.delete(this));
     response.writeHead(200, head);
     // The head has not been sent yet.
-    if (this.hasLostAccess()) response.destroy();
+    if (this.caller.hasLostAccess()) response.destroy();
   }
 
   endStream(): void {

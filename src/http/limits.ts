@@ -3,6 +3,7 @@
  * together with the limits of the replica. A limit with the same name as a setting
  * (`limits.listItems`) has the value of that setting.
  */
+import { type ApiLimits, DEFAULT_API_LIMITS } from '../api/limits.ts';
 import { MAX_CHANGED_KEYS } from '../kv/apply-context.ts';
 import {
   MAX_RESULT_BYTES,
@@ -10,9 +11,8 @@ import {
   SCANNED_PER_CHANGED,
 } from '../kv/transactions/transaction.ts';
 
-export interface HttpLimits {
+export interface HttpLimits extends ApiLimits {
   readonly keyBytes: number;
-  readonly valueBytes: number;
   readonly contentTypeBytes: number;
   /** Revisions in one `If-Match` or `If-None-Match`. */
   readonly conditionTags: number;
@@ -44,9 +44,7 @@ export interface HttpLimits {
   readonly backups: number;
   /** Lists that are being streamed at the same time. */
   readonly listStreams: number;
-  /** Open watches. They do not count as requests in flight. */
-  readonly watches: number;
-  /** Open streams of `GET /v1/events`. They do not count as requests in flight either. */
+  /** Open streams of `GET /v1/events`. They do not count as requests in flight. */
   readonly eventReaders: number;
   /**
    * Interval between heartbeats of a watch or of `GET /v1/events`. A client that reads nothing for
@@ -62,39 +60,21 @@ export interface HttpLimits {
    * as requests in flight.
    */
   readonly waitingReads: number;
-  readonly requestMs: number;
-  readonly headersMs: number;
-  /** How long a request may take to arrive, from its first byte to its last. */
-  readonly receiveMs: number;
-  readonly keepAliveMs: number;
   /**
    * How long a connection may be idle in both directions before it is closed. If a body was still
    * arriving, the client gets a 408.
    */
   readonly idleSocketMs: number;
-  /** How long a client may take to read an answer. */
-  readonly sendMs: number;
   /**
    * How long the server keeps reading a refused request, so that a reset does not lose the answer.
    */
   readonly lingerMs: number;
-  /** How long `close` waits for requests in flight. */
-  readonly drainMs: number;
-  readonly headerBytes: number;
   readonly headerFields: number;
   /**
    * Size of the chunk extensions of one body. Node defines this limit; it cannot be changed here.
    */
   readonly chunkExtensionBytes: number;
-  readonly connections: number;
-  readonly inFlightRequests: number;
-  /** Total size of the request bodies in memory. */
-  readonly heldBodyBytes: number;
-  /** Memory for answers that are being made or are not read yet, on both ports together. */
-  readonly unsentBytes: number;
-  /** Requests that wait on one connection for earlier ones to be answered. */
-  readonly pipelinedRequests: number;
-  /** Requests that wait in this way on all connections together. */
+  /** Like `pipelinedRequests`, on all connections together. */
   readonly allPipelinedRequests: number;
 }
 
@@ -113,8 +93,8 @@ export type OtherLimits = Readonly<Record<(typeof HISTORY_AND_LOG_LIMITS)[number
   Readonly<Record<string, number>>;
 
 export const DEFAULT_HTTP_LIMITS: HttpLimits = {
+  ...DEFAULT_API_LIMITS,
   keyBytes: 1024,
-  valueBytes: 1_048_576,
   contentTypeBytes: 256,
   conditionTags: 64,
   jsonBytes: 65_536,
@@ -134,27 +114,14 @@ export const DEFAULT_HTTP_LIMITS: HttpLimits = {
   logItems: 1000,
   backups: 2,
   listStreams: 64,
-  watches: 16_384,
   eventReaders: 64,
   watchHeartbeatMs: 15_000,
   watchHoldMs: 20_000,
   waitMs: 60_000,
   waitingReads: 2048,
-  requestMs: 5000,
-  headersMs: 10_000,
-  receiveMs: 30_000,
-  keepAliveMs: 60_000,
   idleSocketMs: 15_000,
-  sendMs: 60_000,
   lingerMs: 500,
-  drainMs: 10_000,
-  headerBytes: 16_384,
   headerFields: 100,
   chunkExtensionBytes: 16_384,
-  connections: 10_000,
-  inFlightRequests: 4096,
-  heldBodyBytes: 134_217_728,
-  unsentBytes: 268_435_456,
-  pipelinedRequests: 2048,
   allPipelinedRequests: 16_384,
 };

@@ -49,8 +49,6 @@ export interface HttpServer {
    */
   close(): Promise<void>;
   load(): HttpLoad;
-  /** What the etcd port shares with this one. */
-  readonly shared: Pick<HttpContext, 'access' | 'audit' | 'capacity' | 'intake' | 'metrics'>;
 }
 
 /** What the client port is holding right now. */
@@ -120,13 +118,6 @@ export function buildHttpServer({ onTlsFailure, tls, ...options }: ServerOptions
   return {
     listen: (address) => listen(app, address),
     close: () => close(app, context.limits),
-    shared: {
-      access: context.access,
-      audit: context.audit,
-      capacity: context.capacity,
-      intake: context.intake,
-      metrics: context.metrics,
-    },
     load: () => ({
       requests: context.load.requests,
       bodyBytes: context.load.bodyBytes,

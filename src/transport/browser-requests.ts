@@ -18,6 +18,12 @@ export function isFromBrowser(headers: IncomingHttpHeaders): boolean {
   return language !== undefined && !(language === '*' && isFetchOfProgram(headers));
 }
 
+/** The hosts that a browser has named in this request. Empty if a program has sent it. */
+export function hostsOfBrowser(headers: IncomingHttpHeaders): readonly string[] {
+  if (!isFromBrowser(headers)) return [];
+  return [headers[':authority'], headers.host].filter((host) => typeof host === 'string');
+}
+
 /**
  * Node's `fetch` sends `Sec-Fetch-Mode`, and Deno's offers Brotli. A page can set neither header,
  * and a browser does either only together with `Sec-Fetch-Site`.

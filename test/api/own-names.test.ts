@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { OwnNames } from '../../src/api/access/own-names.ts';
 import { destroySoon } from '../../src/etcd/http2-teardown.ts';
-import { isFromBrowser } from '../../src/transport/browser-requests.ts';
+import { hostsOfBrowser, isFromBrowser } from '../../src/transport/browser-requests.ts';
 import { ADMIN_TOKEN, servePort } from '../etcd/served-port.ts';
 import { addToken, bearer, turnOn } from '../http/access/tokens.ts';
 import { startHttp } from '../http/http-fixture.ts';
@@ -38,13 +38,13 @@ test('a browser may use addresses, localhost, the names of members, and those th
   const members = status.members.map((one) => ({ ...one, clientUrl: 'https://moved.example' }));
   const names = new OwnNames({ status: () => ({ ...status, members }) }, ['a.org', '*.b.org']);
   const isOwn = (host: string): boolean =>
-    names.refusalOf({ headers: { ...PAGE, host }, socket: {} }) === undefined;
+    names.refusalOf(hostsOfBrowser({ ...PAGE, host }), {}) === undefined;
   const own = ['10.0.0.4:7600', '[::1]:7600', 'LocalHost:1', 'x.localhost', 'a.org.:80', 'x.b.org'];
   expect([...own, 'moved.example:7600'].filter((host) => !isOwn(host))).toEqual([]);
   const foreign = ['', 'x.a.org', 'xb.org', 'localhost.example', '127.0.0.1.example', 'a.org:1:2'];
   expect(foreign.filter(isOwn)).toEqual([]);
   const any = new OwnNames(replica, ['*']);
-  expect(any.refusalOf({ headers: FOREIGN, socket: {} })).toBeUndefined();
+  expect(any.refusalOf(hostsOfBrowser(FOREIGN), {})).toBeUndefined();
 });
 
 test('the client port refuses it, tells it nothing, and names the setting', async () => {

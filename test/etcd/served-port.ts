@@ -5,6 +5,8 @@
 import { createHash } from 'node:crypto';
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import { onTestFinished } from 'vitest';
+import { createApiContext } from '../../src/api/api-context.ts';
+import { DEFAULT_API_LIMITS } from '../../src/api/limits.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import type { PortTls } from '../../src/certificates/port-tls.ts';
 import { closeSoon } from '../../src/etcd/http2-teardown.ts';
@@ -14,8 +16,6 @@ import { binaryCodecOf } from '../../src/etcd/protocol/binary.ts';
 import type { Received, Sent } from '../../src/etcd/protocol/messages.ts';
 import { grpcPathOf, type MethodName, METHODS } from '../../src/etcd/protocol/methods.ts';
 import type { AuditEntry } from '../../src/api/access/audit-entry.ts';
-import { HttpContext } from '../../src/http/context.ts';
-import { DEFAULT_HTTP_LIMITS } from '../../src/http/limits.ts';
 import type { Token } from '../../src/kv/access/rules.ts';
 import type { Operation } from '../../src/kv/operation.ts';
 import { ALL_HISTORY } from '../harness/simulator/plan/replica-limits.ts';
@@ -52,7 +52,7 @@ export async function servePort(options: Options = {}) {
   const clock = { nowMs: () => time.ms };
   const audited: AuditEntry[] = [];
   const limits = {
-    ...DEFAULT_HTTP_LIMITS,
+    ...DEFAULT_API_LIMITS,
     valueBytes: 1_572_864,
     leaderlessMs: 900,
     ...options.limits,
@@ -60,16 +60,10 @@ export async function servePort(options: Options = {}) {
   const guarded = isGuarded
     ? { adminToken: ADMIN_TOKEN, audit: (entry: AuditEntry) => audited.push(entry) }
     : {};
-  const { access, audit, capacity, intake, metrics } = new HttpContext(
-    { replica, limits, clock, bootNonce: '', version, peerRefusals: () => ({}), ...guarded },
-    { openApi: '', docs: '', docsPolicy: '' },
-  );
+  const api = createApiContext({ replica, limits, clock, ...guarded });
+  const { capacity, metrics } = api;
   const port = new EtcdPort({
-    access,
-    audit,
-    capacity,
-    intake,
-    metrics,
+    api,
     replica,
     clock,
     limits,

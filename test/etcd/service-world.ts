@@ -4,7 +4,9 @@
  */
 import { createHash } from 'node:crypto';
 import { onTestFinished, vi } from 'vitest';
-import { Metrics } from '../../src/api/metrics/metrics.ts';
+import { createApiContext } from '../../src/api/api-context.ts';
+import { Caller } from '../../src/api/caller.ts';
+import { DEFAULT_API_LIMITS } from '../../src/api/limits.ts';
 import { Call, type Wire } from '../../src/etcd/call.ts';
 import type { Failure } from '../../src/etcd/failures.ts';
 import type {
@@ -20,12 +22,7 @@ import { lockService } from '../../src/etcd/locks/lock-service.ts';
 import { PortContext } from '../../src/etcd/port-context.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../src/etcd/protocol/methods.ts';
 import { watchService } from '../../src/etcd/watch/watch-service.ts';
-import { AccessControl } from '../../src/api/access/access-control.ts';
-import { Capacity } from '../../src/api/capacity.ts';
 import type { Share } from '../../src/api/memory-budget.ts';
-import { Intake } from '../../src/api/intake.ts';
-import { Audit } from '../../src/api/access/audit.ts';
-import { DEFAULT_HTTP_LIMITS } from '../../src/http/limits.ts';
 import type { Rules } from '../../src/kv/access/rules.ts';
 import type { Answer } from '../../src/kv/answer.ts';
 import type { Item } from '../../src/kv/item.ts';
@@ -185,10 +182,10 @@ export class ServiceWorld {
   #connect<Name extends MethodName>(method: Name, options: CallOptions) {
     const { at = this.follower, timeoutMs = Number.POSITIVE_INFINITY, token } = options;
     const { handlers, port } = this.#portOf(at);
-    const caller = port.access.tokenWith(token ?? '');
-    const head = { method, token, timeoutMs, needsLeader: false };
-    const share = port.capacity.memory.open({}, () => {});
-    const client = new Client<Name>(share, (wire) => new Call(port, wire, head, caller));
+    const caller = new Caller(port.api, { secret: token, socket: {}, operation: method });
+    const head = { method, caller, timeoutMs, needsLeader: false };
+    const share = port.api.capacity.memory.open({}, () => {});
+    const client = new Client<Name>(share, (wire) => new Call(port, wire, head));
     return { client, handlers };
   }
 
@@ -197,21 +194,14 @@ export class ServiceWorld {
     if (known !== undefined) return known;
     const replica = this.cluster.host(id);
     const clock = { nowMs: () => this.cluster.time.nowMs(), wallMs: () => 0 };
-    const port = new PortContext({
-      metrics: new Metrics(),
-      replica,
-      clock,
-      limits: {
-        ...DEFAULT_HTTP_LIMITS,
-        ...ETCD_LIMITS,
-        leaderlessMs: 3_000,
-        ...this.#options.limits,
-      },
-      access: new AccessControl({ replica, clock, adminToken: undefined }),
-      audit: new Audit({}),
-      capacity: new Capacity({ ...DEFAULT_HTTP_LIMITS, ...this.#options.limits }, clock),
-      intake: new Intake(),
-    });
+    const limits = {
+      ...DEFAULT_API_LIMITS,
+      ...ETCD_LIMITS,
+      leaderlessMs: 3_000,
+      ...this.#options.limits,
+    };
+    const api = createApiContext({ replica, clock, limits });
+    const port = new PortContext({ api, replica, clock, limits });
     const handlers = {
       ...watchService(),
       ...leaseService(),
@@ -224,7 +214,6 @@ export class ServiceWorld {
 }
 
 export class Client<Name extends MethodName> implements Wire<ResponseOf<Name>> {
-  readonly remoteAddress = undefined;
   readonly share: Share;
   readonly call: Call<ResponseOf<Name>>;
   readonly responses: ResponseOf<Name>[] = [];

@@ -273,7 +273,7 @@ test('the memory for unread answers is limited: clients that do not read make ro
     const socket = await open('GET /v1/kv/big HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(40));
     socket.pause();
   }
-  const { memory } = http.server.shared.capacity;
+  const { memory } = http.api.capacity;
   let mostBytes = 0;
   const look = setInterval(() => (mostBytes = Math.max(mostBytes, memory.bytes)), 1);
   onTestFinished(() => clearInterval(look));

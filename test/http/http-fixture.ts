@@ -2,6 +2,7 @@
  * A client port on a free port, with a memory replica behind it. All answers in this folder are
  * checked against `/openapi.json` (`openapi/watch-answers.ts`).
  */
+import { type ApiContext, type ApiOptions, createApiContext } from '../../src/api/api-context.ts';
 import type { HttpOptions } from '../../src/http/context.ts';
 import { DEFAULT_HTTP_LIMITS, type HttpLimits } from '../../src/http/limits.ts';
 import { buildHttpServer, type HttpServer, pagesOf } from '../../src/http/server.ts';
@@ -12,6 +13,7 @@ const PAGES = pagesOf({ limits: DEFAULT_HTTP_LIMITS, version: VERSION });
 
 export interface HttpFixture {
   readonly server: HttpServer;
+  readonly api: ApiContext;
   readonly replica: MemoryReplica;
   readonly port: number;
   readonly url: string;
@@ -19,13 +21,14 @@ export interface HttpFixture {
 
 export async function startHttp(
   limits: Partial<HttpLimits> = {},
-  options: Partial<HttpOptions> = {},
+  options: Partial<HttpOptions & ApiOptions> = {},
 ): Promise<HttpFixture> {
   const replica = new MemoryReplica();
+  const clock = { nowMs: () => performance.now() };
+  const common = { replica, limits: { ...DEFAULT_HTTP_LIMITS, ...limits }, clock, ...options };
+  const api = createApiContext(common);
   const server = buildHttpServer({
-    replica,
-    limits: { ...DEFAULT_HTTP_LIMITS, ...limits },
-    clock: { nowMs: () => performance.now() },
+    api,
     bootNonce: 'b007',
     version: VERSION,
     pages: PAGES,
@@ -39,10 +42,10 @@ export async function startHttp(
       logSlots: 100_000,
     },
     peerRefusals: () => ({ badMac: 3, wrongCluster: 1 }),
-    ...options,
+    ...common,
   });
   const port = await server.listen({ host: '127.0.0.1', port: 0 });
-  return { server, replica, port, url: `http://127.0.0.1:${port}` };
+  return { server, api, replica, port, url: `http://127.0.0.1:${port}` };
 }
 
 /** Waits until a condition holds, up to a limit. */

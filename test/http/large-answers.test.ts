@@ -46,7 +46,7 @@ test('answers that are larger than the budget together all reach clients that re
     ...items,
   ]);
   expect(await ask(http, 'DELETE', '/v1/kv?start=a&prev')).toMatchObject({ prev: items });
-  await until(() => http.server.shared.capacity.memory.bytes === 0);
+  await until(() => http.api.capacity.memory.bytes === 0);
 });
 
 test('a long value that is not UTF-8 comes back whole as `prev`', async () => {
@@ -71,7 +71,7 @@ test('watches that are behind a large revision take turns with the memory, and m
     return all.match(/k1\d{3}/g);
   };
   expect(await Promise.all([watch(), watch(), watch()])).toEqual([keys, keys, keys]);
-  await until(() => http.server.shared.capacity.memory.bytes === 0);
+  await until(() => http.api.capacity.memory.bytes === 0);
 });
 
 test('a page of leases ends at `listBytes`', async () => {

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { request, type RequestOptions } from 'node:https';
 import { expect, onTestFinished, test } from 'vitest';
+import { createApiContext } from '../../src/api/api-context.ts';
 import { readCertificate } from '../../src/certificates/port-certificate.ts';
 import { PortTls, type PortTlsSettings } from '../../src/certificates/port-tls.ts';
 import { TestCa } from '../support/certificates.ts';
@@ -18,14 +19,18 @@ async function start(settings: Partial<PortTlsSettings> = {}, host = '127.0.0.1'
   if (read.type === 'refused') throw new Error(read.problem);
   const all = { ...files, requireCertificate: false, allowPlainText: false, ...settings };
   const replica = new MemoryReplica();
-  const server = buildHttpServer({
+  const common = {
     replica,
     limits: DEFAULT_HTTP_LIMITS,
     clock: { nowMs: () => performance.now() },
+  };
+  const client = { validFromMs: 1_000, validUntilMs: 1_800_000_000_000 };
+  const server = buildHttpServer({
+    ...common,
+    api: createApiContext({ ...common, certificates: () => ({ client }) }),
     bootNonce: 'b007',
     version: '0.1.0',
     peerRefusals: () => ({}),
-    certificates: () => ({ client: { validFromMs: 1_000, validUntilMs: 1_800_000_000_000 } }),
     tls: new PortTls(all, read.certificate),
   });
   const port = await server.listen({ host: '127.0.0.1', port: 0 });

@@ -7,30 +7,33 @@ import type { IssuedToken } from '../../kv/access/access-records.ts';
 import { ADMIN, ADMIN_RULES, type Token } from '../../kv/access/rules.ts';
 import type { Access } from '../../host/access.ts';
 import type { ReplicaApi } from '../../host/api.ts';
+import type { Clock } from '../deadline.ts';
 import { OwnNames } from './own-names.ts';
 import { RateLimits } from './rate-limits.ts';
 
-/** The token of a request. That of the admin is not in the store. */
-export type Caller = Token & Pick<Partial<IssuedToken>, 'issuedRevision'>;
+/** That of the admin is not in the store, so it was never issued. */
+export type KnownToken = Token & Pick<Partial<IssuedToken>, 'issuedRevision'>;
 
-/** Whoever sends no valid token to a public route. */
-export const NOBODY: Caller = { name: '', hash: '', rules: [] };
-
-interface AccessOptions {
+export interface AccessOptions {
   readonly replica: Pick<ReplicaApi, 'access' | 'status'>;
+  readonly clock: Clock;
+  /**
+   * The token that may do everything, from the configuration. If there is one, every request needs
+   * a token, unless an admin has turned access control off.
+   */
+  readonly adminToken?: string | undefined;
+  /** Under which browsers may use this replica, beside those of the members (own-names.ts). */
   readonly hostNames?: readonly string[] | undefined;
-  readonly adminToken: string | undefined;
-  readonly clock: { nowMs(): number };
 }
 
 export class AccessControl {
-  readonly names: OwnNames;
+  readonly #names: OwnNames;
   readonly #known: Access;
-  readonly #admin: Caller | undefined;
+  readonly #admin: KnownToken | undefined;
   readonly #rates: RateLimits;
 
   constructor({ adminToken, clock, hostNames, replica }: AccessOptions) {
-    this.names = new OwnNames(replica, hostNames);
+    this.#names = new OwnNames(replica, hostNames);
     this.#known = replica.access();
     this.#rates = new RateLimits(clock);
     if (adminToken !== undefined) {
@@ -62,8 +65,9 @@ export class AccessControl {
   }
 
   /** The token that has this secret, if there is one. */
-  tokenWith(text: string): Caller | undefined {
-    const hash = hashOf(text);
+  tokenWith(secret: string | undefined): KnownToken | undefined {
+    if (secret === undefined) return undefined;
+    const hash = hashOf(secret);
     const admin = this.#admin;
     if (admin !== undefined && timingSafeEqual(Buffer.from(hash), Buffer.from(admin.hash))) {
       return admin;
@@ -72,35 +76,39 @@ export class AccessControl {
     return this.#known.tokens.get(hash);
   }
 
+  /**
+   * Why a browser may not use this replica under these `hosts`, or `undefined`. A web page cannot know
+   * a token, so whoever has one may use any name.
+   */
+  refusalOfHosts(hosts: readonly string[], socket: object, secret?: string): string | undefined {
+    const refusal = this.#names.refusalOf(hosts, socket);
+    return refusal === undefined || this.tokenWith(secret) !== undefined ? undefined : refusal;
+  }
+
   /** Counts a request and returns 0, or returns how many seconds the token has to wait. */
-  countRequest(token: Caller): number {
+  countRequest(token: KnownToken): number {
     return this.#rates.take(token);
   }
 
   /** Counts a message of a stream. Returns for how many ms the stream must take no other. */
-  countMessage(token: Caller): number {
+  countMessage(token: KnownToken): number {
     return this.#rates.borrow(this.currentOf(token) ?? token);
   }
 
   /** The token as it is now; `undefined` if it has been revoked. */
-  currentOf(token: Caller): Caller | undefined {
-    if (token === NOBODY || token === this.#admin) return token;
+  currentOf(token: KnownToken): KnownToken | undefined {
+    if (token === this.#admin) return token;
     return this.#known.tokens.get(token.hash);
   }
 
   /** Whether the token still exists and has the same rules. */
-  isUnchanged(token: Caller): boolean {
+  isUnchanged(token: KnownToken): boolean {
     const now = this.currentOf(token);
     return now === token || (now !== undefined && hasSameRules(now, token));
   }
 }
 
-/** What is left of a token that has been revoked. */
-export function withoutRules(token: Caller): Caller {
-  return { ...token, rules: [] };
-}
-
-function hasSameRules(a: Caller, b: Caller): boolean {
+function hasSameRules(a: KnownToken, b: KnownToken): boolean {
   return JSON.stringify(a.rules) === JSON.stringify(b.rules);
 }
 

@@ -3,18 +3,19 @@
  * Anybody can cause refusals, so only some of them a second get an entry, and the last one of that
  * second says how many are missing. Each token is counted by itself, so that none hides another.
  */
-import type { Token } from '../../kv/access/rules.ts';
 import type { WriteLine } from '../logger.ts';
 import type { AuditEntry } from './audit-entry.ts';
 
 export interface AuditedRequest {
-  readonly request: { readonly socket: { readonly remoteAddress?: string | undefined } };
   readonly requestId: string;
-  readonly caller: Token | undefined;
+  readonly client: string | undefined;
+  /** The name of the token. */
+  readonly token: string | undefined;
   readonly operation: string | undefined;
   readonly names: readonly string[];
+  /** The audit has the numbers of the client port's statuses for both ports. */
   readonly status: number;
-  readonly revision?: number;
+  readonly revision?: number | undefined;
   readonly isReplayed?: boolean;
 }
 
@@ -24,8 +25,11 @@ export interface AuditLog {
   child?(fields: object, options: { readonly level: string }): Pick<AuditLog, 'info'>;
 }
 
-interface AuditOptions {
-  /** Takes the entries. If it is absent, they go to `logger`. */
+export interface AuditOptions {
+  /**
+   * Takes one entry for each change and each refused request, ready to be written as a line of
+   * JSON. If absent, changes are recorded in `logger`, and only while access control is on.
+   */
   readonly audit?: ((entry: AuditEntry) => void) | undefined;
   readonly logger?: AuditLog;
 }
@@ -82,7 +86,7 @@ export class Audit {
 }
 
 /** Call it for each new connection: Node keeps the address only if it was asked for in time. */
-export function keepAddress(socket: AuditedRequest['request']['socket']): void {
+export function keepAddress(socket: object): void {
   Reflect.get(socket, 'remoteAddress');
 }
 
@@ -97,20 +101,19 @@ function withoutTime(entry: AuditEntry): Omit<AuditEntry, 'at'> {
 }
 
 function entryOf(audited: AuditedRequest): AuditEntry {
-  const { caller, isReplayed = false, names, operation, request, requestId } = audited;
-  const { revision, status } = audited;
+  const { client, isReplayed, names, operation, requestId, revision, status, token } = audited;
   return {
     audit: true,
     at: new Date().toISOString(),
-    token: caller === undefined || caller.name === '' ? null : caller.name,
+    token: token ?? null,
     requestId,
-    client: request.socket.remoteAddress ?? null,
+    client: client ?? null,
     operation: operation ?? null,
     on: names,
     outcome: outcomeOf(status),
     status,
     ...(revision === undefined ? {} : { revision }),
-    ...(isReplayed ? { replayed: true } : {}),
+    ...(isReplayed === true ? { replayed: true } : {}),
   };
 }
 

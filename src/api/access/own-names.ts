@@ -3,15 +3,8 @@
  * point at 127.0.0.1 (DNS rebinding), and the browser then lets the page read and write here. Only
  * `Host` gives that away. Programs may send any `Host`, as they do through a proxy.
  */
-import type { IncomingHttpHeaders } from 'node:http';
 import { isIP } from 'node:net';
 import type { ReplicaApi } from '../../host/api.ts';
-import { isFromBrowser } from '../../transport/browser-requests.ts';
-
-interface RequestHead {
-  readonly headers: IncomingHttpHeaders;
-  readonly socket: object;
-}
 
 const SHOWN_CHARS = 253;
 
@@ -25,11 +18,10 @@ export class OwnNames {
     this.#names = ['localhost', '*.localhost', ...names].map(withoutDot);
   }
 
-  /** Why the request is refused, or `undefined`. */
-  refusalOf({ headers, socket }: RequestHead): string | undefined {
-    if (!isFromBrowser(headers)) return undefined;
-    const foreign = [headers[':authority'], headers.host]
-      .flatMap((host) => (typeof host === 'string' ? [nameIn(host)] : []))
+  /** Why a request of a browser that names these hosts is refused, or `undefined`. */
+  refusalOf(hosts: readonly string[], socket: object): string | undefined {
+    const foreign = hosts
+      .map(nameIn)
       .find((name) => !this.#has(name) && !isCertified(name, socket));
     if (foreign === undefined) return undefined;
     return (

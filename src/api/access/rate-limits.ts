@@ -3,12 +3,9 @@
  * for itself. After a pause, a token may send the requests of one second at once.
  */
 import type { Token } from '../../kv/access/rules.ts';
+import type { Clock } from '../deadline.ts';
 
 const MS_PER_S = 1000;
-
-interface Clock {
-  nowMs(): number;
-}
 
 interface Allowance {
   /** Below 0 while streams are waiting. */

@@ -1,4 +1,5 @@
 /** etcd's Cluster service. Members are changed on the client port. */
+import { anyRules } from '../../api/caller.ts';
 import type { MemberStatus } from '../../replica/peers.ts';
 import type { Call } from '../call.ts';
 import { ofServer } from '../failures.ts';
@@ -14,7 +15,7 @@ export function clusterService(urls: MemberUrls): Handlers {
   return {
     MemberList({ linearizable }, call) {
       const list = (): void => void urls.refresh().then(() => listMembers(call, urls));
-      if (linearizable) call.read('linearizable', () => true, list);
+      if (linearizable) call.read('linearizable', anyRules, list);
       else list();
     },
     MemberAdd: refuse,

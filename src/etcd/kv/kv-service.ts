@@ -1,5 +1,5 @@
 /** etcd's KV service. */
-import { nameOfRange, namesInRefused } from '../../api/access/audited-names.ts';
+import { nameOfRange } from '../../api/access/audited-names.ts';
 import { RESULT_BYTES, returnsValues } from '../../api/write-results.ts';
 import type { Steps } from '../../api/turns.ts';
 import { mayDo } from '../../kv/access/access-check.ts';
@@ -43,7 +43,7 @@ export function kvService(counter: RangeCounter): Handlers {
     Range: (request, call) => range(request, call, counter),
     Put: put,
     DeleteRange: deleteRange,
-    Txn: (request, call) => call.port.capacity.turns.run(txn(request, call, counter), ignore),
+    Txn: (request, call) => call.port.api.capacity.turns.run(txn(request, call, counter), ignore),
     Compact: compact,
   };
 }
@@ -108,7 +108,7 @@ function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>, counter: RangeCoun
   const ranges = leaves.filter((step) => step.type === 'range');
   if (ranges.length === leaves.length) {
     const isLocal = ranges.length > 0 && ranges.every(({ isSerializable }) => isSerializable);
-    call.asksFor(() => namesInRefused(operation));
+    call.asksFor(() => operation);
     return answerByReading(call, {
       consistency: isLocal ? 'local' : 'linearizable',
       right: (rules: Rules) => mayDo(rules, { operation }),
@@ -126,7 +126,7 @@ function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>, counter: RangeCoun
   return write(call, operation, (answer) => {
     assert(answer.type === 'transaction', 'a transaction with both branches is done');
     const { revision, succeeded } = answer;
-    call.port.capacity.turns.run(responsesOf(plan, answer), (responses) =>
+    call.port.api.capacity.turns.run(responsesOf(plan, answer), (responses) =>
       call.answer({ header: call.header(revision), succeeded, responses }),
     );
   });
@@ -141,7 +141,7 @@ function writeAlone(
   const plan: Plan = { type: 'plan', guards: [], success: [step], failure: [] };
   write(call, transactionOf(plan), (answer) => {
     assert(answer.type === 'transaction', 'a transaction without guards is done');
-    call.port.capacity.turns.run(responsesOf(plan, answer), ([response = {}]) =>
+    call.port.api.capacity.turns.run(responsesOf(plan, answer), ([response = {}]) =>
       done(call.header(answer.revision), response),
     );
   });

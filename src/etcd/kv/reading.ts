@@ -3,6 +3,7 @@
  * the disk, so a read of single keys is answered at once and a long one lets others run.
  */
 
+import type { Right } from '../../api/caller.ts';
 import { Deadline } from '../../api/deadline.ts';
 import { ENTRY_BYTES, SMALL_BYTES } from '../../api/memory-budget.ts';
 import { memoryOf, RangeScan, type ScanQuery, type ScanStop } from '../../api/range-scan.ts';
@@ -13,7 +14,7 @@ import { keyAfter, type KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import type { ReadOptions } from '../../replica/outcomes.ts';
 import type { PageEntry } from '../../storage/state/state-reader.ts';
-import type { Call, Right } from '../call.ts';
+import type { Call } from '../call.ts';
 import { Failure, FAILURES, ofServer } from '../failures.ts';
 
 /** Starts something, and calls `done` when it has ended. A failure ends the work. */
@@ -60,12 +61,12 @@ export function deadlineOf({ port, timeLeftMs }: Pick<Call, 'port' | 'timeLeftMs
 }
 
 export function scanOf(call: Call<unknown>, deadline: Deadline = deadlineOf(call)): RangeScan {
-  const { capacity, limits, replica } = call.port;
+  const { api, limits, replica } = call.port;
   const maxKeys = KEYS_PER_MS * limits.requestMs;
   // On a busy machine, a range that fits into an answer may well take longer than `requestMs`.
   const modestBytes = 2 * limits.rangeBytes;
   return new RangeScan({
-    capacity,
+    capacity: api.capacity,
     replica,
     deadline,
     maxKeys,
@@ -159,7 +160,7 @@ export class Reading {
 
   *item(key: Key, revision = this.revision, keeps: Keeping = 'nothing'): Work<Item | undefined> {
     const { port, replica, share } = this.#call;
-    const { turns } = port.capacity;
+    const { turns } = port.api.capacity;
     if (this.isAtGrant && revision === this.revision && turns.mayRead) {
       const item = replica.store.item(key);
       if (item === undefined) return undefined;
@@ -223,7 +224,7 @@ export class Reading {
 
   /** Waits for a later turn if this one has had its share of long work. */
   *pause(): Work<void> {
-    const { turns } = this.#call.port.capacity;
+    const { turns } = this.#call.port.api.capacity;
     if (turns.isSpent()) yield (done) => turns.later(done);
   }
 }

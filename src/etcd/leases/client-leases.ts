@@ -2,11 +2,12 @@
  * The leases that this port shows. The lease of one of Synod's own locks is not among them: a client
  * that renewed or revoked it would keep or release a lock that it does not hold.
  */
+import type { Right } from '../../api/caller.ts';
 import type { StoreReader } from '../../host/api.ts';
 import { livingLease } from '../../kv/leases/lease-draft.ts';
 import type { Lease } from '../../kv/leases/lease-records.ts';
 import type { LeaseId } from '../../kv/lifetime.ts';
-import type { Call, Right } from '../call.ts';
+import type { Call } from '../call.ts';
 import { CODE, Failure } from '../failures.ts';
 
 export const SECOND_MS = 1_000;

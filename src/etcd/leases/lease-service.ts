@@ -92,7 +92,7 @@ function* keysOfLease(
     return true;
   };
   yield* reading.walk(heldRange(id), reading.revision, take, 'keys');
-  const { rules } = call;
+  const { rules } = call.caller;
   return yield* reading.inTurns(
     mapInSteps(keys, (key) =>
       rules === undefined || mayReadKey(rules, key) ? bytesOf(key) : undefined,

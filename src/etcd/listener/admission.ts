@@ -1,8 +1,6 @@
 /** The checks that a call must pass before its request is read, and before its handler sees it. */
-import { randomUUID } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
-import type { Caller } from '../../api/access/access-control.ts';
-import { hasKeys } from '../../api/access/rights.ts';
+import { anyRules, Caller, hasKeys, type Origin, type Right } from '../../api/caller.ts';
 import {
   mayReadCluster,
   mayReadLeases,
@@ -10,8 +8,8 @@ import {
   mayWriteCluster,
 } from '../../kv/access/rules.ts';
 import { ETCD_OPERATIONS } from '../../paxos/cluster-level.ts';
-import { Call, type CallHead, type Right, type Wire } from '../call.ts';
-import { type Failure, FAILURES, notDone, ofServer } from '../failures.ts';
+import { Call, type CallHead, type Wire } from '../call.ts';
+import { denied, type Failure, FAILURES, notDone, ofServer } from '../failures.ts';
 import type { PortContext } from '../port-context.ts';
 import { METHOD_NAMES, type MethodName, METHODS } from '../protocol/methods.ts';
 import type { Message } from './routes.ts';
@@ -74,11 +72,16 @@ const BAD_TIMEOUT = ofServer(
 );
 
 /** gRPC's metadata, which JSON clients send under the names of etcd's gateway. */
-export function headOf(method: MethodName, headers: IncomingHttpHeaders): CallHead | Failure {
+export function headOf(
+  { api }: PortContext,
+  method: MethodName,
+  { headers, socket }: { readonly headers: IncomingHttpHeaders; readonly socket: Origin['socket'] },
+): CallHead | Failure {
   const timeoutMs = timeoutOf(headers['grpc-timeout']);
   if (timeoutMs === undefined) return BAD_TIMEOUT;
   const needsLeader = (headers['hasleader'] ?? headers['grpc-metadata-hasleader']) === 'true';
-  return { method, token: tokenIn(headers), timeoutMs, needsLeader };
+  const caller = new Caller(api, { secret: tokenIn(headers), socket, operation: `etcd.${method}` });
+  return { method, caller, timeoutMs, needsLeader };
 }
 
 export function tokenIn(headers: IncomingHttpHeaders): string | undefined {
@@ -98,37 +101,17 @@ export function admit(
   wire: Wire<Message>,
   head: CallHead,
 ): Call<Message> | Failure {
-  const { access, audit } = port;
-  if (!access.isOn) return refusalOf(port, head) ?? new Call(port, wire, head, undefined);
-  const caller = head.token === undefined ? undefined : access.tokenWith(head.token);
-  const refusal = refusalOfToken(port, head, caller);
-  if (refusal === undefined) return refusalOf(port, head) ?? new Call(port, wire, head, caller);
-  audit.recordRefusal({
-    request: { socket: wire },
-    requestId: randomUUID(),
-    caller,
-    operation: `etcd.${head.method}`,
-    names: [],
-    status: refusal.httpStatus,
-  });
-  return refusal;
-}
-
-function refusalOfToken(
-  { access }: PortContext,
-  head: CallHead,
-  caller: Caller | undefined,
-): Failure | undefined {
-  if (PUBLIC.has(head.method)) return undefined;
-  if (head.token === undefined) return FAILURES.noToken;
-  if (caller === undefined) return access.knowsTokens ? FAILURES.invalidToken : FAILURES.starting;
-  if (access.countRequest(caller) > 0) return FAILURES.tooManyRequests;
-  return NEEDS[head.method]?.(caller.rules) === false ? FAILURES.permissionDenied : undefined;
+  const { caller, method } = head;
+  const denial = PUBLIC.has(method) ? undefined : caller.admit(NEEDS[method] ?? anyRules);
+  if (denial === undefined) return refusalOf(port, head) ?? new Call(port, wire, head);
+  const failure = denied(denial);
+  caller.recordRefusal([], failure.httpStatus);
+  return failure;
 }
 
 /** The largest request of this call, in the binary format. Only keys and values need much room. */
-export function requestBytesOf({ method, port, rules }: Call<Message>): number {
-  const isSmall = PUBLIC.has(method) || (rules !== undefined && !hasKeys(rules));
+export function requestBytesOf({ caller, method, port }: Call<Message>): number {
+  const isSmall = PUBLIC.has(method) || !caller.has(hasKeys);
   return isSmall ? port.limits.smallRequestBytes : port.limits.requestBytes;
 }
 

@@ -92,7 +92,7 @@ export abstract class Exchange implements Wire<Message> {
     this.#load = load;
     this.#body = body;
     this.#connection = connection;
-    this.share = port.capacity.memory.open(connection, () => this.cut());
+    this.share = port.api.capacity.memory.open(connection, () => this.cut());
     load.open.add(this);
   }
 
@@ -111,7 +111,7 @@ export abstract class Exchange implements Wire<Message> {
 
   begin(headers: IncomingHttpHeaders): void {
     const { port, route } = this;
-    const head = headOf(route.name, headers);
+    const head = headOf(port, route.name, { headers, socket: this });
     if (head instanceof Failure) return this.end(head);
     this.#head = head;
     const call = admit(port, this, head);
@@ -153,7 +153,7 @@ export abstract class Exchange implements Wire<Message> {
     else this.#post(bytes, undefined, () => this.writeMessage(response));
     const { unsentBytes } = this.share;
     this.#isFull ||=
-      unsentBytes >= FULL_BYTES || (unsentBytes > 0 && !this.port.capacity.memory.fits(0));
+      unsentBytes >= FULL_BYTES || (unsentBytes > 0 && !this.port.api.capacity.memory.fits(0));
     return !this.#isFull;
   }
 
@@ -223,13 +223,13 @@ export abstract class Exchange implements Wire<Message> {
 
   #mayWrite(bytes: number): boolean {
     if (this.#outbox?.isBusy === true) return false;
-    return bytes <= SMALL_BYTES || !this.port.capacity.turns.isSpent();
+    return bytes <= SMALL_BYTES || !this.port.api.capacity.turns.isSpent();
   }
 
   #post(bytes: number, pieces: Pieces | undefined, onWritten?: () => void): void {
     this.#outbox ??= new Outbox({
       share: this.share,
-      turns: this.port.capacity.turns,
+      turns: this.port.api.capacity.turns,
       write: (piece, done) => this.writePiece(piece, done),
       onSent: (freed) => this.#onSent(freed),
     });
@@ -261,7 +261,7 @@ export abstract class Exchange implements Wire<Message> {
     const call = this.#call;
     if (call === undefined || this.#isDelivering || this.#isWaiting) return;
     this.#isWaiting = true;
-    this.port.intake.run(this.#connection, () => this.#deliverNow(call));
+    this.port.api.intake.run(this.#connection, () => this.#deliverNow(call));
   }
 
   #deliverNow(call: Call<Message>): void {
@@ -269,7 +269,7 @@ export abstract class Exchange implements Wire<Message> {
     if (call.isOver || this.#isPaused) return;
     this.#isDelivering = true;
     let isMore = this.#step(call);
-    while (isMore && this.port.intake.hasTime) isMore = this.#step(call);
+    while (isMore && this.port.api.intake.hasTime) isMore = this.#step(call);
     this.#isDelivering = false;
     if (call.isOver) return;
     this.#holdOnlyArrived();
@@ -299,7 +299,7 @@ export abstract class Exchange implements Wire<Message> {
     if (this.#listener !== undefined) {
       this.#receivingSinceMs = Infinity;
       // The first request was counted when the stream opened.
-      if (this.#hasStreamed) this.#waitForRate(call.countMessage());
+      if (this.#hasStreamed) this.#waitForRate(call.caller.countMessage());
       this.#hasStreamed = true;
       this.#listener.onRequest(request);
       this.#holdOnlyArrived();
@@ -356,12 +356,12 @@ export abstract class Exchange implements Wire<Message> {
   }
 
   #count(code: Code): void {
-    const { clock, metrics } = this.port;
+    const { api, clock } = this.port;
     const kind = this.route.name;
     const fromMs = this.#arrivedAtMs;
     this.#load.count(kind, code);
     if (fromMs === undefined || this.#call?.isLasting !== false) return;
-    metrics.timeRequest({ port: 'etcd', kind, fromMs, toMs: clock.nowMs() });
+    api.metrics.timeRequest({ port: 'etcd', kind, fromMs, toMs: clock.nowMs() });
   }
 
   #hold(bytes: number): void {

@@ -53,7 +53,7 @@ export class GrpcExchange extends Exchange {
     super(around, route, stream, stream.session ?? stream);
     this.#stream = stream;
     this.#isGzip = headers['grpc-encoding'] === 'gzip';
-    if (around.port.access.isOn) this.#remoteAddress = this.remoteAddress;
+    if (around.port.api.access.isOn) this.#remoteAddress = this.remoteAddress;
     stream.on('close', () => this.closed());
   }
 

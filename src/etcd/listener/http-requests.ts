@@ -1,12 +1,11 @@
 /** Everything on the etcd port that is not gRPC: calls in JSON, `/version`, `/health` and `/metrics`. */
-import { randomUUID } from 'node:crypto';
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
-import type { Caller } from '../../api/access/access-control.ts';
-import type { Metrics } from '../../api/metrics/metrics.ts';
+import { Caller } from '../../api/caller.ts';
 import { mayReadCluster } from '../../kv/access/rules.ts';
+import { hostsOfBrowser } from '../../transport/browser-requests.ts';
 import { illnessOf } from '../cluster/health-service.ts';
 import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from '../cluster/version.ts';
-import { CODE, Failure, FAILURES } from '../failures.ts';
+import { CODE, denied, Failure, FAILURES } from '../failures.ts';
 import type { PortContext } from '../port-context.ts';
 import { tokenIn } from './admission.ts';
 import type { Surroundings } from './exchange.ts';
@@ -16,7 +15,6 @@ import type { Routes } from './routes.ts';
 
 export interface HttpSurroundings extends Surroundings {
   readonly routes: Routes;
-  readonly metrics: Pick<Metrics, 'text' | 'contentType'>;
 }
 
 interface Page {
@@ -57,17 +55,15 @@ export function serveHttp(
   else if (method !== 'GET' && method !== 'HEAD') answer(wrongMethod('GET, HEAD'));
   else if (path === '/version') answer({ status: 200, body: VERSION });
   else if (path === '/health') answer(healthOf(around.port));
-  else serveMetrics(around, request, answer);
+  else serveMetrics(around.port, request, answer);
 }
 
-/** A page cannot know a token, so whoever has one may use any name. */
 export function foreignHostOf(
-  { access }: PortContext,
-  request: Pick<HttpRequest, 'headers' | 'socket'>,
+  { api }: PortContext,
+  { headers, socket }: Pick<HttpRequest, 'headers' | 'socket'>,
 ): Failure | undefined {
-  const refusal = access.names.refusalOf(request);
-  if (refusal === undefined || access.tokenWith(tokenIn(request.headers) ?? '')) return undefined;
-  return new Failure(CODE.permissionDenied, refusal);
+  const refusal = api.access.refusalOfHosts(hostsOfBrowser(headers), socket, tokenIn(headers));
+  return refusal === undefined ? undefined : new Failure(CODE.permissionDenied, refusal);
 }
 
 function pageOf(failure: Failure): Page {
@@ -97,30 +93,21 @@ function healthOf(port: PortContext): Page {
 }
 
 function serveMetrics(
-  { metrics, port }: HttpSurroundings,
-  request: HttpRequest,
+  { api }: PortContext,
+  { headers, socket }: HttpRequest,
   answer: (page: Page) => void,
 ): void {
-  const token = tokenIn(request.headers);
-  const caller = token === undefined ? undefined : port.access.tokenWith(token);
-  const refusal = refusalOfMetrics(port, caller);
-  if (refusal !== undefined) {
-    const audited = { request, requestId: randomUUID(), caller, names: [] };
-    port.audit.recordRefusal({ ...audited, operation: 'etcd.metrics', status: refusal.httpStatus });
-    return answer(pageOf(refusal));
+  const caller = new Caller(api, { secret: tokenIn(headers), socket, operation: 'etcd.metrics' });
+  const denial = caller.admit(mayReadCluster);
+  if (denial !== undefined) {
+    // A scraper expects 401 if it has no valid token, whatever the reason.
+    const failure = caller.isStranger ? FAILURES.invalidToken : denied(denial);
+    caller.recordRefusal([], failure.httpStatus);
+    return answer(pageOf(failure));
   }
+  const { metrics } = api;
   metrics.text().then(
     (body) => answer({ status: 200, body, headers: { 'content-type': metrics.contentType } }),
     () => answer(pageOf(NO_METRICS)),
   );
-}
-
-function refusalOfMetrics(
-  { access }: PortContext,
-  caller: Caller | undefined,
-): Failure | undefined {
-  if (!access.isOn) return undefined;
-  if (caller === undefined) return FAILURES.invalidToken;
-  if (access.countRequest(caller) > 0) return FAILURES.tooManyRequests;
-  return mayReadCluster(caller.rules) ? undefined : FAILURES.permissionDenied;
 }

@@ -143,7 +143,7 @@ export class Listener {
   }
 
   #buildHttp1(): Server {
-    const { intake, limits } = this.#around.port;
+    const { api, limits } = this.#around.port;
     const options = {
       headersTimeout: limits.headersMs,
       // The body of a stream may never end. Each request in it has `receiveMs` (exchange.ts).
@@ -164,7 +164,7 @@ export class Listener {
       if (waiting.size >= limits.pipelinedRequests) return void socket.destroy();
       waiting.add(response);
       response.once('socket', () => waiting.delete(response));
-      intake.run(socket, () => {
+      api.intake.run(socket, () => {
         if (!socket.destroyed) serveHttp(this.#around, request, response);
       });
     });
@@ -199,7 +199,7 @@ export class Listener {
     stream.on('close', () => this.#streams.delete(stream));
     // A stream that fails also closes.
     stream.on('error', ignore);
-    this.#around.port.intake.run(stream.session ?? stream, () => {
+    this.#around.port.api.intake.run(stream.session ?? stream, () => {
       if (!stream.destroyed && !stream.closed) this.#serveStream(stream, headers);
     });
   }

@@ -20,8 +20,7 @@ export function toldFailure(port: PortContext, head: CallHead, failure: Failure)
   if (!REOPENED.has(head.method)) return failure;
   if (failure === FAILURES.tooManyRequests) return FAILURES.busy;
   if (failure === FAILURES.invalidToken) {
-    const isValid = port.access.tokenWith(head.token ?? '') !== undefined;
-    return isValid ? FAILURES.rulesChanged : failure;
+    return head.caller.sentToken === undefined ? failure : FAILURES.rulesChanged;
   }
   const endsAtNoLeader = head.method === 'Watch' || head.method === 'LeaseKeepAlive';
   if (failure !== FAILURES.noLeader || !endsAtNoLeader) return failure;

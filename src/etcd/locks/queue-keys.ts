@@ -3,12 +3,12 @@
  * `NAME/LEASE` with its lease, and the key with the lowest create revision holds. Clients that lock by
  * transactions of their own use the same keys, so both kinds exclude each other.
  */
+import type { Right } from '../../api/caller.ts';
 import { mayReadRange } from '../../kv/access/rules.ts';
 import { rangeOfPrefix } from '../../kv/key-range.ts';
 import { type Key, MAX_KEY_BYTES } from '../../kv/key.ts';
 import type { LeaseId } from '../../kv/lifetime.ts';
 import type { Guard } from '../../kv/transactions/transaction.ts';
-import type { Right } from '../call.ts';
 import { type Failure, FAILURES } from '../failures.ts';
 import { keyOf } from '../keys.ts';
 

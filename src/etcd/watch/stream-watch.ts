@@ -4,7 +4,7 @@
  */
 import { mapInSteps } from '../../api/list-steps.ts';
 import { SMALL_BYTES } from '../../api/memory-budget.ts';
-import type { Placed } from '../../api/place-keeper.ts';
+import type { Resumable } from '../../api/resume-points.ts';
 import { memoryOfChanges } from '../../api/watched-changes.ts';
 import type { Watch, WatchResult } from '../../host/watches/watches.ts';
 import type { ChangedItem } from '../../storage/state/change-reader.ts';
@@ -20,7 +20,7 @@ interface StreamWatchOptions {
   readonly after: number;
   readonly wish: WatchRequest;
   readonly output: WatchOutput;
-  /** Its client has asked for progress and heard nothing for `progressMs`, or needs a new place. */
+  /** Its client has asked for progress and heard nothing for `progressMs`, or needs a newer revision to resume from. */
   readonly onSilent: (watch: StreamWatch) => void;
   /** It has told its client that the history is gone. */
   readonly onCompacted: (watch: StreamWatch) => void;
@@ -28,7 +28,7 @@ interface StreamWatchOptions {
 
 type Events = readonly Sent<'Event'>[];
 
-export class StreamWatch implements Placed {
+export class StreamWatch implements Resumable {
   readonly id: number;
   /** It tells changes above this revision. */
   readonly after: number;
@@ -54,7 +54,7 @@ export class StreamWatch implements Placed {
     this.after = after;
     this.#known = after;
     this.#resumesAfter = wish.after ?? after - 1;
-    port.places.add(this);
+    port.api.resumePoints.add(this);
     this.#options = options;
     this.#compactedRevision = replica.store.compactedRevision;
     if (wish.wantsProgress) {
@@ -69,7 +69,7 @@ export class StreamWatch implements Placed {
     return this.#stoppedAt ?? this.#source.upTo;
   }
 
-  get place(): number {
+  get resumePoint(): number {
     return this.#isCompacted
       ? this.#resumesAfter
       : Math.max(this.#resumesAfter, this.#unchangedUpTo);
@@ -93,7 +93,7 @@ export class StreamWatch implements Placed {
   }
 
   /** etcdctl prints a notification that it has not asked for, so none is sent without need. */
-  keepPlace(): void {
+  renewResumePoint(): void {
     const { onSilent, output, wish } = this.#options;
     const { store } = output.call.replica;
     const { toldUpTo } = this;
@@ -108,7 +108,7 @@ export class StreamWatch implements Placed {
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#silence);
-    this.#options.output.call.port.places.delete(this);
+    this.#options.output.call.port.api.resumePoints.delete(this);
     this.#source.close();
   }
 
@@ -187,7 +187,7 @@ export class StreamWatch implements Placed {
   #send(changes: readonly ChangedItem[], after: number): void {
     const { output, wish } = this.#options;
     const { port, share } = output.call;
-    const { turns } = port.capacity;
+    const { turns } = port.api.capacity;
     const missingBytes = memoryOfChanges(changes) - share.keptBytes;
     if (missingBytes > 0 && !share.take(missingBytes)) return this.#readAgain(after, missingBytes);
     const release = output.queue.hold();

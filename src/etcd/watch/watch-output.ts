@@ -23,7 +23,7 @@ export class WatchOutput {
     this.call = call;
     this.queue = new SendQueue(call);
     // It has nothing unsent, so it is never cut.
-    this.#held = call.port.capacity.memory.open(this, () => {});
+    this.#held = call.port.api.capacity.memory.open(this, () => {});
     call.onEnd(() => this.#held.close());
   }
 
@@ -46,7 +46,7 @@ export class WatchOutput {
   /** Returns false if there is no room to hold events of this size. */
   reserve(bytes: number): boolean {
     const hasRoom =
-      this.#held.keptBytes + bytes <= HELD_BYTES && this.call.port.capacity.memory.fits(bytes);
+      this.#held.keptBytes + bytes <= HELD_BYTES && this.call.port.api.capacity.memory.fits(bytes);
     if (hasRoom) this.release(-bytes);
     return hasRoom;
   }

@@ -1,18 +1,42 @@
-/** The answers to requests without the right to be served. They are the same for everything. */
+/** The responses to requests without the right to be served. None of them depends on the store. */
+import type { Caller, Denial } from '../../api/caller.ts';
+import { unreachable } from '../../kv/unreachable.ts';
 import { Problem } from '../problem.ts';
+import { notDone } from '../response/outcome.ts';
+
+export function denied(denial: Denial): Problem {
+  switch (denial.type) {
+    case 'noToken':
+    case 'invalidToken':
+      return unauthorized();
+    case 'tokensUnknown':
+      return notDone('notReady');
+    case 'overRate':
+      return tooManyRequests(denial.ratePerSecond, denial.waitS);
+    case 'forbidden':
+      return forbidden();
+    default:
+      return unreachable(denial);
+  }
+}
+
+/** For a right that a route needs beyond its `access`. A token that was admitted is not called invalid. */
+export function lacksRight({ token }: Caller): Problem {
+  return token === undefined ? unauthorized() : forbidden();
+}
 
 export function unauthorized(): Problem {
   const detail = 'a valid token is required: send it as `Authorization: Bearer TOKEN`';
   return new Problem('unauthorized', detail, { fields: ['WWW-Authenticate', 'Bearer'] });
 }
 
-export function forbidden(): Problem {
+function forbidden(): Problem {
   const detail =
     'the rules of this token do not allow this request: GET /v1/access/self lists them';
   return new Problem('forbidden', detail);
 }
 
-export function tooManyRequests(ratePerSecond: number, retryAfterS: number): Problem {
+function tooManyRequests(ratePerSecond: number, retryAfterS: number): Problem {
   const detail = `this token may send ${ratePerSecond} requests a second: try again later`;
   return new Problem('too_many_requests', detail, { fields: ['Retry-After', `${retryAfterS}`] });
 }

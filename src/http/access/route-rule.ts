@@ -1,10 +1,10 @@
 /**
  * What a route needs, as far as its method and path tell. `isAllowed` decides it before the body is
  * read. Routes about several keys check the rest themselves: reads leave out what the token may not
- * read (readable-keys.ts), and writes are checked as a whole (request/write.ts).
+ * read (further-rights.ts), and writes are checked as a whole (request/write.ts).
  */
 import { nameOf, nameOfRange } from '../../api/access/audited-names.ts';
-import { hasKeys } from '../../api/access/rights.ts';
+import { hasKeys } from '../../api/caller.ts';
 import {
   mayReadAccess,
   mayReadCluster,

@@ -17,7 +17,6 @@ import {
 } from '../../kv/access/rules.ts';
 import { isPrefix, type Key, keyFromText } from '../../kv/key.ts';
 import { unauthorized } from './refusals.ts';
-import { tokenOf } from './bearer.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';
 import { invalidJson, readJson, refusesBody } from '../request/body.ts';
@@ -246,8 +245,8 @@ export function serveSelf(exchange: HttpExchange): void {
   const query = parseQuery(target.query, SELF.query, context.limits);
   if (query instanceof Problem) return exchange.refuse(query);
   if (refusesBody(exchange)) return;
-  const { name = null, ...grant } = caller ?? { rules: ADMIN_RULES };
-  const json = `{"enabled":${caller !== undefined},"name":${JSON.stringify(name)},${jsonGrant(grant)}}`;
+  const { name = null, ...grant } = caller.currentToken ?? { rules: ADMIN_RULES };
+  const json = `{"enabled":${caller.token !== undefined},"name":${JSON.stringify(name)},${jsonGrant(grant)}}`;
   exchange.answerJson(200, context.replica.store.revision, json);
 }
 
@@ -325,10 +324,10 @@ function changeOptions(exchange: HttpExchange): WriteOptions | undefined {
  * While access control is off, no request needs a token. But what is decided here holds when it is
  * on, so these requests do.
  */
-function refusalWhileOff({ context, request }: HttpExchange): Problem | undefined {
+function refusalWhileOff({ caller, context }: HttpExchange): Problem | undefined {
   const { access } = context;
   if (access.isOn) return undefined;
-  const token = tokenOf(access, request);
+  const token = caller.sentToken;
   if (token !== undefined && mayWriteAccess(token.rules)) return undefined;
   if (access.hasAdmin) return unauthorized();
   const detail =

@@ -12,7 +12,7 @@ import type {
   RequestedChange,
   MembershipOutcome,
 } from '../../transport/membership-request.ts';
-import { whileAllowed } from '../access/current-right.ts';
+import { whileAllowed } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone, unknownOutcome } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';

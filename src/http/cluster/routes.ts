@@ -3,7 +3,7 @@ import type { ReplicaStatus } from '../../host/api.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { TransferOutcome } from '../../replica/outcomes.ts';
-import { whileAllowed } from '../access/current-right.ts';
+import { whileAllowed } from '../access/further-rights.ts';
 import type { HttpContext } from '../context.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone } from '../response/outcome.ts';

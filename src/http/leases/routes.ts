@@ -346,13 +346,13 @@ function jsonLease(
   { deadline, grant, keptBytes }: LeaseReading,
   done: (json: string) => void,
 ): void {
-  const { caller, context } = exchange;
-  const { limits, replica } = context;
+  const { limits, replica } = exchange.context;
+  const { rules } = exchange.caller;
   const remaining = formatDuration(remainingMs(replica, lease.untilMs));
   const keys: string[] = [];
   let seen = 0;
   const isLockShown =
-    lease.lock !== undefined && (caller === undefined || mayReadLock(caller.rules, lease.lock));
+    lease.lock !== undefined && (rules === undefined || mayReadLock(rules, lease.lock));
   const lock = isLockShown ? `,${jsonBytesMember('lock', lease.lock)}` : '';
   const tell = (): void => {
     const more = seen < lease.keys ? ',"more":true' : '';
@@ -372,7 +372,7 @@ function jsonLease(
       seen += entries.length;
       for (const entry of entries) {
         const key = keyOfHeld(entry.key);
-        if (caller === undefined || mayReadKey(caller.rules, key)) keys.push(jsonKey(key));
+        if (rules === undefined || mayReadKey(rules, key)) keys.push(jsonKey(key));
       }
       return seen < limits.listItemsByDefault ? next : undefined;
     },

@@ -96,7 +96,7 @@ function visitAll(
     deadline,
     start,
     end,
-    rules: exchange.caller?.rules,
+    rules: exchange.caller.rules,
     take: ({ entries, next }) => {
       for (const entry of entries) visit(entry);
       return next;
@@ -120,7 +120,7 @@ function collectPage(reading: Reading, done: (content: PageContent) => void): vo
     deadline,
     start: list.cursor?.next ?? list.start,
     end: list.end,
-    rules: exchange.caller?.rules,
+    rules: exchange.caller.rules,
     pageLimit: () => (filter === undefined ? collected.room : Infinity),
     keptBytes: () => collected.bytes,
     take: (found) => collected.take(found),

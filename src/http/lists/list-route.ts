@@ -1,7 +1,7 @@
 /** `GET /v1/kv`: lists or counts keys. All pages of a list show the same revision. */
 import { Deadline } from '../../api/deadline.ts';
 import type { ListOptions } from '../../kv/list-selection.ts';
-import { refusesRange } from '../access/readable-keys.ts';
+import { refusesRange } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { futureRevision } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';

@@ -53,7 +53,7 @@ class ListStream {
   constructor(exchange: HttpExchange, list: StreamedList) {
     this.#exchange = exchange;
     this.#list = list;
-    this.#scan = scanOf(exchange, { rules: exchange.caller?.rules });
+    this.#scan = scanOf(exchange, { rules: exchange.caller.rules });
     this.#left = list.limit ?? Number.POSITIVE_INFINITY;
   }
 

@@ -78,7 +78,7 @@ export function serveLog(exchange: HttpExchange): void {
   readLog(exchange, { ...range, to }, (entries) => {
     const last = entries.at(-1)?.slot;
     const next = last !== undefined && last < range.to ? last + 1 : null;
-    const rules = exchange.caller?.rules;
+    const rules = exchange.caller.rules;
     const items = withCommas(entries, (entry) => jsonLogEntry(entry, rules));
     answerTexts(exchange, exchange.context.replica.store.revision, [
       '{"items":[',
@@ -104,7 +104,7 @@ export function serveSlot(exchange: HttpExchange): void {
         new Problem('slot_not_found', `this replica has accepted nothing in slot ${slot}`),
       );
     } else {
-      answerTexts(exchange, context.replica.store.revision, jsonLogEntry(entry, caller?.rules));
+      answerTexts(exchange, context.replica.store.revision, jsonLogEntry(entry, caller.rules));
     }
   });
 }

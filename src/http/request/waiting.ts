@@ -33,7 +33,7 @@ export function waitFor<Found>(exchange: HttpExchange, wait: Wait<Found>): void 
     return wait.done(undefined);
   }
   const { socket } = request;
-  if (response.destroyed || socket.readableEnded || exchange.hasLostAccess()) {
+  if (response.destroyed || socket.readableEnded || exchange.caller.hasLostAccess()) {
     // The client left before the wait could start, or may not wait any more.
     wait.abandoned?.();
     return exchange.refuse(notDone('closing'));

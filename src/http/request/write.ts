@@ -5,14 +5,14 @@
  * `timeout` and `trace` is equal.
  */
 import { createHash } from 'node:crypto';
+import { mayPropose } from '../../api/caller.ts';
 import { ADMIN } from '../../kv/access/rules.ts';
 import { MAX_IDEMPOTENCY_KEY_BYTES, type IdempotencyKey } from '../../kv/idempotency.ts';
 import type { Operation } from '../../kv/operation.ts';
 import { BARE_REQUESTS } from '../../paxos/cluster-level.ts';
 import type { WriteDone } from '../../replica/outcomes.ts';
 import { percentDecode } from './key-encoding.ts';
-import { tokenOf } from '../access/bearer.ts';
-import { forbidden, unauthorized } from '../access/refusals.ts';
+import { lacksRight } from '../access/refusals.ts';
 import type { HttpExchange } from '../exchange.ts';
 import type { HttpLimits } from '../limits.ts';
 import { type Done, replyOf } from '../response/outcome.ts';
@@ -49,9 +49,10 @@ export function write(
   { body, deadlineMs, trace }: WriteOptions,
   done: (answer: Done, idempotency: IdempotencyKey | undefined) => void,
 ): void {
-  const { context, headers } = exchange;
+  const { caller, context, headers } = exchange;
   const { fence, idempotencyKey } = headers;
-  if (!exchange.mayWrite(operation)) return exchange.refuse(forbidden());
+  exchange.willChange(operation);
+  if (!caller.has(mayPropose({ operation, fence }))) return exchange.refuse(lacksRight(caller));
   const answerFor =
     (idempotency: IdempotencyKey | undefined): WriteDone =>
     (outcome, steps) => {
@@ -61,7 +62,7 @@ export function write(
       if (reply.type === 'refused') refuse(exchange, reply.problem, reply.revision);
       else done(reply.answer, idempotency);
     };
-  const by = exchange.sender;
+  const by = caller.sender;
   const requiresLeader = prefersLeader(exchange);
   if (idempotencyKey === undefined) {
     const options = { deadlineMs, idempotency: undefined, fence, by, trace, requiresLeader };
@@ -69,7 +70,7 @@ export function write(
     return;
   }
   const startedAtMs = context.clock.nowMs();
-  const owner = by ?? tokenOf(context.access, exchange.request);
+  const owner = by ?? caller.sentToken;
   const key = keyOfOwner(idempotencyKey, owner?.name);
   const [idempotency, previousForm] = idempotencyKeysOf(exchange, key, body);
   context.replica.write(
@@ -94,8 +95,7 @@ export function write(
 
 /** Without a token, the write was sent before this replica knew of access control. */
 function refuse(exchange: HttpExchange, problem: Problem, revision: number | undefined): void {
-  const hasNoToken = problem.code === 'forbidden' && exchange.sender === undefined;
-  exchange.refuse(hasNoToken ? unauthorized() : problem, revision);
+  exchange.refuse(problem.code === 'forbidden' ? lacksRight(exchange.caller) : problem, revision);
 }
 
 /**

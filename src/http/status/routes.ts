@@ -3,8 +3,7 @@
  * documentation of the API.
  */
 import { mayReadCluster } from '../../kv/access/rules.ts';
-import { NOBODY } from '../../api/access/access-control.ts';
-import { forbidden, unauthorized } from '../access/refusals.ts';
+import { lacksRight } from '../access/refusals.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { forReader } from '../openapi/example-server.ts';
 import { Problem } from '../problem.ts';
@@ -192,8 +191,8 @@ function parseProbe(exchange: HttpExchange, table: typeof LIVEZ.query): boolean 
 /** The status is for everybody, but the reasons are only for those who may read the cluster. */
 function refusesDetails(exchange: HttpExchange): boolean {
   const { caller } = exchange;
-  if (caller === undefined || mayReadCluster(caller.rules)) return false;
-  exchange.refuse(caller === NOBODY ? unauthorized() : forbidden());
+  if (caller.has(mayReadCluster)) return false;
+  exchange.refuse(lacksRight(caller));
   return true;
 }
 

@@ -7,7 +7,7 @@ import { rangeOfWatched, type Watched } from '../../host/watches/watch-index.ts'
 import { isInRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import type { Granted } from '../../replica/outcomes.ts';
-import { refusesRange } from '../access/readable-keys.ts';
+import { refusesRange } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { compacted, futureRevision, notDone } from '../response/outcome.ts';
 import { Problem, tooLarge } from '../problem.ts';

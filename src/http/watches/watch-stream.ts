@@ -7,7 +7,7 @@
  * revision therefore gets the whole revision again.
  */
 import { mapInSteps } from '../../api/list-steps.ts';
-import type { Placed } from '../../api/place-keeper.ts';
+import type { Resumable } from '../../api/resume-points.ts';
 import { memoryOfChanges } from '../../api/watched-changes.ts';
 import { mayReadKey } from '../../kv/access/rules.ts';
 import type { WatchOptions } from '../../host/watches/watch-index.ts';
@@ -134,7 +134,7 @@ function endOfPiece(changes: readonly Change[], from: number): number {
   return at;
 }
 
-class WatchedChanges implements StreamSource, Placed {
+class WatchedChanges implements StreamSource, Resumable {
   readonly #exchange: HttpExchange;
   readonly #options: WatchOptions;
   #watch: Watch;
@@ -149,15 +149,15 @@ class WatchedChanges implements StreamSource, Placed {
     this.#watch = exchange.context.replica.watch(options);
     this.#options = options;
     this.#sentUpTo = options.after;
-    exchange.context.places.add(this);
+    exchange.context.resumePoints.add(this);
   }
 
-  get place(): number {
+  get resumePoint(): number {
     return this.#sentUpTo;
   }
 
   /** The next heartbeat may come too late for a short history. */
-  keepPlace(): void {
+  renewResumePoint(): void {
     if (this.#sending === undefined && this.#watch.upTo > this.#sentUpTo) this.#stream?.beat();
   }
 
@@ -192,10 +192,9 @@ class WatchedChanges implements StreamSource, Placed {
         return this.#readAgain(missingBytes, (changes[0]?.revision ?? 0) - 1, stream);
     }
     this.#sending = { changes, sent: 0 };
-    if (caller === undefined) return this.#sendNext(stream);
-    const steps = mapInSteps(changes, (one) =>
-      mayReadKey(caller.rules, one.key) ? one : undefined,
-    );
+    const { rules } = caller;
+    if (rules === undefined) return this.#sendNext(stream);
+    const steps = mapInSteps(changes, (one) => (mayReadKey(rules, one.key) ? one : undefined));
     context.capacity.turns.run(steps, (readable) => {
       // They are shared if the client may read all of them.
       if (readable.length < changes.length) this.#sending = { changes: readable, sent: 0 };
@@ -251,7 +250,7 @@ class WatchedChanges implements StreamSource, Placed {
   }
 
   close(): void {
-    this.#exchange.context.places.delete(this);
+    this.#exchange.context.resumePoints.delete(this);
     this.#watch.close();
   }
 }

@@ -1,11 +1,11 @@
 /** The real etcd port of a replica in memory, and clients of it. */
 import { tmpdir } from 'node:os';
+import type { ApiContext } from '../../../../../src/api/api-context.ts';
 import { PortClient } from '../../etcd/port-client.ts';
 import type { EtcdPorts } from '../../etcd/share.ts';
 import type { EtcdReplica } from '../../../../../src/etcd/port-context.ts';
 import { EtcdPort } from '../../../../../src/etcd/port.ts';
 import { DEFAULT_HTTP_LIMITS } from '../../../../../src/http/limits.ts';
-import type { HttpServer } from '../../../../../src/http/server.ts';
 import { CLUSTER_ID, type MemoryReplica } from '../../../../http/memory-replica.ts';
 
 export interface MemoryPortOptions {
@@ -16,11 +16,11 @@ export interface MemoryPortOptions {
 
 export async function openMemoryPort(
   replica: MemoryReplica,
-  server: HttpServer,
+  api: ApiContext,
   { share, wrong }: MemoryPortOptions,
 ): Promise<EtcdPorts & { close(): Promise<void> }> {
   const port = new EtcdPort({
-    ...server.shared,
+    api,
     replica: withMethods(replica, {
       briefStatus: () => ({
         extraTimeoutMs: 0,

@@ -8,6 +8,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach } from 'vitest';
+import { createApiContext } from '../../../../../src/api/api-context.ts';
 import { ReplicaClient } from '../../client.ts';
 import { Recorder, RunClock } from '../../recorder.ts';
 import type { Workload, WorkloadContext } from '../../workload.ts';
@@ -52,10 +53,15 @@ export async function memoryRun(
   port?: MemoryPortOptions,
 ): Promise<MemoryRun> {
   const replica = new MemoryReplica();
-  const server = buildHttpServer({
+  const common = {
     replica,
     limits: DEFAULT_HTTP_LIMITS,
     clock: { nowMs: () => performance.now() },
+  };
+  const api = createApiContext(common);
+  const server = buildHttpServer({
+    ...common,
+    api,
     bootNonce: 'b007',
     version: '0.1.0',
     peerRefusals: () => ({}),
@@ -64,7 +70,7 @@ export async function memoryRun(
   const url = `http://127.0.0.1:${await server.listen({ host: '127.0.0.1', port: 0 })}`;
   const clients = Array.from({ length: REPLICAS }, (_, at) => new ReplicaClient(at + 1, url));
   closing.push(() => Promise.all(clients.map((client) => client.close())));
-  const etcd = port === undefined ? undefined : await openMemoryPort(replica, server, port);
+  const etcd = port === undefined ? undefined : await openMemoryPort(replica, api, port);
   closing.push(async () => etcd?.close());
   const directory = mkdtempSync(join(tmpdir(), 'synod-workload-'));
   const recorder = new Recorder(new RunClock(() => replica.timeMs), join(directory, 'history'));

@@ -6,19 +6,19 @@
 import type { ReplicaApi } from '../host/api.ts';
 import type { Steps, Turns } from './turns.ts';
 
-export interface Placed {
+export interface Resumable {
   /** The client would resume with the changes above this revision. */
-  readonly place: number;
-  /** Tells the client how far the watch is. Called again and again while its place is aging. */
-  keepPlace(): void;
+  readonly resumePoint: number;
+  /** Tells the client how far the watch is. Called again and again while `resumePoint` is aging. */
+  renewResumePoint(): void;
 }
 
 const CHECK_MS = 200;
 
-export class PlaceKeeper {
+export class ResumePoints {
   readonly #replica: Pick<ReplicaApi, 'store' | 'clusterTimeMs'>;
   readonly #turns: Turns;
-  readonly #watches = new Set<Placed>();
+  readonly #watches = new Set<Resumable>();
   #isScheduled = false;
 
   constructor(replica: Pick<ReplicaApi, 'store' | 'clusterTimeMs'>, turns: Turns) {
@@ -26,12 +26,12 @@ export class PlaceKeeper {
     this.#turns = turns;
   }
 
-  add(watch: Placed): void {
+  add(watch: Resumable): void {
     this.#watches.add(watch);
     this.#schedule();
   }
 
-  delete(watch: Placed): void {
+  delete(watch: Resumable): void {
     this.#watches.delete(watch);
   }
 
@@ -48,8 +48,8 @@ export class PlaceKeeper {
   *#check(): Steps<void> {
     const aging = this.#replica.store.agingRevision(this.#replica.clusterTimeMs());
     for (const watch of this.#watches) {
-      if (watch.place >= aging) continue;
-      watch.keepPlace();
+      if (watch.resumePoint >= aging) continue;
+      watch.renewResumePoint();
       yield;
     }
   }

@@ -1,0 +1,45 @@
+/**
+ * What the ports of one replica have in common. There is one of each, so that a token has one rate,
+ * and the responses of both ports share one budget of memory and of time.
+ */
+import type { ReplicaApi } from '../host/api.ts';
+import { AccessControl, type AccessOptions } from './access/access-control.ts';
+import { Audit, type AuditOptions } from './access/audit.ts';
+import { Capacity } from './capacity.ts';
+import { Intake } from './intake.ts';
+import type { ApiLimits } from './limits.ts';
+import { Metrics } from './metrics/metrics.ts';
+import { certificateMetrics, statusMetrics, type Validity } from './metrics/replica-metrics.ts';
+import { ResumePoints } from './resume-points.ts';
+
+export interface ApiContext {
+  readonly access: AccessControl;
+  readonly audit: Audit;
+  readonly capacity: Capacity;
+  readonly intake: Intake;
+  readonly metrics: Metrics;
+  readonly resumePoints: ResumePoints;
+}
+
+export interface ApiOptions extends AccessOptions, AuditOptions {
+  readonly replica: ReplicaApi;
+  readonly limits: Pick<ApiLimits, 'unsentBytes'>;
+  /** Those of the replica, to which the ports add their own. */
+  readonly metrics?: Metrics;
+  /** The certificate in use on each port with TLS. */
+  readonly certificates?: () => Readonly<Record<string, Validity>>;
+}
+
+export function createApiContext(options: ApiOptions): ApiContext {
+  const { certificates = () => ({}), clock, limits, metrics = new Metrics(), replica } = options;
+  const capacity = new Capacity(limits, clock);
+  metrics.add({ ...statusMetrics(replica), ...certificateMetrics(certificates) });
+  return {
+    access: new AccessControl(options),
+    audit: new Audit(options),
+    capacity,
+    intake: new Intake(),
+    metrics,
+    resumePoints: new ResumePoints(replica, capacity.turns),
+  };
+}

@@ -1,0 +1,162 @@
+/**
+ * Who has sent a request, on either port: what it may do, whether it still may, and its lines in the
+ * audit. A token can be changed or revoked while its request is served, so every question is about
+ * the rules that it has now. A port only finds the secret in the request, and maps a `Denial` to its
+ * own error.
+ */
+import { randomUUID } from 'node:crypto';
+import { mayDo } from '../kv/access/access-check.ts';
+import type { Sender } from '../kv/access/access-operations.ts';
+import type { Rules } from '../kv/access/rules.ts';
+import type { Operation } from '../kv/operation.ts';
+import type { AccessControl, KnownToken } from './access/access-control.ts';
+import type { AuditedRequest } from './access/audit.ts';
+import { namesIn, namesInRefused } from './access/audited-names.ts';
+import type { ApiContext } from './api-context.ts';
+
+/** What a request needs, such as `mayReadLeases`. */
+export type Right = (rules: Rules) => boolean;
+
+/** Why a caller is not served. With `tokensUnknown`, this replica cannot judge the token yet. */
+export type Denial =
+  | { readonly type: 'noToken' | 'invalidToken' | 'tokensUnknown' | 'forbidden' }
+  | { readonly type: 'overRate'; readonly ratePerSecond: number; readonly waitS: number };
+
+export interface Origin {
+  /** What the request has sent as its token. */
+  readonly secret: string | undefined;
+  readonly socket: { readonly remoteAddress?: string | undefined };
+  /** The name of the request in the audit; `undefined` if the port does not know it. */
+  readonly operation: string | undefined;
+}
+
+/** What a line of the audit is about: a write, or the names of keys, locks, leases or members. */
+export type Subject = Operation | readonly string[];
+
+/** The right of every valid token. */
+export const anyRules: Right = () => true;
+
+/** Whether the rules allow anything on any key. It can be asked before a request is read. */
+export const hasKeys: Right = (rules) => rules.some((rule) => 'keys' in rule);
+
+/** The right to propose this command. It is checked again when the command is applied. */
+export function mayPropose(command: Parameters<typeof mayDo>[1]): Right {
+  // A command that names no key, such as the deletion of an empty range, breaks no rule. A token
+  // without rules must not take a slot of the log even with that.
+  return (rules) => rules.length > 0 && mayDo(rules, command);
+}
+
+export class Caller {
+  /** As it was when the request arrived; `undefined` for a stranger, or if access control was off. */
+  readonly token: KnownToken | undefined;
+  /** Access control was on, and the request has no valid token. It may only use what is public. */
+  readonly isStranger: boolean;
+  readonly #api: Pick<ApiContext, 'access' | 'audit'>;
+  readonly #origin: Origin;
+  #requestId: string | undefined;
+
+  constructor(api: Pick<ApiContext, 'access' | 'audit'>, origin: Origin) {
+    const { isOn } = api.access;
+    this.#api = api;
+    this.#origin = origin;
+    this.token = isOn ? this.sentToken : undefined;
+    this.isStranger = isOn && this.token === undefined;
+  }
+
+  /** The token of the request if it is valid now, even while access control is off. */
+  get sentToken(): KnownToken | undefined {
+    return this.#access.tokenWith(this.#origin.secret);
+  }
+
+  /** `token` as it is now; also `undefined` if it has been revoked. */
+  get currentToken(): KnownToken | undefined {
+    return this.token && this.#access.currentOf(this.token);
+  }
+
+  /** `undefined` while the request needs no token. */
+  get rules(): Rules | undefined {
+    if (this.token === undefined && !this.#access.isOn) return undefined;
+    return this.currentToken?.rules ?? [];
+  }
+
+  /** Goes with a write, so that the rights are checked again when it is applied. */
+  get sender(): Sender | undefined {
+    if (this.token === undefined) return undefined;
+    const { issuedRevision, name } = this.token;
+    return issuedRevision === undefined ? { name } : { name, issuedRevision };
+  }
+
+  /** Random, because a counter would tell how many requests the others have sent. */
+  get requestId(): string {
+    return (this.#requestId ??= randomUUID());
+  }
+
+  /** Whether its changes get a line in the audit. */
+  get isAudited(): boolean {
+    return this.token !== undefined || this.isStranger || this.#api.audit.isConfigured;
+  }
+
+  /** Why it lacks a right. A client whose token is missing or revoked should authenticate again. */
+  get denial(): Denial {
+    if (this.token === undefined) return { type: 'noToken' };
+    return { type: this.currentToken === undefined ? 'invalidToken' : 'forbidden' };
+  }
+
+  /** The first check of a request that is not public. It counts against the rate of the token. */
+  admit(right: Right): Denial | undefined {
+    const { token } = this;
+    if (token === undefined) {
+      if (!this.isStranger) return undefined;
+      if (this.#origin.secret === undefined) return { type: 'noToken' };
+      return { type: this.#access.knowsTokens ? 'invalidToken' : 'tokensUnknown' };
+    }
+    const waitS = this.#access.countRequest(token);
+    if (waitS > 0) return { type: 'overRate', ratePerSecond: token.ratePerSecond ?? 0, waitS };
+    return right(token.rules) ? undefined : { type: 'forbidden' };
+  }
+
+  /** Counts a further message of a stream. Returns how many ms the next one has to wait. */
+  countMessage(): number {
+    return this.token === undefined ? 0 : this.#access.countMessage(this.token);
+  }
+
+  has(right: Right): boolean {
+    const { rules } = this;
+    return rules === undefined || right(rules);
+  }
+
+  /**
+   * Whether its token has been revoked or its rules changed, or access control was turned on after it
+   * came without one. A replica that catches up may learn that long after it happened.
+   */
+  hasLostAccess(): boolean {
+    if (this.token === undefined) return !this.isStranger && this.#access.isOn;
+    return !this.#access.isUnchanged(this.token);
+  }
+
+  /** Writes the line for a change, whether it was made or not. */
+  recordChange(
+    subject: Subject,
+    result: Pick<AuditedRequest, 'status' | 'revision' | 'isReplayed'>,
+  ): void {
+    const names = 'type' in subject ? namesIn(subject) : subject;
+    this.#api.audit.record({ ...this.#audited(names), ...result });
+  }
+
+  /** Writes the line for a request that was refused because of its token. */
+  recordRefusal(subject: Subject, status: number): void {
+    const names = 'type' in subject ? namesInRefused(subject) : subject;
+    this.#api.audit.recordRefusal({ ...this.#audited(names), status });
+  }
+
+  get #access(): AccessControl {
+    return this.#api.access;
+  }
+
+  #audited(names: readonly string[]): Omit<AuditedRequest, 'status'> {
+    const { operation, socket } = this.#origin;
+    // A change of the tokens needs a token also while access control is off.
+    const token = (this.token ?? this.sentToken)?.name;
+    return { requestId: this.requestId, client: socket.remoteAddress, token, operation, names };
+  }
+}

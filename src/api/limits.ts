@@ -1,0 +1,44 @@
+/**
+ * The limits that both ports have. Each port counts for itself, except for `unsentBytes`. A limit with
+ * the same name as a setting (`limits.valueBytes`) has the value of that setting.
+ */
+export interface ApiLimits {
+  readonly valueBytes: number;
+  /** Open watches. They do not count as requests in flight. */
+  readonly watches: number;
+  readonly requestMs: number;
+  readonly headersMs: number;
+  /** How long a request may take to arrive, from its first byte to its last. */
+  readonly receiveMs: number;
+  readonly keepAliveMs: number;
+  /** How long a client may take to read a response. */
+  readonly sendMs: number;
+  /** How long `close` waits for requests in flight. */
+  readonly drainMs: number;
+  readonly headerBytes: number;
+  readonly connections: number;
+  readonly inFlightRequests: number;
+  /** Total size of the request bodies in memory. */
+  readonly heldBodyBytes: number;
+  /** Memory for responses that are being made or are not read yet, on both ports together. */
+  readonly unsentBytes: number;
+  /** Requests that wait on one connection for earlier ones to be answered. */
+  readonly pipelinedRequests: number;
+}
+
+export const DEFAULT_API_LIMITS: ApiLimits = {
+  valueBytes: 1_048_576,
+  watches: 16_384,
+  requestMs: 5000,
+  headersMs: 10_000,
+  receiveMs: 30_000,
+  keepAliveMs: 60_000,
+  sendMs: 60_000,
+  drainMs: 10_000,
+  headerBytes: 16_384,
+  connections: 10_000,
+  inFlightRequests: 4096,
+  heldBodyBytes: 134_217_728,
+  unsentBytes: 268_435_456,
+  pipelinedRequests: 2048,
+};
