@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
+import { messageOf } from '../src/config/unknown-values.ts';
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { reportEarlyEnd } from '../src/dev/early-end.ts';
 import { measureCalm } from './bench/calm.ts';
@@ -358,7 +359,7 @@ function optionsOf(args: readonly string[]): BenchOptions | undefined {
   try {
     return parseOptions(args);
   } catch (error) {
-    const problem = error instanceof Error ? error.message : String(error);
+    const problem = messageOf(error);
     console.error(`bench: ${problem} (see --help)`);
     process.exitCode = 2;
     return undefined;

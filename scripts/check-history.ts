@@ -4,6 +4,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { messageOf } from '../src/config/unknown-values.ts';
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { guardOutput } from '../src/process/lost-output.ts';
 import { readCommandLine, wholeNumber } from '../src/dev/command-line.ts';
@@ -123,7 +124,7 @@ function optionsOf(args: string[]) {
       },
     });
   } catch (error) {
-    return refuse(problemOf(error));
+    return refuse(messageOf(error));
   }
 }
 
@@ -139,7 +140,7 @@ function checkFile(
     if (explain) process.stdout.write(told.join(''));
     return result;
   } catch (error) {
-    process.stderr.write(`${file}: ${problemOf(error)}\n`);
+    process.stderr.write(`${file}: ${messageOf(error)}\n`);
     return 'wrong';
   }
 }
@@ -172,7 +173,7 @@ function textOf(file: string): string {
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
   } catch (error) {
-    throw new Error(`not UTF-8: ${problemOf(error)}`, { cause: error });
+    throw new Error(`not UTF-8: ${messageOf(error)}`, { cause: error });
   }
 }
 
@@ -191,17 +192,13 @@ function count(name: string, text: string): number {
   try {
     return wholeNumber(name, text);
   } catch (error) {
-    return refuse(problemOf(error));
+    return refuse(messageOf(error));
   }
 }
 
 function refuse(problem: string): never {
   process.stderr.write(`${problem}\n\n${HELP}`);
   return process.exit(STATUS.wrong);
-}
-
-function problemOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 main();

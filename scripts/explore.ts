@@ -3,6 +3,7 @@
  * core, the rules of the course, or the example that validates the explorer itself. See
  * docs/internals/testing.md.
  */
+import { messageOf } from '../src/config/unknown-values.ts';
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { CoreSystem } from '../test/harness/explorer/core/core-system.ts';
 import { CourseSystem } from '../test/harness/explorer/course/course-system.ts';
@@ -30,7 +31,7 @@ function orderOf(args: readonly string[]): Order | undefined {
   try {
     return readOrder(args);
   } catch (error) {
-    process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n\n${USAGE}`);
+    process.stderr.write(`${messageOf(error)}\n\n${USAGE}`);
     process.exitCode = STATUS.usage;
     return undefined;
   }

@@ -1,6 +1,7 @@
 /** `npm run lab`: exercises in which the reader repairs a broken acceptor, proposer or learner. */
 import { copyFileSync, existsSync, mkdirSync, renameSync } from 'node:fs';
 import path from 'node:path';
+import { messageOf } from '../src/config/unknown-values.ts';
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { type Lab, LABS, LABS_FOLDER } from '../src/course/labs.ts';
 import type { Language } from '../src/course/engine/words.ts';
@@ -90,6 +91,6 @@ function test({ file, lab, language }: Job): void {
 try {
   main();
 } catch (error) {
-  console.error(`lab: ${error instanceof Error ? error.message : String(error)}`);
+  console.error(`lab: ${messageOf(error)}`);
   process.exitCode = error instanceof UsageError ? 2 : 1;
 }

@@ -14,6 +14,7 @@ import { z } from 'zod';
 import type { Logger } from './api/logger.ts';
 import { type Config, describeConfig, loadConfig, type RunnableConfig } from './config/config.ts';
 import { type ConfigSources, secretVariablesOf } from './config/setting-sources.ts';
+import { toError } from './config/unknown-values.ts';
 import { Credentials } from './process/credentials.ts';
 import { openTls, ownAddresses, tlsComplaints } from './process/port-certificates.ts';
 import { onEndSignals, reload } from './process/signals.ts';
@@ -218,7 +219,7 @@ function addressText({ host, port }: { readonly host: string; readonly port: num
 
 /** Nothing is answered, sent or written after this. Takes less than 2 s, even if the disk hangs. */
 function endNow(log: Log, error: unknown, text: string): never {
-  const err = error instanceof Error ? error : new Error(String(error));
+  const err = toError(error);
   try {
     closePorts();
     // To log the stack trace, a source map is read, perhaps from the disk that hangs.

@@ -6,6 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { Pool } from 'undici';
 import { z } from 'zod';
+import { messageOf } from '../../src/config/unknown-values.ts';
 import { GrpcWire } from '../../test/harness/etcd-wire/grpc-wire.ts';
 import { endOfPrefix, toBytes, toText } from '../../test/harness/etcd-wire/wire.ts';
 import { withinMs } from '../../src/dev/processes/wait.ts';
@@ -99,8 +100,7 @@ export class PlainWrites {
     const value = this.#bytes.subarray(from, from + (isLarge ? LARGE_BYTES : SMALL_BYTES));
     const error = await withinMs(ANSWER_LIMIT_MS, (signal) => writer.put(key, value, signal)).then(
       () => undefined,
-      (cause: unknown) =>
-        `${writer.api}: ${cause instanceof Error ? cause.message : String(cause)}`,
+      (cause: unknown) => `${writer.api}: ${messageOf(cause)}`,
     );
     const { replica } = writer;
     const one = { key, replica, isLarge, sentAtMs, answeredAtMs: performance.now(), error };

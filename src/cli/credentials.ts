@@ -6,6 +6,7 @@ import { statSync } from 'node:fs';
 import path from 'node:path';
 import type { Fetch } from '../client/attempt.ts';
 import { fetchWith } from '../client/tls.ts';
+import { messageOf } from '../config/unknown-values.ts';
 import { usageError } from './exit-status.ts';
 import { readNamed } from './named-file.ts';
 import { readTlsFiles, type TlsFiles, type TlsNames } from './tls-files.ts';
@@ -103,7 +104,7 @@ export class Credentials {
       try {
         value = read();
       } catch (error) {
-        const why = error instanceof Error ? error.message : String(error);
+        const why = messageOf(error);
         this.#note(`synod: ${why}; what was read before stays in use`);
       }
       return value;

@@ -1,6 +1,7 @@
 /** Standard input and files that people wrote. */
 import { readFileSync } from 'node:fs';
 import { TextDecoder } from 'node:util';
+import { messageOf } from '../config/unknown-values.ts';
 import { usageError } from './exit-status.ts';
 
 export async function readInput(): Promise<Buffer> {
@@ -15,7 +16,7 @@ export async function readTextFile(file: string | undefined): Promise<string> {
     try {
       return decodeText(readFileSync(file));
     } catch (error) {
-      throw usageError(error instanceof Error ? error.message : String(error));
+      throw usageError(messageOf(error));
     }
   }
   if (file === undefined && process.stdin.isTTY) {

@@ -1,4 +1,5 @@
 /** `synod learn`: opens, saves or prints the Paxos course, or runs a live demo. */
+import { messageOf } from '../config/unknown-values.ts';
 import { keepDebuggerClosed } from '../process/debugger-signal.ts';
 import { guardOutput } from '../process/lost-output.ts';
 import { UsageError } from '../dev/command-line.ts';
@@ -47,6 +48,6 @@ async function open(url: URL): Promise<void> {
 try {
   await learn(readOptions(process.argv.slice(2)));
 } catch (error) {
-  console.error(`synod: ${error instanceof Error ? error.message : String(error)}`);
+  console.error(`synod: ${messageOf(error)}`);
   process.exitCode = error instanceof UsageError ? 2 : 1;
 }

@@ -12,6 +12,7 @@ import {
 } from '../client/client.ts';
 import { type Fetch, unsent } from '../client/attempt.ts';
 import { type JsonObject, listIn, objectOf } from '../client/json.ts';
+import { messageOf } from '../config/unknown-values.ts';
 import { type CredentialFiles, Credentials } from './credentials.ts';
 import { onTerminal, printable } from '../process/terminal-text.ts';
 import { curlCommand } from './curl.ts';
@@ -370,7 +371,7 @@ export async function carryOut(out: Output, run: () => Promise<number | void>): 
   } catch (error) {
     const failure = error instanceof SynodError ? failureOf(error, 'not done') : error;
     const isExpected = failure instanceof CommandError;
-    out.note(`synod: ${failure instanceof Error ? failure.message : String(failure)}`);
+    out.note(`synod: ${messageOf(failure)}`);
     if (isExpected) for (const hint of failure.hints) out.note(`  ${hint}`);
     return isExpected ? failure.status : EXIT.failed;
   }

@@ -1,4 +1,5 @@
 /** The files of `--cacert`, `--cert` and `--key`. */
+import { messageOf } from '../config/unknown-values.ts';
 import { usageError } from './exit-status.ts';
 import { readNamed } from './named-file.ts';
 
@@ -55,7 +56,7 @@ function readOwn(certFile: string, keyFile: string, names: TlsNames): TlsTexts {
     process.getBuiltinModule('node:tls').createSecureContext(own);
     return own;
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     throw usageError(`${names.key}: ${keyFile} is not the private key of ${certFile}: ${why}`);
   }
 }

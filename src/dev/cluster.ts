@@ -1,6 +1,7 @@
 /** `npm run cluster`: runs replicas on this machine, restarts them, and prints their logs. */
 import { mkdirSync } from 'node:fs';
 import { isatty } from 'node:tty';
+import { messageOf } from '../config/unknown-values.ts';
 import { keepDebuggerClosed } from '../process/debugger-signal.ts';
 import { guardOutput } from '../process/lost-output.ts';
 import { onEndSignals } from '../process/signals.ts';
@@ -152,7 +153,7 @@ function stopOnSignals(launcher: Launcher): void {
 
 function fail(error: unknown): void {
   const isUsage = error instanceof UsageError;
-  const text = error instanceof Error ? error.message : String(error);
+  const text = messageOf(error);
   process.stderr.write(`cluster: ${text}${isUsage ? ' (see --help)' : ''}\n`);
   process.exitCode = isUsage ? 2 : 1;
 }

@@ -1,6 +1,7 @@
 /** Reads the command lines of the scripts. Everything here throws `UsageError`. */
 import { parseArgs, type ParseArgsConfig } from 'node:util';
 import { nearestOf } from '../config/nearest-name.ts';
+import { messageOf } from '../config/unknown-values.ts';
 
 /** The user gave a wrong option or argument. The message names it. */
 export class UsageError extends Error {
@@ -102,7 +103,7 @@ export function runOnPath(name: string, help: string, act: (path: string) => str
     if (another !== undefined) throw new UsageError('only one path is allowed (see --help)');
     console.log(act(path));
   } catch (error) {
-    console.error(`${name}: ${error instanceof Error ? error.message : String(error)}`);
+    console.error(`${name}: ${messageOf(error)}`);
     process.exitCode = error instanceof UsageError ? 2 : 1;
   }
 }

@@ -6,6 +6,7 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { messageOf } from '../config/unknown-values.ts';
 import { keepDebuggerClosed } from '../process/debugger-signal.ts';
 import { readCommandLine, UsageError } from './command-line.ts';
 import { reportEarlyEnd } from './early-end.ts';
@@ -238,6 +239,6 @@ try {
   if (values.help) console.log(HELP);
   else await run(values.data, values.compose);
 } catch (error) {
-  console.error(`demo: ${error instanceof Error ? error.message : String(error)}`);
+  console.error(`demo: ${messageOf(error)}`);
   process.exitCode = error instanceof UsageError ? 2 : 1;
 }

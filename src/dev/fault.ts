@@ -1,6 +1,7 @@
 /**
  * `scripts/fault`: causes a fault in a running cluster, and prints what it did and how to undo it.
  */
+import { messageOf } from '../config/unknown-values.ts';
 import { keepDebuggerClosed } from '../process/debugger-signal.ts';
 import { guardOutput } from '../process/lost-output.ts';
 import { unreachable } from '../kv/unreachable.ts';
@@ -139,6 +140,6 @@ try {
 } catch (error) {
   const isUsage = error instanceof UsageError;
   const hint = isUsage ? ` (see ${FAULT} --help)` : '';
-  console.error(`fault: ${error instanceof Error ? error.message : String(error)}${hint}`);
+  console.error(`fault: ${messageOf(error)}${hint}`);
   process.exitCode = isUsage ? 2 : 1;
 }

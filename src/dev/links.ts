@@ -3,6 +3,7 @@
  * they are told through a Unix socket. The launcher runs this as a child process, and
  * docker-compose.yml as a service.
  */
+import { messageOf } from '../config/unknown-values.ts';
 import { keepDebuggerClosed } from '../process/debugger-signal.ts';
 import { readCommandLine, refuseUnused, UsageError } from './command-line.ts';
 import { reportEarlyEnd } from './early-end.ts';
@@ -91,6 +92,6 @@ async function run(argv: readonly string[]): Promise<void> {
 try {
   await run(process.argv.slice(2));
 } catch (error) {
-  console.error(`links: ${error instanceof Error ? error.message : String(error)}`);
+  console.error(`links: ${messageOf(error)}`);
   process.exit(error instanceof UsageError ? 2 : 1);
 }

@@ -1,4 +1,5 @@
 /** What a replica gets from outside, from its start to its end. */
+import { toError } from '../config/unknown-values.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Membership } from '../paxos/membership.ts';
 import type { ReplicaLimits } from '../replica/limits.ts';
@@ -78,7 +79,7 @@ export function runOrFail(
   try {
     run();
   } catch (error) {
-    onFatal(error instanceof Error ? error : new Error(String(error)));
+    onFatal(toError(error));
   }
 }
 

@@ -1,3 +1,5 @@
+import { toError } from '../config/unknown-values.ts';
+
 /**
  * What a command does when its standard output takes no more. A full disk is a failure. A reader
  * such as `head` that leaves early is none: the command finishes its work, so that nothing is left
@@ -58,7 +60,7 @@ function noticeShortWrites(): void {
     try {
       writeFileSync(STDOUT, chunk);
     } catch (error) {
-      return done(error instanceof Error ? error : new Error(String(error)));
+      return done(toError(error));
     }
     done();
   };

@@ -6,6 +6,7 @@
 import { constants, existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { messageOf } from '../config/unknown-values.ts';
 import { freeSpaceOf } from '../storage/directory/free-space.ts';
 import { StorageError } from '../storage/database/storage-error.ts';
 
@@ -53,7 +54,7 @@ export async function copyDatabase(from: string, to: string): Promise<Copied | u
       await copyFile(join(from, name), join(to, name), constants.COPYFILE_FICLONE);
       bytes += statSync(join(to, name)).size;
     } catch (error) {
-      const detail = error instanceof Error ? error.message : String(error);
+      const detail = messageOf(error);
       problems.push(`${join(from, name)} cannot be copied: ${detail}`);
     }
   }

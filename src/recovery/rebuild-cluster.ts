@@ -6,6 +6,7 @@
  * read.
  */
 import { accessSync, constants } from 'node:fs';
+import { messageOf } from '../config/unknown-values.ts';
 import { levelOf } from '../paxos/cluster-level.ts';
 import type { Entry } from '../storage/database/database.ts';
 import { makeDurableDirectory } from '../storage/directory/durable-file.ts';
@@ -56,7 +57,7 @@ export async function rebuildCluster(
     const made = await makeNewCluster(source, { ...options, epoch, nowMs: Date.parse(at) });
     return { ...made, appliedUpTo: meta.appliedUpTo };
   } catch (cause) {
-    const detail = cause instanceof Error ? cause.message : String(cause);
+    const detail = messageOf(cause);
     throw new StorageError(`${detail}. Delete ${dataDir}, which is incomplete`, { cause });
   }
 }

@@ -13,6 +13,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { messageOf } from '../config/unknown-values.ts';
 import { keepDebuggerClosed } from '../process/debugger-signal.ts';
 import { unknownFlag } from '../config/config.ts';
 import type { OwnMember } from '../config/sole-member.ts';
@@ -160,8 +161,6 @@ guardOutput();
 try {
   await main(process.argv.slice(2));
 } catch (error) {
-  process.stderr.write(
-    `not recovered: ${error instanceof Error ? error.message : String(error)}\n`,
-  );
+  process.stderr.write(`not recovered: ${messageOf(error)}\n`);
   process.exitCode = 1;
 }

@@ -3,6 +3,7 @@
  * replica, so each slot has the same effect as it would have had there. The copy still belongs to
  * the old replica; the new cluster is made from it afterwards.
  */
+import { toError } from '../config/unknown-values.ts';
 import { readAccess } from '../kv/access/access-records.ts';
 import { ZERO_BALLOT } from '../paxos/ballot.ts';
 import type { Command, Slot } from '../paxos/command.ts';
@@ -128,7 +129,7 @@ export class Replay {
     try {
       resume();
     } catch (error) {
-      this.#failed(error instanceof Error ? error : new Error(String(error)));
+      this.#failed(toError(error));
     }
   }
 }

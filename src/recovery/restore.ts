@@ -7,6 +7,7 @@
  *   status 2   an option or the configuration is wrong
  */
 import { randomBytes } from 'node:crypto';
+import { messageOf } from '../config/unknown-values.ts';
 import { keepDebuggerClosed } from '../process/debugger-signal.ts';
 import { amount } from '../cli/progress.ts';
 import { guardOutput } from '../process/lost-output.ts';
@@ -95,6 +96,6 @@ guardOutput();
 try {
   await main(process.argv.slice(2));
 } catch (error) {
-  process.stderr.write(`not restored: ${error instanceof Error ? error.message : String(error)}\n`);
+  process.stderr.write(`not restored: ${messageOf(error)}\n`);
   process.exitCode = 1;
 }

@@ -4,6 +4,7 @@
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, sep } from 'node:path';
+import { messageOf } from '../config/unknown-values.ts';
 import { StorageError } from '../storage/database/storage-error.ts';
 
 export interface Scratch {
@@ -30,7 +31,7 @@ function realParent(base: string): string {
   try {
     return realpathSync(base);
   } catch (error) {
-    const detail = error instanceof Error ? error.message : String(error);
+    const detail = messageOf(error);
     throw new StorageError(`cannot copy into ${base}: ${detail}`, { cause: error });
   }
 }

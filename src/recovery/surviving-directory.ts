@@ -4,6 +4,7 @@
  */
 import { realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { messageOf } from '../config/unknown-values.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { Membership } from '../paxos/membership.ts';
 import type { LevelDatabase } from '../storage/database/level-database.ts';
@@ -55,7 +56,7 @@ export function rootOf(path: string): string {
     const root = realpathSync(path);
     if (statSync(root).isDirectory()) return root;
   } catch (error) {
-    const detail = error instanceof Error ? error.message : String(error);
+    const detail = messageOf(error);
     throw new StorageError(`cannot read ${path}: ${detail}`, { cause: error });
   }
   throw new StorageError(

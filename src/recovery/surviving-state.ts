@@ -1,6 +1,7 @@
 /** The state of a surviving directory. It is either intact, or only shows how far it once was. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { messageOf } from '../config/unknown-values.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { Membership } from '../paxos/membership.ts';
 import { repairLevelDatabase } from '../storage/database/closed-database.ts';
@@ -97,7 +98,7 @@ export function checkSurvivingState(
 
 function causeOf(error: unknown): string {
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
-  return cause instanceof Error ? cause.message : String(cause);
+  return messageOf(cause);
 }
 
 /**

@@ -6,6 +6,7 @@
  *
  * The core's effects are carried out only here, in the order in which the core returned them.
  */
+import { toError } from '../config/unknown-values.ts';
 import type { Ballot, ReplicaId } from '../paxos/ballot.ts';
 import type { Command, Slot } from '../paxos/command.ts';
 import { step } from '../paxos/core.ts';
@@ -145,7 +146,7 @@ export class Loop {
       this.#options.handlers.onTurnEnd();
       this.#startWrite();
     } catch (error) {
-      this.fail(error instanceof Error ? error : new Error(String(error)));
+      this.fail(toError(error));
     }
   }
 

@@ -1,5 +1,6 @@
 /** Generators of random values for the tests of src/kv. */
 import * as fc from 'fast-check';
+import { messageOf } from '../../src/config/unknown-values.ts';
 import { ACCESS_ANSWERS } from '../../src/kv/access/access-codec.ts';
 import {
   type AccessOperation,
@@ -466,6 +467,6 @@ export function attempt<T>(read: () => T): { value: T } | { refused: string } {
   try {
     return { value: read() };
   } catch (error) {
-    return { refused: error instanceof Error ? error.message : String(error) };
+    return { refused: messageOf(error) };
   }
 }

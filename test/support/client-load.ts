@@ -1,6 +1,7 @@
 /** 64 clients under load: half of them write new keys, the others share registers. */
 import { onTestFinished } from 'vitest';
 
+import { toError } from '../../src/config/unknown-values.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import type { KvClient } from './client.ts';
 import { History } from './history.ts';
@@ -68,7 +69,7 @@ export class ClientLoad {
 
   #wait<T>(what: string, ask: () => T | undefined): Promise<T> {
     return waitFor(
-      () => (this.#failure === undefined ? ask() : Promise.reject(asError(this.#failure))),
+      () => (this.#failure === undefined ? ask() : Promise.reject(toError(this.#failure))),
       { what, limitMs: PROGRESS_LIMIT_MS },
     );
   }
@@ -81,8 +82,4 @@ export class ClientLoad {
       this.#over = true;
     }
   }
-}
-
-function asError(value: unknown): Error {
-  return value instanceof Error ? value : new Error(String(value));
 }

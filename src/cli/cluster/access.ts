@@ -1,6 +1,7 @@
 /** `synod access`: tokens, and what each of them may do. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { isObject, type JsonObject, listIn, objectOf, textIn } from '../../client/json.ts';
+import { messageOf } from '../../config/unknown-values.ts';
 import { needWholeOutput } from '../../process/lost-output.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
@@ -138,7 +139,7 @@ async function showToken(
       writeFileSync(output, `${token}\n`, { mode: 0o600, flag: 'wx' });
     } catch (error) {
       session.out.line(token);
-      const why = error instanceof Error ? error.message : String(error);
+      const why = messageOf(error);
       const hint = 'it is printed instead: keep it, because it cannot be shown again';
       throw new CommandError(EXIT.failed, `there is a new token, but no file: ${why}`, [hint]);
     }

@@ -2,6 +2,7 @@
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '../../config/unknown-values.ts';
 import { asBuffer } from '../../storage/database/bytes.ts';
 import { inputStream } from '../../storage/directory/input-stream.ts';
 import { checkBackup, type CheckedBackup } from '../../storage/directory/restore-backup.ts';
@@ -89,7 +90,7 @@ async function* download(session: Session): AsyncGenerator<Uint8Array, void, und
   try {
     yield* answer;
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     throw new CommandError(EXIT.notDone, `the backup from ${answer.endpoint} broke off: ${why}`, [
       'take another; if that fails too, see the log of the replica',
     ]);

@@ -1,6 +1,7 @@
 /** `synod events`: elections, changes of the members and more, as they happen. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isObject } from '../../client/json.ts';
+import { messageOf } from '../../config/unknown-values.ts';
 import type { Call } from '../command-tree.ts';
 import { lines } from '../input.ts';
 import type { Session } from '../session.ts';
@@ -33,7 +34,7 @@ async function* linesOf(session: Session): AsyncGenerator<string, never, undefin
     try {
       yield* lines(stream);
     } catch (error) {
-      why = `broke off (${error instanceof Error ? error.message : String(error)})`;
+      why = `broke off (${messageOf(error)})`;
     }
     session.out.note(
       `synod: the events of ${stream.endpoint} ${why}; connecting again, some may be missed`,

@@ -1,5 +1,6 @@
 /** `synod lock`. */
 import type { Lock } from '../../client/client.ts';
+import { messageOf } from '../../config/unknown-values.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWait, parseDuration } from '../durations.ts';
 import { CommandError, EXIT } from '../exit-status.ts';
@@ -47,7 +48,7 @@ export function heldJson({ fence, lease }: Lock): object {
 }
 
 export function lostBy({ fence, signal }: Lock): CommandError {
-  const why = signal.reason instanceof Error ? signal.reason.message : String(signal.reason);
+  const why = messageOf(signal.reason);
   return new CommandError(EXIT.failed, `the lock "${fence.name}" was lost: ${why}`, [
     'what it protects may belong to another holder now',
   ]);

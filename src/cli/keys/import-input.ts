@@ -2,6 +2,7 @@
 import { type FileHandle, mkdtemp, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { messageOf } from '../../config/unknown-values.ts';
 import { isStandardInput } from '../../storage/directory/input-stream.ts';
 import { CommandError, EXIT, usageError } from '../exit-status.ts';
 
@@ -62,7 +63,7 @@ export async function kept(
       await spool.appendFile(Buffer.concat(held.splice(0)));
     } catch (error) {
       await spool?.close();
-      const why = error instanceof Error ? error.message : String(error);
+      const why = messageOf(error);
       throw new CommandError(EXIT.failed, `cannot keep the input in ${tmpdir()}: ${why}`, [
         'import from a file, or name another folder in TMPDIR',
       ]);

@@ -1,6 +1,7 @@
 /** `synod put`. */
 import { readFileSync } from 'node:fs';
 import { numberIn, objectOf } from '../../client/json.ts';
+import { messageOf } from '../../config/unknown-values.ts';
 import type { Call } from '../command-tree.ts';
 import { usageError } from '../exit-status.ts';
 import { readInput } from '../input.ts';
@@ -70,7 +71,7 @@ async function valueOf(text: string | undefined, { literal = false }: PutOptions
   try {
     return { body: readFileSync(file), type: BYTES };
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     throw usageError(`cannot read the value: ${why}`, 'to write this text itself, add --literal');
   }
 }

@@ -1,3 +1,4 @@
+import { messageOf } from '../../config/unknown-values.ts';
 import type { RunningCluster } from '../local-cluster/running-cluster.ts';
 import { removeLinks, usesLinks } from './link-insertion.ts';
 import { findMembers, namesOf } from './members.ts';
@@ -37,7 +38,7 @@ export async function heal(cluster: RunningCluster, report: (line: string) => vo
     await untilReady(cluster, 'all');
     report('the replicas reach each other directly again');
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     report(`the links stay in place until the next heal, and let everything pass: ${why}`);
   }
 }

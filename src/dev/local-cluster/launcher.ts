@@ -1,6 +1,7 @@
 /**
  * Runs the replicas in one folder, and carries out the faults that arrive on its control socket.
  */
+import { messageOf } from '../../config/unknown-values.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import type { LinkTable } from '../links/link-rules.ts';
 import type { Credentials } from '../processes/replica-requests.ts';
@@ -109,7 +110,7 @@ export class Launcher {
     try {
       return await this.#answer(request);
     } catch (error) {
-      return { ok: false, message: error instanceof Error ? error.message : String(error) };
+      return { ok: false, message: messageOf(error) };
     }
   }
 

@@ -1,4 +1,5 @@
 /** Writes the messages in JSON, as etcd's gateway does. json-reader.ts reads them. */
+import { isObject } from '../../config/unknown-values.ts';
 import { ENUMS, type Field, MESSAGES, type MessageName, type Sent } from './messages.ts';
 
 interface Member {
@@ -16,10 +17,6 @@ const TYPES: ReadonlyMap<string, readonly Member[]> = new Map(
 
 function membersOf(fields: Readonly<Record<string, Field>>): readonly Member[] {
   return Object.entries(fields).map(([name, [, type, rule]]) => ({ name, type, rule }));
-}
-
-function isObject(value: unknown): value is Members {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 /** Leaves out what is 0, false or empty, but no message that is there. */

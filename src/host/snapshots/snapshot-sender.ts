@@ -4,6 +4,7 @@
  * read rate is limited, and the loop never waits for these reads. A peer can request the last chunk
  * again, but no earlier one.
  */
+import { toError } from '../../config/unknown-values.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import {
@@ -168,7 +169,7 @@ export class SnapshotSender {
     try {
       view = openView(() => this.#watchScan());
     } catch (error) {
-      return onFatal(error instanceof Error ? error : new Error(String(error)));
+      return onFatal(toError(error));
     }
     if (view === undefined || view.slot <= request.above) {
       view?.close();

@@ -17,6 +17,7 @@ import { randomInt } from 'node:crypto';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Level } from 'level';
+import { messageOf } from '../../config/unknown-values.ts';
 import {
   type Database,
   type DatabaseView,
@@ -450,7 +451,7 @@ function openError(path: string, cause: unknown): StorageError {
       { cause },
     );
   }
-  const detail = cause instanceof Error ? cause.message : String(cause);
+  const detail = messageOf(cause);
   return new StorageError(
     `cannot open the database in ${path}: ${detail}. Check its permissions and the disk. ` +
       'Do not delete or repair a damaged database by hand: it may hold votes.',

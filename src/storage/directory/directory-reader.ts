@@ -4,6 +4,7 @@
  */
 import { accessSync, chmodSync, constants, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { messageOf } from '../../config/unknown-values.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Membership } from '../../paxos/membership.ts';
 import {
@@ -113,7 +114,7 @@ function readOwnFile(path: string): string | undefined {
 }
 
 export function unusable(path: string, error: unknown): StorageError {
-  const detail = error instanceof Error ? error.message : String(error);
+  const detail = messageOf(error);
   return new StorageError(
     `cannot use ${path}: ${detail}. The user that runs the server must own the data directory; ` +
       'in Kubernetes, set fsGroup in the securityContext of the pod.',

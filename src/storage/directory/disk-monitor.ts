@@ -13,6 +13,7 @@ import { randomFill } from 'node:crypto';
 import { open, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { toError } from '../../config/unknown-values.ts';
 import type { DiskLevel } from '../../paxos/messages.ts';
 import { freeSpaceOf } from './free-space.ts';
 
@@ -118,7 +119,7 @@ export class DiskMonitor {
       if (this.#level === 'full') await this.#releaseReserve();
       else if (this.#reservedBytes < marks.reserveBytes) await this.#takeReserve();
     } catch (error) {
-      onFailed(error instanceof Error ? error : new Error(String(error)));
+      onFailed(toError(error));
     }
   }
 

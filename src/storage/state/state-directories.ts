@@ -9,6 +9,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { toError } from '../../config/unknown-values.ts';
 import { assert } from '../../paxos/assert.ts';
 import type { Database } from '../database/database.ts';
 import {
@@ -147,7 +148,7 @@ export class StateDirectories {
     try {
       database = await opening;
     } catch (error) {
-      problem = asError(error);
+      problem = toError(error);
     }
     if (!this.#isClosed) done(problem, database);
   }
@@ -208,10 +209,6 @@ export class StateDirectories {
     );
     return result;
   }
-}
-
-function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error));
 }
 
 const NAME = /^state(?:-([1-9]\d*))?$/;

@@ -4,6 +4,7 @@
  * caller turns into a refusal (message-signer.ts, signed-frame.ts).
  */
 import { Buffer } from 'node:buffer';
+import { isObject } from '../../config/unknown-values.ts';
 
 export class Malformed extends Error {
   override readonly name = 'Malformed';
@@ -14,10 +15,6 @@ export function refuse(problem: string): never {
 }
 
 export type Fields = Readonly<Record<string, unknown>>;
-
-function isObject(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
 
 /**
  * Returns the object if it has all members in `required`, any of `optional`, and no others. An own

@@ -1,6 +1,6 @@
 /** Stories that fail, with a fake `fault` that only records its arguments. */
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -17,8 +17,11 @@ test.each([
 ])('%s stops at its first error, and heals the cluster', (name, calls) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-story-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  cpSync('src/dev/stories', path.join(folder, 'stories'), { recursive: true });
-  writeFileSync(path.join(folder, 'fault'), FAULT, { mode: 0o755 });
-  expect(spawnSync('sh', [path.join(folder, 'stories', `${name}.sh`)]).status).toBe(1);
-  expect(readFileSync(path.join(folder, 'fault.calls'), 'utf8').trim().split('\n')).toEqual(calls);
+  cpSync('src/dev/stories', path.join(folder, 'src/dev/stories'), { recursive: true });
+  mkdirSync(path.join(folder, 'scripts'));
+  writeFileSync(path.join(folder, 'scripts/fault'), FAULT, { mode: 0o755 });
+  expect(spawnSync('sh', [path.join(folder, 'src/dev/stories', `${name}.sh`)]).status).toBe(1);
+  expect(readFileSync(path.join(folder, 'scripts/fault.calls'), 'utf8').trim().split('\n')).toEqual(
+    calls,
+  );
 });

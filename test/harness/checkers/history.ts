@@ -28,6 +28,7 @@
  * the process may make its next call. A recorder must order the events of all processes by one
  * clock.
  */
+import { messageOf } from '../../../src/config/unknown-values.ts';
 import { isRecord } from './json.ts';
 
 export interface HistoryEvent {
@@ -74,7 +75,7 @@ export function parseHistory(text: string): readonly HistoryEvent[] {
     try {
       events.push(eventOf(JSON.parse(line, exact), index + 1));
     } catch (error) {
-      const problem = error instanceof Error ? error.message : String(error);
+      const problem = messageOf(error);
       throw new Error(`line ${index + 1} of the history: ${problem}`, { cause: error });
     }
   }

@@ -1,5 +1,6 @@
 /** Checks the answers of a server against `/openapi.json`: every status, header and body. */
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
+import { isObject } from '../../../src/config/unknown-values.ts';
 import { DEFAULT_HTTP_LIMITS } from '../../../src/http/limits.ts';
 import { describeApi } from '../../../src/http/openapi/document.ts';
 import type {
@@ -46,10 +47,6 @@ function closed(value: unknown): object {
       : part,
   );
   return JSON.parse(text);
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 /** A description of the first violation; `undefined` if the value matches the schema. */

@@ -3,6 +3,7 @@
  * 9, :type :invoke, :f :append, :key "0", :value "x 9 0 y"}`. Members may be in any order. Other
  * members and empty lines are ignored.
  */
+import { messageOf } from '../../../../src/config/unknown-values.ts';
 import { type EventType, type HistoryEvent, withLostEndings } from '../history.ts';
 import { EdnKeyword, type EdnMap, type EdnValue, parseEdn } from './edn.ts';
 
@@ -14,7 +15,7 @@ export function parseEdnLog(text: string): readonly HistoryEvent[] {
     try {
       events.push(eventOf(parseEdn(line), index + 1));
     } catch (error) {
-      const problem = error instanceof Error ? error.message : String(error);
+      const problem = messageOf(error);
       throw new Error(`line ${index + 1} is not an event: ${problem}`, { cause: error });
     }
   }

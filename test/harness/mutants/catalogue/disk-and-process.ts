@@ -109,7 +109,7 @@ ${APPENDED}
       },
       {
         file: 'replica/loop.ts',
-        find: '      this.fail(error instanceof Error ? error : new Error(String(error)));',
+        find: '      this.fail(toError(error));',
         replace: '      if (this.#isStopped) throw error;',
       },
     ],

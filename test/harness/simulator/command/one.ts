@@ -1,5 +1,6 @@
 /** Runs one world, from a seed or from a saved trace. */
 import { readFileSync } from 'node:fs';
+import { messageOf } from '../../../../src/config/unknown-values.ts';
 import { isSameFailure, type Outcome, runCase } from '../case.ts';
 import { parseTrace, type TraceFile } from '../trace/trace-file.ts';
 import { failureText, printFailure, saveTrace, shrinkFailure } from './failure.ts';
@@ -69,7 +70,7 @@ function readTrace(file: string): TraceFile {
   try {
     return parseTrace(readFileSync(file, 'utf8'));
   } catch (error) {
-    const problem = error instanceof Error ? error.message : String(error);
+    const problem = messageOf(error);
     throw new UsageError(`--replay ${file}: ${problem}`, { cause: error });
   }
 }

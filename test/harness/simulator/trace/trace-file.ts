@@ -3,6 +3,7 @@
  * trace-event.ts describes every member. The header contains the case, so a file can be replayed
  * exactly.
  */
+import { messageOf } from '../../../../src/config/unknown-values.ts';
 import type { Case, Failure, Outcome } from '../case.ts';
 import { drawPlan } from '../plan/plan.ts';
 import { Random } from '../random.ts';
@@ -162,7 +163,7 @@ function atLine<T>(line: number, parse: () => T): T {
   try {
     return parse();
   } catch (error) {
-    const problem = error instanceof Error ? error.message : String(error);
+    const problem = messageOf(error);
     throw new Error(`line ${line} of the trace: ${problem}`, { cause: error });
   }
 }
