@@ -8,15 +8,21 @@ const common = {
   // A worker keeps what it loaded: to load all anew for each file cost half of the time of `unit`.
   // So no module may remember what one file did; what a file must do once is a setup file.
   isolate: false,
+  tags: [{ name: 'long', description: 'run by `npm run test:long`, and not by `npm test`' }],
 };
 
 /**
- * `unit` is quick, and so is `http`, which watches what is answered; `simulation` runs worlds by
- * seed; `processes` starts real replicas. `long` has what takes minutes and rarely finds anything:
- * `npm run test:long` runs it, and `npm test` does not.
+ * `unit` is quick, and so is `http`, which checks every response against the OpenAPI document;
+ * `simulation` runs worlds by seed; `processes` starts real replicas.
+ *
+ * `npm test` leaves to `npm run test:long` what is slow and rarely finds anything: the project
+ * `long`, and the tests of the other projects that have the tag `long`. A test or a suite gets it
+ * by `{ tags: 'long' }`, and a whole file by the line `@module-tag` with that name in a comment.
  */
 export default defineConfig({
   test: {
+    // The first three projects share these workers. The third uses the time in which two wait.
+    maxWorkers: 3,
     projects: [
       {
         test: {
@@ -31,8 +37,6 @@ export default defineConfig({
             'test/long/**',
             'test/browser/**',
           ],
-          maxWorkers: 2,
-          sequence: { groupOrder: 0 },
         },
       },
       {
@@ -41,8 +45,6 @@ export default defineConfig({
           name: 'http',
           include: ['test/http/**/*.test.ts'],
           setupFiles: ['test/http/openapi/watch-answers.ts'],
-          maxWorkers: 2,
-          sequence: { groupOrder: 0 },
         },
       },
       {
@@ -50,8 +52,6 @@ export default defineConfig({
           ...common,
           name: 'simulation',
           include: ['test/harness/simulator/tests/**/*.test.ts'],
-          maxWorkers: 2,
-          sequence: { groupOrder: 1 },
           testTimeout: 120_000,
         },
       },
@@ -62,7 +62,7 @@ export default defineConfig({
           include: ['test/processes/**/*.test.ts'],
           globalSetup: ['test/processes/build.ts'],
           maxWorkers: 2,
-          sequence: { groupOrder: 2 },
+          sequence: { groupOrder: 1 },
           testTimeout: 120_000,
           hookTimeout: 120_000,
         },
@@ -74,7 +74,7 @@ export default defineConfig({
           include: ['test/long/**/*.test.ts', 'test/browser/**/*.test.ts'],
           globalSetup: ['test/processes/build.ts'],
           maxWorkers: 2,
-          sequence: { groupOrder: 3 },
+          sequence: { groupOrder: 2 },
           testTimeout: 600_000,
           hookTimeout: 600_000,
         },

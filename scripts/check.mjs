@@ -5,7 +5,7 @@
  * The last line is `N passed, N failed`. The tests are counted from the reports of vitest, and each
  * other step counts as one. A missing report counts as a failure.
  */
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -24,6 +24,17 @@ npm run test:long   runs only the tests that take too long for npm test
 
 The last line is "N passed, N failed". The exit status is 0 if nothing failed, 1 if something did, and 2
 if an option is wrong.`;
+
+const CHECKS = {
+  types: ['tsc', '--noEmit'],
+  'types of the report': ['tsc', '--noEmit', '-p', 'test/harness/torture/report/page'],
+  'types of the web UI': ['tsc', '--noEmit', '-p', 'src/ui'],
+  lint: ['oxlint', '--type-aware', '--quiet'],
+  format: ['oxfmt', '--check'],
+};
+/** See vitest.config.ts. */
+const QUICK_PROJECTS = ['unit', 'http'];
+const ALL_PROJECTS = [...QUICK_PROJECTS, 'simulation', 'processes'];
 
 const options = process.argv.slice(2);
 const unknown = options.find((option) => !['--all', '--long', '--help', '-h'].includes(option));
@@ -45,69 +56,86 @@ if (options.includes('--all') && options.includes('--long')) {
 const reports = mkdtempSync(path.join(tmpdir(), 'synod-check-'));
 /** @type {{ passed: number, failed: number, skipped: string[] }} */
 const total = { passed: 0, failed: 0, skipped: [] };
+/** @type {string[]} */
+const failedSteps = [];
 
 if (options.includes('--long')) {
-  countTests('long');
+  await countTests('tests with the tag long', ALL_PROJECTS, { isLong: true });
+  await countTests('tests of test/long and test/browser', ['long']);
 } else {
-  countStep('types', 'tsc', ['--noEmit']);
-  countStep('types of the report', 'tsc', ['--noEmit', '-p', 'test/harness/torture/report/page']);
-  countStep('types of the page', 'tsc', ['--noEmit', '-p', 'src/ui']);
-  countStep('lint', 'oxlint', ['--type-aware', '--quiet']);
-  countStep('format', 'oxfmt', ['--check']);
-  countTests('unit', 'http');
-}
-if (options.includes('--all')) {
-  countTests('simulation');
-  countTests('processes');
+  // Many tests wait for timers and sockets. The checks use the processors in the meantime.
+  const projects = options.includes('--all') ? ALL_PROJECTS : QUICK_PROJECTS;
+  await Promise.all([countChecks(), countTests('tests', projects, { isLong: false })]);
 }
 
 rmSync(reports, { recursive: true, force: true });
 for (const name of total.skipped) console.log(`SKIPPED: ${name}`);
 if (total.skipped.length > 0) console.log(`${total.skipped.length} skipped, see above`);
+if (failedSteps.length > 0) console.log(`FAILED: ${failedSteps.join(', ')}; see above`);
 console.log(`${total.passed} passed, ${total.failed} failed`);
 process.exitCode = total.failed === 0 ? 0 : 1;
 
-function run(name, command, args) {
+/**
+ * Resolves with whether the command succeeded. With `isBuffered`, its output appears in one piece at
+ * its end, so that it does not mix with that of the tests.
+ */
+async function run(name, [command, ...args], { isBuffered }) {
   const started = Date.now();
-  console.log(`--- ${name}: ${command} ${args.join(' ')}`);
-  const { status } = spawnSync(path.join('node_modules', '.bin', command), args, {
-    stdio: 'inherit',
+  const heading = `--- ${name}: ${command} ${args.join(' ')}`;
+  if (!isBuffered) console.log(heading);
+  const child = spawn(path.join('node_modules', '.bin', command), args, {
+    stdio: isBuffered ? ['ignore', 'pipe', 'pipe'] : 'inherit',
     shell: process.platform === 'win32',
   });
+  const output = [];
+  for (const stream of [child.stdout, child.stderr])
+    stream?.on('data', (data) => output.push(data));
+  child.on('error', (error) => console.error(`check: ${error.message}; run npm ci`));
+  const isOk = (await new Promise((resolve) => child.on('close', resolve))) === 0;
+  if (isBuffered) process.stdout.write(`${heading}\n${Buffer.concat(output).toString()}`);
   const seconds = ((Date.now() - started) / 1000).toFixed(1);
-  console.log(`--- ${name}: ${status === 0 ? 'ok' : 'FAILED'} in ${seconds} s`);
-  return status === 0;
+  console.log(`--- ${name}: ${isOk ? 'ok' : 'FAILED'} in ${seconds} s`);
+  if (!isOk) failedSteps.push(name);
+  return isOk;
 }
 
-function countStep(name, command, args) {
-  if (run(name, command, args)) total.passed += 1;
-  else total.failed += 1;
+async function countChecks() {
+  for (const [name, command] of Object.entries(CHECKS)) {
+    if (await run(name, command, { isBuffered: true })) total.passed += 1;
+    else total.failed += 1;
+  }
 }
 
-function countTests(...projects) {
-  const name = projects.join(' and ');
+/** `isLong` selects the tests with the tag `long`, or those without it. By default, all run. */
+async function countTests(name, projects, { isLong } = {}) {
   const file = path.join(reports, `${projects.join('-')}.json`);
-  const ok = run(`tests of ${name}`, 'vitest', [
+  const command = [
+    'vitest',
     'run',
-    ...projects.flatMap((project) => ['--project', project]),
+    ...projects.map((project) => `--project=${project}`),
+    ...(isLong === undefined ? [] : [`--tags-filter=${isLong ? 'long' : '!long'}`]),
     '--reporter=default',
     '--reporter=json',
     `--outputFile.json=${file}`,
-  ]);
-  const counted = readReport(file);
+  ];
+  const isOk = await run(name, command, { isBuffered: false });
+  const counted = readReport(file, isLong);
   total.passed += counted.passed;
   total.failed += counted.failed;
   total.skipped.push(...counted.skipped);
   // If a file cannot be loaded, or an error occurs outside of a test, the run fails but no test
   // does.
-  if (!ok && counted.failed === 0) total.failed += 1;
+  if (!isOk && counted.failed === 0) total.failed += 1;
 }
 
-function readReport(file) {
+function readReport(file, isLong) {
   try {
     const report = JSON.parse(readFileSync(file, 'utf8'));
-    const tests = report.testResults.flatMap((result) => result.assertionResults);
-    const skipped = tests.filter(({ status }) => status === 'pending' || status === 'skipped');
+    // vitest also calls those tests skipped that the filter of tags has left to the other command.
+    const skipped = report.testResults
+      .flatMap((result) => result.assertionResults)
+      .filter(({ tags }) => isLong === undefined || tags.includes('long') === isLong)
+      .filter(({ status }) => status === 'pending' || status === 'skipped');
     return {
       passed: report.numPassedTests,
       failed: report.numFailedTests,

@@ -11,7 +11,7 @@ const OPERATIONS = 1_000;
 
 const clusterOf = sharedCluster();
 
-it('a write at one replica can be read at once at every other', async () => {
+it('a write at one replica can be read at once at every other', { tags: 'long' }, async () => {
   const cluster = clusterOf();
   const clients = clientsOf(cluster);
   for (let round = 0; round < ROUNDS; round += 1) {
@@ -121,7 +121,7 @@ it('clients of different replicas see one linearizable store', async () => {
   expect(load.history.check('any replica')).toMatchObject({ type: 'linearizable', findings: [] });
 });
 
-it('a local read waits for Min-Revision', async () => {
+it('a local read waits for Min-Revision', { tags: 'long' }, async () => {
   const cluster = clusterOf();
   const clients = clientsOf(cluster);
   const leader = await cluster.leader();

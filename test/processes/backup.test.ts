@@ -1,4 +1,8 @@
-/** A backup is taken under load, and restored as a new cluster. */
+/**
+ * A backup is taken under load, and restored as a new cluster.
+ *
+ * @module-tag long
+ */
 import { createHash } from 'node:crypto';
 import { createWriteStream, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { get, type IncomingMessage } from 'node:http';

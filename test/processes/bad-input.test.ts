@@ -1,4 +1,8 @@
-/** Sends all the bad input of the table to a real leader and to a real follower. */
+/**
+ * Sends all the bad input of the table to a real leader and to a real follower.
+ *
+ * @module-tag long
+ */
 import { expect, it } from 'vitest';
 
 import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';

@@ -1,4 +1,8 @@
-/** Tokens by command, on a cluster with access control. */
+/**
+ * Tokens by command, on a cluster with access control.
+ *
+ * @module-tag long
+ */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

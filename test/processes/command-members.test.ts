@@ -1,4 +1,8 @@
-/** A replica joins, gets a vote, and leaves again, all with the command. */
+/**
+ * A replica joins, gets a vote, and leaves again, all with the command.
+ *
+ * @module-tag long
+ */
 import { expect, test } from 'vitest';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { layOutCluster } from '../support/cluster.ts';

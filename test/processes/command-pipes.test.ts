@@ -1,4 +1,8 @@
-/** The CLI with paths that are not regular files, with readers that leave, and with full disks. */
+/**
+ * The CLI with paths that are not regular files, with readers that leave, and with full disks.
+ *
+ * @module-tag long
+ */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';

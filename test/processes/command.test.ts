@@ -128,7 +128,7 @@ describe('keys', () => {
     });
   });
 
-  test('del asks before it deletes more than one key', async () => {
+  test('del asks before it deletes more than one key', { tags: 'long' }, async () => {
     for (const key of ['del/1', 'del/2', 'del/3', 'del/4']) await command().output('put', key, 'x');
     expect(await synod('del', 'del/1')).toMatchObject(done);
     expect(await synod('del', 'del/1')).toMatchObject({ status: 3 });
@@ -143,7 +143,7 @@ describe('keys', () => {
     });
   });
 
-  test('import reads what export wrote, whatever the bytes', async () => {
+  test('import reads what export wrote, whatever the bytes', { tags: 'long' }, async () => {
     const folder = makeFolder();
     const key = Buffer.from([255, 1]).toString('base64url');
     await command().output('put', '--key64', key, 'binary key');
@@ -211,7 +211,7 @@ describe('locks and leases', () => {
     expect(await synod('lock', 'one', '--wait', '0s', '--', 'true')).toMatchObject(done);
   });
 
-  test('the command is stopped when the lock is lost', async () => {
+  test('the command is stopped when the lock is lost', { tags: 'long' }, async () => {
     const holder = command().start(['lock', 'lost', '--', 'sh', '-c', 'echo held; sleep 60']);
     await holder.printed('held');
     const leases = (await command().output('lease', 'show', '--json')).trim().split('\n');
@@ -295,7 +295,7 @@ describe('the cluster', () => {
     expect(existsSync(file)).toBe(true);
   });
 
-  test('restore counts the keys that backup counted', async () => {
+  test('restore counts the keys that backup counted', { tags: 'long' }, async () => {
     const folder = makeFolder();
     const file = path.join(folder, 'a.backup');
     const config = path.join(folder, 'replica-1.json');
@@ -348,7 +348,7 @@ describe('input is never changed unnoticed', () => {
   });
 });
 
-describe('on a terminal', () => {
+describe('on a terminal', { tags: 'long' }, () => {
   test('output is for people, and deleting more than one key asks first', async ({ skip }) => {
     skip(spawnSync('script', ['--version']).status !== 0, 'script is missing');
     expect(await terminal('', 'put', 'seen/greeting', 'hello 世界')).toMatch(
@@ -401,16 +401,20 @@ describe('what every command does', () => {
     expect(await synod('get', "it's")).toMatchObject({ status: 3 });
   });
 
-  test('a replica that does not answer is passed over; without any, nothing was done', async () => {
-    const [first, second] = clusterOf().replicas.map(({ clientUrl }) => clientUrl);
-    const [port] = await freePorts(1);
-    const nobody = `http://127.0.0.1:${port}`;
-    await command().output('put', 'over', 'here');
-    const env = { SYNOD_ENDPOINTS: [nobody, second, first].join(',') };
-    expect(await command().run(['get', 'over'], { env })).toMatchObject({ stdout: 'here' });
-    const alone = await synod('put', 'over', 'there', '--endpoints', nobody);
-    expect(alone).toMatchObject({ status: 5, stderr: expect.stringContaining('synod dev') });
-  });
+  test(
+    'a replica that does not answer is passed over; without any, nothing was done',
+    { tags: 'long' },
+    async () => {
+      const [first, second] = clusterOf().replicas.map(({ clientUrl }) => clientUrl);
+      const [port] = await freePorts(1);
+      const nobody = `http://127.0.0.1:${port}`;
+      await command().output('put', 'over', 'here');
+      const env = { SYNOD_ENDPOINTS: [nobody, second, first].join(',') };
+      expect(await command().run(['get', 'over'], { env })).toMatchObject({ stdout: 'here' });
+      const alone = await synod('put', 'over', 'there', '--endpoints', nobody);
+      expect(alone).toMatchObject({ status: 5, stderr: expect.stringContaining('synod dev') });
+    },
+  );
 
   test.each([
     [['gte', 'a'], 'did you mean get?'],
@@ -456,7 +460,7 @@ test('a write without an answer is reported as unknown, with the way to find out
   }
 });
 
-test('status and health tell what is missing', async () => {
+test('status and health tell what is missing', { tags: 'long' }, async () => {
   const [gone] = await clusterOf().followers();
   await gone?.kill();
   // The last test paused all replicas, and one that resumes may miss the others for a moment.
@@ -472,7 +476,7 @@ test('status and health tell what is missing', async () => {
   expect(await synod('health')).toMatchObject({ status: 8 });
 });
 
-test('a watch goes on when the whole cluster was down', async () => {
+test('a watch goes on when the whole cluster was down', { tags: 'long' }, async () => {
   const cluster = clusterOf();
   const watching = command().start(['watch', '--prefix', 'down/']);
   // The watch may begin after the first of these.

@@ -17,8 +17,10 @@ const OPERATIONS = 200;
 
 const runs = Array.from({ length: RUNS }, (_, at) => at + 1);
 
-describe('SIGKILL under load', () => {
-  it.each(runs)('of the leader loses no acknowledged write, run %i', async (run) => {
+describe.each(runs)('SIGKILL under load, run %i,', (run) => {
+  const tags = run === 1 ? [] : ['long'];
+
+  it('of the leader loses no acknowledged write', { tags }, async () => {
     const cluster = await startCluster();
     const clients = clientsOf(cluster);
     const load = new ClientLoad(clients, '');
@@ -45,7 +47,7 @@ describe('SIGKILL under load', () => {
     );
   });
 
-  it.each(runs)('of all three replicas loses no acknowledged write, run %i', async (run) => {
+  it('of all three replicas loses no acknowledged write', { tags }, async () => {
     const cluster = await startCluster();
     const clients = clientsOf(cluster);
     const load = new ClientLoad(clients, '');

@@ -1,4 +1,8 @@
-/** `scripts/fault` on real replicas. */
+/**
+ * `scripts/fault` on real replicas.
+ *
+ * @module-tag long
+ */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';

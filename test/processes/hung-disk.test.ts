@@ -1,6 +1,8 @@
 /**
  * When its disk hangs, a process must still end, so that its launcher can restart it: it closes its
  * ports, logs the cause, and kills itself.
+ *
+ * @module-tag long
  */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';

@@ -1,4 +1,8 @@
-/** `npm run cluster` with an admin token and with TLS. */
+/**
+ * `npm run cluster` with an admin token and with TLS.
+ *
+ * @module-tag long
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { fetchWith } from '../../src/client/tls.ts';

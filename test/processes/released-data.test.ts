@@ -101,11 +101,15 @@ describe('release 73bd81f6', () => {
   });
 });
 
-it.each(['1af4307', '73bd81f6'])('two restores of %s give out no number twice', async (release) => {
-  const first = await numbersAfterRestore(release);
-  expect(Math.min(...first)).toBeGreaterThan(1_000_000_000);
-  expect(Math.min(...(await numbersAfterRestore(release)))).toBeGreaterThan(Math.max(...first));
-});
+it.each(['1af4307', '73bd81f6'])(
+  'two restores of %s give out no number twice',
+  { tags: 'long' },
+  async (release) => {
+    const first = await numbersAfterRestore(release);
+    expect(Math.min(...first)).toBeGreaterThan(1_000_000_000);
+    expect(Math.min(...(await numbersAfterRestore(release)))).toBeGreaterThan(Math.max(...first));
+  },
+);
 
 /** A lease id from each port, a fence and a revision. */
 async function numbersAfterRestore(release: string): Promise<readonly number[]> {

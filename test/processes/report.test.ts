@@ -1,4 +1,8 @@
-/** Opens the HTML report of a run in a real browser. */
+/**
+ * Opens the HTML report of a run in a real browser.
+ *
+ * @module-tag long
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -1,4 +1,8 @@
-/** After SIGTERM, a leader hands over and answers open requests, so that clients hardly notice. */
+/**
+ * After SIGTERM, a leader hands over and answers open requests, so that clients hardly notice.
+ *
+ * @module-tag long
+ */
 import { expect, it, onTestFinished } from 'vitest';
 
 import { caughtUp, clientsOf, sharedCluster } from '../support/cluster.ts';

@@ -1,4 +1,8 @@
-/** A short run of `npm run torture`: it creates a report, and it can fail. */
+/**
+ * A short run of `npm run torture`: it creates a report, and it can fail.
+ *
+ * @module-tag long
+ */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';

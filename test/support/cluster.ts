@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, onTestFailed, onTestFinished } from 'vitest';
+import { beforeAll, beforeEach, onTestFailed, onTestFinished } from 'vitest';
 
 import { type ClusterOptions, ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
@@ -58,18 +58,18 @@ export function sharedCluster(
   options: Omit<TestClusterOptions, 'directory'> = {},
 ): () => ReplicaCluster {
   let cluster: ReplicaCluster | undefined;
-  const directory = makeDirectory();
   beforeAll(async () => {
+    const directory = makeDirectory();
     cluster = await createCluster(options, directory);
+    return async () => {
+      await cluster?.close();
+      rmSync(directory, { recursive: true, force: true });
+    };
   });
   beforeEach(async () => {
     onTestFailed(() => console.error(cluster?.logTails()));
     await cluster?.start();
     await cluster?.leader();
-  });
-  afterAll(async () => {
-    await cluster?.close();
-    rmSync(directory, { recursive: true, force: true });
   });
   return () => {
     if (cluster === undefined) throw new Error('the cluster only exists during a test');

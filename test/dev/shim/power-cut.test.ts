@@ -1,4 +1,8 @@
-/** A simulated power cut loses only data that was not synced, or that a lying disk did not sync. */
+/**
+ * A simulated power cut loses only data that was not synced, or that a lying disk did not sync.
+ *
+ * @module-tag long
+ */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

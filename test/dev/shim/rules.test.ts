@@ -1,4 +1,8 @@
-/** Makes file operations of Node and of LevelDB fail, hang, or kill the process. */
+/**
+ * Makes file operations of Node and of LevelDB fail, hang, or kill the process.
+ *
+ * @module-tag long
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

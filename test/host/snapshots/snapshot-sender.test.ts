@@ -14,64 +14,60 @@ const unwatched = (): void => undefined;
 test.each([
   { name: 'although many short scans must skip newer keys', newer: 15, ms: 10 },
   { name: 'although one scan must skip many deleted keys', newer: 0, ms: 3_000 },
-])(
-  'a state is sent completely $name',
-  async ({ newer, ms }) => {
-    const time = new VirtualTime();
-    const database = new MemoryDatabase();
-    const scan = database.scan.bind(database);
-    let scanMs = 0;
-    database.scan = (range, done) => {
-      if (scanMs === 0) scan(range, done);
-      else time.after(scanMs, () => scan(range, done));
-    };
-    const store = await openState(database, IDENTITY, {});
-    let revision = 0;
-    const write = async (count: number): Promise<void> => {
-      const revisions = Array.from({ length: count }, () => {
-        revision += 1;
-        return put(`log/${`${revision}`.padStart(9, '0')}`, 'x', revision);
-      });
-      store.apply({ slot: store.appliedUpTo + 1, timeMs: revision, revisions });
-      await flush(store);
-    };
-    await write(1);
-    let watch: WatchScan | undefined;
-    const view = store.openView(() => watch?.() ?? unwatched);
-    for (let at = 0; at < newer; at += 1) await write(10_000);
-    scanMs = ms;
-    const sender = new SnapshotSender({
-      openView: (watchScan) => {
-        watch = watchScan;
-        return view;
-      },
-      watchDisk: () => () => undefined,
-      clock: time,
-      limits: DEFAULT_REPLICA_LIMITS.snapshots,
-      drawId: () => '7'.repeat(32),
-      onSent: () => undefined,
-      onSending: () => undefined,
-      onFatal: (error) => expect.fail(error.message),
+])('a state is sent completely $name', { tags: 'long' }, async ({ newer, ms }) => {
+  const time = new VirtualTime();
+  const database = new MemoryDatabase();
+  const scan = database.scan.bind(database);
+  let scanMs = 0;
+  database.scan = (range, done) => {
+    if (scanMs === 0) scan(range, done);
+    else time.after(scanMs, () => scan(range, done));
+  };
+  const store = await openState(database, IDENTITY, {});
+  let revision = 0;
+  const write = async (count: number): Promise<void> => {
+    const revisions = Array.from({ length: count }, () => {
+      revision += 1;
+      return put(`log/${`${revision}`.padStart(9, '0')}`, 'x', revision);
     });
-    const answers: (SnapshotAnswer | undefined)[] = [];
-    const request = {
-      epoch: 1,
-      above: 0,
-      id: '',
-      index: 0,
-      after: new Uint8Array(0),
-      maxBytes: 9_999,
-    };
-    sender.serve(2, request, (answer) => answers.push(answer));
-    while (answers.length === 0) {
-      time.after(10, () => sender.tick());
-      time.step();
-      await Promise.resolve();
-    }
-    expect(answers).toMatchObject([{ type: 'snapshotChunk', totals: {} }]);
-  },
-  60_000,
-);
+    store.apply({ slot: store.appliedUpTo + 1, timeMs: revision, revisions });
+    await flush(store);
+  };
+  await write(1);
+  let watch: WatchScan | undefined;
+  const view = store.openView(() => watch?.() ?? unwatched);
+  for (let at = 0; at < newer; at += 1) await write(10_000);
+  scanMs = ms;
+  const sender = new SnapshotSender({
+    openView: (watchScan) => {
+      watch = watchScan;
+      return view;
+    },
+    watchDisk: () => () => undefined,
+    clock: time,
+    limits: DEFAULT_REPLICA_LIMITS.snapshots,
+    drawId: () => '7'.repeat(32),
+    onSent: () => undefined,
+    onSending: () => undefined,
+    onFatal: (error) => expect.fail(error.message),
+  });
+  const answers: (SnapshotAnswer | undefined)[] = [];
+  const request = {
+    epoch: 1,
+    above: 0,
+    id: '',
+    index: 0,
+    after: new Uint8Array(0),
+    maxBytes: 9_999,
+  };
+  sender.serve(2, request, (answer) => answers.push(answer));
+  while (answers.length === 0) {
+    time.after(10, () => sender.tick());
+    time.step();
+    await Promise.resolve();
+  }
+  expect(answers).toMatchObject([{ type: 'snapshotChunk', totals: {} }]);
+});
 
 test('a receiver whose chunk cannot be read is refused, however short a snapshot may be idle', async () => {
   const time = new VirtualTime();

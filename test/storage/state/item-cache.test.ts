@@ -29,7 +29,7 @@ describe('the cache of items', () => {
     expect(cache.bytes).toBeGreaterThan(5_000);
   });
 
-  it('holds the heads of a million long items by default', () => {
+  it('holds the heads of a million long items by default', { tags: 'long' }, () => {
     const cache = new ItemCache(configSchema.shape.limits.parse({}).stateCacheBytes);
     const revisions = { createRevision: 2 ** 30, revision: 2 ** 31, version: 1_000 };
     const item = { ...revisions, value: bytes(''), contentType: 'application/json' };
@@ -39,7 +39,7 @@ describe('the cache of items', () => {
     expect(keys.filter((key) => cache.get(key) === undefined).length).toBe(0);
   });
 
-  it('holds as many items of 256 bytes by default as the docs say', () => {
+  it('holds as many items of 256 bytes by default as the docs say', { tags: 'long' }, () => {
     const cache = new ItemCache(configSchema.shape.limits.parse({}).stateCacheBytes);
     const revisions = { createRevision: 2 ** 20, revision: 2 ** 21, version: 10 };
     const item = { ...revisions, value: new Uint8Array(256), contentType: 'application/json' };

@@ -1,4 +1,8 @@
-/** The explorer finds each planted bug by the named invariant, on a path of the known length. */
+/**
+ * The explorer finds each planted bug by the named invariant, on a path of the known length.
+ *
+ * @module-tag long
+ */
 import { describe, expect, test } from 'vitest';
 import type * as core from '../core/core-system.ts';
 import type * as explorer from '../explorer.ts';

@@ -30,22 +30,30 @@ test('followed to the letter, the rules choose only one value', () => {
   expect(isClean(without())).toBe(true);
 });
 
-test('if a promise reports the last vote and accepting promises nothing, two values are chosen', () => {
-  const path = without('voteBinds', 'reportsHighest').violation?.path ?? [];
-  expect(path.slice(-7)).toEqual([
-    "A2 accepts (2,'cat')",
-    "A3 accepts (2,'cat') -- CHOSEN",
-    "A3 accepts (1,'bird')",
-    'A3 promises 3',
-    "ballot 3 proposes (3,'bird'): A1 reports no vote, A3 reports (1,'bird')",
-    "A1 accepts (3,'bird')",
-    "A2 accepts (3,'bird') -- CHOSEN",
-  ]);
-});
+test(
+  'if a promise reports the last vote and accepting promises nothing, two values are chosen',
+  { tags: 'long' },
+  () => {
+    const path = without('voteBinds', 'reportsHighest').violation?.path ?? [];
+    expect(path.slice(-7)).toEqual([
+      "A2 accepts (2,'cat')",
+      "A3 accepts (2,'cat') -- CHOSEN",
+      "A3 accepts (1,'bird')",
+      'A3 promises 3',
+      "ballot 3 proposes (3,'bird'): A1 reports no vote, A3 reports (1,'bird')",
+      "A1 accepts (3,'bird')",
+      "A2 accepts (3,'bird') -- CHOSEN",
+    ]);
+  },
+);
 
-test.each<Clause>(['voteBinds', 'reportsHighest'])('%s alone may be left out', (clause) => {
-  expect(isClean(without(clause))).toBe(true);
-});
+test.each<Clause>(['voteBinds', 'reportsHighest'])(
+  '%s alone may be left out',
+  { tags: 'long' },
+  (clause) => {
+    expect(isClean(without(clause))).toBe(true);
+  },
+);
 
 test.each<readonly Clause[]>([
   ['oneValue'],
@@ -55,6 +63,6 @@ test.each<readonly Clause[]>([
   ['quorumPromises'],
   ['quorumChooses'],
   ['remembers'],
-])('without %s, two values are chosen', (...clauses) => {
+])('without %s, two values are chosen', { tags: 'long' }, (...clauses) => {
   expect(without(...clauses).violation?.property).toBe('only one value is chosen');
 });

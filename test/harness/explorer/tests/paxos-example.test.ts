@@ -28,7 +28,7 @@ describe("Stateright's example", () => {
   });
 });
 
-describe('a broken rule is noticed', () => {
+describe('a broken rule is noticed', { tags: 'long' }, () => {
   test.each([
     {
       name: 'accepting without a look at the ballot',

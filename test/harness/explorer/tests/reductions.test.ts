@@ -1,6 +1,8 @@
 /**
  * Shows that the reductions hide nothing. Explorations with and without them are compared, in
  * scopes that take a second or two.
+ *
+ * @module-tag long
  */
 import { describe, expect, test } from 'vitest';
 import { CoreSystem, type CoreSystemState } from '../core/core-system.ts';

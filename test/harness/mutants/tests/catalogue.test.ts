@@ -7,12 +7,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { CATALOGUE } from '../catalogue.ts';
 import type { Mutant, Mutation } from '../mutant.ts';
 import { plantMutations } from '../planting.ts';
-import {
-  layOutSource,
-  PROJECT,
-  removeCopy,
-  typeErrors,
-} from '../source-copy.ts';
+import { layOutSource, PROJECT, removeCopy, typeErrors } from '../source-copy.ts';
 
 const OWN_AT_LEAST = 12;
 /** Unused and unreachable code is allowed, since many planted bugs cause it. */
@@ -51,7 +46,7 @@ describe('the catalogue', () => {
   });
 
   // A bug with a type error does something else than its title says.
-  test('has no type errors', { timeout: 60_000 }, async () => {
+  test('has no type errors', { tags: 'long' }, async () => {
     const directory = await layOutSource(`types-${process.pid}`);
     onTestFinished(() => removeCopy({ directory }));
     for (const mutations of groupsOf(CATALOGUE)) {

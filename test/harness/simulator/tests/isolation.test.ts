@@ -59,7 +59,7 @@ function hashOf(seed: number): string {
 describe('a simulated world', () => {
   afterEach(() => vi.restoreAllMocks());
 
-  test('runs to its end without using the machine', () => {
+  test('runs to its end without using the machine', { tags: 'long' }, () => {
     const hashes: string[] = [];
     trapped(() => {
       for (let seed = 1; seed <= SEEDS; seed += 1) hashes.push(hashOf(seed));

@@ -11,12 +11,16 @@ test('there is no gap without replicas', () => {
   expect(holdersOfMissingSlot([], 1)).toBeUndefined();
 });
 
-test('worlds with a healed core repeat old messages, freeze together, and fill gaps', () => {
-  const reached = new Set<string>();
-  const plan = { frozen: 1, quorums: undefined, loss: 0.2, cutEveryMs: 500 };
-  for (let seed = 1; RARE.some((name) => !reached.has(name)); seed += 1) {
-    expect(seed).toBeLessThanOrEqual(MOST_SEEDS);
-    for (const name of new World({ seed, replicas: 3, plan }).run().probes) reached.add(name);
-  }
-  expect([...reached]).toEqual(expect.arrayContaining([...RARE]));
-}, 120_000);
+test(
+  'worlds with a healed core repeat old messages, freeze together, and fill gaps',
+  { tags: 'long' },
+  () => {
+    const reached = new Set<string>();
+    const plan = { frozen: 1, quorums: undefined, loss: 0.2, cutEveryMs: 500 };
+    for (let seed = 1; RARE.some((name) => !reached.has(name)); seed += 1) {
+      expect(seed).toBeLessThanOrEqual(MOST_SEEDS);
+      for (const name of new World({ seed, replicas: 3, plan }).run().probes) reached.add(name);
+    }
+    expect([...reached]).toEqual(expect.arrayContaining([...RARE]));
+  },
+);

@@ -4,12 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { CHOICE_KINDS, Choices } from '../../choices.ts';
-import {
-  faultsMade,
-  type ProbeName,
-  PROBES,
-  Probes,
-} from '../../probes/probes.ts';
+import { faultsMade, type ProbeName, PROBES, Probes } from '../../probes/probes.ts';
 import { World, type WorldOptions } from '../../world.ts';
 import { PROBES_OF } from './probes-by-kind.ts';
 
@@ -41,12 +36,12 @@ describe('probes', () => {
     expect(withPeers.filter((name) => calm.has(name))).toEqual([]);
   });
 
-  test('without the choices of some kinds, their probes are not reached', () => {
+  test('without the choices of some kinds, their probes are not reached', { tags: 'long' }, () => {
     const kept = Object.fromEntries(PROBES_OF.map(([kind]) => [kind, []]));
     const names = PROBES_OF.flatMap(([, probes]) => probes);
     const left = reachedBy(SEEDS, { kept });
     expect(names.filter((name) => left.has(name))).toEqual([]);
-  }, 120_000);
+  });
 
   test('the probe of a fault is reached if the fault struck, and not if it was left out', () => {
     const probes = new Probes();

@@ -1,4 +1,8 @@
-/** Shrinks a real world whose replicas have a planted bug. */
+/**
+ * Shrinks a real world whose replicas have a planted bug.
+ *
+ * @module-tag long
+ */
 import { beforeAll, describe, expect, test } from 'vitest';
 import type * as caseModule from '../../case.ts';
 import { CHOICE_KINDS } from '../../choices.ts';

@@ -80,7 +80,7 @@ test.each(['W1', 'W2', 'W6'])('%s reports a port that ignores comparisons', asyn
   expect(check?.result).toBe('failed');
 });
 
-test('reports a port that loses events', async () => {
+test('reports a port that loses events', { tags: 'long' }, async () => {
   const { check } = await run('W7', { share: 'all', wrong: losingEvents });
   expect(check?.findings.map(({ text }) => text)).toContainEqual(
     expect.stringMatching(/^missing: /),

@@ -1,4 +1,8 @@
-/** The checkers judge the client library too: they report what it loses. */
+/**
+ * The checkers judge the client library too: they report what it loses.
+ *
+ * @module-tag long
+ */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { watchWorkload } from '../../workloads/watch.ts';
 import { EventParser } from '../../../../../src/client/event-stream.ts';

@@ -1,4 +1,8 @@
-/** The workload reports leases and locks that expire too early, or never. */
+/**
+ * The workload reports leases and locks that expire too early, or never.
+ *
+ * @module-tag long
+ */
 import { expect, test } from 'vitest';
 import { locksWorkload } from '../../workloads/locks.ts';
 import { USUAL_PACE } from '../../workloads/pace.ts';

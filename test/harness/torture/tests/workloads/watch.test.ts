@@ -1,4 +1,8 @@
-/** The workload reports keys that expire too early, and history that is deleted too early. */
+/**
+ * The workload reports keys that expire too early, and history that is deleted too early.
+ *
+ * @module-tag long
+ */
 import { expect, test } from 'vitest';
 import { watchWorkload } from '../../workloads/watch.ts';
 import { isRecord } from '../../../checkers/json.ts';
