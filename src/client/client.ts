@@ -22,7 +22,16 @@ import {
   WHOLE,
 } from './arguments.ts';
 import { LeaseLost, SynodError } from './errors.ts';
-import { apiDuration, deletedItemsIn, Item, itemOrUndefined, keyedOf } from './item.ts';
+import {
+  apiDuration,
+  deletedItemsIn,
+  type HistoryEntry,
+  historyEntryOf,
+  Item,
+  itemOf,
+  itemOrUndefined,
+  keyedOf,
+} from './item.ts';
 import { isObject, type JsonObject, numberIn, objectOf } from './json.ts';
 import {
   acquireLock,
@@ -35,8 +44,8 @@ import {
   type Lock,
   type LockOptions,
 } from './lease.ts';
-import { type HistoryEntry, Listing, type Range, type Selection } from './listing.ts';
-import { type Key, type Keyed, keyMember } from './names.ts';
+import { Listing, type Range, type Selection } from './listing.ts';
+import type { Key, Keyed } from './names.ts';
 import {
   checkedRange,
   CONDITION,
@@ -229,7 +238,7 @@ export class Client implements AsyncDisposable {
     check('get: the key', key, KEY);
     checkOptions('get', options, READ_AT);
     const answer = await this.send(KV.value(key, options)).catch(unlessAbsent);
-    return answer === undefined ? undefined : itemFrom(key, answer);
+    return answer === undefined ? undefined : itemOf(key, answer);
   }
 
   /** All items of a range, or with a prefix, in the order of their keys unless you give another. */
@@ -469,27 +478,6 @@ export class Client implements AsyncDisposable {
 function unlessAbsent(error: unknown): undefined {
   if (error instanceof SynodError && error.code === 'key_not_found') return undefined;
   throw error;
-}
-
-function historyEntryOf(json: unknown): HistoryEntry {
-  const entry = objectOf(json);
-  const item = entry['deleted'] === true ? undefined : new Item(entry);
-  return { revision: numberIn(entry, 'revision'), item };
-}
-
-function itemFrom(key: Key, { body, headers, revision }: BufferedResponse): Item {
-  const header = (name: string): string | undefined => headers.get(name) ?? undefined;
-  const changed = Number(/^"([0-9]+)"$/.exec(header('etag') ?? '')?.[1] ?? revision);
-  const json = {
-    ...keyMember(key),
-    contentType: header('content-type'),
-    revision: changed,
-    createRevision: Number(header('synod-create-revision')),
-    version: Number(header('synod-version')),
-    ttl: header('synod-ttl'),
-    lease: header('synod-lease'),
-  };
-  return new Item(json, body);
 }
 
 function deletedOf(json: JsonObject): DeleteDone {

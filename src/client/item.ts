@@ -1,7 +1,8 @@
 /** A key with its value, and what the store knows about it. */
 import { bytesOf, fromBase64, textOf } from './bytes.ts';
 import { isObject, type JsonObject, listIn, numberIn, objectOf, textIn } from './json.ts';
-import { Keyed } from './names.ts';
+import { type Key, Keyed, keyMember } from './names.ts';
+import type { BufferedResponse } from './responses.ts';
 
 export class Item extends Keyed {
   /** The value as text. If it is not UTF-8, use `bytes`. */
@@ -55,6 +56,34 @@ export function itemOrUndefined(json: unknown): Item | undefined {
 export function deletedItemsIn(json: JsonObject): readonly Item[] {
   if (json['prev'] === undefined) return [];
   return listIn(json, 'prev').map((item) => new Item(objectOf(item)));
+}
+
+/** What a key was at one revision. `item` is `undefined` if it was deleted then. */
+export interface HistoryEntry {
+  readonly revision: number;
+  readonly item: Item | undefined;
+}
+
+export function historyEntryOf(json: unknown): HistoryEntry {
+  const entry = objectOf(json);
+  const item = entry['deleted'] === true ? undefined : new Item(entry);
+  return { revision: numberIn(entry, 'revision'), item };
+}
+
+/** From the response to a read of its value. */
+export function itemOf(key: Key, { body, headers, revision }: BufferedResponse): Item {
+  const header = (name: string): string | undefined => headers.get(name) ?? undefined;
+  const changed = Number(/^"([0-9]+)"$/.exec(header('etag') ?? '')?.[1] ?? revision);
+  const json = {
+    ...keyMember(key),
+    contentType: header('content-type'),
+    revision: changed,
+    createRevision: Number(header('synod-create-revision')),
+    version: Number(header('synod-version')),
+    ttl: header('synod-ttl'),
+    lease: header('synod-lease'),
+  };
+  return new Item(json, body);
 }
 
 /** A key of a list of keys: a string, or an object if it is not UTF-8. */

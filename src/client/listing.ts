@@ -1,5 +1,4 @@
 /** Lists, page by page. All pages show the same revision, whichever replicas send them. */
-import type { Item } from './item.ts';
 
 /** Keys in the order of their bytes. */
 export interface Range {
@@ -19,12 +18,6 @@ export interface Selection extends Range {
   readonly maxRevision?: number | undefined;
   readonly minCreateRevision?: number | undefined;
   readonly maxCreateRevision?: number | undefined;
-}
-
-/** What a key was at one revision. `item` is `undefined` if it was deleted then. */
-export interface HistoryEntry {
-  readonly revision: number;
-  readonly item: Item | undefined;
 }
 
 export interface Page<Entry> {

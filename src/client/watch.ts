@@ -6,16 +6,16 @@
  * one sends the whole revision again, and the events that were given out already are left out.
  */
 import { KEY, type Kinds, NUMBER } from './arguments.ts';
-import { toBase64Url } from './bytes.ts';
 import { pause } from './cutoff.ts';
 import { HistoryGone, SynodError, Unavailable } from './errors.ts';
 import { type ServerEvent, serverEventsIn } from './event-stream.ts';
 import { Item, itemOrUndefined } from './item.ts';
 import { type JsonObject, numberIn, objectOf } from './json.ts';
-import { type Key, Keyed } from './names.ts';
+import { type Key, Keyed, keyMember } from './names.ts';
 import { CALL, FLAG, RANGE } from './options.ts';
-import type { CallOptions, Requests } from './requests.ts';
+import type { CallOptions, Request, Requests } from './requests.ts';
 import type { StreamedResponse } from './responses.ts';
+import { get } from './routes/call.ts';
 import { rangeQuery } from './routes/kv.ts';
 
 export interface WatchOptions extends CallOptions {
@@ -112,14 +112,13 @@ export class Watch implements AsyncIterable<WatchEvent> {
 
   /** `undefined` if the client was closed meanwhile. */
   async #open(): Promise<StreamedResponse | undefined> {
-    const { key, prev, signal, timeoutMs = Number.POSITIVE_INFINITY } = this.#options;
-    const isText = typeof key === 'string';
-    const keyQuery = isText || key === undefined ? { key } : { key64: toBase64Url(key) };
-    const query = { ...keyQuery, ...rangeQuery(this.#options), prev, since: this.#revision };
-    const headers = { accept: 'text/event-stream' };
-    const request = { method: 'GET', path: '/v1/watch', query, headers, signal, timeoutMs };
+    const { timeoutMs = Number.POSITIVE_INFINITY } = this.#options;
+    const request = watchRequest({ ...this.#options, since: this.#revision, timeoutMs });
     try {
-      const opened = await this.#requests.open({ ...request, isRepeatable: true });
+      const opened = await this.#requests.open({
+        ...request,
+        headers: { accept: 'text/event-stream' },
+      });
       this.#hasBegun = true;
       return opened;
     } catch (error) {
@@ -149,6 +148,12 @@ export class Watch implements AsyncIterable<WatchEvent> {
     this.#given.add(name);
     return event;
   }
+}
+
+export function watchRequest(options: WatchOptions): Request {
+  const { key, prev, since } = options;
+  const keys = key === undefined ? rangeQuery(options) : keyMember(key);
+  return get('/v1/watch', options, { ...keys, prev, since });
 }
 
 function historyGone(problem: JsonObject): HistoryGone {

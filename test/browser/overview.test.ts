@@ -1,8 +1,7 @@
 /** The overview and the log: what an operator sees when replicas fail, and the lanes of a write. */
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { objectOf } from '../../src/client/json.ts';
+import type { Trace } from '../../src/client/client.ts';
 import { timeText } from '../../src/ui/log/write-drawing.ts';
-import { writeTraceOf } from '../../src/ui/log/write-trace.ts';
 import { done, order } from '../support/members.ts';
 import { hasBrowser, sharedPage } from './support/page.ts';
 import { storeOf } from './support/store.ts';
@@ -70,7 +69,7 @@ describe.skipIf(!hasBrowser)('the log', () => {
       (one) => one.request().method() === 'PUT' && one.ok(),
     );
     await view.press('Write it');
-    const trace = writeTraceOf(objectOf(objectOf(await (await answered).json())['trace']));
+    const { trace }: { trace: Trace } = await (await answered).json();
     const { accepted, ballot, slot } = trace;
     await view.tab
       .locator('svg')

@@ -104,7 +104,7 @@ export interface KvPutOptions extends Omit<PutOptions, 'ttlMs'>, TracedOptions {
   readonly ttl?: string | undefined;
 }
 
-const KEYS = '/v1/kv';
+export const KEYS = '/v1/kv';
 const BOUNDS = ['prefix', 'start', 'end'] as const;
 const THE_KEY = argument('the key', KEY);
 const RANGE = { prefix: KEY, start: KEY, end: KEY };

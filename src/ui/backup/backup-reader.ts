@@ -1,8 +1,6 @@
 /** Reads a backup with `fetch`, because a link cannot send a token. */
 import { client } from '../cluster/connection.ts';
 
-export const BACKUP_PATH = '/v1/snapshot';
-
 export interface BackupFile {
   readonly name: string;
   readonly content: Blob;
@@ -15,7 +13,7 @@ export async function readBackup(
   signal: AbortSignal,
   onProgress: (bytes: number) => void,
 ): Promise<BackupFile | undefined> {
-  const answer = await client.open(BACKUP_PATH, { signal });
+  const answer = await client.maintenance.snapshot({ signal });
   const [, name = 'synod.backup'] =
     /filename="(.+)"/.exec(answer.headers.get('content-disposition') ?? '') ?? [];
   // A browser can keep blobs on its disk, unlike arrays.

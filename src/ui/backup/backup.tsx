@@ -2,6 +2,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
+import { MAINTENANCE } from '../../client/routes/maintenance.ts';
 import { download } from '../app/download.ts';
 import { texts } from '../app/language.ts';
 import { Outcome } from '../app/outcome.tsx';
@@ -13,7 +14,7 @@ import { Failure } from '../cluster/failure.tsx';
 import { Screen, WRITE_CLUSTER } from '../cluster/screen.tsx';
 import { ShownRequest } from '../cluster/shown-request.tsx';
 import { sizeText } from '../cluster/size.ts';
-import { BACKUP_PATH, readBackup } from './backup-reader.ts';
+import { readBackup } from './backup-reader.ts';
 
 const TEXT = texts(
   {
@@ -58,7 +59,7 @@ export function Backup(): JSX.Element {
       <ShownRequest
         label={text.curl}
         flags={`--fail -o ${EXAMPLE_FILE}`}
-        request={{ method: 'GET', target: BACKUP_PATH }}
+        request={MAINTENANCE.snapshot()}
       />
       <h2>{text.restore}</h2>
       <p>{text.how}</p>

@@ -3,7 +3,7 @@
  * off, there is none. `token-dialog.tsx` asks the reader for it when the replica wants one.
  */
 import { signal } from '@preact/signals';
-import { isObject, listIn, objectOf } from '../../client/json.ts';
+import { connect, SynodError } from '../../client/client.ts';
 import { recall, remember } from '../app/memory.ts';
 import { REPLICA_URL } from './replica-url.ts';
 import { isAllowed, type Right, type Rule, ruleOf } from './rules.ts';
@@ -16,6 +16,7 @@ export interface Rights {
   readonly rules: readonly Rule[];
 }
 
+const ASK_MS = 3_000;
 const NO_RIGHTS: Rights = { isOn: true, name: undefined, rules: [] };
 
 /** Why the reader is asked for a token; `undefined` while the dialog is closed. */
@@ -108,15 +109,13 @@ export async function loadRights(): Promise<void> {
 
 /** `undefined` if the replica does not know the token. */
 async function askForRights(text: string): Promise<Rights | undefined> {
-  const headers = text === '' ? {} : { authorization: `Bearer ${text}` };
-  const response = await fetch(`${REPLICA_URL}/v1/access/self`, { headers, cache: 'no-store' });
-  if (response.status === 401) return undefined;
-  if (!response.ok) throw new Error(`the replica answered with status ${response.status}`);
-  const json = objectOf(await response.json());
-  const { enabled, name } = json;
-  return {
-    isOn: enabled === true,
-    name: typeof name === 'string' ? name : undefined,
-    rules: listIn(json, 'rules').filter(isObject).map(ruleOf),
-  };
+  // Not by the client of `connection.ts`, whose requests wait for this token.
+  const own = connect(REPLICA_URL, { token: text || undefined, timeoutMs: ASK_MS });
+  try {
+    const { enabled, name, rules } = await own.auth.self();
+    return { isOn: enabled, name: name ?? undefined, rules: rules.map(ruleOf) };
+  } catch (error) {
+    if (error instanceof SynodError && error.status === 401) return undefined;
+    throw error;
+  }
 }

@@ -2,24 +2,24 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import type { Action } from './action.ts';
-import type { ApiRequest } from './api-request.ts';
+import type { ShownCall } from './curl.ts';
 import { Failure } from './failure.tsx';
 import { ShownRequest } from './shown-request.tsx';
 
 const TEXT = texts({ cancel: 'Cancel', close: 'Close' }, { cancel: '取消', close: '关闭' });
 
-interface ChangeFormProps {
+interface ChangeFormProps<Change> {
   /** `undefined` while the fields are incomplete. */
-  readonly request: ApiRequest | undefined;
+  readonly request: Change | undefined;
   readonly action: Action;
   readonly button: string;
   readonly isDangerous?: boolean;
-  readonly onSubmit: (request: ApiRequest) => Promise<void>;
+  readonly onSubmit: (request: Change) => Promise<void>;
   readonly onCancel?: () => void;
   readonly children?: ComponentChildren;
 }
 
-export function ChangeForm(props: ChangeFormProps): JSX.Element {
+export function ChangeForm<Change extends ShownCall>(props: ChangeFormProps<Change>): JSX.Element {
   const { action, button, children, isDangerous, onCancel, onSubmit, request } = props;
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();

@@ -1,7 +1,14 @@
 /** A request as a command for the shell. */
 import { bytesOf, toBase64 } from '../../client/bytes.ts';
-import type { ApiRequest } from './api-request.ts';
+import { queryText, type Request } from '../../client/requests.ts';
+import { KEYS } from '../../client/routes/kv.ts';
 import { plainTextOf } from './plain-text.ts';
+
+/** The web UI shows and sends a request from the same object, so that both always agree. */
+export interface ShownCall extends Request {
+  /** The name of the file that the body comes from. */
+  readonly file?: string | undefined;
+}
 
 export interface CurlOptions {
   readonly replicaUrl: string;
@@ -14,24 +21,37 @@ export interface CurlOptions {
 /** A longer body is read from a file. */
 const INLINE_BYTES = 2_048;
 
-export function curlOf(request: ApiRequest, options: CurlOptions): string {
-  const { headers = {}, method, target } = request;
+export function curlOf(request: ShownCall, options: CurlOptions): string {
+  const { headers = {}, method } = request;
   const { flags = '--fail-with-body', needsToken, replicaUrl } = options;
   const { data, pipe } = bodyOf(request);
   return [
     pipe,
     `curl ${flags}`,
     method === 'GET' ? undefined : `-X ${method}`,
-    shellWord(`${replicaUrl}${target}`),
+    shellWord(`${replicaUrl}${readableTarget(request)}`),
     needsToken ? '-H "Authorization: Bearer $SYNOD_TOKEN"' : undefined,
-    ...Object.entries(headers).map(([name, value]) => `-H ${shellWord(`${name}: ${value}`)}`),
+    ...Object.entries(headers).map(headerOption),
     data,
   ]
     .filter((part) => part !== undefined)
     .join(' ');
 }
 
-function bodyOf({ body, file }: ApiRequest): { readonly pipe?: string; readonly data?: string } {
+/** The path and the query, with the slashes of keys as they are. */
+export function readableTarget({ path, query }: Request): string {
+  const readable = path.replaceAll('%2F', '/');
+  // Browsers, curl and proxies would take `//`, `/./` and `/../` out of a path.
+  const isSafe = path.startsWith(KEYS) && !/\/\.{0,2}(\/|$)/.test(readable);
+  return `${isSafe ? readable : path}${queryText(query).replaceAll('%2F', '/')}`;
+}
+
+function headerOption([name, value]: readonly [string, string | undefined]): string | undefined {
+  const usual = name.replaceAll(/\b[a-z]/g, (letter) => letter.toUpperCase());
+  return value === undefined ? undefined : `-H ${shellWord(`${usual}: ${value}`)}`;
+}
+
+function bodyOf({ body, file }: ShownCall): { readonly pipe?: string; readonly data?: string } {
   if (body === undefined) return {};
   const bytes = bytesOf(body);
   if (file !== undefined || bytes.length > INLINE_BYTES) {

@@ -11,8 +11,7 @@ const TEXT = texts(
 interface CursorPagesProps {
   /** Those of the pages after the first, up to the one that is shown. */
   readonly cursors: Signal<readonly string[]>;
-  /** As the server sent it. */
-  readonly next: unknown;
+  readonly next: string | null | undefined;
 }
 
 export function CursorPages({ cursors, next }: CursorPagesProps): JSX.Element | null {

@@ -60,7 +60,7 @@ export function HealthSentence({ health }: { readonly health: Health }): JSX.Ele
   const { leader, mute, silent, state } = health;
   const clauses = [
     text.answering(health),
-    leader === undefined ? text.leaderless : text.leads(leader),
+    leader === null ? text.leaderless : text.leads(leader),
     consequence(health),
   ];
   return (
@@ -75,7 +75,7 @@ export function HealthSentence({ health }: { readonly health: Health }): JSX.Ele
 
 function consequence({ leader, mute, silent, spare, state }: Health): string {
   const text = TEXT.value;
-  if (spare >= 0 && leader === undefined) return text.election;
+  if (spare >= 0 && leader === null) return text.election;
   if (spare >= 0) return text.spare(spare, silent.length + mute.length === 0);
   return state === 'bad' ? text.unwritable(-spare) : text.unelectable;
 }

@@ -1,5 +1,5 @@
 /** Whether the cluster serves, and what it could still lose. */
-import type { ClusterStatus, Quorums } from './cluster-status.ts';
+import type { ClusterStatus, Quorums } from '../../client/routes/cluster.ts';
 
 export interface Health {
   readonly members: number;
@@ -8,7 +8,7 @@ export interface Health {
   readonly silent: readonly number[];
   /** Members that answer, but may have forgotten votes and so do not vote. */
   readonly mute: readonly number[];
-  readonly leader: number | undefined;
+  readonly leader: number | null;
   /** How many more voters may fail before writes or elections stop. Below 0, so many are missing. */
   readonly spare: number;
   /** `bad`: nothing can be written. `worse`: it can, but something is missing. */
@@ -18,18 +18,18 @@ export interface Health {
 /** `quorums` are majorities unless they are known. */
 export function healthOf(
   { leader, members }: Pick<ClusterStatus, 'leader' | 'members'>,
-  quorums?: Quorums,
+  quorums?: Quorums | null,
 ): Health {
-  const silent = members.filter(({ isReachable }) => !isReachable).map(({ id }) => id);
+  const silent = members.filter(({ reachable }) => !reachable).map(({ id }) => id);
   const mute = members
-    .filter(({ isReachable, role }) => isReachable && role === 'suspect')
+    .filter(({ reachable, role }) => reachable && role === 'suspect')
     .map(({ id }) => id);
   const voters = members.filter(({ role }) => role === 'voter' || role === 'suspect');
-  const voting = voters.filter(({ isReachable, role }) => isReachable && role === 'voter').length;
+  const voting = voters.filter(({ reachable, role }) => reachable && role === 'voter').length;
   const majority = Math.floor(voters.length / 2) + 1;
   const { phase1, phase2 } = quorums ?? { phase1: majority, phase2: majority };
   const isWhole = silent.length === 0 && mute.length === 0;
-  const isServing = leader !== undefined && voting >= phase2;
+  const isServing = leader !== null && voting >= phase2;
   return {
     members: members.length,
     answering: members.length - silent.length,

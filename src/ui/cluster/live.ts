@@ -4,9 +4,7 @@
  * be seen.
  */
 import { signal } from '@preact/signals';
-import { objectOf } from '../../client/json.ts';
-import { clusterStatusOf } from './cluster-status.ts';
-import { client, STATUS_PATH } from './connection.ts';
+import { client } from './connection.ts';
 import { NOTHING_SEEN, type Observations, observe } from './observations.ts';
 
 export interface Live extends Observations {
@@ -56,8 +54,7 @@ function wake(): void {
 
 async function ask(): Promise<void> {
   try {
-    const answer = await client.request('GET', STATUS_PATH, { timeoutMs: TIMEOUT_MS });
-    const status = clusterStatusOf(objectOf(answer.json()));
+    const status = await client.cluster.status({ timeoutMs: TIMEOUT_MS });
     live.value = { ...observe(live.value, status, Date.now()), failure: undefined };
   } catch (failure) {
     live.value = { ...live.value, failure };

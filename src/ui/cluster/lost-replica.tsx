@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import { durationText, nowMs } from './clock.ts';
-import type { ClusterStatus } from './cluster-status.ts';
+import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { healthOf } from './health.ts';
 import { live } from './live.ts';
 import { pageAt } from './replica-url.ts';
@@ -64,7 +64,7 @@ export function LostReplica({
 }
 
 function consequence({ leader, members, quorums, replica }: ClusterStatus): string {
-  const now = members.map((one) => (one.id === replica ? { ...one, isReachable: false } : one));
+  const now = members.map((one) => (one.id === replica ? { ...one, reachable: false } : one));
   const { spare } = healthOf({ leader, members: now }, quorums);
   return spare < 0 ? TEXT.value.tooFew : TEXT.value.spare(spare);
 }

@@ -1,8 +1,8 @@
 /**
- * What this page has seen of the cluster, one answer of `GET /v1/cluster` after the other. The
- * server keeps no history of it.
+ * What this page has seen of the cluster, one status after the other. The server keeps
+ * no history of it.
  */
-import type { ClusterStatus } from './cluster-status.ts';
+import type { ClusterStatus } from '../../client/routes/cluster.ts';
 
 /** The revision of the store grows by one with each command that changes something. */
 export interface Sample {
@@ -73,11 +73,11 @@ function changesBetween(before: ClusterStatus | undefined, now: ClusterStatus): 
   if (before === undefined || before.members.length === 0 || now.members.length === 0) return [];
   const known = new Map(before.members.map((member) => [member.id, member]));
   const present = new Set(now.members.map(({ id }) => id));
-  const moved = now.members.flatMap(({ id, isReachable }): readonly Change[] => {
+  const moved = now.members.flatMap(({ id, reachable }): readonly Change[] => {
     const old = known.get(id);
     if (old === undefined) return [{ type: 'joined', replica: id }];
-    if (old.isReachable === isReachable) return [];
-    return [{ type: isReachable ? 'back' : 'silent', replica: id }];
+    if (old.reachable === reachable) return [];
+    return [{ type: reachable ? 'back' : 'silent', replica: id }];
   });
   const left = before.members
     .filter(({ id }) => !present.has(id))
@@ -88,6 +88,6 @@ function changesBetween(before: ClusterStatus | undefined, now: ClusterStatus): 
 function leaderChange(before: ClusterStatus, now: ClusterStatus): readonly Change[] {
   const { ballot, leader } = now;
   const isSame = leader === before.leader && ballot.round === before.ballot.round;
-  if (leader === undefined || isSame) return [];
+  if (leader === null || isSame) return [];
   return [{ type: 'leads', replica: leader, round: ballot.round }];
 }

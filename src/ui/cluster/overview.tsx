@@ -1,7 +1,7 @@
 /** The first view of the page: which replica is down, and whether another may fail. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
-import type { ClusterStatus } from './cluster-status.ts';
+import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { lostAtMs } from './connection.ts';
 import { EventList } from './event-list.tsx';
 import { live } from './live.ts';

@@ -1,5 +1,5 @@
 /** What is wrong with the cluster, as data: from the members, and from the warnings of this replica. */
-import type { ClusterStatus } from './cluster-status.ts';
+import type { ClusterStatus } from '../../client/routes/cluster.ts';
 
 export type Problem =
   | { readonly type: 'silent'; readonly replica: number; readonly host: string }
@@ -21,8 +21,8 @@ export function problemsOf(status: ClusterStatus): readonly Problem[] {
   const { members, reasons, warnings } = status;
   return [
     ...reasons.map((text) => ({ type: 'notReady', text }) as const),
-    ...members.flatMap(({ disk, id, isReachable, peerUrl, role }): readonly Problem[] => {
-      if (!isReachable) return [{ type: 'silent', replica: id, host: hostOf(peerUrl) }];
+    ...members.flatMap(({ disk, id, reachable, peerUrl, role }): readonly Problem[] => {
+      if (!reachable) return [{ type: 'silent', replica: id, host: hostOf(peerUrl) }];
       const problems: Problem[] = [];
       if (role === 'suspect') problems.push({ type: 'suspect', replica: id });
       if (disk === 'low' || disk === 'full') problems.push({ type: disk, replica: id });

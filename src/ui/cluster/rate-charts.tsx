@@ -1,13 +1,13 @@
 /** How much this replica was asked, and how fast it answered, over the last 15 minutes. */
 import type { JSX } from 'preact';
+import type { Traffic } from '../../client/routes/maintenance.ts';
 import { texts } from '../app/language.ts';
-import { lostAtMs, readJson } from './connection.ts';
+import { client, lostAtMs } from './connection.ts';
 import { live } from './live.ts';
 import { changesPerSecond } from './observations.ts';
 import { useReading } from './reading.ts';
 import { ReadingState } from './reading-state.tsx';
 import { type Line, TimeChart, valueText } from './time-chart.tsx';
-import { type Span, type Traffic, trafficOf } from './traffic.ts';
 
 const TEXT = texts(
   {
@@ -34,6 +34,8 @@ const TEXT = texts(
 
 const EVERY_MS = 2_000;
 const MS_PER_S = 1_000;
+/** A span that has just begun would make a peak of a single request. */
+const SHORTEST_MS = 1_000;
 const KINDS = ['writes', 'reads'] as const;
 const QUANTILES = ['p50', 'p99'] as const;
 
@@ -47,13 +49,18 @@ export function RateCharts({ replica }: { readonly replica: number }): JSX.Eleme
         {text.about(replica)} <Changes />
       </p>
       {lostAtMs.value === undefined && <ReadingState of={traffic} />}
-      {traffic.value !== undefined && <Charts traffic={traffic.value} />}
+      {traffic.value !== undefined && <Charts {...traffic.value} />}
     </section>
   );
 }
 
-async function readTraffic(signal: AbortSignal): Promise<Traffic> {
-  return trafficOf(await readJson('/v1/traffic', signal), Date.now());
+interface ReadTraffic {
+  readonly traffic: Traffic;
+  readonly readAtMs: number;
+}
+
+async function readTraffic(signal: AbortSignal): Promise<ReadTraffic> {
+  return { traffic: await client.maintenance.traffic({ signal }), readAtMs: Date.now() };
 }
 
 function Changes(): JSX.Element | null {
@@ -61,10 +68,11 @@ function Changes(): JSX.Element | null {
   return rate === undefined ? null : <>{TEXT.value.changes(valueText(rate, '/s'))}</>;
 }
 
-function Charts({ traffic }: { readonly traffic: Traffic }): JSX.Element {
+function Charts({ readAtMs, traffic }: ReadTraffic): JSX.Element {
   const text = TEXT.value;
-  const points = (valueOf: (span: Span) => number | undefined): Line['points'] =>
-    new Map(traffic.spans.map((span) => [span.atMs, valueOf(span)]));
+  const spans = traffic.spans.filter(({ lengthMs }) => lengthMs >= SHORTEST_MS);
+  const points = (valueOf: (span: Traffic['spans'][number]) => number | null): Line['points'] =>
+    new Map(spans.map((span) => [readAtMs - span.agoMs, valueOf(span) ?? undefined]));
   return (
     <div class="cluster-charts">
       <TimeChart
@@ -83,7 +91,7 @@ function Charts({ traffic }: { readonly traffic: Traffic }): JSX.Element {
           unit="ms"
           lines={QUANTILES.map((name) => ({
             name,
-            summary: valueText(traffic[kind][`${name}Ms`], 'ms'),
+            summary: valueText(traffic[kind][`${name}Ms`] ?? undefined, 'ms'),
             points: points((span) => span[kind][`${name}Ms`]),
           }))}
         />

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import { durationText, nowMs, timeText } from './clock.ts';
-import type { Member } from './cluster-status.ts';
+import type { Member } from '../../client/routes/cluster.ts';
 import { pageAt } from './replica-url.ts';
 
 const TEXT = texts(
@@ -73,15 +73,15 @@ interface CardProps {
 
 export function ReplicaCard(props: CardProps): JSX.Element {
   const { isLost, isOwn, member } = props;
-  const { clientUrl, id, isReachable } = member;
+  const { clientUrl, id, reachable } = member;
   const text = TEXT.value;
   return (
-    <li class={`card cluster-card ${isReachable && !isLost ? '' : 'cluster-silent'}`}>
+    <li class={`card cluster-card ${reachable && !isLost ? '' : 'cluster-silent'}`}>
       <h3>{text.name(id)}</h3>
       <p>
         <RoleBadge {...props} />
       </p>
-      {!isReachable && <Silence {...props} />}
+      {!reachable && <Silence {...props} />}
       <Facts member={member} />
       <p class="fine">{isOwn ? text.own : <a href={pageAt(clientUrl)}>{text.open}</a>}</p>
     </li>
@@ -97,15 +97,15 @@ export function RoleBadge(props: RoleProps): JSX.Element {
 function roleText({ isLeader, isLost, member }: RoleProps): string {
   const text = TEXT.value;
   if (isLost) return text.lost;
-  if (!member.isReachable) return text.silent;
+  if (!member.reachable) return text.silent;
   if (isLeader) return text.leader;
   const { role } = member;
   if (role === 'nonVoting' || role === 'joining' || role === 'suspect') return text[role];
   return text.voter;
 }
 
-function toneOf({ isLeader, isLost, member: { isReachable, role } }: RoleProps): string {
-  if (!isReachable || isLost) return 'bad';
+function toneOf({ isLeader, isLost, member: { reachable, role } }: RoleProps): string {
+  if (!reachable || isLost) return 'bad';
   if (role === 'suspect') return 'warn';
   return isLeader ? 'info' : 'good';
 }
@@ -118,7 +118,7 @@ function Silence({ silentSinceMs }: CardProps): JSX.Element {
 }
 
 function Facts({ member }: { readonly member: Member }): JSX.Element {
-  const { appliedUpTo, ballot, disk, isReachable, lag, version } = member;
+  const { appliedUpTo, ballot, disk, reachable, lag, version } = member;
   const text = TEXT.value;
   const room = disk === 'low' || disk === 'full' ? text[disk] : text.ok;
   const facts = [
@@ -129,7 +129,7 @@ function Facts({ member }: { readonly member: Member }): JSX.Element {
     [text.version, version === '' ? text.unknown : version, false],
   ] as const;
   return (
-    <dl class="facts" aria-label={isReachable ? undefined : text.last}>
+    <dl class="facts" aria-label={reachable ? undefined : text.last}>
       {facts.map(([name, value, isBad]) => (
         <div key={name}>
           <dt>{name}</dt>

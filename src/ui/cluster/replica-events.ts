@@ -1,7 +1,8 @@
 /** The events of this replica, as it streams them. It keeps no past ones. */
 import { signal } from '@preact/signals';
-import { objectOf } from '../../client/json.ts';
-import { streamOf } from './connection.ts';
+import { pause } from '../../client/cutoff.ts';
+import { Unavailable } from '../../client/errors.ts';
+import { client } from './connection.ts';
 import type { ReplicaEvent } from './happenings.ts';
 import { refresh } from './live.ts';
 
@@ -27,6 +28,7 @@ const KINDS = [
   'logLetGo',
 ] as const;
 const MAX_EVENTS = 100;
+const AGAIN_MS = 1_000;
 
 /** The newest first. Followed while a component reads it and the page can be seen. */
 export const replicaEvents = signal<readonly ReplicaEvent[]>([], {
@@ -54,20 +56,21 @@ function follow(): void {
   }
 }
 
+/** Connects again whenever the stream ends or breaks. */
 async function read(signal: AbortSignal): Promise<void> {
-  try {
-    for await (const { data, event } of streamOf('/v1/events', {
-      query: { kinds: KINDS.join(',') },
-      signal,
-    })) {
-      if (event === undefined) continue;
-      const facts = objectOf(JSON.parse(data));
-      // By the clock of the reader, like the changes that the page sees by itself.
-      const happened = { atMs: Date.now(), type: event, facts };
-      replicaEvents.value = [happened, ...replicaEvents.value].slice(0, MAX_EVENTS);
-      refresh();
+  const options = { kinds: KINDS, signal, timeoutMs: Number.POSITIVE_INFINITY };
+  while (!signal.aborted) {
+    try {
+      for await (const facts of await client.maintenance.events(options)) {
+        // By the clock of the reader, like the changes that the page sees by itself.
+        const happened = { atMs: Date.now(), type: facts.event, facts };
+        replicaEvents.value = [happened, ...replicaEvents.value].slice(0, MAX_EVENTS);
+        refresh();
+      }
+    } catch (error) {
+      // The token does not allow it, or the page ended the stream. What the page sees is enough.
+      if (!(error instanceof Unavailable)) return;
     }
-  } catch {
-    // The token does not allow it, or the page ended the stream. What the page sees is enough.
+    await pause(AGAIN_MS, signal);
   }
 }

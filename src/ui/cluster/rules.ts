@@ -1,7 +1,7 @@
-/** The rules of a token, as `GET /v1/access/self` tells them. */
+/** The rules of a token, and what they allow. */
 import { bytesOf, fromBase64 } from '../../client/bytes.ts';
-import type { JsonObject } from '../../client/json.ts';
 import type { Key } from '../../client/names.ts';
+import type { Rule as RuleJson } from '../../client/routes/auth.ts';
 
 export type Part = 'keys' | 'locks' | 'leases' | 'cluster' | 'access';
 
@@ -22,13 +22,11 @@ export interface Right {
 
 const PARTS: readonly Part[] = ['keys', 'locks', 'leases', 'cluster', 'access'];
 
-export function ruleOf(json: JsonObject): Rule {
-  const allow = json['allow'] === 'write' ? 'write' : 'read';
+export function ruleOf(json: RuleJson): Rule {
   const part = PARTS.find((one) => one in json || `${one}64` in json) ?? 'keys';
-  const [text, encoded] = [json[part], json[`${part}64`]];
-  const isBinary = typeof encoded === 'string';
-  const prefix = isBinary ? encoded : text;
-  return { allow, part, prefix: typeof prefix === 'string' ? prefix : '', isBinary };
+  const encoded = json.keys64 ?? json.locks64;
+  const prefix = encoded ?? json.keys ?? json.locks ?? '';
+  return { allow: json.allow, part, prefix, isBinary: encoded !== undefined };
 }
 
 /** The right to write includes the right to read. */

@@ -2,15 +2,14 @@
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import { rights } from './access.ts';
-import type { ApiRequest } from './api-request.ts';
 import { Command } from './command.tsx';
-import { curlOf } from './curl.ts';
+import { curlOf, type ShownCall } from './curl.ts';
 import { REPLICA_URL } from './replica-url.ts';
 
 const TEXT = texts({ label: 'The request' }, { label: '对应的请求' });
 
 interface ShownRequestProps {
-  readonly request: ApiRequest;
+  readonly request: ShownCall;
   readonly label?: string;
   readonly flags?: string;
 }

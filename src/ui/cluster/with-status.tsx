@@ -1,7 +1,7 @@
 /** Draws its content from the state of the cluster, as soon as the replica has told it. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
-import type { ClusterStatus } from './cluster-status.ts';
+import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { lostAtMs } from './connection.ts';
 import { live, refresh } from './live.ts';
 import { ReadingState } from './reading-state.tsx';

@@ -41,7 +41,7 @@ export function DeleteDialog({ item, name, onClose }: DeleteDialogProps): JSX.El
         button={text.button}
         isDangerous
         onSubmit={async (request) =>
-          onClose({ type: 'deleted', name, answer: await send(request) })
+          onClose({ type: 'deleted', name, result: await send(request) })
         }
         onCancel={() => onClose()}
       >

@@ -12,14 +12,13 @@ import { Dialog } from '../app/dialog.tsx';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
 import { useAction } from '../cluster/action.ts';
-import type { ApiRequest } from '../cluster/api-request.ts';
 import { ChangeForm } from '../cluster/change-form.tsx';
 import { send } from '../cluster/connection.ts';
 import { TtlField } from '../cluster/ttl-field.tsx';
 import { Conflict } from './conflict.tsx';
 import { keyText } from './key-name.ts';
 import { type KeyState, readKey } from './key-reader.ts';
-import { type Put, putRequest } from './key-writes.ts';
+import { type KeyWrite, type Put, putRequest } from './key-writes.ts';
 import { ValueField } from './value-field.tsx';
 import { bytesIn, draftOf } from './value-text.ts';
 import type { Written } from './written-notice.tsx';
@@ -92,9 +91,9 @@ export function KeyEditor({
     file: draft.value.type === 'file' ? draft.value.name : undefined,
   };
 
-  async function save(request: ApiRequest): Promise<void> {
+  async function save(request: KeyWrite): Promise<void> {
     try {
-      onClose({ type: 'saved', name: put.key, answer: await send(request) });
+      onClose({ type: 'saved', name: put.key, result: await send(request) });
     } catch (error) {
       if (!(error instanceof ConditionFailed)) throw error;
       const present = await readKey(put.key);

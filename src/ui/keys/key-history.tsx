@@ -2,15 +2,14 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { Item } from '../../client/item.ts';
-import { listIn, numberIn, objectOf } from '../../client/json.ts';
+import { type HistoryEntry, historyEntryOf } from '../../client/item.ts';
 import type { Key } from '../../client/names.ts';
 import { texts } from '../app/language.ts';
-import { readIfPresent } from '../cluster/connection.ts';
+import { client, ifPresent } from '../cluster/connection.ts';
 import { CursorPages, FIRST_PAGE } from '../cluster/cursor-pages.tsx';
 import { useReading } from '../cluster/reading.ts';
 import { ReadingState } from '../cluster/reading-state.tsx';
-import { keyTarget } from './key-name.ts';
+import { byteString } from './key-name.ts';
 import { previewOf } from './value-text.ts';
 import { ValueView } from './value-view.tsx';
 
@@ -31,12 +30,6 @@ const TEXT = texts(
 
 const PAGE_REVISIONS = 10;
 
-interface Entry {
-  readonly revision: number;
-  /** `undefined` if this revision deleted the key. */
-  readonly item: Item | undefined;
-}
-
 interface KeyHistoryProps {
   readonly name: Key;
   /** The history is read again when this changes. */
@@ -46,13 +39,12 @@ interface KeyHistoryProps {
 export function KeyHistory({ name, revision }: KeyHistoryProps): JSX.Element {
   const text = TEXT.value;
   const cursors = useSignal(FIRST_PAGE);
-  const target = keyTarget('/v1/history', name, {
-    limit: PAGE_REVISIONS,
-    cursor: cursors.value.at(-1),
-  });
-  const page = useReading(target, async (signal) => {
-    const json = (await readIfPresent(target, signal)) ?? { items: [] };
-    return { entries: listIn(json, 'items').map(entryOf), next: json['next'] };
+  const cursor = cursors.value.at(-1);
+  const page = useReading(`${byteString(name)} ${cursor}`, async (signal) => {
+    const found = await ifPresent(
+      client.kv.history(name, { limit: PAGE_REVISIONS, cursor, signal }),
+    );
+    return { entries: found?.items.map(historyEntryOf) ?? [], next: found?.next };
   });
   const first = useRef(revision);
   useEffect(() => {
@@ -75,15 +67,7 @@ export function KeyHistory({ name, revision }: KeyHistoryProps): JSX.Element {
   );
 }
 
-function entryOf(entry: unknown): Entry {
-  const json = objectOf(entry);
-  return {
-    revision: numberIn(json, 'revision'),
-    item: json['deleted'] === true ? undefined : new Item(json),
-  };
-}
-
-function Revision({ item, name, revision }: Entry & { readonly name: Key }): JSX.Element {
+function Revision({ item, name, revision }: HistoryEntry & { readonly name: Key }): JSX.Element {
   const text = TEXT.value;
   const isOpen = useSignal(false);
   if (item === undefined)

@@ -6,14 +6,14 @@ import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
 import { linkTo, replacePlace } from '../app/place.ts';
 import { may } from '../cluster/access.ts';
-import { readJson } from '../cluster/connection.ts';
+import { client } from '../cluster/connection.ts';
 import { useReading } from '../cluster/reading.ts';
 import { ReadingState } from '../cluster/reading-state.tsx';
 import { ShownRequest } from '../cluster/shown-request.tsx';
 import { KeyEditor } from './key-editor.tsx';
 import { Folders, linkToKey, linkToPrefix } from './key-links.tsx';
 import { byteString, keyText } from './key-name.ts';
-import { type Found, foundIn, type Search, searchQuery, searchTarget } from './key-search.ts';
+import { type Found, foundIn, type Search, searchQuery, searchRequest } from './key-search.ts';
 import { type Written, WrittenNotice } from './written-notice.tsx';
 
 const TEXT = texts(
@@ -51,10 +51,10 @@ const cameFrom = new Map<string, string>();
 export function KeyList({ search }: { readonly search: Search }): JSX.Element {
   const text = TEXT.value;
   const { isFlat, prefix } = search;
-  const target = searchTarget(search);
-  const page = useReading(target, async (signal) => ({
+  const request = searchRequest(search);
+  const page = useReading(JSON.stringify(request.query), async (signal) => ({
     search,
-    found: foundIn(await readJson(target, signal)),
+    found: foundIn(await client.send({ ...request, signal })),
   }));
   const state = useSignal<'creating' | Written | undefined>(undefined);
   const change = (next: Partial<Search>): void =>
@@ -87,7 +87,7 @@ export function KeyList({ search }: { readonly search: Search }): JSX.Element {
       {prefix.length > 0 && <Folders of={prefix} />}
       <ReadingState of={page} />
       {page.value !== undefined && <Entries {...page.value} />}
-      <ShownRequest request={{ method: 'GET', target }} />
+      <ShownRequest request={request} />
       {state.value === 'creating' && (
         <KeyEditor
           name={typeof prefix === 'string' ? prefix : ''}

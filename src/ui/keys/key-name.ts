@@ -1,16 +1,14 @@
-/** Keys on the screen, in links and in requests. A key that is not UTF-8 is kept as bytes. */
+/** Keys on the screen and in links. A key that is not UTF-8 is kept as bytes. */
 import { bytesOf, fromBase64, toBase64Url } from '../../client/bytes.ts';
-import { objectOf, textIn } from '../../client/json.ts';
-import { type Key, placeOf } from '../../client/names.ts';
-import { type Parameters, targetOf } from '../cluster/api-request.ts';
+import type { Key } from '../../client/names.ts';
+import type { KeyJson } from '../../client/routes/kv.ts';
 
 /** Control characters, marks of direction, and spaces at either end. */
 const INVISIBLE = /[\p{Cc}\p{Bidi_Control}\u200b\ufeff]|^ +| +$/gu;
 const NOT_ASCII = /[^ -~]/g;
 
-/** A key of a list: a string, or an object with `key64`. */
-export function keyOf(json: unknown): Key {
-  return typeof json === 'string' ? json : fromBase64(textIn(objectOf(json), 'key64'));
+export function keyOf(json: KeyJson): Key {
+  return typeof json === 'string' ? json : fromBase64(json.key64);
 }
 
 /** Bytes that nobody could see are written as `\xff`. */
@@ -44,15 +42,6 @@ export function keyIn(query: URLSearchParams, name: string): Key {
   } catch {
     return '';
   }
-}
-
-/** `route` is `/v1/kv` or `/v1/history`. */
-export function keyTarget(route: string, key: Key, parameters: Parameters = {}): string {
-  const { path, query } = placeOf(route, key);
-  const readable = path.replaceAll('%2F', '/');
-  // Browsers, curl and proxies would take `//`, `/./` and `/../` out of a path.
-  const isSafe = !/\/\.{0,2}(\/|$)/.test(readable);
-  return targetOf(isSafe ? readable : path, { ...query, ...parameters });
 }
 
 /** The prefixes of a key that end in a slash, the shortest first. */

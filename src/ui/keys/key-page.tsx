@@ -3,9 +3,10 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import type { Item } from '../../client/item.ts';
 import type { Key } from '../../client/names.ts';
+import { KV } from '../../client/routes/kv.ts';
+import { watchRequest } from '../../client/watch.ts';
 import { texts } from '../app/language.ts';
 import { may } from '../cluster/access.ts';
-import { targetOf } from '../cluster/api-request.ts';
 import { Failure } from '../cluster/failure.tsx';
 import { useReading } from '../cluster/reading.ts';
 import { ReadingState } from '../cluster/reading-state.tsx';
@@ -15,7 +16,6 @@ import { KeyEditor } from './key-editor.tsx';
 import { KeyFacts } from './key-facts.tsx';
 import { KeyHistory } from './key-history.tsx';
 import { Folders } from './key-links.tsx';
-import { keyParameter, keyTarget } from './key-name.ts';
 import { readKey } from './key-reader.ts';
 import { useWatch } from './key-watch.ts';
 import { ValueView } from './value-view.tsx';
@@ -111,18 +111,14 @@ export function KeyPage({ name }: { readonly name: Key }): JSX.Element {
 
 function Requests({ name }: { readonly name: Key }): JSX.Element {
   const text = TEXT.value;
-  const watch = targetOf('/v1/watch', keyParameter('key', name));
   return (
     <>
       <h2>{text.curl}</h2>
-      <ShownRequest
-        label={text.readIt}
-        request={{ method: 'GET', target: keyTarget('/v1/kv', name) }}
-      />
+      <ShownRequest label={text.readIt} request={KV.value(name)} />
       <ShownRequest
         label={text.watchIt}
         flags="--no-buffer"
-        request={{ method: 'GET', target: watch }}
+        request={watchRequest({ key: name })}
       />
     </>
   );

@@ -1,10 +1,9 @@
 /** Reads one key from this replica. */
 import { SynodError } from '../../client/errors.ts';
 import { Item } from '../../client/item.ts';
-import { objectOf } from '../../client/json.ts';
 import type { Key } from '../../client/names.ts';
+import { KV } from '../../client/routes/kv.ts';
 import { client } from '../cluster/connection.ts';
-import { keyTarget } from './key-name.ts';
 
 export interface KeyState {
   /** `undefined` if there is no such key. */
@@ -17,15 +16,10 @@ export interface KeyState {
 
 export async function readKey(key: Key, signal?: AbortSignal): Promise<KeyState> {
   try {
-    // Only `meta` names the lease of a key.
-    const answer = await client.request('GET', keyTarget('/v1/kv', key, { meta: true }), {
-      signal,
-    });
-    return {
-      item: new Item(objectOf(answer.json())),
-      revision: answer.revision,
-      readAtMs: Date.now(),
-    };
+    const call = KV.get(key, { signal });
+    const response = await client.send({ ...call, parse: (whole) => whole });
+    const item = new Item({ ...call.parse(response) });
+    return { item, revision: response.revision, readAtMs: Date.now() };
   } catch (error) {
     if (!(error instanceof SynodError) || error.code !== 'key_not_found') throw error;
     return { item: undefined, revision: error.revision, readAtMs: Date.now() };

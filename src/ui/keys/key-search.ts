@@ -2,9 +2,9 @@
  * One page of the keys with a prefix. It starts at a key and not at a cursor, so that a link to it
  * never expires. It has no values, so it is small whatever the store holds.
  */
-import { type JsonObject, listIn } from '../../client/json.ts';
 import type { Key } from '../../client/names.ts';
-import { targetOf } from '../cluster/api-request.ts';
+import type { Call } from '../../client/routes/call.ts';
+import { type KeyJson, KV, type RangePage } from '../../client/routes/kv.ts';
 import { byteString, keyIn, keyOf, keyParameter } from './key-name.ts';
 
 export interface Search {
@@ -40,22 +40,17 @@ export function searchQuery({ isFlat, prefix, start }: Search): Readonly<Record<
 }
 
 /** Asks for one key more than a page shows: it is the start of the next one. */
-export function searchTarget({ isFlat, prefix, start }: Search): string {
-  return targetOf('/v1/kv', {
-    ...keyParameter('prefix', prefix),
-    ...keyParameter('start', start),
-    delimiter: isFlat ? undefined : '/',
-    keys: true,
-    limit: PAGE_KEYS + 1,
-  });
+export function searchRequest({ isFlat, prefix, start }: Search): Call<RangePage<KeyJson>> {
+  const range = { ...(prefix.length > 0 && { prefix }), ...(start.length > 0 && { start }) };
+  return KV.keys(range, { delimiter: isFlat ? undefined : '/', limit: PAGE_KEYS + 1 });
 }
 
-export function foundIn(json: JsonObject): Found {
+export function foundIn({ items, next, prefixes }: RangePage<KeyJson>): Found {
   const all = [
-    ...listIn(json, 'prefixes').map((one) => ({ key: keyOf(one), isFolder: true })),
-    ...listIn(json, 'items').map((one) => ({ key: keyOf(one), isFolder: false })),
+    ...prefixes.map((one) => ({ key: keyOf(one), isFolder: true })),
+    ...items.map((one) => ({ key: keyOf(one), isFolder: false })),
   ].toSorted((a, b) => (byteString(a.key) < byteString(b.key) ? -1 : 1));
-  const hasMore = all.length > PAGE_KEYS || typeof json['next'] === 'string';
+  const hasMore = all.length > PAGE_KEYS || next !== null;
   return hasMore
     ? { entries: all.slice(0, -1), next: all.at(-1)?.key }
     : { entries: all, next: undefined };

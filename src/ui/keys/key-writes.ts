@@ -1,7 +1,8 @@
 /** The requests that change a key. Each has a condition, and asks for its trace. */
 import type { Key } from '../../client/names.ts';
-import type { ApiRequest } from '../cluster/api-request.ts';
-import { keyTarget } from './key-name.ts';
+import type { Call, Traced } from '../../client/routes/call.ts';
+import { KV } from '../../client/routes/kv.ts';
+import type { ShownCall } from '../cluster/curl.ts';
 
 export interface Put {
   readonly key: Key;
@@ -14,21 +15,17 @@ export interface Put {
   readonly file?: string | undefined;
 }
 
-export function putRequest(put: Put, body: string | Uint8Array): ApiRequest {
-  const { contentType, file, key, lease, revision, ttl } = put;
-  const target = keyTarget('/v1/kv', key, { ttl, lease, trace: true });
-  const headers = { ...conditionOf(revision), 'Content-Type': contentType };
-  return { method: 'PUT', target, headers, body, file };
+export interface WriteResult extends Traced {
+  readonly revision: number;
 }
 
-export function deleteRequest(key: Key, revision: number): ApiRequest {
-  return {
-    method: 'DELETE',
-    target: keyTarget('/v1/kv', key, { trace: true }),
-    headers: conditionOf(revision),
-  };
+export type KeyWrite = Call<WriteResult> & ShownCall;
+
+export function putRequest(put: Put, body: string | Uint8Array): KeyWrite {
+  const { file, key, revision, ...options } = put;
+  return { ...KV.put(key, body, { ...options, ifRevision: revision, trace: true }), file };
 }
 
-function conditionOf(revision: number | undefined): Readonly<Record<string, string>> {
-  return revision === undefined ? { 'If-None-Match': '*' } : { 'If-Match': `"${revision}"` };
+export function deleteRequest(key: Key, revision: number): KeyWrite {
+  return KV.delete(key, { ifRevision: revision, trace: true });
 }

@@ -1,6 +1,5 @@
 /** Says that a key was saved or deleted, and links to the lanes of that write. */
 import type { JSX } from 'preact';
-import { isObject, type JsonObject, numberIn } from '../../client/json.ts';
 import type { Key } from '../../client/names.ts';
 import { texts } from '../app/language.ts';
 import { Outcome } from '../app/outcome.tsx';
@@ -9,6 +8,7 @@ import { READ_CLUSTER } from '../cluster/screen.tsx';
 import { linkToTrace } from '../log/trace-link.ts';
 import { linkToKey } from './key-links.tsx';
 import { keyText } from './key-name.ts';
+import type { WriteResult } from './key-writes.ts';
 
 const TEXT = texts(
   {
@@ -26,19 +26,19 @@ const TEXT = texts(
 export interface Written {
   readonly type: 'saved' | 'deleted';
   readonly name: Key;
-  readonly answer: JsonObject;
+  readonly result: WriteResult;
 }
 
 export function WrittenNotice({ written }: { readonly written: Written }): JSX.Element {
-  const { answer, name, type } = written;
-  const { trace } = answer;
+  const { name, result, type } = written;
+  const { revision, trace } = result;
   return (
     <Outcome>
       <a class="mono" href={linkToKey(name)}>
         {keyText(name)}
       </a>{' '}
-      {TEXT.value[type](numberIn(answer, 'revision'))}{' '}
-      {isObject(trace) && may(READ_CLUSTER) && <a href={linkToTrace(trace)}>{TEXT.value.lanes}</a>}
+      {TEXT.value[type](revision)}{' '}
+      {trace && may(READ_CLUSTER) && <a href={linkToTrace(trace)}>{TEXT.value.lanes}</a>}
     </Outcome>
   );
 }

@@ -1,22 +1,28 @@
 /** The changes of leases and locks: the request of each, and what it will do in words. */
-import { type JsonObject, numberIn, textIn } from '../../client/json.ts';
-import { fenceHeader } from '../../client/write.ts';
+import { durationMs } from '../../client/item.ts';
+import type { Call } from '../../client/routes/call.ts';
+import { type LeaseJson, LEASES, type LockJson, LOCKS } from '../../client/routes/leases.ts';
 import { unreachable } from '../../paxos/assert.ts';
 import { texts } from '../app/language.ts';
-import { type ApiRequest, jsonRequest } from '../cluster/api-request.ts';
 import { durationText } from '../cluster/clock.ts';
-import { type Lease, leasePath, type Lock, lockPath } from './lease.ts';
 
 export type LeaseChange =
   | { readonly type: 'grant' }
-  | { readonly type: 'renew' | 'end'; readonly lease: Lease }
+  | { readonly type: 'renew' | 'end'; readonly lease: LeaseJson }
   | { readonly type: 'acquire'; readonly name: string }
-  | { readonly type: 'release'; readonly lock: Lock };
+  | { readonly type: 'release'; readonly lock: LockJson };
+
+/** What the responses to these changes have between them. */
+export interface ChangeResult {
+  readonly id?: string;
+  readonly deleted?: number;
+  readonly fence?: number;
+}
 
 interface Words {
   readonly title: string;
   readonly effect: string;
-  readonly done: (answer: JsonObject) => string;
+  readonly done: (result: ChangeResult) => string;
 }
 
 const TEXT = texts(
@@ -25,25 +31,25 @@ const TEXT = texts(
       title: 'Create a lease',
       effect:
         'The lease ends after this time unless it is renewed. This page does not renew it by itself.',
-      done: (answer) => `Lease ${textIn(answer, 'id')} was created.`,
+      done: (result) => `Lease ${result.id} was created.`,
     }),
-    renew: ({ id, ttlMs }: Lease): Words => ({
+    renew: ({ id, ttl }: LeaseJson): Words => ({
       title: `Renew lease ${id}`,
-      effect: `The lease gets its full ${durationText(ttlMs)} again.`,
+      effect: `The lease gets its full ${durationText(durationMs(ttl))} again.`,
       done: () => `Lease ${id} was renewed.`,
     }),
-    end: ({ id, lock }: Lease): Words => ({
+    end: ({ id, lock }: LeaseJson): Words => ({
       title: `End lease ${id}`,
       effect: `This deletes all keys of the lease, and releases ${lock === undefined ? 'any lock that it holds' : `the lock “${lock}”`}. Its owner can no longer renew it.`,
-      done: (answer) => `Lease ${id} has ended. Keys deleted: ${numberIn(answer, 'deleted')}.`,
+      done: (result) => `Lease ${id} has ended. Keys deleted: ${result.deleted}.`,
     }),
     acquire: (name: string): Words => ({
       title: `Acquire ${name}`,
       effect:
         'No other client gets the lock until this time is over or the lock is released. This page does not renew it by itself.',
-      done: (answer) => `You hold “${name}” with fence ${numberIn(answer, 'fence')}.`,
+      done: (result) => `You hold “${name}” with fence ${result.fence}.`,
     }),
-    release: ({ fence, name }: Lock): Words => ({
+    release: ({ fence, name }: LockJson): Words => ({
       title: `Release ${name}`,
       effect: `This takes the lock from its holder and deletes the keys of its lease. The next client in the queue gets the lock. The holder may still be working, but writes with fence ${fence} are refused.`,
       done: () => `“${name}” was released.`,
@@ -53,22 +59,22 @@ const TEXT = texts(
     grant: () => ({
       title: '创建租约',
       effect: '如果不续期，租约将在这段时间后结束。本页不会自动续期。',
-      done: (answer) => `已创建租约 ${textIn(answer, 'id')}。`,
+      done: (result) => `已创建租约 ${result.id}。`,
     }),
-    renew: ({ id, ttlMs }) => ({
+    renew: ({ id, ttl }) => ({
       title: `为租约 ${id} 续期`,
-      effect: `租约的剩余时间将重置为 ${durationText(ttlMs)}。`,
+      effect: `租约的剩余时间将重置为 ${durationText(durationMs(ttl))}。`,
       done: () => `租约 ${id} 已续期。`,
     }),
     end: ({ id, lock }) => ({
       title: `结束租约 ${id}`,
       effect: `此操作会删除该租约的所有键，并释放${lock === undefined ? '它可能持有的锁' : `锁“${lock}”`}。持有者将无法再续期。`,
-      done: (answer) => `租约 ${id} 已结束，删除了 ${numberIn(answer, 'deleted')} 个键。`,
+      done: (result) => `租约 ${id} 已结束，删除了 ${result.deleted} 个键。`,
     }),
     acquire: (name) => ({
       title: `获取 ${name}`,
       effect: '在锁到期或被释放之前，其他客户端无法获得它。本页不会自动续期。',
-      done: (answer) => `已获取“${name}”，围栏号为 ${numberIn(answer, 'fence')}。`,
+      done: (result) => `已获取“${name}”，围栏号为 ${result.fence}。`,
     }),
     release: ({ fence, name }) => ({
       title: `释放 ${name}`,
@@ -95,25 +101,19 @@ export function wordsOf(change: LeaseChange): Words {
   }
 }
 
-export function requestOf(change: LeaseChange, ttl: string): ApiRequest {
+export function requestOf(change: LeaseChange, ttl: string): Call<ChangeResult> {
   switch (change.type) {
     case 'grant':
-      return jsonRequest('POST', '/v1/leases', { ttl });
+      return LEASES.grant(ttl);
     case 'renew':
-      return { method: 'POST', target: `${leasePath(change.lease.id)}/keepalive` };
+      return LEASES.keepAlive(change.lease.id);
     case 'end':
-      return { method: 'DELETE', target: leasePath(change.lease.id) };
+      return LEASES.revoke(change.lease.id);
     case 'acquire':
-      return jsonRequest('POST', lockPath(change.name), { ttl });
-    case 'release': {
+      return LOCKS.acquire(change.name, ttl);
+    case 'release':
       // With the fence that the reader saw, so that a later holder keeps the lock.
-      const { fence: number, name } = change.lock;
-      return {
-        method: 'DELETE',
-        target: lockPath(name),
-        headers: { Fence: fenceHeader({ name, number }).fence },
-      };
-    }
+      return LOCKS.release({ name: change.lock.name, number: change.lock.fence });
     default:
       return unreachable(change);
   }

@@ -1,20 +1,19 @@
 /** The leases with their locks and keys, a page at a time, or a single one with all its keys. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { listIn, objectOf } from '../../client/json.ts';
+import { durationMs } from '../../client/item.ts';
+import type { LeaseJson } from '../../client/routes/leases.ts';
 import { texts } from '../app/language.ts';
 import { linkTo } from '../app/place.ts';
 import { may } from '../cluster/access.ts';
-import { targetOf } from '../cluster/api-request.ts';
 import { durationText } from '../cluster/clock.ts';
-import { readIfPresent } from '../cluster/connection.ts';
+import { client, ifPresent } from '../cluster/connection.ts';
 import { CursorPages, FIRST_PAGE } from '../cluster/cursor-pages.tsx';
 import { useReading } from '../cluster/reading.ts';
 import { ReadingState } from '../cluster/reading-state.tsx';
 import type { Right } from '../cluster/rules.ts';
 import { linkToKey } from '../keys/key-links.tsx';
-import { keyText } from '../keys/key-name.ts';
-import { type Lease, leaseOf, leasePath } from './lease.ts';
+import { keyOf, keyText } from '../keys/key-name.ts';
 import type { LeaseChange } from './lease-change.ts';
 
 const TEXT = texts(
@@ -75,14 +74,13 @@ export function LeaseList({ id, onChange }: LeaseListProps): JSX.Element {
   const cursors = useSignal(FIRST_PAGE);
   const isOne = id !== '';
   const cursor = isOne ? undefined : cursors.value.at(-1);
-  const target = isOne ? leasePath(id) : targetOf('/v1/leases', { limit: PAGE_LEASES, cursor });
   // A page behind a cursor shows one revision for ever, so it is read only once.
   const page = useReading(
-    target,
-    (signal) => readLeases(target, signal),
+    `${id} ${cursor}`,
+    (signal) => readLeases(id, cursor, signal),
     cursor === undefined ? EVERY_MS : undefined,
   );
-  const leases = page.value?.leases;
+  const leases = page.value?.items;
   return (
     <section aria-labelledby="locks-leases">
       <h2 id="locks-leases">{text.title}</h2>
@@ -129,29 +127,29 @@ export function LeaseList({ id, onChange }: LeaseListProps): JSX.Element {
   );
 }
 
-async function readLeases(target: string, signal: AbortSignal) {
-  const json = (await readIfPresent(target, signal)) ?? { items: [] };
-  const items = 'items' in json ? listIn(json, 'items').map(objectOf) : [json];
-  return { leases: items.map(leaseOf), next: json['next'] };
+async function readLeases(id: string, cursor: string | undefined, signal: AbortSignal) {
+  if (id === '') return client.leases.list({ limit: PAGE_LEASES, cursor, signal });
+  const lease = await ifPresent(client.leases.get(id, { signal }));
+  return { items: lease === undefined ? [] : [lease], next: null };
 }
 
 interface RowProps extends Pick<LeaseListProps, 'onChange'> {
-  readonly lease: Lease;
+  readonly lease: LeaseJson;
   /** Shows all keys that the replica lists. */
   readonly isWhole: boolean;
 }
 
 function Row({ isWhole, lease, onChange }: RowProps): JSX.Element {
   const text = TEXT.value;
-  const { hasMore, id, keys, lock, remainingMs, ttlMs } = lease;
-  const shown = isWhole ? keys : keys.slice(0, KEYS_IN_LIST);
+  const { id, keys, lock, more = false, remaining, ttl } = lease;
+  const shown = (isWhole ? keys : keys.slice(0, KEYS_IN_LIST)).map(keyOf);
   return (
     <tr>
       <th scope="row" id={`lease-${id}`}>
         <a href={linkTo(['locks'], { lease: id })}>{text.name(id)}</a>
       </th>
-      <td data-label={text.remaining}>{durationText(remainingMs)}</td>
-      <td data-label={text.ttl}>{durationText(ttlMs)}</td>
+      <td data-label={text.remaining}>{durationText(durationMs(remaining))}</td>
+      <td data-label={text.ttl}>{durationText(durationMs(ttl))}</td>
       <td data-label={text.lock} class="long">
         {lock === undefined ? (
           '–'
@@ -168,7 +166,7 @@ function Row({ isWhole, lease, onChange }: RowProps): JSX.Element {
               {keyText(key)}
             </a>
           ))}
-          {hasMore || shown.length < keys.length ? text.more : keys.length === 0 && '–'}
+          {more || shown.length < keys.length ? text.more : keys.length === 0 && '–'}
         </div>
       </td>
       {may(WRITE_LEASES) && (

@@ -2,15 +2,15 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { durationMs } from '../../client/item.ts';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
 import { linkTo } from '../app/place.ts';
 import { may } from '../cluster/access.ts';
 import { durationText } from '../cluster/clock.ts';
-import { readIfPresent } from '../cluster/connection.ts';
+import { client, ifPresent } from '../cluster/connection.ts';
 import { useReading } from '../cluster/reading.ts';
 import { ReadingState } from '../cluster/reading-state.tsx';
-import { lockOf, lockPath } from './lease.ts';
 import type { LeaseChange } from './lease-change.ts';
 
 const TEXT = texts(
@@ -77,10 +77,9 @@ export function LockSearch({ name, onChange }: LockProps): JSX.Element {
 
 function OneLock({ name, onChange }: LockProps): JSX.Element {
   const text = TEXT.value;
-  const read = async (signal: AbortSignal) => {
-    const json = await readIfPresent(lockPath(name), signal);
-    return { lock: json && lockOf(json) };
-  };
+  const read = async (signal: AbortSignal) => ({
+    lock: await ifPresent(client.locks.get(name, { signal })),
+  });
   const reading = useReading(
     name,
     read,
@@ -113,7 +112,7 @@ function OneLock({ name, onChange }: LockProps): JSX.Element {
           <dt>{text.lease}</dt>
           <dd>{lock.lease}</dd>
           <dt>{text.remaining}</dt>
-          <dd>{durationText(lock.remainingMs)}</dd>
+          <dd>{durationText(durationMs(lock.remaining))}</dd>
         </dl>
       )}
       {isKnown && may({ allow: 'write', part: 'locks', name }) && (

@@ -1,7 +1,6 @@
 /** `#/locks` lists the leases. `?lock=NAME` adds one lock, and `?lease=ID` shows only that lease. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import type { JsonObject } from '../../client/json.ts';
 import { Dialog } from '../app/dialog.tsx';
 import { texts } from '../app/language.ts';
 import { Outcome } from '../app/outcome.tsx';
@@ -13,7 +12,7 @@ import { send } from '../cluster/connection.ts';
 import type { Right } from '../cluster/rules.ts';
 import { Screen } from '../cluster/screen.tsx';
 import { TtlField } from '../cluster/ttl-field.tsx';
-import { type LeaseChange, requestOf, wordsOf } from './lease-change.ts';
+import { type ChangeResult, type LeaseChange, requestOf, wordsOf } from './lease-change.ts';
 import { LeaseList } from './lease-list.tsx';
 import { LockSearch } from './lock-search.tsx';
 
@@ -24,7 +23,7 @@ const READ_LEASES: Right = { allow: 'read', part: 'leases' };
 
 interface Done {
   readonly change: LeaseChange;
-  readonly answer: JsonObject;
+  readonly result: ChangeResult;
 }
 
 export function Locks(): JSX.Element {
@@ -43,7 +42,7 @@ export function Locks(): JSX.Element {
       {/* After a change, everything is read anew. */}
       <div key={done.value}>
         {done.value !== undefined && (
-          <Outcome>{wordsOf(done.value.change).done(done.value.answer)}</Outcome>
+          <Outcome>{wordsOf(done.value.change).done(done.value.result)}</Outcome>
         )}
         {may(READ_LOCKS) && <LockSearch name={query.get('lock') ?? ''} onChange={ask} />}
         {may(READ_LEASES) && <LeaseList id={query.get('lease') ?? ''} onChange={ask} />}
@@ -73,7 +72,7 @@ function LeaseDialog({ change, onClose, onDone }: LeaseDialogProps): JSX.Element
         action={action}
         button={title}
         isDangerous={type === 'end' || type === 'release'}
-        onSubmit={async (request) => onDone({ change, answer: await send(request) })}
+        onSubmit={async (request) => onDone({ change, result: await send(request) })}
         onCancel={onClose}
       >
         {(type === 'grant' || type === 'acquire') && <TtlField ttl={ttl} isRequired isFirst />}

@@ -4,9 +4,9 @@ import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { texts } from '../app/language.ts';
 import { linkTo } from '../app/place.ts';
+import { client } from '../cluster/connection.ts';
 import { Failure } from '../cluster/failure.tsx';
 import { live } from '../cluster/live.ts';
-import { readSlots } from './log-reader.ts';
 import { type LogSlot, missingRange, type SlotRange, withNews } from './log-slot.ts';
 import { LogTable } from './log-table.tsx';
 
@@ -105,7 +105,9 @@ function useSlots(to: number | undefined): Shown {
 
   async function read(missing: SlotRange, wanted: SlotRange): Promise<void> {
     try {
-      const slots = withNews(shown.peek().slots, await readSlots(missing), wanted);
+      // As many as fit into one response, the oldest first.
+      const known = shown.peek().slots;
+      const slots = withNews(known, (await client.maintenance.log(missing)).items, wanted);
       shown.value = { slots, failure: undefined };
     } catch (failure) {
       shown.value = { ...shown.peek(), failure };

@@ -1,45 +1,9 @@
-/** One slot of the log, as `GET /v1/log` tells it. */
-import {
-  isObject,
-  type JsonObject,
-  listIn,
-  numberIn,
-  objectOf,
-  textIn,
-} from '../../client/json.ts';
+/** The slots of the log that the list has read, and those that it still needs. */
+import type { LogEntry } from '../../client/routes/maintenance.ts';
 
-export interface LogSlot {
-  readonly slot: number;
-  readonly epoch: number;
-  readonly ballot: { readonly round: number; readonly leader: number };
-  /** `accepted`, `chosen` or `applied`. */
-  readonly state: string;
-  /** The replicas that are known to have accepted it. */
-  readonly acceptedBy: readonly number[];
-  /** `batch`, `noop` or `stop`. */
-  readonly type: string;
-  /** When it was proposed, by the time of the cluster. */
-  readonly timeMs: number;
-  /** The commands of clients, as JSON. */
-  readonly commands: readonly JsonObject[];
-  /** It was applied, and has not changed between two answers. */
-  readonly isSettled: boolean;
-}
-
-export function logSlotOf(json: JsonObject): LogSlot {
-  const command = objectOf(json['command']);
-  const ballot = objectOf(json['ballot']);
-  return {
-    slot: numberIn(json, 'slot'),
-    epoch: numberIn(json, 'epoch'),
-    ballot: { round: numberIn(ballot, 'round'), leader: numberIn(ballot, 'leader') },
-    state: textIn(json, 'state'),
-    acceptedBy: listIn(json, 'acceptedBy').map(Number),
-    type: textIn(command, 'type'),
-    timeMs: numberIn(command, 'timeMs'),
-    commands: listIn(command, 'commands').filter(isObject),
-    isSettled: false,
-  };
+export interface LogSlot extends LogEntry {
+  /** It was applied, and has not changed between two responses. */
+  readonly isSettled?: boolean;
 }
 
 export interface SlotRange {

@@ -41,7 +41,7 @@ export function LogTable({ slots }: { readonly slots: readonly LogSlot[] }): JSX
   );
 }
 
-function summary({ commands, type }: LogSlot): string {
+function summary({ command: { commands, type } }: LogSlot): string {
   const text = TEXT.value;
   if (type === 'noop' || type === 'stop') return text[type];
   const shown = commands.slice(0, SHOWN_COMMANDS).map(commandText).join('; ');

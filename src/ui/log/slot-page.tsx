@@ -2,17 +2,18 @@
 import { useSignal, useSignalEffect } from '@preact/signals';
 import type { JSX } from 'preact';
 import { commandText } from '../../client/command-text.ts';
+import type { Trace } from '../../client/routes/call.ts';
 import { texts } from '../app/language.ts';
 import { linkTo, place } from '../app/place.ts';
+import { client } from '../cluster/connection.ts';
 import { Failure } from '../cluster/failure.tsx';
 import { live } from '../cluster/live.ts';
 import { READ_CLUSTER, Screen } from '../cluster/screen.tsx';
 import { FollowerNote } from './follower-note.tsx';
-import { readSlot } from './log-reader.ts';
 import type { LogSlot } from './log-slot.ts';
 import { TEXT as SHARED } from './log-texts.ts';
 import { WriteLanes } from './write-lanes.tsx';
-import { traceInLink, type WriteTrace } from './write-trace.ts';
+import { traceInLink } from './write-trace.ts';
 
 const TEXT = texts(
   {
@@ -103,7 +104,7 @@ function useSlot(slot: number): SlotFound {
 
   async function read(): Promise<void> {
     try {
-      const found = await readSlot(slot);
+      const found = await client.maintenance.logEntry(slot);
       const isSettled = shown.peek().found?.state === 'applied';
       shown.value = { found: { ...found, isSettled }, failure: undefined };
     } catch (failure) {
@@ -115,7 +116,7 @@ function useSlot(slot: number): SlotFound {
 
 interface FactsProps {
   readonly found: LogSlot;
-  readonly trace: WriteTrace | undefined;
+  readonly trace: Trace | undefined;
 }
 
 function Facts({ found, trace }: FactsProps): JSX.Element {
@@ -137,7 +138,8 @@ function Facts({ found, trace }: FactsProps): JSX.Element {
   );
 }
 
-function Commands({ found: { commands, type } }: { readonly found: LogSlot }): JSX.Element {
+function Commands({ found }: { readonly found: LogSlot }): JSX.Element {
+  const { commands, type } = found.command;
   const text = TEXT.value;
   const hidden = commands.length - SHOWN_COMMANDS;
   return (

@@ -1,7 +1,7 @@
-import { type JsonObject, numberIn } from '../../client/json.ts';
+/** The server sends the trace of a write only once, with its response. So a link holds it. */
+import type { Trace } from '../../client/routes/call.ts';
 import { linkTo } from '../app/place.ts';
 
-/** The server sends a trace only once, with the answer to its write. So the link holds it. */
-export function linkToTrace(trace: JsonObject): string {
-  return linkTo(['log', `${numberIn(trace, 'slot')}`], { trace: JSON.stringify(trace) });
+export function linkToTrace(trace: Trace): string {
+  return linkTo(['log', `${trace.slot}`], { trace: JSON.stringify(trace) });
 }

@@ -2,16 +2,14 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { ConditionFailed } from '../../client/errors.ts';
-import { isObject } from '../../client/json.ts';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
 import { rights } from '../cluster/access.ts';
 import { useAction } from '../cluster/action.ts';
-import type { ApiRequest } from '../cluster/api-request.ts';
 import { ChangeForm } from '../cluster/change-form.tsx';
 import { send } from '../cluster/connection.ts';
 import { PageError } from '../cluster/explain.ts';
-import { putRequest } from '../keys/key-writes.ts';
+import { type KeyWrite, putRequest } from '../keys/key-writes.ts';
 import { linkToTrace } from './trace-link.ts';
 import { Dialog } from '../app/dialog.tsx';
 
@@ -84,10 +82,10 @@ function writablePrefix(): string {
   return rules?.find(({ isBinary }) => !isBinary)?.prefix ?? '';
 }
 
-async function write(request: ApiRequest): Promise<void> {
+async function write(request: KeyWrite): Promise<void> {
   const { trace } = await send(request).catch((error: unknown) => {
     throw error instanceof ConditionFailed ? new PageError(TEXT.value.taken) : error;
   });
-  if (!isObject(trace)) throw new PageError(TEXT.value.untraced);
+  if (!trace) throw new PageError(TEXT.value.untraced);
   location.hash = linkToTrace(trace);
 }

@@ -2,9 +2,9 @@
  * The lanes of one write: what the leader measured, or only who accepted it where nobody measured.
  * Pure; the texts come from outside.
  */
+import type { Trace } from '../../client/routes/call.ts';
 import type { DrawnEvent, Drawing } from '../stage/drawing.ts';
 import type { LogSlot } from './log-slot.ts';
-import type { Vote, WriteTrace } from './write-trace.ts';
 
 export interface DrawingTexts {
   readonly client: string;
@@ -27,7 +27,7 @@ const DIGITS = 2;
 
 /** `acceptedLater`: replicas whose votes came after the answer. */
 export function tracedDrawing(
-  trace: WriteTrace,
+  trace: Trace,
   acceptedLater: readonly number[],
   text: DrawingTexts,
 ): Drawing {
@@ -72,7 +72,7 @@ export function tracedDrawing(
   const replicas = ids.toSorted((a, b) => a - b).map((id) => ({ name: text.replica(id) }));
   return { lanes: [{ name: text.client }, ...replicas], events };
 
-  function voteEvent({ heldMs, id, networkMs }: Vote, on: string): DrawnEvent {
+  function voteEvent({ heldMs, id, networkMs }: Trace['accepted'][number], on: string): DrawnEvent {
     const facts = [
       ...(heldMs === undefined ? [] : [text.synced(timeText(heldMs))]),
       ...(networkMs === undefined ? [] : [text.network(timeText(networkMs))]),

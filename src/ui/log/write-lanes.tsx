@@ -1,10 +1,10 @@
 /** The way of one write through the cluster, drawn, and its times as a table. */
 import type { JSX } from 'preact';
+import type { Trace } from '../../client/routes/call.ts';
 import { texts } from '../app/language.ts';
 import { Lanes } from '../stage/lanes.tsx';
 import type { LogSlot } from './log-slot.ts';
 import { timeText, tracedDrawing, untracedDrawing } from './write-drawing.ts';
-import type { WriteTrace } from './write-trace.ts';
 
 const TEXT = texts(
   {
@@ -75,7 +75,7 @@ const TEXT = texts(
 
 interface WriteLanesProps {
   readonly found: LogSlot | undefined;
-  readonly trace: WriteTrace | undefined;
+  readonly trace: Trace | undefined;
 }
 
 export function WriteLanes({ found, trace }: WriteLanesProps): JSX.Element {
@@ -105,12 +105,12 @@ export function WriteLanes({ found, trace }: WriteLanesProps): JSX.Element {
 }
 
 /** The log knows more votes than the trace, which ends with the answer. */
-function votesAfter({ accepted }: WriteTrace, found: LogSlot | undefined): readonly number[] {
+function votesAfter({ accepted }: Trace, found: LogSlot | undefined): readonly number[] {
   const counted = new Set(accepted.map(({ id }) => id));
   return found?.acceptedBy.filter((id) => !counted.has(id)) ?? [];
 }
 
-function Times({ trace }: { readonly trace: WriteTrace }): JSX.Element {
+function Times({ trace }: { readonly trace: Trace }): JSX.Element {
   const text = TEXT.value;
   const { accepted, appliedAtMs, chosenAtMs, proposedAtMs } = trace;
   const rows = [

@@ -2,18 +2,23 @@
 import { type Signal, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
-import type { JsonObject } from '../../client/json.ts';
+import type { ChangeReport, ClusterStatus } from '../../client/routes/cluster.ts';
 import { Dialog } from '../app/dialog.tsx';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
 import { useAction } from '../cluster/action.ts';
-import { type ApiRequest, targetOf } from '../cluster/api-request.ts';
 import { ChangeForm } from '../cluster/change-form.tsx';
-import type { ClusterStatus } from '../cluster/cluster-status.ts';
 import { send } from '../cluster/connection.ts';
-import { ChangeReport } from './change-report.tsx';
+import { DryRunReport } from './change-report.tsx';
 import { CHANGE_TEXT } from './change-texts.ts';
-import { type Change, type Entered, FIELDS, requestOf, suggestionFor } from './member-change.ts';
+import {
+  type Change,
+  type ChangeCall,
+  type Entered,
+  FIELDS,
+  requestOf,
+  suggestionFor,
+} from './member-change.ts';
 
 const TEXT = texts(
   {
@@ -56,19 +61,21 @@ export function ChangeDialog({ change, onClose, onDone, status }: ChangeDialogPr
   const { effect, title } = CHANGE_TEXT.value[type](replica);
   const action = useAction();
   const entered = useSignal(suggestionFor(change, status));
-  const checked = useSignal<{ readonly of: Entered; readonly report: JsonObject } | undefined>(
+  const checked = useSignal<{ readonly of: Entered; readonly report: ChangeReport } | undefined>(
     undefined,
   );
   // A dry run counts only for the very input that it was made with.
   const report = checked.value?.of === entered.value ? checked.value.report : undefined;
-  const request = requestOf(change, entered.value);
-  const dryRun = { ...request, target: targetOf(request.target, { dryRun: true }) };
+  const request = requestOf(change, entered.value, false);
+  const dryRun = requestOf(change, entered.value, true);
 
-  async function check(sent: ApiRequest): Promise<void> {
-    checked.value = { of: entered.peek(), report: await send(sent) };
+  async function check(sent: ChangeCall): Promise<void> {
+    const of = entered.peek();
+    const result = await send(sent);
+    if ('after' in result) checked.value = { of, report: result };
   }
 
-  async function confirm(sent: ApiRequest): Promise<void> {
+  async function confirm(sent: ChangeCall): Promise<void> {
     await send(sent);
     onDone();
   }
@@ -89,7 +96,7 @@ export function ChangeDialog({ change, onClose, onDone, status }: ChangeDialogPr
         <p>{effect}</p>
         {isLeaving && replica === status.replica && <p class="notice warn">{TEXT.value.own}</p>}
         <Fields change={change} entered={entered} />
-        <div aria-live="polite">{report !== undefined && <ChangeReport report={report} />}</div>
+        <div aria-live="polite">{report !== undefined && <DryRunReport report={report} />}</div>
       </ChangeForm>
     </Dialog>
   );

@@ -1,8 +1,7 @@
 /** The answer to a dry run: the voters and quorums before and after a change. */
 import type { JSX } from 'preact';
-import { type JsonObject, listIn, numberIn, objectOf } from '../../client/json.ts';
+import type { ChangeReport, QuorumReport } from '../../client/routes/cluster.ts';
 import { texts } from '../app/language.ts';
-import { quorumsOf } from '../cluster/cluster-status.ts';
 import { sentence } from '../cluster/explain.ts';
 
 const TEXT = texts(
@@ -34,10 +33,10 @@ const TEXT = texts(
 
 const ROWS = ['voters', 'reachable', 'nonVoting', 'phase1', 'phase2', 'spare'] as const;
 
-export function ChangeReport({ report }: { readonly report: JsonObject }): JSX.Element {
+export function DryRunReport({ report }: { readonly report: ChangeReport }): JSX.Element {
   const text = TEXT.value;
-  const before = columnOf(objectOf(report['before']));
-  const after = columnOf(objectOf(report['after']));
+  const before = columnOf(report.before);
+  const after = columnOf(report.after);
   return (
     <>
       <table class="members-report">
@@ -61,28 +60,26 @@ export function ChangeReport({ report }: { readonly report: JsonObject }): JSX.E
           ))}
         </tbody>
       </table>
-      {listIn(report, 'warnings')
-        .map(String)
-        .map((warning) => (
-          <p key={warning} class="notice warn" lang="en">
-            {sentence(warning)}
-          </p>
-        ))}
+      {report.warnings.map((warning) => (
+        <p key={warning} class="notice warn" lang="en">
+          {sentence(warning)}
+        </p>
+      ))}
     </>
   );
 }
 
-function columnOf(json: JsonObject): Readonly<Record<(typeof ROWS)[number], string | number>> {
-  const ids = (name: string): string => listIn(json, name).map(Number).join(', ') || '–';
-  const { phase1, phase2 } = quorumsOf(objectOf(json['quorums']));
-  const silent = listIn(json, 'voters').length - listIn(json, 'reachable').length;
-  const spare = Math.max(0, numberIn(json, 'tolerates') - silent);
+function columnOf(report: QuorumReport): Readonly<Record<(typeof ROWS)[number], string | number>> {
+  const { nonVoting, quorums, reachable, tolerates, voters } = report;
   return {
-    voters: ids('voters'),
-    reachable: ids('reachable'),
-    nonVoting: ids('nonVoting'),
-    phase1,
-    phase2,
-    spare,
+    voters: idsText(voters),
+    reachable: idsText(reachable),
+    nonVoting: idsText(nonVoting),
+    ...quorums,
+    spare: Math.max(0, tolerates - (voters.length - reachable.length)),
   };
+}
+
+function idsText(ids: readonly number[]): string {
+  return ids.join(', ') || '–';
 }

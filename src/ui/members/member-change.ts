@@ -1,7 +1,13 @@
 /** The changes of the members, the leader and the quorums, and the request of each. */
+import type { Call } from '../../client/routes/call.ts';
+import {
+  type ChangeReport,
+  CLUSTER,
+  type ClusterStatus,
+  type LeaderMoved,
+  type Member,
+} from '../../client/routes/cluster.ts';
 import { unreachable } from '../../paxos/assert.ts';
-import { type ApiRequest, jsonRequest } from '../cluster/api-request.ts';
-import type { ClusterStatus, Member } from '../cluster/cluster-status.ts';
 
 const OF_MEMBER = ['lead', 'promote', 'move', 'replace', 'remove'] as const;
 const OF_CLUSTER = ['add', 'quorums', 'level'] as const;
@@ -39,11 +45,11 @@ export function changeIn(query: URLSearchParams): Change | undefined {
 }
 
 export function changesFor(
-  { id, isReachable, role }: Member,
-  leader: number | undefined,
+  { id, reachable, role }: Member,
+  leader: number | null,
 ): readonly ChangeType[] {
   return OF_MEMBER.filter((type) => {
-    if (type === 'lead') return role === 'voter' && isReachable && id !== leader;
+    if (type === 'lead') return role === 'voter' && reachable && id !== leader;
     return type !== 'promote' || role === 'nonVoting';
   });
 }
@@ -60,33 +66,32 @@ export function suggestionFor({ replica }: Change, { members, quorums }: Cluster
   };
 }
 
-export function requestOf({ replica, type }: Change, entered: Entered): ApiRequest {
+export type ChangeCall = Call<ChangeReport | LeaderMoved>;
+
+export function requestOf(
+  { replica, type }: Change,
+  entered: Entered,
+  dryRun: boolean,
+): ChangeCall {
   const { clientUrl, id, isVoter, peerUrl, phase1, phase2 } = entered;
-  const member = `/v1/cluster/members/${replica}`;
   const newcomer = { id: Number(id), peerUrl, clientUrl };
   switch (type) {
     case 'add':
-      return jsonRequest('POST', '/v1/cluster/members', {
-        ...newcomer,
-        role: isVoter ? 'voter' : 'nonVoting',
-      });
+      return CLUSTER.memberAdd({ ...newcomer, role: isVoter ? 'voter' : 'nonVoting' }, { dryRun });
     case 'replace':
-      return jsonRequest('POST', `${member}/replace`, newcomer);
+      return CLUSTER.memberReplace(replica, newcomer, { dryRun });
     case 'move':
-      return jsonRequest('PUT', member, { peerUrl, clientUrl });
+      return CLUSTER.memberUpdate(replica, { peerUrl, clientUrl }, { dryRun });
     case 'promote':
-      return { method: 'POST', target: `${member}/promote` };
+      return CLUSTER.memberPromote(replica, { dryRun });
     case 'remove':
-      return { method: 'DELETE', target: member };
+      return CLUSTER.memberRemove(replica, { dryRun });
     case 'lead':
-      return jsonRequest('POST', '/v1/cluster/leader', { to: replica });
+      return CLUSTER.moveLeader(replica, { dryRun });
     case 'quorums':
-      return jsonRequest('PUT', '/v1/cluster/quorums', {
-        phase1: Number(phase1),
-        phase2: Number(phase2),
-      });
+      return CLUSTER.setQuorums({ phase1: Number(phase1), phase2: Number(phase2) }, { dryRun });
     case 'level':
-      return { method: 'POST', target: '/v1/cluster/level' };
+      return CLUSTER.finishUpgrade({ dryRun });
     default:
       return unreachable(type);
   }

@@ -5,7 +5,7 @@ import { texts } from '../app/language.ts';
 import { Outcome } from '../app/outcome.tsx';
 import { place, replacePlace } from '../app/place.ts';
 import { may } from '../cluster/access.ts';
-import type { ClusterStatus } from '../cluster/cluster-status.ts';
+import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { refresh } from '../cluster/live.ts';
 import { problemsOf } from '../cluster/problems.ts';
 import { RoleBadge } from '../cluster/replica-card.tsx';
@@ -78,7 +78,7 @@ function Membership({ status }: { readonly status: ClusterStatus }): JSX.Element
           {CHANGE_TEXT.value[done.value.type](done.value.replica).done}
         </Outcome>
       )}
-      {quorums !== undefined && <p>{text.quorums(quorums.phase1, quorums.phase2)}</p>}
+      {quorums !== null && <p>{text.quorums(quorums.phase1, quorums.phase2)}</p>}
       {mayChange && (
         <div class="row buttons">
           <ChangeButton type="add" replica={0} look="primary" />

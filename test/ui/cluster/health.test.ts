@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { healthOf } from '../../../src/ui/cluster/health.ts';
 import { memberWith, statusWith } from './status.ts';
 
-const silent = { isReachable: false };
+const silent = { reachable: false };
 
 test('three of three answer, and one may fail', () => {
   expect(healthOf(statusWith())).toMatchObject({ answering: 3, spare: 1, state: 'good' });
@@ -16,12 +16,12 @@ test('with one of three away the cluster serves, and no other may fail', () => {
 
 test('with two of three away nothing can be written until one is back', () => {
   const members = [memberWith(1), memberWith(2, silent), memberWith(3, silent)];
-  const health = healthOf(statusWith({ leader: undefined, members }));
+  const health = healthOf(statusWith({ leader: null, members }));
   expect(health).toMatchObject({ silent: [2, 3], spare: -1, state: 'bad' });
 });
 
 test('without a leader nothing can be written, although every replica answers', () => {
-  expect(healthOf(statusWith({ leader: undefined }))).toMatchObject({ spare: 1, state: 'bad' });
+  expect(healthOf(statusWith({ leader: null }))).toMatchObject({ spare: 1, state: 'bad' });
 });
 
 test('a replica that may have lost votes answers, but does not count', () => {
@@ -37,7 +37,7 @@ test('a member without a vote is missed, but its failure costs nothing', () => {
 });
 
 test('the quorums of the cluster decide, where they are no majorities', () => {
-  const members = [1, 2, 3, 4, 5].map((id) => memberWith(id, { isReachable: id <= 3 }));
+  const members = [1, 2, 3, 4, 5].map((id) => memberWith(id, { reachable: id <= 3 }));
   const health = healthOf(statusWith({ members }), { phase1: 4, phase2: 2 });
   // Two voters are enough to write, but no new leader can be elected.
   expect(health).toMatchObject({ spare: -1, state: 'worse' });

@@ -7,11 +7,11 @@ import {
   SAMPLED_MS,
   changesPerSecond,
 } from '../../../src/ui/cluster/observations.ts';
-import type { ClusterStatus } from '../../../src/ui/cluster/cluster-status.ts';
+import type { ClusterStatus } from '../../../src/client/routes/cluster.ts';
 import { memberWith, statusWith } from './status.ts';
 
 const without3 = statusWith({
-  members: [memberWith(1), memberWith(2), memberWith(3, { isReachable: false })],
+  members: [memberWith(1), memberWith(2), memberWith(3, { reachable: false })],
 });
 
 /** One status a second. */
@@ -42,7 +42,7 @@ test('notices new members, new leaders, and those that left', () => {
 });
 
 test('a replica that starts and knows no members yet is no news about the others', () => {
-  const starting = statusWith({ members: [], leader: undefined });
+  const starting = statusWith({ members: [], leader: null });
   expect(seen(starting, statusWith()).changes).toEqual([]);
 });
 

@@ -25,7 +25,7 @@ test('what the members tell is not told again by a warning of the server', () =>
   const members = [
     memberWith(1, { disk: 'low' }),
     memberWith(2, { role: 'suspect' }),
-    memberWith(3, { isReachable: false }),
+    memberWith(3, { reachable: false }),
   ];
   expect(problemsOf(statusWith({ members, warnings }))).toEqual([
     { type: 'low', replica: 1 },

@@ -1,5 +1,5 @@
 /** A status of a healthy cluster of three, to be changed by each test. */
-import type { ClusterStatus, Member } from '../../../src/ui/cluster/cluster-status.ts';
+import type { ClusterStatus, Member } from '../../../src/client/routes/cluster.ts';
 
 const BALLOT = { round: 4, leader: 1 };
 
@@ -12,10 +12,12 @@ export function memberWith(id: number, change: Partial<Member> = {}): Member {
     ballot: BALLOT,
     chosenUpTo: 9,
     appliedUpTo: 9,
+    floor: 0,
     lag: 0,
+    stateHash: null,
     disk: 'ok',
     version: '0.4.0',
-    isReachable: true,
+    reachable: true,
     ...change,
   };
 }
@@ -27,10 +29,11 @@ export function statusWith(change: Partial<ClusterStatus> = {}): ClusterStatus {
     level: 4,
     quorums: { phase1: 2, phase2: 2 },
     leader: 1,
+    leaderUrl: 'http://10.0.0.1:7600',
     replica: 1,
     role: 'leader',
     ballot: BALLOT,
-    isReady: true,
+    ready: true,
     reasons: [],
     warnings: [],
     chosenUpTo: 9,

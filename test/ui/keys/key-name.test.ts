@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest';
-import { keyIn, keyParameter, keyTarget, keyText } from '../../../src/ui/keys/key-name.ts';
+import { KV } from '../../../src/client/routes/kv.ts';
+import { readableTarget } from '../../../src/ui/cluster/curl.ts';
+import { keyIn, keyParameter, keyText } from '../../../src/ui/keys/key-name.ts';
 
 test.each(['a/b', 'a//b', '/a', 'a/', 'a/../b', './a', 'a?b#c%2F d+', '键'])(
   'the key “%s” survives a URL and a link',
   (key) => {
-    const { pathname } = new URL(keyTarget('/v1/kv', key), 'http://localhost');
+    const { pathname } = new URL(readableTarget(KV.value(key)), 'http://localhost');
     expect(decodeURIComponent(pathname)).toBe(`/v1/kv/${key}`);
     expect(keyIn(new URLSearchParams(keyParameter('key', key)), 'key')).toBe(key);
   },

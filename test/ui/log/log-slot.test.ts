@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { type LogSlot, logSlotOf, missingRange, withNews } from '../../../src/ui/log/log-slot.ts';
+import { type LogSlot, missingRange, withNews } from '../../../src/ui/log/log-slot.ts';
 
-function slotWith(slot: number, change: object = {}): LogSlot {
-  return logSlotOf({
+function slotWith(slot: number, change: Partial<LogSlot> = {}): LogSlot {
+  return {
     slot,
     epoch: 1,
     ballot: { round: 4, leader: 1 },
@@ -10,7 +10,7 @@ function slotWith(slot: number, change: object = {}): LogSlot {
     acceptedBy: [1, 2],
     command: { type: 'batch', timeMs: 5, commands: [{ op: 'put', key: 'a' }] },
     ...change,
-  });
+  };
 }
 
 test('asks only for slots that are new or may still change', () => {

@@ -4,8 +4,7 @@ import {
   tracedDrawing,
   untracedDrawing,
 } from '../../../src/ui/log/write-drawing.ts';
-import { logSlotOf } from '../../../src/ui/log/log-slot.ts';
-import { traceInLink, writeTraceOf } from '../../../src/ui/log/write-trace.ts';
+import { traceInLink } from '../../../src/ui/log/write-trace.ts';
 import type { Drawing } from '../../../src/ui/stage/drawing.ts';
 
 const TEXT: DrawingTexts = {
@@ -49,7 +48,7 @@ function linesOf({ events }: Drawing): readonly string[] {
 }
 
 test('draws a write as the leader measured it', () => {
-  const drawing = tracedDrawing(writeTraceOf(TRACE), [2], TEXT);
+  const drawing = tracedDrawing(TRACE, [2], TEXT);
   expect(drawing.lanes.map(({ name }) => name)).toEqual(['client', 'R1', 'R2', 'R3']);
   expect(linesOf(drawing)).toEqual([
     'client: request',
@@ -68,7 +67,7 @@ test('draws a write as the leader measured it', () => {
 
 test('draws the way through a follower, which forwarded the write', () => {
   const forwarded = { by: 2, waitedMs: 0.052, roundTripMs: 2.397 };
-  const drawing = tracedDrawing(writeTraceOf({ ...TRACE, forwarded }), [], TEXT);
+  const drawing = tracedDrawing({ ...TRACE, forwarded }, [], TEXT);
   expect(linesOf(drawing).slice(0, 3)).toEqual([
     'client: request',
     'client > R2: request',
@@ -78,15 +77,15 @@ test('draws the way through a follower, which forwarded the write', () => {
 });
 
 test('every message leaves in a row above the one in which it arrives', () => {
-  const { events } = tracedDrawing(writeTraceOf(TRACE), [2], TEXT);
+  const { events } = tracedDrawing(TRACE, [2], TEXT);
   const sent = events.map(({ sentAt }, row) => sentAt === undefined || sentAt < row);
   expect(sent.every(Boolean)).toBe(true);
 });
 
 test('invents no times for a write that nobody measured', () => {
-  const command = { type: 'noop', timeMs: 0, commands: [] };
+  const command = { type: 'noop', timeMs: 0, commands: [] } as const;
   const { slot, epoch, ballot } = TRACE;
-  const found = logSlotOf({ slot, epoch, ballot, state: 'applied', acceptedBy: [3, 1], command });
+  const found = { slot, epoch, ballot, state: 'applied', acceptedBy: [3, 1], command } as const;
   const drawing = untracedDrawing(found, TEXT);
   expect(drawing.events.every(({ time }) => time === undefined)).toBe(true);
   expect(linesOf(drawing)).toEqual([
@@ -102,5 +101,6 @@ test('a link with a trace of another slot, or with half of one, has none', () =>
   expect(traceInLink(text, 9)?.slot).toBe(9);
   expect(traceInLink(text, 8)).toBeUndefined();
   expect(traceInLink(text.slice(0, 50), 9)).toBeUndefined();
+  expect(traceInLink(text.replace('0.983', '"x"'), 9)).toBeUndefined();
   expect(traceInLink(null, 9)).toBeUndefined();
 });
