@@ -9,7 +9,7 @@ import type { WriteTrace } from '../transport/write-trace.ts';
 import { isRefusedAccess, unauthorized } from './access/refusals.ts';
 import type { Caching, HttpContext } from './context.ts';
 import type { Replay } from './response/outcome.ts';
-import { type Json, type Problem, PROBLEM_TYPE, renderProblem } from './problem.ts';
+import { asProblem, type Json, type Problem, PROBLEM_TYPE, renderProblem } from './problem.ts';
 import { type RequestHeaders, SAFE_METHODS } from './request/headers.ts';
 import { isAscii } from './request/key-encoding.ts';
 import type { Target } from './request/target.ts';
@@ -225,6 +225,15 @@ export class HttpExchange {
   #answerCut(status: number, revision: number, fields: readonly string[]): void {
     const json = `{"revision":${revision},"truncated":true}`;
     this.answer(status, revision, ['Content-Type', 'application/json', ...fields], json);
+  }
+
+  /** Runs a step that checks a part of the request, and refuses it if the step throws a problem. */
+  attempt(step: (exchange: HttpExchange) => void): void {
+    try {
+      step(this);
+    } catch (error) {
+      this.refuse(asProblem(error));
+    }
   }
 
   refuse(problem: Problem, revision: number = this.context.replica.store.revision): void {

@@ -1,6 +1,9 @@
 /**
- * Problems: the errors that clients get (RFC 9457). A problem is an ordinary value, which a parser
- * returns instead of its result. It never contains a value from the store.
+ * Problems: the errors that clients get (RFC 9457). They never contain a value from the store.
+ *
+ * Whatever checks a request throws its problem, and `HttpExchange.attempt` turns that into the
+ * response. A callback that runs later calls `refuse` instead. A problem is not an `Error`: it
+ * needs no stack, which would cost more than the rest of a 404.
  */
 
 /** The status and the title of each code. */
@@ -146,6 +149,12 @@ export class Problem {
     const { code, status } = this;
     return status === 503 || status === 429 || status === 408 || code === 'lock_held';
   }
+}
+
+/** For `catch`. Anything but a problem is a bug, and is thrown again. */
+export function asProblem(thrown: unknown): Problem {
+  if (thrown instanceof Problem) return thrown;
+  throw thrown;
 }
 
 export const PROBLEM_TYPE = 'application/problem+json';

@@ -184,7 +184,7 @@ export function serveRoute({ method, operation, serve }: Route, exchange: HttpEx
   const refusal = SAFE_METHODS.has(method)
     ? undefined
     : refuseUnsupportedCondition(exchange.headers, operation);
-  if (refusal === undefined) serve(exchange);
+  if (refusal === undefined) exchange.attempt(serve);
   else exchange.refuse(refusal);
 }
 

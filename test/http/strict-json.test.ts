@@ -14,15 +14,18 @@ import {
   tuple,
 } from 'fast-check';
 import { expect, test } from 'vitest';
-import { Problem } from '../../src/http/problem.ts';
+import { asProblem, Problem } from '../../src/http/problem.ts';
 import { parseJson } from '../../src/http/request/strict-json.ts';
 
 const LIMITS = { jsonDepth: 8, jsonMembers: 1000 };
 
 /** The value, or what is wrong with the text. */
 function parse(text: string, limits = LIMITS): unknown {
-  const read = parseJson(Buffer.from(text), limits);
-  return read instanceof Problem ? read : read.value;
+  try {
+    return parseJson(Buffer.from(text), limits);
+  } catch (error) {
+    return asProblem(error);
+  }
 }
 
 function isJson(text: string): boolean {

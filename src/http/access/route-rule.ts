@@ -18,12 +18,11 @@ import {
   mayWriteKey,
   type Rules,
 } from '../../kv/access/rules.ts';
-import { MAX_KEY_BYTES } from '../../kv/key.ts';
+import { isKey } from '../../kv/key.ts';
 import { unreachable } from '../../kv/unreachable.ts';
-import { Problem } from '../problem.ts';
-import { percentDecode } from '../request/key-encoding.ts';
+import { isUtf8Bytes, percentDecode } from '../request/key-encoding.ts';
 import { rangeWithin } from '../request/range.ts';
-import { parseKey, parseKey64, type Target } from '../request/target.ts';
+import { bytesIn, parseKey64, type Target } from '../request/target.ts';
 import type { Route } from '../routes.ts';
 
 export type RouteRule =
@@ -96,9 +95,10 @@ export function isAllowed(rule: RouteRule, rules: Rules, target: Target): boolea
 }
 
 /** The key, range, lock, lease, member or slot that a refused request names, for the audit. */
-export function namesInTarget({ isKey64, query, rest, route }: Target): readonly string[] {
+export function namesInTarget(target: Target): readonly string[] {
+  const { query, rest, route } = target;
   if (rest === '') return route === '/v1/kv' || route === '/v1/watch' ? [keysIn(query)] : [];
-  const bytes = isKey64 ? parseKey64(rest) : percentDecode(rest, false);
+  const bytes = bytesIn(target);
   return bytes === undefined ? [] : [nameOf(bytes)];
 }
 
@@ -118,8 +118,9 @@ function mayUseName(
   may: (rules: Rules, name: string) => boolean,
   rules: Rules,
 ): boolean | undefined {
-  const name = parseKey(target, MAX_KEY_BYTES);
-  return name instanceof Problem ? undefined : may(rules, name);
+  const name = bytesIn(target);
+  if (name === undefined || !isKey(name)) return undefined;
+  return target.isKey64 || isUtf8Bytes(name) ? may(rules, name) : undefined;
 }
 
 function hasLocks(rules: Rules): boolean {

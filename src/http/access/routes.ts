@@ -6,7 +6,6 @@
  * answer to the creation of a token is lost, its name is taken: renewing it gives a new text.
  */
 import { createHash, randomBytes } from 'node:crypto';
-import type { AccessOperation } from '../../kv/access/access-operations.ts';
 import {
   ADMIN_RULES,
   isTokenName,
@@ -19,7 +18,8 @@ import { isPrefix, type Key, keyFromText } from '../../kv/key.ts';
 import { unauthorized } from './refusals.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';
-import { invalidJson, readJson, refusesBody } from '../request/body.ts';
+import { invalidJson } from '../request/strict-json.ts';
+import { expectNoBody, expectNoInput, readJson } from '../request/body.ts';
 import { consistencyHeaders, parseReadOptions, readWith } from '../request/consistency.ts';
 import { digestOf, formatCursor, parseCursor } from '../request/cursor.ts';
 import { jsonBytesMember } from '../request/key-encoding.ts';
@@ -27,7 +27,7 @@ import { redirectsToLeader } from '../request/prefer-header.ts';
 import { CURSOR, parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
 import { quoteBytes } from '../request/quoting.ts';
 import { parseKey64 } from '../request/target.ts';
-import { write, type WriteOptions } from '../request/write.ts';
+import { parseWriteOptions, write, type WriteOptions } from '../request/write.ts';
 import {
   accessSchema,
   accessSwitchedSchema,
@@ -42,7 +42,6 @@ import {
 } from './schemas.ts';
 import { whenRoom } from '../response/room.ts';
 import { answerTexts } from '../response/json-pieces.ts';
-import { writeOptionsOf } from '../leases/routes.ts';
 import {
   CONSISTENCY_FIELDS,
   JSON_TYPE,
@@ -194,17 +193,14 @@ export const DELETE_TOKEN = {
 } as const satisfies Operation;
 
 export function serveAccess(exchange: HttpExchange): void {
-  const { context, target } = exchange;
-  const query = parseQuery(target.query, ACCESS.query, context.limits);
-  if (query instanceof Problem) return exchange.refuse(query);
+  const { context } = exchange;
+  const query = parseQuery(exchange, ACCESS.query);
   const options = parseReadOptions(exchange, query);
-  if (options instanceof Problem) return exchange.refuse(options);
   const { clusterId } = context.replica.status();
   const digest = digestOf([clusterId, 'access']);
-  const text = query.text('cursor');
-  const cursor = text === undefined ? undefined : parseCursor(text, digest, clusterId);
-  if (cursor instanceof Problem) return exchange.refuse(cursor);
-  if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
+  const cursor = parseCursor(query.text('cursor'), digest, clusterId);
+  expectNoBody(exchange);
+  if (redirectsToLeader(exchange)) return;
   const room = { bytes: context.limits.listBytes, deadlineMs: options.deadlineMs };
   whenRoom(exchange, room, () =>
     readWith(exchange, options, (grant) => {
@@ -241,48 +237,44 @@ function* jsonTokens(
 
 /** While clients need no token, everybody may do everything. */
 export function serveSelf(exchange: HttpExchange): void {
-  const { caller, context, target } = exchange;
-  const query = parseQuery(target.query, SELF.query, context.limits);
-  if (query instanceof Problem) return exchange.refuse(query);
-  if (refusesBody(exchange)) return;
+  const { caller, context } = exchange;
+  expectNoInput(exchange);
   const { name = null, ...grant } = caller.currentToken ?? { rules: ADMIN_RULES };
   const json = `{"enabled":${caller.token !== undefined},"name":${JSON.stringify(name)},${jsonGrant(grant)}}`;
   exchange.answerJson(200, context.replica.store.revision, json);
 }
 
 export function serveSwitch(exchange: HttpExchange): void {
-  const options = changeOptions(exchange);
-  if (options === undefined) return;
+  const options = parseChange(exchange);
+  if (redirectsToLeader(exchange)) return;
   readJson(exchange, SWITCH.body.schema, ({ enabled }) => {
-    order(exchange, { type: 'accessSwitch', isOn: enabled }, options, (revision) => {
+    write(exchange, { type: 'accessSwitch', isOn: enabled }, options, ({ revision }) => {
       exchange.answerJson(200, revision, `{"enabled":${enabled},"revision":${revision}}`);
     });
   });
 }
 
 export function serveCreateToken(exchange: HttpExchange): void {
-  const options = changeOptions(exchange);
-  if (options === undefined) return;
+  const options = parseChange(exchange);
+  if (redirectsToLeader(exchange)) return;
   readJson(exchange, CREATE_TOKEN.body.schema, ({ name, ratePerSecond, rules: given }) => {
     const rules = rulesOf(given);
-    if (rules instanceof Problem) return exchange.refuse(rules);
     const { hash, text } = drawToken(name);
     const operation = { type: 'tokenCreate', name, rules, ratePerSecond, hash } as const;
-    order(exchange, operation, options, (revision) => {
+    write(exchange, operation, options, ({ revision }) => {
       exchange.answerJson(201, revision, jsonIssued(name, text, revision));
     });
   });
 }
 
 export function serveChangeToken(exchange: HttpExchange): void {
-  const name = nameIn(exchange);
-  const options = name === undefined ? undefined : changeOptions(exchange);
-  if (name === undefined || options === undefined) return;
+  const name = parseTokenName(exchange);
+  const options = parseChange(exchange);
+  if (redirectsToLeader(exchange)) return;
   readJson(exchange, CHANGE_TOKEN.body.schema, ({ ratePerSecond, rules: given }) => {
     const rules = rulesOf(given);
-    if (rules instanceof Problem) return exchange.refuse(rules);
     const grant = { rules, ...(ratePerSecond === undefined ? {} : { ratePerSecond }) };
-    order(exchange, { type: 'tokenChange', name, ...grant }, options, (revision) => {
+    write(exchange, { type: 'tokenChange', name, ...grant }, options, ({ revision }) => {
       const json = `{"name":"${name}",${jsonGrant(grant)},"revision":${revision}}`;
       exchange.answerJson(200, revision, json);
     });
@@ -290,69 +282,50 @@ export function serveChangeToken(exchange: HttpExchange): void {
 }
 
 export function serveRenewToken(exchange: HttpExchange): void {
-  const name = nameIn(exchange);
-  const options = name === undefined ? undefined : changeOptions(exchange);
-  if (name === undefined || options === undefined || refusesBody(exchange)) return;
+  const name = parseTokenName(exchange);
+  const options = parseChange(exchange);
+  if (redirectsToLeader(exchange)) return;
+  expectNoBody(exchange);
   const { hash, text } = drawToken(name);
-  order(exchange, { type: 'tokenRenew', name, hash }, options, (revision) => {
+  write(exchange, { type: 'tokenRenew', name, hash }, options, ({ revision }) => {
     exchange.answerJson(200, revision, jsonIssued(name, text, revision));
   });
 }
 
 export function serveDeleteToken(exchange: HttpExchange): void {
-  const name = nameIn(exchange);
-  const options = name === undefined ? undefined : changeOptions(exchange);
-  if (name === undefined || options === undefined || refusesBody(exchange)) return;
-  order(exchange, { type: 'tokenDelete', name }, options, (revision) => {
+  const name = parseTokenName(exchange);
+  const options = parseChange(exchange);
+  if (redirectsToLeader(exchange)) return;
+  expectNoBody(exchange);
+  write(exchange, { type: 'tokenDelete', name }, options, ({ revision }) => {
     exchange.answerJson(200, revision, `{"name":"${name}","revision":${revision}}`);
   });
-}
-
-/** `undefined` if the request was refused or redirected. */
-function changeOptions(exchange: HttpExchange): WriteOptions | undefined {
-  const options = writeOptionsOf(exchange, change.query);
-  if (options === undefined) return undefined;
-  const refusal = refusalWhileOff(exchange);
-  if (refusal !== undefined) {
-    exchange.refuse(refusal);
-    return undefined;
-  }
-  return redirectsToLeader(exchange) ? undefined : options;
 }
 
 /**
  * While access control is off, no request needs a token. But what is decided here holds when it is
  * on, so these requests do.
  */
-function refusalWhileOff({ caller, context }: HttpExchange): Problem | undefined {
+function parseChange(exchange: HttpExchange): WriteOptions {
+  const { caller, context } = exchange;
+  const options = parseWriteOptions(parseQuery(exchange, change.query));
   const { access } = context;
-  if (access.isOn) return undefined;
+  if (access.isOn) return options;
   const token = caller.sentToken;
-  if (token !== undefined && mayWriteAccess(token.rules)) return undefined;
-  if (access.hasAdmin) return unauthorized();
+  if (token !== undefined && mayWriteAccess(token.rules)) return options;
+  if (access.hasAdmin) throw unauthorized();
   const detail =
     'this replica has no admin token: set `adminTokenFile` or SYNOD_ADMIN_TOKEN and restart it first';
-  return new Problem('access_refused', detail);
+  throw new Problem('access_refused', detail);
 }
 
-function order(
-  exchange: HttpExchange,
-  operation: AccessOperation,
-  options: WriteOptions,
-  done: (revision: number) => void,
-): void {
-  write(exchange, operation, options, ({ revision }) => done(revision));
-}
-
-/** Returns `undefined` if the request was refused. */
-function nameIn(exchange: HttpExchange): string | undefined {
+function parseTokenName(exchange: HttpExchange): string {
   const { rest } = exchange.target;
   if (isTokenName(rest)) return rest;
   const detail =
     'the name of a token has 1 to 64 lower-case letters, digits and hyphens, and is not "admin", ' +
     `unlike ${quoteBytes(rest)}`;
-  exchange.refuse(new Problem('invalid_parameter', detail, { extra: { parameter: 'name' } }));
-  return undefined;
+  throw new Problem('invalid_parameter', detail, { extra: { parameter: 'name' } });
 }
 
 function drawToken(name: string): { readonly text: string; readonly hash: string } {
@@ -360,16 +333,12 @@ function drawToken(name: string): { readonly text: string; readonly hash: string
   return { text, hash: createHash('sha256').update(text).digest('hex') };
 }
 
-function rulesOf(given: readonly RuleJson[]): Rules | Problem {
-  const rules: Rule[] = [];
-  for (const [at, json] of given.entries()) {
+function rulesOf(given: readonly RuleJson[]): Rules {
+  return given.map((json, at) => {
     const rule = ruleOf(json);
-    if (rule === undefined) {
-      return invalidJson(`\`rules[${at}]\` has a prefix that no key can have`);
-    }
-    rules.push(rule);
-  }
-  return rules;
+    if (rule === undefined) throw invalidJson(`\`rules[${at}]\` has a prefix that no key can have`);
+    return rule;
+  });
 }
 
 function ruleOf(json: RuleJson): Rule | undefined {

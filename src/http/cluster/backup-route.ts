@@ -8,9 +8,8 @@ import type { Backup } from '../../host/api.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
-import { refusesBody } from '../request/body.ts';
-import { parseQuery } from '../request/query.ts';
 import { NOT_DONE, OF_ANY, OF_NO_BODY, type Operation } from '../route-spec.ts';
+import { expectNoInput } from '../request/body.ts';
 
 export const BACKUP = {
   id: 'backup',
@@ -38,19 +37,14 @@ export const BACKUP = {
 const TYPE = 'application/vnd.synod.backup';
 
 export function serveBackup(exchange: HttpExchange): void {
-  const { context, target } = exchange;
-  const query = parseQuery(target.query, BACKUP.query, context.limits);
-  if (query instanceof Problem) return exchange.refuse(query);
-  if (refusesBody(exchange)) return;
+  const { context } = exchange;
+  expectNoInput(exchange);
   if (context.backups >= context.limits.backups) {
-    exchange.refuse(
-      new Problem(
-        'overloaded',
-        `${context.limits.backups} backups are already being read, the limit (\`backups\`): ` +
-          'try again later',
-      ),
+    throw new Problem(
+      'overloaded',
+      `${context.limits.backups} backups are already being read, the limit (\`backups\`): ` +
+        'try again later',
     );
-    return;
   }
   context.backups += 1;
   context.replica.backup({ deadlineMs: context.limits.requestMs }, (outcome) => {

@@ -2,10 +2,9 @@
 import type { HttpExchange } from '../exchange.ts';
 import { readJson } from '../request/body.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
-import { WRITE_PARAMETERS } from '../request/query.ts';
-import { write } from '../request/write.ts';
+import { parseQuery, WRITE_PARAMETERS } from '../request/query.ts';
+import { parseWriteOptions, write } from '../request/write.ts';
 import { compactDoneSchema, compactSchema } from './schemas.ts';
-import { writeOptionsOf } from '../leases/routes.ts';
 import { JSON_TYPE, OF_JSON, OF_WRITE, type Operation, WRITE_FIELDS } from '../route-spec.ts';
 
 export const COMPACT = {
@@ -30,8 +29,8 @@ export const COMPACT = {
 } as const satisfies Operation;
 
 export function serveCompact(exchange: HttpExchange): void {
-  const writeOptions = writeOptionsOf(exchange, COMPACT.query);
-  if (writeOptions === undefined || redirectsToLeader(exchange)) return;
+  const writeOptions = parseWriteOptions(parseQuery(exchange, COMPACT.query));
+  if (redirectsToLeader(exchange)) return;
   readJson(exchange, COMPACT.body.schema, ({ revision: upTo }, body) => {
     write(exchange, { type: 'compact', revision: upTo }, { ...writeOptions, body }, (answer) => {
       if (answer.type !== 'compacted') throw new Error(`unexpected answer: ${answer.type}`);

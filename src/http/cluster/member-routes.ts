@@ -16,7 +16,7 @@ import { whileAllowed } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone, unknownOutcome } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
-import { readJson, refusesBody } from '../request/body.ts';
+import { readJson, expectNoBody } from '../request/body.ts';
 import { parseWhole } from '../request/numbers-and-durations.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { DRY_RUN, parseQuery } from '../request/query.ts';
@@ -164,24 +164,22 @@ export function serveAdd(exchange: HttpExchange): void {
 }
 
 export function serveMove(exchange: HttpExchange): void {
-  withMember(exchange, (id) => {
-    withBody(exchange, MOVE, (address) => ({ type: 'move', id, address }));
-  });
+  const id = parseMemberId(exchange);
+  withBody(exchange, MOVE, (address) => ({ type: 'move', id, address }));
 }
 
 export function serveRemove(exchange: HttpExchange): void {
-  withMember(exchange, (id) => withoutBody(exchange, REMOVE, { type: 'remove', id }));
+  withoutBody(exchange, { type: 'remove', id: parseMemberId(exchange) });
 }
 
 export function servePromote(exchange: HttpExchange): void {
-  withMember(exchange, (id) => withoutBody(exchange, PROMOTE, { type: 'promote', id }));
+  withoutBody(exchange, { type: 'promote', id: parseMemberId(exchange) });
 }
 
 /** The body names the new member. */
 export function serveReplace(exchange: HttpExchange): void {
-  withMember(exchange, (id) => {
-    withBody(exchange, REPLACE, ({ id: by, ...address }) => ({ type: 'replace', id, by, address }));
-  });
+  const id = parseMemberId(exchange);
+  withBody(exchange, REPLACE, ({ id: by, ...address }) => ({ type: 'replace', id, by, address }));
 }
 
 export function serveQuorums(exchange: HttpExchange): void {
@@ -190,43 +188,32 @@ export function serveQuorums(exchange: HttpExchange): void {
 
 /** Finishes an upgrade, so that the cluster uses the features of this version. */
 export function serveLevel(exchange: HttpExchange): void {
-  withoutBody(exchange, LEVEL, { type: 'level', level: NEWEST_LEVEL });
+  withoutBody(exchange, { type: 'level', level: NEWEST_LEVEL });
 }
 
-function withMember(exchange: HttpExchange, done: (id: ReplicaId) => void): void {
+function parseMemberId(exchange: HttpExchange): ReplicaId {
   const id = parseWhole(exchange.target.rest);
-  if (id !== undefined && id >= 1 && id <= MAX_ID) return done(id);
+  if (id !== undefined && id >= 1 && id <= MAX_ID) return id;
   const given = quoteBytes(exchange.target.rest);
   const detail = `the id of a replica must be a whole number from 1 to ${MAX_ID}, not ${given}`;
-  exchange.refuse(new Problem('invalid_parameter', detail, { extra: { parameter: 'id' } }));
+  throw new Problem('invalid_parameter', detail, { extra: { parameter: 'id' } });
 }
 
-type Order = Pick<typeof REMOVE, 'query'>;
-
-function withoutBody(exchange: HttpExchange, { query }: Order, order: RequestedChange): void {
-  const dryRun = dryRunOf(exchange, query);
-  if (dryRun === undefined || refusesBody(exchange) || redirectsToLeader(exchange)) return;
+function withoutBody(exchange: HttpExchange, order: RequestedChange): void {
+  const dryRun = parseQuery(exchange, changeOperation.query).flag('dryRun');
+  expectNoBody(exchange);
+  if (redirectsToLeader(exchange)) return;
   sendOrder(exchange, order, dryRun);
 }
 
 function withBody<Schema extends z.ZodType>(
   exchange: HttpExchange,
-  { body, query }: Order & { readonly body: { readonly schema: Schema } },
+  { body }: { readonly body: { readonly schema: Schema } },
   orderOf: (json: z.infer<Schema>) => RequestedChange,
 ): void {
-  const dryRun = dryRunOf(exchange, query);
-  if (dryRun === undefined || redirectsToLeader(exchange)) return;
+  const dryRun = parseQuery(exchange, changeOperation.query).flag('dryRun');
+  if (redirectsToLeader(exchange)) return;
   readJson(exchange, body.schema, (json) => sendOrder(exchange, orderOf(json), dryRun));
-}
-
-/** Returns `undefined` if the request was refused. */
-export function dryRunOf(exchange: HttpExchange, table: Order['query']): boolean | undefined {
-  const { context, target } = exchange;
-  const query = parseQuery(target.query, table, context.limits);
-  const dryRun = query instanceof Problem ? query : query.flag('dryRun');
-  if (!(dryRun instanceof Problem)) return dryRun;
-  exchange.refuse(dryRun);
-  return undefined;
 }
 
 function sendOrder(exchange: HttpExchange, order: RequestedChange, dryRun: boolean): void {

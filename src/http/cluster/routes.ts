@@ -8,12 +8,11 @@ import type { HttpContext } from '../context.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
-import { readJson, refusesBody } from '../request/body.ts';
+import { expectNoInput, readJson } from '../request/body.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
-import { DRY_RUN, type Parameters, parseQuery } from '../request/query.ts';
+import { DRY_RUN, parseQuery } from '../request/query.ts';
 import { clusterSchema, transferAnswerSchema, transferLeadershipSchema } from './schemas.ts';
 import { trafficSchema } from '../status/schemas.ts';
-import { dryRunOf } from './member-routes.ts';
 import {
   JSON_TYPE,
   NOT_DONE,
@@ -80,7 +79,7 @@ export const TRANSFER = {
 } as const satisfies Operation;
 
 export function serveCluster(exchange: HttpExchange): void {
-  if (refusesQuery(exchange, CLUSTER.query) || refusesBody(exchange)) return;
+  expectNoInput(exchange);
   const { context } = exchange;
   const status = context.replica.status();
   exchange.answerJson(200, status.revision, jsonStatus(status, context));
@@ -111,44 +110,40 @@ function jsonStatus(status: ReplicaStatus, { leaderUrl, replica }: HttpContext):
 }
 
 export function serveTraffic(exchange: HttpExchange): void {
-  if (refusesQuery(exchange, TRAFFIC.query) || refusesBody(exchange)) return;
+  expectNoInput(exchange);
   const { clock, replica, traffic } = exchange.context;
   exchange.answerJson(200, replica.store.revision, JSON.stringify(traffic.report(clock.nowMs())));
 }
 
 export function serveLeaderTransfer(exchange: HttpExchange): void {
   const { replica } = exchange.context;
-  const dryRun = dryRunOf(exchange, TRANSFER.query);
-  if (dryRun === undefined || redirectsToLeader(exchange)) return;
+  const dryRun = parseQuery(exchange, TRANSFER.query).flag('dryRun');
+  if (redirectsToLeader(exchange)) return;
   readJson(exchange, TRANSFER.body.schema, ({ to }) => {
     const status = replica.status();
-    const refusal = refuseSuccessor(to, status);
-    if (refusal !== undefined) exchange.refuse(refusal);
-    else if (dryRun) explainTransfer(exchange, to, status);
-    else {
-      exchange.willChange([`${to}`]);
-      whileAllowed(exchange, () => {
-        replica.transferLeadership(to, (outcome) => answerTransfer(exchange, outcome));
-      });
-    }
+    checkSuccessor(to, status);
+    if (dryRun) return explainTransfer(exchange, to, status);
+    exchange.willChange([`${to}`]);
+    whileAllowed(exchange, () => {
+      replica.transferLeadership(to, (outcome) => answerTransfer(exchange, outcome));
+    });
   });
 }
 
-function refuseSuccessor(to: ReplicaId, status: ReplicaStatus): Problem | undefined {
+function checkSuccessor(to: ReplicaId, status: ReplicaStatus): void {
   const successor = status.members.find((member) => member.id === to);
   if (successor === undefined) {
-    return new Problem('transfer_refused', `replica ${to} is not a member of the cluster`);
+    throw new Problem('transfer_refused', `replica ${to} is not a member of the cluster`);
   }
   if (successor.role === 'suspect') {
-    return new Problem(
+    throw new Problem(
       'transfer_refused',
       `replica ${to} may have lost votes: it cannot vote or lead until it has rejoined the cluster`,
     );
   }
   if (successor.role !== 'voter') {
-    return new Problem('transfer_refused', `replica ${to} is not a voter: only a voter can lead`);
+    throw new Problem('transfer_refused', `replica ${to} is not a voter: only a voter can lead`);
   }
-  return undefined;
 }
 
 /** Reported from the view of this replica. A transfer does not change the quorums. */
@@ -181,12 +176,4 @@ function answerTransfer(exchange: HttpExchange, outcome: TransferOutcome): void 
     default:
       unreachable(outcome);
   }
-}
-
-function refusesQuery(exchange: HttpExchange, table: Parameters): boolean {
-  const { context, target } = exchange;
-  const query = parseQuery(target.query, table, context.limits);
-  if (!(query instanceof Problem)) return false;
-  exchange.refuse(query);
-  return true;
 }

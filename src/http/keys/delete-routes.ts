@@ -1,11 +1,9 @@
 /** `DELETE /v1/kv/{key}`, and `DELETE /v1/kv` for a range. */
 import type { TransactionDone } from '../../kv/answer.ts';
-import type { Key } from '../../kv/key.ts';
-import type { Delete, DeleteRange } from '../../kv/operation.ts';
+import type { DeleteRange } from '../../kv/operation.ts';
 import type { Transaction } from '../../kv/transactions/transaction.ts';
 import type { HttpExchange } from '../exchange.ts';
-import { Problem } from '../problem.ts';
-import { refusesBody } from '../request/body.ts';
+import { expectNoBody } from '../request/body.ts';
 import { parseCondition } from '../request/conditions.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { invalid, parseQuery, PREV, WRITE_PARAMETERS } from '../request/query.ts';
@@ -17,7 +15,7 @@ import {
   rangeOfAction,
 } from '../request/range.ts';
 import { parseKey } from '../request/target.ts';
-import { parseWriteOptions, type WriteOptions } from '../request/write.ts';
+import { parseWriteOptions } from '../request/write.ts';
 import { deleteAnswerSchema } from './schemas.ts';
 import { deleteRangeAnswerSchema } from '../lists/schemas.ts';
 import { writeWhenRoom } from '../response/room.ts';
@@ -86,71 +84,52 @@ export const DELETE_RANGE = {
   example: { query: '?prefix=user/' },
 } as const satisfies Operation;
 
-interface DeleteRequest<Operation> {
-  readonly operation: Operation;
-  readonly writeOptions: WriteOptions;
-}
-
 export function serveDelete(exchange: HttpExchange): void {
-  const request = parseDelete(exchange);
-  if (request instanceof Problem) exchange.refuse(request);
-  else remove(exchange, request, request.operation.key);
+  const key = parseKey(exchange);
+  const query = parseQuery(exchange, DELETE.query);
+  const prev = query.flag('prev');
+  const writeOptions = parseWriteOptions(query);
+  const condition = parseCondition(exchange);
+  expectNoBody(exchange);
+  if (redirectsToLeader(exchange)) return;
+  const operation = { type: 'delete', key, prev, ...(condition && { condition }) } as const;
+  writeWhenRoom(exchange, operation, writeOptions, (answer) => {
+    if (answer.type !== 'deleted') throw new Error(`unexpected answer: ${answer.type}`);
+    const { deleted, revision } = answer;
+    const before = jsonPrevMember(key, answer.prev, exchange.context.ttlOf);
+    answerTexts(exchange, revision, [`{"deleted":${deleted},"revision":${revision}`, before, '}']);
+  });
 }
 
 export function serveDeleteRange(exchange: HttpExchange): void {
-  const request = parseDeleteRange(exchange);
-  if (request instanceof Problem) exchange.refuse(request);
-  else remove(exchange, request, '');
-}
-
-function parseDelete(exchange: HttpExchange): DeleteRequest<Delete> | Problem {
-  const { headers, target, context } = exchange;
-  const { limits } = context;
-  const key = parseKey(target, limits.keyBytes);
-  if (key instanceof Problem) return key;
-  const query = parseQuery(target.query, DELETE.query, limits);
-  if (query instanceof Problem) return query;
-  const prev = query.flag('prev');
-  if (prev instanceof Problem) return prev;
-  const writeOptions = parseWriteOptions(query, limits);
-  if (writeOptions instanceof Problem) return writeOptions;
-  const condition = parseCondition(headers.ifMatch, headers.ifNoneMatch, limits.conditionTags);
-  if (condition instanceof Problem) return condition;
-  const guard = condition === undefined ? {} : { condition };
-  return { operation: { type: 'delete', key, prev, ...guard }, writeOptions };
-}
-
-function parseDeleteRange(
-  exchange: HttpExchange,
-): DeleteRequest<DeleteRange | Transaction> | Problem {
-  const { target, context } = exchange;
-  const { limits } = context;
-  const query = parseQuery(target.query, DELETE_RANGE.query, limits);
-  if (query instanceof Problem) return query;
-  const writeOptions = parseWriteOptions(query, limits);
-  if (writeOptions instanceof Problem) return writeOptions;
+  const query = parseQuery(exchange, DELETE_RANGE.query);
+  const writeOptions = parseWriteOptions(query);
   const all = query.flag('all');
-  if (all instanceof Problem) return all;
   const prev = query.flag('prev');
-  if (prev instanceof Problem) return prev;
-  const bounds = parseBounds(query, limits.keyBytes);
-  if (bounds instanceof Problem) return bounds;
-  return refuseBounds(bounds, all) ?? { operation: deletionOf(bounds, prev), writeOptions };
+  const bounds = parseBounds(query, exchange.context.limits.keyBytes);
+  checkBounds(bounds, all);
+  expectNoBody(exchange);
+  if (redirectsToLeader(exchange)) return;
+  writeWhenRoom(exchange, deletionOf(bounds, prev), writeOptions, (answer) => {
+    if (answer.type === 'transaction') return answerDeletedKeys(exchange, answer);
+    if (answer.type !== 'deleted') throw new Error(`unexpected answer: ${answer.type}`);
+    const { deleted, revision } = answer;
+    exchange.answerJson(200, revision, `{"deleted":${deleted},"revision":${revision}}`);
+  });
 }
 
 /** An empty prefix or start needs `all`, in case a variable in a script is empty. */
-function refuseBounds(bounds: Bounds, all: boolean): Problem | undefined {
+function checkBounds(bounds: Bounds, all: boolean): void {
   const { prefix, start } = bounds;
   if (prefix === undefined && !hasEnds(bounds)) {
-    return invalid('prefix', 'is required, or `start` or `end`: they say which keys are deleted');
+    throw invalid('prefix', 'is required, or `start` or `end`: they say which keys are deleted');
   }
   if (prefix === '' && !all)
-    return invalid('all', 'is required with an empty `prefix`, which deletes every key');
+    throw invalid('all', 'is required with an empty `prefix`, which deletes every key');
   if (start === '' && !all)
-    return invalid('all', 'is required with an empty `start`, which deletes from the first key on');
+    throw invalid('all', 'is required with an empty `start`, which deletes from the first key on');
   if (prefix !== '' && start !== '' && all)
-    return invalid('all', 'can only be used with an empty `prefix` or `start`');
-  return undefined;
+    throw invalid('all', 'can only be used with an empty `prefix` or `start`');
 }
 
 /** Every level of the cluster can delete a prefix. For the rest it takes a transaction. */
@@ -158,22 +137,6 @@ function deletionOf(bounds: Bounds, prev: boolean): DeleteRange | Transaction {
   if (!prev && !hasEnds(bounds)) return { type: 'deleteRange', prefix: bounds.prefix ?? '' };
   const action = { type: 'deleteKeys', ...rangeOfAction(bounds), prev } as const;
   return { type: 'transaction', guards: [], whenMet: [action] };
-}
-
-function remove(
-  exchange: HttpExchange,
-  request: DeleteRequest<Delete | DeleteRange | Transaction>,
-  key: Key,
-): void {
-  if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
-  const { operation, writeOptions } = request;
-  writeWhenRoom(exchange, operation, writeOptions, (answer) => {
-    if (answer.type === 'transaction') return answerDeletedKeys(exchange, answer);
-    if (answer.type !== 'deleted') throw new Error(`unexpected answer: ${answer.type}`);
-    const { deleted, revision, prev } = answer;
-    const before = jsonPrevMember(key, prev, exchange.context.ttlOf);
-    answerTexts(exchange, revision, [`{"deleted":${deleted},"revision":${revision}`, before, '}']);
-  });
 }
 
 function answerDeletedKeys(exchange: HttpExchange, { results, revision }: TransactionDone): void {

@@ -9,8 +9,7 @@ import type { Condition } from '../../kv/operation.ts';
 import type { Granted } from '../../replica/outcomes.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { conditionFailed, futureRevision, keyNotFound, notDone } from '../response/outcome.ts';
-import { Problem } from '../problem.ts';
-import { refusesBody, skipBody } from '../request/body.ts';
+import { expectNoBody, skipBody } from '../request/body.ts';
 import { entityTag, parseCondition } from '../request/conditions.ts';
 import {
   consistencyHeaders,
@@ -108,11 +107,8 @@ const JSON_BYTES_PER_BYTE = 6;
 
 export function serveGet(exchange: HttpExchange): void {
   const get = parseGet(exchange);
-  if (get instanceof Problem) {
-    exchange.refuse(get);
-    return;
-  }
-  if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
+  expectNoBody(exchange);
+  if (redirectsToLeader(exchange)) return;
   skipBody(exchange);
   const { options, revision } = get;
   readWith(exchange, optionsAt(options, revision), (grant) => {
@@ -217,23 +213,16 @@ function itemOf(exchange: HttpExchange, key: Key): Item | undefined {
   }
 }
 
-function parseGet(exchange: HttpExchange): GetRequest | Problem {
-  const { headers, target, context } = exchange;
+function parseGet(exchange: HttpExchange): GetRequest {
+  const { headers, context } = exchange;
   const { limits } = context;
-  const key = parseKey(target, limits.keyBytes);
-  if (key instanceof Problem) return key;
-  const query = parseQuery(target.query, GET.query, limits);
-  if (query instanceof Problem) return query;
+  const key = parseKey(exchange);
+  const query = parseQuery(exchange, GET.query);
   const meta = query.flag('meta');
-  if (meta instanceof Problem) return meta;
   const revision = query.whole('revision');
-  if (revision instanceof Problem) return revision;
   const options = parseReadOptions(exchange, query);
-  if (options instanceof Problem) return options;
-  const condition = parseCondition(headers.ifMatch, headers.ifNoneMatch, limits.conditionTags);
-  if (condition instanceof Problem) return condition;
+  const condition = parseCondition(exchange);
   const waitMs = parseWaitMs(headers.prefer, limits.waitMs);
-  if (waitMs instanceof Problem) return waitMs;
   return { key, meta, revision, condition, waitMs, options };
 }
 

@@ -8,7 +8,7 @@ import type { KeyHistoryDone } from '../../storage/state/key-history.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { compacted } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
-import { refusesBody } from '../request/body.ts';
+import { expectNoBody } from '../request/body.ts';
 import {
   consistencyHeaders,
   type ConsistencyOptions,
@@ -61,11 +61,8 @@ interface HistoryRequest {
 
 export function serveHistory(exchange: HttpExchange): void {
   const history = parseHistory(exchange);
-  if (history instanceof Problem) {
-    exchange.refuse(history);
-    return;
-  }
-  if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
+  expectNoBody(exchange);
+  if (redirectsToLeader(exchange)) return;
   const { options, page } = history;
   readWith(exchange, optionsAt(options, page?.revision), (grant) => {
     const { oldestRevision } = exchange.context.replica.store;
@@ -79,27 +76,20 @@ export function serveHistory(exchange: HttpExchange): void {
   });
 }
 
-function parseHistory(exchange: HttpExchange): HistoryRequest | Problem {
-  const { target, context } = exchange;
+function parseHistory(exchange: HttpExchange): HistoryRequest {
+  const { context } = exchange;
   const { limits, replica } = context;
-  const key = parseKey(target, limits.keyBytes);
-  if (key instanceof Problem) return key;
-  const query = parseQuery(target.query, HISTORY.query, limits);
-  if (query instanceof Problem) return query;
+  const key = parseKey(exchange);
+  const query = parseQuery(exchange, HISTORY.query);
   const options = parseReadOptions(exchange, query);
-  if (options instanceof Problem) return options;
-  const asked = query.whole('limit');
-  if (asked instanceof Problem) return asked;
-  const limit = asked ?? limits.listItemsByDefault;
+  const limit = query.whole('limit') ?? limits.listItemsByDefault;
   const { clusterId } = replica.status();
   const digest = digestOf([clusterId, 'history', key, limit]);
-  const text = query.text('cursor');
-  const cursor = text === undefined ? undefined : parseCursor(text, digest, clusterId);
-  if (cursor instanceof Problem) return cursor;
+  const cursor = parseCursor(query.text('cursor'), digest, clusterId);
   if (cursor === undefined) return { key, limit, page: undefined, digest, options };
   const below = parseWhole(cursor.next);
   if (below === undefined)
-    return new Problem('invalid_cursor', '`cursor` does not belong to the history of a key');
+    throw new Problem('invalid_cursor', '`cursor` does not belong to the history of a key');
   return { key, limit, page: { revision: cursor.revision, below }, digest, options };
 }
 

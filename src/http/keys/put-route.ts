@@ -1,9 +1,6 @@
 /**
  * `PUT /v1/kv/{key}`: puts a value, creates a key, or compares and sets. This is the busiest route.
  */
-import type { Key } from '../../kv/key.ts';
-import type { RequestedLifetime } from '../../kv/lifetime.ts';
-import type { Condition } from '../../kv/operation.ts';
 import type { HttpExchange } from '../exchange.ts';
 import type { Done } from '../response/outcome.ts';
 import { Problem, tooLarge } from '../problem.ts';
@@ -16,7 +13,7 @@ import { redirectsToLeader } from '../request/prefer-header.ts';
 import { LIFETIME_PARAMETERS, parseQuery, PREV, WRITE_PARAMETERS } from '../request/query.ts';
 import { wrongHeader } from '../request/quoting.ts';
 import { parseKey } from '../request/target.ts';
-import { parseWriteOptions, type WriteOptions } from '../request/write.ts';
+import { parseWriteOptions } from '../request/write.ts';
 import { putAnswerSchema } from './schemas.ts';
 import { writeWhenRoom } from '../response/room.ts';
 import { jsonPrevMember } from './item-json.ts';
@@ -58,61 +55,32 @@ export const PUT = {
   example: { rest: 'greeting', fields: { 'Content-Type': 'text/plain' }, body: 'hello' },
 } as const satisfies Operation;
 
-interface PutRequest {
-  readonly key: Key;
-  readonly contentType: string;
-  readonly condition: Condition | undefined;
-  readonly prev: boolean;
-  readonly lifetime: RequestedLifetime | undefined;
-  readonly writeOptions: WriteOptions;
-}
-
 export function servePut(exchange: HttpExchange): void {
-  const put = parsePut(exchange);
-  if (put instanceof Problem) {
-    exchange.refuse(put);
-    return;
-  }
-  if (redirectsToLeader(exchange)) return;
   const { limits } = exchange.context;
+  const key = parseKey(exchange);
+  const query = parseQuery(exchange, PUT.query);
+  const prev = query.flag('prev');
+  const lifetime = parseLifetime(query);
+  const { deadlineMs, trace } = parseWriteOptions(query);
+  const condition = parseCondition(exchange);
+  const contentType = parseContentType(exchange.headers.contentType, limits.contentTypeBytes);
+  if (redirectsToLeader(exchange)) return;
   readBody(exchange, { name: 'valueBytes', maxBytes: limits.valueBytes }, (value) => {
-    const { key, contentType, condition, prev, lifetime, writeOptions } = put;
     const unconditional = { type: 'put', key, value, contentType, prev, lifetime } as const;
     const operation = condition === undefined ? unconditional : { ...unconditional, condition };
-    const { deadlineMs, trace } = writeOptions;
     writeWhenRoom(exchange, operation, { deadlineMs, trace, body: value }, (answer) =>
       answerPut(exchange, answer),
     );
   });
 }
 
-function parsePut(exchange: HttpExchange): PutRequest | Problem {
-  const { headers, target, context } = exchange;
-  const { limits } = context;
-  const key = parseKey(target, limits.keyBytes);
-  if (key instanceof Problem) return key;
-  const query = parseQuery(target.query, PUT.query, limits);
-  if (query instanceof Problem) return query;
-  const prev = query.flag('prev');
-  if (prev instanceof Problem) return prev;
-  const lifetime = parseLifetime(query);
-  if (lifetime instanceof Problem) return lifetime;
-  const writeOptions = parseWriteOptions(query, limits);
-  if (writeOptions instanceof Problem) return writeOptions;
-  const condition = parseCondition(headers.ifMatch, headers.ifNoneMatch, limits.conditionTags);
-  if (condition instanceof Problem) return condition;
-  const contentType = parseContentType(headers.contentType, limits.contentTypeBytes);
-  if (contentType instanceof Problem) return contentType;
-  return { key, contentType, condition, prev, lifetime, writeOptions };
-}
-
-function parseContentType(field: string | undefined, maxBytes: number): string | Problem {
+function parseContentType(field: string | undefined, maxBytes: number): string {
   if (field === undefined || field === '') return DEFAULT_CONTENT_TYPE;
   if (field.length > maxBytes) {
-    return tooLarge('invalid_header', 'contentTypeBytes', maxBytes, field.length);
+    throw tooLarge('invalid_header', 'contentTypeBytes', maxBytes, field.length);
   }
   if (isMediaType(field)) return field;
-  return new Problem(
+  throw new Problem(
     'invalid_header',
     wrongHeader('Content-Type', 'a media type such as text/plain', field),
   );

@@ -18,7 +18,7 @@ import type { Granted } from '../../replica/outcomes.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { type Done, leaseGone } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
-import { readJson, refusesBody } from '../request/body.ts';
+import { readJson, expectNoBody } from '../request/body.ts';
 import {
   consistencyHeaders,
   type ConsistencyOptions,
@@ -38,7 +38,7 @@ import {
   READ_PARAMETERS,
   WRITE_PARAMETERS,
 } from '../request/query.ts';
-import { parseWriteOptions, write, type WriteOptions } from '../request/write.ts';
+import { parseWriteOptions, write } from '../request/write.ts';
 import {
   grantLeaseSchema,
   leasePageSchema,
@@ -162,11 +162,9 @@ export const REVOKE = {
   example: { rest: '1' },
 } as const satisfies Operation;
 
-const OF_TYPE = { leaseRenew: RENEW, leaseRevoke: REVOKE } as const;
-
 export function serveGrant(exchange: HttpExchange): void {
-  const writeOptions = writeOptionsOf(exchange, GRANT.query);
-  if (writeOptions === undefined || redirectsToLeader(exchange)) return;
+  const writeOptions = parseWriteOptions(parseQuery(exchange, GRANT.query));
+  if (redirectsToLeader(exchange)) return;
   readJson(exchange, GRANT.body.schema, ({ id, ttl: ttlMs }, body) => {
     const wished = id === undefined ? {} : { lease: id };
     write(
@@ -207,13 +205,11 @@ export function serveRevoke(exchange: HttpExchange): void {
 }
 
 export function serveLease(exchange: HttpExchange): void {
-  const { context, target } = exchange;
-  const query = parseQuery(target.query, LEASE.query, context.limits);
-  const options = query instanceof Problem ? query : parseReadOptions(exchange, query);
-  if (options instanceof Problem) return exchange.refuse(options);
+  const { context } = exchange;
+  const options = parseReadOptions(exchange, parseQuery(exchange, LEASE.query));
   const lease = leaseOf(exchange);
-  if (lease instanceof Problem) return exchange.refuse(lease);
-  if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
+  expectNoBody(exchange);
+  if (redirectsToLeader(exchange)) return;
   readWith(exchange, options, (grant) => {
     const found = leaseIn(context.replica, lease);
     const fields = consistencyHeaders(grant);
@@ -229,8 +225,8 @@ export function serveLease(exchange: HttpExchange): void {
 
 export function serveLeases(exchange: HttpExchange): void {
   const list = parseList(exchange);
-  if (list instanceof Problem) return exchange.refuse(list);
-  if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
+  expectNoBody(exchange);
+  if (redirectsToLeader(exchange)) return;
   readWith(exchange, optionsAt(list.options, list.revision), (grant) => {
     const { revision = grant.revision } = list;
     if (revision <= grant.revision) {
@@ -249,23 +245,17 @@ interface LeaseList {
   readonly options: ConsistencyOptions;
 }
 
-function parseList(exchange: HttpExchange): LeaseList | Problem {
+function parseList(exchange: HttpExchange): LeaseList {
   const { limits, replica } = exchange.context;
-  const query = parseQuery(exchange.target.query, LEASES.query, limits);
-  if (query instanceof Problem) return query;
+  const query = parseQuery(exchange, LEASES.query);
   const options = parseReadOptions(exchange, query);
-  if (options instanceof Problem) return options;
-  const asked = query.whole('limit');
-  if (asked instanceof Problem) return asked;
-  const limit = asked ?? limits.leaseItems;
+  const limit = query.whole('limit') ?? limits.leaseItems;
   const { clusterId } = replica.status();
   const digest = digestOf([clusterId, 'leases', limit]);
-  const text = query.text('cursor');
-  const cursor = text === undefined ? undefined : parseCursor(text, digest, clusterId);
-  if (cursor instanceof Problem) return cursor;
+  const cursor = parseCursor(query.text('cursor'), digest, clusterId);
   const from = cursor === undefined ? 1 : parseWhole(cursor.next);
   if (from === undefined)
-    return new Problem('invalid_cursor', '`cursor` does not belong to a list of leases');
+    throw new Problem('invalid_cursor', '`cursor` does not belong to a list of leases');
   return { limit, from, revision: cursor?.revision, digest, options };
 }
 
@@ -385,27 +375,15 @@ function onLease(
   type: Extract<LeaseOperation['type'], 'leaseRenew' | 'leaseRevoke'>,
   done: (answer: Done, lease: LeaseId) => void,
 ): void {
-  const writeOptions = writeOptionsOf(exchange, OF_TYPE[type].query);
-  if (writeOptions === undefined) return;
+  const writeOptions = parseWriteOptions(parseQuery(exchange, WRITE_PARAMETERS));
   const lease = leaseOf(exchange);
-  if (lease instanceof Problem) return exchange.refuse(lease);
-  if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
+  expectNoBody(exchange);
+  if (redirectsToLeader(exchange)) return;
   write(exchange, { type, lease }, writeOptions, (answer) => done(answer, lease));
 }
 
-function leaseOf({ target }: HttpExchange): LeaseId | Problem {
-  return parseLeaseId(target.rest) ?? leaseGone();
-}
-
-/** Returns `undefined` if the request was refused. */
-export function writeOptionsOf(
-  exchange: HttpExchange,
-  table: typeof WRITE_PARAMETERS,
-): WriteOptions | undefined {
-  const { limits } = exchange.context;
-  const query = parseQuery(exchange.target.query, table, limits);
-  const writeOptions = query instanceof Problem ? query : parseWriteOptions(query, limits);
-  if (!(writeOptions instanceof Problem)) return writeOptions;
-  exchange.refuse(writeOptions);
-  return undefined;
+function leaseOf({ target }: HttpExchange): LeaseId {
+  const id = parseLeaseId(target.rest);
+  if (id === undefined) throw leaseGone();
+  return id;
 }

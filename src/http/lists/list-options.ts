@@ -1,6 +1,5 @@
 /** The order and the filter of a list, in a query and in a transaction. */
 import { type ListOrder, type ListOptions, ORDERS } from '../../kv/list-selection.ts';
-import { Problem } from '../problem.ts';
 import { invalid, MAX_WHOLE, type Parameters, type Query } from '../request/query.ts';
 import { quoteBytes } from '../request/quoting.ts';
 
@@ -48,18 +47,16 @@ export function wishesOf(asked: Asked): ListOptions {
   };
 }
 
-export function parseWishes(query: Query<keyof typeof WISH_PARAMETERS>): ListOptions | Problem {
+export function parseWishes(query: Query<keyof typeof WISH_PARAMETERS>): ListOptions {
   const text = query.text('order') ?? 'key';
   const order = ORDERS.find((one) => one === text);
   if (order === undefined) {
-    return invalid('order', `must be one of ${ORDERS.join(', ')}, not ${quoteBytes(text)}`);
+    throw invalid('order', `must be one of ${ORDERS.join(', ')}, not ${quoteBytes(text)}`);
   }
   const descending = query.flag('descending');
-  if (descending instanceof Problem) return descending;
   const filter: Filter = {};
   for (const name of FILTER_NAMES) {
     const bound = query.whole(name);
-    if (bound instanceof Problem) return bound;
     filter[name] = bound;
   }
   return wishesOf({ order, descending, ...filter });

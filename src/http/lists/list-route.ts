@@ -4,8 +4,7 @@ import type { ListOptions } from '../../kv/list-selection.ts';
 import { refusesRange } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { futureRevision } from '../response/outcome.ts';
-import { Problem } from '../problem.ts';
-import { refusesBody } from '../request/body.ts';
+import { expectNoBody } from '../request/body.ts';
 import {
   consistencyHeaders,
   optionsAt,
@@ -85,11 +84,8 @@ export const LIST = {
 
 export function serveList(exchange: HttpExchange): void {
   const list = parseList(exchange);
-  if (list instanceof Problem) {
-    exchange.refuse(list);
-    return;
-  }
-  if (refusesBody(exchange) || refusesRange(exchange, list)) return;
+  expectNoBody(exchange);
+  if (refusesRange(exchange, list)) return;
   if (redirectsToLeader(exchange)) return;
   const deadline = new Deadline(exchange.context.clock, list.options.deadlineMs);
   const asked = list.cursor?.revision ?? list.revision;
@@ -119,49 +115,38 @@ function stream(
 
 type ListQuery = Query<keyof typeof LIST.query>;
 
-export function parseList(exchange: HttpExchange): ListRequest | Problem {
-  const { headers, target, context } = exchange;
+export function parseList(exchange: HttpExchange): ListRequest {
+  const { headers, context } = exchange;
   const { limits } = context;
   const isStream = headers.accept?.includes(NDJSON) === true && !headers.accept.includes('*/*');
-  const query = parseQuery(target.query, LIST.query, limits);
-  if (query instanceof Problem) return query;
+  const query = parseQuery(exchange, LIST.query);
   const options = parseReadOptions(exchange, query);
-  if (options instanceof Problem) return options;
   const shape = parseShape(query);
-  if (shape instanceof Problem) return shape;
   const whole = (['cursor', 'delimiter', 'count', 'withCount'] as const).find(
     (name) => isStream && query.has(name),
   );
   if (whole !== undefined)
-    return invalid(
+    throw invalid(
       whole,
       'cannot be combined with application/x-ndjson, which returns everything in one answer',
     );
   const limit = query.whole('limit');
-  if (limit instanceof Problem) return limit;
   const revision = query.whole('revision');
-  if (revision instanceof Problem) return revision;
   const scope = parseScope(query, limits.keyBytes);
-  if (scope instanceof Problem) return scope;
   const wishes = parseListOptions(query, isStream);
-  if (wishes instanceof Problem) return wishes;
   const most = limit ?? limits.listItemsByDefault;
   const clusterId = context.replica.status().clusterId;
   const { prefix, start, end, delimiter } = scope;
   const asked = [prefix, start, end, delimiter, most, shape, revision, ...digestParts(wishes)];
   const digest = digestOf([clusterId, ...asked]);
-  const cursorText = query.text('cursor');
-  const cursor = cursorText === undefined ? undefined : parseCursor(cursorText, digest, clusterId);
-  if (cursor instanceof Problem) return cursor;
+  const cursor = parseCursor(query.text('cursor'), digest, clusterId);
   const stream = { isStream, streamLimit: limit };
   return { ...scope, limit: most, shape, wishes, ...stream, revision, cursor, digest, options };
 }
 
-function parseShape(query: ListQuery): ListRequest['shape'] | Problem {
+function parseShape(query: ListQuery): ListRequest['shape'] {
   const keys = query.flag('keys');
-  if (keys instanceof Problem) return keys;
   const count = query.flag('count');
-  if (count instanceof Problem) return count;
   if (!count) return keys ? 'keys' : 'items';
   for (const name of [
     'keys',
@@ -174,32 +159,28 @@ function parseShape(query: ListQuery): ListRequest['shape'] | Problem {
     ...FILTER_NAMES,
   ] as const) {
     if (query.has(name))
-      return invalid(name, 'cannot be combined with `count`, which counts every key');
+      throw invalid(name, 'cannot be combined with `count`, which counts every key');
   }
   return 'count';
 }
 
 type Scope = Pick<ListRequest, 'prefix' | 'start' | 'end' | 'delimiter'>;
 
-function parseScope(query: ListQuery, keyBytes: number): Scope | Problem {
+function parseScope(query: ListQuery, keyBytes: number): Scope {
   const bounds = parseBounds(query, keyBytes);
-  if (bounds instanceof Problem) return bounds;
   const delimiter = query.bound('delimiter', keyBytes);
-  if (delimiter instanceof Problem) return delimiter;
-  if (delimiter === '') return invalid('delimiter', 'must not be empty');
+  if (delimiter === '') throw invalid('delimiter', 'must not be empty');
   return { prefix: bounds.prefix ?? '', ...rangeWithin(bounds), delimiter };
 }
 
-function parseListOptions(query: ListQuery, isStream: boolean): ListOptions | Problem {
+function parseListOptions(query: ListQuery, isStream: boolean): ListOptions {
   const wishes = parseWishes(query);
-  if (wishes instanceof Problem) return wishes;
   if (wishes.order !== undefined && (isStream || query.has('delimiter'))) {
     const other = isStream ? NDJSON : '`delimiter`';
     const name = wishes.order.descending ? 'descending' : 'order';
-    return invalid(name, `cannot be combined with ${other}, which needs ascending keys`);
+    throw invalid(name, `cannot be combined with ${other}, which needs ascending keys`);
   }
-  const count = query.flag('withCount');
-  return count instanceof Problem ? count : { ...wishes, count };
+  return { ...wishes, count: query.flag('withCount') };
 }
 
 /** Adds nothing for a plain list, whose cursors must stay valid on replicas of older versions. */

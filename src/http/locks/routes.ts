@@ -13,7 +13,7 @@ import type { WriteOutcome } from '../../replica/outcomes.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { type Done, lockBusy, lockFree, replyOf, unknownOutcome } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
-import { readJson, refusesBody } from '../request/body.ts';
+import { expectNoBody, readJson } from '../request/body.ts';
 import { consistencyHeaders, parseReadOptions, readWith } from '../request/consistency.ts';
 import { jsonBytesMember } from '../request/key-encoding.ts';
 import { leaseIn, remainingMs } from '../request/lifetime.ts';
@@ -22,7 +22,7 @@ import { redirectsToLeader } from '../request/prefer-header.ts';
 import { parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
 import { parseKey } from '../request/target.ts';
 import { waitFor } from '../request/waiting.ts';
-import { write } from '../request/write.ts';
+import { parseWriteOptions, write } from '../request/write.ts';
 import {
   acquireLockSchema,
   lockAcquiredSchema,
@@ -30,7 +30,6 @@ import {
   lockRenewedSchema,
   lockSchema,
 } from './schemas.ts';
-import { writeOptionsOf } from '../leases/routes.ts';
 import {
   CONSISTENCY_FIELDS,
   JSON_TYPE,
@@ -126,8 +125,6 @@ export const RELEASE = {
   example: { rest: 'jobs', fields: { Fence: 'jobs=1' } },
 } as const satisfies Operation;
 
-const OF_TYPE = { lockRenew: LOCK_RENEW, lockRelease: RELEASE } as const;
-
 /** A place in the queue of a lock. */
 interface Place {
   readonly name: Key;
@@ -138,11 +135,9 @@ interface Place {
 }
 
 export function serveAcquire(exchange: HttpExchange): void {
-  const name = nameOf(exchange);
-  const writeOptions =
-    name instanceof Problem ? undefined : writeOptionsOf(exchange, ACQUIRE.query);
-  if (name instanceof Problem) return exchange.refuse(name);
-  if (writeOptions === undefined || redirectsToLeader(exchange)) return;
+  const name = parseKey(exchange);
+  const writeOptions = parseWriteOptions(parseQuery(exchange, ACQUIRE.query));
+  if (redirectsToLeader(exchange)) return;
   readJson(exchange, ACQUIRE.body.schema, ({ ttl: ttlMs, wait = 0 }, body) => {
     const { requestMs, waitMs } = exchange.context.limits;
     const request = { name, ttlMs, waitMs: Math.min(wait, waitMs) };
@@ -241,13 +236,11 @@ export function serveRelease(exchange: HttpExchange): void {
 }
 
 export function serveLock(exchange: HttpExchange): void {
-  const { context, target } = exchange;
-  const name = nameOf(exchange);
-  if (name instanceof Problem) return exchange.refuse(name);
-  const query = parseQuery(target.query, LOCK.query, context.limits);
-  const options = query instanceof Problem ? query : parseReadOptions(exchange, query);
-  if (options instanceof Problem) return exchange.refuse(options);
-  if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
+  const { context } = exchange;
+  const name = parseKey(exchange);
+  const options = parseReadOptions(exchange, parseQuery(exchange, LOCK.query));
+  expectNoBody(exchange);
+  if (redirectsToLeader(exchange)) return;
   readWith(exchange, options, (grant) => {
     const { replica } = context;
     const lock = lockOf(replica.store, name);
@@ -270,21 +263,16 @@ function onHeld(
   type: 'lockRenew' | 'lockRelease',
   done: (name: Key, fence: number, answer: Done) => void,
 ): void {
-  const name = nameOf(exchange);
-  if (name instanceof Problem) return exchange.refuse(name);
-  const writeOptions = writeOptionsOf(exchange, OF_TYPE[type].query);
-  if (writeOptions === undefined) return;
+  const name = parseKey(exchange);
+  const writeOptions = parseWriteOptions(parseQuery(exchange, WRITE_PARAMETERS));
   const { fence } = exchange.headers;
   if (fence?.name !== name) {
     const detail =
       'the header `Fence: NAME=N` is required: the name of this lock, and the fence that ' +
       'you got with it';
-    return exchange.refuse(new Problem('invalid_header', detail));
+    throw new Problem('invalid_header', detail);
   }
-  if (refusesBody(exchange) || redirectsToLeader(exchange)) return;
+  expectNoBody(exchange);
+  if (redirectsToLeader(exchange)) return;
   write(exchange, { type, name }, writeOptions, (answer) => done(name, fence.fence, answer));
-}
-
-function nameOf({ context, target }: HttpExchange): Key | Problem {
-  return parseKey(target, context.limits.keyBytes);
 }

@@ -4,7 +4,7 @@ import { unreachable } from '../../kv/unreachable.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';
-import { refusesBody } from '../request/body.ts';
+import { expectNoBody } from '../request/body.ts';
 import { parseWhole } from '../request/numbers-and-durations.ts';
 import { invalid, MAX_WHOLE, parseQuery } from '../request/query.ts';
 import { quoteBytes } from '../request/quoting.ts';
@@ -68,11 +68,7 @@ export const SLOT = {
 /** `from` and `to` are inclusive. `next` is the slot to continue at, if there is more. */
 export function serveLog(exchange: HttpExchange): void {
   const range = parseRange(exchange);
-  if (range instanceof Problem) {
-    exchange.refuse(range);
-    return;
-  }
-  if (refusesBody(exchange)) return;
+  expectNoBody(exchange);
   const { logItems } = exchange.context.limits;
   const to = Math.min(range.to, range.from + logItems - 1);
   readLog(exchange, { ...range, to }, (entries) => {
@@ -90,13 +86,9 @@ export function serveLog(exchange: HttpExchange): void {
 
 export function serveSlot(exchange: HttpExchange): void {
   const { caller, target, context } = exchange;
-  const query = parseQuery(target.query, SLOT.query, context.limits);
-  const slot = query instanceof Problem ? query : parseSlot(target.rest);
-  if (slot instanceof Problem) {
-    exchange.refuse(slot);
-    return;
-  }
-  if (refusesBody(exchange)) return;
+  parseQuery(exchange, SLOT.query);
+  const slot = parseSlot(target.rest);
+  expectNoBody(exchange);
   const range = { from: slot, to: slot, maxBytes: context.limits.listBytes };
   readLog(exchange, range, ([entry]) => {
     if (entry?.slot !== slot) {
@@ -109,26 +101,23 @@ export function serveSlot(exchange: HttpExchange): void {
   });
 }
 
-function parseSlot(rest: string): Slot | Problem {
+function parseSlot(rest: string): Slot {
   const slot = parseWhole(rest);
   if (slot === undefined || slot < 1)
-    return invalid('slot', `must be a whole number from 1, not ${quoteBytes(rest)}`);
+    throw invalid('slot', `must be a whole number from 1, not ${quoteBytes(rest)}`);
   return slot;
 }
 
-function parseRange(exchange: HttpExchange): LogRange | Problem {
+function parseRange(exchange: HttpExchange): LogRange {
   const { limits } = exchange.context;
-  const query = parseQuery(exchange.target.query, LOG.query, limits);
-  if (query instanceof Problem) return query;
+  const query = parseQuery(exchange, LOG.query);
   const from = query.whole('from');
-  if (from instanceof Problem) return from;
   const to = query.whole('to');
-  if (to instanceof Problem) return to;
   const { chosenUpTo, floor } = exchange.context.replica.status();
   const last = to ?? chosenUpTo;
   // With only `to`, below the oldest slot that is kept, the client is told that the slot is gone.
   const first = from ?? Math.min(floor + 1, to ?? floor + 1);
-  if (to !== undefined && to < first) return invalid('to', 'must not be below `from`');
+  if (to !== undefined && to < first) throw invalid('to', 'must not be below `from`');
   return { from: first, to: last, maxBytes: limits.listBytes };
 }
 

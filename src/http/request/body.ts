@@ -3,8 +3,9 @@ import type { z } from 'zod';
 import type { Steps } from '../../api/turns.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem, tooLarge } from '../problem.ts';
-import { quoteName, describeValue, quoteText } from './quoting.ts';
-import { type JsonLimits, parseJsonInSteps } from './strict-json.ts';
+import { describeValue, quoteName, quoteText } from './quoting.ts';
+import { invalidJson, type JsonLimits, parseJsonInSteps } from './strict-json.ts';
+import { parseQuery } from './query.ts';
 
 const NO_BYTES = new Uint8Array(0);
 /** Such a body costs no more than the headers did, so it never waits for a later turn. */
@@ -25,10 +26,7 @@ export function readBody(
   done: (body: Uint8Array) => void,
 ): void {
   const { headers, request, response } = exchange;
-  if (headers.contentLength > limit.maxBytes) {
-    exchange.refuse(tooManyBytes(limit, headers.contentLength));
-    return;
-  }
+  if (headers.contentLength > limit.maxBytes) throw tooManyBytes(limit, headers.contentLength);
   if (headers.contentLength === 0 && !headers.chunked) {
     done(NO_BYTES);
     return;
@@ -106,13 +104,18 @@ function tooManyBytes(limit: BodyLimit, actual: number): Problem {
 }
 
 /**
- * Refuses a request that has a body but should not. The body could be a mistake, or a second
- * request that is hidden from a proxy, so it is never ignored.
+ * A body where none belongs could be a mistake, or a second request that is hidden from a proxy, so
+ * it is never ignored.
  */
-export function refusesBody(exchange: HttpExchange): boolean {
-  if (exchange.headers.contentLength === 0 && !exchange.headers.chunked) return false;
-  exchange.refuse(new Problem('invalid_body', 'this request must not have a body'));
-  return true;
+export function expectNoBody({ headers }: HttpExchange): void {
+  if (headers.contentLength === 0 && !headers.chunked) return;
+  throw new Problem('invalid_body', 'this request must not have a body');
+}
+
+/** For a route that takes neither query parameters nor a body. */
+export function expectNoInput(exchange: HttpExchange): void {
+  parseQuery(exchange, {});
+  expectNoBody(exchange);
 }
 
 /**
@@ -128,7 +131,10 @@ const JSON_TYPE = /^application\/json[ \t]*(?:;[ \t]*charset="?utf-8"?[ \t]*)?$/
 /** For a body with limits of its own. */
 type JsonBounds = BodyLimit & { readonly members: number };
 
-/** Calls `done` with what the schema made of the body; not at all if the request was refused. */
+/**
+ * Calls `done` with what the schema made of the body; not at all if the request was refused. `done`
+ * may check more, and throw a problem.
+ */
 export function readJson<Schema extends z.ZodType>(
   exchange: HttpExchange,
   schema: Schema,
@@ -137,41 +143,33 @@ export function readJson<Schema extends z.ZodType>(
 ): void {
   const { context, headers } = exchange;
   if (headers.contentType === undefined || !JSON_TYPE.test(headers.contentType)) {
-    exchange.refuse(unsupported(headers.contentType));
-    return;
+    throw unsupported(headers.contentType);
   }
   const { limits } = context;
   readBody(exchange, bounds ?? { name: 'jsonBytes', maxBytes: limits.jsonBytes }, (body) => {
     const jsonMembers = bounds?.members ?? limits.jsonMembers;
     const steps = checkJson(body, schema, { jsonDepth: limits.jsonDepth, jsonMembers });
-    const take = (json: Checked<Schema>): void => {
-      if (json instanceof Problem) exchange.refuse(json);
-      else done(json.data, body);
-    };
     const step = (): void => {
       const next = steps.next();
-      if (next.done === true) take(next.value);
-      else soon(exchange, body.length, step);
+      if (next.done === true) done(next.value, body);
+      else soon(exchange, body.length, () => exchange.attempt(step));
     };
-    step();
+    exchange.attempt(step);
   });
 }
-
-type Checked<Schema extends z.ZodType> = { readonly data: z.infer<Schema> } | Problem;
 
 function* checkJson<Schema extends z.ZodType>(
   body: Uint8Array,
   schema: Schema,
   limits: JsonLimits,
-): Steps<Checked<Schema>> {
+): Steps<z.infer<Schema>> {
   const json = yield* parseJsonInSteps(body, limits);
-  if (json instanceof Problem) return json;
   yield;
-  const parsed = schema.safeParse(json.value, { reportInput: true });
+  const parsed = schema.safeParse(json, { reportInput: true });
   yield;
-  if (parsed.success) return parsed;
+  if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
-  return invalidJson(
+  throw invalidJson(
     issue === undefined ? 'the body does not match the schema in /docs' : describeIssue(issue),
   );
 }
@@ -180,10 +178,6 @@ function unsupported(contentType: string | undefined): Problem {
   const given = contentType === undefined ? 'it is missing' : `not ${quoteText(contentType)}`;
   const detail = `\`Content-Type\` must be application/json; ${given}`;
   return new Problem('unsupported_media_type', detail);
-}
-
-export function invalidJson(detail: string): Problem {
-  return new Problem('invalid_json', detail);
 }
 
 type Issue = z.core.$ZodIssue;

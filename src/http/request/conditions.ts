@@ -5,6 +5,7 @@
 import type { Condition, Revisions } from '../../kv/operation.ts';
 import { Problem } from '../problem.ts';
 import { parseWhole } from './numbers-and-durations.ts';
+import type { HttpExchange } from '../exchange.ts';
 
 /** One tag, and the comma or the end after it. Lists may have empty elements (RFC 9110, 5.6.1). */
 const TAG = /[ \t]*(?:(W\/)?"([\x21\x23-\x7e\x80-\xff]*)"[ \t]*)?(?:,|$)/y;
@@ -17,7 +18,7 @@ export function entityTag(revision: number): string {
  * `weakMatches` selects the weak comparison, which `If-None-Match` uses. In the strong one, a weak
  * tag never matches.
  */
-function parseTags(field: string, weakMatches: boolean, maxTags: number): Revisions | Problem {
+function parseTags(field: string, weakMatches: boolean, maxTags: number): Revisions {
   const text = field.trim();
   if (text === '*') return '*';
   const revisions: number[] = [];
@@ -25,26 +26,23 @@ function parseTags(field: string, weakMatches: boolean, maxTags: number): Revisi
   TAG.lastIndex = 0;
   while (TAG.lastIndex < text.length) {
     const match = TAG.exec(text);
-    if (match === null) return malformed();
+    if (match === null) throw malformed();
     if (match[2] === undefined) continue;
     tags += 1;
-    if (tags > maxTags) return tooManyTags(maxTags);
+    if (tags > maxTags) throw tooManyTags(maxTags);
     const revision = match[1] === undefined || weakMatches ? parseWhole(match[2]) : undefined;
     if (revision !== undefined) revisions.push(revision);
   }
-  return tags === 0 ? malformed() : revisions;
+  if (tags === 0) throw malformed();
+  return revisions;
 }
 
-export function parseCondition(
-  ifMatch: string | undefined,
-  ifNoneMatch: string | undefined,
-  maxTags: number,
-): Condition | undefined | Problem {
+export function parseCondition({ context, headers }: HttpExchange): Condition | undefined {
+  const { ifMatch, ifNoneMatch } = headers;
+  const maxTags = context.limits.conditionTags;
   if (ifMatch === undefined && ifNoneMatch === undefined) return undefined;
   const matching = ifMatch === undefined ? undefined : parseTags(ifMatch, false, maxTags);
-  if (matching instanceof Problem) return matching;
   const differing = ifNoneMatch === undefined ? undefined : parseTags(ifNoneMatch, true, maxTags);
-  if (differing instanceof Problem) return differing;
   return {
     ...(matching === undefined ? {} : { ifMatch: matching }),
     ...(differing === undefined ? {} : { ifNoneMatch: differing }),

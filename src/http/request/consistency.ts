@@ -22,23 +22,21 @@ const CONSISTENCIES: ReadonlyMap<string, ReadOptions['consistency']> = new Map([
 export function parseReadOptions(
   exchange: HttpExchange,
   query: Query<keyof typeof READ_PARAMETERS>,
-): ConsistencyOptions | Problem {
+): ConsistencyOptions {
   const name = query.text('consistency');
   const consistency = name === undefined ? 'linearizable' : CONSISTENCIES.get(name);
   if (consistency === undefined) {
     const rule = 'must be linearizable, lease or local';
-    return invalid('consistency', `${rule}, not ${quoteBytes(name ?? '')}`);
+    throw invalid('consistency', `${rule}, not ${quoteBytes(name ?? '')}`);
   }
-  const deadlineMs = query.deadlineMs(exchange.context.limits.requestMs);
-  if (deadlineMs instanceof Problem) return deadlineMs;
+  const deadlineMs = query.deadlineMs();
   const maxStalenessMs = parseMaxStaleness(exchange.headers.maxStaleness);
-  if (maxStalenessMs instanceof Problem) return maxStalenessMs;
   const field = exchange.headers.minRevision;
   const requiresLeader = prefersLeader(exchange);
   if (field === undefined) return { consistency, deadlineMs, maxStalenessMs, requiresLeader };
   const minRevision = parseWhole(field);
   if (minRevision === undefined) {
-    return new Problem(
+    throw new Problem(
       'invalid_header',
       wrongHeader('Min-Revision', 'a revision such as 17', field),
     );
@@ -47,11 +45,11 @@ export function parseReadOptions(
 }
 
 /** Infinite if the header is absent. */
-function parseMaxStaleness(field: string | undefined): number | Problem {
+function parseMaxStaleness(field: string | undefined): number {
   if (field === undefined) return Number.POSITIVE_INFINITY;
   const ms = parseDuration(field);
   if (ms !== undefined) return ms;
-  return new Problem(
+  throw new Problem(
     'invalid_header',
     wrongHeader('Max-Staleness', 'a duration such as 500ms or 2s', field),
   );

@@ -32,22 +32,23 @@ export function formatCursor(cursor: Cursor, digest: string): string {
  * the cursor; that is not the client's fault.
  */
 export function parseCursor(
-  text: string,
+  text: string | undefined,
   digest: string,
   clusterId: string | undefined,
-): Cursor | Problem {
-  if (clusterId === undefined) return notDone('notReady');
+): Cursor | undefined {
+  if (text === undefined) return undefined;
+  if (clusterId === undefined) throw notDone('notReady');
   const match = CURSOR.exec(Buffer.from(text, 'base64url').toString('latin1'));
   const revision = parseWhole(match?.[1] ?? '');
   const next = match?.[3];
   if (revision === undefined || next === undefined) {
-    return new Problem(
+    throw new Problem(
       'invalid_cursor',
       '`cursor` must be the `next` value of an earlier answer, unchanged',
     );
   }
   if (match?.[2] !== digest) {
-    return new Problem(
+    throw new Problem(
       'invalid_cursor',
       '`cursor` comes from a request with other parameters: keep them the same on every page',
     );

@@ -14,16 +14,16 @@ export type TtlOf = (item: Item) => number | undefined;
 /** Parses `?ttl=30s` and `?lease=ID`. */
 export function parseLifetime(
   query: Query<keyof typeof LIFETIME_PARAMETERS>,
-): RequestedLifetime | undefined | Problem {
+): RequestedLifetime | undefined {
   const ttl = query.text('ttl');
   const lease = query.text('lease');
   if (ttl === undefined && lease === undefined) return undefined;
   if (ttl !== undefined && lease !== undefined) {
-    return invalid('lease', 'cannot be combined with `ttl`: a key has one or the other');
+    throw invalid('lease', 'cannot be combined with `ttl`: a key has one or the other');
   }
   const ttlMs = ttl === undefined ? undefined : parseTtlMs(ttl);
   const id = lease === undefined ? undefined : parseLeaseId(lease);
-  if (ttlMs === undefined && id === undefined) return invalidLifetime(ttl, lease);
+  if (ttlMs === undefined && id === undefined) throw invalidLifetime(ttl, lease);
   return lifetimeOf(ttlMs, id);
 }
 

@@ -35,11 +35,11 @@ export function prefersLeader({ headers: { prefer } }: HttpExchange): boolean {
 }
 
 /** At most `maxMs`; 0 if the client does not want to wait. */
-export function parseWaitMs(prefer: string | undefined, maxMs: number): number | Problem {
+export function parseWaitMs(prefer: string | undefined, maxMs: number): number {
   const match = prefer === undefined ? null : WAIT.exec(prefer);
   if (match === null) return 0;
   const [, quoted, plain] = SECONDS.exec(match[1] ?? '') ?? [];
   const text = quoted ?? plain;
   if (text !== undefined) return Math.min(maxMs, Number(text) * MS_PER_S);
-  return new Problem('invalid_header', '`Prefer: wait` needs a number of seconds, such as wait=30');
+  throw new Problem('invalid_header', '`Prefer: wait` needs a number of seconds, such as wait=30');
 }

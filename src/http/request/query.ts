@@ -7,6 +7,7 @@ import { Problem, tooLarge } from '../problem.ts';
 import { isUtf8Bytes, percentDecode } from './key-encoding.ts';
 import { parseDuration, parseInteger, parseWhole } from './numbers-and-durations.ts';
 import { quoteName, quoteBytes } from './quoting.ts';
+import type { HttpExchange } from '../exchange.ts';
 
 interface Described {
   /** The description for `/openapi.json`. */
@@ -109,9 +110,9 @@ const NAME_SHOWN_CHARS = 64;
 export class Query<Name extends string = string> {
   readonly #values: ReadonlyMap<string, string>;
   readonly #table: Parameters;
-  readonly #limits: HttpLimits | undefined;
+  readonly #limits: HttpLimits;
 
-  constructor(values: ReadonlyMap<string, string>, table: Parameters = {}, limits?: HttpLimits) {
+  constructor(values: ReadonlyMap<string, string>, table: Parameters, limits: HttpLimits) {
     this.#values = values;
     this.#table = table;
     this.#limits = limits;
@@ -127,40 +128,40 @@ export class Query<Name extends string = string> {
   }
 
   /** `?prev`, `?prev=` and `?prev=true` are true; `?prev=false` is false. */
-  flag(name: Name): boolean | Problem {
+  flag(name: Name): boolean {
     const text = this.#values.get(name);
     if (text === undefined || text === 'false') return false;
     if (text === '' || text === 'true') return true;
-    return invalid(name, `must be true or false, or have no value, not ${quoteBytes(text)}`);
+    throw invalid(name, `must be true or false, or have no value, not ${quoteBytes(text)}`);
   }
 
   /** The selected values of a parameter that takes several. */
-  choices(name: Name): readonly string[] | undefined | Problem {
+  choices(name: Name): readonly string[] | undefined {
     const chosen = this.#values.get(name)?.split(',');
     const parameter = this.#table[name];
     if (chosen === undefined || parameter?.type !== 'choices') return undefined;
     const unknown = chosen.find((one) => !parameter.values.includes(one));
     if (unknown === undefined) return chosen;
     const known = parameter.values.join(', ');
-    return invalid(name, `contains ${quoteBytes(unknown)}, which is not one of ${known}`);
+    throw invalid(name, `contains ${quoteBytes(unknown)}, which is not one of ${known}`);
   }
 
   /** Checked against the bounds in the table. */
-  whole(name: Name): number | undefined | Problem {
+  whole(name: Name): number | undefined {
     const text = this.#values.get(name);
     if (text === undefined) return undefined;
     const [min, max] = this.#boundsOf(name);
     const value = min < 0 ? parseInteger(text) : parseWhole(text);
     if (value === undefined || value < min || value > max) {
       const rule = `must be a whole number from ${min} to ${max}`;
-      return invalid(name, `${rule}, not ${quoteBytes(text)}`);
+      throw invalid(name, `${rule}, not ${quoteBytes(text)}`);
     }
     return value;
   }
 
   #boundsOf(name: Name): readonly [min: number, max: number] {
     const parameter = this.#table[name];
-    if (parameter?.type !== 'whole' || this.#limits === undefined) {
+    if (parameter?.type !== 'whole') {
       throw new Error(`${name} is no whole number in the table of its route`);
     }
     const { min, max } = parameter;
@@ -168,54 +169,54 @@ export class Query<Name extends string = string> {
   }
 
   /** The deadline of the request. `timeout` can only lower it. */
-  deadlineMs(requestMs: number): number | Problem {
+  deadlineMs(): number {
+    const { requestMs } = this.#limits;
     const text = this.#values.get('timeout');
     if (text === undefined) return requestMs;
     const ms = parseDuration(text);
     if (ms === undefined || ms === 0) {
       const rule = 'must be a duration above zero, such as 250ms or 2s';
-      return invalid('timeout', `${rule}, not ${quoteBytes(text)}`);
+      throw invalid('timeout', `${rule}, not ${quoteBytes(text)}`);
     }
     return Math.min(ms, requestMs);
   }
 
   /** A prefix or a bound of a range. Unlike a key, it may be empty. */
-  bound(name: Name, maxBytes: number): string | undefined | Problem {
+  bound(name: Name, maxBytes: number): string | undefined {
     const text = this.#values.get(name);
     if (text !== undefined && text.length > maxBytes) {
-      return tooLarge('key_too_long', 'keyBytes', maxBytes, text.length);
+      throw tooLarge('key_too_long', 'keyBytes', maxBytes, text.length);
     }
     return text;
   }
 }
 
-const NO_PARAMETERS = new Query<never>(new Map());
+const NO_VALUES: ReadonlyMap<string, string> = new Map();
 
 export function parseQuery<Table extends Parameters>(
-  raw: string | undefined,
+  { context: { limits }, target: { query: raw } }: HttpExchange,
   table: Table,
-  limits: HttpLimits,
-): Query<keyof Table & string> | Problem {
-  if (raw === undefined || raw === '') return NO_PARAMETERS;
+): Query<keyof Table & string> {
+  if (raw === undefined || raw === '') return new Query(NO_VALUES, table, limits);
   const maxParameters = limits.queryParameters;
   const values = new Map<string, string>();
   const pairs = raw.split('&', maxParameters + 1);
   if (pairs.length > maxParameters) {
-    return tooLarge('invalid_parameter', 'queryParameters', maxParameters, pairs.length);
+    throw tooLarge('invalid_parameter', 'queryParameters', maxParameters, pairs.length);
   }
   for (const pair of pairs) {
     const equals = pair.indexOf('=');
     const name = percentDecode(equals === -1 ? pair : pair.slice(0, equals), true);
     const value = equals === -1 ? '' : percentDecode(pair.slice(equals + 1), true);
     if (name === undefined || value === undefined || !isUtf8Bytes(name) || !isUtf8Bytes(value)) {
-      return new Problem(
+      throw new Problem(
         'invalid_parameter',
         'the query must be percent-encoded UTF-8: write a percent sign as %25',
       );
     }
-    if (!Object.hasOwn(table, name)) return refuseName(name, table);
+    if (!Object.hasOwn(table, name)) throw refuseName(name, table);
     if (values.has(name)) {
-      return new Problem('repeated_parameter', `${quoteName(name)} appears more than once`, {
+      throw new Problem('repeated_parameter', `${quoteName(name)} appears more than once`, {
         extra: { parameter: name },
       });
     }

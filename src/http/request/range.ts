@@ -1,7 +1,7 @@
 /** A range of keys in a request: a prefix, a start and an end, in any combination. */
 import { type KeyRange, prefixEnd } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
-import { Problem, tooLarge } from '../problem.ts';
+import { tooLarge } from '../problem.ts';
 import { invalid, type Parameters, PREFIX, type Query } from './query.ts';
 import { parseKey64 } from './target.ts';
 
@@ -23,31 +23,24 @@ export interface Bounds {
 
 type RangeQuery = Query<keyof typeof RANGE_PARAMETERS>;
 
-export function parseBounds(query: RangeQuery, keyBytes: number): Bounds | Problem {
+export function parseBounds(query: RangeQuery, keyBytes: number): Bounds {
   const prefix = parseBound(query, 'prefix', keyBytes);
-  if (prefix instanceof Problem) return prefix;
   const start = parseBound(query, 'start', keyBytes);
-  if (start instanceof Problem) return start;
   const end = parseBound(query, 'end', keyBytes);
-  if (end instanceof Problem) return end;
   const bounds = { prefix, start, end };
-  return isReversed(bounds) ? invalid('end', 'must not come before `start`') : bounds;
+  if (isReversed(bounds)) throw invalid('end', 'must not come before `start`');
+  return bounds;
 }
 
-function parseBound(
-  query: RangeQuery,
-  name: keyof Bounds,
-  keyBytes: number,
-): Key | undefined | Problem {
+function parseBound(query: RangeQuery, name: keyof Bounds, keyBytes: number): Key | undefined {
   const name64 = `${name}64` as const;
   const encoded = query.text(name64);
   if (encoded === undefined) return query.bound(name, keyBytes);
-  if (query.has(name)) return invalid(name64, `cannot be combined with \`${name}\``);
+  if (query.has(name)) throw invalid(name64, `cannot be combined with \`${name}\``);
   const bound = parseKey64(encoded);
-  if (bound === undefined) return invalid(name64, 'must be bytes in base64url, without padding');
-  return bound.length > keyBytes
-    ? tooLarge('key_too_long', 'keyBytes', keyBytes, bound.length)
-    : bound;
+  if (bound === undefined) throw invalid(name64, 'must be bytes in base64url, without padding');
+  if (bound.length > keyBytes) throw tooLarge('key_too_long', 'keyBytes', keyBytes, bound.length);
+  return bound;
 }
 
 export function isReversed({ end, start }: Bounds): boolean {

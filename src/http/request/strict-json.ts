@@ -27,17 +27,15 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 /** UTF-8 has no surrogates, so they can only come from such an escape. */
 const SURROGATE_ESCAPE = /\\u[dD][89a-fA-F]/;
 
-type Parsed = { readonly value: unknown } | Problem;
-
-/** `value` is what JSON.parse returns. In particular, `__proto__` is a member like any other. */
-export function parseJson(bytes: Uint8Array, limits: JsonLimits): Parsed {
+/** Returns what JSON.parse does, or throws a problem. In particular, `__proto__` is a member like any other. */
+export function parseJson(bytes: Uint8Array, limits: JsonLimits): unknown {
   return runToEnd(parseJsonInSteps(bytes, limits));
 }
 
 /** Each step goes through the text once. */
-export function* parseJsonInSteps(bytes: Uint8Array, limits: JsonLimits): Steps<Parsed> {
-  if (!isUtf8(bytes)) return refusal('the body is not UTF-8');
-  if (bytes.length === 0) return refusal('the body is empty: send JSON');
+export function* parseJsonInSteps(bytes: Uint8Array, limits: JsonLimits): Steps<unknown> {
+  if (!isUtf8(bytes)) throw invalidJson('the body is not UTF-8');
+  if (bytes.length === 0) throw invalidJson('the body is empty: send JSON');
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8');
   yield;
   const names = countNames(text, limits);
@@ -46,17 +44,17 @@ export function* parseJsonInSteps(bytes: Uint8Array, limits: JsonLimits): Steps<
   yield;
   const isStrict =
     value !== undefined && countMembers(value) === names && !SURROGATE_ESCAPE.test(text);
-  if (isStrict) return { value };
+  if (isStrict) return value;
   yield;
   try {
     new JsonChecker(text, limits).check();
   } catch (error) {
     if (error instanceof MalformedJson)
-      return refusal(`the body is not valid JSON: ${error.message}`);
+      throw invalidJson(`the body is not valid JSON: ${error.message}`);
     throw error;
   }
   yield;
-  return { value: value ?? JSON.parse(text) };
+  return value ?? JSON.parse(text);
 }
 
 const QUOTE = 0x22;
@@ -144,7 +142,7 @@ function parsed(text: string): unknown {
   }
 }
 
-function refusal(detail: string): Problem {
+export function invalidJson(detail: string): Problem {
   return new Problem('invalid_json', detail);
 }
 

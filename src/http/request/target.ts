@@ -5,6 +5,7 @@
 import { isUtf8Bytes, percentDecode } from './key-encoding.ts';
 import { Problem, tooLarge } from '../problem.ts';
 import type { Key } from '../../kv/key.ts';
+import type { HttpExchange } from '../exchange.ts';
 
 export type RoutePath =
   | '/'
@@ -202,34 +203,29 @@ export function parseKey64(text: string): Key | undefined {
   return bytes.toString('base64url') === text ? bytes.toString('latin1') : undefined;
 }
 
-export function parseKey({ isKey64, rest }: Target, maxBytes: number): Key | Problem {
-  if (isKey64) {
-    const key = parseKey64(rest);
-    if (key === undefined)
-      return new Problem(
-        'invalid_key',
-        '`key64` must be the bytes of a key in base64url, without padding',
-      );
-    if (key.length <= maxBytes) return key;
-    return tooLarge('key_too_long', 'keyBytes', maxBytes, key.length);
-  }
-  const key = percentDecode(rest, false);
+/** The variable part of the path, decoded; `undefined` if it is not encoded correctly. */
+export function bytesIn({ isKey64, rest }: Target): string | undefined {
+  return isKey64 ? parseKey64(rest) : percentDecode(rest, false);
+}
+
+/** The key, or the name of a lock, in the path. */
+export function parseKey({ context, target }: HttpExchange): Key {
+  const { keyBytes } = context.limits;
+  const key = bytesIn(target);
   if (key === undefined) {
-    return new Problem(
-      'invalid_key',
-      'the path has a percent sign without two hexadecimal digits: write a percent sign as %25',
+    throw invalidKey(
+      target.isKey64
+        ? '`key64` must be the bytes of a key in base64url, without padding'
+        : 'the path has a percent sign without two hexadecimal digits: write a percent sign as %25',
     );
   }
-  if (key.length === 0)
-    return new Problem(
-      'invalid_key',
-      'the path ends without a key or a name: it needs at least one byte',
-    );
-  if (key.length > maxBytes) return tooLarge('key_too_long', 'keyBytes', maxBytes, key.length);
-  if (!isUtf8Bytes(key))
-    return new Problem(
-      'invalid_key',
-      'the key is not UTF-8: send its bytes in base64url, as ?key64=',
-    );
-  return key;
+  if (key === '')
+    throw invalidKey('the path ends without a key or a name: it needs at least one byte');
+  if (key.length > keyBytes) throw tooLarge('key_too_long', 'keyBytes', keyBytes, key.length);
+  if (target.isKey64 || isUtf8Bytes(key)) return key;
+  throw invalidKey('the key is not UTF-8: send its bytes in base64url, as ?key64=');
+}
+
+function invalidKey(detail: string): Problem {
+  return new Problem('invalid_key', detail);
 }

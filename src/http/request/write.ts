@@ -14,9 +14,8 @@ import type { WriteDone } from '../../replica/outcomes.ts';
 import { percentDecode } from './key-encoding.ts';
 import { lacksRight } from '../access/refusals.ts';
 import type { HttpExchange } from '../exchange.ts';
-import type { HttpLimits } from '../limits.ts';
 import { type Done, replyOf } from '../response/outcome.ts';
-import { Problem } from '../problem.ts';
+import type { Problem } from '../problem.ts';
 import type { Query, WRITE_PARAMETERS } from './query.ts';
 import { prefersLeader } from './prefer-header.ts';
 
@@ -29,14 +28,8 @@ export interface WriteOptions {
   readonly body?: Uint8Array;
 }
 
-export function parseWriteOptions(
-  query: Query<keyof typeof WRITE_PARAMETERS>,
-  limits: HttpLimits,
-): WriteOptions | Problem {
-  const deadlineMs = query.deadlineMs(limits.requestMs);
-  if (deadlineMs instanceof Problem) return deadlineMs;
-  const trace = query.flag('trace');
-  return trace instanceof Problem ? trace : { deadlineMs, trace };
+export function parseWriteOptions(query: Query<keyof typeof WRITE_PARAMETERS>): WriteOptions {
+  return { deadlineMs: query.deadlineMs(), trace: query.flag('trace') };
 }
 
 /**

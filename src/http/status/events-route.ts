@@ -6,7 +6,7 @@ import type { EventReader } from '../../host/event-feed.ts';
 import type { TimedEvent } from '../../host/replica-events.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';
-import { refusesBody } from '../request/body.ts';
+import { expectNoBody } from '../request/body.ts';
 import { parseQuery } from '../request/query.ts';
 import { happeningSchema, EVENT_KINDS } from './events.ts';
 import {
@@ -50,24 +50,16 @@ export const EVENTS = {
 const NO_FIELDS: readonly string[] = [];
 
 export function serveEvents(exchange: HttpExchange): void {
-  const { context, target } = exchange;
-  const query = parseQuery(target.query, EVENTS.query, context.limits);
-  if (query instanceof Problem) {
-    exchange.refuse(query);
-    return;
-  }
+  const { context } = exchange;
+  const query = parseQuery(exchange, EVENTS.query);
   const kinds = query.choices('kinds');
-  if (kinds instanceof Problem) return exchange.refuse(kinds);
-  if (refusesBody(exchange)) return;
+  expectNoBody(exchange);
   if (context.eventReaders.size >= context.limits.eventReaders) {
-    exchange.refuse(
-      new Problem(
-        'overloaded',
-        `${context.limits.eventReaders} clients are already reading the events, the limit ` +
-          '(`eventReaders`): try again later',
-      ),
+    throw new Problem(
+      'overloaded',
+      `${context.limits.eventReaders} clients are already reading the events, the limit ` +
+        '(`eventReaders`): try again later',
     );
-    return;
   }
   const options = { format: formatOf(exchange), fields: NO_FIELDS, among: context.eventReaders };
   new EventStream(exchange, new ReplicaEvents(context.replica.events(), kinds), options).start();

@@ -7,7 +7,7 @@ import { lacksRight } from '../access/refusals.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { forReader } from '../openapi/example-server.ts';
 import { Problem } from '../problem.ts';
-import { refusesBody } from '../request/body.ts';
+import { expectNoBody, expectNoInput } from '../request/body.ts';
 import { type Parameter, parseQuery } from '../request/query.ts';
 import { limitsSchema, liveSchema, openApiSchema, readySchema } from './schemas.ts';
 import { OF_ANY, OF_LOCAL_READ, OF_NO_BODY, type Operation } from '../route-spec.ts';
@@ -136,14 +136,12 @@ export const DOCS = {
 
 /** The answer itself shows that the process runs and that its event loop is not blocked. */
 export function serveLivez(exchange: HttpExchange): void {
-  const verbose = parseProbe(exchange, LIVEZ.query);
-  if (verbose === undefined) return;
+  const verbose = parseVerbose(exchange);
   answerProbe(exchange, verbose, '{"live":true,"reasons":[]}', 'live\n');
 }
 
 export function serveReadyz(exchange: HttpExchange): void {
-  const verbose = parseProbe(exchange, READYZ.query);
-  if (verbose === undefined) return;
+  const verbose = parseVerbose(exchange);
   const status = exchange.context.replica.status();
   if (status.ready && !exchange.context.isClosing) {
     const { warnings } = status;
@@ -154,46 +152,27 @@ export function serveReadyz(exchange: HttpExchange): void {
   const closing = exchange.context.isClosing ? ['the replica is shutting down'] : [];
   const reasons = [...status.reasons, ...closing];
   const detail = 'this replica cannot serve requests: /readyz?verbose says why';
-  exchange.refuse(
-    new Problem(
-      'not_ready',
-      detail,
-      verbose ? { extra: { reasons, warnings: status.warnings } } : {},
-    ),
+  throw new Problem(
+    'not_ready',
+    detail,
+    verbose ? { extra: { reasons, warnings: status.warnings } } : {},
   );
 }
 
 export function serveLimits(exchange: HttpExchange): void {
-  const { context, target } = exchange;
-  const query = parseQuery(target.query, LIMITS.query, context.limits);
-  if (query instanceof Problem) {
-    exchange.refuse(query);
-    return;
-  }
-  if (refusesBody(exchange)) return;
+  const { context } = exchange;
+  expectNoInput(exchange);
   const limits = { ...context.otherLimits, ...context.limits };
   exchange.answerJson(200, context.replica.store.revision, JSON.stringify(limits));
 }
 
-/** Returns `undefined` if the request was refused. */
-function parseProbe(exchange: HttpExchange, table: typeof LIVEZ.query): boolean | undefined {
-  const { context, target } = exchange;
-  const query = parseQuery(target.query, table, context.limits);
-  const verbose = query instanceof Problem ? query : query.flag('verbose');
-  if (verbose instanceof Problem) {
-    exchange.refuse(verbose);
-    return undefined;
-  }
-  if (refusesBody(exchange) || (verbose && refusesDetails(exchange))) return undefined;
-  return verbose;
-}
-
 /** The status is for everybody, but the reasons are only for those who may read the cluster. */
-function refusesDetails(exchange: HttpExchange): boolean {
+function parseVerbose(exchange: HttpExchange): boolean {
   const { caller } = exchange;
-  if (caller.has(mayReadCluster)) return false;
-  exchange.refuse(lacksRight(caller));
-  return true;
+  const verbose = parseQuery(exchange, probe.query).flag('verbose');
+  expectNoBody(exchange);
+  if (!verbose || caller.has(mayReadCluster)) return verbose;
+  throw lacksRight(caller);
 }
 
 function answerProbe(exchange: HttpExchange, verbose: boolean, json: string, text: string): void {
@@ -211,10 +190,8 @@ function answerOptions(exchange: HttpExchange): void {
 }
 
 export function serveMetrics(exchange: HttpExchange): void {
-  const { context, target } = exchange;
-  const query = parseQuery(target.query, METRICS.query, context.limits);
-  if (query instanceof Problem) return exchange.refuse(query);
-  if (refusesBody(exchange)) return;
+  const { context } = exchange;
+  expectNoInput(exchange);
   if (exchange.request.method === 'OPTIONS') return answerOptions(exchange);
   const { metrics, replica } = context;
   const answer = (text: string): void => {
@@ -228,7 +205,7 @@ export function serveMetrics(exchange: HttpExchange): void {
 }
 
 export function serveOpenApi(exchange: HttpExchange): void {
-  if (refusesQueryOrBody(exchange, OPENAPI)) return;
+  expectNoInput(exchange);
   exchange.allowCaching();
   const { pages, replica } = exchange.context;
   withPages(exchange, () =>
@@ -237,7 +214,7 @@ export function serveOpenApi(exchange: HttpExchange): void {
 }
 
 export function serveDocs(exchange: HttpExchange): void {
-  if (refusesQueryOrBody(exchange, DOCS)) return;
+  expectNoInput(exchange);
   exchange.allowCaching();
   const { pages, replica } = exchange.context;
   const fields = [
@@ -256,17 +233,4 @@ export function serveDocs(exchange: HttpExchange): void {
 function withPages({ context: { capacity, pages } }: HttpExchange, answer: () => void): void {
   if (pages.preparation === undefined) answer();
   else capacity.turns.run(pages.preparation, answer);
-}
-
-function refusesQueryOrBody(
-  exchange: HttpExchange,
-  { query: table }: typeof OPENAPI | typeof DOCS,
-): boolean {
-  const { context, target } = exchange;
-  const query = parseQuery(target.query, table, context.limits);
-  if (query instanceof Problem) {
-    exchange.refuse(query);
-    return true;
-  }
-  return refusesBody(exchange);
 }

@@ -3,7 +3,6 @@ import type { ActionResult, ListedItem, TransactionDone } from '../../kv/answer.
 import type { Action, Transaction } from '../../kv/transactions/transaction.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import type { HttpExchange } from '../exchange.ts';
-import { Problem } from '../problem.ts';
 import { readJson } from '../request/body.ts';
 import { jsonKeyMember } from '../request/key-encoding.ts';
 import type { TtlOf } from '../request/lifetime.ts';
@@ -61,11 +60,9 @@ export const TRANSACT = {
 const MEMBERS_OF_PART = 16;
 
 export function serveTransaction(exchange: HttpExchange): void {
-  const { context, target } = exchange;
+  const { context } = exchange;
   const { limits } = context;
-  const query = parseQuery(target.query, TRANSACT.query, limits);
-  const writeOptions = query instanceof Problem ? query : parseWriteOptions(query, limits);
-  if (writeOptions instanceof Problem) return exchange.refuse(writeOptions);
+  const writeOptions = parseWriteOptions(parseQuery(exchange, TRANSACT.query));
   if (redirectsToLeader(exchange)) return;
   const bounds = {
     name: 'transactionBytes',
@@ -74,7 +71,6 @@ export function serveTransaction(exchange: HttpExchange): void {
   };
   const take = (json: TransactionJson, body: Uint8Array): void => {
     const transaction = parseTransaction(json, limits);
-    if (transaction instanceof Problem) return exchange.refuse(transaction);
     writeWhenRoom(exchange, transaction, { ...writeOptions, body }, (answer) => {
       if (answer.type !== 'transaction') {
         throw new Error(`unexpected answer: ${answer.type}`);

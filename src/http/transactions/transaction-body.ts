@@ -17,9 +17,9 @@ import {
   type Transaction,
 } from '../../kv/transactions/transaction.ts';
 import { unreachable } from '../../kv/unreachable.ts';
-import { type Problem, tooLarge } from '../problem.ts';
+import { tooLarge } from '../problem.ts';
 import type { ActionJson, GuardJson, SimpleActionJson, TransactionJson } from './schemas.ts';
-import { invalidJson } from '../request/body.ts';
+import { invalidJson } from '../request/strict-json.ts';
 import { DEFAULT_CONTENT_TYPE } from '../request/headers.ts';
 import { lifetimeOf } from '../request/lifetime.ts';
 import { wishesOf } from '../lists/list-options.ts';
@@ -39,19 +39,7 @@ interface TransactionLimits extends ReadLimits {
   readonly listItemsByDefault: number;
 }
 
-export function parseTransaction(
-  json: TransactionJson,
-  limits: TransactionLimits,
-): Transaction | Problem {
-  try {
-    return readOutermost(json, limits);
-  } catch (error) {
-    if (error instanceof Refused) return error.problem;
-    throw error;
-  }
-}
-
-function readOutermost(json: TransactionJson, limits: TransactionLimits): Transaction {
+export function parseTransaction(json: TransactionJson, limits: TransactionLimits): Transaction {
   refuseMore('transactionParts', limits.transactionParts, countPartsIn(json));
   const transaction = readTransaction(json, '', { limits, writes: new BranchWrites() });
   refuseMore('transactionRanges', MAX_TRANSACTION_RANGES, countRanges(transaction));
@@ -66,7 +54,7 @@ function countPartsIn(json: TransactionJson): number {
 }
 
 function refuseMore(limit: string, max: number, actual: number): void {
-  if (actual > max) throw new Refused(tooLarge('transaction_too_large', limit, max, actual));
+  if (actual > max) throw tooLarge('transaction_too_large', limit, max, actual);
 }
 
 interface Branch {
@@ -192,16 +180,6 @@ function readList(
 
 type BoundsJson = { readonly [Name in keyof typeof RANGE_PARAMETERS]?: string | undefined };
 
-/** Aborts the parsing. The client gets `problem`. */
-class Refused extends Error {
-  readonly problem: Problem;
-
-  constructor(problem: Problem) {
-    super(problem.detail);
-    this.problem = problem;
-  }
-}
-
 interface ReadLimits {
   readonly keyBytes: number;
   readonly valueBytes: number;
@@ -219,7 +197,7 @@ class Part {
   }
 
   refuse(rule: string): never {
-    throw new Refused(invalidJson(`\`${this.#place}\` ${rule}`));
+    throw invalidJson(`\`${this.#place}\` ${rule}`);
   }
 
   key(json: { readonly key?: string | undefined; readonly key64?: string | undefined }): Key {
@@ -275,7 +253,7 @@ class Part {
     max: number,
     actual: number,
   ): never {
-    throw new Refused(tooLarge(code, limit, max, actual, { place: this.#place }));
+    throw tooLarge(code, limit, max, actual, { place: this.#place });
   }
 }
 

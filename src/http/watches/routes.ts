@@ -11,7 +11,7 @@ import { refusesRange } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { compacted, futureRevision, notDone } from '../response/outcome.ts';
 import { Problem, tooLarge } from '../problem.ts';
-import { refusesBody } from '../request/body.ts';
+import { expectNoBody } from '../request/body.ts';
 import {
   consistencyHeaders,
   type ConsistencyOptions,
@@ -98,11 +98,8 @@ interface WatchRequest {
 export function serveWatch(exchange: HttpExchange): void {
   const { context } = exchange;
   const watch = parseWatch(exchange);
-  if (watch instanceof Problem) {
-    exchange.refuse(watch);
-    return;
-  }
-  if (refusesBody(exchange) || refusesRange(exchange, rangeOfWatched(watch.watched))) return;
+  expectNoBody(exchange);
+  if (refusesRange(exchange, rangeOfWatched(watch.watched))) return;
   if (redirectsToLeader(exchange)) return;
   const { waitsUntilReady, options, since } = watch;
   const readOptions = optionsAt(options, since);
@@ -189,22 +186,17 @@ function unreadConsistency({
   };
 }
 
-function parseWatch(exchange: HttpExchange): WatchRequest | Problem {
-  const { headers, target, context } = exchange;
+function parseWatch(exchange: HttpExchange): WatchRequest {
+  const { headers, context } = exchange;
   const { limits } = context;
-  const query = parseQuery(target.query, WATCH.query, limits);
-  if (query instanceof Problem) return query;
+  const query = parseQuery(exchange, WATCH.query);
   const watched = parseWatched(query, limits.keyBytes);
-  if (watched instanceof Problem) return watched;
   const prev = query.flag('prev');
-  if (prev instanceof Problem) return prev;
   const options = parseReadOptions(exchange, query);
-  if (options instanceof Problem) return options;
   const asked = query.whole('since');
-  if (asked instanceof Problem) return asked;
   const seen = headers.lastEventId === undefined ? undefined : parseWhole(headers.lastEventId);
   if (headers.lastEventId !== undefined && seen === undefined) {
-    return new Problem(
+    throw new Problem(
       'invalid_header',
       wrongHeader('Last-Event-ID', 'a revision such as 17', headers.lastEventId),
     );
@@ -222,37 +214,36 @@ function parseWatch(exchange: HttpExchange): WatchRequest | Problem {
   };
 }
 
-function parseWatched(query: WatchQuery, keyBytes: number): Watched | Problem {
+function parseWatched(query: WatchQuery, keyBytes: number): Watched {
   const key = parseWatchedKey(query, keyBytes);
-  if (key instanceof Problem) return key;
   const bounds = parseBounds(query, keyBytes);
-  if (bounds instanceof Problem) return bounds;
   const bound = (['prefix', 'start', 'end'] as const).find((name) => bounds[name] !== undefined);
   if (key !== undefined && bound !== undefined) {
-    return invalid(bound, 'cannot be combined with `key`: watch one or the other');
+    throw invalid(bound, 'cannot be combined with `key`: watch one or the other');
   }
-  if (key === '') return invalid('key', 'must not be empty');
+  if (key === '') throw invalid('key', 'must not be empty');
   if (key !== undefined) return { type: 'key', key };
   if (hasEnds(bounds)) {
     const range = rangeWithin(bounds);
     if (isInRange(range.start, range)) return { type: 'range', ...range };
-    return invalid(bounds.end === undefined ? 'start' : 'end', 'leaves no key to watch');
+    throw invalid(bounds.end === undefined ? 'start' : 'end', 'leaves no key to watch');
   }
   const { prefix } = bounds;
   if (prefix !== undefined) return { type: 'prefix', prefix };
-  return invalid(
+  throw invalid(
     'prefix',
     'or `key`, `start` or `end` is required: what to watch (an empty `prefix` watches every key)',
   );
 }
 
-function parseWatchedKey(query: WatchQuery, keyBytes: number): Key | undefined | Problem {
+function parseWatchedKey(query: WatchQuery, keyBytes: number): Key | undefined {
   const text = query.text('key64');
   if (text === undefined) return query.bound('key', keyBytes);
   if (query.has('key'))
-    return invalid('key64', 'cannot be combined with `key`: use one or the other');
+    throw invalid('key64', 'cannot be combined with `key`: use one or the other');
   const key = parseKey64(text);
   if (key === undefined)
-    return invalid('key64', 'must be the bytes of a key in base64url, without padding');
-  return key.length > keyBytes ? tooLarge('key_too_long', 'keyBytes', keyBytes, key.length) : key;
+    throw invalid('key64', 'must be the bytes of a key in base64url, without padding');
+  if (key.length > keyBytes) throw tooLarge('key_too_long', 'keyBytes', keyBytes, key.length);
+  return key;
 }

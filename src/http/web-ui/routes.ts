@@ -2,9 +2,8 @@
 import type { HttpExchange } from '../exchange.ts';
 import { codingFor, type PageFile } from './files.ts';
 import { Problem } from '../problem.ts';
-import { refusesBody } from '../request/body.ts';
-import { parseQuery } from '../request/query.ts';
 import { OF_LOCAL_READ, type Operation } from '../route-spec.ts';
+import { expectNoInput } from '../request/body.ts';
 
 export const PAGE_START = {
   id: 'pageStart',
@@ -71,12 +70,12 @@ const TO_SAVE = 'learn.html';
 
 /** The way is relative, so that it also works behind a proxy that adds a path of its own. */
 export function servePageStart(exchange: HttpExchange): void {
-  if (refusesQueryOrBody(exchange)) return;
+  expectNoInput(exchange);
   exchange.answer(308, exchange.context.replica.store.revision, ['Location', 'ui/'], '');
 }
 
 export function servePage(exchange: HttpExchange): void {
-  if (refusesQueryOrBody(exchange)) return;
+  expectNoInput(exchange);
   const { context, target } = exchange;
   const answer = (file: PageFile | undefined): void => {
     if (file === undefined) exchange.refuse(notFound('the page has no such file: it is at /ui/'));
@@ -121,12 +120,4 @@ function isKnown(ifNoneMatch: string | undefined, tag: string): boolean {
 
 function strongPart(tag: string): string {
   return tag.trim().replace(/^W\//, '');
-}
-
-function refusesQueryOrBody(exchange: HttpExchange): boolean {
-  const { context, target } = exchange;
-  const query = parseQuery(target.query, PAGE.query, context.limits);
-  if (!(query instanceof Problem)) return refusesBody(exchange);
-  exchange.refuse(query);
-  return true;
 }
