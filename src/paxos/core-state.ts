@@ -11,7 +11,6 @@ import {
   type Slot,
 } from './command.ts';
 import type { CoreLimits } from './core-limits.ts';
-import type { Beats, Known } from './freshness.ts';
 import { type Epoch, type Incarnation, type Membership, memberOf } from './membership.ts';
 
 interface AcceptedEntry {
@@ -174,6 +173,30 @@ export interface Grants {
   /** Set at the start: by this time every lease granted before the restart has ended. */
   silentUntilMs: number;
   last: { readonly ballot: Ballot; readonly untilMs: number } | undefined;
+}
+
+/**
+ * Everything that was acknowledged before `atMs`, by the replica's own clock, is in slots up to
+ * `upTo`.
+ */
+export interface Known {
+  readonly atMs: number;
+  readonly upTo: Slot;
+}
+
+/** A follower's latest answer: the number of the heartbeat, and the nonce. */
+interface BeatReply {
+  readonly beat: number;
+  readonly nonce: number;
+}
+
+/** The heartbeats that a leader has sent in its ballot, and the answers. */
+export interface Beats {
+  /** Number of heartbeats sent. */
+  sent: number;
+  /** When each of the latest heartbeats left, by number. */
+  readonly sentAtMs: Map<number, number>;
+  readonly answers: Map<ReplicaId, BeatReply>;
 }
 
 export interface Leader {

@@ -17,38 +17,13 @@
  *   a restart proves nothing.
  */
 import type { ReplicaId } from './ballot.ts';
-import type { Slot } from './command.ts';
-import type { CoreState, Leader } from './core-state.ts';
+import type { Beats, CoreState, Known, Leader } from './core-state.ts';
 import { isPhase2Quorum } from './membership.ts';
 import type { Freshness, Heartbeat } from './messages.ts';
 import type { Turn } from './turn.ts';
 
 /** How many heartbeats the leader remembers. Answers to older ones prove nothing. */
 const KEPT_BEATS = 64;
-
-/**
- * Everything that was acknowledged before `atMs`, by the replica's own clock, is in slots up to
- * `upTo`.
- */
-export interface Known {
-  readonly atMs: number;
-  readonly upTo: Slot;
-}
-
-/** A follower's latest answer: the number of the heartbeat, and the nonce. */
-export interface Answer {
-  readonly beat: number;
-  readonly nonce: number;
-}
-
-/** The heartbeats that a leader has sent in its ballot, and the answers. */
-export interface Beats {
-  /** Number of heartbeats sent. */
-  sent: number;
-  /** When each of the latest heartbeats left, by number. */
-  readonly sentAtMs: Map<number, number>;
-  readonly answers: Map<ReplicaId, Answer>;
-}
 
 export function noBeats(): Beats {
   return { sent: 0, sentAtMs: new Map(), answers: new Map() };

@@ -10,8 +10,8 @@
  * - Delays are forgotten only while heartbeats arrive or are answered, so never in an election.
  */
 import { type Ballot, isHigher, isSame, type ReplicaId } from '../paxos/ballot.ts';
-import type { Candidate, Checking, CoreState } from '../paxos/core-state.ts';
-import { type Beats, confirmedBeat } from '../paxos/freshness.ts';
+import type { Beats, Candidate, Checking, CoreState } from '../paxos/core-state.ts';
+import { confirmedBeat } from '../paxos/freshness.ts';
 import { isPhase2Quorum } from '../paxos/membership.ts';
 import type { Heard, Heartbeat, Message } from '../paxos/messages.ts';
 import type { ReplicaLimits } from './limits.ts';

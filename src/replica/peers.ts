@@ -2,8 +2,8 @@
 import type { Slot } from '../paxos/command.ts';
 import { type Ballot, type ReplicaId, ZERO_BALLOT } from '../paxos/ballot.ts';
 import { CALM_CLUSTER, levelOf } from '../paxos/cluster-level.ts';
-import type { CoreState } from '../paxos/core-state.ts';
-import { type Known, knownAsOf } from '../paxos/freshness.ts';
+import type { CoreState, Known } from '../paxos/core-state.ts';
+import { knownAsOf } from '../paxos/freshness.ts';
 import type { DiskLevel, Message, Status } from '../paxos/messages.ts';
 import type { AcceptorLog } from '../storage/log/acceptor-log.ts';
 import type { Network } from '../transport/network.ts';

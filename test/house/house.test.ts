@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { importCircles, isTest, wrongImports } from './imports.ts';
 import {
   badNames,
   barrels,
@@ -8,28 +9,33 @@ import {
   impurities,
   leftovers,
   unsafeTeardowns,
-  wrongArrows,
 } from './rules.ts';
 import { codeOf, importsOf, readSources } from './source.ts';
 
 const src = readSources('src');
 const rest = readSources('scripts', 'test').filter(({ path }) => !path.startsWith('test/house/'));
+const all = [...src, ...rest];
+/** In JSX, words between tags look like code. */
+const typed = all.filter(
+  ({ path }) =>
+    /^(src|test\/harness\/(checkers|explorer|simulator))\/.*\.ts$/.test(path) && !isTest(path),
+);
 
 describe('the house', () => {
   test('has source files to check', () => expect(src.length).toBeGreaterThan(10));
   test('has no import between folders in the wrong direction', () =>
-    expect(wrongArrows(src)).toEqual([]));
+    expect(wrongImports(all)).toEqual([]));
+  test('has no import circle, also of types', () => expect(importCircles(all)).toEqual([]));
   test('keeps time, chance and Node out of the pure folders', () =>
-    expect(impurities(src)).toEqual([]));
-  test('has no `as`, `!` or `any` in src', () => expect(escapesFromTypes(src)).toEqual([]));
-  test('has no default exports', () => expect(defaultExports([...src, ...rest])).toEqual([]));
+    expect(impurities(all)).toEqual([]));
+  test('has no `as`, `!` or `any` in src', () => expect(escapesFromTypes(typed)).toEqual([]));
+  test('has no default exports', () => expect(defaultExports(all)).toEqual([]));
   test('has no barrel files', () => expect(barrels(src)).toEqual([]));
   test('has no leftovers such as TODO marks or `test.only`', () =>
-    expect(leftovers([...src, ...rest])).toEqual([]));
+    expect(leftovers(all)).toEqual([]));
   test('never ends a stream or session of HTTP/2 while Node may be reading it', () =>
-    expect(unsafeTeardowns([...src, ...rest])).toEqual([]));
-  test('names files in kebab case and folders by subject', () =>
-    expect(badNames([...src, ...rest])).toEqual([]));
+    expect(unsafeTeardowns(all)).toEqual([]));
+  test('names files in kebab case and folders by subject', () => expect(badNames(all)).toEqual([]));
 });
 
 /**
@@ -64,15 +70,31 @@ describe('each rule finds what it forbids', () => {
     ['src/storage/a.ts', "import {\n  b,\n} from '../replica/b.ts';"],
     ['src/transport/a.ts', "export { c } from '../main.ts';"],
     ['src/config/a.ts', "import { c } from '../storage/c.ts';"],
-    ['src/http/a.ts', "import { c } from '../testing/simulation/c.ts';"],
+    ['src/http/a.ts', "import { c } from '../../test/harness/simulator/c.ts';"],
     ['src/storage/a.ts', "const c = await import('../http/c.ts');"],
     ['src/api/a.ts', "import { c } from '../http/c.ts';"],
+    ['src/etcd/a.ts', "import type { C } from '../http/c.ts';"],
+    ['src/ui/a.tsx', "import { c } from '../kv/c.ts';"],
+    ['src/dev/a.ts', "import { c } from '../../scripts/c.ts';"],
+    ['scripts/a.ts', "import { c } from '../test/support/c.ts';"],
+    ['test/harness/checkers/a.ts', "import { c } from '../torture/c.ts';"],
+    ['test/harness/torture/a.ts', "import { c } from './tests/c.ts';"],
     ['src/cellar/a.ts', ''],
-  ])('imports: %s %s', (path, text) => expect(wrongArrows(at(path, text))).toHaveLength(1));
+  ])('imports: %s %s', (path, text) => expect(wrongImports(at(path, text))).toHaveLength(1));
+
+  test('circles', () => {
+    const a = at('src/kv/a.ts', "import { b } from './b.ts';\nimport { c } from './c.ts';");
+    const b = at('src/kv/b.ts', "import { c } from './c.ts';");
+    const c = at('src/kv/c.ts', "import type { B } from './b.ts';");
+    expect(importCircles([...a, ...b])).toEqual([]);
+    expect(importCircles([...a, ...b, ...c])).toEqual([
+      'src/kv/b.ts -> src/kv/c.ts -> src/kv/b.ts',
+    ]);
+  });
 
   test('allowed imports', () => {
-    expect(wrongArrows(at('src/replica/a.ts', "import { b } from '../kv/b.ts';"))).toEqual([]);
-    expect(wrongArrows(at('src/main.ts', "import { b } from './http/b.ts';"))).toEqual([]);
+    expect(wrongImports(at('src/replica/a.ts', "import { b } from '../kv/b.ts';"))).toEqual([]);
+    expect(wrongImports(at('src/main.ts', "import { b } from './http/b.ts';"))).toEqual([]);
   });
 
   test.each([

@@ -3,82 +3,25 @@
  * that it finds something.
  */
 import path from 'node:path';
+import { folderOf } from './imports.ts';
 import { codeOf, importsOf, type SourceFile } from './source.ts';
 
-/** The folders of src in order. A folder may only import from those before it. */
-const ORDER = [
-  'config',
-  'certificates',
-  'storage',
-  'transport',
-  'replica',
-  'host',
-  'api',
-  'http',
-  'etcd',
-  'process',
-  'recovery',
-  'client',
-  'cli',
-];
-
-/** Folders that may only import from these. */
-const NARROW: Readonly<Record<string, readonly string[]>> = {
-  paxos: [],
-  kv: [],
-  config: ['paxos', 'kv'],
-  client: [],
-  ui: ['paxos', 'client'],
-};
-
-/** Each of these files starts a process and wires its parts together. */
-const WIRING = new Set([
-  'src/main.ts',
-  'src/replica-process.ts',
-  'src/server.ts',
-  'src/recovery/restore.ts',
-  'src/recovery/recover.ts',
-]);
-
 /** These folders get time and randomness from outside, so that they can be simulated. */
-const PURE_ROOMS = ['paxos', 'kv', 'replica', 'host', 'testing'];
+const PURE_FOLDERS = [
+  ...['paxos', 'kv', 'replica', 'host'].map((name) => `src/${name}`),
+  ...['checkers', 'explorer', 'simulator'].map((name) => `test/harness/${name}`),
+];
+/** The command lines of the simulator and the explorer read files and start threads. */
+const COMMAND = /^test\/harness\/[^/]+\/command\//;
 /** `process` is also a word in histories, so only uses of Node's `process` object match. */
 const IMPURE =
   /(?<!\.)\b(Buffer|Date|performance|console|globalThis|setTimeout|setInterval|setImmediate|queueMicrotask|fetch|crypto|await|async|Promise|process\s*[.[])\b|\bMath\s*\.\s*random\b/;
 const FORBIDDEN_FOLDERS =
   /\/(utils?|helpers?|interfaces|types|managers?|services?|common|misc|shared)\//;
 
-export function wrongArrows(files: readonly SourceFile[]): readonly string[] {
-  return files.flatMap((file) => {
-    if (WIRING.has(file.path)) return [];
-    const room = roomOf(file.path);
-    const allowed = allowedFrom(room);
-    if (allowed === undefined) return [`${file.path}: src/${room} is no room; see ORDER`];
-    return importsOf(file.text)
-      .filter((name) => name.startsWith('.'))
-      .map((name) => path.posix.join(path.posix.dirname(file.path), name))
-      .filter((target) => roomOf(target) !== room && !allowed.includes(roomOf(target)))
-      .map((target) => `${file.path} imports ${target}`);
-  });
-}
-
-/**
- * `undefined` if src has no such folder. Test code may import everything, and nothing imports it.
- */
-function allowedFrom(room: string): readonly string[] | undefined {
-  if (room === 'testing') return ['paxos', 'kv', ...ORDER];
-  const place = ORDER.indexOf(room);
-  return NARROW[room] ?? (place < 0 ? undefined : ['paxos', 'kv', ...ORDER.slice(0, place)]);
-}
-
-/** `src/kv/item.ts` is in `kv`. Files next to `main.ts` are in `root`. */
-function roomOf(file: string): string {
-  return /^src\/([^/]+)\//.exec(file)?.[1] ?? 'root';
-}
-
 export function impurities(files: readonly SourceFile[]): readonly string[] {
   return files
-    .filter((file) => PURE_ROOMS.includes(roomOf(file.path)))
+    .filter((file) => PURE_FOLDERS.includes(folderOf(file.path)) && !COMMAND.test(file.path))
     .flatMap((file) => [
       ...importsOf(file.text)
         .filter((name) => !name.startsWith('.'))
@@ -151,7 +94,7 @@ export function unsafeTeardowns(files: readonly SourceFile[]): readonly string[]
 
 export function badNames(files: readonly SourceFile[]): readonly string[] {
   return files.flatMap(({ path: file }) => {
-    const name = path.posix.basename(file).replace(/(\.test)?\.(ts|mjs)$/, '');
+    const name = path.posix.basename(file).replace(/(\.test)?\.(tsx?|mjs)$/, '');
     return [
       ...(FORBIDDEN_FOLDERS.test(`/${file}`) ? [`${file}: a folder is named for a subject`] : []),
       ...(/^[a-z0-9]+(-[a-z0-9]+)*$/.test(name) ? [] : [`${file}: names are in kebab case`]),

@@ -11,7 +11,7 @@ export interface SourceFile {
 export function readSources(...folders: readonly string[]): readonly SourceFile[] {
   return folders.flatMap((folder) =>
     readdirSync(folder, { recursive: true, withFileTypes: true })
-      .filter((entry) => entry.isFile() && /\.(ts|mjs)$/.test(entry.name))
+      .filter((entry) => entry.isFile() && /\.(tsx?|mjs)$/.test(entry.name))
       .map((entry) => path.join(entry.parentPath, entry.name))
       .map((file) => ({
         path: file.split(path.sep).join('/'),
