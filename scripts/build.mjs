@@ -33,11 +33,7 @@ const COMPILED = path.join(DIST, '.tsbuildinfo');
 /** A symbolic link to the id of the building process. It appears with its content in one step. */
 const LOCK = path.join(DIST, 'builder');
 const COMPILER = path.join(ROOT, 'node_modules', '.bin', 'tsc');
-const PROJECTS = [
-  'tsconfig.build.json',
-  'test/harness/torture/report/page',
-  'tsconfig.client.json',
-];
+const PROJECTS = ['tsconfig.build.json', 'tsconfig.client.json'];
 const BUNDLER = path.join(ROOT, 'scripts', 'bundle.mjs');
 /** What the bundler makes, and `../lib`, where version 0.3 had it. */
 const BUNDLED = ['bundle', 'shared', 'client', 'ui', 'src/cli/main.js', '../lib'];

@@ -25,7 +25,6 @@ const COPIED = [
   'src/ui/index.html',
   'src/ui/style/base.css',
   'src/ui/style/frame.css',
-  'test/harness/torture/report/page/tsconfig.json',
 ];
 /** What the bundler looks for. */
 const SOURCES = [
@@ -43,7 +42,6 @@ const SOURCES = [
   'src/dev/fault',
   'src/cli/learn',
   'src/dev/links',
-  'test/harness/torture/report/page/page',
 ];
 const ADVICE = 'npm ci --include=dev && npm run build';
 

@@ -56,7 +56,7 @@ export async function tryCell(cell: Cell, write: (line: string) => void): Promis
     const plan = { needs: {}, sabotage: new Set<string>(), ...cell, faults: able };
     const result = await carryOut({ plan, folder, network, progress });
     const verdict = verdictOf(about, result, skipped);
-    conclude(folder, verdict, result);
+    await conclude(folder, verdict, result);
     if (verdict.result === 'green' && !cell.keepsData) folder.deleteData();
     return { verdict, folder: folder.path };
   } finally {
@@ -120,12 +120,12 @@ function verdictOf(
   };
 }
 
-function conclude(folder: RunFolder, verdict: Verdict, result: RunResult): void {
+async function conclude(folder: RunFolder, verdict: Verdict, result: RunResult): Promise<void> {
   const { histories, faults, samples } = result;
   folder.writeVerdict(verdict);
   const record = { verdict, histories, faults, samples };
-  folder.writeReport(renderReport(record));
   folder.writeTrace(traceOf(record));
+  folder.writeReport(await renderReport(record));
 }
 
 function thisHost(): Verdict['host'] {

@@ -1,53 +1,71 @@
 /**
- * Renders the report of a run as a single HTML file that needs no network. The verdict, the
- * findings and the list of faults are plain HTML. The script of the page draws the charts.
+ * Renders the report of a run as one HTML file that needs no network: the run's data, and the preact
+ * application in `page/` that shows it.
  */
 import { createHash } from 'node:crypto';
-import type { RunRecord } from '../run-record.ts';
-import { chartsSection } from './charts-section.ts';
-import { faultsSection } from './faults-section.ts';
-import { html, Markup } from './markup.ts';
-import { pageScript } from './page-script.ts';
-import { pageStyle } from './page-style.ts';
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import path from 'node:path';
+import { build } from 'rolldown';
+import type { RunRecord, Verdict } from '../run-record.ts';
+import { MAX_FINDINGS_SHOWN, resultOf } from './payload.ts';
 import { writePayload } from './payload-writer.ts';
-import { checksSection, factsSection, verdictHeader } from './verdict-section.ts';
 
-/** Tests of the markup pass a `script` of their own, so that they need no build. */
-export function renderReport(run: RunRecord, script = pageScript()): string {
-  const style = pageStyle();
+const { resolve } = createRequire(import.meta.url);
+/** The sources, also if this file runs from `dist`. */
+const PAGE = path.join(resolve('synod/package.json'), '../test/harness/torture/report/page');
+const STYLES = [resolve('uplot/dist/uPlot.min.css'), path.join(PAGE, 'style.css')];
+
+export async function renderReport(run: RunRecord): Promise<string> {
   const { verdict } = run;
-  const title = `${verdict.name}: ${verdict.skipped === null ? verdict.result : 'skipped'}`;
-  return html`<!doctype html>
-    <html lang="en">
-      <head>
-        <meta charset="utf-8" />
-        <meta name="viewport" content="width=device-width, initial-scale=1" />
-        <meta name="color-scheme" content="light dark" />
-        <meta http-equiv="Content-Security-Policy" content="${policy(script, style)}" />
-        <title>${title}</title>
-        ${rawElement('<style>', style)}
-      </head>
-      <body data-result="${verdict.skipped === null ? verdict.result : 'skipped'}">
-        ${verdictHeader(run)}
-        <main>
-          ${checksSection(verdict.checks)} ${factsSection(verdict)} ${chartsSection(run)}
-          ${faultsSection(run.faults)}
-        </main>
-        ${rawElement('<script type="application/gzip" id="payload">', writePayload(run))}
-        ${rawElement('<script type="module">', script)}
-      </body>
-    </html>`.text;
+  const script = await bundleScript();
+  const style = STYLES.map((file) => readFileSync(file, 'utf8')).join('\n');
+  const policy = `default-src 'none'; script-src ${hash(script)}; style-src ${hash(style)}; base-uri 'none'; form-action 'none'`;
+  return `<!doctype html>
+<html lang="en">
+  <head>
+    <meta charset="utf-8" />
+    <meta name="viewport" content="width=device-width, initial-scale=1" />
+    <meta name="color-scheme" content="light dark" />
+    <meta http-equiv="Content-Security-Policy" content="${policy}" />
+    <title>${escaped(verdict.name)}: ${resultOf(verdict)}</title>
+    <style>${style}</style>
+  </head>
+  <body>
+    <noscript><pre>${escaped(plainVerdict(verdict))}</pre></noscript>
+    <script type="application/gzip" id="payload">${writePayload(run)}</script>
+    <script type="module">${script}</script>
+  </body>
+</html>`;
 }
 
-/** Inserts the text unchanged, because the policy contains its hash. */
-function rawElement(opening: string, text: string): Markup {
-  const [, name = ''] = /^<(\w+)/.exec(opening) ?? [];
-  return new Markup(`${opening}${text}</${name}>`);
+async function bundleScript(): Promise<string> {
+  const input = path.join(PAGE, 'main.tsx');
+  const { output } = await build({
+    input,
+    platform: 'browser',
+    write: false,
+    output: { minify: true },
+  });
+  // An HTML parser would end the script element at these.
+  return output[0].code.replaceAll(/<(?=\/script|!--)/gi, String.raw`\x3c`);
 }
 
-/** Allows only the script and the style of the page, so that no text of a run can be executed. */
-function policy(script: string, style: string): string {
-  return `default-src 'none'; script-src ${hash(script)}; style-src ${hash(style)}; base-uri 'none'; form-action 'none'`;
+/** For readers without JavaScript, and for grep. */
+function plainVerdict(verdict: Verdict): string {
+  return [
+    `${verdict.name}: ${resultOf(verdict)}, seed ${verdict.seed}. The charts need JavaScript.`,
+    ...(verdict.skipped === null ? [] : [verdict.skipped]),
+    ...verdict.checks.flatMap(({ name, result, text, findings }) => [
+      `${result} ${name}: ${text}`,
+      ...findings.slice(0, MAX_FINDINGS_SHOWN).map((finding) => `    ${finding.text}`),
+      ...(findings.length > MAX_FINDINGS_SHOWN ? ['    and more in verdict.json'] : []),
+    ]),
+  ].join('\n');
+}
+
+function escaped(text: string): string {
+  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
 }
 
 function hash(text: string): string {

@@ -1,128 +1,121 @@
-/** The data of the run, with ways to find operations. */
-import { endingOf, type Columns, type Opened } from './columns.ts';
-import type { FindingPlace, Header } from './payload.ts';
+/** The unpacked data of a run, and ways to find operations in it. */
+import type { Outcome, PackedProcess, Payload } from '../payload.ts';
+import type { Span } from './span.ts';
 
-export interface Run {
-  readonly header: Header;
-  readonly columns: Columns;
-  /** The operations of each row, sorted by start time. */
-  readonly rows: readonly Uint32Array[];
-  /** The operations with findings. */
-  readonly marked: ReadonlySet<number>;
+const MAX_MARKED = 2000;
+
+export interface Operation {
+  readonly row: Row;
+  readonly beginUs: number;
+  /** The end of the run if the operation is `open`. */
+  readonly endUs: number;
+  readonly outcome: Outcome;
+  readonly call: string;
+  readonly key: string;
+  /** As JSON, like `result`. */
+  readonly value: string;
+  /** Empty if it adds nothing to the request. */
+  readonly result: string;
+  readonly error: string;
+  readonly replica: number | null;
 }
 
-export interface OperationDetails {
-  readonly operation: number;
+/** One process. Its operations are sorted, and never overlap. */
+export interface Row {
   readonly workload: string;
   readonly process: number;
-  readonly f: string;
-  readonly key: string;
-  readonly asked: string;
-  readonly got: string;
-  readonly error: string;
-  /** `undefined` if it is not known. */
-  readonly replica: number | undefined;
-  readonly beginUs: number;
-  readonly durationUs: number;
-  readonly ending: ReturnType<typeof endingOf>;
+  readonly operations: readonly Operation[];
 }
 
-export function openRun({ header, columns }: Opened): Run {
-  const rows = operationsByRow(columns.row, header.rows.length);
-  const run = { header, columns, rows, marked: new Set<number>() };
-  const marked = header.findings.map((place) => operationAt(run, place));
-  return { ...run, marked: new Set(marked.filter((operation) => operation !== undefined)) };
+export interface Run extends Omit<Payload, 'strings' | 'processes'> {
+  readonly rows: readonly Row[];
+  /** Of all rows, sorted by start time. */
+  readonly operations: readonly Operation[];
+  /** The operations with findings. */
+  readonly marked: ReadonlySet<Operation>;
 }
 
-function operationsByRow(row: Float64Array, count: number): readonly Uint32Array[] {
-  const sizes = new Uint32Array(count);
-  for (const at of row) sizes[at] = (sizes[at] ?? 0) + 1;
-  const rows = Array.from(sizes, (size) => new Uint32Array(size));
-  const filled = new Uint32Array(count);
-  for (let operation = 0; operation < row.length; operation += 1) {
-    const at = row[operation] ?? 0;
-    const place = filled[at] ?? 0;
-    const target = rows[at];
-    if (target !== undefined) target[place] = operation;
-    filled[at] = place + 1;
+export function openRun({ strings, processes, ...rest }: Payload): Run {
+  const rows = processes.map((process) => unpack(process, strings));
+  const operations = rows
+    .flatMap((row) => row.operations)
+    .toSorted((a, b) => a.beginUs - b.beginUs);
+  const marked = rest.verdict.checks
+    .flatMap(({ findings }) => findings)
+    .flatMap(({ atUs, process }) => (atUs === undefined ? [] : [{ atUs, process }]))
+    .slice(0, MAX_MARKED)
+    .flatMap(({ atUs, process }) => operationAt({ rows, operations }, atUs, process) ?? []);
+  return { ...rest, rows, operations, marked: new Set(marked) };
+}
+
+function unpack(packed: PackedProcess, strings: readonly string[]): Row {
+  const operations: Operation[] = [];
+  const row = { ...packed, operations };
+  const string = (index: number) => strings[index] ?? '';
+  for (const operation of packed.operations) {
+    const [pauseUs, durationUs, outcome, call, key, value, result, error, replica] = operation;
+    const beginUs = (operations.at(-1)?.endUs ?? 0) + pauseUs;
+    operations.push({
+      row,
+      beginUs,
+      endUs: beginUs + durationUs,
+      outcome,
+      call: string(call),
+      key: string(key),
+      value: string(value),
+      result: string(result),
+      error: string(error),
+      replica,
+    });
   }
-  return rows;
+  return row;
 }
 
-export function endUsOf(columns: Columns, operation: number): number {
-  return (columns.begin[operation] ?? 0) + (columns.duration[operation] ?? 0);
-}
-
-/**
- * The index in the row of the first operation that ends at or after `us`. Calls of a process never
- * overlap.
- */
-export function firstEndingFrom(run: Run, row: Uint32Array, us: number): number {
-  return lowest(row.length, (place) => endUsOf(run.columns, row[place] ?? 0) >= us);
-}
-
-/** The first operation of the run that begins at or after `us`. */
-export function firstBeginningFrom(run: Run, us: number): number {
-  const { begin } = run.columns;
-  return lowest(begin.length, (operation) => (begin[operation] ?? 0) >= us);
-}
-
-/**
- * Binary search: the lowest number below `count` for which the condition holds; `count` if there is
- * none.
- */
-function lowest(count: number, holds: (index: number) => boolean): number {
-  let low = 0;
-  let high = count;
+/** Binary search: how many items come before the first one for which `isReached` holds. */
+export function countUntil<T>(items: ArrayLike<T>, isReached: (item: T) => boolean): number {
+  let [low, high] = [0, items.length];
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (holds(middle)) high = middle;
+    const item = items[middle];
+    if (item === undefined || isReached(item)) high = middle;
     else low = middle + 1;
   }
   return low;
 }
 
-/** The operation that began at this time or nearest to it, of this process or of any. */
-export function operationAt(run: Run, place: FindingPlace): number | undefined {
-  const { begin } = run.columns;
-  const row = rowOf(run, place.process);
-  const among = row === undefined ? undefined : run.rows[row];
-  const count = among?.length ?? begin.length;
-  const at = (index: number) => (among === undefined ? index : (among[index] ?? 0));
-  const after = lowest(count, (index) => (begin[at(index)] ?? 0) >= place.atUs);
-  const near = [after, after - 1].filter((index) => index >= 0 && index < count).map(at);
-  const distance = (operation: number) => Math.abs((begin[operation] ?? 0) - place.atUs);
-  return near.toSorted((a, b) => distance(a) - distance(b))[0];
+export function beginningIn(operations: readonly Operation[], span: Span): readonly Operation[] {
+  return operations.slice(
+    countUntil(operations, ({ beginUs }) => beginUs >= span.fromUs),
+    countUntil(operations, ({ beginUs }) => beginUs >= span.toUs),
+  );
 }
 
-function rowOf(run: Run, process: number | null): number | undefined {
-  if (process === null) return undefined;
-  const row = run.header.rows.findIndex((row) => row.process === process);
-  return row === -1 ? undefined : row;
+export function overlapping({ operations }: Row, span: Span): readonly Operation[] {
+  return operations.slice(
+    countUntil(operations, ({ endUs }) => endUs >= span.fromUs),
+    countUntil(operations, ({ beginUs }) => beginUs > span.toUs),
+  );
 }
 
-export function detailsOf({ header, columns }: Run, operation: number): OperationDetails {
-  const row = header.rows[columns.row[operation] ?? 0];
-  const text = (column: Float64Array) => header.texts[column[operation] ?? 0] ?? '';
-  const replica = columns.replica[operation] ?? 0;
-  return {
-    operation,
-    workload: row?.workload ?? '',
-    process: row?.process ?? 0,
-    f: header.calls[columns.f[operation] ?? 0] ?? '',
-    key: text(columns.key),
-    asked: text(columns.asked),
-    got: text(columns.got),
-    error: text(columns.error),
-    replica: replica === 0 ? undefined : replica - 1,
-    beginUs: columns.begin[operation] ?? 0,
-    durationUs: columns.duration[operation] ?? 0,
-    ending: endingOf(columns, operation),
+/** The operation that began nearest to this time, of this process or of any. */
+export function operationAt(
+  run: Pick<Run, 'rows' | 'operations'>,
+  atUs: number,
+  process?: number,
+): Operation | undefined {
+  const { operations } = run.rows.find((row) => row.process === process) ?? run;
+  const after = countUntil(operations, ({ beginUs }) => beginUs >= atUs);
+  return operations
+    .slice(Math.max(after - 1, 0), after + 1)
+    .toSorted((a, b) => Math.abs(a.beginUs - atUs) - Math.abs(b.beginUs - atUs))[0];
+}
+
+/** What a pointer may mean: operations that went wrong first, then the nearest. */
+export function operationsNear(run: Run, row: Row, us: number, reachUs: number): Operation[] {
+  const rank = (operation: Operation): number => {
+    const isWell = operation.outcome === 'ok' && !run.marked.has(operation);
+    return Math.max(operation.beginUs - us, us - operation.endUs, 0) + (isWell ? 2 * reachUs : 0);
   };
-}
-
-/** The next operation of the same process, or the previous one if `by` is -1. */
-export function neighbour(run: Run, operation: number, by: number): number | undefined {
-  const row = run.rows[run.columns.row[operation] ?? 0];
-  return row?.[row.indexOf(operation) + by];
+  const near = overlapping(row, { fromUs: us - reachUs, toUs: us + reachUs });
+  return near.toSorted((a, b) => rank(a) - rank(b));
 }

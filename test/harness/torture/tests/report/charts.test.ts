@@ -1,113 +1,68 @@
 /** The data of the charts, without the drawing. */
-import { describe, expect, it } from 'vitest';
-import { operationsOf } from '../../report/operations.ts';
-import { openPayload } from '../../report/page/columns.ts';
+import { assert, describe, expect, it } from 'vitest';
+import { openRun, operationsNear, overlapping } from '../../report/page/run.ts';
+import { centered, zoomed } from '../../report/page/span.ts';
 import {
-  lanesOf,
-  runsOf,
-  shadedRuns,
-} from '../../report/page/fault-lanes.ts';
-import {
-  binUs,
-  latencyBin,
-  latencyBins,
-  latencyLines,
-} from '../../report/page/latency-bins.ts';
-import { longestUs, rateBuckets } from '../../report/page/rate-buckets.ts';
-import {
-  ballotSteps,
-  lagSeries,
-  roleSegments,
-} from '../../report/page/replica-series.ts';
-import {
-  FAILED,
-  nearestInRow,
-  OK,
-  rowMarks,
-  UNKNOWN,
-} from '../../report/page/row-marks.ts';
-import { endUsOf, neighbour, openRun } from '../../report/page/run.ts';
-import {
-  clockText,
-  durationText,
-  stepsWithin,
-  timeStepUs,
-} from '../../report/page/time-text.ts';
-import { layOut, rowAt } from '../../report/page/timeline-rows.ts';
-import { View } from '../../report/page/view.ts';
-import { payloadBytes } from '../../report/payload-writer.ts';
+  bucketsOver,
+  endCounter,
+  faultLanes,
+  latencyMeter,
+  rolesOf,
+  statusAt,
+  statusesOf,
+} from '../../report/page/statistics.ts';
+import { clockText, durationText } from '../../report/page/texts.ts';
+import { payloadOf } from '../../report/payload-writer.ts';
+import type { Sample } from '../../run-record.ts';
 import { sampleRun } from './sample-run.ts';
 
 const sample = sampleRun({ seconds: 20, callsPerSecond: 20, processesPerWorkload: 2 });
-const run = openRun(openPayload(payloadBytes(sample, operationsOf(sample.histories), 100)));
-const whole = { fromUs: 0, toUs: run.header.endUs };
+const run = openRun(payloadOf(sample, 100));
+const whole = { fromUs: 0, toUs: run.endUs };
 
 describe('rows', () => {
-  const row = run.rows[0] ?? new Uint32Array();
-
-  it('shows each operation as a bar, or as a mark in a column', () => {
-    const width = 400;
-    const { bars, columns } = rowMarks(run, row, whole, width);
-    const isBar = new Set(bars);
-    const bits = [OK, FAILED, UNKNOWN, UNKNOWN];
-    for (const operation of row) {
-      const column = Math.floor(((run.columns.begin[operation] ?? 0) * width) / whole.toUs);
-      const bit = bits[run.columns.ending[operation] ?? 0] ?? 0;
-      const isMarked = ((columns[column] ?? 0) & bit) !== 0;
-      expect(isBar.has(operation) || isMarked).toBe(true);
-    }
-    expect(bars.length).toBeGreaterThan(0);
-    expect(bars.length).toBeLessThan(row.length);
-  });
+  const errors = run.operations.filter(({ outcome }) => outcome !== 'ok');
 
   it('a part of the run includes operations that overlap its limits', () => {
-    const longest = row.reduce((best, one) =>
-      (run.columns.duration[one] ?? 0) > (run.columns.duration[best] ?? 0) ? one : best,
-    );
-    const middle = ((run.columns.begin[longest] ?? 0) + endUsOf(run.columns, longest)) / 2;
-    const { bars } = rowMarks(run, row, { fromUs: middle, toUs: middle + 1000 }, 500);
-    expect(bars).toEqual([longest]);
+    expect(errors.length).toBeGreaterThan(5);
+    for (const operation of errors) {
+      const inside = { fromUs: operation.beginUs + 1, toUs: operation.endUs - 1 };
+      expect(overlapping(operation.row, inside)).toEqual([operation]);
+    }
+    expect(run.rows.flatMap((row) => overlapping(row, whole))).toHaveLength(run.operations.length);
   });
 
   it('the pointer finds operations that failed before others', () => {
-    const bad = row.find((operation) => run.columns.ending[operation] !== 0) ?? -1;
-    const us = run.columns.begin[bad] ?? 0;
-    expect(nearestInRow(run, row, us, 100_000)?.operation).toBe(bad);
-    expect(nearestInRow(run, row, run.header.endUs * 2, 10)).toBeUndefined();
-    expect(neighbour(run, neighbour(run, bad, 1) ?? -1, -1)).toBe(bad);
-  });
-
-  it('are listed under the name of their workload', () => {
-    const layout = layOut(run.header.rows, 40);
-    expect(layout.headings.map(({ workload }) => workload)).toEqual(['register', 'set', 'bank']);
-    for (const { top, row: index } of layout.rows) expect(rowAt(layout, top)?.row).toBe(index);
-    expect(rowAt(layout, 41)).toBeUndefined();
+    const [error] = errors;
+    assert(error);
+    const { row, endUs } = error;
+    const near = operationsNear(run, row, endUs + 100_000, 200_000);
+    expect(near[0]?.outcome).not.toBe('ok');
+    expect(near.at(-1)?.outcome).toBe('ok');
+    expect(operationsNear(run, row, run.endUs * 2, 10)).toEqual([]);
   });
 });
 
 describe('latency and rate', () => {
-  it('quantiles are exact except for the width of a bin', () => {
-    const [line] = latencyLines(run, latencyBins(run), whole, whole.toUs * 2);
-    const [bucket] = line?.buckets ?? [];
-    const durations = [...run.columns.duration]
-      .filter((_, at) => run.columns.f[at] === line?.f && run.columns.ending[at] === 0)
-      .toSorted((a, b) => a - b);
-    expect(bucket?.count).toBe(durations.length);
-    const median = durations[Math.ceil(durations.length / 2) - 1] ?? 0;
-    expect(Math.abs(Math.log10((bucket?.p50Us ?? 0) / median))).toBeLessThan(1 / 24);
-    expect(latencyBin(binUs(77))).toBe(77);
-    expect(latencyBin(0)).toBe(0);
+  it('quantiles are those of the operations that began in the span', () => {
+    const [first] = run.operations;
+    assert(first);
+    const measure = latencyMeter(
+      Array.from({ length: 300 }, (_, at) => ({ ...first, beginUs: at, endUs: 400 })),
+    );
+    expect(measure({ fromUs: 100, toUs: 200 })).toEqual({ count: 100, p50Us: 250, p99Us: 299 });
+    expect(measure({ fromUs: 300, toUs: 400 })).toBeUndefined();
   });
 
   it('counts each operation that ended once', () => {
-    const { counts } = rateBuckets(run, whole, 1_000_000, longestUs(run));
-    const sums = counts.map((column) => column.reduce((sum, one) => sum + one, 0));
+    const counts = bucketsOver(whole, 1e6).map(endCounter(run));
+    const sums = [0, 1, 2].map((at) => counts.reduce((sum, one) => sum + (one[at] ?? 0), 0));
     const { ok, failed, unknown } = sample.verdict.operations;
     expect(sums).toEqual([ok, failed, unknown]);
   });
 });
 
-describe('faults', () => {
+it('faults use different lanes while they overlap', () => {
   const fault = { fault: 'N5', text: 'isolate', replicas: [1] };
   const faults = [
     { ...fault, beginUs: 0, endUs: 10 },
@@ -115,45 +70,41 @@ describe('faults', () => {
     { ...fault, beginUs: 8, endUs: null },
     { ...fault, beginUs: 20, endUs: 30 },
   ];
-  it('use different lanes while they overlap', () => {
-    expect(lanesOf(faults, 100)).toEqual([0, 1, 1, 0]);
-  });
-  it('shade no pixel twice', () => {
-    const span = { fromUs: 0, toUs: 100 };
-    expect(shadedRuns(faults.slice(0, 2), 100, span, 100)).toEqual([[0, 10]]);
-    expect(shadedRuns(faults, 100, span, 50)).toEqual([[0, 49]]);
-    expect(runsOf(Uint8Array.of(1, 0, 1, 1), (value) => value === 1)).toEqual([
-      [0, 0],
-      [2, 3],
-    ]);
-  });
+  expect(faultLanes({ faults, endUs: 100 })).toEqual([0, 1, 1, 0]);
 });
 
 describe('replicas', () => {
-  const samples = {
+  const samples = [0, 1e6, 2e6, 3e6, 9e6].map((time, index): Sample => ({
+    time,
     replica: 1,
-    timeUs: [0, 1e6, 2e6, 3e6, 9e6],
-    role: ['follower', 'follower', 'leader', 'leader', 'leader'],
-    leader: [2, 2, 1, 1, 1],
-    ballot: ['1.2', '1.2', '2.1', '2.1', '2.1'],
-    chosenUpTo: [1, 2, 3, 4, 5],
-    residentMiB: [1, null, 1, 1, 1],
-  };
+    ...(index < 2 ? { role: 'follower', leader: 2 } : { role: 'leader', leader: 1 }),
+    ballot: null,
+    chosenUpTo: index + 1,
+    appliedUpTo: 0,
+    residentMiB: null,
+  }));
+
   it('a role lasts until the next one, and missing samples leave a gap', () => {
-    expect(roleSegments(samples)).toEqual([
-      { fromUs: 0, toUs: 2e6, role: 'follower', leader: 2 },
-      { fromUs: 2e6, toUs: 3e6, role: 'leader', leader: 1 },
-      { fromUs: 9e6, toUs: 9e6, role: 'leader', leader: 1 },
+    const statuses = statusesOf(samples).get(1) ?? [];
+    expect(rolesOf(statuses)).toMatchObject([
+      { time: 0, untilUs: 2e6, role: 'follower', leader: 2 },
+      { time: 2e6, untilUs: 3e6, role: 'leader', leader: 1 },
+      { time: 9e6, untilUs: 9e6, role: 'leader', leader: 1 },
     ]);
-    expect(ballotSteps(samples).map(({ atUs, text }) => [atUs, text])).toEqual([
-      [0, '1.2'],
-      [2e6, '2.1'],
-    ]);
+    expect(statusAt(statuses, 1.5e6)?.chosenUpTo).toBe(2);
+    expect(statusAt(statuses, 8e6)).toBeUndefined();
   });
+
   it('lag behind the highest slot that any replica has reported', () => {
-    const other = { ...samples, replica: 2, chosenUpTo: [0, 0, 9, 9, 9] };
-    expect(lagSeries([samples, other]).map(({ values }) => values)).toEqual([
-      [0, 0, 6, 5, 4],
+    const other = samples.map((one) => ({
+      ...one,
+      replica: 2,
+      time: one.time + 1,
+      chosenUpTo: one.time < 2e6 ? 0 : 9,
+    }));
+    const statuses = [...statusesOf([...other, ...samples]).values()];
+    expect(statuses.map((own) => own.map(({ lag }) => lag))).toEqual([
+      [0, 0, 0, 5, 4],
       [1, 2, 0, 0, 0],
     ]);
   });
@@ -171,20 +122,19 @@ describe('time', () => {
     expect(clockText(62_345_678)).toBe('1:02.345678');
     expect(clockText(62_345_678, 1_000_000)).toBe('1:02');
   });
-  it('has an axis with round steps', () => {
-    expect(timeStepUs(60e6, 12)).toBe(5e6);
-    expect(timeStepUs(100, 10)).toBe(10);
-    expect(stepsWithin(12, 31, 10)).toEqual([20, 30]);
+
+  it('is divided at round steps', () => {
+    expect(bucketsOver({ fromUs: 12, toUs: 31 }, 7).map(({ fromUs }) => fromUs)).toEqual([
+      10, 20, 30,
+    ]);
   });
+
   it('can be zoomed around the pointer, within the run', () => {
-    const view = new View(1000);
-    view.zoom(0.5, 250);
-    expect(view.span).toEqual({ fromUs: 125, toUs: 625 });
-    view.pan(-500);
-    expect(view.span).toEqual({ fromUs: 0, toUs: 500 });
-    view.zoom(10, 100);
-    expect([view.span, view.isWhole]).toEqual([{ fromUs: 0, toUs: 1000 }, true]);
-    view.show({ fromUs: 500, toUs: 500 });
-    expect(view.lengthUs).toBe(50);
+    const all = { fromUs: 0, toUs: 1000 };
+    const half = zoomed(all, all, 0.5, 250);
+    expect(half).toEqual({ fromUs: 125, toUs: 625 });
+    expect(zoomed(all, half, Infinity, 375)).toEqual(all);
+    expect(centered(all, -125, 500)).toEqual({ fromUs: 0, toUs: 500 });
+    expect(centered(all, 500, 0)).toEqual({ fromUs: 475, toUs: 525 });
   });
 });

@@ -1,11 +1,6 @@
 /** The colours have enough contrast in both themes, and series differ even without colours. */
 import { describe, expect, it } from 'vitest';
-import {
-  customProperties,
-  DASHES,
-  PALETTES,
-  SERIES,
-} from '../../report/page/palette.ts';
+import { LINES, PALETTE } from '../../report/page/palette.ts';
 
 /** Minimum contrast according to WCAG 2: 4.5 for text, 3 for graphics. */
 const TEXT = 4.5;
@@ -23,36 +18,31 @@ function contrast(one: string, other: string): number {
   return (high + 0.05) / (low + 0.05);
 }
 
-describe.each(['light', 'dark'] as const)('%s', (theme) => {
-  const palette = PALETTES[theme];
-
+describe.each([
+  ['light', 0],
+  ['dark', 1],
+] as const)('%s', (_, theme) => {
   it.each(['text', 'muted', 'accent', 'passed', 'finding', 'doubtful'] as const)(
     'text in %s is readable',
     (name) => {
-      expect(contrast(palette[name], palette.card)).toBeGreaterThan(TEXT);
-      expect(contrast(palette[name], palette.page)).toBeGreaterThan(TEXT);
+      expect(contrast(PALETTE[name][theme], PALETTE.card[theme])).toBeGreaterThan(TEXT);
+      expect(contrast(PALETTE[name][theme], PALETTE.page[theme])).toBeGreaterThan(TEXT);
     },
   );
 
   it.each(['passed', 'finding', 'accent', 'muted', 'faultBar'] as const)(
     'text on %s is readable',
-    (name) => expect(contrast(palette.onColour, palette[name])).toBeGreaterThan(TEXT),
+    (name) => expect(contrast(PALETTE.onColour[theme], PALETTE[name][theme])).toBeGreaterThan(TEXT),
   );
 
   it.each(['ok', 'failed', 'unknown', 'finding', 'faultBar'] as const)('%s is visible', (name) =>
-    expect(contrast(palette[name], palette.card)).toBeGreaterThan(DRAWN),
+    expect(contrast(PALETTE[name][theme], PALETTE.card[theme])).toBeGreaterThan(DRAWN),
   );
 
   it('each series is visible, and has its own dash pattern', () => {
-    for (const colour of SERIES[theme]) {
-      expect(contrast(colour, palette.card)).toBeGreaterThan(DRAWN);
+    for (const { shades } of LINES) {
+      expect(contrast(shades[theme], PALETTE.card[theme])).toBeGreaterThan(DRAWN);
     }
-    expect(new Set(DASHES.map(String)).size).toBe(SERIES[theme].length);
+    expect(new Set(LINES.map(({ dash }) => dash.join())).size).toBe(LINES.length);
   });
-});
-
-it('the style sheet has all colours of both themes', () => {
-  const text = customProperties();
-  expect(text).toContain(`--ok: light-dark(${PALETTES.light.ok}, ${PALETTES.dark.ok});`);
-  expect(text.split('\n')).toHaveLength(Object.keys(PALETTES.light).length + SERIES.light.length);
 });

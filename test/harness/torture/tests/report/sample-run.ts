@@ -1,12 +1,7 @@
 /** Invents a run from a fixed seed, to test the report or to look at it. */
 import { Random } from '../../../simulator/random.ts';
 import type { HistoryEvent } from '../../../checkers/history.ts';
-import type {
-  Check,
-  FaultMark,
-  RunRecord,
-  Sample,
-} from '../../run-record.ts';
+import type { Check, FaultMark, RunRecord, Sample } from '../../run-record.ts';
 
 export interface SampleOptions {
   readonly seconds: number;
@@ -18,10 +13,8 @@ export interface SampleOptions {
 }
 
 /** A key and value that would become markup if they were not escaped. */
-export const EVIL_KEY = '</script><img src=x onerror="document.title=\'evil\'">';
+export const EVIL_KEY = '</script><img src=x onerror="document.title=\'evil\'">&lt;<!--';
 export const STALE_READ = 'key "k3": not linearizable';
-
-type RecordedEvent = HistoryEvent & { readonly replica: number };
 
 interface Outage {
   readonly fromUs: number;
@@ -40,9 +33,9 @@ export function sampleRun(options: SampleOptions): RunRecord {
   const random = new Random(4711);
   const outages = outagesOf(options, random);
   let process = 0;
-  const histories = new Map<string, RecordedEvent[]>();
+  const histories = new Map<string, HistoryEvent[]>();
   for (const [workload, calls] of Object.entries(WORKLOADS)) {
-    const events: RecordedEvent[] = [];
+    const events: HistoryEvent[] = [];
     for (let count = 0; count < options.processesPerWorkload; count += 1) {
       addCalls(events, { process, calls, options, outages, random });
       process += 1;
@@ -55,6 +48,42 @@ export function sampleRun(options: SampleOptions): RunRecord {
   const faults = outages.flatMap(faultMarks);
   const samples = samplesOf(options, outages, random);
   return { verdict: verdictOf(options, histories), histories, faults, samples };
+}
+
+/** A run with `EVIL_KEY` in every string. */
+export function evilRun(): RunRecord {
+  const sample = sampleRun({ seconds: 1, callsPerSecond: 5, processesPerWorkload: 1 });
+  const event: HistoryEvent = {
+    process: 1,
+    type: 'invoke',
+    f: EVIL_KEY,
+    key: EVIL_KEY,
+    value: EVIL_KEY,
+    time: 5,
+  };
+  const finding = { text: EVIL_KEY, atUs: 5, process: 1 };
+  const results = ['passed', 'failed', 'undecided', 'skipped'] as const;
+  return {
+    verdict: {
+      ...sample.verdict,
+      name: EVIL_KEY,
+      workloads: [EVIL_KEY],
+      faults: [EVIL_KEY],
+      commit: EVIL_KEY,
+      startedAt: EVIL_KEY,
+      host: { node: EVIL_KEY, kernel: EVIL_KEY, cores: 1 },
+      checks: results.map((result) => ({
+        name: EVIL_KEY,
+        result,
+        text: EVIL_KEY,
+        findings: [finding],
+      })),
+      messages: { [EVIL_KEY]: 1 },
+    },
+    histories: new Map([[EVIL_KEY, [event, { ...event, type: 'info', error: EVIL_KEY, time: 9 }]]]),
+    faults: [{ time: 1, type: 'begin', id: 1, fault: EVIL_KEY, text: EVIL_KEY, replicas: [1] }],
+    samples: [],
+  };
 }
 
 function outagesOf({ seconds }: SampleOptions, random: Random): readonly Outage[] {
@@ -97,7 +126,7 @@ interface Caller {
   readonly random: Random;
 }
 
-function addCalls(events: RecordedEvent[], caller: Caller): void {
+function addCalls(events: HistoryEvent[], caller: Caller): void {
   const { process, calls, options, outages, random } = caller;
   const replica = REPLICAS[process % REPLICAS.length] ?? 1;
   const pauseUs = 1e6 / options.callsPerSecond;
@@ -193,7 +222,7 @@ function samplesOf(
 
 function verdictOf(
   { seconds, isGreen = false }: SampleOptions,
-  histories: ReadonlyMap<string, readonly RecordedEvent[]>,
+  histories: ReadonlyMap<string, readonly HistoryEvent[]>,
 ): RunRecord['verdict'] {
   const endings = [...histories.values()].flat();
   const count = (type: string) => endings.filter((event) => event.type === type).length;
@@ -236,7 +265,7 @@ function passedChecks(): readonly Check[] {
 }
 
 /** Two reads after the middle of the run returned old values. */
-function staleCheck(events: readonly RecordedEvent[]): Check {
+function staleCheck(events: readonly HistoryEvent[]): Check {
   const middle = (events.at(-1)?.time ?? 0) / 2;
   const reads = events.filter(
     ({ type, f, time }) => type === 'invoke' && f === 'read' && time > middle,
