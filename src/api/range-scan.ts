@@ -1,5 +1,5 @@
 /**
- * Reads ranges of keys for one request, page by page. Other work of the replica runs between two
+ * The one way in which the ports read a range of keys: page by page, for one request. Other work of the replica runs between two
  * pages. The scan ends at its deadline or its budget of keys, and waits while memory is scarce.
  */
 import type { ItemPage, StoreReader } from '../host/api.ts';
@@ -10,7 +10,6 @@ import type { Page, PageDone, PageEntry, PageQuery } from '../storage/state/stat
 import type { Capacity } from './capacity.ts';
 import type { Deadline } from './deadline.ts';
 import { ENTRY_BYTES, type Share, SMALL_BYTES } from './memory-budget.ts';
-import type { Steps } from './turns.ts';
 
 export interface ScanOptions {
   readonly capacity: Capacity;
@@ -25,30 +24,24 @@ export interface ScanOptions {
   readonly isAbandoned: () => boolean;
 }
 
-export interface ScanQuery extends KeyRange {
+export interface Walk extends KeyRange {
   readonly revision: number;
-  /** The most keys of the page. */
-  readonly limit?: number | undefined;
-  /** If the caller keeps the page: its size is taken from this share, which may mean waiting. */
+  /** If pages are kept: the size of each is taken from this share, which may mean waiting. */
   readonly keptIn?: Share | undefined;
-  /** The caller keeps no values. */
+  /** No values are kept. */
   readonly keysOnly?: boolean;
+  /** The most keys of the next page. */
+  pageLimit?(): number;
+  /** Returns where to continue; `undefined` ends the walk. */
+  take(page: ItemPage): Key | undefined;
+  /** Holds the walk up after `take`, until it calls `resume`. If it never does, the walk is over. */
+  afterPage?(resume: () => void): void;
 }
 
 export type ScanStop =
   | Exclude<Page, ItemPage>
   | { readonly type: 'unreadable'; readonly error: Error }
   | { readonly type: 'deadline' | 'tooManyKeys' | 'abandoned' };
-
-export interface Visitor {
-  /** The most keys of the next page. */
-  pageLimit?(): number;
-  /** Returns where to continue; `undefined` ends the walk. */
-  take(page: ItemPage): Key | undefined;
-  /** Long work that is due after a page. */
-  afterPage?(): Steps<void>;
-  done(stop?: ScanStop): void;
-}
 
 /** A page has twice as many keys if that saves a second one: Kubernetes lists 500 at a time. */
 const PAGE_KEYS = 256;
@@ -76,11 +69,24 @@ export class RangeScan {
     return (this.#bytes < modestBytes ? deadline?.isPastWaiting : deadline?.isPast) === true;
   }
 
-  /** The first page of the range. */
-  page(query: ScanQuery, done: (result: ItemPage | ScanStop) => void): void {
+  /** Calls `done` at the end, with the reason if the walk was stopped. It reads at least one page. */
+  walk(walk: Walk, done: (stop?: ScanStop) => void): void {
+    this.#keepPage(walk, (page) => {
+      if (page.type !== 'page') return done(page);
+      const next = walk.take(page);
+      const resume = (): void => {
+        if (next === undefined || (walk.end !== undefined && next >= walk.end)) done();
+        else this.#options.capacity.turns.later(() => this.walk({ ...walk, start: next }, done));
+      };
+      if (walk.afterPage === undefined) resume();
+      else walk.afterPage(resume);
+    });
+  }
+
+  #keepPage(walk: Walk, done: (result: ItemPage | ScanStop) => void): void {
     const { deadline, maxKeys = Infinity } = this.#options;
-    const { keptIn, keysOnly } = query;
-    this.#read(query, (page) => {
+    const { keptIn, keysOnly } = walk;
+    this.#readPage(walk, (page) => {
       if (page.type !== 'page') return done(page);
       this.#keys += page.entries.length;
       this.#bytes += memoryOf(page.entries);
@@ -89,43 +95,19 @@ export class RangeScan {
       const bytes = memoryOf(page.entries, keysOnly);
       if (keptIn.take(bytes)) return done(page);
       // The page is read again, because it would be memory outside the budget while it waits.
-      keptIn.takeLater(bytes, deadline, this.#readAgain(query, done));
+      keptIn.takeLater(bytes, deadline, (hasRoom) => {
+        if (hasRoom) this.#readPage(walk, done);
+        else done(this.#reasonToStop() ?? { type: 'abandoned' });
+      });
     });
   }
 
-  walk(query: ScanQuery, visitor: Visitor): void {
-    const { end, start } = query;
-    if (end !== undefined && start >= end) return visitor.done();
-    this.page({ ...query, limit: visitor.pageLimit?.() }, (page) => {
-      if (page.type !== 'page') return visitor.done(page);
-      const next = visitor.take(page);
-      const { turns } = this.#options.capacity;
-      const goOn = (): void => {
-        if (next === undefined) visitor.done();
-        else turns.later(() => this.walk({ ...query, start: next }, visitor));
-      };
-      if (visitor.afterPage === undefined) goOn();
-      else turns.run(visitor.afterPage(), goOn);
-    });
-  }
-
-  #readAgain(query: ScanQuery, done: (result: ItemPage | ScanStop) => void) {
-    return (hasRoom: boolean): void => {
-      if (hasRoom) this.#read(query, done);
-      else done(this.#reasonToStop() ?? { type: 'abandoned' });
-    };
-  }
-
-  #read(query: ScanQuery, done: (result: ItemPage | ScanStop) => void): void {
+  #readPage(walk: Walk, done: (result: ItemPage | ScanStop) => void): void {
     const { capacity, replica, rules } = this.#options;
-    const { end, limit = PAGE_KEYS, revision, start } = query;
-    const asked = {
-      start,
-      end,
-      revision,
-      limit: limit <= 2 * PAGE_KEYS ? limit : PAGE_KEYS,
-      maxBytes: PAGE_BYTES,
-    };
+    const { end, revision, start } = walk;
+    const wanted = walk.pageLimit?.() ?? PAGE_KEYS;
+    const limit = wanted <= 2 * PAGE_KEYS ? wanted : PAGE_KEYS;
+    const query = { start, end, revision, limit, maxBytes: PAGE_BYTES };
     const finish = (result: ItemPage | ScanStop): void => {
       capacity.endPage();
       done(result);
@@ -133,7 +115,7 @@ export class RangeScan {
     capacity.beginPage(() => {
       const stop = this.#reasonToStop();
       if (stop !== undefined) return finish(stop);
-      readPage(replica.store, rules, asked, (error, page) => {
+      readablePage(replica.store, rules, query, (error, page) => {
         if (error !== undefined) finish({ type: 'unreadable', error });
         else if (page.type !== 'page' || memoryOf(page.entries) <= SMALL_BYTES) finish(page);
         else capacity.turns.soon(() => finish(page));
@@ -147,7 +129,7 @@ export class RangeScan {
   }
 }
 
-function readPage(
+function readablePage(
   store: StoreReader,
   rules: Rules | undefined,
   query: PageQuery,

@@ -1,5 +1,6 @@
 /** etcd's Maintenance service. Any valid token may ask for the status and the alarms. */
 import { crc32 } from 'node:zlib';
+import type { Walk } from '../../api/range-scan.ts';
 import { mayReadCluster, mayWriteCluster } from '../../kv/access/rules.ts';
 import { Failure, FAILURES, notDone, ofServer } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';
@@ -81,13 +82,14 @@ function* hash(
 ): Work<ResponseOf<'HashKV'>> {
   const revision = yield* reading.revisionFor(wanted);
   let sum = 0;
-  yield* reading.walk({ start: '', end: undefined }, revision, (entries) => {
+  const take: Walk['take'] = ({ entries, next }) => {
     const lines = entries.map(
       ({ item, key }) => `${key.length} ${key} ${item.createRevision} ${item.revision}\n`,
     );
     if (lines.length > 0) sum = crc32(bytesOf(lines.join('')), sum);
-    return true;
-  });
+    return next;
+  };
+  yield* reading.walk({ start: '', end: undefined, revision, take });
   const compacted = call.replica.store.compactedRevision || -1;
   return {
     header: call.header(reading.revision),

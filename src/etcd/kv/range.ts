@@ -1,10 +1,10 @@
 /** Reads a range without a slot in the log. */
+import type { Walk } from '../../api/range-scan.ts';
 import { mapInSteps } from '../../api/list-steps.ts';
 import { withoutValue } from '../../kv/item.ts';
 import { keyAfter, type KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import { ListSelection, passes, type Selected, sortInSteps } from '../../kv/list-selection.ts';
-import type { ItemPage } from '../../host/api.ts';
 import { EMPTY_RANGE, keyValueOf } from '../keys.ts';
 import type { Sent } from '../protocol/messages.ts';
 import type { RangeCounter } from './range-counter.ts';
@@ -47,8 +47,6 @@ function* find(query: RangeQuery, revision: number, tools: RangeTools): Work<Fou
   const keeps = query.keysOnly || limit === 0 ? 'keys' : 'items';
   const item = yield* tools.reading.item(key, revision, keeps);
   if (item === undefined) return NOTHING;
-  tools.reading.add([{ key, item }], keeps);
-  yield* tools.reading.checkSize();
   const selection = new ListSelection(limit, wishes);
   selection.add({ key, item });
   const kvs = selection.entries().map((entry) => sentOf(entry, query.keysOnly));
@@ -67,15 +65,14 @@ function* readFirst(
   const kvs: Sent<'KeyValue'>[] = [];
   let last: Selected | undefined;
   let start: Key | undefined = range.start;
-  while (start !== undefined && kvs.length < limit) {
-    const query = { start, end, revision, limit: limit - kvs.length };
-    const page: ItemPage = yield* reading.page(query, keeps);
-    reading.add(page.entries, keeps);
-    yield* reading.checkSize();
-    for (const entry of page.entries) kvs.push(sentOf(entry, keysOnly));
-    last = page.entries.at(-1) ?? last;
-    start = page.next;
-  }
+  const take: Walk['take'] = ({ entries, next }) => {
+    for (const entry of entries) kvs.push(sentOf(entry, keysOnly));
+    last = entries.at(-1) ?? last;
+    start = next;
+    return kvs.length < limit ? next : undefined;
+  };
+  const pageLimit = (): number => limit - kvs.length;
+  if (limit > 0) yield* reading.walk({ ...range, revision, keeps, pageLimit, take });
   if (start === undefined) return { kvs, count: kvs.length, more: false };
   const count =
     counter.recall(range, revision) ??
@@ -95,9 +92,13 @@ function* countKeys(
   const known = yield* waitFor<number | undefined>((done) => counter.count(range, revision, done));
   if (known !== undefined) return known;
   let count = 0;
-  yield* reading.walk(range, revision, (entries) => {
-    count += entries.length;
-    return true;
+  yield* reading.walk({
+    ...range,
+    revision,
+    take({ entries, next }) {
+      count += entries.length;
+      return next;
+    },
   });
   return count;
 }
@@ -113,26 +114,29 @@ function* select(
   let entries: Selected[] = [];
   let count = 0;
   let passed = 0;
-  let start: Key | undefined = range.start;
-  while (start !== undefined) {
-    const page: ItemPage = yield* reading.page({ start, end: range.end, revision }, keeps);
-    const before = entries.length;
-    const refused: Selected[] = [];
-    for (const entry of page.entries) {
-      if (filter !== undefined && !passes(entry.item, filter)) refused.push(entry);
-      else entries.push(keeps === 'keys' ? keyOnly(entry) : entry);
-    }
-    count += page.entries.length;
-    passed += entries.length - before;
-    start = page.next;
-    reading.add(page.entries, keeps);
-    reading.drop(refused, keeps);
-    if (start === undefined || entries.length >= (order === undefined ? limit : 2 * limit)) {
+  let isLastPage = false;
+  yield* reading.walk({
+    ...range,
+    revision,
+    keeps,
+    take(page) {
+      const refused: Selected[] = [];
+      for (const entry of page.entries) {
+        if (filter !== undefined && !passes(entry.item, filter)) refused.push(entry);
+        else entries.push(keeps === 'keys' ? keyOnly(entry) : entry);
+      }
+      reading.drop(refused, keeps);
+      count += page.entries.length;
+      passed += page.entries.length - refused.length;
+      isLastPage = page.next === undefined;
+      return page.next;
+    },
+    *afterPage() {
+      if (!isLastPage && entries.length < (order === undefined ? limit : 2 * limit)) return;
       if (order !== undefined) entries = yield* reading.inTurns(sortInSteps(entries, order));
       reading.drop(entries.splice(limit), keeps);
-    }
-    yield* reading.checkSize();
-  }
+    },
+  });
   const kvs = yield* reading.inTurns(mapInSteps(entries, (entry) => sentOf(entry, keysOnly)));
   return { kvs, count, more: passed > limit };
 }

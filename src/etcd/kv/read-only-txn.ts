@@ -30,10 +30,14 @@ function* isMet(guard: Guard, reading: Reading): Work<boolean> {
   if (end === undefined) return holds(guard, yield* reading.item(key));
   if (end <= key) return holds(guard, undefined);
   let isMetSoFar: boolean | undefined;
-  const range = { start: key, end: end === END_OF_KEYS ? undefined : end };
-  yield* reading.walk(range, reading.revision, (entries) => {
-    if (entries.length > 0) isMetSoFar = entries.every(({ item }) => holds(guard, item));
-    return isMetSoFar !== false;
+  yield* reading.walk({
+    start: key,
+    end: end === END_OF_KEYS ? undefined : end,
+    revision: reading.revision,
+    take({ entries, next }) {
+      if (entries.length > 0) isMetSoFar = entries.every(({ item }) => holds(guard, item));
+      return isMetSoFar === false ? undefined : next;
+    },
   });
   return isMetSoFar ?? holds(guard, undefined);
 }

@@ -6,11 +6,10 @@
 import type { Right } from '../../api/caller.ts';
 import { Deadline } from '../../api/deadline.ts';
 import { ENTRY_BYTES, SMALL_BYTES } from '../../api/memory-budget.ts';
-import { memoryOf, RangeScan, type ScanQuery, type ScanStop } from '../../api/range-scan.ts';
+import { memoryOf, RangeScan, type ScanStop, type Walk } from '../../api/range-scan.ts';
 import type { Steps } from '../../api/turns.ts';
-import type { ItemPage } from '../../host/api.ts';
 import type { Item } from '../../kv/item.ts';
-import { keyAfter, type KeyRange } from '../../kv/key-range.ts';
+import { keyAfter } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import type { ReadOptions } from '../../replica/outcomes.ts';
 import type { PageEntry } from '../../storage/state/state-reader.ts';
@@ -30,6 +29,12 @@ export interface ReadRequest<Response> {
 
 /** What a read does with the items that it reads. All that it keeps is in the memory budget. */
 export type Keeping = 'items' | 'keys' | 'nothing';
+
+interface ReadingWalk extends Omit<Walk, 'keptIn' | 'keysOnly' | 'afterPage'> {
+  /** Nothing, if absent. */
+  readonly keeps?: Keeping;
+  afterPage?(): Work<void>;
+}
 
 /**
  * The budget of keys, for each millisecond of `requestMs`. No replica reads that fast, so this ends
@@ -90,27 +95,20 @@ export function answerByReading<Response>(
 ): void {
   call.read(wish.consistency, wish.right, (revision) => {
     const reading = new Reading(call, revision, deadline);
-    const work = wish.work(reading);
-    const step = (failure?: Failure): void => {
-      const next = failure === undefined && !call.isOver ? work.next() : undefined;
-      if (next !== undefined && next.done !== true) {
-        reading.isAtGrant = false;
-        return reading.scan.isLate ? step(FAILURES.timedOut) : next.value(step);
-      }
+    reading.run(wish.work(reading), (result) => {
+      const hasFailed = result instanceof Failure;
       // The token may have been changed while the work waited.
-      if (next !== undefined && (reading.isAtGrant || call.allows(wish.right)))
-        call.answer(next.value);
+      if (!hasFailed && (reading.isAtGrant || call.allows(wish.right))) call.answer(result);
       call.share.release();
-      if (failure === OVERTAKEN && attempt < ATTEMPTS)
+      if (result === OVERTAKEN && attempt < ATTEMPTS)
         answerByReading(call, wish, attempt + 1, deadline);
-      else if (failure !== undefined) call.fail(failure);
-    };
-    step();
+      else if (hasFailed) call.fail(result);
+    });
   });
 }
 
 /** Ends the work. */
-export function* failWith(failure: Failure): Work<never> {
+function* failWith(failure: Failure): Work<never> {
   yield (done) => done(failure);
   throw new Error('work went on after a failure');
 }
@@ -146,8 +144,17 @@ export class Reading {
     this.#deadline = deadline;
   }
 
-  get scan(): RangeScan {
-    return (this.#scan ??= scanOf(this.#call, this.#deadline));
+  /** Calls `done` with the result of the work, or with the failure that ended it. */
+  run<Result>(work: Work<Result>, done: (result: Result | Failure) => void): void {
+    const step = (failure?: Failure): void => {
+      if (failure !== undefined || this.#call.isOver) return done(failure ?? FAILURES.timedOut);
+      const next = work.next();
+      if (next.done === true) return done(next.value);
+      this.isAtGrant = false;
+      if (this.#rangeScan.isLate) done(FAILURES.timedOut);
+      else next.value(step);
+    };
+    step();
   }
 
   /** The revision that a request means. */
@@ -165,50 +172,49 @@ export class Reading {
       const item = replica.store.item(key);
       if (item === undefined) return undefined;
       if (item.value.length > SMALL_BYTES) turns.noteRead(item.value.length);
-      if (keeps === 'nothing' || share.take(memoryOf([{ key, item }], keeps === 'keys')))
+      if (keeps === 'nothing') return item;
+      if (share.take(memoryOf([{ key, item }], keeps === 'keys'))) {
+        this.#answerBytes += answerBytesOf([{ key, item }], keeps);
+        yield* this.#checkSize();
         return item;
+      }
     }
-    const query = { start: key, end: keyAfter(key), revision, limit: 1 };
-    return (yield* this.page(query, keeps)).entries[0]?.item;
+    let found: Item | undefined;
+    yield* this.walk({
+      start: key,
+      end: keyAfter(key),
+      revision,
+      keeps,
+      pageLimit: () => 1,
+      take: ({ entries }) => void (found = entries[0]?.item),
+    });
+    return found;
   }
 
-  page(query: Omit<ScanQuery, 'keptIn' | 'keysOnly'>, keeps: Keeping): Work<ItemPage> {
-    const keptIn = keeps === 'nothing' ? undefined : this.#call.share;
-    return waitFor<ItemPage>((done) =>
-      this.scan.page({ ...query, keptIn, keysOnly: keeps === 'keys' }, (page) => {
-        if (page.type === 'page') return done(page);
-        if (page.type !== 'compacted') return done(failureOf(page));
-        done(query.revision === this.revision ? OVERTAKEN : FAILURES.compacted);
-      }),
-    );
+  /** Waits for a walk of the range scan. What it keeps counts as part of the response. */
+  *walk({ keeps = 'nothing', ...walk }: ReadingWalk): Work<void> {
+    const isLatest = walk.revision === this.revision;
+    const whenCompacted = isLatest ? OVERTAKEN : FAILURES.compacted;
+    yield (done) =>
+      this.#rangeScan.walk(
+        {
+          ...walk,
+          keptIn: keeps === 'nothing' ? undefined : this.#call.share,
+          keysOnly: keeps === 'keys',
+          take: (page) => {
+            if (keeps !== 'nothing') this.#answerBytes += answerBytesOf(page.entries, keeps);
+            return walk.take(page);
+          },
+          afterPage: (resume) =>
+            this.run(this.#checkSize(walk.afterPage?.()), (failure) =>
+              failure instanceof Failure ? done(failure) : resume(),
+            ),
+        },
+        (stop) => done(stop?.type === 'compacted' ? whenCompacted : stop && failureOf(stop)),
+      );
   }
 
-  /** Gives `take` the entries of the range page by page, until it returns false. */
-  *walk(
-    range: KeyRange,
-    revision: number,
-    take: (entries: readonly PageEntry[]) => boolean,
-    keeps: Keeping = 'nothing',
-  ): Work<void> {
-    let start: Key | undefined = range.start;
-    while (start !== undefined) {
-      const page: ItemPage = yield* this.page({ start, end: range.end, revision }, keeps);
-      if (keeps !== 'nothing') this.add(page.entries, keeps);
-      yield* this.checkSize();
-      start = take(page.entries) ? page.next : undefined;
-    }
-  }
-
-  /** Counts entries that were kept as part of the answer. */
-  add(entries: readonly PageEntry[], keeps: Keeping): void {
-    this.#answerBytes += answerBytesOf(entries, keeps);
-  }
-
-  *checkSize(): Work<void> {
-    if (this.#answerBytes > this.#call.port.limits.rangeBytes) yield* failWith(TOO_LONG);
-  }
-
-  /** These entries were added, but will not be in the answer. */
+  /** These entries were kept, but will not be in the answer. */
   drop(entries: readonly PageEntry[], keeps: Keeping): void {
     this.#answerBytes -= answerBytesOf(entries, keeps);
     this.#call.share.keep(-memoryOf(entries, keeps === 'keys'));
@@ -226,6 +232,16 @@ export class Reading {
   *pause(): Work<void> {
     const { turns } = this.#call.port.api.capacity;
     if (turns.isSpent()) yield (done) => turns.later(done);
+  }
+
+  get #rangeScan(): RangeScan {
+    return (this.#scan ??= scanOf(this.#call, this.#deadline));
+  }
+
+  /** `trim` may drop entries first. */
+  *#checkSize(trim?: Work<void>): Work<void> {
+    if (trim !== undefined) yield* trim;
+    if (this.#answerBytes > this.#call.port.limits.rangeBytes) yield* failWith(TOO_LONG);
   }
 }
 

@@ -1,4 +1,5 @@
 /** etcd's Lease service. Its leases are those of `/v1/leases`. */
+import type { Walk } from '../../api/range-scan.ts';
 import { mapInSteps } from '../../api/list-steps.ts';
 import { mayReadKey, mayReadLeases, mayUseLeases } from '../../kv/access/rules.ts';
 import type { Key } from '../../kv/key.ts';
@@ -10,7 +11,6 @@ import {
   leasesRange,
 } from '../../kv/leases/lease-records.ts';
 import { MAX_LEASE_TTL_MS } from '../../kv/lifetime.ts';
-import type { PageEntry } from '../../storage/state/state-reader.ts';
 import { FAILURES } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';
 import { bytesOf } from '../keys.ts';
@@ -87,11 +87,11 @@ function* keysOfLease(
   id: number,
 ): Work<readonly Uint8Array[]> {
   const keys: Key[] = [];
-  const take = (entries: readonly PageEntry[]): boolean => {
+  const take: Walk['take'] = ({ entries, next }) => {
     for (const { key } of entries) keys.push(keyOfHeld(key));
-    return true;
+    return next;
   };
-  yield* reading.walk(heldRange(id), reading.revision, take, 'keys');
+  yield* reading.walk({ ...heldRange(id), revision: reading.revision, keeps: 'keys', take });
   const { rules } = call.caller;
   return yield* reading.inTurns(
     mapInSteps(keys, (key) =>
@@ -103,12 +103,12 @@ function* keysOfLease(
 function list(call: CallOf<'LeaseLeases'>): void {
   function* work(reading: Reading): Work<Sent<'LeaseLeasesResponse'>> {
     const leases: Sent<'LeaseStatus'>[] = [];
-    const take = (entries: readonly PageEntry[]): boolean => {
+    const take: Walk['take'] = ({ entries, next }) => {
       for (const { item, key } of entries)
         if (isShown(decodeLease(item.value))) leases.push({ ID: leaseOfKey(key) });
-      return true;
+      return next;
     };
-    yield* reading.walk(leasesRange(1), reading.revision, take, 'keys');
+    yield* reading.walk({ ...leasesRange(1), revision: reading.revision, keeps: 'keys', take });
     return { header: call.header(reading.revision), leases };
   }
   answerByReading(call, { consistency: 'linearizable', right: mayReadLeases, work });

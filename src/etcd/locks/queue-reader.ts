@@ -1,4 +1,5 @@
 /** Reads and watches the queue of a lock or an election (queue-keys.ts) for a call that waits. */
+import type { Walk } from '../../api/range-scan.ts';
 import { nameOf } from '../../api/access/audited-names.ts';
 import type { Watched } from '../../host/watches/watch-index.ts';
 import type { WatchResult } from '../../host/watches/watches.ts';
@@ -65,19 +66,14 @@ function viewAt(
     const isAhead = createRevision < place.createRevision;
     if (isAhead && createRevision > (ahead?.createRevision ?? 0)) ahead = { key, createRevision };
   };
-  scanOf(call).walk(
-    { ...rangeOfPrefix(prefix), revision },
-    {
-      take: ({ entries, next }) => {
-        for (const entry of entries) visit(entry);
-        return next;
-      },
-      done: (stop) => {
-        if (call.isOver) return;
-        done(stop === undefined ? { revision, first, own, ahead: ahead?.key } : failureOf(stop));
-      },
-    },
-  );
+  const take: Walk['take'] = ({ entries, next }) => {
+    for (const entry of entries) visit(entry);
+    return next;
+  };
+  scanOf(call).walk({ ...rangeOfPrefix(prefix), revision, take }, (stop) => {
+    if (call.isOver) return;
+    done(stop === undefined ? { revision, first, own, ahead: ahead?.key } : failureOf(stop));
+  });
 }
 
 /** Like `readQueue`, but outlasts a time without a leader. It fails the call if it never can read. */

@@ -3,12 +3,13 @@
  * time, nothing is missing. Its client therefore needs no newer revision to resume from, and is spared
  * the progress notifications that it has not asked for.
  */
-import type { ReplicaApi } from '../../host/api.ts';
+import { RangeScan, type Walk } from '../../api/range-scan.ts';
 import type { WatchOptions } from '../../host/watches/watch-index.ts';
 import type { PullDone, Watch, WatchResult } from '../../host/watches/watches.ts';
 import type { Item } from '../../kv/item.ts';
 import { keyAfter } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
+import type { PortContext } from '../port-context.ts';
 
 type Start = Pick<WatchOptions, 'after' | 'withBefore'>;
 
@@ -21,14 +22,14 @@ export function needsNoHistory(item: Item | undefined, { after, withBefore }: St
 }
 
 export class KeyWatch implements Watch {
-  readonly #replica: ReplicaApi;
+  readonly #port: PortContext;
   readonly #key: Key;
   readonly #withBefore: boolean;
   #source: Watch;
   #isClosed = false;
 
-  constructor(replica: ReplicaApi, key: Key, { after, withBefore }: Start) {
-    this.#replica = replica;
+  constructor(port: PortContext, key: Key, { after, withBefore }: Start) {
+    this.#port = port;
     this.#key = key;
     this.#withBefore = withBefore;
     this.#source = this.#open(after);
@@ -52,23 +53,26 @@ export class KeyWatch implements Watch {
 
   #open(after: number): Watch {
     const watched = { type: 'key', key: this.#key } as const;
-    return this.#replica.watch({ watched, after, withBefore: this.#withBefore });
+    return this.#port.replica.watch({ watched, after, withBefore: this.#withBefore });
   }
 
   /** Continues where the history begins. What a client has compacted stays refused, as in etcd. */
   #bridge(compacted: WatchResult, done: PullDone): void {
-    const { store } = this.#replica;
+    const { api, replica } = this.#port;
+    const { store } = replica;
     const { oldestRevision: revision } = store;
     const key = this.#key;
     const after = this.upTo;
     if (after < store.compactedRevision - 1) return done(undefined, compacted);
-    const query = { start: key, end: keyAfter(key), revision, limit: 1, maxBytes: 1 };
-    store.page(query, (error, page) => {
+    let item: Item | undefined;
+    const take: Walk['take'] = ({ entries }) => void (item = entries[0]?.item);
+    const isAbandoned = (): boolean => this.#isClosed;
+    const scan = new RangeScan({ capacity: api.capacity, replica, isAbandoned });
+    scan.walk({ start: key, end: keyAfter(key), revision, pageLimit: () => 1, take }, (stop) => {
       if (this.#isClosed) return;
-      if (error !== undefined) return done(error, compacted);
+      if (stop?.type === 'unreadable') return done(stop.error, compacted);
       // More history was deleted meanwhile.
-      if (page.type !== 'page') return this.#bridge(compacted, done);
-      const item = page.entries[0]?.item;
+      if (stop !== undefined) return this.#bridge(compacted, done);
       const start = { after, withBefore: this.#withBefore };
       if (!needsNoHistory(item, start)) return done(undefined, compacted);
       this.#source.close();

@@ -114,9 +114,9 @@ export class StreamWatch implements Resumable {
 
   #open(after: number): Watch {
     const { output, wish } = this.#options;
-    const { replica } = output.call;
+    const { port, replica } = output.call;
     const { wantsPrev: withBefore, watched } = wish;
-    if (watched.type === 'key') return new KeyWatch(replica, watched.key, { after, withBefore });
+    if (watched.type === 'key') return new KeyWatch(port, watched.key, { after, withBefore });
     return replica.watch({ watched, after, withBefore });
   }
 

@@ -35,7 +35,7 @@ import {
   READ_FIELDS,
 } from '../route-spec.ts';
 import { whenRoom } from '../response/room.ts';
-import { walk } from '../lists/store-walk.ts';
+import { readRange } from '../lists/range-reads.ts';
 
 const ITEM_FIELDS = [
   'ETag',
@@ -188,7 +188,7 @@ function serveOlder(
     return;
   }
   let found: Item | undefined;
-  walk(exchange, {
+  readRange(exchange, {
     revision,
     start: key,
     end: keyAfter(key),

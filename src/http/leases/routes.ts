@@ -58,7 +58,7 @@ import {
   READ_FIELDS,
   WRITE_FIELDS,
 } from '../route-spec.ts';
-import { walk } from '../lists/store-walk.ts';
+import { readRange } from '../lists/range-reads.ts';
 
 const LIMIT = {
   type: 'whole',
@@ -278,7 +278,7 @@ class LeasePage {
 
   collect(): void {
     const { from, limit } = this.#list;
-    walk(this.#exchange, {
+    readRange(this.#exchange, {
       ...leasesRange(from),
       revision: this.#grant.revision,
       deadline: this.#deadline,
@@ -352,7 +352,7 @@ function jsonLease(
     );
   };
   if (lease.keys === 0) return tell();
-  walk(exchange, {
+  readRange(exchange, {
     ...heldRange(id),
     revision: grant.revision,
     deadline,

@@ -21,7 +21,7 @@ import type { TtlOf } from '../request/lifetime.ts';
 import { jsonItem } from '../keys/item-json.ts';
 import { answerTexts, type Texts, withCommas } from '../response/json-pieces.ts';
 import { SortedPage } from './sorted-page.ts';
-import { type Walk, walk } from './store-walk.ts';
+import { type RangeRead, readRange } from './range-reads.ts';
 
 export interface ListRequest {
   readonly prefix: Key;
@@ -89,9 +89,11 @@ function visitAll(
   {
     visit,
     ...rest
-  }: Pick<Walk, 'afterPage' | 'keptBytes' | 'done'> & { readonly visit: (entry: Selected) => void },
+  }: Pick<RangeRead, 'afterPage' | 'keptBytes' | 'done'> & {
+    readonly visit: (entry: Selected) => void;
+  },
 ): void {
-  walk(exchange, {
+  readRange(exchange, {
     revision,
     deadline,
     start,
@@ -115,7 +117,7 @@ function collectPage(reading: Reading, done: (content: PageContent) => void): vo
   const { filter, order } = list.wishes;
   if (order !== undefined) return collectSortedPage(reading, order, done);
   const collected = new ListPage(list, exchange.context);
-  walk(exchange, {
+  readRange(exchange, {
     revision,
     deadline,
     start: list.cursor?.next ?? list.start,
@@ -161,7 +163,7 @@ function collectSortedPage(
     }
     visitAll(reading, list, {
       visit: (entry) => page.add(entry),
-      afterPage: () => page.trim(),
+      afterPage: (resume) => capacity.turns.run(page.trim(), resume),
       keptBytes: () => page.memoryBytes,
       done: () => capacity.turns.run(finish(), done),
     });

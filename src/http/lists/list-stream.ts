@@ -3,7 +3,7 @@
  * client reads them. If the list fails, the connection is cut off instead of ended, so that a
  * client that sees the end of the stream has the complete list.
  */
-import type { RangeScan } from '../../api/range-scan.ts';
+import type { ScanStop } from '../../api/range-scan.ts';
 import type { Key } from '../../kv/key.ts';
 import { passes, type RevisionFilter } from '../../kv/list-selection.ts';
 import type { ItemPage } from '../../host/api.ts';
@@ -12,7 +12,7 @@ import type { HttpExchange } from '../exchange.ts';
 import { jsonItem } from '../keys/item-json.ts';
 import { NDJSON } from '../route-spec.ts';
 import { Problem } from '../problem.ts';
-import { problemOf, scanOf } from './store-walk.ts';
+import { problemOf, scanOf } from './range-reads.ts';
 
 interface StreamedList {
   readonly start: Key;
@@ -45,39 +45,48 @@ export function streamList(exchange: HttpExchange, list: StreamedList): void {
 class ListStream {
   readonly #exchange: HttpExchange;
   readonly #list: StreamedList;
-  readonly #scan: RangeScan;
   #left: number;
   #hasBegun = false;
+  /** The client must read before the next page is read. */
+  #isFull = false;
   #isOver = false;
 
   constructor(exchange: HttpExchange, list: StreamedList) {
     this.#exchange = exchange;
     this.#list = list;
-    this.#scan = scanOf(exchange, { rules: exchange.caller.rules });
     this.#left = list.limit ?? Number.POSITIVE_INFINITY;
   }
 
   start(): void {
-    this.#read(this.#list.start);
-  }
-
-  #read(start: Key): void {
-    const { end, filter, revision } = this.#list;
-    const { context, response } = this.#exchange;
-    const limit = filter === undefined ? this.#left : undefined;
+    const { end, filter, revision, start } = this.#list;
+    const { caller, context, response } = this.#exchange;
     const keptIn = context.unsent.shareOf(response);
-    this.#scan.page({ start, end, revision, limit, keptIn }, (page) => {
-      if (this.#isOver) return;
-      if (page.type === 'page') this.#write(page);
-      else this.#break(problemOf(this.#exchange, page));
-      keptIn.release();
-    });
+    scanOf(this.#exchange, { rules: caller.rules }).walk(
+      {
+        start,
+        end,
+        revision,
+        keptIn,
+        pageLimit: () => (filter === undefined ? this.#left : Infinity),
+        take: (page) => this.#write(page),
+        afterPage: (resume) => {
+          keptIn.release();
+          if (!this.#isFull) return resume();
+          response.once('drain', () => {
+            context.unsent.release(response);
+            resume();
+          });
+        },
+      },
+      (stop) => this.#end(stop),
+    );
   }
 
-  #write(page: ItemPage): void {
+  /** Returns where to continue. */
+  #write(page: ItemPage): Key | undefined {
     const { context, response } = this.#exchange;
     if (!this.#hasBegun) this.#begin();
-    if (response.destroyed) return this.#leave();
+    if (response.destroyed) return void this.#leave();
     const { filter } = this.#list;
     const passed = page.entries.filter(({ item }) => filter === undefined || passes(item, filter));
     const entries = passed.slice(0, this.#left);
@@ -86,14 +95,8 @@ class ListStream {
     const text = entries.map((entry) => `${this.#line(entry)}\n`).join('');
     const isTaken = text === '' || response.write(text);
     if (!isTaken) context.unsent.hold(response, text.length);
-    if (next === undefined) response.end();
-    else if (isTaken) context.capacity.turns.later(() => this.#goOn(next));
-    else response.once('drain', () => this.#goOn(next));
-  }
-
-  #goOn(start: Key): void {
-    this.#exchange.context.unsent.release(this.#exchange.response);
-    if (!this.#isOver) this.#read(start);
+    this.#isFull = !isTaken && next !== undefined;
+    return next;
   }
 
   #line({ item, key }: ItemPage['entries'][number]): string {
@@ -107,14 +110,15 @@ class ListStream {
     this.#exchange.beginStream(revision, ['Content-Type', NDJSON, ...fields]);
   }
 
-  /** Sends a problem if nothing was sent yet. Otherwise it cuts off the connection. */
-  #break(problem: Problem): void {
-    if (this.#hasBegun) {
-      this.#exchange.response.destroy();
-      return;
-    }
+  /** After a stop, it sends a problem if nothing was sent yet. Otherwise it cuts off the connection. */
+  #end(stop: ScanStop | undefined): void {
+    const { context, response } = this.#exchange;
+    if (this.#isOver) return;
+    if (stop === undefined) return void response.end();
+    const problem = problemOf(this.#exchange, stop);
+    if (this.#hasBegun) return void response.destroy();
     this.#isOver = true;
-    this.#exchange.context.listStreams -= 1;
+    context.listStreams -= 1;
     this.#exchange.refuse(problem);
   }
 

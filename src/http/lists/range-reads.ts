@@ -1,14 +1,12 @@
 /** The range scan (api/range-scan.ts) for a request of this port. */
 import type { Deadline } from '../../api/deadline.ts';
-import { RangeScan, type ScanStop, type Visitor } from '../../api/range-scan.ts';
+import { RangeScan, type ScanStop, type Walk } from '../../api/range-scan.ts';
 import type { Rules } from '../../kv/access/rules.ts';
-import type { KeyRange } from '../../kv/key-range.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { compacted, notDone } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
 
-export interface Walk extends KeyRange, Omit<Visitor, 'done'> {
-  readonly revision: number;
+export interface RangeRead extends Omit<Walk, 'keptIn' | 'keysOnly'> {
   /** Leaves out the keys that these rules hide; `undefined` reads all of them. */
   readonly rules?: Rules | undefined;
   readonly deadline: Deadline;
@@ -26,24 +24,19 @@ export function scanOf(
   return new RangeScan({ capacity, replica, deadline, rules, isAbandoned });
 }
 
-export function walk(exchange: HttpExchange, steps: Walk): void {
-  const { end, revision, start } = steps;
-  const keptIn = steps.keptBytes && exchange.context.unsent.shareOf(exchange.response);
-  scanOf(exchange, steps).walk(
-    { start, end, revision, keptIn },
-    {
-      ...steps,
-      take: (page) => {
-        const next = steps.take(page);
-        keptIn?.keep((steps.keptBytes?.() ?? 0) - keptIn.keptBytes);
-        return next;
-      },
-      done: (stop) => {
-        if (stop === undefined) steps.done();
-        else exchange.refuse(problemOf(exchange, stop), revision);
-      },
-    },
-  );
+/** Walks over the range, and refuses the request if the scan stops. */
+export function readRange(exchange: HttpExchange, read: RangeRead): void {
+  if (read.end !== undefined && read.start >= read.end) return read.done();
+  const keptIn = read.keptBytes && exchange.context.unsent.shareOf(exchange.response);
+  const take: Walk['take'] = (page) => {
+    const next = read.take(page);
+    keptIn?.keep((read.keptBytes?.() ?? 0) - keptIn.keptBytes);
+    return next;
+  };
+  scanOf(exchange, read).walk({ ...read, keptIn, take }, (stop) => {
+    if (stop === undefined) read.done();
+    else exchange.refuse(problemOf(exchange, stop), read.revision);
+  });
 }
 
 export function problemOf({ context }: HttpExchange, stop: ScanStop): Problem {
