@@ -18,7 +18,7 @@ import { THREAD_GROUPS, type ThreadGroup } from './processor-time.ts';
 import type { Memory, Sample } from './rounds.ts';
 import { SYSTEM_NAMES, type SystemName } from './system.ts';
 import { type Delivery, type Streamed, watchersText } from './watchers.ts';
-import { judge, ratiosOf } from './targets.ts';
+import { judge, ratiosOf, type Measured } from './targets.ts';
 
 const US_PER_S = 1_000_000;
 
@@ -28,20 +28,12 @@ export interface SizeSamples {
   readonly samples: readonly Sample[];
 }
 
-export interface Report {
+export interface Report extends Measured {
   readonly environment: Environment;
   readonly options: BenchOptions;
   readonly generator: Generator;
-  samples: readonly Sample[];
-  memory: readonly Memory[];
-  failovers: readonly FailoverTimes[];
-  restarts: readonly RestartTimes[];
   calm?: readonly CalmResult[];
   sizes?: readonly SizeSamples[];
-  /** Puts whose processor time is reported by thread. */
-  cost?: readonly Sample[];
-  idle?: readonly IdleCost[];
-  manyKeys?: ManyKeys;
   rewrites?: readonly Rewrites[];
   snapshot?: SnapshotCost;
   deliveries?: readonly Delivery[];

@@ -1,9 +1,22 @@
 /** The performance targets, and whether a report meets them. Ratios compare Synod with etcd over HTTP. */
-import { idleCostsOf } from './idle.ts';
+import { idleCostsOf, type IdleCost } from './idle.ts';
 import { median } from './latency.ts';
-import type { Report } from './report.ts';
 import type { RestartTimes } from './restart.ts';
-import type { LoadCase, Sample } from './rounds.ts';
+import type { LoadCase, Sample, Memory } from './rounds.ts';
+import type { FailoverTimes } from './failover.ts';
+import type { ManyKeys } from './many-keys.ts';
+
+/** The part of a report that has targets. */
+export interface Measured {
+  samples: readonly Sample[];
+  memory: readonly Memory[];
+  failovers: readonly FailoverTimes[];
+  restarts: readonly RestartTimes[];
+  /** Puts whose processor time is reported by thread. */
+  cost?: readonly Sample[];
+  idle?: readonly IdleCost[];
+  manyKeys?: ManyKeys;
+}
 
 export interface Judged {
   readonly what: string;
@@ -21,7 +34,7 @@ interface Target {
   readonly aim: number;
   readonly unit: 'x' | 'us' | 'ms' | 'MiB';
   /** `NaN` if it was not measured. */
-  readonly measure: (report: Report) => number;
+  readonly measure: (measured: Measured) => number;
 }
 
 const MILLION = 1_000_000;
@@ -178,7 +191,7 @@ const TARGETS: readonly Target[] = [
   },
 ];
 
-export function judge(report: Report): readonly Judged[] {
+export function judge(report: Measured): readonly Judged[] {
   return TARGETS.map((target) => {
     const { what, unit, better } = target;
     const measured = target.measure(report);
@@ -226,7 +239,7 @@ function samplesOf(
 }
 
 function ratio(
-  { samples }: Report,
+  { samples }: Measured,
   one: LoadCase,
   replicas: number,
   figure: 'perSecond' | 'p50Ms' | 'p99Ms',
@@ -237,24 +250,24 @@ function ratio(
 }
 
 /** From the puts of the other measures if `cost` was not measured. */
-function costOfPut({ samples, cost = samples }: Report, connections: number): number {
+function costOfPut({ samples, cost = samples }: Measured, connections: number): number {
   const own = samplesOf(cost, { operation: 'put', connections, replicas: 3 }, 'synod');
   return median(own.map(({ allUs }) => allUs));
 }
 
-function restartTime({ restarts }: Report, what: RestartTimes['what']): number {
+function restartTime({ restarts }: Measured, what: RestartTimes['what']): number {
   const own = restarts.filter((one) => one.system === 'synod' && one.what === what);
   return median(own.flatMap(({ timesMs }) => timesMs));
 }
 
-function slowestFailover({ failovers }: Report, faults: readonly string[]): number {
+function slowestFailover({ failovers }: Measured, faults: readonly string[]): number {
   const ours = failovers.filter(
     ({ system, fault }) => system === 'synod' && faults.includes(fault),
   );
   return Math.max(...ours.flatMap(({ timesMs }) => timesMs));
 }
 
-function worstMemoryRatio({ memory }: Report): number {
+function worstMemoryRatio({ memory }: Measured): number {
   const ratios = memory
     .filter(({ system }) => system === 'synod')
     .flatMap((ours) =>

@@ -3,6 +3,8 @@
  * stay valid: limits may become wider and members optional, but not the other way round. Answers
  * must keep their members, with types that existing clients can read; they may get more members.
  */
+import { isObject } from '../../src/config/unknown-values.ts';
+
 type Json = Readonly<Record<string, unknown>>;
 /** Whether a schema describes requests or answers. */
 type Use = 'sent' | 'answered';
@@ -23,10 +25,6 @@ const LOWER_BOUNDS = ['minimum', 'exclusiveMinimum', 'minLength', 'minItems', 'm
 const UPPER_BOUNDS = ['maximum', 'exclusiveMaximum', 'maxLength', 'maxItems', 'maxProperties'];
 const OTHER_RULES = ['pattern', 'format', 'not', 'if', 'then', 'else', 'uniqueItems'];
 const NOTHING: Json = {};
-
-function isObject(value: unknown): value is Json {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
 
 function objectAt(json: Json | undefined, name: string): Json {
   const value = json?.[name];

@@ -23,14 +23,16 @@ import { Faults } from './faults/faults.ts';
 import { Ghost } from './ghost/ghost.ts';
 import { check, Unfinished, violationOf } from './ghost/invariant.ts';
 import { holdersOfMissingSlot } from './liveness/log-gap.ts';
-import { Liveness, type LivenessOptions } from './liveness/liveness.ts';
+import { Liveness } from './liveness/liveness.ts';
+import type { HealedWorld } from './liveness/healed-world.ts';
 import { LivenessBounds } from './liveness/bounds.ts';
 import { checkReadsOverLongLinks } from './liveness/long-links.ts';
 import { checkQuietWrites } from './liveness/quiet-writes.ts';
 import { upgradeAll } from './liveness/final-upgrade.ts';
 import { checkElectionOnSlowDisks } from './liveness/slow-disks.ts';
 import { Partitions } from './faults/partitions.ts';
-import { drawPlan, neededOf, type Plan } from './plan/plan.ts';
+import { drawPlan } from './plan/draw-plan.ts';
+import { neededOf, type Plan } from './plan/plan.ts';
 import {
   withExtended,
   withLeases,
@@ -200,7 +202,7 @@ export class World {
     return gapHolders ?? [];
   }
 
-  #ending(gapHolders: readonly SimulatedReplica[]): LivenessOptions {
+  #ending(gapHolders: readonly SimulatedReplica[]): HealedWorld {
     return {
       gapHolders,
       plan: this.#plan,

@@ -2,7 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import { availableParallelism, release } from 'node:os';
 import type { EtcdShare } from './etcd/share.ts';
-import type { Fault, Needs } from './fault.ts';
+import type { Fault } from './fault.ts';
+import type { Needs } from './needs.ts';
 import { openNetwork, type NetworkChoice } from './network.ts';
 import { Progress } from './progress.ts';
 import { renderReport } from './report/render.ts';

@@ -4,7 +4,7 @@ import { type ReplicaPlan, layOutReplicas } from '../../../src/dev/processes/clu
 import { type ClusterStatus, leaderByVotes } from '../../../src/dev/processes/replica-status.ts';
 import { waitFor } from '../../../src/dev/processes/wait.ts';
 import type { Links } from '../../../src/dev/links/links.ts';
-import type { Needs } from './fault.ts';
+import type { Needs } from './needs.ts';
 import type { RunNetwork } from './network.ts';
 import { TortureReplica } from './replica.ts';
 import { canMount, SmallDisk } from './small-disk.ts';

@@ -12,6 +12,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { networkInterfaces } from 'node:os';
 import { promisify } from 'node:util';
 import { atExit } from '../../../src/dev/processes/at-exit.ts';
+import { messageOf } from '../../../src/config/unknown-values.ts';
 
 export interface RunNetwork {
   readonly type: 'loopback' | 'namespaces';
@@ -59,7 +60,7 @@ async function whyNoNamespaces(): Promise<string | undefined> {
     await ip('link', 'add', bridgeName(0), 'type', 'bridge');
     return undefined;
   } catch (error) {
-    return error instanceof Error ? error.message.trim() : String(error);
+    return messageOf(error).trim();
   } finally {
     await ip('link', 'del', bridgeName(0)).catch(() => undefined);
     await ip('netns', 'del', name).catch(() => undefined);

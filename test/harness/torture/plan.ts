@@ -1,5 +1,6 @@
 /** Finds the requested workloads and faults by name, and defines the profiles. */
-import type { Fault, Needs } from './fault.ts';
+import type { Fault } from './fault.ts';
+import type { Needs } from './needs.ts';
 import { FAULTS, findFault } from './faults/catalogue.ts';
 import { UsageError } from '../../../src/dev/command-line.ts';
 import type { TortureOptions } from './options.ts';

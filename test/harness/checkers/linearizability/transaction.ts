@@ -10,6 +10,7 @@
  */
 import type { Attempt, Ending } from '../attempt.ts';
 import { isRecord, jsonOf } from '../json.ts';
+import { messageOf } from '../../../../src/config/unknown-values.ts';
 
 /** Values are JSON texts. */
 export interface Guard {
@@ -59,7 +60,7 @@ export function transactionOf({ f, key, value, place }: Attempt): Transaction {
       notHeld: listOf(value['else']).map(parseAction),
     };
   } catch (error) {
-    throw new Error(`${place}: ${error instanceof Error ? error.message : ''}`, { cause: error });
+    throw new Error(`${place}: ${messageOf(error)}`, { cause: error });
   }
 }
 

@@ -28,7 +28,7 @@ import { contentName } from './content.ts';
 import { Histories, type ReadCall } from './histories.ts';
 import { PatientCalls } from './patient-calls.ts';
 import { type AgeCheck, Reads } from './reads.ts';
-import type { Wallets } from './tokens.ts';
+import type { Wallets } from './wallets.ts';
 import { Writes } from './writes.ts';
 
 export interface CallsOptions {

@@ -20,7 +20,8 @@ import { Client, ReadConsistencies } from './client.ts';
 import { markedContent } from './content.ts';
 import { ExtendedClient } from './extended-client.ts';
 import { LeaseClient } from './lease-client.ts';
-import { Admin, Wallets, WORLD } from './tokens.ts';
+import { Admin } from './tokens.ts';
+import { Wallets, WORLD } from './wallets.ts';
 import { Watcher } from './watchers.ts';
 
 const WORLD_DEADLINE_TICKS = 200;

@@ -4,8 +4,7 @@
  * as the real door does, but leave it to the state machine to judge what a token may do. So many
  * writes reach the log with a token that was revoked meanwhile, or that lacks the right.
  */
-import type { Access } from '../../../../src/host/access.ts';
-import type { AccessOperation, Sender } from '../../../../src/kv/access/access-operations.ts';
+import type { AccessOperation } from '../../../../src/kv/access/access-operations.ts';
 import type { Rules } from '../../../../src/kv/access/rules.ts';
 import type { Choices } from '../choices.ts';
 import type { Ghost } from '../ghost/ghost.ts';
@@ -14,36 +13,7 @@ import type { Random } from '../random.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 import type { VirtualTime } from '../time/virtual-time.ts';
 import type { Calls } from './calls.ts';
-
-/** The client number of the world itself, which is the admin too. */
-export const WORLD = 0;
-const ADMIN: Sender = { name: 'admin' };
-
-const HASH_DIGITS = 64;
-
-/** The texts that each client was ever given. It forgets none, also those that were revoked. */
-export class Wallets {
-  readonly #hashes = new Map<number, string[]>();
-  #issued = 0;
-
-  issue(client: number): string {
-    this.#issued += 1;
-    const hash = this.#issued.toString(16).padStart(HASH_DIGITS, '0');
-    this.#hashes.set(client, [hash, ...(this.#hashes.get(client) ?? [])]);
-    return hash;
-  }
-
-  /** As whom the replica lets the client in. `'refused'`: it knows none of the client's texts. */
-  senderOf(client: number, { isOn, tokens }: Access): Sender | undefined | 'refused' {
-    if (client === WORLD) return ADMIN;
-    if (!isOn) return undefined;
-    for (const hash of this.#hashes.get(client) ?? []) {
-      const token = tokens.get(hash);
-      if (token !== undefined) return token;
-    }
-    return 'refused';
-  }
-}
+import { type Wallets, WORLD } from './wallets.ts';
 
 export interface AdminOptions {
   readonly replicas: readonly SimulatedReplica[];

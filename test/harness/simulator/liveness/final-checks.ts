@@ -6,7 +6,7 @@ import type { Ghost } from '../ghost/ghost.ts';
 import { check } from '../ghost/invariant.ts';
 import { epochOf, idsOf, isReady, leadsWithFullDisk } from '../replica/replica-status.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
-import type { LivenessOptions } from './liveness.ts';
+import type { HealedWorld } from './healed-world.ts';
 
 /** L4: a healthy member is ready. Any other one says why it is not, or has ended. */
 export function checkReadiness({
@@ -42,7 +42,7 @@ export function isChanging({ epochs }: Ghost, whole: readonly SimulatedReplica[]
   return isJoining || (epochs.latest > 1 && whole.some((one) => epochOf(one) < epochs.latest));
 }
 
-type RunningWorld = Pick<LivenessOptions, 'ghost' | 'replicas' | 'runWhile' | 'time'>;
+type RunningWorld = Pick<HealedWorld, 'ghost' | 'replicas' | 'runWhile' | 'time'>;
 
 /**
  * L4 after changes of the membership: a removed replica reports that it is not ready, or misses its
@@ -81,7 +81,7 @@ export function awaitLateEpoch(
 export function releaseSuspects({
   replicas,
   record,
-}: Pick<LivenessOptions, 'ghost' | 'replicas' | 'record'>): readonly SimulatedReplica[] {
+}: Pick<HealedWorld, 'ghost' | 'replicas' | 'record'>): readonly SimulatedReplica[] {
   const damaged = replicas.filter((one) => one.isDamaged && one.isFounded);
   for (const replica of damaged) replica.staysDown = false;
   if (damaged.length > 0) {
@@ -94,7 +94,7 @@ export function releaseSuspects({
 }
 
 export function haveRejoined(
-  { ghost }: Pick<LivenessOptions, 'ghost' | 'replicas' | 'record'>,
+  { ghost }: Pick<HealedWorld, 'ghost' | 'replicas' | 'record'>,
   replicas: readonly SimulatedReplica[],
 ): boolean {
   const joining = ghost.epochs.joining();
@@ -104,7 +104,7 @@ export function haveRejoined(
 }
 
 export function checkRejoined(
-  world: Pick<LivenessOptions, 'ghost' | 'replicas' | 'record'>,
+  world: Pick<HealedWorld, 'ghost' | 'replicas' | 'record'>,
   replicas: readonly SimulatedReplica[],
 ): void {
   for (const replica of replicas) {
@@ -123,7 +123,7 @@ export function checkRejoined(
 const FULL_STATUSES = 60;
 
 export function checkFullLeaders(
-  { plan, runWhile, time }: Pick<LivenessOptions, 'plan' | 'time' | 'runWhile'>,
+  { plan, runWhile, time }: Pick<HealedWorld, 'plan' | 'time' | 'runWhile'>,
   frozen: readonly SimulatedReplica[],
 ): void {
   const untilMs = time.nowMs() + FULL_STATUSES * plan.limits.statusMs;
@@ -144,7 +144,7 @@ export function checkExpired(
     replicas,
     runWhile,
     time,
-  }: Pick<LivenessOptions, 'ghost' | 'replicas' | 'runWhile' | 'time'>,
+  }: Pick<HealedWorld, 'ghost' | 'replicas' | 'runWhile' | 'time'>,
   withinMs: number,
 ): void {
   const leader = replicas.find(({ host }) => host?.status().role === 'leader');
@@ -158,7 +158,7 @@ export function checkExpired(
 /** L2 for watches: each learns everything that its replica has applied. */
 
 export function checkWatches(
-  { clients, runWhile, time }: Pick<LivenessOptions, 'clients' | 'runWhile' | 'time'>,
+  { clients, runWhile, time }: Pick<HealedWorld, 'clients' | 'runWhile' | 'time'>,
   withinMs: number,
 ): void {
   const untilMs = time.nowMs() + withinMs;

@@ -9,7 +9,7 @@ import { isChanging } from './final-checks.ts';
 import { NEW_VERSION, type SimulatedReplica } from '../replica/simulated-replica.ts';
 import { isLeading, isReady } from '../replica/replica-status.ts';
 import { isOld } from '../faults/upgrades.ts';
-import type { LivenessOptions } from './liveness.ts';
+import type { HealedWorld } from './healed-world.ts';
 
 const AGAIN_TICKS = 10;
 const PROBES = {
@@ -19,7 +19,7 @@ const PROBES = {
 } as const;
 
 /** `withinMs`: for each step. */
-export function upgradeAll(world: LivenessOptions, withinMs: number): void {
+export function upgradeAll(world: HealedWorld, withinMs: number): void {
   const { ghost, plan, probes, replicas, record } = world;
   // An earlier order may still change the members.
   const members = (): readonly SimulatedReplica[] =>
@@ -44,7 +44,7 @@ export function upgradeAll(world: LivenessOptions, withinMs: number): void {
 }
 
 /** Sends the order to an upgraded replica while a member still runs the old version. */
-function orderTooEarly(world: LivenessOptions, at: SimulatedReplica, withinMs: number): void {
+function orderTooEarly(world: HealedWorld, at: SimulatedReplica, withinMs: number): void {
   let outcome: MembershipOutcome | undefined;
   at.host?.changeMembership({ type: 'level', level: NEWEST_LEVEL }, false, (answer) => {
     outcome = answer;
@@ -61,7 +61,7 @@ function orderTooEarly(world: LivenessOptions, at: SimulatedReplica, withinMs: n
 
 /** Retries, since the order is refused until each member has reported its version. */
 function raiseLevel(
-  world: LivenessOptions,
+  world: HealedWorld,
   members: () => readonly SimulatedReplica[],
   withinMs: number,
 ): void {
@@ -91,11 +91,7 @@ function raiseLevel(
   check(outcome?.type === 'changed', 'L2: an upgrade can be completed', why);
 }
 
-function runUntil(
-  { runWhile, time }: LivenessOptions,
-  isDone: () => boolean,
-  withinMs: number,
-): void {
+function runUntil({ runWhile, time }: HealedWorld, isDone: () => boolean, withinMs: number): void {
   const untilMs = time.nowMs() + withinMs;
   runWhile(() => !isDone() && time.nowMs() < untilMs);
 }

@@ -17,10 +17,7 @@
  *
  * L1, L3 and L5 are not required if the drawn timeouts let no leader stay in office.
  */
-import type { Clients } from '../clients/clients.ts';
-import type { Ghost } from '../ghost/ghost.ts';
 import { check } from '../ghost/invariant.ts';
-import type { Choices } from '../choices.ts';
 import { breakForEver, drawLastingFault } from '../faults/lasting-faults.ts';
 import { beginEchoes } from '../network/echoes.ts';
 import {
@@ -45,13 +42,10 @@ import {
   staysFull,
 } from '../replica/replica-status.ts';
 import { LivenessBounds, MOST_TIMEOUTS, ONE_SLOT_BYTES } from './bounds.ts';
-import type { Partitions } from '../faults/partitions.ts';
 import { neededOf, type Plan } from '../plan/plan.ts';
-import type { Probes } from '../probes/probes.ts';
-import type { Random, RandomStreams } from '../random.ts';
-import type { SimulatedNetwork } from '../network/simulated-network.ts';
+import type { Random } from '../random.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
-import type { VirtualTime } from '../time/virtual-time.ts';
+import type { HealedWorld } from './healed-world.ts';
 
 /** More writes than this would overload a slow world. */
 const WRITE_EVERY_TICKS = 10;
@@ -79,34 +73,13 @@ const STALLS = 0.4;
 /** The longest freeze, as a share of what a disk operation may take on the slowest clock. */
 const STALL_SHARE = 0.7;
 
-export interface LivenessOptions {
-  readonly plan: Plan;
-  readonly streams: RandomStreams;
-  readonly choices: Choices;
-  readonly time: VirtualTime;
-  readonly network: SimulatedNetwork;
-  readonly partitions: Partitions;
-  readonly replicas: readonly SimulatedReplica[];
-  readonly clients: Clients;
-  readonly ghost: Ghost;
-  readonly probes: Probes;
-  /**
-   * The only replicas that may hold a slot below one that others hold. They stay broken if
-   * possible.
-   */
-  readonly gapHolders: readonly SimulatedReplica[];
-  /** Runs events for as long as the condition holds and events are left. */
-  readonly runWhile: (isWanted: () => boolean) => void;
-  readonly record: (what: 'phase' | 'fault', text: string) => void;
-}
-
 export class Liveness {
-  readonly #options: LivenessOptions;
+  readonly #options: HealedWorld;
   readonly #bounds: LivenessBounds;
   readonly #random: Random;
 
   /** Create this when the faulty phase is over. */
-  constructor(options: LivenessOptions) {
+  constructor(options: HealedWorld) {
     this.#options = options;
     this.#bounds = new LivenessBounds(options.plan);
     this.#random = options.streams.of('liveness');

@@ -6,7 +6,7 @@
 import { check } from '../ghost/invariant.ts';
 import type { Plan } from '../plan/plan.ts';
 import { idsOf, isLeading, isReady } from '../replica/replica-status.ts';
-import type { LivenessOptions } from './liveness.ts';
+import type { HealedWorld } from './healed-world.ts';
 
 /** The share of the possible worlds that do this. */
 const FAR = 0.5;
@@ -22,7 +22,7 @@ const SPARE_TICKS = 2;
 const SPARE_MS = 10;
 
 /** Returns whether the links have been made slow. */
-export function checkReadsOverLongLinks(world: LivenessOptions): boolean {
+export function checkReadsOverLongLinks(world: HealedWorld): boolean {
   const { network, plan, probes, replicas, runWhile, record, time } = world;
   const oneWayMs = ONE_WAY * longestRetryMs(plan);
   const random = world.streams.of('far reads');
@@ -61,7 +61,7 @@ function longestRetryMs({ limits }: Plan): number {
  * All replicas are ready, one leads, and it can stay in office, since heartbeats arrive as often as
  * before.
  */
-function isPossible({ plan, replicas }: LivenessOptions, oneWayMs: number): boolean {
+function isPossible({ plan, replicas }: HealedWorld, oneWayMs: number): boolean {
   const { clockDrift, limits, orderEveryMs, stopEveryMs } = plan;
   const { core, tickMs } = limits;
   const patienceMs = (core.leaderTimeoutTicks * tickMs) / (1 + clockDrift);

@@ -10,13 +10,13 @@ import {
   isLeading,
   isReady,
 } from '../replica/replica-status.ts';
-import type { LivenessOptions } from './liveness.ts';
+import type { HealedWorld } from './healed-world.ts';
 
 /** A leader can fill a queue of this length with its own commands. */
 const SHORT_QUEUE_REQUESTS = 2;
 
 /** Sends one write after the other, each to another replica. */
-export function checkQuietWrites(world: LivenessOptions): void {
+export function checkQuietWrites(world: HealedWorld): void {
   const { choices, clients, ghost, probes, replicas, runWhile } = world;
   const isQuiet = replicas.every(isReady) && replicas.some(isLeading);
   if (!isQuiet || isChanging(ghost, replicas) || !choices.makes('quietWrites')) return;

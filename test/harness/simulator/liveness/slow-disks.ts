@@ -7,7 +7,7 @@ import { check } from '../ghost/invariant.ts';
 import { isChanging } from './final-checks.ts';
 import type { LivenessBounds } from './bounds.ts';
 import { appliedBy, isLeading, isReady } from '../replica/replica-status.ts';
-import type { LivenessOptions } from './liveness.ts';
+import type { HealedWorld } from './healed-world.ts';
 
 /** The share of the possible worlds that do this. */
 const SLOW = 0.5;
@@ -20,7 +20,7 @@ const TIMEOUTS = 150;
 
 /** Returns whether the disks have been made slow. */
 export function checkElectionOnSlowDisks(
-  world: LivenessOptions,
+  world: HealedWorld,
   { timeoutMs }: LivenessBounds,
 ): boolean {
   const { choices, probes, replicas, runWhile, streams, record, time } = world;
@@ -57,7 +57,7 @@ export function checkElectionOnSlowDisks(
 /**
  * All replicas vote, so that the others are a quorum, and the disks are fast enough for a leader.
  */
-function isPossible({ ghost, plan, replicas }: LivenessOptions, operationMs: number): boolean {
+function isPossible({ ghost, plan, replicas }: HealedWorld, operationMs: number): boolean {
   const { clockDrift, limits, orderEveryMs, quorums, stopEveryMs } = plan;
   return (
     QUEUE * operationMs * (1 + clockDrift) < limits.diskTimeoutMs &&

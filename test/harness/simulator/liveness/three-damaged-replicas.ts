@@ -7,7 +7,7 @@ import type { Slot } from '../../../../src/paxos/command.ts';
 import { DEFAULT_LOG_MARGINS } from '../../../../src/storage/log/trim-floor-keeper.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 import { appliedBy } from '../replica/replica-status.ts';
-import type { LivenessOptions } from './liveness.ts';
+import type { HealedWorld } from './healed-world.ts';
 
 interface Victims {
   readonly withoutLog: SimulatedReplica;
@@ -22,7 +22,7 @@ const FLIPPED_BITS = 40;
 
 /** Returns the replicas that are now down and must be healed. */
 export function damageThreeReplicas(
-  world: LivenessOptions,
+  world: HealedWorld,
   withinMs: number,
 ): readonly SimulatedReplica[] {
   const random = world.streams.of('helix');
@@ -48,7 +48,7 @@ export function damageThreeReplicas(
  * Requires three healthy replicas, none of which is needed more than another, and logs that are
  * trimmed.
  */
-function isPossible({ ghost, plan, replicas }: LivenessOptions): boolean {
+function isPossible({ ghost, plan, replicas }: HealedWorld): boolean {
   const isSteady = plan.orderEveryMs === 0 && plan.stopEveryMs === 0 && plan.quorums === undefined;
   const isTrimmed = plan.limits.logMargins !== DEFAULT_LOG_MARGINS;
   const areSound = replicas.every(({ isAtRisk, isFounded }) => isFounded && !isAtRisk);
@@ -74,7 +74,7 @@ function canDamage({ withoutLog, withoutState }: Victims, behind: Slot): boolean
 }
 
 function writeUntil(
-  { clients, plan, runWhile, streams, time }: LivenessOptions,
+  { clients, plan, runWhile, streams, time }: HealedWorld,
   { withoutLog, withoutState }: Victims,
   { isDone, withinMs }: { readonly isDone: () => boolean; readonly withinMs: number },
 ): void {

@@ -11,7 +11,6 @@ import type { Plan } from '../plan/plan.ts';
 import type { Probes } from '../probes/probes.ts';
 import type { Random, RandomStreams } from '../random.ts';
 import type { VirtualTime } from '../time/virtual-time.ts';
-import type { SimulatedNetwork } from './simulated-network.ts';
 
 /** For each receiver, this many messages are remembered, each of another type or ballot. */
 const MOST_KEPT = 12;
@@ -101,7 +100,7 @@ const OVER = 0.5;
 export function beginEchoes(
   world: {
     readonly ghost: Ghost;
-    readonly network: SimulatedNetwork;
+    readonly network: { readonly echoes: Echoes };
     readonly plan: Plan;
     readonly probes: Probes;
     readonly streams: RandomStreams;

@@ -15,7 +15,15 @@ import type {
 import type { ReleasedReader } from '../replica/released-reader.ts';
 import { chunkBody, fetchBody, fetchedBody } from '../trace/message-body.ts';
 import type { MessageBody } from '../trace/trace-event.ts';
-import type { Watcher } from './simulated-network.ts';
+import type { EpochProposal } from '../../../../src/paxos/command.ts';
+import type { PeerMessage } from '../../../../src/transport/messages/messages.ts';
+
+/** Sees each message at the moment when it is sent, and when it reaches a process. */
+export interface NetworkObserver {
+  arrived?(to: ReplicaId, message: PeerMessage): void;
+  sent(from: ReplicaId, to: ReplicaId, message: PeerMessage): void;
+  served(from: ReplicaId, proposals: readonly EpochProposal[]): void;
+}
 
 export interface SimulatedRequest<Answer> {
   /** The name of the request in frames. */
@@ -35,7 +43,7 @@ export interface SimulatedRequest<Answer> {
 }
 
 export function chosenSlotsRequest(
-  watch: Watcher,
+  watch: NetworkObserver,
   request: ChosenRequest,
   done: (answer: ChosenAnswer | undefined) => void,
 ): SimulatedRequest<ChosenAnswer> {

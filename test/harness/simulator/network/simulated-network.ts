@@ -4,7 +4,6 @@
  * product's own `PeerDirectory` decides at both ends which replicas may talk to each other.
  */
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
-import type { EpochProposal } from '../../../../src/paxos/command.ts';
 import type { Incarnation } from '../../../../src/paxos/membership.ts';
 import { DEFAULT_LIMITS } from '../../../../src/transport/limits.ts';
 import type { PeerMessage } from '../../../../src/transport/messages/messages.ts';
@@ -33,6 +32,7 @@ import {
   probeRequest,
   type SimulatedRequest,
   snapshotChunkRequest,
+  type NetworkObserver,
 } from './requests.ts';
 import { Wire } from './wire.ts';
 
@@ -52,20 +52,13 @@ export interface Endpoint {
   readonly process: Pick<Processor, 'stoppedForMs' | 'take'>;
 }
 
-/** Sees each message at the moment when it is sent, and when it reaches a process. */
-export interface Watcher {
-  arrived?(to: ReplicaId, message: PeerMessage): void;
-  sent(from: ReplicaId, to: ReplicaId, message: PeerMessage): void;
-  served(from: ReplicaId, proposals: readonly EpochProposal[]): void;
-}
-
 export interface SimulatedNetworkOptions {
   readonly time: VirtualTime;
   readonly streams: RandomStreams;
   readonly plan: Plan;
   readonly choices: Choices;
   readonly trace: Trace;
-  readonly watch: Watcher;
+  readonly watch: NetworkObserver;
   readonly probes: Probes;
 }
 

@@ -6,31 +6,16 @@
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { ReplicaLimits } from '../../../../src/replica/limits.ts';
 import type { Random } from '../random.ts';
-import { RELEASED_VERSIONS, type ReleasedVersion } from '../replica/released-shapes.ts';
-import type { Plan } from './plan.ts';
-
-/**
- * Clients read under leases, and more goes wrong that can break a lease: processes and machines
- * that freeze, connections that close, quick restarts, leadership transfers.
- */
-export interface LeasePlan {
-  /** The share of the non-local reads that ask for the lease level. */
-  readonly leaseReads: number;
-  /**
-   * The last this many replicas have leases disabled, as while an operator changes that setting one
-   * replica at a time.
-   */
-  readonly leaseless: number;
-  /**
-   * `standstill`: a machine freezes, and its monotonic clock with it. `wallStep`: a wall clock is
-   * set.
-   */
-  readonly standstillEveryMs: number;
-  readonly wallStepEveryMs: number;
-  /** See `leaseFaults` in `faults/timing-faults.ts`. */
-  readonly closedLinksEveryMs: number;
-  readonly lateHandOverEveryMs: number;
-}
+import { RELEASED_VERSIONS } from '../replica/released-shapes.ts';
+import type {
+  Plan,
+  LeasePlan,
+  MisplacedPlan,
+  TurnoverPlan,
+  VersionPlan,
+  TokenPlan,
+  ExtendedPlan,
+} from './plan.ts';
 
 export const NO_LEASES: LeasePlan = {
   leaseReads: 0,
@@ -94,12 +79,6 @@ export function limitsOf({ leaseless, limits, replicas }: Plan, id: ReplicaId): 
   return { ...limits, core: { ...limits.core, leaseGrantMs: 0 } };
 }
 
-/** A disk occasionally writes a record to the wrong place (`disk/misplaced-record.ts`). */
-export interface MisplacedPlan {
-  /** The mean time between two such writes. 0: never. */
-  readonly misplacedRecordEveryMs: number;
-}
-
 export const NONE_MISPLACED: MisplacedPlan = { misplacedRecordEveryMs: 0 };
 
 /** The share of worlds. */
@@ -118,15 +97,6 @@ export function withMisplaced(random: Random, plan: Plan): Plan {
   const everyMs = random.between(LEAST_MISPLACED_PAUSE, MOST_MISPLACED_PAUSE) * plan.thinkMs;
   if (!random.chance(WITH_MISPLACED) || !isPossible) return plan;
   return { ...plan, misplacedRecordEveryMs: everyMs };
-}
-
-/**
- * All replicas but one rejoin in new incarnations, and then the last one loses its state
- * (`faults/turnover.ts`).
- */
-export interface TurnoverPlan {
-  /** The mean time until it begins. 0: never. */
-  readonly turnoverEveryMs: number;
 }
 
 export const NO_TURNOVER: TurnoverPlan = { turnoverEveryMs: 0 };
@@ -172,22 +142,6 @@ export function withTurnover(random: Random, plan: Plan): Plan {
   };
 }
 
-/**
- * Replicas of two versions work together: some or all start with a released version, are upgraded while
- * faults strike, and may be downgraded again (`faults/upgrades.ts`).
- */
-export interface VersionPlan {
-  readonly oldVersion: ReleasedVersion;
-  /** The share of replicas that start with the old version. 0: none. */
-  readonly oldShare: number;
-  /** The mean time between two changes of a version. 0: never. */
-  readonly upgradeEveryMs: number;
-  /**
-   * Whether replicas may also be downgraded, as long as the cluster's level has not been raised.
-   */
-  readonly goesBack: boolean;
-}
-
 export const ONE_VERSION: VersionPlan = {
   oldVersion: '0.1.0',
   oldShare: 0,
@@ -215,14 +169,6 @@ export function withVersions(random: Random, plan: Plan): Plan {
   };
 }
 
-/** Clients need tokens, and an admin changes them all the time (`clients/tokens.ts`). */
-export interface TokenPlan {
-  /** The mean time between two changes. 0: there is no access control. */
-  readonly tokensEveryMs: number;
-  /** The first this many replicas have no admin token in their configuration. */
-  readonly withoutAdminToken: number;
-}
-
 export const NO_TOKENS: TokenPlan = { tokensEveryMs: 0, withoutAdminToken: 0 };
 
 /** The share of worlds. */
@@ -236,14 +182,6 @@ export function withTokens(random: Random, plan: Plan): Plan {
   const withoutAdminToken = random.between(0, plan.replicas - 1);
   if (!random.chance(WITH_TOKENS)) return plan;
   return { ...plan, tokensEveryMs: everyMs, withoutAdminToken };
-}
-
-/** Some clients use the operations of level 3 (`clients/extended-client.ts`). */
-export interface ExtendedPlan {
-  /** If there are any, watchers also watch ranges, and begin below compactions. */
-  readonly extendedClients: number;
-  /** Whether watchers often give up their position, and begin again near the last compaction. */
-  readonly watchersStartOver: boolean;
 }
 
 export const NOT_EXTENDED: ExtendedPlan = { extendedClients: 0, watchersStartOver: false };

@@ -3,9 +3,9 @@
  * trace-event.ts describes every member. The header contains the case, so a file can be replayed
  * exactly.
  */
-import { messageOf } from '../../../../src/config/unknown-values.ts';
+import { messageOf, isObject } from '../../../../src/config/unknown-values.ts';
 import type { Case, Failure, Outcome } from '../case.ts';
-import { drawPlan } from '../plan/plan.ts';
+import { drawPlan } from '../plan/draw-plan.ts';
 import { Random } from '../random.ts';
 import type { TracedEvent, TraceEvent } from './trace-event.ts';
 import {
@@ -13,7 +13,6 @@ import {
   type Checks,
   eventProblem,
   type Fields,
-  isObject,
   keptProblem,
   oneOf,
   optional,

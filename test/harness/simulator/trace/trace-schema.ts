@@ -7,6 +7,7 @@ import {
   type TraceEvent,
   WORLD_FACTS,
 } from './trace-event.ts';
+import { isObject } from '../../../../src/config/unknown-values.ts';
 
 /** Returns what is wrong with a value, or undefined if it is valid. */
 export type Check = (value: unknown) => string | undefined;
@@ -17,10 +18,6 @@ export type Shape<T> = { readonly [Member in keyof Required<T>]: Check };
 export type Checks = Readonly<Record<string, Check>>;
 
 export type Fields = Readonly<Record<string, unknown>>;
-
-export function isObject(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
 
 /** Requires exactly the members of the shape, each valid. */
 export function problemOf(shape: Checks, value: unknown): string | undefined {

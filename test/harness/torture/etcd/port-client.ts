@@ -1,12 +1,11 @@
 /** A client of one replica's etcd port that never retries. */
 import type { EtcdApi, Exchange, Wire, WireOptions } from '../../etcd-wire/wire.ts';
-import { wireOf } from '../../etcd-wire/wires.ts';
 import { type Outcome, type Request, type Respondent, WrongAnswer } from '../client.ts';
-import { type Failure, failureOf } from './failures.ts';
+import { failureOf } from './failures.ts';
 import { RESPONSES, type Responses } from './responses.ts';
-import { askInEtcdTerms } from './translation.ts';
-
-export type Reply<Message> = { readonly type: 'ok'; readonly message: Message } | Failure;
+import { askInEtcdTerms, type Reply } from './translation.ts';
+import { GrpcWire } from '../../etcd-wire/grpc-wire.ts';
+import { JsonWire } from '../../etcd-wire/json-wire.ts';
 
 export interface PortAddress {
   readonly replica: number;
@@ -71,4 +70,8 @@ export class PortClient implements Respondent {
   close(): Promise<void> {
     return this.#wire.close();
   }
+}
+
+export function wireOf(api: EtcdApi, url: string, options: WireOptions = {}): Wire {
+  return api === 'grpc' ? new GrpcWire(url, options) : new JsonWire(url, options);
 }

@@ -6,10 +6,17 @@
 import { z } from 'zod';
 import { endOfPrefix, toBytes } from '../../etcd-wire/wire.ts';
 import { type Outcome, type Request, WrongAnswer } from '../client.ts';
-import { refusal } from './failures.ts';
-import type { PortClient } from './port-client.ts';
+import { refusal, type Failure } from './failures.ts';
 import { isChangedAt, isCreatedAt, leaseSeconds, putOp } from './requests.ts';
 import { translateTxn } from './txn-translation.ts';
+import type { Responses } from './responses.ts';
+
+export type Reply<Message> = { readonly type: 'ok'; readonly message: Message } | Failure;
+
+/** What a translation needs of `PortClient`. */
+interface EtcdCalls {
+  call<Name extends keyof Responses>(rpc: Name, message: object): Promise<Reply<Responses[Name]>>;
+}
 
 interface Asked {
   /** The key or the lease in the path. */
@@ -23,7 +30,7 @@ interface Route {
   readonly pattern: RegExp;
   /** The parameters and headers that it can express. */
   readonly takes?: readonly string[];
-  ask(port: PortClient, asked: Asked): Promise<Outcome>;
+  ask(port: EtcdCalls, asked: Asked): Promise<Outcome>;
 }
 
 const ROUTES: readonly Route[] = [
@@ -43,7 +50,7 @@ const ROUTES: readonly Route[] = [
 
 const grantSchema = z.strictObject({ ttl: z.string() });
 
-export function askInEtcdTerms(port: PortClient, request: Request): Promise<Outcome> {
+export function askInEtcdTerms(port: EtcdCalls, request: Request): Promise<Outcome> {
   const { body = '', headers = {}, method } = request;
   const [path, search] = request.path.split('?');
   const query = new URLSearchParams(search);
@@ -56,7 +63,7 @@ export function askInEtcdTerms(port: PortClient, request: Request): Promise<Outc
   throw new Error(`etcd's API cannot express ${JSON.stringify(request)}`);
 }
 
-async function get(port: PortClient, { name, query }: Asked): Promise<Outcome> {
+async function get(port: EtcdCalls, { name, query }: Asked): Promise<Outcome> {
   const serializable = query.get('consistency') === 'local';
   const reply = await port.call('range', { key: toBytes(name), serializable });
   if (reply.type !== 'ok') return reply;
@@ -64,7 +71,7 @@ async function get(port: PortClient, { name, query }: Asked): Promise<Outcome> {
   return found === undefined ? refusal('key_not_found') : answer(found.value, found.mod_revision);
 }
 
-function put(port: PortClient, asked: Asked): Promise<Outcome> {
+function put(port: EtcdCalls, asked: Asked): Promise<Outcome> {
   const { headers, name, query } = asked;
   const revision = headers['if-match']?.slice(1, -1);
   if (revision !== undefined) return putIf(port, asked, isChangedAt(name, Number(revision)));
@@ -74,7 +81,7 @@ function put(port: PortClient, asked: Asked): Promise<Outcome> {
   return putOn(port, asked, query.get('lease') ?? '0');
 }
 
-async function putIf(port: PortClient, { body, name }: Asked, compare: object): Promise<Outcome> {
+async function putIf(port: EtcdCalls, { body, name }: Asked, compare: object): Promise<Outcome> {
   const reply = await port.call('txn', { compare: [compare], success: [putOp(name, body)] });
   if (reply.type !== 'ok') return reply;
   const { header, succeeded } = reply.message;
@@ -82,13 +89,13 @@ async function putIf(port: PortClient, { body, name }: Asked, compare: object): 
 }
 
 /** The key gets a lease of its own. */
-async function putExpiring(port: PortClient, asked: Asked, ttl: string): Promise<Outcome> {
+async function putExpiring(port: EtcdCalls, asked: Asked, ttl: string): Promise<Outcome> {
   const lease = await port.call('grant', { TTL: secondsOf(ttl) });
   if (lease.type !== 'ok') return { type: 'fail', why: 'not written, because it got no lease' };
   return putOn(port, asked, lease.message.ID);
 }
 
-async function putOn(port: PortClient, { body, name }: Asked, lease: string): Promise<Outcome> {
+async function putOn(port: EtcdCalls, { body, name }: Asked, lease: string): Promise<Outcome> {
   const request = { key: toBytes(name), value: toBytes(body), lease, prev_kv: true };
   const reply = await port.call('put', request);
   if (reply.type !== 'ok') return reply;
@@ -97,7 +104,7 @@ async function putOn(port: PortClient, { body, name }: Asked, lease: string): Pr
   return answer(JSON.stringify({ revision, version }), revision);
 }
 
-async function remove(port: PortClient, { name }: Asked): Promise<Outcome> {
+async function remove(port: EtcdCalls, { name }: Asked): Promise<Outcome> {
   const reply = await port.call('deleteRange', { key: toBytes(name) });
   if (reply.type !== 'ok') return reply;
   const { deleted, header } = reply.message;
@@ -105,7 +112,7 @@ async function remove(port: PortClient, { name }: Asked): Promise<Outcome> {
 }
 
 /** Pages as Kubernetes does: from after the last key, at the revision of the first page. */
-async function list(port: PortClient, { query }: Asked): Promise<Outcome> {
+async function list(port: EtcdCalls, { query }: Asked): Promise<Outcome> {
   const prefix = query.get('prefix') ?? '';
   const [revision = '0', key = toBytes(prefix)] = query.get('cursor')?.split(' ') ?? [];
   const request = { key, range_end: endOfPrefix(prefix), limit: query.get('limit'), revision };
@@ -120,7 +127,7 @@ async function list(port: PortClient, { query }: Asked): Promise<Outcome> {
   return answer(JSON.stringify({ items: kvs, next }));
 }
 
-async function transact(port: PortClient, { body }: Asked): Promise<Outcome> {
+async function transact(port: EtcdCalls, { body }: Asked): Promise<Outcome> {
   const txn = translateTxn(body);
   const reply = await port.call('txn', txn.request);
   if (reply.type !== 'ok') return reply;
@@ -128,20 +135,20 @@ async function transact(port: PortClient, { body }: Asked): Promise<Outcome> {
   return result === undefined ? refusal('condition_failed') : answer(JSON.stringify(result));
 }
 
-async function grant(port: PortClient, { body }: Asked): Promise<Outcome> {
+async function grant(port: EtcdCalls, { body }: Asked): Promise<Outcome> {
   const reply = await port.call('grant', {
     TTL: secondsOf(grantSchema.parse(JSON.parse(body)).ttl),
   });
   return reply.type === 'ok' ? answer(JSON.stringify({ id: reply.message.ID })) : reply;
 }
 
-async function keepAlive(port: PortClient, { name }: Asked): Promise<Outcome> {
+async function keepAlive(port: EtcdCalls, { name }: Asked): Promise<Outcome> {
   const reply = await port.call('keepAlive', { ID: name });
   if (reply.type !== 'ok') return reply;
   return reply.message.TTL > 0 ? answer('') : refusal('lease_not_found');
 }
 
-async function revoke(port: PortClient, { name }: Asked): Promise<Outcome> {
+async function revoke(port: EtcdCalls, { name }: Asked): Promise<Outcome> {
   const reply = await port.call('revoke', { ID: name });
   return reply.type === 'ok' ? answer('') : reply;
 }

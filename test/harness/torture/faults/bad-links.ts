@@ -2,7 +2,7 @@
 import { type Link, linksOf } from '../../simulator/faults/partition-shapes.ts';
 import type { Random } from '../../simulator/random.ts';
 import type { LinkRules } from '../../../../src/dev/links/link-rules.ts';
-import type { FaultContext } from '../fault.ts';
+import type { FaultContext, Fault } from '../fault.ts';
 import { applyRules } from './cut-links.ts';
 import { drawTarget, idsOf, namesOf } from './targets.ts';
 import { becomeHealthy, drawPeriodMs } from './recovery.ts';
@@ -95,4 +95,44 @@ async function drawLinks(context: FaultContext): Promise<BadLinks> {
     ([from, to]) => (way !== 'to' && ids.includes(from)) || (way !== 'from' && ids.includes(to)),
   );
   return { text: `links ${way} ${namesOf(ids)}`, ids, links };
+}
+
+/** N8: a bad network with loss, delay, jitter and little bandwidth. */
+export const SLOW: Fault = {
+  name: 'slow',
+  id: 'N8',
+  title: 'Messages lost (1 to 50 %), late (up to 2 s, with jitter), at 32 kbit/s',
+  episode: (context) => makeBad(context, drawSlowness(context)),
+};
+
+function drawSlowness({ random }: FaultContext) {
+  switch (random.between(1, 5)) {
+    case 1:
+      return drawLoss(random);
+    case 2:
+      return narrow();
+    case 3:
+      return both(drawLoss(random), drawDelay(random));
+    default:
+      return drawDelay(random);
+  }
+}
+
+/** N9: repeated messages, some of them much later and in other streams, and reordered ones. */
+export const REPEAT: Fault = {
+  name: 'repeat',
+  id: 'N9',
+  title: 'Messages repeated 1 to 5 times, up to 60 s later; messages out of order',
+  episode: (context) => makeBad(context, drawRepetition(context)),
+};
+
+function drawRepetition({ random }: FaultContext) {
+  switch (random.between(1, 4)) {
+    case 1:
+      return drawCopies(random);
+    case 2:
+      return drawDisorder(random);
+    default:
+      return both(drawCopies(random), drawDisorder(random));
+  }
 }

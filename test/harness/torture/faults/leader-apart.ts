@@ -1,16 +1,18 @@
-/**
- * For a negative control: isolates the leader while all other replicas run. Only then is anything
- * lost that a leader has decided alone. N5 together with N1 rarely creates this situation.
- */
+/** Faults for the negative controls that isolate the leader. */
 import type { Fault, FaultContext } from '../fault.ts';
 import { cut } from './cut-links.ts';
 import { cutsAround } from './partition.ts';
 import { idsOf } from './targets.ts';
 import { becomeHealthy } from './recovery.ts';
+import { shimOf, UNDER_SHIM } from './disk-episode.ts';
 
 /** Enough time for the others to elect a leader and to choose other commands. */
 const CUT_MS = 4_000;
 
+/**
+ * Isolates the leader while all other replicas run. Only then is anything
+ * lost that a leader has decided alone. N5 together with N1 rarely creates this situation.
+ */
 export const LEADER_APART: Fault = {
   name: 'leader-apart',
   id: 'N5',
@@ -26,6 +28,37 @@ async function isolateLeader(context: FaultContext): Promise<void> {
   const mend = cut(links, cutsAround([leader.id], idsOf(cluster.members())));
   await context.lasts(CUT_MS);
   mend();
+  end();
+  await becomeHealthy(context);
+}
+
+const RATE = 0.05;
+
+/**
+ * An isolated leader whose clock is almost stopped, far beyond the
+ * configured error. It still believes in its lease while the others elect another leader.
+ */
+export const OVERDUE_LEASE: Fault = {
+  name: 'overdue-lease',
+  id: 'N13',
+  title: 'The clock of an isolated leader is almost stopped',
+  ...UNDER_SHIM,
+  needs: { ...UNDER_SHIM.needs, settings: { leaseReads: true } },
+  episode: outliveLease,
+};
+
+async function outliveLease(context: FaultContext): Promise<void> {
+  const { cluster, links } = context;
+  const leader = await cluster.leader();
+  if (leader === undefined) return context.lasts(CUT_MS);
+  const end = context.begin(`slow clock of leader ${leader.id}, which is isolated`, [leader.id]);
+  const { clocks } = shimOf(leader);
+  // Slow down both clocks. If they differ, the replica notices that its lease has expired.
+  for (const name of ['wall', 'monotonic'] as const) clocks.rate(name, RATE);
+  const mend = cut(links, cutsAround([leader.id], idsOf(cluster.members())));
+  await context.lasts(CUT_MS);
+  mend();
+  clocks.honest();
   end();
   await becomeHealthy(context);
 }

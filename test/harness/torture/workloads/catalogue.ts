@@ -3,12 +3,35 @@ import type { Workload } from '../workload.ts';
 import { bankWorkload } from './bank.ts';
 import { counterWorkload } from './counter.ts';
 import { locksWorkload } from './locks.ts';
-import { mixWorkload } from './mix.ts';
 import { registerWorkload } from './register.ts';
 import { setWorkload } from './set.ts';
 import { staleReadsWorkload } from './stale-reads.ts';
 import { transactionsWorkload } from './transactions.ts';
 import { watchWorkload } from './watch.ts';
+import type { Pace } from './pace.ts';
+
+const MIX_PACE: Pace = { prefix: 'mix-', callsPerSecond: 30, isSkewed: true };
+
+/** W10: all other workloads at once, each slower, with most calls on a few keys. */
+function mixWorkload(): Workload {
+  return {
+    name: 'mix',
+    id: 'W10',
+    title: 'All workloads at once, on skewed keys',
+    parts: [
+      registerWorkload(MIX_PACE),
+      transactionsWorkload(MIX_PACE),
+      setWorkload(MIX_PACE),
+      counterWorkload(MIX_PACE),
+      bankWorkload(MIX_PACE),
+      locksWorkload(MIX_PACE),
+      watchWorkload(MIX_PACE),
+      staleReadsWorkload(MIX_PACE),
+    ],
+    run: () => Promise.reject(new Error('a mix does not run itself; its parts do')),
+    check: () => [],
+  };
+}
 
 export const WORKLOADS: readonly Workload[] = [
   registerWorkload(),

@@ -11,9 +11,9 @@ import type { Workload, WorkloadContext } from '../workload.ts';
 import { endingOfWrite, jsonOf, kvPath } from './answers.ts';
 import { checkEnough, checkPromise } from './history-check.ts';
 import { drawPlace, USUAL_PACE, type Pace } from './pace.ts';
-import { addBySwap } from './port-additions.ts';
 import { readEveryKey, readKey } from './reads.ts';
 import { runWorkers, type Worker } from './worker.ts';
+import { getOp, isChangedAt, isCreatedAt, putOp } from '../etcd/requests.ts';
 
 const COUNTERS = 4;
 const READS = 0.25;
@@ -113,4 +113,40 @@ function afterOf({ body }: Answer): { readonly after: number } {
   const after = jsonOf(body);
   if (typeof after !== 'number') throw new WrongAnswer(`an addition was answered with ${body}`);
   return { after };
+}
+
+interface Addition {
+  readonly key: string;
+  readonly by: number;
+  /** The key of the receipt; `undefined` for a negative control. */
+  readonly receipt: string | undefined;
+}
+
+/** How often to try again at one replica if other clients were faster. */
+const MAX_SWAPS = 8;
+
+/** The body of a successful outcome is the sum, as that of `incr` is. */
+async function addBySwap(port: PortClient, addition: Addition): Promise<Outcome> {
+  const { by, key, receipt } = addition;
+  const receipts = receipt === undefined ? [] : [receipt];
+  // The first swap takes the counter for absent. If it is not, that swap reads it.
+  let seen = { value: 0, revision: 0 };
+  for (let swaps = 0; swaps < MAX_SWAPS; swaps++) {
+    const sum = String(seen.value + by);
+    const reply = await port.call('txn', {
+      compare: [isChangedAt(key, seen.revision), ...receipts.map((one) => isCreatedAt(one, 0))],
+      success: [key, ...receipts].map((one) => putOp(one, sum)),
+      failure: [key, ...receipts].map(getOp),
+    });
+    if (reply.type !== 'ok') return reply;
+    if (reply.message.succeeded) return added(sum);
+    const [counter, earlier] = reply.message.responses.map((one) => one.response_range?.kvs[0]);
+    if (earlier !== undefined) return added(earlier.value);
+    seen = { value: Number(counter?.value ?? 0), revision: counter?.mod_revision ?? 0 };
+  }
+  return { type: 'fail', why: 'other clients were faster each time' };
+}
+
+function added(sum: string): Outcome {
+  return { type: 'ok', status: 200, headers: {}, body: sum };
 }

@@ -4,7 +4,8 @@
  * and reads of an older revision what the key held then.
  */
 import { type EtcdApi, toBytes } from '../../etcd-wire/wire.ts';
-import { PortClient, type Reply } from '../etcd/port-client.ts';
+import { PortClient } from '../etcd/port-client.ts';
+import type { Reply } from '../etcd/translation.ts';
 import type { Responses } from '../etcd/responses.ts';
 import type { Ending } from '../recorder.ts';
 import { endingOfWrite } from './answers.ts';

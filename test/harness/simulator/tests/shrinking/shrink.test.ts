@@ -4,12 +4,9 @@
  */
 import { describe, expect, test } from 'vitest';
 import type { Outcome } from '../../case.ts';
-import {
-  CHOICE_KINDS,
-  Choices,
-  type ChoiceKind,
-} from '../../choices.ts';
-import { drawPlan, type Plan } from '../../plan/plan.ts';
+import { CHOICE_KINDS, Choices, type ChoiceKind } from '../../choices.ts';
+import { drawPlan } from '../../plan/draw-plan.ts';
+import type { Plan } from '../../plan/plan.ts';
 import { Random } from '../../random.ts';
 import { shrink } from '../../shrinking/shrink.ts';
 import type { WorldOptions } from '../../world.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { mergeNeeds } from '../fault.ts';
+import { mergeNeeds } from '../needs.ts';
 
 it('merges the needs of several faults', () => {
   const merged = mergeNeeds([

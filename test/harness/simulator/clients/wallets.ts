@@ -1,0 +1,34 @@
+/** The tokens that the simulated clients hold. */
+import type { Access } from '../../../../src/host/access.ts';
+import type { Sender } from '../../../../src/kv/access/access-operations.ts';
+
+/** The client number of the world itself, which is the admin too. */
+export const WORLD = 0;
+
+export const ADMIN: Sender = { name: 'admin' };
+
+const HASH_DIGITS = 64;
+
+/** The texts that each client was ever given. It forgets none, also those that were revoked. */
+export class Wallets {
+  readonly #hashes = new Map<number, string[]>();
+  #issued = 0;
+
+  issue(client: number): string {
+    this.#issued += 1;
+    const hash = this.#issued.toString(16).padStart(HASH_DIGITS, '0');
+    this.#hashes.set(client, [hash, ...(this.#hashes.get(client) ?? [])]);
+    return hash;
+  }
+
+  /** As whom the replica lets the client in. `'refused'`: it knows none of the client's texts. */
+  senderOf(client: number, { isOn, tokens }: Access): Sender | undefined | 'refused' {
+    if (client === WORLD) return ADMIN;
+    if (!isOn) return undefined;
+    for (const hash of this.#hashes.get(client) ?? []) {
+      const token = tokens.get(hash);
+      if (token !== undefined) return token;
+    }
+    return 'refused';
+  }
+}
