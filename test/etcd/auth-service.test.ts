@@ -1,6 +1,6 @@
 import { connect } from 'node:net';
 import { expect, test } from 'vitest';
-import { until } from '../http/http-fixture.ts';
+import { until } from '../support/until.ts';
 import { ADMIN_TOKEN, bytes, servePort } from './served-port.ts';
 
 const APP = {

@@ -3,7 +3,8 @@ import { createHash } from 'node:crypto';
 import { get, type IncomingMessage } from 'node:http';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Backup } from '../../src/host/api.ts';
-import { type HttpFixture, startHttp, until } from './http-fixture.ts';
+import { type HttpFixture, startHttp } from './http-fixture.ts';
+import { until } from '../support/until.ts';
 import { call, openSocket } from './raw-client.ts';
 
 let http: HttpFixture;

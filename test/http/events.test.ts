@@ -4,7 +4,8 @@ import { afterEach, beforeEach, expect, expectTypeOf, test } from 'vitest';
 import type { z } from 'zod';
 import type { StreamedEvent } from '../../src/host/replica-events.ts';
 import type { happeningSchema as Documented } from '../../src/http/status/events.ts';
-import { startHttp, until, type HttpFixture } from './http-fixture.ts';
+import { startHttp, type HttpFixture } from './http-fixture.ts';
+import { until } from '../support/until.ts';
 import { call } from './raw-client.ts';
 
 const HEARTBEAT_MS = 40;

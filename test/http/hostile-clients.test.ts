@@ -1,7 +1,8 @@
 /** Clients that are slow, send too much or connect too often, while others are still served. */
 import type { Socket } from 'node:net';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { startHttp, until, type HttpFixture } from './http-fixture.ts';
+import { startHttp, type HttpFixture } from './http-fixture.ts';
+import { until } from '../support/until.ts';
 import { call, openSocket, parseAnswer, sendRaw } from './raw-client.ts';
 
 let http: HttpFixture;

@@ -47,12 +47,3 @@ export async function startHttp(
   const port = await server.listen({ host: '127.0.0.1', port: 0 });
   return { server, api, replica, port, url: `http://127.0.0.1:${port}` };
 }
-
-/** Waits until a condition holds, up to a limit. */
-export async function until(isSo: () => boolean, limitMs = 5000): Promise<void> {
-  const endMs = performance.now() + limitMs;
-  while (!isSo()) {
-    if (performance.now() > endMs) throw new Error('the state did not come in time');
-    await new Promise((resolve) => setTimeout(resolve, 2));
-  }
-}

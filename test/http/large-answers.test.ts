@@ -3,7 +3,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import type { HttpLimits } from '../../src/http/limits.ts';
 import { addToken } from './access/tokens.ts';
-import { type HttpFixture, startHttp, until } from './http-fixture.ts';
+import { type HttpFixture, startHttp } from './http-fixture.ts';
+import { until } from '../support/until.ts';
 
 const VALUE = '\u0001😀'.repeat(25_000);
 const PAGE = z.looseObject({ next: z.string().nullish() });

@@ -1,7 +1,8 @@
 /** Waiting for a lock with an `Idempotency-Key`: what a repetition of the request gets. */
 import { once } from 'node:events';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { startHttp, until, type HttpFixture } from './http-fixture.ts';
+import { startHttp, type HttpFixture } from './http-fixture.ts';
+import { until } from '../support/until.ts';
 import { call, openSocket, type RawAnswer } from './raw-client.ts';
 
 let http: HttpFixture;

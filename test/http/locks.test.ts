@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { waitersRange } from '../../src/kv/leases/lease-records.ts';
-import { startHttp, until, type HttpFixture } from './http-fixture.ts';
+import { startHttp, type HttpFixture } from './http-fixture.ts';
+import { until } from '../support/until.ts';
 import { call, openSocket, type RawAnswer } from './raw-client.ts';
 
 let http: HttpFixture;

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { startHttp, until, type HttpFixture } from './http-fixture.ts';
+import { startHttp, type HttpFixture } from './http-fixture.ts';
+import { until } from '../support/until.ts';
 import { call, sendRaw, type CallOptions, type RawAnswer } from './raw-client.ts';
 
 let http: HttpFixture;

@@ -1,6 +1,7 @@
 /** `GET` with `If-None-Match` and `Prefer: wait` answers when the key has changed. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { startHttp, until, type HttpFixture } from './http-fixture.ts';
+import { startHttp, type HttpFixture } from './http-fixture.ts';
+import { until } from '../support/until.ts';
 import { call, openSocket } from './raw-client.ts';
 
 let http: HttpFixture;

@@ -2,7 +2,8 @@
 import { get, type IncomingMessage } from 'node:http';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { NotDoneReason } from '../../src/replica/outcomes.ts';
-import { startHttp, until, type HttpFixture } from './http-fixture.ts';
+import { startHttp, type HttpFixture } from './http-fixture.ts';
+import { until } from '../support/until.ts';
 import { call, openSocket } from './raw-client.ts';
 
 const HEARTBEAT_MS = 40;

@@ -6,7 +6,8 @@ import { Etcd3, type IWatchResponse } from 'etcd3';
 import { expect, it, onTestFinished } from 'vitest';
 import { closeSoon } from '../../src/etcd/http2-teardown.ts';
 import { layOutCluster, startCluster } from '../support/cluster.ts';
-import { linesOf, until } from '../support/etcd-streams.ts';
+import { linesOf } from '../support/etcd-streams.ts';
+import { eventually } from '../support/until.ts';
 
 const WATCH = { create_request: { key: btoa('k') } };
 const CREATED = { result: { created: true } };
@@ -16,14 +17,14 @@ it('ends only the streams with `hasleader` when there is no leader', async () =>
   const [left, ...others] = [cluster.replica(1), cluster.replica(2), cluster.replica(3)];
   const strict = await linesOf(left, '/watch', WATCH, { 'Grpc-Metadata-hasleader': 'true' });
   const patient = await linesOf(left, '/watch', WATCH);
-  await until('both watches', () => strict.length + patient.length === 2);
+  await eventually(() => strict.length + patient.length === 2, 'both watches');
   await Promise.all(others.map((other) => other.kill()));
-  await until('the end of one', () => strict.length === 2);
+  await eventually(() => strict.length === 2, 'the end of one');
   expect(strict[1]).toMatchObject({ error: { grpc_code: 14, message: 'etcdserver: no leader' } });
   await cluster.start();
   await cluster.leader();
   await fetch(`${cluster.replica(2).clientUrl}/v1/kv/k`, { method: 'PUT', body: 'v' });
-  await until('the event', () => JSON.stringify(patient).includes('events'));
+  await eventually(() => JSON.stringify(patient).includes('events'), 'the event');
   expect(patient).toMatchObject([CREATED, { result: { events: [{ kv: { value: btoa('v') } }] } }]);
 });
 
@@ -39,17 +40,17 @@ it('ends a watch when its token is revoked, before any later event', async () =>
       ({ ok }) => ok,
       () => false,
     );
-  await until('a ready replica', isReady);
+  await eventually(isReady, 'a ready replica');
   const headers = { Authorization: `Bearer ${admin}`, 'Content-Type': 'application/json' };
   const tokens = `${replica.clientUrl}/v1/access/tokens`;
   const body = JSON.stringify({ name: 'web', rules: [{ allow: 'read', keys: 'k' }] });
   const made = await (await fetch(tokens, { method: 'POST', headers, body })).text();
   const [, token = ''] = /"token":"([^"]+)"/.exec(made) ?? [];
   const lines = await linesOf(replica, '/watch', WATCH, { Authorization: token });
-  await until('the watch', () => lines.length === 1);
+  await eventually(() => lines.length === 1, 'the watch');
   await fetch(`${tokens}/web`, { method: 'DELETE', headers });
   await fetch(`${replica.clientUrl}/v1/kv/k`, { method: 'PUT', headers, body: '1' });
-  await until('its end', () => lines.length >= 2);
+  await eventually(() => lines.length >= 2, 'its end');
   expect(lines).toMatchObject([CREATED, { error: { grpc_code: 16 } }]);
 });
 
@@ -70,7 +71,7 @@ it('tells a watch from before a restore where it can begin again', async () => {
   const from = (start: string | null) =>
     linesOf(replica, '/watch', { create_request: { key: btoa('k'), start_revision: start } });
   const [stale, fresh] = [await from('2'), await from(revision)];
-  await until('both answers', () => stale.length + fresh.length === 4);
+  await eventually(() => stale.length + fresh.length === 4, 'both answers');
   expect(stale).toMatchObject([
     CREATED,
     { result: { canceled: true, compact_revision: revision } },
@@ -106,7 +107,7 @@ it('gives a client that has stopped reading every event afterwards, in fragments
   await writer.delete().prefix('k');
   stream.write({ progress_request: {} });
   stream.on('data', (response) => responses.push(response));
-  await until('the progress', () => errors.length > 0 || responses.at(-1)?.watch_id === '-1');
+  await eventually(() => errors.length > 0 || responses.at(-1)?.watch_id === '-1', 'the progress');
   expect(errors).toEqual([]);
   const puts = Array.from({ length: keys }, (_, at) => at + 2);
   const revisions = [...puts, ...puts.map(() => keys + 2)];

@@ -5,17 +5,10 @@
 import { EventSource } from 'undici';
 import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { waitFor } from '../../src/dev/processes/wait.ts';
 import { clientsOf, startCluster } from '../support/cluster.ts';
-
-/** It reconnects after 3 s, and tries again after the same time if nobody listens yet. */
-const LIMIT_MS = 30_000;
+import { eventually } from '../support/until.ts';
 
 const PUT = z.looseObject({ key: z.string() });
-
-function until(what: string, isSo: () => boolean): Promise<true> {
-  return waitFor(() => isSo() || undefined, { what, limitMs: LIMIT_MS });
-}
 
 it('an EventSource survives a restart of all replicas, and misses nothing', async () => {
   const cluster = await startCluster();
@@ -32,17 +25,17 @@ it('an EventSource survives a restart of all replicas, and misses nothing', asyn
   source.addEventListener('put', (event) => {
     if ('data' in event) keys.push(PUT.parse(JSON.parse(String(event.data))).key);
   });
-  await until('a watch', () => opened === 1);
+  await eventually(() => opened === 1, 'a watch');
   await client.put('before', '1');
-  await until('its first event', () => keys.length === 1);
+  await eventually(() => keys.length === 1, 'its first event');
   await Promise.all(cluster.replicas.map((replica) => replica.stop()));
   first.start();
   // A single replica has no quorum, so it can serve nothing else.
-  await until('the watch again', () => opened === 2);
+  await eventually(() => opened === 2, 'the watch again');
   expect((await fetch(`${first.clientUrl}/readyz`)).status).toBe(503);
   for (const replica of others) replica.start();
   await cluster.ready();
   await client.put('after', '2');
-  await until('its next event', () => keys.length === 2);
+  await eventually(() => keys.length === 2, 'its next event');
   expect([keys, source.readyState]).toEqual([['before', 'after'], source.OPEN]);
 });

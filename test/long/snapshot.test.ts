@@ -8,9 +8,9 @@ import {
   SLOW,
   SMALL,
   isUnderWay,
-  until,
   printed,
   leftBehind,
+  untilStatus,
 } from '../support/outdated-replica.ts';
 
 const LIMIT_MS = 30_000;
@@ -21,7 +21,7 @@ describe('a replica that needs slots its peers have deleted', () => {
     victim.start();
     await printed(victim, 'installing the snapshot');
     const { appliedUpTo: end } = await statusOf(leader);
-    await until(victim, 'the slots above', ({ appliedUpTo }) => appliedUpTo >= end);
+    await untilStatus(victim, 'the slots above', ({ appliedUpTo }) => appliedUpTo >= end);
     await cluster.ready();
     const installed = victim.wholeLog().split('installing the snapshot').length - 1;
     expect(installed).toBe(1);
@@ -47,7 +47,7 @@ describe('a replica that needs slots its peers have deleted', () => {
     const { cluster, victim, load, writeOne, conclude } = await leftBehind(SLOW);
     await load.stop();
     victim.start();
-    await until(victim, 'a transfer', isUnderWay);
+    await untilStatus(victim, 'a transfer', isUnderWay);
     for (const key of ['first', 'second']) await writeOne(key);
     const { transfers, ready } = await statusOf(victim);
     expect(transfers.some(({ direction }) => direction === 'from')).toBe(true);
@@ -90,7 +90,7 @@ describe('a replica that lost its state', () => {
       rmSync(join(directory, name), { recursive: true });
     }
     victim.start();
-    const { ready, reasons } = await until(victim, 'a reason', (status) =>
+    const { ready, reasons } = await untilStatus(victim, 'a reason', (status) =>
       status.reasons.some((reason) => reason.includes('fetching the state from a peer')),
     );
     expect([ready, reasons.length]).toEqual([false, 1]);

@@ -3,7 +3,8 @@ import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { processesOfPs } from '../../src/cli/coordination/process-family.ts';
 import { sharedCluster } from '../support/cluster.ts';
-import { revokeLock, startJob, stateOf, until } from './jobs.ts';
+import { revokeLock, startJob, stateOf } from './jobs.ts';
+import { eventually } from '../support/until.ts';
 import { SynodCommand } from './synod-command.ts';
 
 const cluster = sharedCluster({ replicas: 1 });
@@ -55,7 +56,7 @@ describe.skipIf(!existsSync('/proc/self') || !existsSync('/usr/bin/script'))(
     test('when synod is killed', async () => {
       const job = await startJob(url(), ['lock', 'killed'], ESCAPES);
       process.kill(job.pid, 'SIGKILL');
-      await until('the end of the worker', () => stateOf(job.worker) === '');
+      await eventually(() => stateOf(job.worker) === '', 'the end of the worker');
       expect(stateOf(job.pid)).toBe('');
     });
 
@@ -73,9 +74,9 @@ describe.skipIf(!existsSync('/proc/self') || !existsSync('/usr/bin/script'))(
     test('running while synod is suspended', async () => {
       const job = await startJob(url(), ['lock', 'suspended'], 'sh worker; echo');
       process.kill(job.pid, 'SIGTSTP');
-      await until('both suspended', () => stateOf(job.worker) + stateOf(job.pid) === 'TT');
+      await eventually(() => stateOf(job.worker) + stateOf(job.pid) === 'TT', 'both suspended');
       process.kill(job.pid, 'SIGCONT');
-      await until('the worker awake', () => stateOf(job.worker) === 'S');
+      await eventually(() => stateOf(job.worker) === 'S', 'the worker awake');
       expect(stateOf(job.pid)).not.toBe('T');
     });
   },

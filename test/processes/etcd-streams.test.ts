@@ -5,7 +5,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { closeSoon } from '../../src/etcd/http2-teardown.ts';
 import { sharedCluster } from '../support/cluster.ts';
-import { linesOf, until } from '../support/etcd-streams.ts';
+import { linesOf } from '../support/etcd-streams.ts';
+import { eventually } from '../support/until.ts';
 
 const cluster = sharedCluster({ etcd: true });
 
@@ -25,7 +26,7 @@ it('keeps a lease alive, and deletes its keys when it is revoked', async () => {
   const deleted: string[] = [];
   watcher.on('delete', ({ key }) => deleted.push(key.toString()));
   await lease.revoke();
-  await until('two deletes', () => deleted.length === 2);
+  await eventually(() => deleted.length === 2, 'two deletes');
   expect(deleted).toEqual(['lease/a', 'lease/b']);
   expect(await client.leaseClient.leaseTimeToLive({ ID: id })).toMatchObject({ TTL: '-1' });
   await watcher.cancel();
@@ -50,13 +51,13 @@ it('removes the key of a waiter that hangs up, and passes the lock to the next',
   await lock(1);
   const abort = new AbortController();
   const impatient = lock(2, abort.signal);
-  await until('a waiter', async () => (await keys()).length === 2);
+  await eventually(async () => (await keys()).length === 2, 'a waiter');
   const patient = lock(3);
-  await until('two waiters', async () => (await keys()).length === 3);
+  await eventually(async () => (await keys()).length === 3, 'two waiters');
   const [holder = '', , last = ''] = await keys();
   abort.abort();
   await expect(impatient).rejects.toThrow('aborted');
-  await until('one waiter', async () => (await keys()).length === 2);
+  await eventually(async () => (await keys()).length === 2, 'one waiter');
   await client.delete().key(holder);
   expect(await patient).toMatchObject({ key: btoa(last) });
 });
@@ -66,13 +67,13 @@ it("elects one of the client's campaigns after the other, and the service observ
   const first = clientOf(one).election('chief').campaign('a');
   await once(first, 'elected');
   const observed = await linesOf(three, '/election/observe', { name: btoa('election/chief') });
-  await until('the first leader', () => observed.length === 1);
+  await eventually(() => observed.length === 1, 'the first leader');
   const second = clientOf(two).election('chief').campaign('b');
   const elected = once(second, 'elected');
   await first.proclaim('a2');
   await first.resign();
   await elected;
-  await until('three values', () => observed.length === 3);
+  await eventually(() => observed.length === 3, 'three values');
   expect(observed).toMatchObject(
     ['a', 'a2', 'b'].map((value) => ({ result: { kv: { value: btoa(value) } } })),
   );
@@ -98,7 +99,7 @@ it('tells every change once, and keeps a lease, while the leader is killed', asy
   await cluster().leader();
   expect(await lease.keepaliveOnce()).toMatchObject({ TTL: '60' });
   for (const key of keys.slice(20)) await writer.put(key).value('v');
-  await until('all events', () => seen.length >= keys.length);
+  await eventually(() => seen.length >= keys.length, 'all events');
   expect(seen).toEqual(keys);
   expect(await writer.get('kept')).toBe('v');
 
@@ -107,7 +108,7 @@ it('tells every change once, and keeps a lease, while the leader is killed', asy
   const resumed: string[] = [];
   const again = clientOf(leader).watch().prefix('seen/').startRevision(revision).watcher();
   again.on('put', ({ key }) => resumed.push(key.toString()));
-  await until('the events that it missed', () => resumed.length >= 20);
+  await eventually(() => resumed.length >= 20, 'the events that it missed');
   expect(resumed).toEqual(keys.slice(20));
   await Promise.all([watcher.cancel(), again.cancel(), lease.revoke()]);
 });
@@ -115,9 +116,9 @@ it('tells every change once, and keeps a lease, while the leader is killed', asy
 it('ends a watch with an error when its replica stops', async () => {
   const [follower = cluster().replica(1)] = await cluster().followers();
   const lines = await linesOf(follower, '/watch', { create_request: { key: btoa('k') } });
-  await until('the watch', () => lines.length === 1);
+  await eventually(() => lines.length === 1, 'the watch');
   await follower.stop();
-  await until('its end', () => lines.length === 2);
+  await eventually(() => lines.length === 2, 'its end');
   expect(lines).toMatchObject([
     { result: { created: true } },
     { error: { grpc_code: 14, message: 'etcdserver: server stopped' } },

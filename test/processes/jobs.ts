@@ -4,19 +4,15 @@ import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { onTestFinished } from 'vitest';
-import { waitFor } from '../../src/dev/processes/wait.ts';
 import { shellCommand } from '../../src/cli/shell-words.ts';
 import { connect } from '../../src/client/client.ts';
 import { makeFolder } from '../support/pipe.ts';
 import { MAIN } from './synod-command.ts';
+import { eventually } from '../support/until.ts';
 
 const WORKER = `[ "$1" = stubborn ] && trap '' TERM INT
 echo $$ > worker.new; mv worker.new worker.pid
 exec sleep 100`;
-
-export async function until(what: string, holds: () => boolean): Promise<void> {
-  await waitFor(() => holds() || undefined, { what, limitMs: 30_000 });
-}
 
 /** As `ps` shows it: `S` sleeps, `T` is suspended. Empty if it has ended. */
 export function stateOf(pid: number): string {
@@ -48,14 +44,14 @@ export async function startJob(
   const closed = once(child, 'exit');
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += text));
-  await until('a worker', () => existsSync(path.join(cwd, 'worker.pid')));
+  await eventually(() => existsSync(path.join(cwd, 'worker.pid')), 'a worker');
   const [pid, worker] = [read('synod.pid'), read('worker.pid')];
   onTestFinished(async () => {
     for (const one of [pid, worker]) if (stateOf(one) !== '') process.kill(one, 'SIGKILL');
     child.kill('SIGKILL');
     await closed;
   });
-  const printed = (text: string) => until(text, () => output.includes(text));
+  const printed = (text: string) => eventually(() => output.includes(text), text);
   return { pid, worker, printed, type: (text: string) => void child.stdin.write(text) };
 }
 

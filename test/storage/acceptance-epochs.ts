@@ -10,7 +10,8 @@ import {
   slotKey,
   slotOfKey,
 } from '../../src/storage/log/log-records.ts';
-import { append, floorOf, openLog, readLog, scan, until, write } from './calls.ts';
+import { append, floorOf, openLog, readLog, scan, write } from './calls.ts';
+import { until } from '../support/until.ts';
 import type { Disk } from './disks.ts';
 import { accepted, ballot, batchOf, IDENTITY, stopAt } from './records.ts';
 

@@ -84,12 +84,6 @@ export function floorOf(
   });
 }
 
-/** Repeats a check while the databases make progress, up to a limit. */
-export async function until(isSo: () => Promise<boolean>): Promise<void> {
-  for (let look = 0; look < 1000; look += 1) if (await isSo()) return;
-  throw new Error('the condition was never met');
-}
-
 export function readLog(
   log: AcceptorLog,
   from: Slot,

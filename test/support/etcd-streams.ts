@@ -1,16 +1,6 @@
 /** Streams of the etcd port in JSON, for tests with real replicas. */
 import { onTestFinished } from 'vitest';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
-import { waitFor } from '../../src/dev/processes/wait.ts';
-
-const LIMIT_MS = 30_000;
-
-export async function until(
-  what: string,
-  isReached: () => boolean | Promise<boolean>,
-): Promise<void> {
-  await waitFor(async () => ((await isReached()) ? true : undefined), { what, limitMs: LIMIT_MS });
-}
 
 /** The lines of a JSON stream, which grow while it is open. */
 export async function linesOf(

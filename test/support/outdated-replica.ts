@@ -21,7 +21,7 @@ export function isUnderWay({ transfers }: ClusterStatus): boolean {
   return transfers.some(({ direction, records }) => direction === 'from' && records > 0);
 }
 
-export function until(
+export function untilStatus(
   replica: ReplicaProcess,
   what: string,
   isSo: (status: ClusterStatus) => boolean,
@@ -67,7 +67,7 @@ export async function leftBehind(limits: object): Promise<Scene> {
   await load.progress(OPERATIONS);
   for (const other of cluster.replicas) {
     if (other !== victim)
-      await until(other, 'a higher floor', ({ floor }) => floor > appliedUpTo + 50);
+      await untilStatus(other, 'a higher floor', ({ floor }) => floor > appliedUpTo + 50);
   }
   const writeOne = async (key: string): Promise<void> => {
     expect(await clientOf(clients, leader).put(key, 'value')).toMatchObject({ type: 'ok' });

@@ -13,14 +13,8 @@ import {
 } from '../../src/transport/messages/chosen-messages.ts';
 import type { ChosenAnswer, ChosenRequest } from '../../src/transport/network.ts';
 import { Malformed } from '../../src/transport/messages/json-checks.ts';
-import {
-  type Cluster,
-  heartbeat,
-  openCluster,
-  membershipOf,
-  type Station,
-  until,
-} from './network-kit.ts';
+import { type Cluster, heartbeat, openCluster, membershipOf, type Station } from './network-kit.ts';
+import { until } from '../support/until.ts';
 import { chunk, signerOf, RawClient, RawServer } from './raw-peer.ts';
 
 const open: { close(): Promise<void> }[] = [];

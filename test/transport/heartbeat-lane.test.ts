@@ -3,7 +3,8 @@ import { Buffer } from 'node:buffer';
 import { expect, onTestFinished, test } from 'vitest';
 import { Links } from '../../src/dev/links/links.ts';
 import { CALM_CLUSTER, type Level } from '../../src/paxos/cluster-level.ts';
-import { accept, heartbeat, membershipOf, Station, until } from './network-kit.ts';
+import { accept, heartbeat, membershipOf, Station } from './network-kit.ts';
+import { until } from '../support/until.ts';
 
 const LARGE = Buffer.alloc(1_000_000);
 

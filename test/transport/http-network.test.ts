@@ -13,8 +13,8 @@ import {
   membershipOf,
   openCluster,
   Station,
-  until,
 } from './network-kit.ts';
+import { until } from '../support/until.ts';
 
 const open: { close(): Promise<void> }[] = [];
 

@@ -19,6 +19,7 @@ import {
 } from '../../src/transport/network.ts';
 import type { PortTls } from '../../src/certificates/port-tls.ts';
 import { SYSTEM_TIMERS, type Timers } from '../../src/transport/timers.ts';
+import { until } from '../support/until.ts';
 
 export const SECRET = Buffer.from('a secret that only these tests share');
 export const CLUSTER = 'c'.repeat(32);
@@ -160,16 +161,6 @@ export class Cluster {
 
   async close(): Promise<void> {
     await Promise.all(this.stations.map(({ network }) => network.close()));
-  }
-}
-
-/** Waits until a condition holds, up to a time limit. */
-export async function until(condition: () => boolean, limitMs = 5_000): Promise<void> {
-  const deadline = performance.now() + limitMs;
-  while (!condition()) {
-    if (performance.now() > deadline)
-      throw new Error(`not within ${limitMs} ms: ${condition.toString()}`);
-    await new Promise((resolve) => setTimeout(resolve, 2));
   }
 }
 

@@ -6,7 +6,8 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { PeerLink } from '../../src/transport/peer-link.ts';
 import { DEFAULT_LIMITS } from '../../src/transport/limits.ts';
 import { SYSTEM_TIMERS, type Timers } from '../../src/transport/timers.ts';
-import { accept, heartbeat, membershipOf, Station, until } from './network-kit.ts';
+import { accept, heartbeat, membershipOf, Station } from './network-kit.ts';
+import { until } from '../support/until.ts';
 import { chunk, signerOf, RawClient, RawServer, WELCOME } from './raw-peer.ts';
 
 const open: { close(): Promise<void> }[] = [];

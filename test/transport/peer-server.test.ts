@@ -6,15 +6,8 @@ import type { MessageSigner } from '../../src/transport/message-signer.ts';
 import { DEFAULT_LIMITS } from '../../src/transport/limits.ts';
 import type { StreamMessage } from '../../src/transport/messages/messages.ts';
 import type { RefusalReason } from '../../src/transport/refusal.ts';
-import {
-  accept,
-  heartbeat,
-  incarnationOf,
-  membershipOf,
-  SECRET,
-  Station,
-  until,
-} from './network-kit.ts';
+import { accept, heartbeat, incarnationOf, membershipOf, SECRET, Station } from './network-kit.ts';
+import { until } from '../support/until.ts';
 import { chunk, signerOf, RawClient, STREAM_HEAD } from './raw-peer.ts';
 
 const LIMITS = {

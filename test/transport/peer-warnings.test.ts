@@ -10,7 +10,8 @@ import {
   refusalIn,
   type PeerWarning,
 } from '../../src/transport/peer-warnings.ts';
-import { heartbeat, membershipOf, Station, until } from './network-kit.ts';
+import { heartbeat, membershipOf, Station } from './network-kit.ts';
+import { until } from '../support/until.ts';
 
 const open: { close(): Promise<void> }[] = [];
 

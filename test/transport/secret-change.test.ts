@@ -3,7 +3,8 @@ import { Buffer } from 'node:buffer';
 import { afterEach, expect, it } from 'vitest';
 import { majorities } from '../../src/paxos/membership.ts';
 import type { PeerSecrets } from '../../src/transport/peer-keys.ts';
-import { type Cluster, heartbeat, openCluster, until } from './network-kit.ts';
+import { type Cluster, heartbeat, openCluster } from './network-kit.ts';
+import { until } from '../support/until.ts';
 
 const OLD = Buffer.from('the secret before the change');
 const NEW = Buffer.from('the secret after the change!');

@@ -3,7 +3,8 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { type CertificateFiles, readCertificate } from '../../src/certificates/port-certificate.ts';
 import { PortTls, type PortTlsSettings } from '../../src/certificates/port-tls.ts';
 import { TestCa } from '../support/certificates.ts';
-import { heartbeat, membershipOf, Station, until } from './network-kit.ts';
+import { heartbeat, membershipOf, Station } from './network-kit.ts';
+import { until } from '../support/until.ts';
 
 const open: Station[] = [];
 afterEach(async () => {

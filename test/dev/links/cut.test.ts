@@ -1,6 +1,7 @@
 /** A link that is cut in one direction loses messages. In both, it behaves like a pulled cable. */
 import { afterEach, expect, it } from 'vitest';
-import { closeAll, FakePeer, frame, openSetting, type Setting, until } from './link-kit.ts';
+import { closeAll, FakePeer, frame, openSetting, type Setting } from './link-kit.ts';
+import { eventually } from '../../support/until.ts';
 
 afterEach(closeAll);
 
@@ -18,14 +19,14 @@ it('loses messages in one direction only, and passes empty lines that keep the s
   peer.say('');
   other.say(frame(3, 2, 'accept'));
   replica.gotOf(0).response.write('\n');
-  await until(() => replica.gotOf(0).pieces.join('').endsWith('}}}\n\n'));
-  await until(() => replica.gotOf(1).pieces.join('').includes('accept'));
-  await until(() => peer.text === '\n');
+  await eventually(() => replica.gotOf(0).pieces.join('').endsWith('}}}\n\n'));
+  await eventually(() => replica.gotOf(1).pieces.join('').includes('accept'));
+  await eventually(() => peer.text === '\n');
   expect(replica.gotOf(0).pieces.join('')).not.toContain('accept');
 
   links.setRules(1, 2, {});
   peer.say(frame(1, 2, 'status'));
-  await until(() => replica.gotOf(0).pieces.join('').includes('status'));
+  await eventually(() => replica.gotOf(0).pieces.join('').includes('status'));
   expect(peer.isClosed).toBe(false);
   expect(links.counts()).toMatchObject({ lost: 1 });
 });
@@ -35,7 +36,7 @@ it('sends empty lines instead of lost messages', async () => {
   const peer = await FakePeer.linked(port, 1, 2);
   links.setRules(1, 2, { loss: 1 });
   const before = replica.gotOf(0).pieces.length;
-  await until(() => {
+  await eventually(() => {
     peer.say(frame(1, 2, 'heartbeat'));
     return replica.gotOf(0).pieces.length > before;
   });
@@ -47,11 +48,11 @@ it('loses the hello, but passes the HTTP error of the replica that waits for it'
   replica.onRequest = () => {};
   links.setRules(1, 2, { cut: true });
   const peer = FakePeer.stream(port, 1, 2);
-  await until(() => replica.got.length === 1);
+  await eventually(() => replica.got.length === 1);
   const { response } = replica.gotOf(0);
   response.writeHead(408, { connection: 'close' });
   response.end('tooSlow');
-  await until(() => peer.isAnswerWhole);
+  await eventually(() => peer.isAnswerWhole);
   expect(peer.answer?.statusCode).toBe(408);
   expect(replica.lines).toEqual([]);
 });
@@ -75,9 +76,9 @@ it('passes nothing while both directions are cut, closes no connection, and link
   const asking = FakePeer.ask(port, '/paxos/v1/probe', frame(1, 2, 'probe'));
   // When this peer is linked, everything that was sent earlier has arrived.
   const other = await FakePeer.linked(port, 3, 2);
-  await until(() => heard.join() === 'hello,hello,accept,hello,probe,hello');
+  await eventually(() => heard.join() === 'hello,hello,accept,hello,probe,hello');
   other.say(frame(3, 2, 'status'));
-  await until(() => replica.lines.length === 4);
+  await eventually(() => replica.lines.length === 4);
   expect(replica.got).toHaveLength(3);
   expect(replica.got.map(({ isClosed }) => isClosed)).toEqual([false, false, false]);
   expect(replica.gotOf(0).pieces.join('')).toBe(`${frame(1, 2, 'hello')}\n`);
@@ -86,8 +87,8 @@ it('passes nothing while both directions are cut, closes no connection, and link
   );
 
   links.heal();
-  await until(() => [peer, late, asking].every((one) => one.isClosed));
-  await until(() => replica.gotOf(0).isClosed && replica.gotOf(1).isClosed);
+  await eventually(() => [peer, late, asking].every((one) => one.isClosed));
+  await eventually(() => replica.gotOf(0).isClosed && replica.gotOf(1).isClosed);
   expect(other.isClosed).toBe(false);
   await FakePeer.linked(port, 1, 2);
 });
@@ -100,7 +101,7 @@ it('keeps a connection on which nothing was sent while it was cut', async () => 
   links.setRules(1, 2, {});
   links.setRules(2, 1, {});
   peer.say(frame(1, 2, 'accept'));
-  await until(() => replica.lines.length === 2);
+  await eventually(() => replica.lines.length === 2);
   expect(peer.isClosed).toBe(false);
 });
 
@@ -111,8 +112,8 @@ it('hides the end of a replica from its peer until one direction is restored', a
   cutBothWays(setting);
   await replica.close();
   const other = FakePeer.stream(port, 3, 2);
-  await until(() => other.isClosed);
+  await eventually(() => other.isClosed);
   expect(peer.isClosed).toBe(false);
   links.setRules(2, 1, {});
-  await until(() => peer.isClosed);
+  await eventually(() => peer.isClosed);
 });

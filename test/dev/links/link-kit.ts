@@ -11,10 +11,9 @@ import {
 } from 'node:http';
 import { STREAM_PATH, STREAM_TYPE } from '../../../src/transport/routes.ts';
 import { Random } from '../../harness/simulator/random.ts';
-import { waitFor } from '../../../src/dev/processes/wait.ts';
 import { Links } from '../../../src/dev/links/links.ts';
+import { eventually } from '../../support/until.ts';
 
-const LIMIT_MS = 20_000;
 const HOST = '127.0.0.1';
 const SEED = 6;
 
@@ -31,10 +30,6 @@ export function frame(from: number, to: number, type: string, more = ''): string
     `"to":${to},"toIncarnation":"${'b'.repeat(32)}","sequence":1,"witnessed":1`;
   const body = `{"type":"${type}","more":"${more}"}`;
   return `{"mac":"${'0'.repeat(64)}","frame":{${head},"body":${body}}}`;
-}
-
-export async function until(condition: () => boolean, what = condition.toString()): Promise<void> {
-  await waitFor(() => condition() || undefined, { what, limitMs: LIMIT_MS, everyMs: 2 });
 }
 
 /** A request that the fake replica received. */
@@ -145,7 +140,7 @@ export class FakePeer {
 
   static async linked(port: number, from: number, to: number): Promise<FakePeer> {
     const peer = FakePeer.stream(port, from, to);
-    await until(() => peer.answer?.statusCode === 200, 'linked stream');
+    await eventually(() => peer.answer?.statusCode === 200, 'linked stream');
     return peer;
   }
 

@@ -4,12 +4,12 @@ import { once } from 'node:events';
 import { connect, constants, type OutgoingHttpHeaders } from 'node:http2';
 import { type AddressInfo, connect as connectTcp, createServer, type Socket } from 'node:net';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { waitFor } from '../../../src/dev/processes/wait.ts';
 import { CODE, FAILURES } from '../../../src/etcd/failures.ts';
 import { destroySoon } from '../../../src/etcd/http2-teardown.ts';
 import { binaryCodecOf } from '../../../src/etcd/protocol/binary.ts';
 import { grpcPathOf, type MethodName } from '../../../src/etcd/protocol/methods.ts';
 import { bytes, type ServedPort, servePort } from '../served-port.ts';
+import { eventually } from '../../support/until.ts';
 
 interface Status {
   readonly code: number;
@@ -75,20 +75,15 @@ function open({ url }: ServedPort, name: MethodName, headers: OutgoingHttpHeader
   return { session, stream, ended };
 }
 
-function until(what: string, isReached: () => boolean | Promise<boolean>): Promise<unknown> {
-  return waitFor(async () => (await isReached()) || undefined, {
-    what,
-    limitMs: 30_000,
-    everyMs: 5,
-  });
-}
-
 async function cutSlowReaders(port: ServedPort): Promise<void> {
-  await until('an unread answer', async () => (await port.metric('unsent_bytes')) >= LARGE.length);
-  await until('the cut', async () => {
+  await eventually(
+    async () => (await port.metric('unsent_bytes')) >= LARGE.length,
+    'an unread answer',
+  );
+  await eventually(async () => {
     port.time.ms += 60_001;
     return (await port.metric('unsent_bytes')) === 0;
-  });
+  }, 'the cut');
 }
 
 describe('a write', () => {
@@ -185,10 +180,10 @@ describe.each(['Watch', 'LeaseKeepAlive'] as const)('a %s stream is opened again
     const [stalled, idle] = [open(port, name), open(port, name)];
     stalled.stream.write(request.subarray(0, 3));
     await port.untilMetric('streams', 2);
-    await until('the end', async () => {
+    await eventually(async () => {
       port.time.ms += 30_001;
       return (await port.metric('streams')) === 1;
-    });
+    }, 'the end');
     expect(await reopenedAt(stalled)).toContain('too long');
     void port.close();
     expect(await reopenedAt(idle)).toContain('stopped');
@@ -265,7 +260,7 @@ describe.skipIf(spawnSync('etcdctl', ['version']).status !== 0)('etcdctl on a sl
     await cutSlowReaders(port);
     run.goOn();
     await port.put('a', 'later');
-    await until('the end', () => /later\n|Error/.test(run.output));
+    await eventually(() => /later\n|Error/.test(run.output), 'the end');
     expect(run.output.replace(LARGE, 'large')).toBe('PUT\na\nlarge\nPUT\na\nlater\n');
   });
 });

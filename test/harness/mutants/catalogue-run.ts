@@ -7,11 +7,11 @@ import type { Mutant } from './mutant.ts';
 import { UsageError } from '../../../src/dev/command-line.ts';
 import type { Options } from './options.ts';
 import { plantMutations } from './planting.ts';
-import { Progress } from './progress.ts';
 import { seedRange, seedsFor } from './seeds.ts';
 
 import { type SourceCopies, withCopies } from './source-copy.ts';
 import { formatMarkdown, formatTable, type Row, rowOf } from './table.ts';
+import { StatusLine } from '../simulator/command/status-line.ts';
 
 /** Returns the exit status of the command. */
 export async function runCatalogue(options: Options): Promise<number> {
@@ -67,7 +67,7 @@ async function search(
     progress.note(`${row.id}: ${row.verdict} ${row.invariant} ${row.seed ?? ''}`.trimEnd());
   };
   const pool = new SearchPool(tasks, { ...options, onOutcome });
-  const progress = new Progress(mutants.length, () => pool.open);
+  const progress = new StatusLine((seconds) => pool.describe(seconds));
   await pool.run();
   progress.end();
   return mutants.flatMap(({ id }) => rows.get(id) ?? []);

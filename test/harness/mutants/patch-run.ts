@@ -9,7 +9,6 @@ import { SearchPool, type Outcome } from './search-pool.ts';
 import { SEED_LIMITS } from './mutant.ts';
 import type { Options } from './options.ts';
 import { plantPatch, readPatch } from './patch.ts';
-import { Progress } from './progress.ts';
 import { SeedRunner, type SeedRunnerOptions } from './seed-runner.ts';
 import { seedRange } from './seeds.ts';
 import {
@@ -21,6 +20,7 @@ import {
   withCopies,
   typeErrors,
 } from './source-copy.ts';
+import { StatusLine } from '../simulator/command/status-line.ts';
 
 interface BroughtMutant {
   readonly file: string;
@@ -116,7 +116,7 @@ async function search(
     tell(file, id, outcome);
   };
   const pool = new SearchPool(tasks, { ...options, keepsCopies: true, onOutcome });
-  const progress = new Progress(tasks.length, () => pool.open);
+  const progress = new StatusLine((seconds) => pool.describe(seconds));
   await pool.run();
   progress.end();
   return outcomes;

@@ -29,10 +29,12 @@ export interface SearchPoolOptions {
 
 export class SearchPool {
   readonly #options: SearchPoolOptions;
+  readonly #total: number;
   readonly #waiting: SearchTask[];
   readonly #open = new Set<ActiveSearch>();
 
   constructor(tasks: readonly SearchTask[], options: SearchPoolOptions) {
+    this.#total = tasks.length;
     this.#waiting = [...tasks];
     this.#options = options;
   }
@@ -42,9 +44,11 @@ export class SearchPool {
     await Promise.all(Array.from({ length: this.#options.jobs }, () => this.#work()));
   }
 
-  /** The searches in progress. */
-  get open(): readonly SeedSearch[] {
-    return [...this.#open].map(({ search }) => search);
+  /** How many searches are done, and how far the open ones have come. */
+  describe(seconds: number): string {
+    const done = this.#total - this.#waiting.length - this.#open.size;
+    const open = [...this.#open].map(({ search }) => `${search.mutant.id} seed ${search.settled}`);
+    return `${done} of ${this.#total} done; ${open.join(', ')}; ${seconds.toFixed(0)} s`;
   }
 
   async #work(): Promise<void> {

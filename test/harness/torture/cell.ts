@@ -5,7 +5,7 @@ import type { EtcdShare } from './etcd/share.ts';
 import type { Fault } from './fault.ts';
 import type { Needs } from './needs.ts';
 import { openNetwork, type NetworkChoice } from './network.ts';
-import { Progress } from './progress.ts';
+import { RunLog } from './run-log.ts';
 import { renderReport } from './report/render.ts';
 import { carryOut, type RunResult } from './run.ts';
 import { RunFolder } from './run-folder.ts';
@@ -50,12 +50,12 @@ export async function tryCell(cell: Cell, write: (line: string) => void): Promis
     await folder.close();
     return { verdict, folder: folder.path };
   }
-  const progress = new Progress(`${cell.name}  `, write);
+  const log = new RunLog(`${cell.name}  `, write);
   const network = await openNetwork(cell.network, cell.replicas + SPARES);
-  progress.say(`seed ${cell.seed}, ${cell.minutes} min, ${network.type}, in ${folder.path}`);
+  log.say(`seed ${cell.seed}, ${cell.minutes} min, ${network.type}, in ${folder.path}`);
   try {
     const plan = { needs: {}, sabotage: new Set<string>(), ...cell, faults: able };
-    const result = await carryOut({ plan, folder, network, progress });
+    const result = await carryOut({ plan, folder, network, log });
     const verdict = verdictOf(about, result, skipped);
     await conclude(folder, verdict, result);
     if (verdict.result === 'green' && !cell.keepsData) folder.deleteData();

@@ -12,7 +12,7 @@ import { checkPortUse } from './etcd/share.ts';
 import { checkProcessEnds } from './process-ends.ts';
 import type { Fault, FaultContext } from './fault.ts';
 import type { Random } from '../simulator/random.ts';
-import { sum } from './progress.ts';
+import { sum } from './run-log.ts';
 import type { TortureReplica } from './replica.ts';
 import type { Check, Counts, RunRecord, Verdict } from './run-record.ts';
 import { runFaults } from './schedule.ts';
@@ -64,9 +64,9 @@ async function start({ cluster, plan, workloads }: Stage): Promise<void> {
 }
 
 async function underLoad(stage: Stage): Promise<RunResult> {
-  const { workloads, progress, journal } = stage;
+  const { workloads, log, journal } = stage;
   const sampler = stage.sample();
-  const stopTelling = progress.follow(() => ({
+  const stopTelling = log.follow(() => ({
     counts: workloads.map(({ counts }) => counts),
     faults: journal.now,
     leader: sampler.leader,
@@ -141,7 +141,7 @@ async function heal(
   stage: Stage,
   contextOf: (fault: Fault, random: Random) => FaultContext,
 ): Promise<Healing> {
-  const { cluster, plan, journal, clock, progress } = stage;
+  const { cluster, plan, journal, clock, log } = stage;
   cluster.links.heal();
   for (const replica of cluster.members()) replica.resume();
   for (const fault of plan.faults) {
@@ -149,7 +149,7 @@ async function heal(
   }
   for (const replica of cluster.members()) replica.start();
   journal.endAll();
-  progress.say('all faults are healed');
+  log.say('all faults are healed');
   const atUs = clock.nowUs();
   const served = untilServed(cluster.members());
   const timesOf = async (

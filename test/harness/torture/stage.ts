@@ -12,7 +12,7 @@ import { Journal } from './journal.ts';
 import { LiveWorkload } from './live-workload.ts';
 import type { RunNetwork } from './network.ts';
 import { pauseUnless } from '../../../src/dev/processes/wait.ts';
-import type { Progress } from './progress.ts';
+import type { RunLog } from './run-log.ts';
 import { Recorder, RunClock } from './recorder.ts';
 import type { RunFolder } from './run-folder.ts';
 import { Sampler } from './sampler.ts';
@@ -36,7 +36,7 @@ export interface StageOptions {
   readonly plan: RunPlan;
   readonly folder: RunFolder;
   readonly network: RunNetwork;
-  readonly progress: Progress;
+  readonly log: RunLog;
 }
 
 export class Stage {
@@ -45,17 +45,17 @@ export class Stage {
   readonly cluster: TortureCluster;
   readonly workloads: readonly LiveWorkload[];
   readonly journal: Journal;
-  readonly progress: Progress;
+  readonly log: RunLog;
   /** When this is set, no new call and no new fault begins. */
   isOver = false;
   readonly #pool: ClientPool;
   readonly #streams: RandomStreams;
   readonly #folder: RunFolder;
 
-  private constructor({ plan, folder, progress }: StageOptions, cluster: TortureCluster) {
+  private constructor({ plan, folder, log }: StageOptions, cluster: TortureCluster) {
     this.plan = plan;
     this.cluster = cluster;
-    this.progress = progress;
+    this.log = log;
     this.#folder = folder;
     this.#streams = new RandomStreams(plan.seed);
     this.#pool = new ClientPool(cluster);
@@ -63,7 +63,7 @@ export class Stage {
       clock: this.clock,
       onMark: (mark) => {
         folder.addFault(mark);
-        progress.mark(mark);
+        log.mark(mark);
       },
     });
     const { etcd: share, replicas, sabotage } = plan;

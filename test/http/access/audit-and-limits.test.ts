@@ -4,7 +4,8 @@ import { connect } from 'node:net';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { AuditEntry } from '../../../src/api/access/audit-entry.ts';
 import { ADMIN_RULES } from '../../../src/kv/access/rules.ts';
-import { type HttpFixture, startHttp, until } from '../http-fixture.ts';
+import { type HttpFixture, startHttp } from '../http-fixture.ts';
+import { until } from '../../support/until.ts';
 import { call, type CallOptions } from '../raw-client.ts';
 import { addToken, bearer, textOf, turnOn } from './tokens.ts';
 

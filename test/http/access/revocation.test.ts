@@ -4,7 +4,8 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { ADMIN_RULES } from '../../../src/kv/access/rules.ts';
 import { lockOf } from '../../../src/kv/leases/lease-draft.ts';
 import type { Backup } from '../../../src/host/api.ts';
-import { type HttpFixture, startHttp, until } from '../http-fixture.ts';
+import { type HttpFixture, startHttp } from '../http-fixture.ts';
+import { until } from '../../support/until.ts';
 import { call, openSocket } from '../raw-client.ts';
 import { addToken, bearer, changeToken, order, revoke, textOf, turnOn } from './tokens.ts';
 

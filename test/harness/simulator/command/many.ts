@@ -1,10 +1,11 @@
 /** Runs many worlds: hands out the seeds, and prints each failure and the summary. */
 import type { RunRequest } from './options.ts';
 import { runPool } from './pool.ts';
-import { type Goal, Progress } from './progress.ts';
+import { type Goal, progressLine } from './progress.ts';
 import { printFailure, shrinkFailure } from './failure.ts';
 import type { SeedReport, SeedTask } from './seed-run.ts';
 import { Tally } from './tally.ts';
+import { StatusLine } from './status-line.ts';
 
 /** Every 100th seed is run twice and compared (I26), and so is the first of each run. */
 const TWICE_IN = 100;
@@ -22,7 +23,13 @@ export type ManyWorldsRequest = Extract<RunRequest, { readonly type: 'many' }>;
 /** Returns the exit status. */
 export async function runMany(request: ManyWorldsRequest): Promise<number> {
   const tally = new Tally();
-  const progress = new Progress(request);
+  const progress = new StatusLine((seconds) =>
+    progressLine(
+      { seeds: tally.seeds, events: tally.events, failed: tally.failed.length },
+      request,
+      seconds,
+    ),
+  );
   const dealer = new Dealer(request, () => tally.failed.length, progress);
   const interrupt = (): void => dealer.stop();
   process.once('SIGINT', interrupt);
@@ -36,11 +43,10 @@ export async function runMany(request: ManyWorldsRequest): Promise<number> {
         progress.clear();
         printFailure(report.seed, report.failure, request.change);
       }
-      progress.show({ seeds: tally.seeds, events: tally.events, failed: tally.failed.length });
     },
   });
   process.removeListener('SIGINT', interrupt);
-  progress.clear();
+  progress.end();
   const summary = tally.text(progress.seconds, jobs);
   if (request.shrinks) shrinkEach(tally.failed, request);
   process.stdout.write(summary);
@@ -76,11 +82,11 @@ function isIncomplete(tally: Tally, { minutes = 0, seeds = 0 }: Goal): boolean {
 class Dealer {
   readonly #request: ManyWorldsRequest;
   readonly #failures: () => number;
-  readonly #progress: Progress;
+  readonly #progress: StatusLine;
   #dealt = 0;
   #isStopped = false;
 
-  constructor(request: ManyWorldsRequest, failures: () => number, progress: Progress) {
+  constructor(request: ManyWorldsRequest, failures: () => number, progress: StatusLine) {
     this.#request = request;
     this.#failures = failures;
     this.#progress = progress;

@@ -1,11 +1,5 @@
-/**
- * Shows the progress of a run: on a terminal, in one line that is updated, otherwise in a line now
- * and then.
- */
+/** The progress of many worlds, as one line. */
 import { grouped } from './tally.ts';
-
-const TERMINAL_EVERY_MS = 200;
-const OTHERWISE_EVERY_MS = 10_000;
 
 export interface Counts {
   readonly seeds: number;
@@ -17,36 +11,6 @@ export interface Counts {
 export interface Goal {
   readonly seeds: number | undefined;
   readonly minutes: number | undefined;
-}
-
-export class Progress {
-  readonly #stream: NodeJS.WriteStream;
-  readonly #goal: Goal;
-  readonly #startedMs = performance.now();
-  #shownMs = this.#startedMs;
-
-  constructor(goal: Goal, stream: NodeJS.WriteStream = process.stderr) {
-    this.#goal = goal;
-    this.#stream = stream;
-  }
-
-  get seconds(): number {
-    return (performance.now() - this.#startedMs) / 1_000;
-  }
-
-  show(counts: Counts): void {
-    const nowMs = performance.now();
-    const everyMs = this.#stream.isTTY ? TERMINAL_EVERY_MS : OTHERWISE_EVERY_MS;
-    if (nowMs - this.#shownMs < everyMs) return;
-    this.#shownMs = nowMs;
-    const line = progressLine(counts, this.#goal, this.seconds);
-    this.#stream.write(this.#stream.isTTY ? `\r\x1b[K${line}` : `${line}\n`);
-  }
-
-  /** Call before printing anything else. */
-  clear(): void {
-    if (this.#stream.isTTY) this.#stream.write('\r\x1b[K');
-  }
 }
 
 export function progressLine(counts: Counts, goal: Goal, seconds: number): string {

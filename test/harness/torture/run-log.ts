@@ -11,7 +11,7 @@ const EVERY_MS = 5_000;
 const MS_PER_S = 1_000;
 const S_PER_MINUTE = 60;
 
-export class Progress {
+export class RunLog {
   readonly #say: (line: string) => void;
   readonly #startedAt = performance.now();
 
