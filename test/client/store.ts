@@ -1,6 +1,7 @@
 /** A client of the real HTTP layer, with a memory replica behind it. */
 import { onTestFinished } from 'vitest';
 import { type Client, connect, type ConnectOptions } from '../../src/client/client.ts';
+import type { HttpOptions } from '../../src/http/context.ts';
 import { type HttpFixture, startHttp } from '../http/http-fixture.ts';
 
 export interface StoreFixture extends HttpFixture {
@@ -8,8 +9,11 @@ export interface StoreFixture extends HttpFixture {
 }
 
 /** Both end with the test. */
-export async function startStore(options: ConnectOptions = {}): Promise<StoreFixture> {
-  const http = await startHttp({ drainMs: 50 });
+export async function startStore(
+  options: ConnectOptions = {},
+  server: Partial<HttpOptions> = {},
+): Promise<StoreFixture> {
+  const http = await startHttp({ drainMs: 50 }, server);
   const store = connect(http.url, options);
   onTestFinished(() => http.server.close());
   return { ...http, store };
