@@ -40,7 +40,7 @@ function drawingOf({ acceptorNames, mistake, steps }: Run, language: Language): 
   const lines = steps.flatMap(({ chosen, from, printed, result, text, to }, index) => {
     const mark = index + 1 === mistake?.step ? '>>' : '  ';
     const number = String(index + 1).padStart(NUMBER_WIDTH);
-    const lanes = to === undefined ? rows.act(from) : rows.arrow(from, to, 'arrives');
+    const lanes = to === undefined ? rows.action(from) : rows.arrow(from, to, 'arrives');
     return [
       `${mark}${number}  ${lanes.trimEnd()}  ${text.padEnd(width)}  ${result?.[language] ?? ''}`,
       ...printed.map((line) => `${MARGIN}console: ${line}`),

@@ -26,7 +26,7 @@ export class LaneRows {
   }
 
   /** Marks something that one replica or client does by itself. */
-  act(name: string, mark = '*'): string {
+  action(name: string, mark = '*'): string {
     const row = this.#lines();
     row[this.#at(name)] = mark;
     return row.join('');

@@ -1,7 +1,9 @@
 /** Everything that opens at `#/learn/NAME`: the scenarios, and two sandboxes without a script. */
 import { assert } from '../paxos/assert.ts';
-import type { Scenario } from './engine/scenario.ts';
-import { SCENARIOS } from './engine/scenarios.ts';
+import { readStory, type Scenario } from './engine/scenario.ts';
+import { STORIES } from './engine/stories.ts';
+
+export const SCENARIOS: readonly Scenario[] = STORIES.map(readStory);
 
 export const CATALOGUE: readonly Scenario[] = [
   ...SCENARIOS,
@@ -13,7 +15,7 @@ export const CATALOGUE: readonly Scenario[] = [
       'zh-CN': '网络由你掌控。试试看：不破坏规则，也不清空磁盘，能让两个值都被选定吗？',
     },
     setting: { actors: ['P1', 'P2', 'A1', 'A2', 'A3', 'L1'], rounds: { P2: 1 } },
-    acts: [],
+    actions: [],
     notes: [],
   },
   {
@@ -24,7 +26,7 @@ export const CATALOGUE: readonly Scenario[] = [
       'zh-CN': '三个副本，一份空日志。先让一个副本发起新一轮，再把命令交给它。',
     },
     setting: { actors: ['R1', 'R2', 'R3'] },
-    acts: [],
+    actions: [],
     notes: [],
   },
 ];

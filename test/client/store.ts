@@ -1,7 +1,6 @@
 /** A client of the real HTTP layer, with a memory replica behind it. */
 import { onTestFinished } from 'vitest';
 import { type Client, connect, type ConnectOptions } from '../../src/client/client.ts';
-import type { HttpOptions } from '../../src/http/context.ts';
 import { type HttpFixture, startHttp } from '../http/http-fixture.ts';
 
 export interface StoreFixture extends HttpFixture {
@@ -11,7 +10,7 @@ export interface StoreFixture extends HttpFixture {
 /** Both end with the test. */
 export async function startStore(
   options: ConnectOptions = {},
-  server: Partial<HttpOptions> = {},
+  server: Parameters<typeof startHttp>[1] = {},
 ): Promise<StoreFixture> {
   const http = await startHttp({ drainMs: 50 }, server);
   const store = connect(http.url, options);

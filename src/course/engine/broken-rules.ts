@@ -16,7 +16,7 @@ import {
 import { type Learner, stepLearner } from '../../paxos/single-decree/learner.ts';
 import type { Party, ToLearner, ToProposer } from '../../paxos/single-decree/messages.ts';
 import { type Proposer, stepProposer } from '../../paxos/single-decree/proposer.ts';
-import type { Rule } from './play.ts';
+import type { Rule } from './run.ts';
 import type { Reason } from './why.ts';
 
 type Broken = ReadonlySet<Rule>;

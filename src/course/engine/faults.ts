@@ -1,5 +1,5 @@
-/** What is broken in a play: processes, links and rules. */
-import type { Actor, Rule } from './play.ts';
+/** What is broken in a run: processes, links and rules. */
+import type { Actor, Rule } from './run.ts';
 
 export interface Link {
   readonly from: string;
@@ -26,7 +26,7 @@ export class Faults {
     else this.#cuts.delete(`${from}>${to}`);
   }
 
-  canAct(name: string): boolean {
+  isRunning(name: string): boolean {
     return !this.down.has(name) && !this.paused.has(name);
   }
 }

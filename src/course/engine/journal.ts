@@ -1,5 +1,5 @@
-/** Writes down the moments of a play. */
-import type { Moment } from './play.ts';
+/** Writes down the moments of a run. */
+import type { Moment } from './run.ts';
 import type { Reaction, Typed } from './processes.ts';
 import { explain, type Reason } from './why.ts';
 import type { Language } from './words.ts';
@@ -17,8 +17,8 @@ const STATE_AFTER: Readonly<Partial<Record<Reason['name'], Moment['becomes']>>> 
 
 export class Journal {
   readonly moments: Moment[] = [];
-  /** Index of the act that is being carried out. */
-  act = 0;
+  /** Index of the action that is being carried out. */
+  action = 0;
   readonly #language: Language;
 
   constructor(language: Language) {
@@ -37,7 +37,7 @@ export class Journal {
       ...(learned !== undefined && { learned }),
       ...(refusal !== undefined && { refusal }),
       ...(becomes && { becomes }),
-      act: this.act,
+      action: this.action,
     });
   }
 }

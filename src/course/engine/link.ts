@@ -1,36 +1,30 @@
 /**
- * A play as a short text for the fragment of a link. It begins with a version and ends with a
- * checksum, so that a link which somebody cut is not taken for a shorter play:
+ * A run as a short text for the fragment of a link. It begins with a version and ends with a
+ * checksum, so that a link which somebody cut is not taken for a shorter run:
  *
  *     1.AP1-P2-A1-A2-A3-L1.RP2-1.pP1-cat-A1-A2.d1-3.pP2-dog-A2-A3.d4-5-6.k3x0
  *
- * Each part is a letter and its words. A letter keeps its meaning for ever, because links do. What
- * an older page could not read needs a new version.
+ * Each part is a letter and its words, with `-` between them. A letter keeps its meaning for ever,
+ * because links do. What an older page could not read needs a new version.
  */
-import { decodeActs, encodeActs } from './link-acts.ts';
-import { decodeSetting, encodeSetting } from './link-setting.ts';
-import type { Act, Setting } from './play.ts';
+import { unreachable } from '../../paxos/assert.ts';
+import { type Action, type BackOff, RULES, type Run, type Setting } from './run.ts';
 import type { Language } from './words.ts';
 
-export interface Play {
-  readonly setting: Setting;
-  readonly acts: readonly Act[];
-}
-
 export type Decoded =
-  | { readonly type: 'play'; readonly play: Play }
+  | { readonly type: 'run'; readonly run: Run }
   | { readonly type: 'problem'; readonly reason: Readonly<Record<Language, string>> };
 
 const VERSION = '1';
 const MAX_LENGTH = 50_000;
 const CHECKSUM_LENGTH = 4;
 
-export function encodePlay({ acts, setting }: Play): string {
-  const text = [VERSION, ...encodeSetting(setting), ...encodeActs(acts)].join('.');
+export function encodeRun({ actions, setting }: Run): string {
+  const text = [VERSION, ...encodeSetting(setting), ...encodeActions(actions)].join('.');
   return `${text}.${checksum(text)}`;
 }
 
-export function decodePlay(text: string): Decoded {
+export function decodeRun(text: string): Decoded {
   const [version, ...parts] = text.split('.');
   if (/^\d+$/.test(version ?? '') && Number(version) > Number(VERSION)) {
     return problem(
@@ -46,14 +40,14 @@ export function decodePlay(text: string): Decoded {
     );
   }
   const setting = decodeSetting(parts);
-  const acts = decodeActs(parts.slice(0, -1));
-  if (setting === undefined || acts === undefined || text.length > MAX_LENGTH) {
+  const actions = decodeActions(parts.slice(0, -1));
+  if (setting === undefined || actions === undefined || text.length > MAX_LENGTH) {
     return problem(
-      'This link describes no play that this page knows.',
+      'This link describes no run that this page knows.',
       '这个链接描述的不是本页面认识的演示。',
     );
   }
-  return { type: 'play', play: { setting, acts } };
+  return { type: 'run', run: { setting, actions } };
 }
 
 function problem(english: string, chinese: string): Decoded {
@@ -67,4 +61,293 @@ function checksum(text: string): string {
     hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
   }
   return (hash >>> 0).toString(36).padStart(CHECKSUM_LENGTH, '0').slice(-CHECKSUM_LENGTH);
+}
+
+/** Capitals, so that they differ from the letters of actions. */
+const SETTING_LETTERS = {
+  actors: 'A',
+  rounds: 'R',
+  travelTicks: 'T',
+  hidden: 'H',
+  backOff: 'B',
+  hasFullBallots: 'F',
+} as const;
+
+const MAX_ACTORS = 12;
+
+export function encodeSetting(setting: Setting): readonly string[] {
+  const { actors, backOff, hasFullBallots, hidden = [], rounds = {}, travelTicks = {} } = setting;
+  const lists = [
+    [SETTING_LETTERS.actors, actors],
+    [SETTING_LETTERS.rounds, Object.entries(rounds).flat()],
+    [SETTING_LETTERS.travelTicks, Object.entries(travelTicks).flat()],
+    [SETTING_LETTERS.hidden, hidden],
+    [SETTING_LETTERS.backOff, backOff === undefined ? [] : backOffWords(backOff)],
+  ] as const;
+  return [
+    ...lists
+      .filter(([, words]) => words.length > 0)
+      .map(([letter, words]) => partOf(letter, words)),
+    ...(hasFullBallots === true ? [SETTING_LETTERS.hasFullBallots] : []),
+  ];
+}
+
+/** `undefined` if the parts describe no setting. */
+function decodeSetting(parts: readonly string[]): Setting | undefined {
+  const listOf = (letter: string): readonly string[] =>
+    wordsOf(parts.find((part) => part.startsWith(letter)) ?? letter);
+  const actors = listOf(SETTING_LETTERS.actors);
+  const rounds = numbersOf(listOf(SETTING_LETTERS.rounds));
+  const travelTicks = numbersOf(listOf(SETTING_LETTERS.travelTicks));
+  const backOffWordsHere = listOf(SETTING_LETTERS.backOff);
+  const backOff = backOffOf(backOffWordsHere);
+  if (!areValidActors(actors) || rounds === undefined || travelTicks === undefined)
+    return undefined;
+  if (backOff === undefined && backOffWordsHere.length > 0) return undefined;
+  const hidden = listOf(SETTING_LETTERS.hidden);
+  return {
+    actors,
+    ...(Object.keys(rounds).length > 0 && { rounds }),
+    ...(Object.keys(travelTicks).length > 0 && { travelTicks }),
+    ...(hidden.length > 0 && { hidden }),
+    ...(backOff && { backOff }),
+    ...(parts.includes(SETTING_LETTERS.hasFullBallots) && { hasFullBallots: true }),
+  };
+}
+
+/** Replicas of a log, or the three roles of a single value. */
+function areValidActors(actors: readonly string[]): boolean {
+  const isKnown = [/^R[1-9]$/, /^[PAL][1-9]$/].some((name) =>
+    actors.every((one) => name.test(one)),
+  );
+  const isUnique = new Set(actors).size === actors.length;
+  return isKnown && isUnique && actors.length > 0 && actors.length <= MAX_ACTORS;
+}
+
+/** `P1-4-P2-5`: a number for each name. */
+function numbersOf(words: readonly string[]): Readonly<Record<string, number>> | undefined {
+  const numbers = new Map<string, number>();
+  for (let at = 0; at < words.length; at += 2) {
+    const number = numberOf(words[at + 1]);
+    if (number === undefined) return undefined;
+    numbers.set(words[at] ?? '', number);
+  }
+  return Object.fromEntries(numbers);
+}
+
+const ACTION_LETTERS: Readonly<Record<Action['type'], string>> = {
+  propose: 'p',
+  campaign: 'c',
+  deliver: 'd',
+  drop: 'x',
+  duplicate: 'u',
+  delay: 'l',
+  crash: 'k',
+  restart: 's',
+  wipe: 'w',
+  pause: 'z',
+  resume: 'y',
+  retransmit: 'e',
+  ask: 'q',
+  tick: 't',
+  wait: 'i',
+  cut: 'o',
+  heal: 'j',
+  break: 'n',
+  mend: 'm',
+  backOff: 'b',
+  hide: 'g',
+  show: 'v',
+};
+const TYPES = new Map(Object.entries(ACTION_LETTERS).map(([type, letter]) => [letter, type]));
+/** Enough for a long story, and few enough to be played at once. */
+const MAX_TICKS = 1000;
+
+export function encodeActions(actions: readonly Action[]): readonly string[] {
+  const parts: string[] = [];
+  let before: Action | undefined;
+  for (const action of actions) {
+    const part = partOf(ACTION_LETTERS[action.type], wordsIn(action));
+    // Messages that are handled in the same way one after another share a letter.
+    const continues = 'message' in action && action.type === before?.type;
+    if (continues) parts.push(`${parts.pop() ?? ''}-${action.message}`);
+    else parts.push(part);
+    before = action;
+  }
+  return parts;
+}
+
+function wordsIn(action: Action): readonly (string | number)[] {
+  switch (action.type) {
+    case 'propose':
+      return [action.who, action.value ?? '', ...(action.to ?? [])];
+    case 'campaign':
+      return [action.who, ...(action.to ?? [])];
+    case 'deliver':
+    case 'drop':
+    case 'duplicate':
+    case 'delay':
+      return [action.message];
+    case 'crash':
+    case 'restart':
+    case 'wipe':
+    case 'pause':
+    case 'resume':
+    case 'retransmit':
+    case 'ask':
+      return [action.who];
+    case 'tick':
+      return [action.who, action.ticks ?? 1];
+    case 'wait':
+      return [action.ticks ?? 1];
+    case 'cut':
+    case 'heal':
+      return [action.from, action.to];
+    case 'break':
+    case 'mend':
+      return [action.rule];
+    case 'backOff':
+      return backOffWords(action.backOff);
+    case 'hide':
+    case 'show':
+      return [action.messages];
+    default:
+      return unreachable(action);
+  }
+}
+
+/** Skips the parts of the setting. `undefined` if a part is no action. */
+function decodeActions(parts: readonly string[]): readonly Action[] | undefined {
+  const actions: Action[] = [];
+  for (const part of parts) {
+    if (/^[A-Z]/.test(part)) continue;
+    const decoded = decodePart(TYPES.get(part.charAt(0)), wordsOf(part));
+    if (decoded === undefined) return undefined;
+    actions.push(...decoded);
+  }
+  return actions;
+}
+
+/** A part of several messages is several actions. */
+function decodePart(
+  type: string | undefined,
+  words: readonly string[],
+): readonly Action[] | undefined {
+  switch (type) {
+    case 'deliver':
+    case 'drop':
+    case 'duplicate':
+    case 'delay': {
+      const messages = words.map(numberOf);
+      const actions = messages.flatMap((message) =>
+        message === undefined ? [] : [{ type, message }],
+      );
+      return actions.length === messages.length ? actions : undefined;
+    }
+    default: {
+      const action = decodeAction(type, words);
+      return action === undefined ? undefined : [action];
+    }
+  }
+}
+
+function decodeAction(type: string | undefined, words: readonly string[]): Action | undefined {
+  const [first, second, ...others] = words;
+  if (first === undefined) return undefined;
+  switch (type) {
+    case 'propose':
+      return { type, who: first, value: second ?? '', ...(others.length > 0 && { to: others }) };
+    case 'campaign': {
+      const to = words.slice(1);
+      return { type, who: first, ...(to.length > 0 && { to }) };
+    }
+    case 'crash':
+    case 'restart':
+    case 'wipe':
+    case 'pause':
+    case 'resume':
+    case 'retransmit':
+    case 'ask':
+      return { type, who: first };
+    case 'tick': {
+      const ticks = ticksOf(second);
+      return ticks === undefined ? undefined : { type, who: first, ticks };
+    }
+    case 'wait': {
+      const ticks = ticksOf(first);
+      return ticks === undefined ? undefined : { type, ticks };
+    }
+    case 'cut':
+    case 'heal':
+      return second === undefined ? undefined : { type, from: first, to: second };
+    case 'break':
+    case 'mend': {
+      const rule = RULES.find((each) => each === first);
+      return rule === undefined ? undefined : { type, rule };
+    }
+    case 'backOff': {
+      const backOff = backOffOf(words);
+      return backOff === undefined ? undefined : { type, backOff };
+    }
+    case 'hide':
+    case 'show':
+      return { type, messages: first };
+    default:
+      return undefined;
+  }
+}
+
+function ticksOf(word: string | undefined): number | undefined {
+  const ticks = numberOf(word);
+  return ticks === undefined || ticks > MAX_TICKS ? undefined : ticks;
+}
+
+/** `never`, `leader-P1`, or `1-16-7` for a random delay with its seed. */
+function backOffWords(backOff: BackOff): readonly (string | number)[] {
+  if (backOff.how === 'never') return ['never'];
+  if (backOff.how === 'leader') return ['leader', backOff.leader];
+  return [backOff.low, backOff.high, backOff.seed];
+}
+
+function backOffOf(words: readonly string[]): BackOff | undefined {
+  const [first, second] = words;
+  if (first === 'never') return { how: 'never' };
+  if (first === 'leader')
+    return second === undefined ? undefined : { how: 'leader', leader: second };
+  const [low, high, seed] = [0, 1, 2].map((index) => numberOf(words[index]));
+  if (low === undefined || high === undefined || seed === undefined) return undefined;
+  return low > high ? undefined : { how: 'random', low, high, seed };
+}
+
+const MAX_NUMBER = 1_000_000;
+
+/** Letters and digits stay, and all other bytes become `*` and two hexadecimal digits. */
+function escaped(word: string): string {
+  return [...new TextEncoder().encode(word)]
+    .map((byte) => {
+      const character = String.fromCharCode(byte);
+      return /[a-zA-Z0-9]/.test(character) ? character : `*${byte.toString(16).padStart(2, '0')}`;
+    })
+    .join('');
+}
+
+function unescaped(word: string): string {
+  const bytes = [...word.matchAll(/\*([0-9a-f]{2})|./g)].map(([character, code]) => {
+    return code === undefined ? character.charCodeAt(0) : Number.parseInt(code, 16);
+  });
+  return new TextDecoder().decode(Uint8Array.from(bytes));
+}
+
+function wordsOf(part: string): readonly string[] {
+  return part.length === 1 ? [] : part.slice(1).split('-').map(unescaped);
+}
+
+function partOf(letter: string, words: readonly (string | number)[]): string {
+  return `${letter}${words.map((word) => escaped(String(word))).join('-')}`;
+}
+
+/** A whole number that is not too large; `undefined` for everything else. */
+function numberOf(word: string | undefined): number | undefined {
+  const number = /^\d+$/.test(word ?? '') ? Number(word) : MAX_NUMBER + 1;
+  return number > MAX_NUMBER ? undefined : number;
 }

@@ -1,4 +1,4 @@
-/** The messages between replicas as the drawing shows them, and the two of the play itself. */
+/** The messages between replicas as the drawing shows them, and the two of the run itself. */
 import type { Ballot } from '../../paxos/ballot.ts';
 import type { Command, EpochProposal, Slot } from '../../paxos/command.ts';
 import type { Message } from '../../paxos/messages.ts';

@@ -1,12 +1,12 @@
 /**
- * The network and the clock of a play. It holds the messages in flight, carries out one act after
+ * The network and the clock of a run. It holds the messages in flight, carries out one action after
  * another, and writes down each moment. The processes decide what a message causes.
  */
 import { AssertionFailed, unreachable } from '../../paxos/assert.ts';
 import { Faults, isLink, type Link } from './faults.ts';
 import { Journal } from './journal.ts';
-import type { Act, Moment, Rule, Scene, Setting, Table } from './play.ts';
-import { possibleActs } from './possible.ts';
+import type { Action, Moment, Rule, Scene, Setting, Table } from './run.ts';
+import { possibleActions } from './possible.ts';
 import type { Order, Processes, Reaction, Typed } from './processes.ts';
 import { Retries } from './retries.ts';
 import type { Reason } from './why.ts';
@@ -87,47 +87,51 @@ export class Network<Message extends Typed> {
     })?.id;
   }
 
-  /** Returns whether the act was possible. If not, nothing has changed. `index` is its place. */
-  apply(act: Act, index: number): boolean {
-    this.#journal.act = index;
-    switch (act.type) {
+  /** Returns whether the action was possible. If not, nothing has changed. `index` is its place. */
+  apply(action: Action, index: number): boolean {
+    this.#journal.action = index;
+    switch (action.type) {
       case 'propose':
       case 'campaign':
-        return this.#order(act.who, { verb: act.type, value: act.value, to: act.to ?? [] });
+        return this.#order(action.who, {
+          verb: action.type,
+          value: action.value,
+          to: action.to ?? [],
+        });
       case 'tick':
-        return this.#repeat(act.ticks, () => this.#tick(act.who));
+        return this.#repeat(action.ticks, () => this.#tick(action.who));
       case 'retransmit':
       case 'ask':
-        return this.#order(act.who, { verb: act.type, value: undefined, to: [] });
+        return this.#order(action.who, { verb: action.type, value: undefined, to: [] });
       case 'deliver':
       case 'drop':
       case 'duplicate':
       case 'delay':
-        return this.#handle(act.type, act.message);
+        return this.#handle(action.type, action.message);
       case 'crash':
       case 'restart':
       case 'wipe':
       case 'pause':
       case 'resume':
-        return this.#strike(act.type, act.who);
+        return this.#strike(action.type, action.who);
       case 'cut':
       case 'heal':
-        return this.#setCut(act, act.type === 'cut');
+        return this.#setCut(action, action.type === 'cut');
       case 'break':
       case 'mend':
-        return this.#setBroken(act.rule, act.type === 'break');
+        return this.#setBroken(action.rule, action.type === 'break');
       case 'wait':
-        return this.#repeat(act.ticks, () => this.#wait());
+        return this.#repeat(action.ticks, () => this.#wait());
       case 'backOff':
-        this.#retries.set(act.backOff);
+        this.#retries.set(action.backOff);
         return true;
       case 'hide':
-        this.#hidden.add(act.messages);
+        this.#hidden.add(action.messages);
         return true;
       case 'show':
-        return this.#hidden.delete(act.messages);
+        return this.#hidden.delete(action.messages);
       default:
-        return unreachable(act);
+        return unreachable(action);
     }
   }
 
@@ -141,7 +145,7 @@ export class Network<Message extends Typed> {
     }));
   }
 
-  /** `before`: the tables before the last act. */
+  /** `before`: the tables before the last action. */
   scene(before: readonly Table[]): Omit<Scene, 'ignored'> {
     const inFlight = this.#inFlight.map(({ from, id, message, sentInLine, to }) => {
       const sentAt = Math.max(0, sentInLine - 1);
@@ -155,7 +159,7 @@ export class Network<Message extends Typed> {
       log: this.#processes.log(),
       broken: [...this.#faults.broken],
       cuts: this.#faults.cuts,
-      possible: possibleActs(this.#processes, this.#faults, inFlight),
+      possible: possibleActions(this.#processes, this.#faults, inFlight),
     };
   }
 
@@ -175,18 +179,18 @@ export class Network<Message extends Typed> {
   #order(who: string, order: Order): boolean {
     const { actors } = this.#processes;
     const isKnown = actors.some(({ name }) => name === who);
-    if (!isKnown || !this.#faults.canAct(who)) return false;
+    if (!isKnown || !this.#faults.isRunning(who)) return false;
     const canObey = this.#processes.verbsOf(who).includes(order.verb);
     const known = actors.filter(({ role }) => role === 'acceptor').map(({ name }) => name);
     if (!canObey || order.to.some((name) => !known.includes(name))) return false;
     if (order.verb === 'propose' && order.value === undefined) return false;
     if (order.to.length > 0) this.#contacts.set(who, order.to);
     const value = order.value === undefined ? '' : ` '${order.value}'`;
-    const reaction = this.#try(who, () => this.#processes.act(who, order));
+    const reaction = this.#try(who, () => this.#processes.action(who, order));
     // Only what a tick causes is worth a line.
     if (order.verb !== 'tick' || reaction.facts.length > 0) {
       this.#journal.note(
-        { kind: 'act', from: who, text: `${who}: ${order.verb}${value}` },
+        { kind: 'action', from: who, text: `${who}: ${order.verb}${value}` },
         reaction,
       );
     }
@@ -237,7 +241,7 @@ export class Network<Message extends Typed> {
     this.#inFlight = [...this.#inFlight, { ...message, dueAtTick }];
     const { from, text } = this.#drawn(message);
     this.#journal.note(
-      { kind: 'act', from, text },
+      { kind: 'action', from, text },
       { why: { name: 'delayed' }, facts: [this.#words.delayed] },
     );
   }
@@ -255,7 +259,7 @@ export class Network<Message extends Typed> {
     const { down, paused } = this.#faults;
     if (!this.#processes.actors.some(({ name }) => name === who)) return false;
     const text = `${who}: ${type === 'wipe' ? 'forget' : type}`;
-    const moment = { kind: 'act', from: who, text } as const;
+    const moment = { kind: 'action', from: who, text } as const;
     switch (type) {
       case 'crash':
         if (down.has(who)) return false;
@@ -278,7 +282,7 @@ export class Network<Message extends Typed> {
         if (!down.has(who)) this.#processes.restart(who);
         return true;
       case 'pause':
-        if (!this.#faults.canAct(who)) return false;
+        if (!this.#faults.isRunning(who)) return false;
         paused.add(who);
         this.#journal.note(moment, { why: { name: 'pauses', who }, facts: [] });
         return true;
@@ -306,7 +310,7 @@ export class Network<Message extends Typed> {
     this.#faults.setCut(link, isCut);
     const text = `${isCut ? 'cut' : 'heal'} ${link.from} > ${link.to}`;
     const why = { name: isCut ? 'cut' : 'healed' } as const;
-    this.#journal.note({ kind: 'act', from: link.from, text }, { why, facts: [] });
+    this.#journal.note({ kind: 'action', from: link.from, text }, { why, facts: [] });
     return true;
   }
 
@@ -318,7 +322,7 @@ export class Network<Message extends Typed> {
     this.#processes.setBroken(broken);
     const why = { name: isBroken ? BREAKING[rule] : 'mends' } as const;
     const text = this.#words.rule(rule, isBroken);
-    this.#journal.note({ kind: 'act', text }, { why, facts: [] });
+    this.#journal.note({ kind: 'action', text }, { why, facts: [] });
     return true;
   }
 
@@ -340,7 +344,7 @@ export class Network<Message extends Typed> {
       this.#remove(message);
       this.#deliver(message);
     }
-    for (const name of this.#retries.due(this.#now, (each) => this.#faults.canAct(each))) {
+    for (const name of this.#retries.due(this.#now, (each) => this.#faults.isRunning(each))) {
       const to = this.#contacts.get(name) ?? [];
       this.#order(name, { verb: 'campaign', value: undefined, to });
     }

@@ -1,34 +1,33 @@
-/** The acts that a reader can choose from. */
+/** The actions that a reader can choose from. */
 import { type Faults, isLink } from './faults.ts';
-import type { Act, MessageInFlight } from './play.ts';
+import { type Action, type MessageInFlight, RULES } from './run.ts';
 import type { Processes, Typed } from './processes.ts';
-import { RULES } from './rules.ts';
 
-export function possibleActs<Message extends Typed>(
+export function possibleActions<Message extends Typed>(
   processes: Processes<Message>,
   faults: Faults,
   inFlight: readonly MessageInFlight[],
-): readonly Act[] {
+): readonly Action[] {
   return [
     ...inFlight.flatMap((message) => handlings(faults, message)),
     ...processes.actors.flatMap(({ name }) => [
-      ...(faults.canAct(name) ? processes.verbsOf(name) : []).map((type): Act => {
+      ...(faults.isRunning(name) ? processes.verbsOf(name) : []).map((type): Action => {
         return { type, who: name };
       }),
       ...faultsOf(faults, name),
     ]),
     ...links(processes, faults),
-    ...RULES.map((rule): Act => ({ type: faults.broken.has(rule) ? 'mend' : 'break', rule })),
+    ...RULES.map((rule): Action => ({ type: faults.broken.has(rule) ? 'mend' : 'break', rule })),
     { type: 'wait' },
   ];
 }
 
-function handlings({ paused }: Faults, { id, to }: MessageInFlight): readonly Act[] {
+function handlings({ paused }: Faults, { id, to }: MessageInFlight): readonly Action[] {
   const arrivals = paused.has(to) ? [] : (['deliver', 'duplicate'] as const);
   return [...arrivals, 'drop' as const, 'delay' as const].map((type) => ({ type, message: id }));
 }
 
-function faultsOf({ down, paused }: Faults, who: string): readonly Act[] {
+function faultsOf({ down, paused }: Faults, who: string): readonly Action[] {
   if (down.has(who)) {
     return [
       { type: 'restart', who },
@@ -45,10 +44,10 @@ function faultsOf({ down, paused }: Faults, who: string): readonly Act[] {
 function links<Message extends Typed>(
   { actors }: Processes<Message>,
   faults: Faults,
-): readonly Act[] {
+): readonly Action[] {
   return actors.flatMap((from) => {
     const others = actors.filter((to) => isLink(from, to));
-    return others.map((to): Act => {
+    return others.map((to): Action => {
       const link = { from: from.name, to: to.name };
       return { type: faults.isCut(link) ? 'heal' : 'cut', ...link };
     });

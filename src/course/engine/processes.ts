@@ -1,5 +1,5 @@
-/** What the network of a play asks of its processes: single-decree Paxos, or replicas of a log. */
-import type { Actor, Row, Rule, Scene } from './play.ts';
+/** What the network of a run asks of its processes: single-decree Paxos, or replicas of a log. */
+import type { Actor, Row, Rule, Scene } from './run.ts';
 import type { Reason } from './why.ts';
 
 export interface Typed {
@@ -12,7 +12,7 @@ export interface Processes<Message extends Typed> {
   readonly sharesRound: boolean;
   /** The verbs that this process can obey now. */
   verbsOf(name: string): readonly Verb[];
-  act(name: string, order: Order): Reaction<Message>;
+  action(name: string, order: Order): Reaction<Message>;
   receive(name: string, from: string, message: Message): Reaction<Message>;
   /** Ends the process. What is not on its disk is lost. */
   crash(name: string): void;

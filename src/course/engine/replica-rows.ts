@@ -1,11 +1,25 @@
 /** What a replica knows, as rows of a table, and the log of all of them as a grid. */
 import type { Ballot } from '../../paxos/ballot.ts';
+import type { EpochProposal, Slot } from '../../paxos/command.ts';
 import type { CoreState } from '../../paxos/core-state.ts';
 import { plainCommand } from './log-messages.ts';
-import type { Cell, Row, Scene } from './play.ts';
-import type { Replica } from './replicas.ts';
+import type { Cell, Row, Scene } from './run.ts';
 import type { Votes } from './votes.ts';
 import type { Words } from './words.ts';
+
+/** What a replica finds after a restart. Every write is durable at once. */
+export interface Disk {
+  readonly promised: Ballot;
+  readonly proposals: ReadonlyMap<Slot, EpochProposal>;
+  readonly chosenUpTo: Slot;
+}
+
+export interface Replica {
+  readonly core: CoreState;
+  readonly disk: Disk;
+  /** What the state machine has executed, in slot order. */
+  readonly executed: readonly string[];
+}
 
 const NONE = '–';
 

@@ -1,36 +1,22 @@
-/** Multi-Paxos in a play: R1, R2... are replicas that run the core of the server. */
+/** Multi-Paxos in a run: R1, R2... are replicas that run the core of the server. */
 import { assert } from '../../paxos/assert.ts';
 import { type Ballot, formatBallot, isHigher, ZERO_BALLOT } from '../../paxos/ballot.ts';
-import type { EpochProposal, Slot } from '../../paxos/command.ts';
+import type { Slot } from '../../paxos/command.ts';
 import { DEFAULT_CORE_LIMITS } from '../../paxos/core-limits.ts';
-import { type CoreState, NOTHING_RECOVERED } from '../../paxos/core-state.ts';
+import { NOTHING_RECOVERED } from '../../paxos/core-state.ts';
 import { startCore } from '../../paxos/core.ts';
 import type { Effect, Input, LogRecord } from '../../paxos/effects.ts';
 import { canPropose } from '../../paxos/leader.ts';
 import { majorities, type Membership } from '../../paxos/membership.ts';
 import { tellReplica, whyBroken } from './broken-rules.ts';
 import { type LogMessage, plainCommand, showCommand, showMessage } from './log-messages.ts';
-import type { Actor, Row, Rule, Scene, Setting } from './play.ts';
+import type { Actor, Row, Rule, Scene, Setting } from './run.ts';
 import type { Choice, Order, Processes, Reaction, Verb } from './processes.ts';
-import { logOf, replicaRows } from './replica-rows.ts';
-import { whyReplica } from './replica-why.ts';
+import { type Disk, logOf, type Replica, replicaRows } from './replica-rows.ts';
+import { whyReplica } from './why-log.ts';
 import { Votes } from './votes.ts';
 import type { Reason } from './why.ts';
 import type { Words } from './words.ts';
-
-/** What a replica finds after a restart. Every write is durable at once. */
-interface Disk {
-  readonly promised: Ballot;
-  readonly proposals: ReadonlyMap<Slot, EpochProposal>;
-  readonly chosenUpTo: Slot;
-}
-
-export interface Replica {
-  readonly core: CoreState;
-  readonly disk: Disk;
-  /** What the state machine has executed, in slot order. */
-  readonly executed: readonly string[];
-}
 
 const EMPTY_DISK: Disk = { promised: ZERO_BALLOT, proposals: new Map(), chosenUpTo: 0 };
 
@@ -71,7 +57,7 @@ export class Replicas implements Processes<LogMessage> {
     return canPropose(this.#of(name).core) ? ['propose', 'campaign', 'tick'] : ['campaign', 'tick'];
   }
 
-  act(name: string, { value, verb }: Order): Reaction<LogMessage> {
+  action(name: string, { value, verb }: Order): Reaction<LogMessage> {
     if (verb === 'campaign') return this.#step(name, { type: 'campaign' });
     if (verb === 'tick') return this.#step(name, { type: 'tick', diskStalled: false });
     return this.#step(name, { type: 'propose', bytes: new TextEncoder().encode(value) });

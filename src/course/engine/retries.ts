@@ -1,6 +1,6 @@
 /** When proposers whose ballot was refused try again, while the clock runs. */
 import { draw } from '../../paxos/random.ts';
-import type { BackOff } from './play.ts';
+import type { BackOff } from './run.ts';
 
 /** How long the leader waits. Nobody gets in its way, so it need not wait for long. */
 const LEADER_TICKS = 1;
@@ -32,8 +32,8 @@ export class Retries {
   }
 
   /** Takes out those that try again at this tick. */
-  due(now: number, canAct: (name: string) => boolean): readonly string[] {
-    const names = [...this.#at].filter(([name, at]) => at <= now && canAct(name));
+  due(now: number, isRunning: (name: string) => boolean): readonly string[] {
+    const names = [...this.#at].filter(([name, at]) => at <= now && isRunning(name));
     return names.map(([name]) => {
       this.#at.delete(name);
       return name;

@@ -1,6 +1,7 @@
-/** A scenario of the course: a setting and acts, read from a script. */
-import { type Act, openingOf, type Setting } from './play.ts';
-import { actsOf, linesOf, settingOf } from './script.ts';
+/** A scenario of the course: a setting and actions, read from a script. */
+import type { Action, Setting } from './run.ts';
+import { networkAtStart } from './scene.ts';
+import { actionsOf, linesOf, settingOf } from './script.ts';
 import type { Language } from './words.ts';
 
 type Bilingual = Readonly<Record<Language, string>>;
@@ -21,39 +22,39 @@ export interface Story {
 
 export interface Scenario extends Omit<Story, 'script'> {
   readonly setting: Setting;
-  readonly acts: readonly Act[];
-  /** What to tell the reader before the act with the index `before`. */
+  readonly actions: readonly Action[];
+  /** What to tell the reader before the action with the index `before`. */
   readonly notes: readonly Note[];
 }
 
 export function readStory({ script, ...story }: Story): Scenario {
   const lines = linesOf(script);
   let setting = settingOf(lines);
-  const opened = openingOf(setting, 'en');
-  const acts: Act[] = [];
+  const opened = networkAtStart(setting, 'en');
+  const actions: Action[] = [];
   const notes: Note[] = [];
   /** Ticks in which nothing happened. They are no steps of their own. */
   let silentTicks = 0;
   for (const [index, line] of lines.entries()) {
     const text = textAt(lines, index);
-    if (text !== undefined) notes.push({ before: acts.length, text });
-    for (const act of actsOf(line, opened)) {
+    if (text !== undefined) notes.push({ before: actions.length, text });
+    for (const action of actionsOf(line, opened)) {
       const before = opened.moments.length;
-      if (!opened.apply(act, acts.length))
+      if (!opened.apply(action, actions.length))
         throw new Error(`${story.name}: "${line}" is impossible`);
-      if (act.type === 'wait') silentTicks += 1;
-      if (act.type === 'wait' && opened.moments.length === before) continue;
-      const arranged = acts.length === 0 ? arrangedBy(act, setting) : undefined;
+      if (action.type === 'wait') silentTicks += 1;
+      if (action.type === 'wait' && opened.moments.length === before) continue;
+      const arranged = actions.length === 0 ? arrangedBy(action, setting) : undefined;
       if (arranged !== undefined) {
         setting = arranged;
         continue;
       }
-      if (silentTicks > 0) acts.push({ type: 'wait', ticks: silentTicks });
+      if (silentTicks > 0) actions.push({ type: 'wait', ticks: silentTicks });
       silentTicks = 0;
-      if (act.type !== 'wait') acts.push(act);
+      if (action.type !== 'wait') actions.push(action);
     }
   }
-  return { ...story, setting, acts, notes };
+  return { ...story, setting, actions, notes };
 }
 
 /** A paragraph in both languages: `say`, and `zh` right below. */
@@ -64,9 +65,9 @@ function textAt(lines: readonly string[], index: number): Bilingual | undefined 
   return { en: english, 'zh-CN': chinese };
 }
 
-/** What is arranged before the first act belongs to the setting. */
-function arrangedBy(act: Act, setting: Setting): Setting | undefined {
-  if (act.type === 'backOff') return { ...setting, backOff: act.backOff };
-  if (act.type !== 'hide') return undefined;
-  return { ...setting, hidden: [...(setting.hidden ?? []), act.messages] };
+/** What is arranged before the first action belongs to the setting. */
+function arrangedBy(action: Action, setting: Setting): Setting | undefined {
+  if (action.type === 'backOff') return { ...setting, backOff: action.backOff };
+  if (action.type !== 'hide') return undefined;
+  return { ...setting, hidden: [...(setting.hidden ?? []), action.messages] };
 }

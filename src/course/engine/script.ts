@@ -35,10 +35,10 @@
  *   box                             draw the proposed values and the learned ones
  */
 import type { Link } from './faults.ts';
-import type { Act, openingOf, Rule, Setting } from './play.ts';
-import { RULES } from './rules.ts';
+import { type Action, type Rule, RULES, type Setting } from './run.ts';
+import type { networkAtStart } from './scene.ts';
 
-export type Opened = ReturnType<typeof openingOf>;
+export type Opened = ReturnType<typeof networkAtStart>;
 
 /** The steps of a script, without comments, and with repeated lines written out. */
 export function linesOf(script: string): readonly string[] {
@@ -74,10 +74,10 @@ export function settingOf(lines: readonly string[]): Setting {
 }
 
 /**
- * The acts of one line. Which message it means depends on what is in flight, so carry out each act
+ * The actions of one line. Which message it means depends on what is in flight, so carry out each action
  * before you ask for the next one.
  */
-export function* actsOf(line: string, opened: Opened): Generator<Act> {
+export function* actionsOf(line: string, opened: Opened): Generator<Action> {
   const [verb = '', ...words] = line.split(' ');
   const [first = ''] = words;
   switch (verb) {
@@ -142,7 +142,7 @@ export function* actsOf(line: string, opened: Opened): Generator<Act> {
 }
 
 function randomBackOff([range = '', , seed]: readonly string[]): Extract<
-  Act,
+  Action,
   { type: 'backOff' }
 >['backOff'] {
   const [low = 1, high = low] = range.split('..').map(Number);
@@ -153,7 +153,7 @@ function* handlingsOf(
   type: 'deliver' | 'drop' | 'duplicate',
   words: readonly string[],
   opened: Opened,
-): Generator<Act> {
+): Generator<Action> {
   const [what = ''] = words;
   if (what === 'rest') {
     for (let id = opened.oldestMessage; id !== undefined; id = opened.oldestMessage) {
@@ -179,7 +179,7 @@ function linksOf(words: readonly string[]): readonly Link[] {
   return words.slice(0, arrow).flatMap((from) => targets.map((to) => ({ from, to })));
 }
 
-function orderOf(type: 'propose' | 'campaign', [who = '', ...words]: readonly string[]): Act {
+function orderOf(type: 'propose' | 'campaign', [who = '', ...words]: readonly string[]): Action {
   const at = words.indexOf('to');
   const value = at === 0 ? undefined : words[0];
   const to = at === -1 ? undefined : words.slice(at + 1);

@@ -4,7 +4,7 @@ import type { AcceptorRecord } from '../../paxos/single-decree/acceptor.ts';
 import type { Learner } from '../../paxos/single-decree/learner.ts';
 import type { Vote } from '../../paxos/single-decree/messages.ts';
 import type { Attempt, Proposer } from '../../paxos/single-decree/proposer.ts';
-import type { Row } from './play.ts';
+import type { Row } from './run.ts';
 import type { Words } from './words.ts';
 
 type Rows = readonly Omit<Row, 'isNew'>[];

@@ -1,4 +1,4 @@
-/** Single-decree Paxos in a play: P1, P2... propose, A1, A2... accept, L1, L2... learn. */
+/** Single-decree Paxos in a run: P1, P2... propose, A1, A2... accept, L1, L2... learn. */
 import { assert, unreachable } from '../../paxos/assert.ts';
 import { type Ballot, formatBallot, isHigher } from '../../paxos/ballot.ts';
 import { majorities } from '../../paxos/membership.ts';
@@ -22,10 +22,10 @@ import {
   stepProposer,
 } from '../../paxos/single-decree/proposer.ts';
 import { tellAcceptor, tellLearner, tellProposer, whyBroken } from './broken-rules.ts';
-import type { Actor, Row, Rule, Scene, Setting } from './play.ts';
+import type { Actor, Row, Rule, Scene, Setting } from './run.ts';
 import type { Choice, Order, Processes, Reaction, Verb } from './processes.ts';
 import { acceptorRows, learnerRows, proposerRows, type Shown } from './single-decree-rows.ts';
-import { type Effect, whyAcceptor, whyLearner, whyProposer } from './single-decree-why.ts';
+import { type Effect, whyAcceptor, whyLearner, whyProposer } from './why-single-decree.ts';
 import { Votes } from './votes.ts';
 import type { Reason } from './why.ts';
 import type { Words } from './words.ts';
@@ -82,7 +82,7 @@ export class SingleDecree implements Processes<Message> {
     return isWaiting ? ['campaign', 'retransmit'] : ['campaign'];
   }
 
-  act(name: string, { to, value, verb }: Order): Reaction<Message> {
+  action(name: string, { to, value, verb }: Order): Reaction<Message> {
     const learner = this.#learners.get(name);
     if (learner !== undefined) {
       const asked = stepLearner(learner, { type: 'ask' });
@@ -255,7 +255,7 @@ export class SingleDecree implements Processes<Message> {
     return this.#broken.has('majority') ? 1 : majorities(this.#acceptors.size).phase2;
   }
 
-  /** Every write is durable at once: a play shows messages, not slow disks. */
+  /** Every write is durable at once: a run shows messages, not slow disks. */
   #react(name: string, effects: readonly Effect[], why: Reason): Reaction<Message> {
     const facts: string[] = [];
     const sends: { to: string; message: Message }[] = [];

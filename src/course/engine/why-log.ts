@@ -1,6 +1,8 @@
-/** The steps of Multi-Paxos, explained. */
+/** The steps of Multi-Paxos, explained, and which of them a replica took, found from its effects. */
+import type { Role } from '../../paxos/core-state.ts';
+import type { Effect, Input } from '../../paxos/effects.ts';
 import { SOURCE_LINES } from './source-lines.ts';
-import type { Explanation } from './why.ts';
+import type { Explanation, SentenceParts } from './words.ts';
 
 const LOG = 'PMS 3';
 
@@ -140,3 +142,54 @@ export const WHY_LOG = {
     'zh-CN': ({ who }) => `${who} 已不再等待这个回答，所以什么都不改变。`,
   },
 } as const satisfies Readonly<Record<string, Explanation>>;
+
+type Reason = Partial<SentenceParts> & { readonly name: keyof typeof WHY_LOG };
+
+/** `before`: the role in which the replica received the input. */
+export function whyReplica(
+  who: string,
+  input: Input,
+  effects: readonly Effect[],
+  before: Role['name'],
+): Reason {
+  const answers = new Set(
+    effects.flatMap((effect) => (effect.type === 'send' ? [effect.message.type] : [])),
+  );
+  const role = effects.find((effect) => effect.type === 'roleChanged');
+  if (effects.some(({ type }) => type === 'chosen')) return { name: 'logExecutes', who };
+  if (role?.role === 'leader') {
+    const proposed = effects.filter(
+      (effect) => effect.type === 'write' && effect.record.type === 'accepted',
+    );
+    // The last command is the leader's own `NOOP`. Those before it were inherited, or fill gaps.
+    return { name: proposed.length > 1 ? 'logInherits' : 'logLeads', who };
+  }
+  if (role?.role === 'candidate') {
+    return { name: 'logCampaigns', who, ballot: String(role.ballot.round) };
+  }
+  if (input.type === 'propose') {
+    return { name: 'logProposes', who, value: new TextDecoder().decode(input.bytes) };
+  }
+  if (input.type === 'fetched') return { name: 'logFetches', who };
+  if (input.type !== 'message') return { name: 'logTicks', who };
+  const { message } = input;
+  switch (message.type) {
+    case 'prepare': {
+      const name = answers.has('rejected') ? 'logRefusesPrepare' : 'logPromises';
+      return { name, who, ballot: String(message.ballot.round) };
+    }
+    case 'accept':
+      return { name: answers.has('rejected') ? 'logRefusesAccept' : 'logAccepts', who };
+    case 'promise':
+      return { name: before === 'candidate' ? 'logCountsPromises' : 'logIgnores', who };
+    case 'accepted':
+      return { name: before === 'leader' ? 'logCountsVotes' : 'logIgnores', who };
+    case 'rejected':
+      return { name: role === undefined ? 'logIgnores' : 'logStepsDown', who };
+    case 'checkCampaign':
+    case 'campaignChecked':
+      return { name: 'logChecks', who };
+    default:
+      return { name: 'logHears', who };
+  }
+}

@@ -1,9 +1,27 @@
-/** The wording of a play, in English and in Chinese. Messages read the same in both. */
+/** The wording of a run, in English and in Chinese. Messages read the same in both. */
 import type { Role } from '../../paxos/core-state.ts';
 import type { Attempt } from '../../paxos/single-decree/proposer.ts';
-import type { Rule } from './play.ts';
+import type { Rule, Why } from './run.ts';
 
 export type Language = 'en' | 'zh-CN';
+
+/** What a sentence can name. */
+export interface SentenceParts {
+  readonly who: string;
+  readonly ballot: string;
+  /** The higher ballot that the acceptor has promised. */
+  readonly promised: string;
+  readonly value: string;
+  /** The value that the proposer itself wanted. */
+  readonly own: string;
+  readonly have: number;
+  readonly need: number;
+}
+
+export interface Explanation extends Omit<Why, 'sentence'> {
+  readonly en: (parts: SentenceParts) => string;
+  readonly 'zh-CN': (parts: SentenceParts) => string;
+}
 
 type RowName =
   | 'promised'

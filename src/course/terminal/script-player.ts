@@ -1,6 +1,6 @@
 /** Draws a script as text. `src/course/engine/script.ts` explains the words of a script. */
-import { openingOf } from '../engine/play.ts';
-import { actsOf, linesOf, type Opened, settingOf } from '../engine/script.ts';
+import { networkAtStart } from '../engine/scene.ts';
+import { actionsOf, linesOf, type Opened, settingOf } from '../engine/script.ts';
 import type { Language } from '../engine/words.ts';
 import { Transcript } from './transcript.ts';
 
@@ -13,7 +13,7 @@ export interface Played {
 export function playScript(script: string, language: Language): Played {
   const lines = linesOf(script);
   const setting = settingOf(lines);
-  const opened = openingOf(setting, language);
+  const opened = networkAtStart(setting, language);
   const transcript = new Transcript(setting.actors, language);
   const paragraph = language === 'en' ? 'say ' : 'zh ';
   for (const line of lines) {
@@ -42,7 +42,8 @@ function draws(transcript: Transcript, line: string, opened: Opened): boolean {
 }
 
 function carryOut(line: string, opened: Opened): void {
-  for (const act of actsOf(line, opened)) {
-    if (!opened.apply(act, 0)) throw new Error(`this is not possible now: ${JSON.stringify(act)}`);
+  for (const action of actionsOf(line, opened)) {
+    if (!opened.apply(action, 0))
+      throw new Error(`this is not possible now: ${JSON.stringify(action)}`);
   }
 }

@@ -1,6 +1,6 @@
 /** A run as text: one lane for each process, one line for each event, an arrow for each message. */
 import { LaneRows } from '../../cli/lane-rows.ts';
-import type { Moment } from '../engine/play.ts';
+import type { Moment } from '../engine/run.ts';
 import type { Opened } from '../engine/script.ts';
 import type { Language } from '../engine/words.ts';
 
@@ -77,7 +77,7 @@ export class Transcript {
 
   #lanes(kind: Moment['kind'], from: string | undefined, to: string | undefined): string {
     if (from === undefined) return this.#rows.rule('=');
-    if (to === undefined) return this.#rows.act(from);
+    if (to === undefined) return this.#rows.action(from);
     return this.#rows.arrow(from, to, kind === 'lost' ? 'lost' : 'arrives');
   }
 }

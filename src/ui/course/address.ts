@@ -1,13 +1,12 @@
 /**
  * A story in an address: `#/learn/many?step=7`, followed by `&play=…` once the reader has acted.
- * The play comes last, so that its checksum notices a link whose end is cut off.
+ * The run comes last, so that its checksum notices a link whose end is cut off.
  */
-import { encodeSetting } from '../../course/engine/link-setting.ts';
-import { decodePlay, encodePlay, type Decoded } from '../../course/engine/link.ts';
-import { sceneAfter } from '../../course/engine/play.ts';
+import { decodeRun, encodeRun, encodeSetting, type Decoded } from '../../course/engine/link.ts';
+import { sceneAfter } from '../../course/engine/scene.ts';
 import type { Scenario } from '../../course/engine/scenario.ts';
 import { CATALOGUE } from '../../course/catalogue.ts';
-import { actsOf, isTooLong, MAX_STEPS, MAX_TICKS, movedTo, type Timeline } from './timeline.ts';
+import { actionsOf, isTooLong, MAX_STEPS, MAX_TICKS, movedTo, type Timeline } from './timeline.ts';
 
 type Problem = Extract<Decoded, { type: 'problem' }>;
 
@@ -18,7 +17,7 @@ export type Opening =
 export function queryOf({ setting }: Scenario, timeline: Timeline): Record<string, string> {
   const step = String(timeline.step);
   if (timeline.branch === 0) return { step };
-  return { step, play: encodePlay({ setting, acts: actsOf(timeline) }) };
+  return { step, play: encodeRun({ setting, actions: actionsOf(timeline) }) };
 }
 
 export function openAddress(name: string, query: URLSearchParams): Opening {
@@ -27,12 +26,12 @@ export function openAddress(name: string, query: URLSearchParams): Opening {
     return problem(`There is no scenario called "${name}".`, `没有名为“${name}”的场景。`);
   }
   const text = query.get('play');
-  const own = text === null ? undefined : playOf(scenario, text);
+  const own = text === null ? undefined : runOf(scenario, text);
   if (own?.type === 'problem') return own;
-  const branches = own === undefined ? [scenario.acts] : [scenario.acts, own.play.acts];
+  const branches = own === undefined ? [scenario.actions] : [scenario.actions, own.run.actions];
   const timeline = { branches, branch: branches.length - 1, step: 0 };
   const step = query.get('step');
-  const { length } = actsOf(timeline);
+  const { length } = actionsOf(timeline);
   if (step !== null && (!/^\d+$/.test(step) || Number(step) > length)) {
     return problem(
       `This link asks for step "${step}", but the story has steps 0 to ${length}.`,
@@ -42,23 +41,23 @@ export function openAddress(name: string, query: URLSearchParams): Opening {
   return { type: 'story', scenario, timeline: movedTo(timeline, Number(step ?? 1)) };
 }
 
-function playOf({ name, setting }: Scenario, text: string): Decoded {
-  const decoded = decodePlay(text);
+function runOf({ name, setting }: Scenario, text: string): Decoded {
+  const decoded = decodeRun(text);
   if (decoded.type === 'problem') return decoded;
-  const { play } = decoded;
-  if (encodeSetting(play.setting).join() !== encodeSetting(setting).join()) {
+  const { run } = decoded;
+  if (encodeSetting(run.setting).join() !== encodeSetting(setting).join()) {
     return problem(
       `The story in this link does not belong to the scenario "${name}".`,
       `链接里的演示不属于场景“${name}”。`,
     );
   }
-  if (isTooLong(play.acts)) {
+  if (isTooLong(run.actions)) {
     return problem(
       `The story in this link has more than ${MAX_STEPS} steps or ${MAX_TICKS} ticks.`,
       `链接里的演示超过了 ${MAX_STEPS} 步或 ${MAX_TICKS} 个时钟周期。`,
     );
   }
-  const [impossible] = sceneAfter(setting, play.acts).ignored;
+  const [impossible] = sceneAfter(setting, run.actions).ignored;
   if (impossible === undefined) return decoded;
   return problem(
     `Step ${impossible + 1} of the story in this link cannot happen.`,

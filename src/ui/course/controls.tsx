@@ -32,7 +32,7 @@ const SPEEDS = [0.5, 1, 2, 4, 8];
 export function Controls({ player }: { readonly player: Player }): JSX.Element {
   const words = TEXT.value;
   const step = player.step.value;
-  const { length } = player.acts.value;
+  const { length } = player.actions.value;
   const start = player.hasNext.value || length === 0 ? words.play : words.replay;
   return (
     <div class="course-controls">

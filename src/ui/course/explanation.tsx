@@ -1,7 +1,7 @@
 /** Why the current step happened, and where the paper and our source say so. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
-import type { Act, Why } from '../../course/engine/play.ts';
+import type { Action, Why } from '../../course/engine/run.ts';
 import { PAPERS } from './papers.ts';
 import type { Player } from './player.ts';
 
@@ -62,10 +62,10 @@ function Sources({ why: { paper, source } }: { readonly why: Why }): JSX.Element
 }
 
 /** For a step that adds no line to the drawing. */
-function silentStep(act: Act | undefined): string {
+function silentStep(action: Action | undefined): string {
   const words = TEXT.value;
-  if (act === undefined) return words.start;
-  if (act.type === 'show') return words.shown(act.messages);
-  if (act.type === 'hide') return words.hidden(act.messages);
-  return act.type === 'backOff' ? words.backOff : words.time;
+  if (action === undefined) return words.start;
+  if (action.type === 'show') return words.shown(action.messages);
+  if (action.type === 'hide') return words.hidden(action.messages);
+  return action.type === 'backOff' ? words.backOff : words.time;
 }

@@ -1,7 +1,7 @@
 /** Multi-Paxos as a grid of slots and replicas. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
-import type { Cell, Scene } from '../../course/engine/play.ts';
+import type { Cell, Scene } from '../../course/engine/run.ts';
 
 const TEXT = texts(
   {

@@ -2,11 +2,12 @@
 import { batch, computed, signal, useSignalEffect } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
 import { language } from '../app/language.ts';
-import { type Act, type Moment, sceneAfter } from '../../course/engine/play.ts';
+import type { Action, Moment } from '../../course/engine/run.ts';
+import { sceneAfter } from '../../course/engine/scene.ts';
 import type { Scenario } from '../../course/engine/scenario.ts';
 import {
-  actsOf,
-  afterActs,
+  actionsOf,
+  afterActions,
   continuedBy,
   isTooLong,
   movedTo,
@@ -22,19 +23,19 @@ export class Player {
   readonly timeline = signal<Timeline>({ branches: [], branch: 0, step: 0 });
   readonly isPlaying = signal(false);
   readonly speed = signal(1);
-  /** The last act was refused, because the branch would have become too long. */
+  /** The last action was refused, because the branch would have become too long. */
   readonly isFull = signal(false);
   readonly #selectedRow = signal<number>();
 
-  readonly acts = computed(() => actsOf(this.timeline.value));
+  readonly actions = computed(() => actionsOf(this.timeline.value));
   readonly step = computed(() => this.timeline.value.step);
-  readonly past = computed(() => this.acts.value.slice(0, this.step.value));
+  readonly past = computed(() => this.actions.value.slice(0, this.step.value));
   readonly scene = computed(() =>
     sceneAfter(this.scenario.setting, this.past.value, language.value),
   );
   /** The scene at the end of the branch. */
   readonly ending = computed(() =>
-    sceneAfter(this.scenario.setting, this.acts.value, language.value),
+    sceneAfter(this.scenario.setting, this.actions.value, language.value),
   );
   /** The moment that is explained. A step in which time passes can have several, or none. */
   readonly row = computed(
@@ -47,13 +48,13 @@ export class Player {
       : this.scene.value.possible.find(({ type }) => type === 'deliver'),
   );
   readonly hasNext = computed(
-    () => this.step.value < this.acts.value.length || this.#delivery.value !== undefined,
+    () => this.step.value < this.actions.value.length || this.#delivery.value !== undefined,
   );
   /** What the scenario says about this part. `undefined` once the reader has left its script. */
   readonly note = computed(() => {
-    const { acts, notes } = this.scenario;
+    const { actions, notes } = this.scenario;
     const step = this.step.value;
-    if (sharedSteps(acts, this.acts.value) < step) return undefined;
+    if (sharedSteps(actions, this.actions.value) < step) return undefined;
     const latest = notes.findLast(({ before }) => before < Math.max(1, step));
     return notes
       .filter(({ before }) => before === latest?.before)
@@ -73,13 +74,13 @@ export class Player {
   goToRow(row: number): void {
     const moment = this.ending.value.moments[row];
     if (moment === undefined) return;
-    this.goTo(moment.act + 1);
+    this.goTo(moment.action + 1);
     this.#selectedRow.value = row;
   }
 
   next(): void {
     const delivery = this.#delivery.value;
-    const isAtEnd = this.step.value === this.acts.value.length;
+    const isAtEnd = this.step.value === this.actions.value.length;
     if (isAtEnd && delivery !== undefined) this.#show(continuedBy(this.timeline.value, delivery));
     else this.goTo(this.step.value + 1);
   }
@@ -98,8 +99,8 @@ export class Player {
     this.isPlaying.value = !wasPlaying && this.hasNext.value;
   }
 
-  act(...acts: readonly Act[]): void {
-    this.#show(afterActs(this.timeline.value, acts));
+  perform(...actions: readonly Action[]): void {
+    this.#show(afterActions(this.timeline.value, actions));
   }
 
   undo(): void {
@@ -113,7 +114,7 @@ export class Player {
   #show(timeline: Timeline): void {
     batch(() => {
       this.isPlaying.value = false;
-      this.isFull.value = isTooLong(actsOf(timeline));
+      this.isFull.value = isTooLong(actionsOf(timeline));
       if (this.isFull.value) return;
       this.#selectedRow.value = undefined;
       this.timeline.value = timeline;
@@ -121,9 +122,9 @@ export class Player {
   }
 }
 
-/** Of the moments of one act, the one that matters most. */
-function mainRow(moments: readonly Moment[], act: number): number | undefined {
-  const own = moments.filter((moment) => moment.act === act);
+/** Of the moments of one action, the one that matters most. */
+function mainRow(moments: readonly Moment[], action: number): number | undefined {
+  const own = moments.filter((moment) => moment.action === action);
   const main =
     own.findLast(({ chosen }) => chosen !== undefined) ??
     own.findLast(({ learned }) => learned !== undefined) ??

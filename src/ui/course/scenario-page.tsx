@@ -1,12 +1,12 @@
-/** One scenario with the whole player: lanes, tables, explanations, and the reader's own acts. */
+/** One scenario with the whole player: lanes, tables, explanations, and the reader's own actions. */
 import { useComputed } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { language, texts } from '../app/language.ts';
 import { linkTo } from '../app/place.ts';
-import { Lanes } from '../stage/lanes.tsx';
+import { Lanes } from '../diagram/lanes.tsx';
 import type { Scenario } from '../../course/engine/scenario.ts';
-import { ActPanel } from './acts/act-panel.tsx';
+import { ActionPanel } from './actions/action-panel.tsx';
 import { CATALOGUE } from '../../course/catalogue.ts';
 import { Controls, stepByKey } from './controls.tsx';
 import { Explanation } from './explanation.tsx';
@@ -66,14 +66,14 @@ export function ScenarioPage(props: {
     <>
       <Heading player={player} />
       <div class="course-player">
-        <Stage player={player} />
+        <Diagram player={player} />
         <div class="stack">
           <Verdict scene={scene} />
           {isLog(scene) && <LogGrid scene={scene} />}
           {isLog(scene) && <StateMachines scene={scene} />}
           <h2 class="hidden-text">{TEXT.value.state}</h2>
           <StateTables scene={scene} />
-          <ActPanel player={player} />
+          <ActionPanel player={player} />
         </div>
       </div>
     </>
@@ -98,13 +98,13 @@ function Heading({ player }: { readonly player: Player }): JSX.Element {
   );
 }
 
-function Stage({ player }: { readonly player: Player }): JSX.Element {
+function Diagram({ player }: { readonly player: Player }): JSX.Element {
   const words = TEXT.value;
   const drawing = useComputed(() => drawingOf(player.scene.value));
   const rows = player.scene.value.moments.length;
   const note = player.note.value ?? words.own;
   return (
-    <div class="course-stage">
+    <div class="course-diagram">
       <div class="course-box">
         <Controls player={player} />
         <p class="course-note">{note === '' ? words.empty : note}</p>

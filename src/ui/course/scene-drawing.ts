@@ -1,7 +1,7 @@
-/** Turns a scene into the lanes and events that the stage draws. */
+/** Turns a scene into the lanes and events that the diagram draws. */
 import { language, texts } from '../app/language.ts';
-import type { Drawing, DrawnEvent, Mark } from '../stage/drawing.ts';
-import type { Moment, Scene } from '../../course/engine/play.ts';
+import type { Drawing, DrawnEvent, Mark } from '../diagram/drawing.ts';
+import type { Moment, Scene } from '../../course/engine/run.ts';
 import { WORDS } from '../../course/engine/words.ts';
 
 export const ROLE_NAMES = texts(
@@ -26,7 +26,7 @@ const TEXT = texts(
   },
 );
 
-/** The engine names an act by its verb in scripts, whatever the language. */
+/** The engine names an action by its verb in scripts, whatever the language. */
 const CHINESE_VERBS: Readonly<Record<string, string>> = {
   propose: '提议',
   campaign: '发起新一轮',
@@ -66,7 +66,7 @@ function eventOf(moment: Moment, scene: Scene): DrawnEvent {
   const marked = [WORDS[language.value].learns(on, learned), mark?.text];
   const facts = moment.facts.filter((fact) => !marked.includes(fact));
   const event = { on, facts, ...(mark && { mark }), ...(becomes && { becomes }) };
-  if (kind === 'act') return { ...event, text: actText(text) };
+  if (kind === 'action') return { ...event, text: actionText(text) };
   const message = { ...event, text, from, sentAt, ...phaseOf(text) };
   return kind === 'arrives'
     ? message
@@ -87,7 +87,7 @@ export function markOf(moment: Moment, scene: Scene): Mark | undefined {
   return { kind: 'learned', text: tell(to, learned) };
 }
 
-function actText(text: string): string {
+function actionText(text: string): string {
   if (language.value === 'en') return text;
   return text.replace(/(?<=^\w\d: )\w+|^(cut|heal)\b/, (verb) => CHINESE_VERBS[verb] ?? verb);
 }

@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 import { Dialog } from '../app/dialog.tsx';
 import { language, texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
-import { svgFile } from '../stage/svg-file.tsx';
+import { svgFile } from '../diagram/svg-file.tsx';
 import { htmlFile } from './html-file.ts';
 import type { Player } from './player.ts';
 import { drawingOf } from './scene-drawing.ts';

@@ -1,7 +1,7 @@
 /** The state machine of each replica. It appends each command to a list, and skips NOOP. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
-import type { Scene } from '../../course/engine/play.ts';
+import type { Scene } from '../../course/engine/run.ts';
 
 const TEXT = texts(
   {

@@ -1,7 +1,7 @@
 /** What each process knows: a table for each role. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
-import type { Scene, Table } from '../../course/engine/play.ts';
+import type { Scene, Table } from '../../course/engine/run.ts';
 import { ROLE_NAMES } from './scene-drawing.ts';
 
 const TEXT = texts(

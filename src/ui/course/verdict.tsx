@@ -1,7 +1,7 @@
 /** What is chosen, which no process can see, and who has learned it. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
-import type { Scene } from '../../course/engine/play.ts';
+import type { Scene } from '../../course/engine/run.ts';
 import { isLog } from './scene-drawing.ts';
 
 const TEXT = texts(

@@ -3,7 +3,7 @@
  * Pure; the texts come from outside.
  */
 import type { Trace } from '../../client/routes/call.ts';
-import type { DrawnEvent, Drawing } from '../stage/drawing.ts';
+import type { DrawnEvent, Drawing } from '../diagram/drawing.ts';
 import type { LogSlot } from './log-slot.ts';
 
 export interface DrawingTexts {

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import type { Trace } from '../../client/routes/call.ts';
 import { texts } from '../app/language.ts';
-import { Lanes } from '../stage/lanes.tsx';
+import { Lanes } from '../diagram/lanes.tsx';
 import type { LogSlot } from './log-slot.ts';
 import { timeText, tracedDrawing, untracedDrawing } from './write-drawing.ts';
 

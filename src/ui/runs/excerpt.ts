@@ -1,5 +1,5 @@
 /** The steps around the current one, as a drawing. It costs the same however long the run is. */
-import type { DrawnEvent } from '../stage/drawing.ts';
+import type { DrawnEvent } from '../diagram/drawing.ts';
 import { countUpTo } from './filter.ts';
 import { type Recording, type Step, timeText } from './recording.ts';
 import type { StepWords } from './step-words.ts';

@@ -1,5 +1,5 @@
 /** A recorded run of the simulator or of torture, as steps to go through. */
-import type { DrawnEvent } from '../stage/drawing.ts';
+import type { DrawnEvent } from '../diagram/drawing.ts';
 
 /** What the reader can show or hide. Violations are always shown. */
 export const KINDS = [

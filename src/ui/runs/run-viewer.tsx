@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { language, texts } from '../app/language.ts';
-import { Lanes } from '../stage/lanes.tsx';
+import { Lanes } from '../diagram/lanes.tsx';
 import { Controls, stepByKey } from './controls.tsx';
 import type { CursorProps } from './cursor.ts';
 import { excerptOf, stepsAround } from './excerpt.ts';
@@ -56,7 +56,7 @@ export function RunViewer({ cursor, name }: CursorProps & { readonly name: strin
       <Controls cursor={cursor} />
       <div class="runs-columns">
         <div>
-          <Stage cursor={cursor} />
+          <Diagram cursor={cursor} />
           <p class="hint">{words.legend}</p>
         </div>
         <div class="stack">
@@ -68,7 +68,7 @@ export function RunViewer({ cursor, name }: CursorProps & { readonly name: strin
   );
 }
 
-function Stage({ cursor }: CursorProps): JSX.Element {
+function Diagram({ cursor }: CursorProps): JSX.Element {
   const { index, recording, shown } = cursor;
   const around = stepsAround(shown.value, index.value);
   const { events, indexes } = excerptOf(recording, around, STEP_WORDS[language.value]);

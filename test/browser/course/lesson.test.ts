@@ -102,7 +102,7 @@ describe.skipIf(!hasBrowser)('the course', () => {
     }
     const view = await page().open('learn/many?step=3', look);
     await view.tab.locator('.course-offer button').nth(1).click();
-    const panels = await view.tab.locator('.course-acts .course-choices button').all();
+    const panels = await view.tab.locator('.course-actions .course-choices button').all();
     const share = view.tab.locator('.course-heading button');
     for (const [index, opener] of [...panels.slice(1), share].entries()) {
       await opener.click();

@@ -1,8 +1,8 @@
-/** The player of a scenario: its controls, its tables, and the reader's own acts. */
+/** The player of a scenario: its controls, its tables, and the reader's own actions. */
 import type { Locator, Page } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
 import { hasBrowser, sharedPage } from '../support/page.ts';
-import { act, button, events, panel, stepToEnd, textOf } from './reader.ts';
+import { action, button, events, panel, stepToEnd, textOf } from './reader.ts';
 
 const page = sharedPage();
 
@@ -65,10 +65,10 @@ describe.skipIf(!hasBrowser)('the player', () => {
 
   test('delays, duplicates and drops messages in a branch, and undoes that', async () => {
     const { tab } = await page().open('learn/single');
-    await act(tab, 'Delay', 'P1 → A1');
+    await action(tab, 'Delay', 'P1 → A1');
     await button(tab, 'Next').click();
-    await act(tab, 'Duplicate', 'P1 → A1');
-    await act(tab, 'Drop', 'P1 → A1');
+    await action(tab, 'Duplicate', 'P1 → A1');
+    await action(tab, 'Drop', 'P1 → A1');
     const own = await events(tab);
     expect(own.slice(2)).toEqual([
       '3, prepare(1) from P1 to A2. A2 promised 1',
@@ -87,17 +87,17 @@ describe.skipIf(!hasBrowser)('the player', () => {
 
   test('crashes, wipes and pauses processes, and cuts links', async () => {
     const { tab } = await page().open('learn/single?step=7');
-    await act(tab, 'Crash', 'A1');
+    await action(tab, 'Crash', 'A1');
     expect(await tab.locator('.lanes-name.lanes-down').textContent()).toBe('A1');
-    await act(tab, 'Restart', 'A1');
+    await action(tab, 'Restart', 'A1');
     expect(await cellsOf(tab, 'A1')).toEqual(['1', "(1,'cat')"]);
-    await act(tab, 'Wipe disk', 'A1');
+    await action(tab, 'Wipe disk', 'A1');
     expect(await cellsOf(tab, 'A1')).toEqual(['–', '–']);
-    await act(tab, 'Pause', 'L1');
+    await action(tab, 'Pause', 'L1');
     await (await panel(tab, 'Links')).getByLabel('A2 → P1').check();
     await stepToEnd(tab);
     expect(await textOf(tab, 'verdict')).toContain('Nobody knows');
-    await act(tab, 'Resume', 'L1');
+    await action(tab, 'Resume', 'L1');
     await stepToEnd(tab);
     expect(await textOf(tab, 'verdict')).toContain('Learned by L1.');
   });
@@ -131,8 +131,8 @@ describe.skipIf(!hasBrowser)('the player', () => {
     for (const link of cut) await (await panel(tab, 'Links')).getByLabel(link).check();
     await propose('tea');
     for (const who of restarted) {
-      await act(tab, 'Crash', who);
-      await act(tab, 'Restart', who);
+      await action(tab, 'Crash', who);
+      await action(tab, 'Restart', who);
     }
     await propose('咖啡');
     await button(tab, "'咖啡' is chosen as well").click();
@@ -143,7 +143,7 @@ describe.skipIf(!hasBrowser)('the player', () => {
 
   test('refuses a bad command, and carries a good one into every state machine', async () => {
     const { tab } = await page().open('learn/sandbox-log');
-    await act(tab, 'New ballot', 'R2');
+    await action(tab, 'New ballot', 'R2');
     await stepToEnd(tab);
     const value = (await panel(tab, 'Propose')).getByLabel('Value');
     for (const [bad, problem] of [

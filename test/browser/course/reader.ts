@@ -12,7 +12,7 @@ export async function panel(tab: Page, name: string): Promise<Locator> {
 }
 
 /** Presses the button `verb` of a message or a process. */
-export async function act(tab: Page, verb: string, subject: string): Promise<void> {
+export async function action(tab: Page, verb: string, subject: string): Promise<void> {
   const opened = await panel(tab, subject.includes('→') ? 'Messages' : 'Processes');
   await button(opened.getByRole('group', { name: subject }), verb).click();
 }

@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { hasBrowser, openView, sharedPage } from '../support/page.ts';
-import { act, button, events, textOf } from './reader.ts';
+import { action, button, events, textOf } from './reader.ts';
 
 const page = sharedPage();
 
@@ -29,8 +29,8 @@ describe.skipIf(!hasBrowser)('a story', () => {
   test('is in its link and in the address, and a damaged link says so', async () => {
     const { tab } = await page().open('learn/many?step=9');
     await tab.context().grantPermissions(['clipboard-read', 'clipboard-write']);
-    await act(tab, 'Drop', 'P2 → A3');
-    await act(tab, 'Crash', 'P2');
+    await action(tab, 'Drop', 'P2 → A3');
+    await action(tab, 'Crash', 'P2');
     await button(tab, 'Back').click();
     await button(tab, 'Share').click();
     await button(tab, 'Copy the link').click();
@@ -56,7 +56,7 @@ describe.skipIf(!hasBrowser)('a story', () => {
       await button(first.tab, 'Propose it').click();
       const second = await openView(page().browser, await download(first.tab, 'HTML'));
       expect(await events(second.tab)).toEqual([`1, P1: propose '</script>$&"'. `]);
-      await act(second.tab, 'Crash', 'A1');
+      await action(second.tab, 'Crash', 'A1');
       const third = await openView(page().browser, await download(second.tab, 'HTML'));
       expect(await events(third.tab)).toEqual(await events(second.tab));
       await third.tab.getByRole('link', { name: 'The course' }).click();

@@ -1,8 +1,8 @@
 /** The page plays each scenario as the transcripts tell it, message by message. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { sceneAfter } from '../../../src/course/engine/play.ts';
-import { SCENARIOS } from '../../../src/course/engine/scenarios.ts';
+import { sceneAfter } from '../../../src/course/engine/scene.ts';
+import { SCENARIOS } from '../../../src/course/catalogue.ts';
 import { Transcript } from '../../../src/course/terminal/transcript.ts';
 
 /** The lines of events, by number. A transcript may leave some out. */
@@ -12,8 +12,8 @@ function eventsOf(text: string): ReadonlyMap<string, string> {
 }
 
 describe('a scenario of the page', () => {
-  it.each(SCENARIOS)('$name tells what its transcript tells', ({ acts, name, setting }) => {
-    const scene = sceneAfter(setting, acts);
+  it.each(SCENARIOS)('$name tells what its transcript tells', ({ actions, name, setting }) => {
+    const scene = sceneAfter(setting, actions);
     expect(scene.ignored).toEqual([]);
     const transcript = new Transcript(setting.actors, 'en');
     transcript.take(scene.moments);
@@ -26,22 +26,24 @@ describe('a scenario of the page', () => {
 
   it.each(SCENARIOS)(
     '$name has a moment for each step, unless only time passes',
-    ({ acts, setting }) => {
-      const withMoment = new Set(sceneAfter(setting, acts).moments.map((moment) => moment.act));
-      const silent = acts.filter((_, index) => !withMoment.has(index));
+    ({ actions, setting }) => {
+      const withMoment = new Set(
+        sceneAfter(setting, actions).moments.map((moment) => moment.action),
+      );
+      const silent = actions.filter((_, index) => !withMoment.has(index));
       for (const { type } of silent) expect(['show', 'tick', 'wait']).toContain(type);
     },
   );
 
   it('blackbox lets out what the transcript says', () => {
-    const { acts, setting } = SCENARIOS.find(({ name }) => name === 'blackbox') ?? {};
-    const scene = sceneAfter(setting ?? { actors: [] }, acts ?? []);
+    const { actions, setting } = SCENARIOS.find(({ name }) => name === 'blackbox') ?? {};
+    const scene = sceneAfter(setting ?? { actors: [] }, actions ?? []);
     const learned = scene.moments.flatMap((moment) => moment.learned ?? []);
     expect(new Set(learned)).toEqual(new Set(['dog']));
   });
 
   it.each(SCENARIOS)('$name chooses a second value only if a rule is broken', (scenario) => {
-    const { moments } = sceneAfter(scenario.setting, scenario.acts);
+    const { moments } = sceneAfter(scenario.setting, scenario.actions);
     const isBroken = ['forgetful', 'one-is-enough', 'own-value', 'broken-promise', 'late-accept'];
     expect(moments.some(({ isSecondValue }) => isSecondValue === true)).toBe(
       isBroken.includes(scenario.name),
@@ -50,12 +52,12 @@ describe('a scenario of the page', () => {
 
   it.each(SCENARIOS)(
     '$name is told in both languages',
-    ({ acts, notes, sentence, setting, title }) => {
+    ({ actions, notes, sentence, setting, title }) => {
       for (const text of [title, sentence, ...notes.map((note) => note.text)]) {
         expect(text.en).not.toMatch(/\p{Script=Han}/u);
         expect(text['zh-CN']).toMatch(/\p{Script=Han}/u);
       }
-      const { moments } = sceneAfter(setting, acts, 'zh-CN');
+      const { moments } = sceneAfter(setting, actions, 'zh-CN');
       for (const { why } of moments) expect(why.sentence).toMatch(/\p{Script=Han}/u);
     },
   );

@@ -2,12 +2,13 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { openAddress, queryOf } from '../../../src/ui/course/address.ts';
 import { CATALOGUE, scenarioNamed } from '../../../src/course/catalogue.ts';
-import { actsOf, afterActs, type Timeline } from '../../../src/ui/course/timeline.ts';
-import { encodePlay } from '../../../src/course/engine/link.ts';
-import { type Act, sceneAfter } from '../../../src/course/engine/play.ts';
+import { actionsOf, afterActions, type Timeline } from '../../../src/ui/course/timeline.ts';
+import { encodeRun } from '../../../src/course/engine/link.ts';
+import type { Action } from '../../../src/course/engine/run.ts';
+import { sceneAfter } from '../../../src/course/engine/scene.ts';
 
-function playOf(...acts: readonly Act[]): string {
-  return `play=${encodePlay({ setting: scenarioNamed('many').setting, acts })}`;
+function linkQueryOf(...actions: readonly Action[]): string {
+  return `play=${encodeRun({ setting: scenarioNamed('many').setting, actions })}`;
 }
 
 describe('the address of a story', () => {
@@ -19,17 +20,17 @@ describe('the address of a story', () => {
       picks,
       (scenario, start, numbers) => {
         const sceneOf = (one: Timeline) =>
-          sceneAfter(scenario.setting, actsOf(one).slice(0, one.step));
+          sceneAfter(scenario.setting, actionsOf(one).slice(0, one.step));
         let timeline: Timeline = {
-          branches: [scenario.acts],
+          branches: [scenario.actions],
           branch: 0,
-          step: start % (scenario.acts.length + 1),
+          step: start % (scenario.actions.length + 1),
         };
         for (const number of numbers) {
           const { possible } = sceneOf(timeline);
-          const act = possible[number % possible.length] ?? { type: 'wait' };
-          timeline = afterActs(timeline, [
-            act.type === 'propose' ? { ...act, value: '猫 &?.' } : act,
+          const action = possible[number % possible.length] ?? { type: 'wait' };
+          timeline = afterActions(timeline, [
+            action.type === 'propose' ? { ...action, value: '猫 &?.' } : action,
           ]);
         }
         const opened = openAddress(scenario.name, new URLSearchParams(queryOf(scenario, timeline)));
@@ -46,9 +47,9 @@ describe('the address of a story', () => {
     ['many', 'step=26', 'steps 0 to 25'],
     ['many', 'step=-1', 'step "-1"'],
     ['many', 'play=', 'missing or changed'],
-    ['single', playOf(), 'does not belong to the scenario "single"'],
-    ['many', playOf({ type: 'restart', who: 'A1' }), 'Step 1 of the story'],
-    ['many', playOf({ type: 'wait', ticks: 1000 }, { type: 'wait' }), '1000 ticks'],
+    ['single', linkQueryOf(), 'does not belong to the scenario "single"'],
+    ['many', linkQueryOf({ type: 'restart', who: 'A1' }), 'Step 1 of the story'],
+    ['many', linkQueryOf({ type: 'wait', ticks: 1000 }, { type: 'wait' }), '1000 ticks'],
   ])('says what is wrong with %s?%s', (name, query, reason) => {
     expect(openAddress(name, new URLSearchParams(query))).toMatchObject({
       reason: { en: expect.stringContaining(reason) },

@@ -5,7 +5,7 @@ import {
   untracedDrawing,
 } from '../../../src/ui/log/write-drawing.ts';
 import { traceInLink } from '../../../src/ui/log/write-trace.ts';
-import type { Drawing } from '../../../src/ui/stage/drawing.ts';
+import type { Drawing } from '../../../src/ui/diagram/drawing.ts';
 
 const TEXT: DrawingTexts = {
   client: 'client',

@@ -3,7 +3,8 @@ import { useComputed, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { draw } from '../../../paxos/random.ts';
 import { texts } from '../../app/language.ts';
-import { type Act, sceneAfter } from '../../../course/engine/play.ts';
+import type { Action } from '../../../course/engine/run.ts';
+import { sceneAfter } from '../../../course/engine/scene.ts';
 import { readStory } from '../../../course/engine/scenario.ts';
 import { scenarioNamed } from '../../../course/catalogue.ts';
 import { storyLink } from '../story-link.ts';
@@ -30,11 +31,11 @@ const VALUES = ['cat', 'pig', 'bird', 'dog'];
 export function BlackBox(): JSX.Element {
   const words = TEXT.value;
   const run = useSignal(1);
-  const acts = useComputed(() => contest(run.value)).value;
+  const actions = useComputed(() => contest(run.value)).value;
   const scenario = scenarioNamed('blackbox');
-  const { moments } = sceneAfter(scenario.setting, acts);
+  const { moments } = sceneAfter(scenario.setting, actions);
   const winner = moments.find(({ chosen }) => chosen !== undefined)?.chosen ?? '';
-  const timeline = { branches: [scenario.acts, acts], branch: 1, step: acts.length };
+  const timeline = { branches: [scenario.actions, actions], branch: 1, step: actions.length };
   return (
     <figure class="course-box" aria-label={words.label}>
       <div class="course-black-box">
@@ -70,7 +71,7 @@ export function BlackBox(): JSX.Element {
           {words.again}
         </button>
         <p role="status">
-          {words.result(run.value, winner, moments.filter(({ kind }) => kind !== 'act').length)}
+          {words.result(run.value, winner, moments.filter(({ kind }) => kind !== 'action').length)}
         </p>
         <a href={storyLink(scenario, timeline)}>{words.inside}</a>
       </div>
@@ -78,8 +79,8 @@ export function BlackBox(): JSX.Element {
   );
 }
 
-/** Acts for the setting of the scenario. The seed decides who starts when, and the back-off. */
-function contest(seed: number): readonly Act[] {
+/** Actions for the setting of the scenario. The seed decides who starts when, and the back-off. */
+function contest(seed: number): readonly Action[] {
   const random = { random: seed };
   const proposals = VALUES.map((value, index) => ({
     line: `propose P${index + 1} ${value}`,
@@ -93,7 +94,7 @@ function contest(seed: number): readonly Act[] {
     back-off 1..24 seed ${seed}
     ${proposals.join('\n')}
     wait 500`;
-  const { acts, setting } = readStory({ ...scenarioNamed('blackbox'), script });
+  const { actions, setting } = readStory({ ...scenarioNamed('blackbox'), script });
   const { backOff = { how: 'never' } } = setting;
-  return [{ type: 'backOff', backOff }, ...acts];
+  return [{ type: 'backOff', backOff }, ...actions];
 }

@@ -2,13 +2,13 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { texts } from '../../app/language.ts';
-import { sceneAfter } from '../../../course/engine/play.ts';
+import { sceneAfter } from '../../../course/engine/scene.ts';
 import { WORDS } from '../../../course/engine/words.ts';
 import { scenarioNamed } from '../../../course/catalogue.ts';
 import { Choices } from '../choices.tsx';
 import { storyLink } from '../story-link.ts';
 import { Verdict } from '../verdict.tsx';
-import { actsIn, type Decision, type Past, PASTS } from './two-pasts.ts';
+import { actionsIn, type Decision, type Past, PASTS } from './two-pasts.ts';
 
 const TEXT = texts(
   {
@@ -72,8 +72,8 @@ function Case({
 }): JSX.Element {
   const words = TEXT.value;
   const sandbox = scenarioNamed('sandbox');
-  const acts = actsIn(past, decision);
-  const scene = sceneAfter(sandbox.setting, acts);
+  const actions = actionsIn(past, decision);
+  const scene = sceneAfter(sandbox.setting, actions);
   const acceptors = scene.tables.filter(({ who }) => who.startsWith('A'));
   const heard = scene.moments.filter(({ text, to }) => to === 'P2' && text.startsWith('promise'));
   return (
@@ -99,7 +99,7 @@ function Case({
         ))}
       </ul>
       <Verdict scene={scene} />
-      <a href={storyLink(sandbox, { branches: [[], acts], branch: 1, step: acts.length })}>
+      <a href={storyLink(sandbox, { branches: [[], actions], branch: 1, step: actions.length })}>
         {words.watch}
       </a>
     </div>

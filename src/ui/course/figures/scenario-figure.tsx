@@ -2,7 +2,7 @@
 import { useComputed, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { language, texts } from '../../app/language.ts';
-import { Lanes } from '../../stage/lanes.tsx';
+import { Lanes } from '../../diagram/lanes.tsx';
 import { scenarioNamed } from '../../../course/catalogue.ts';
 import { Choices } from '../choices.tsx';
 import { Controls, stepByKey } from '../controls.tsx';
@@ -53,7 +53,7 @@ function SmallPlayer({ hasMachines = false, name, step = Infinity }: Shown): JSX
   const scenario = scenarioNamed(name);
   const player = usePlayer(
     scenario,
-    movedTo({ branches: [scenario.acts], branch: 0, step: 0 }, step),
+    movedTo({ branches: [scenario.actions], branch: 0, step: 0 }, step),
   );
   const scene = player.scene.value;
   const drawing = useComputed(() => drawingOf({ ...player.scene.value, inFlight: [] }));

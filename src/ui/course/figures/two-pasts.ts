@@ -1,5 +1,5 @@
 /** Two runs that P2 cannot tell apart. They differ in one message, the accept from P1 to A1. */
-import type { Act } from '../../../course/engine/play.ts';
+import type { Action } from '../../../course/engine/run.ts';
 import { readStory } from '../../../course/engine/scenario.ts';
 import { scenarioNamed } from '../../../course/catalogue.ts';
 
@@ -8,8 +8,8 @@ export type Past = (typeof PASTS)[number];
 /** What P2 does with its own value. While it is `open`, the run ends after phase 1. */
 export type Decision = 'open' | 'keep' | 'giveUp';
 
-/** Acts for the setting of the sandbox. */
-export function actsIn(past: Past, decision: Decision): readonly Act[] {
+/** Actions for the setting of the sandbox. */
+export function actionsIn(past: Past, decision: Decision): readonly Action[] {
   const phase2 = `
     deliver accept P2 > A2 A3
     deliver accepted A2 A3 > P2`;
@@ -27,5 +27,5 @@ export function actsIn(past: Past, decision: Decision): readonly Act[] {
     deliver prepare P2 > A1 A2 A3
     deliver promise A2 A3 > P2
     ${decision === 'open' ? '' : phase2}`;
-  return readStory({ ...scenarioNamed('sandbox'), script }).acts;
+  return readStory({ ...scenarioNamed('sandbox'), script }).actions;
 }

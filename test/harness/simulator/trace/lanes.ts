@@ -152,14 +152,14 @@ class Lanes {
     if (mark === '*' && this.#joins(event.replica, text)) return;
     if (mark === '#') this.#rows.setBlank(name, true);
     if (mark === '+') this.#rows.setBlank(name, false);
-    const lanes = this.#rows.act(name, mark);
+    const lanes = this.#rows.action(name, mark);
     this.#line({ lanes, what: `${name} ${text}`, replica: event.replica });
   }
 
   #chosen({ replica, slot, ballot, command }: Chosen): void {
     const text = `CHOSEN in slot ${slot}: (${ballot}, ${command})`;
     if (this.#joins(replica, text)) return;
-    this.#line({ lanes: this.#rows.act(replicaName(replica)), what: text, replica });
+    this.#line({ lanes: this.#rows.action(replicaName(replica)), what: text, replica });
   }
 
   /** Adds what a replica does to the line of the message that caused it in the same moment. */

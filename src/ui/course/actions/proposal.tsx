@@ -36,7 +36,7 @@ export function Proposal({ player, scene }: PanelProps): JSX.Element {
   const picked = useSignal('');
   const typed = useSignal('fish');
   const problem = useSignal<'length' | 'noop'>();
-  const free = scene.possible.flatMap((act) => (act.type === 'propose' ? [act.who] : []));
+  const free = scene.possible.flatMap((action) => (action.type === 'propose' ? [action.who] : []));
   const who = free.includes(picked.value) ? picked.value : free[0];
   if (who === undefined)
     return <p class="dim">{isLog(scene) ? words.noLeader : words.noProposer}</p>;
@@ -44,7 +44,7 @@ export function Proposal({ player, scene }: PanelProps): JSX.Element {
     event.preventDefault();
     const value = typed.value.trim();
     problem.value = problemOf(value);
-    if (problem.value === undefined) player.act({ type: 'propose', who, value });
+    if (problem.value === undefined) player.perform({ type: 'propose', who, value });
   };
   return (
     <form class="course-proposal" onSubmit={submit}>

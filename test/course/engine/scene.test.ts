@@ -1,19 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import {
-  type Act,
-  type Moment,
-  type Scene,
-  sceneAfter,
-  type Setting,
-} from '../../../src/course/engine/play.ts';
+import type { Action, Moment, Scene, Setting } from '../../../src/course/engine/run.ts';
+import { sceneAfter } from '../../../src/course/engine/scene.ts';
 import { readStory } from '../../../src/course/engine/scenario.ts';
 import { SINGLE } from '../../../src/course/engine/scenarios/single.ts';
 
 const SETTING: Setting = { actors: ['P1', 'P2', 'A1', 'A2', 'A3', 'L1'] };
 
 /** Delivers the oldest message again and again, until nothing is in flight. */
-function toTheEnd(setting: Setting, acts: readonly Act[]): Act[] {
-  const all = [...acts];
+function toTheEnd(setting: Setting, actions: readonly Action[]): Action[] {
+  const all = [...actions];
   for (;;) {
     const [next] = sceneAfter(setting, all).inFlight;
     if (next === undefined) return all;
@@ -25,9 +20,9 @@ function chosenIn({ moments }: Scene): readonly Moment[] {
   return moments.filter(({ chosen }) => chosen !== undefined);
 }
 
-const PROPOSE: Act = { type: 'propose', who: 'P1', value: 'cat' };
+const PROPOSE: Action = { type: 'propose', who: 'P1', value: 'cat' };
 
-describe('a play', () => {
+describe('a run', () => {
   it('begins with nothing, and offers a proposal without a value', () => {
     const scene = sceneAfter(SETTING, []);
     expect(scene.moments).toEqual([]);
@@ -49,11 +44,11 @@ describe('a play', () => {
     }
   });
 
-  it('is the same for the same acts, and each scene is that of a shorter list', () => {
-    const acts = toTheEnd(SETTING, [PROPOSE]);
-    const scene = sceneAfter(SETTING, acts);
-    expect(sceneAfter(SETTING, acts)).toEqual(scene);
-    const earlier = sceneAfter(SETTING, acts.slice(0, 5));
+  it('is the same for the same actions, and each scene is that of a shorter list', () => {
+    const actions = toTheEnd(SETTING, [PROPOSE]);
+    const scene = sceneAfter(SETTING, actions);
+    expect(sceneAfter(SETTING, actions)).toEqual(scene);
+    const earlier = sceneAfter(SETTING, actions.slice(0, 5));
     expect(scene.moments.slice(0, 5)).toEqual(earlier.moments);
   });
 
@@ -65,7 +60,7 @@ describe('a play', () => {
       { type: 'deliver', message: 1 },
     ]);
     expect(scene.moments.map(({ kind, to }) => [kind, to])).toEqual([
-      ['act', undefined],
+      ['action', undefined],
       ['lost', 'A3'],
       ['arrives', 'A1'],
       ['arrives', 'A1'],
@@ -77,7 +72,7 @@ describe('a play', () => {
     ]);
   });
 
-  it('marks what the last act changed, and what survives a crash', () => {
+  it('marks what the last action changed, and what survives a crash', () => {
     const { tables } = sceneAfter(SETTING, [PROPOSE, { type: 'deliver', message: 1 }]);
     const changed = tables.flatMap(({ rows, who }) =>
       rows.filter(({ isNew }) => isNew).map((row) => ({ who, ...row })),
@@ -87,8 +82,8 @@ describe('a play', () => {
     ]);
   });
 
-  it('ignores what is not possible, and says which acts these were', () => {
-    const impossible: Act[] = [
+  it('ignores what is not possible, and says which actions these were', () => {
+    const impossible: Action[] = [
       { type: 'deliver', message: 99 },
       { type: 'propose', who: 'A1', value: 'cat' },
       { type: 'propose', who: 'nobody', value: 'cat' },
@@ -109,23 +104,23 @@ describe('a play', () => {
   });
 
   it('says why, in both languages', () => {
-    const acts = toTheEnd(SETTING, [PROPOSE]);
-    const english = sceneAfter(SETTING, acts).moments.map(({ why }) => why);
-    const chinese = sceneAfter(SETTING, acts, 'zh-CN').moments.map(({ why }) => why);
+    const actions = toTheEnd(SETTING, [PROPOSE]);
+    const english = sceneAfter(SETTING, actions).moments.map(({ why }) => why);
+    const chinese = sceneAfter(SETTING, actions, 'zh-CN').moments.map(({ why }) => why);
     expect(english[1]).toMatchObject({ rule: '1b', paper: 'PMS 2.2' });
     expect(english[1]?.sentence).toContain('A1 has promised nothing higher than 1');
     expect(chinese.map(({ source }) => source)).toEqual(english.map(({ source }) => source));
     for (const { sentence } of chinese) expect(sentence).toMatch(/\p{Script=Han}/u);
   });
 
-  it('is quick after 300 acts', () => {
+  it('is quick after 300 actions', () => {
     // Each copy of the first prepare is answered, so the messages in flight grow.
-    const copies = Array.from({ length: 299 }, (): Act => ({ type: 'duplicate', message: 1 }));
-    const acts = [PROPOSE, ...copies];
-    expect(sceneAfter(SETTING, acts).ignored).toEqual([]);
+    const copies = Array.from({ length: 299 }, (): Action => ({ type: 'duplicate', message: 1 }));
+    const actions = [PROPOSE, ...copies];
+    expect(sceneAfter(SETTING, actions).ignored).toEqual([]);
     const times = Array.from({ length: 20 }, () => {
       const start = performance.now();
-      sceneAfter(SETTING, acts);
+      sceneAfter(SETTING, actions);
       return performance.now() - start;
     });
     // The quickest run: other work on the machine must not count.
@@ -133,19 +128,19 @@ describe('a play', () => {
   });
 });
 
-describe('what a play says about disks', () => {
+describe('what a run says about disks', () => {
   it.each<Setting>([SETTING, { actors: ['R1', 'R2', 'R3'] }])(
     'marks as durable only what survives a crash: $actors',
     (setting) => {
-      const first: Act = setting === SETTING ? PROPOSE : { type: 'campaign', who: 'R1' };
-      const crashes = setting.actors.map((who): Act => ({ type: 'crash', who }));
-      const rowsAfter = (acts: readonly Act[]) =>
-        sceneAfter(setting, acts).tables.flatMap(({ rows }) => rows);
+      const first: Action = setting === SETTING ? PROPOSE : { type: 'campaign', who: 'R1' };
+      const crashes = setting.actors.map((who): Action => ({ type: 'crash', who }));
+      const rowsAfter = (actions: readonly Action[]) =>
+        sceneAfter(setting, actions).tables.flatMap(({ rows }) => rows);
       for (const start of [[first], [{ type: 'break', rule: 'remember' }, first]] as const) {
-        const acts = toTheEnd(setting, start);
-        const after = rowsAfter([...acts, ...crashes]);
+        const actions = toTheEnd(setting, start);
+        const after = rowsAfter([...actions, ...crashes]);
         expect(
-          rowsAfter(acts).filter(
+          rowsAfter(actions).filter(
             ({ isDurable, value }, at) => isDurable && after[at]?.value !== value,
           ),
         ).toEqual([]);
@@ -159,17 +154,17 @@ describe('what a play says about disks', () => {
       { type: 'break', rule: 'remember' },
       { type: 'campaign', who: 'R1' },
     ]);
-    const acts = toTheEnd(setting, [
+    const actions = toTheEnd(setting, [
       ...forgotten,
       { type: 'mend', rule: 'remember' },
       { type: 'propose', who: 'R1', value: 'cat' },
     ]);
-    const { log } = sceneAfter(setting, [...acts, { type: 'crash', who: 'R1' }]);
+    const { log } = sceneAfter(setting, [...actions, { type: 'crash', who: 'R1' }]);
     expect(log.map(({ cells }) => cells[0]?.accepted?.command)).toEqual([undefined, 'cat']);
   });
 
   it('does not add up votes for two values when a wiped proposer uses its ballot again', () => {
-    const { acts, setting } = readStory({
+    const { actions, setting } = readStory({
       ...SINGLE,
       script: `
         processes P1 A1 A2 A3
@@ -183,6 +178,6 @@ describe('what a play says about disks', () => {
         deliver promise A2 A3 > P1
         deliver accept P1 > A3`,
     });
-    expect(chosenIn(sceneAfter(setting, acts))).toEqual([]);
+    expect(chosenIn(sceneAfter(setting, actions))).toEqual([]);
   });
 });

@@ -27,16 +27,16 @@ export function Rules({ player, scene }: PanelProps): JSX.Element {
     <>
       <p class="hint">{TEXT.value.hint}</p>
       {scene.possible
-        .filter((act) => 'rule' in act)
-        .map((act) => (
-          <div key={act.rule}>
+        .filter((action) => 'rule' in action)
+        .map((action) => (
+          <div key={action.rule}>
             <label>
               <input
                 type="checkbox"
-                checked={act.type === 'mend'}
-                onChange={() => player.act(act)}
+                checked={action.type === 'mend'}
+                onChange={() => player.perform(action)}
               />
-              {TEXT.value[act.rule]}
+              {TEXT.value[action.rule]}
             </label>
           </div>
         ))}

@@ -56,19 +56,19 @@ const PANELS = {
   rules: Rules,
 };
 
-export function ActPanel({ player }: { readonly player: Player }): JSX.Element {
+export function ActionPanel({ player }: { readonly player: Player }): JSX.Element {
   const words = TEXT.value;
   const open = useSignal(firstPanel(player));
   const Panel = PANELS[open.value];
   const box = useRef<HTMLDivElement>(null);
-  // An act can remove the button that caused it. The focus then stays in the panel.
+  // An action can remove the button that caused it. The focus then stays in the panel.
   const hadFocus = box.current?.contains(document.activeElement) === true;
   useLayoutEffect(() => {
     if (hadFocus && document.activeElement === document.body) box.current?.focus();
   });
   return (
-    <section class="course-acts" aria-label={words.title}>
-      <div class="course-acts-head">
+    <section class="course-actions" aria-label={words.title}>
+      <div class="course-actions-head">
         <h2>{words.title}</h2>
         <Branches player={player} />
         <button
@@ -94,8 +94,8 @@ export function ActPanel({ player }: { readonly player: Player }): JSX.Element {
 }
 
 /** An empty story opens with the panel that can begin it. */
-function firstPanel({ acts, scene }: Player): (typeof NAMES)[number] {
-  if (acts.value.length > 0) return 'messages';
+function firstPanel({ actions, scene }: Player): (typeof NAMES)[number] {
+  if (actions.value.length > 0) return 'messages';
   return isLog(scene.value) ? 'processes' : 'propose';
 }
 
@@ -109,8 +109,8 @@ function Branches({ player }: { readonly player: Player }): JSX.Element | null {
       value={branch}
       onChange={({ currentTarget }) => player.switchTo(Number(currentTarget.value))}
     >
-      {branches.map((acts, index) => {
-        const shared = branches.slice(0, index).map((older) => sharedSteps(older, acts));
+      {branches.map((actions, index) => {
+        const shared = branches.slice(0, index).map((older) => sharedSteps(older, actions));
         return (
           <option key={index} value={index}>
             {index === 0 ? words.original : words.own(index, Math.max(...shared))}

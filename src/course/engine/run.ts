@@ -1,15 +1,14 @@
 /**
- * Paxos as a play: the code of the server (`src/paxos`) runs in the page, and the reader decides what
- * the network, the disks and the clock do. A play is a setting and a list of acts. The same acts
- * always lead to the same scene, so going back is a shorter list, and acting there starts a branch.
+ * A run of Paxos in the course: the code of the server (`src/paxos`) executes, and the reader decides
+ * what the network, the disks and the clock do. A run is a setting and a list of actions. The same
+ * actions always lead to the same scene (`scene.ts`), so going back is a shorter list, and an action
+ * there starts a branch.
  */
-import type { Message } from '../../paxos/single-decree/messages.ts';
-import type { LogMessage } from './log-messages.ts';
-import { Network } from './network.ts';
-import { Replicas } from './replicas.ts';
-import type { RULES } from './rules.ts';
-import { SingleDecree } from './single-decree.ts';
-import { type Language, WORDS } from './words.ts';
+
+export interface Run {
+  readonly setting: Setting;
+  readonly actions: readonly Action[];
+}
 
 export interface Actor {
   readonly name: string;
@@ -39,10 +38,17 @@ export type BackOff =
   /** Only the leader tries again. */
   | { readonly how: 'leader'; readonly leader: string };
 
+/**
+ * The rules that the reader can break, named for what they demand: an acceptor remembers its promise
+ * and its vote after a restart; only a majority decides; a proposer gives up its own value for one
+ * that may be chosen; an acceptor accepts nothing below its promise; a vote binds it as a promise
+ * does.
+ */
+export const RULES = ['remember', 'majority', 'inherit', 'promise', 'bind'] as const;
 export type Rule = (typeof RULES)[number];
 
-/** What the reader or a scenario does. Plain data, so that a link can hold a whole play. */
-export type Act =
+/** What the reader or a scenario does. Plain data, so that a link can hold a whole run. */
+export type Action =
   /** `to` names the acceptors to contact; without it, all of them. */
   | {
       readonly type: 'propose' | 'campaign';
@@ -80,8 +86,8 @@ export type Act =
 /** One line of the drawing. */
 export interface Moment {
   /** `refused`: the message arrived, and its receiver refused it. */
-  readonly kind: 'act' | 'arrives' | 'refused' | 'lost';
-  /** For an act, who did it. Absent if it concerns everybody. */
+  readonly kind: 'action' | 'arrives' | 'refused' | 'lost';
+  /** For an action, who did it. Absent if it concerns everybody. */
   readonly from?: string;
   readonly to?: string;
   /** Index of the moment in which the message was sent. */
@@ -100,10 +106,10 @@ export interface Moment {
   readonly slot?: number;
   /** Another value had been chosen before: Paxos is broken. */
   readonly isSecondValue?: boolean;
-  /** The value that somebody now knows to be chosen: `to`, or `from` if it was an act. */
+  /** The value that somebody now knows to be chosen: `to`, or `from` if it was an action. */
   readonly learned?: string;
-  /** Index of the act that led to this moment. */
-  readonly act: number;
+  /** Index of the action that led to this moment. */
+  readonly action: number;
 }
 
 export interface Why {
@@ -129,7 +135,7 @@ export interface Row {
   readonly value: string;
   /** Survives a crash. */
   readonly isDurable: boolean;
-  /** Changed by the last act. */
+  /** Changed by the last action. */
   readonly isNew: boolean;
 }
 
@@ -169,39 +175,7 @@ export interface Scene {
   readonly broken: readonly Rule[];
   readonly cuts: readonly { readonly from: string; readonly to: string }[];
   /** What can be done now. A `propose` without a value takes any. */
-  readonly possible: readonly Act[];
-  /** Indices of acts that were not possible. They changed nothing. */
+  readonly possible: readonly Action[];
+  /** Indices of actions that were not possible. They changed nothing. */
   readonly ignored: readonly number[];
-}
-
-/** The scene to which these acts lead. */
-export function sceneAfter(
-  setting: Setting,
-  acts: readonly Act[],
-  language: Language = 'en',
-): Scene {
-  const network = openingOf(setting, language);
-  const ignored: number[] = [];
-  let before = network.tables();
-  for (const [index, act] of acts.entries()) {
-    if (index === acts.length - 1) before = network.tables();
-    if (!network.apply(act, index)) ignored.push(index);
-  }
-  // The round alone does not tell two ballots apart any more, so all of them are shown in full.
-  if (network.sharesRound && setting.hasFullBallots !== true) {
-    return sceneAfter({ ...setting, hasFullBallots: true }, acts, language);
-  }
-  return { ...network.scene(before), ignored };
-}
-
-/** The network before the first act. */
-export function openingOf(
-  setting: Setting,
-  language: Language,
-): Network<Message> | Network<LogMessage> {
-  const words = WORDS[language];
-  const isLog = setting.actors.some((name) => name.startsWith('R'));
-  return isLog
-    ? new Network(new Replicas(setting, words), setting, words)
-    : new Network(new SingleDecree(setting, words), setting, words);
 }

@@ -41,7 +41,9 @@ const OFFERED = [
 
 export function Processes({ player, scene }: PanelProps): JSX.Element {
   const offeredTo = (who: string) =>
-    OFFERED.filter((type) => scene.possible.some((act) => act.type === type && act.who === who));
+    OFFERED.filter((type) =>
+      scene.possible.some((action) => action.type === type && action.who === who),
+    );
   return (
     <>
       {scene.actors.map(({ name: who }) => (
@@ -53,7 +55,7 @@ export function Processes({ player, scene }: PanelProps): JSX.Element {
                 key={type}
                 type="button"
                 class="small quiet"
-                onClick={() => player.act({ type, who })}
+                onClick={() => player.perform({ type, who })}
               >
                 {TEXT.value[type]}
               </button>

@@ -1,7 +1,7 @@
 /** Lets time pass, and sets what processes do by themselves meanwhile. */
 import type { JSX } from 'preact';
 import { texts } from '../../app/language.ts';
-import type { Act, BackOff } from '../../../course/engine/play.ts';
+import type { Action, BackOff } from '../../../course/engine/run.ts';
 import { isLog } from '../scene-drawing.ts';
 import type { PanelProps } from './panel-props.ts';
 
@@ -48,7 +48,7 @@ export function Clock(props: PanelProps): JSX.Element {
             key={ticks}
             type="button"
             class="small"
-            onClick={() => props.player.act({ type: 'wait', ticks })}
+            onClick={() => props.player.perform({ type: 'wait', ticks })}
           >
             {TEXT.value.wait(ticks)}
           </button>
@@ -61,9 +61,9 @@ export function Clock(props: PanelProps): JSX.Element {
 
 function Retries({ player }: PanelProps): JSX.Element {
   const { backOff } =
-    player.past.value.findLast((act) => act.type === 'backOff') ?? player.scenario.setting;
+    player.past.value.findLast((action) => action.type === 'backOff') ?? player.scenario.setting;
   const choose = (chosen: BackOff | undefined): void => {
-    if (chosen !== undefined) player.act({ type: 'backOff', backOff: chosen });
+    if (chosen !== undefined) player.perform({ type: 'backOff', backOff: chosen });
   };
   return (
     <label class="field">
@@ -87,15 +87,17 @@ function nameOf(backOff: BackOff = { how: 'never' }): BackOff['how'] | 'fixed' {
 }
 
 function Heartbeats({ player }: PanelProps): JSX.Element | null {
-  const shown = player.past.value.flatMap((act) => (act.type === 'show' ? [act.messages] : []));
-  const acts = (player.scenario.setting.hidden ?? [])
+  const shown = player.past.value.flatMap((action) =>
+    action.type === 'show' ? [action.messages] : [],
+  );
+  const actions = (player.scenario.setting.hidden ?? [])
     .filter((messages) => !shown.includes(messages))
-    .map((messages): Act => ({ type: 'show', messages }));
-  if (acts.length === 0) return null;
+    .map((messages): Action => ({ type: 'show', messages }));
+  if (actions.length === 0) return null;
   return (
     <div class="row">
       <p class="hint">{TEXT.value.hidden}</p>
-      <button type="button" class="small" onClick={() => player.act(...acts)}>
+      <button type="button" class="small" onClick={() => player.perform(...actions)}>
         {TEXT.value.show}
       </button>
     </div>

@@ -1,8 +1,13 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { DrawnEvent, Drawing } from '../../../src/ui/stage/drawing.ts';
-import { FONT_SIZE, type Layout, layoutOf, type PlacedText } from '../../../src/ui/stage/layout.ts';
-import { tracksOf } from '../../../src/ui/stage/tracks.ts';
+import type { DrawnEvent, Drawing } from '../../../src/ui/diagram/drawing.ts';
+import {
+  FONT_SIZE,
+  type Layout,
+  layoutOf,
+  type PlacedText,
+} from '../../../src/ui/diagram/layout.ts';
+import { tracksOf } from '../../../src/ui/diagram/tracks.ts';
 
 const LANES = ['P1', 'P2', 'A1', 'A2', 'A3', 'L1'].map((name) => ({ name }));
 const DESCENT = 3;

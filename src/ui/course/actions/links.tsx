@@ -9,22 +9,22 @@ const TEXT = texts(
 );
 
 export function Links({ player, scene }: PanelProps): JSX.Element {
-  const acts = scene.possible.filter((act) => 'from' in act);
+  const actions = scene.possible.filter((action) => 'from' in action);
   return (
     <>
       <p class="hint">{TEXT.value.hint}</p>
       {scene.actors.map(({ name }) => (
         <div key={name} class="course-links">
-          {acts
+          {actions
             .filter(({ from }) => from === name)
-            .map((act) => (
-              <label key={act.to}>
+            .map((action) => (
+              <label key={action.to}>
                 <input
                   type="checkbox"
-                  checked={act.type === 'heal'}
-                  onChange={() => player.act(act)}
+                  checked={action.type === 'heal'}
+                  onChange={() => player.perform(action)}
                 />
-                {`${act.from} → ${act.to}`}
+                {`${action.from} → ${action.to}`}
               </label>
             ))}
         </div>

@@ -16,7 +16,7 @@ const TEXT = texts(
 
 export function Messages({ player, scene }: PanelProps): JSX.Element {
   if (scene.inFlight.length === 0) return <p class="dim">{TEXT.value.none}</p>;
-  const acts = scene.possible.filter((act) => 'message' in act);
+  const actions = scene.possible.filter((action) => 'message' in action);
   return (
     <>
       {scene.inFlight.map(({ from, id, text, to }) => (
@@ -25,16 +25,16 @@ export function Messages({ player, scene }: PanelProps): JSX.Element {
             <b>{`${from} → ${to}`}</b> <span class="mono">{text}</span>
           </span>
           <div>
-            {acts
+            {actions
               .filter(({ message }) => message === id)
-              .map((act) => (
+              .map((action) => (
                 <button
-                  key={act.type}
+                  key={action.type}
                   type="button"
                   class="small quiet"
-                  onClick={() => player.act(act)}
+                  onClick={() => player.perform(action)}
                 >
-                  {TEXT.value[act.type]}
+                  {TEXT.value[action.type]}
                 </button>
               ))}
           </div>

@@ -57,7 +57,7 @@ export function DrawnRow({ place, row, timesEnd, width }: DrawnRowProps): JSX.El
           {event.time}
         </text>
       )}
-      <Words text={label} kind={wire === undefined ? 'act' : 'message'} />
+      <Words text={label} kind={wire === undefined ? 'action' : 'message'} />
       {reason !== undefined && <Words text={reason} kind={event.mark?.kind ?? 'reason'} />}
       {wire === undefined ? (
         <circle class="lanes-dot" cx={x} cy={y} r={DOT} />
