@@ -3,14 +3,20 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
-import { oneOf, readCommandLine, refuseUnused, UsageError, wholeNumber } from '../src/dev/command-line.ts';
+import {
+  oneOf,
+  readCommandLine,
+  refuseUnused,
+  UsageError,
+  wholeNumber,
+} from '../src/dev/command-line.ts';
 import { Checks } from '../test/harness/compatibility/checks.ts';
 import { ETCDCTL } from '../test/harness/compatibility/etcdctl.ts';
 import { ANSWERS } from '../test/harness/compatibility/answers/answers.ts';
 import { KUBERNETES } from '../test/harness/compatibility/kubernetes.ts';
 import { MOVE } from '../test/harness/compatibility/move.ts';
 import { PATRONI } from '../test/harness/compatibility/patroni.ts';
-import { Stage, type StageOptions } from '../test/harness/compatibility/stage.ts';
+import { Sandbox, type SandboxOptions } from '../test/harness/compatibility/sandbox.ts';
 import { TRAEFIK } from '../test/harness/compatibility/traefik.ts';
 import { reportEarlyEnd } from '../src/dev/early-end.ts';
 
@@ -45,18 +51,18 @@ if its programs are not in PATH. Without a PART, all of them run.
 
 Exit status: 0 if no check failed, 1 if one did, 2 for wrong usage.`;
 
-async function runPart(name: (typeof NAMES)[number], options: StageOptions): Promise<void> {
+async function runPart(name: (typeof NAMES)[number], options: SandboxOptions): Promise<void> {
   const { checks } = options;
   const missing = PARTS[name].missing();
   if (missing.length > 0) return checks.skip(name, `not installed: ${missing.join(', ')}`);
-  const stage = new Stage({ ...options, directory: join(options.directory, name) });
-  mkdirSync(stage.directory);
+  const sandbox = new Sandbox({ ...options, directory: join(options.directory, name) });
+  mkdirSync(sandbox.directory);
   try {
-    await PARTS[name].run(stage);
+    await PARTS[name].run(sandbox);
   } catch (error) {
     checks.fail(name, error);
   } finally {
-    await stage.close();
+    await sandbox.close();
   }
 }
 

@@ -151,7 +151,7 @@ function termOf(system: System): Promise<number> {
   return waitFor(ask, { what: 'term of the leader', limitMs: RECOVERY_LIMIT_MS });
 }
 
-/** Each client sends its next write after the answer to the last. */
+/** Each client sends its next write after the response to the last. */
 async function observeBusy(
   subject: Subject,
   directory: string,
@@ -207,7 +207,7 @@ async function observeFault({ connect, system, writes }: Subject, fault: Fault) 
     writers = all.filter(({ replica }) => replica !== leader.id);
     const struckAtMs = performance.now();
     await strike(system, fault, leader);
-    await untilWritesGoOn(system, others, () => writes.written.slice(first));
+    await untilWritesContinue(system, others, () => writes.written.slice(first));
     const ofOthers = writes.written.slice(first).filter(({ replica }) => replica !== leader.id);
     pauseMs = longestPauseMs(ofOthers, struckAtMs, performance.now());
   } finally {
@@ -222,7 +222,7 @@ async function observeFault({ connect, system, writes }: Subject, fault: Fault) 
 }
 
 /** Until one of these replicas leads, and each has acknowledged a write that was sent after that. */
-async function untilWritesGoOn(
+async function untilWritesContinue(
   system: System,
   replicas: readonly SystemReplica[],
   written: () => readonly Written[],

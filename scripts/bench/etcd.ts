@@ -137,9 +137,9 @@ async function findLeader(members: readonly Member[]): Promise<Member | undefine
 }
 
 async function termLedBy(member: SystemReplica): Promise<number | undefined> {
-  const answer = await ask(member);
-  const isLeader = answer !== undefined && answer.leader === answer.header.member_id;
-  return isLeader ? Number(answer.raftTerm) : undefined;
+  const response = await ask(member);
+  const isLeader = response !== undefined && response.leader === response.header.member_id;
+  return isLeader ? Number(response.raftTerm) : undefined;
 }
 
 async function ask(member: SystemReplica): Promise<z.infer<typeof STATUS> | undefined> {

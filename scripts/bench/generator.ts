@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { connect, type Socket } from 'node:net';
 
-import { AnswerReader } from './answer-reader.ts';
+import { ResponseReader } from './response-reader.ts';
 import { etcdMessage, etcdTransaction, GrpcConnection } from './grpc.ts';
 import { LatencyCounts } from './latency.ts';
 import {
@@ -53,8 +53,8 @@ class Run {
     await Promise.all(this.#spec.system === 'etcd-grpc' ? this.#overGrpc() : this.#overHttp());
     const elapsedMs = performance.now() - started;
     const processor = process.cpuUsage(processorBefore);
-    const perAnswer = this.#spec.operation === 'transaction' ? PUTS_PER_TRANSACTION : 1;
-    const requests = this.#latencies.count * perAnswer;
+    const perResponse = this.#spec.operation === 'transaction' ? PUTS_PER_TRANSACTION : 1;
+    const requests = this.#latencies.count * perResponse;
     return {
       requests,
       perSecond: (requests * MS_PER_S) / elapsedMs,
@@ -131,7 +131,7 @@ class Run {
         sentAt = performance.now();
         this.#send(socket);
       };
-      const reader = new AnswerReader((status) => {
+      const reader = new ResponseReader((status) => {
         this.#count(sentAt, status >= 200 && status <= 299);
         send();
       });

@@ -61,7 +61,7 @@ export class GrpcConnection {
     socket.on('data', (bytes) => this.#take(bytes));
   }
 
-  /** `onData` gets the bytes of the answers as they arrive. */
+  /** `onData` gets the bytes of the responses as they arrive. */
   call(message: Buffer, onEnd: (isOk: boolean) => void, onData?: (bytes: Buffer) => void): void {
     const id = this.#nextId;
     this.#nextId += 2;

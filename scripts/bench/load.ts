@@ -35,7 +35,7 @@ export interface LoadResult {
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly maxMs: number;
-  /** Answers with a status other than 2xx, and broken connections. */
+  /** Responses with a status other than 2xx, and broken connections. */
   readonly failures: number;
   /** The generator's own processor time for each request, in microseconds. */
   readonly generatorUs: number;

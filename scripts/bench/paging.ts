@@ -15,7 +15,7 @@ export interface Paging {
   readonly round: number;
   readonly system: System['name'];
   readonly keys: number;
-  /** The time of each page, from its request until its answer is decoded. */
+  /** The time of each page, from its request until its response is decoded. */
   readonly pagesMs: readonly number[];
 }
 
@@ -57,15 +57,15 @@ export async function measurePaging(
 /** Throws unless each page has the keys and the count that it must have. */
 async function readAll(wire: Wire, keys: number): Promise<readonly number[]> {
   // A put opens the connection. It also makes a new revision, of which no count is known yet.
-  await answerTo(wire, 'put', { key: toBytes(KEY_PREFIX + '0'.repeat(KEY_DIGITS)), value: '' });
+  await responseTo(wire, 'put', { key: toBytes(KEY_PREFIX + '0'.repeat(KEY_DIGITS)), value: '' });
   const pagesMs: number[] = [];
   const range = { range_end: endOfPrefix(KEY_PREFIX), limit: PAGE_KEYS };
   let from: { key: string; revision?: string } = { key: toBytes(KEY_PREFIX) };
   for (let left = keys; left > 0; left -= PAGE_KEYS) {
     const startedMs = performance.now();
-    const answer = await answerTo(wire, 'range', { ...range, ...from });
+    const response = await responseTo(wire, 'range', { ...range, ...from });
     pagesMs.push(performance.now() - startedMs);
-    const { count, header, kvs, more } = pageSchema.parse(answer);
+    const { count, header, kvs, more } = pageSchema.parse(response);
     const isRight = kvs.length === Math.min(left, PAGE_KEYS) && more === left > PAGE_KEYS;
     if (!isRight || Number(count) !== left) {
       throw new Error(`${left} keys were left, but a page has ${kvs.length} and counts ${count}`);
@@ -76,10 +76,10 @@ async function readAll(wire: Wire, keys: number): Promise<readonly number[]> {
   return pagesMs;
 }
 
-async function answerTo(wire: Wire, rpc: 'put' | 'range', message: object): Promise<unknown> {
+async function responseTo(wire: Wire, rpc: 'put' | 'range', message: object): Promise<unknown> {
   const signal = AbortSignal.timeout(PAGE_LIMIT_MS);
   let last: unknown;
-  for await (const answer of wire.exchange({ rpc, message, signal })) last = answer;
+  for await (const response of wire.exchange({ rpc, message, signal })) last = response;
   return last;
 }
 

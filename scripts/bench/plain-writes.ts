@@ -15,7 +15,7 @@ const PREFIX = 'plain/';
 const SMALL_BYTES = 256;
 const LARGE_BYTES = 1_000_000;
 /** Far above the deadlines of both systems, so that an error is theirs. */
-const ANSWER_LIMIT_MS = 30_000;
+const RESPONSE_LIMIT_MS = 30_000;
 const PAGE_KEYS = 5_000;
 
 const PAGE = z.object({
@@ -38,10 +38,10 @@ export function httpWriter(replica: number, url: string): Writer {
     replica,
     api: '/v1',
     put: async (key, body, signal) => {
-      const answer = await pool.request({ method: 'PUT', path: `/v1/kv/${key}`, body, signal });
-      const text = await answer.body.text();
-      if (answer.statusCode < 300) return;
-      throw new Error(`${answer.statusCode} ${/"detail":"([^"]*)"/.exec(text)?.[1] ?? text}`);
+      const response = await pool.request({ method: 'PUT', path: `/v1/kv/${key}`, body, signal });
+      const text = await response.body.text();
+      if (response.statusCode < 300) return;
+      throw new Error(`${response.statusCode} ${/"detail":"([^"]*)"/.exec(text)?.[1] ?? text}`);
     },
     close: () => pool.destroy(),
   };
@@ -78,7 +78,7 @@ export interface Fates {
 }
 
 export class PlainWrites {
-  /** In the order of their answers. */
+  /** In the order of their responses. */
   readonly written: Written[] = [];
   readonly #largeEveryMs: number;
   readonly #bytes = randomBytes(2 * LARGE_BYTES);
@@ -98,7 +98,9 @@ export class PlainWrites {
     if (isLarge) this.#largeAtMs = sentAtMs;
     const from = Math.floor(Math.random() * LARGE_BYTES);
     const value = this.#bytes.subarray(from, from + (isLarge ? LARGE_BYTES : SMALL_BYTES));
-    const error = await withinMs(ANSWER_LIMIT_MS, (signal) => writer.put(key, value, signal)).then(
+    const error = await withinMs(RESPONSE_LIMIT_MS, (signal) =>
+      writer.put(key, value, signal),
+    ).then(
       () => undefined,
       (cause: unknown) => `${writer.api}: ${messageOf(cause)}`,
     );
@@ -124,7 +126,7 @@ async function versionsAt(url: string): Promise<ReadonlyMap<string, number>> {
   try {
     for (let [from, more] = [PREFIX, true]; more;) {
       const message = { ...range, key: toBytes(from) };
-      const signal = AbortSignal.timeout(ANSWER_LIMIT_MS);
+      const signal = AbortSignal.timeout(RESPONSE_LIMIT_MS);
       const page = PAGE.parse(await only(wire.exchange({ rpc: 'range', message, signal })));
       for (const { key, version } of page.kvs) versions.set(toText(key), Number(version));
       [from, more] = [`${toText(page.kvs.at(-1)?.key ?? '')}\0`, page.more];
@@ -136,9 +138,9 @@ async function versionsAt(url: string): Promise<ReadonlyMap<string, number>> {
 }
 
 /** Reads to the end, where the status comes. */
-async function only(answers: AsyncIterable<unknown>): Promise<unknown> {
+async function only(responses: AsyncIterable<unknown>): Promise<unknown> {
   let last: unknown;
-  for await (const answer of answers) last = answer;
+  for await (const response of responses) last = response;
   return last;
 }
 

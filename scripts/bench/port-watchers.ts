@@ -32,7 +32,7 @@ const LIMIT_MS = 30_000;
 const MS_PER_S = 1_000;
 const CREATE = { create_request: { key: toBytes(PREFIX), range_end: endOfPrefix(PREFIX) } };
 
-/** Counts a text in a stream of bytes, also where it lies in two chunks. */
+/** Counts a string in a stream of bytes, also where it lies in two chunks. */
 export class Occurrences {
   count = 0;
   readonly #text: Buffer;
@@ -103,9 +103,9 @@ export class PortWatchers {
     const asked = request(this.#load.url + RPCS.watch.jsonPath, { method: 'POST', agent: false });
     this.#connections.push(asked);
     asked.on('error', (error) => this.#fail(error.message));
-    asked.on('response', (answer) => {
-      if (answer.statusCode !== 200) this.#fail(`a watch got the status ${answer.statusCode}`);
-      answer.on('data', this.#counting(toBytes(PREFIX)));
+    asked.on('response', (response) => {
+      if (response.statusCode !== 200) this.#fail(`a watch got the status ${response.statusCode}`);
+      response.on('data', this.#counting(toBytes(PREFIX)));
     });
     await once(asked.end(JSON.stringify(CREATE)), 'response');
   }

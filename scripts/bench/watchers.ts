@@ -147,11 +147,11 @@ export async function measureStream(system: SynodSystem, plan: StreamPlan): Prom
     mappedMiB = Math.max(mappedMiB, residentMiB(at.child.pid) - own);
   }, SAMPLE_MS);
   const started = performance.now();
-  const answer = await fetch(`${at.clientUrl}/v1/kv`, {
+  const response = await fetch(`${at.clientUrl}/v1/kv`, {
     headers: { Accept: 'application/x-ndjson' },
   });
   let [bytes, lines] = [0, 0];
-  for await (const chunk of answer.body ?? []) {
+  for await (const chunk of response.body ?? []) {
     bytes += chunk.length;
     for (const byte of chunk) if (byte === 0x0a) lines += 1;
   }

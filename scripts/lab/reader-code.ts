@@ -10,7 +10,7 @@ import type { Instance } from './roles.ts';
 /** The name of the compiled code in stack traces. */
 const COMPILED = 'compiled-lab';
 
-/** The reader's code cannot run, or cannot go on. */
+/** The reader's code cannot run, or cannot continue. */
 export class CodeError extends Error {
   override readonly name = 'CodeError';
   readonly text: Bilingual;
@@ -84,7 +84,7 @@ function guarded<T>(map: SourceMap | undefined, call: () => T): T {
   try {
     return call();
   } catch (error) {
-    const problem = `${String(error)}${placeOf(error, map)}`;
+    const problem = `${String(error)}${sourceLineOf(error, map)}`;
     throw new CodeError({
       en: `Your code threw an error:\n${problem}`,
       'zh-CN': `你的代码抛出了异常：\n${problem}`,
@@ -93,7 +93,7 @@ function guarded<T>(map: SourceMap | undefined, call: () => T): T {
 }
 
 /** The file and line in the reader's source, if the error has a stack. */
-function placeOf(error: unknown, map: SourceMap | undefined): string {
+function sourceLineOf(error: unknown, map: SourceMap | undefined): string {
   const stack = error instanceof Error ? error.stack : undefined;
   const found = new RegExp(`${COMPILED}:(\\d+):(\\d+)`).exec(stack ?? '');
   const entry = found && map?.findEntry(Number(found[1]) - 1, Number(found[2]) - 1);

@@ -39,7 +39,7 @@ export interface Context {
   readonly acceptors: number;
   /** Calls the constructor of the reader's class. */
   readonly create: (...args: readonly unknown[]) => Instance;
-  /** Reports a broken rule. The run can go on, to show the harm. */
+  /** Reports a broken rule. The run can continue, to show the harm. */
   readonly report: (mistake: Bilingual) => void;
 }
 

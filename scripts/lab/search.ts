@@ -24,19 +24,21 @@ const CALLER = createContext();
 
 /** `undefined` if the code passes. The seeds are fixed, so the same code gets the same result. */
 export function findFailingRun({ number, role }: Lab, code: ReaderCode): Run | undefined {
-  const story = play({ code, role, acceptors: 3 }, () => STORIES[number]);
+  const story = runMoves({ code, role, acceptors: 3 }, () => STORIES[number]);
   if (story.mistake !== undefined) return story;
   for (const acceptors of SIZES) {
     const setup = { code, role, acceptors };
     for (let seed = 1; seed <= SEEDS; seed += 1) {
-      const run = play(setup, (started) => randomMoves(started, seed, number === LAB_WITH_CRASHES));
+      const run = runMoves(setup, (started) =>
+        randomMoves(started, seed, number === LAB_WITH_CRASHES),
+      );
       if (run.mistake !== undefined) return shrink(setup, run);
     }
   }
   return undefined;
 }
 
-function play(setup: Setup, movesOf: (run: Run) => Iterable<string>): Run {
+function runMoves(setup: Setup, movesOf: (run: Run) => Iterable<string>): Run {
   const run = new Run(setup);
   CALLER['work'] = (): void => {
     for (const move of movesOf(run)) run.make(move);
@@ -66,7 +68,7 @@ function shrink(setup: Setup, failed: Run): Run {
   for (let index = failed.moves.length - 1; index >= 0; index -= 1) {
     if (shortest.mistake?.text === ENDLESS) return shortest;
     const moves = shortest.moves.toSpliced(index, 1);
-    const run = play(setup, () => moves);
+    const run = runMoves(setup, () => moves);
     if (run.mistake !== undefined) shortest = run;
   }
   return shortest.moves.length < failed.moves.length ? shrink(setup, shortest) : shortest;

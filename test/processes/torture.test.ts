@@ -43,7 +43,7 @@ it('partitions a cluster under load, heals it, and passes', () => {
     const file = join(folder, 'history', `${workload.name}.jsonl`);
     const events = parseHistory(readFileSync(file, 'utf8'));
     const damaged = damagedHistory(id, events);
-    if (damaged === undefined) throw new Error(`${id}: no answer to change`);
+    if (damaged === undefined) throw new Error(`${id}: no response to change`);
     const results = (all: typeof events) => workload.check(all, true).map(({ result }) => result);
     const [verdict, ...others] = results(events);
     expect([id, verdict]).toEqual([id, 'passed']);

@@ -9,7 +9,7 @@ import { makeFolder } from './pipe.ts';
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const HOUR_MS = 3_600_000;
 
-export interface Wish {
+export interface CertificateOptions {
   readonly name?: string;
   readonly host?: string;
   /** In hours from now. */
@@ -26,7 +26,7 @@ export interface Wish {
   readonly chain?: readonly TestCa[];
 }
 
-export interface CaOptions extends Pick<Wish, 'from' | 'purpose' | 'until'> {
+export interface CaOptions extends Pick<CertificateOptions, 'from' | 'purpose' | 'until'> {
   /** Makes it an intermediate CA. */
   readonly signer?: TestCa;
   readonly isCa?: boolean;
@@ -44,10 +44,10 @@ export class TestCa {
     this.#subject = subject;
   }
 
-  static async create(name = 'Test', wish: CaOptions = {}): Promise<TestCa> {
-    const authority = new TestCa(await newKeys(), `CN=${name} CA`);
-    await authority.renew(wish);
-    return authority;
+  static async create(name = 'Test', options: CaOptions = {}): Promise<TestCa> {
+    const ca = new TestCa(await newKeys(), `CN=${name} CA`);
+    await ca.renew(options);
+    return ca;
   }
 
   get pem(): string {
@@ -55,8 +55,8 @@ export class TestCa {
   }
 
   /** Replaces its certificate by one with the same name and key. */
-  async renew(wish: CaOptions = {}): Promise<void> {
-    const { from = -24 * 365, isCa = true, purpose, signer = this, until = 24 * 3650 } = wish;
+  async renew(options: CaOptions = {}): Promise<void> {
+    const { from = -24 * 365, isCa = true, purpose, signer = this, until = 24 * 3650 } = options;
     const x509 = await library();
     const usages = purpose === undefined ? [] : [x509.ExtendedKeyUsage[purpose]];
     const certificate = await x509.X509CertificateGenerator.create({
@@ -76,10 +76,10 @@ export class TestCa {
   }
 
   /** Returns the settings of a port with a new certificate. */
-  async certify(wish: Wish = {}): Promise<Required<CertificateFiles>> {
-    const { from = -1, host = '127.0.0.1', name = 'test', purpose, until = 24 * 365 } = wish;
+  async certify(options: CertificateOptions = {}): Promise<Required<CertificateFiles>> {
+    const { from = -1, host = '127.0.0.1', name = 'test', purpose, until = 24 * 365 } = options;
     const x509 = await library();
-    const keys = await (wish.isWeak === true ? shortKeys() : newKeys());
+    const keys = await (options.isWeak === true ? shortKeys() : newKeys());
     const type = isIP(host) === 0 ? 'dns' : 'ip';
     const usages = purpose === undefined ? [] : [x509.ExtendedKeyUsage[purpose]];
     const certificate = await x509.X509CertificateGenerator.create({
@@ -91,10 +91,10 @@ export class TestCa {
       notAfter: new Date(Date.now() + until * HOUR_MS),
       signingAlgorithm: ALGORITHM,
       extensions: [
-        ...(wish.hasNoAltName === true
+        ...(options.hasNoAltName === true
           ? []
           : [new x509.SubjectAlternativeNameExtension([{ type, value: host }])]),
-        ...(wish.cannotSign === true
+        ...(options.cannotSign === true
           ? [new x509.KeyUsagesExtension(x509.KeyUsageFlags.dataEncipherment, true)]
           : []),
         ...(usages.length === 0 ? [] : [new x509.ExtendedKeyUsageExtension(usages)]),
@@ -105,7 +105,7 @@ export class TestCa {
     this.#made += 1;
     const certFile = path.join(this.folder, `${this.#made}.crt`);
     const keyFile = path.join(this.folder, `${this.#made}.key`);
-    const chain = (wish.chain ?? []).map(({ pem }) => pem).join('');
+    const chain = (options.chain ?? []).map(({ pem }) => pem).join('');
     writeFileSync(certFile, `${certificate.toString('pem')}\n${chain}`);
     writeFileSync(keyFile, key, { mode: 0o600 });
     return { certFile, keyFile, caFile: this.caFile };

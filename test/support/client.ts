@@ -63,15 +63,15 @@ export class KvClient {
   ): Promise<Outcome> {
     try {
       const signal = AbortSignal.timeout(REQUEST_LIMIT_MS);
-      const answer = await this.#pool.request({
+      const response = await this.#pool.request({
         method,
         path,
         headers,
         body: body ?? null,
         signal,
       });
-      const text = await answer.body.text();
-      return outcomeOf(answer.statusCode, answer.headers['etag'], text);
+      const text = await response.body.text();
+      return outcomeOf(response.statusCode, response.headers['etag'], text);
     } catch (error) {
       return neverSent(error) ? { type: 'fail', why: String(error) } : unknown(error);
     }
@@ -112,7 +112,7 @@ function neverSent(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'ECONNREFUSED';
 }
 
-/** An unexpected answer fails the test, and does not count as an unknown outcome. */
+/** An unexpected response fails the test, and does not count as an unknown outcome. */
 function unknown(error: unknown): Outcome {
   if (error instanceof Error && /the replica answered/.test(error.message)) throw error;
   if (error instanceof z.ZodError || error instanceof SyntaxError) throw error;

@@ -18,7 +18,7 @@ export type TestClusterOptions = Partial<Omit<ClusterOptions, 'directory'>> & {
   readonly directory?: string;
 };
 
-const ANSWER_LIMIT_MS = 10_000;
+const RESPONSE_LIMIT_MS = 10_000;
 const CATCH_UP_LIMIT_MS = 20_000;
 
 function createCluster(options: TestClusterOptions, directory: string): Promise<ReplicaCluster> {
@@ -95,7 +95,7 @@ export function clientOf(clients: readonly KvClient[], replica: ReplicaProcess):
 /** Waits until the replica answers, unlike `replica.status()`. */
 export function statusOf(replica: ReplicaProcess): Promise<ClusterStatus> {
   const what = `status of replica ${replica.id}`;
-  return waitFor(() => replica.status(), { what, limitMs: ANSWER_LIMIT_MS });
+  return waitFor(() => replica.status(), { what, limitMs: RESPONSE_LIMIT_MS });
 }
 
 /** Leaves out the warnings that depend on how busy the machine of the test is. */

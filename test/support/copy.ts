@@ -67,13 +67,13 @@ export async function interpose(
   target: string,
   before: (path: string) => Promise<unknown>,
 ): Promise<string> {
-  const server = createServer((asked, answer) => {
+  const server = createServer((asked, outgoing) => {
     const { headers, method, url = '/' } = asked;
     const pass = (): void => {
       const onward = request(target + url, { method, headers }, (response) => {
-        response.pipe(answer.writeHead(response.statusCode ?? 500, response.headers));
+        response.pipe(outgoing.writeHead(response.statusCode ?? 500, response.headers));
       });
-      asked.pipe(onward.on('error', () => answer.destroy()));
+      asked.pipe(onward.on('error', () => outgoing.destroy()));
     };
     void before(url.replace(/\?.*/, '')).then(pass);
   });

@@ -1,4 +1,4 @@
-/** An HTTP server that is no replica. */
+/** An HTTP server that is not a replica. */
 import { createServer } from 'node:http';
 import { onTestFinished } from 'vitest';
 

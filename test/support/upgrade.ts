@@ -92,11 +92,11 @@ export async function underLoad(
     for (const [method, target, init] of EVERY_COMMAND) {
       // A 503 had no effect, so the request may be repeated.
       const ask = async (): Promise<string | undefined> => {
-        const answer = await fetch(clientUrl + target, { ...init, method });
-        const text = await answer.text();
-        return answer.status === 503 ? undefined : `${answer.status} ${text}`;
+        const response = await fetch(clientUrl + target, { ...init, method });
+        const text = await response.text();
+        return response.status === 503 ? undefined : `${response.status} ${text}`;
       };
-      const what = `answer to ${method} ${target}`;
+      const what = `response to ${method} ${target}`;
       expect(await waitFor(ask, { what, limitMs: LIMIT_MS })).toMatch(/^[24]/);
     }
   }
@@ -111,8 +111,8 @@ async function writeLongValues({ acknowledged, cluster, longValues }: Upgrade): 
   const text = `after write ${acknowledged.length} `.padEnd(LONG_VALUE_BYTES, 'x');
   for (let at = 0; at < LONG_VALUES; at += 1) {
     const path = `/v1/kv/long/${at % 2 === 0 ? 'kept' : acknowledged.length}/${at}`;
-    const answer = await fetch(leader.clientUrl + path, { method: 'PUT', body: text });
-    expect(answer.ok).toBe(true);
+    const response = await fetch(leader.clientUrl + path, { method: 'PUT', body: text });
+    expect(response.ok).toBe(true);
     longValues.set(path, text);
   }
 }
@@ -140,8 +140,8 @@ export async function expectAllKept({ acknowledged, cluster, longValues }: Upgra
     const client = clientOf(clients, replica);
     expect(await findLosses(client, acknowledged, '?consistency=local')).toEqual([]);
     for (const [path, text] of longValues) {
-      const answer = await fetch(`${replica.clientUrl}${path}?consistency=local`);
-      expect(await answer.text()).toBe(text);
+      const response = await fetch(`${replica.clientUrl}${path}?consistency=local`);
+      expect(await response.text()).toBe(text);
     }
   }
 }

@@ -58,9 +58,9 @@ export const MANY_KEYS: Data = {
 export const DELETED_KEYS: Data = {
   what: 'delete many keys of 600 bytes by their prefix',
   async make(site) {
-    const answer = await site.v1.json('DELETE /v1/kv?prefix=many/');
-    expectAt(answer, 'deleted', site.keys);
-    site.notes.set('deletion', textAt(answer, 'revision'));
+    const json = await site.v1.json('DELETE /v1/kv?prefix=many/');
+    expectAt(json, 'deleted', site.keys);
+    site.notes.set('deletion', textAt(json, 'revision'));
   },
 };
 
@@ -87,8 +87,8 @@ export const TOKENS: Data = {
   what: 'create a token without rules, and one with 100',
   async make({ notes, v1 }) {
     for (const [name, rules] of Object.entries({ none: [], ruled: RULES })) {
-      const answer = await v1.json('POST /v1/access/tokens', { body: { name, rules } });
-      notes.set(name, textAt(answer, 'token'));
+      const json = await v1.json('POST /v1/access/tokens', { body: { name, rules } });
+      notes.set(name, textAt(json, 'token'));
     }
   },
 };

@@ -14,9 +14,9 @@ const { pipelinedRequests: PIPELINED } = DEFAULT_HTTP_LIMITS;
 const FRAME = { data: 0, headers: 1, settings: 4, windowUpdate: 8 } as const;
 const END_STREAM = 1;
 const END_HEADERS = 4;
-/** In HPACK: a field that is added to the table, and the newest field of the table. */
+/** In HPACK: a header that is added to the table, and the newest header of the table. */
 const NEW_FIELD = 0x40;
-const NEWEST_FIELD = 0x80 + 62;
+const NEWEST_HEADER = 0x80 + 62;
 
 function frameOf(type: number, flags: number, stream: number, body: Uint8Array): Buffer {
   const head = Buffer.of(0, 0, 0, type, flags, 0, 0, 0, 0);
@@ -26,7 +26,7 @@ function frameOf(type: number, flags: number, stream: number, body: Uint8Array):
 }
 
 function streamsOf({ token }: Site): Buffer {
-  const fields = Object.entries({
+  const headers = Object.entries({
     ':method': 'POST',
     ':scheme': 'http',
     ':authority': '127.0.0.1',
@@ -34,13 +34,13 @@ function streamsOf({ token }: Site): Buffer {
     'content-type': 'application/grpc',
     token,
   });
-  const texts = fields.map((field) =>
-    field.map((text) => String.fromCodePoint(text.length) + text),
+  const texts = headers.map((header) =>
+    header.map((text) => String.fromCodePoint(text.length) + text),
   );
   const first = Buffer.concat(
     texts.map((pair) => Buffer.of(NEW_FIELD, ...Buffer.from(pair.join('')))),
   );
-  const again = Buffer.from(times(fields.length, (n) => NEWEST_FIELD + n).toReversed());
+  const again = Buffer.from(times(headers.length, (n) => NEWEST_HEADER + n).toReversed());
   const range = binaryCodecOf('RangeRequest').frame(RANGE);
   return Buffer.concat([
     Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'),
@@ -84,7 +84,7 @@ function pipelinedRows(api: Kind['api'], line: string, body = ''): readonly Kind
       what: `${PIPELINED.toLocaleString('en')} pipelined requests`,
       api,
       covers: [],
-      run: async (site) => expectThat(await send(site, PIPELINED), PIPELINED, 'answers'),
+      run: async (site) => expectThat(await send(site, PIPELINED), PIPELINED, 'responses'),
     },
     {
       what: 'refused: 20,000 pipelined requests',
@@ -107,8 +107,8 @@ export const FLOOD_KINDS: readonly Kind[] = [
     api: 'gRPC',
     covers: [],
     run: async (site) => {
-      const answer = await flood(site.replicas[0]?.etcdUrl, streamsOf(site));
-      expectThat(answer.codePointAt(3), FRAME.settings, 'the first frame');
+      const response = await flood(site.replicas[0]?.etcdUrl, streamsOf(site));
+      expectThat(response.codePointAt(3), FRAME.settings, 'the first frame');
     },
   },
   ...pipelinedRows('/v1', 'GET /v1/kv?prefix=none&consistency=local'),

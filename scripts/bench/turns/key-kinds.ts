@@ -126,8 +126,8 @@ const TRANSACTIONS: readonly Kind[] = [
       prefix: `ruled/198/${n}`,
       limit: 3,
     }));
-    const answer = await site.v1As(site.note('ruled')).json('POST /v1/txn', { body: { then } });
-    expectAt(answer, 'results.length', transactionRanges);
+    const json = await site.v1As(site.note('ruled')).json('POST /v1/txn', { body: { then } });
+    expectAt(json, 'results.length', transactionRanges);
   }),
   ...etcdRows('a transaction with the most ranges', [], TOKENS, async (_, site, api) => {
     const request = largestTxn((key) => ({ request_range: rangeOf(key) }));

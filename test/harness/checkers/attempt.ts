@@ -37,7 +37,7 @@ export function attemptsOf(events: readonly HistoryEvent[]): readonly Attempt[] 
   let time = Number.NEGATIVE_INFINITY;
   for (const [index, event] of events.entries()) {
     const at = event.line ?? index + 1;
-    const place = placeOf(event, at);
+    const place = describeLine(event, at);
     if (!(event.time >= time)) throw new Error(`${place}: the time goes back`);
     time = event.time;
     const position = open.get(event.process);
@@ -66,7 +66,7 @@ function begun(event: HistoryEvent, at: number): Attempt {
     value,
     invoked: at,
     time,
-    place: placeOf(event, at),
+    place: describeLine(event, at),
     ending: undefined,
   };
 }
@@ -74,10 +74,10 @@ function begun(event: HistoryEvent, at: number): Attempt {
 function ended(attempt: Attempt, event: HistoryEvent, at: number): Attempt {
   const { type, value, error, time } = event;
   if (type !== 'ok' && type !== 'fail') return attempt;
-  return { ...attempt, ending: { type, value, error, at, time, place: placeOf(event, at) } };
+  return { ...attempt, ending: { type, value, error, at, time, place: describeLine(event, at) } };
 }
 
-function placeOf(event: HistoryEvent, at: number): string {
+function describeLine(event: HistoryEvent, at: number): string {
   return `${event.line === undefined ? 'event' : 'line'} ${at}`;
 }
 

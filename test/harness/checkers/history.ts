@@ -100,7 +100,7 @@ export function withLostEndings(events: readonly HistoryEvent[]): readonly Histo
 /** `JSON.parse` silently rounds numbers that it cannot represent. */
 function exact(_name: string, value: unknown): unknown {
   if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER) {
-    throw new Error('a number beyond 2^53 - 1: write it as a text');
+    throw new Error('a number beyond 2^53 - 1: write it as a string');
   }
   return value;
 }
@@ -108,17 +108,17 @@ function exact(_name: string, value: unknown): unknown {
 function eventOf(value: unknown, line: number): HistoryEvent {
   if (!isRecord(value)) throw new Error('not an object');
   const unknown = Object.keys(value).find((name) => !MEMBERS.has(name));
-  if (unknown !== undefined) throw new Error(`unknown member ${JSON.stringify(unknown)}`);
+  if (unknown !== undefined) throw new Error(`unknown field ${JSON.stringify(unknown)}`);
   const { process, type, f, key, time, replica, via, error } = value;
   if (!isCount(process)) throw new Error('process is not a whole number from 0');
   if (!isEventType(type)) throw new Error('type is not one of invoke, ok, fail, info');
-  if (typeof f !== 'string') throw new Error('f is not a text');
-  if (typeof key !== 'string') throw new Error('key is not a text');
+  if (typeof f !== 'string') throw new Error('f is not a string');
+  if (typeof key !== 'string') throw new Error('key is not a string');
   if (typeof time !== 'number') throw new Error('time is not a number');
   if (replica !== undefined && !isId(replica))
     throw new Error('replica is not a whole number from 1');
-  if (via !== undefined && typeof via !== 'string') throw new Error('via is not a text');
-  if (error !== undefined && typeof error !== 'string') throw new Error('error is not a text');
+  if (via !== undefined && typeof via !== 'string') throw new Error('via is not a string');
+  if (error !== undefined && typeof error !== 'string') throw new Error('error is not a string');
   const event = { process, type, f, key, value: value['value'] ?? null, time, line };
   return {
     ...event,

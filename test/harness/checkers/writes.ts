@@ -145,13 +145,13 @@ function writeOf(attempt: Attempt): Write {
   return { ...common, ...transactionOf(attempt), deleted: answer?.deleted ?? [] };
 }
 
-interface Answer {
+interface WriteResult {
   readonly revision: number | undefined;
   readonly version: number | undefined;
   readonly deleted: readonly string[];
 }
 
-function answerOf(attempt: Attempt): Answer {
+function answerOf(attempt: Attempt): WriteResult {
   const value = attempt.ending?.value;
   if (!isRecord(value)) return refuseAnswer(attempt);
   const { revision, version } = value;

@@ -8,17 +8,17 @@ import { connect } from '../../../src/client/client.ts';
 import type { ReplicaCluster } from '../processes/replica-cluster.ts';
 import { findProgram, outputOf, runProgram } from './programs.ts';
 import { startSingleEtcd } from './single-etcd.ts';
-import { addressesOf, eventually, type Part, type Stage, type Started } from './stage.ts';
+import { addressesOf, eventually, type Part, type Sandbox, type Started } from './sandbox.ts';
 
 const headed = z.object({ header: z.object({ revision: z.number() }) });
 
 /** Each command is a line of words. */
 class Etcdctl {
-  readonly #stage: Stage;
+  readonly #sandbox: Sandbox;
   readonly #flags: readonly string[];
 
-  constructor(stage: Stage, addresses: readonly string[], ...flags: readonly string[]) {
-    this.#stage = stage;
+  constructor(sandbox: Sandbox, addresses: readonly string[], ...flags: readonly string[]) {
+    this.#sandbox = sandbox;
     const times = ['--dial-timeout=20s', '--command-timeout=20s'];
     this.#flags = [`--endpoints=${addresses.join(',')}`, ...times, ...flags];
   }
@@ -62,7 +62,7 @@ class Etcdctl {
   }
 
   start(command: string): Started {
-    return this.#stage.start('etcdctl', this.#args(command));
+    return this.#sandbox.start('etcdctl', this.#args(command));
   }
 
   #args(command: string): readonly string[] {
@@ -72,22 +72,22 @@ class Etcdctl {
 
 export const ETCDCTL: Part = {
   missing: () => ['etcdctl'].filter((name) => findProgram(name) === undefined),
-  async run(stage) {
-    const cluster = await stage.startSynod();
-    const ctl = new Etcdctl(stage, addressesOf(cluster));
+  async run(sandbox) {
+    const cluster = await sandbox.startSynod();
+    const ctl = new Etcdctl(sandbox, addressesOf(cluster));
     const checks = {
       ...keyChecks(ctl),
       ...coordinationChecks(ctl),
-      ...clusterChecks(stage, ctl, cluster),
+      ...clusterChecks(sandbox, ctl, cluster),
     };
     for (const [name, check] of Object.entries(checks)) {
-      await stage.checks.run(`etcdctl ${name}`, check);
+      await sandbox.checks.run(`etcdctl ${name}`, check);
     }
     const back = 'etcdctl make-mirror, from Synod to etcd';
-    if (findProgram('etcd') === undefined) stage.checks.skip(back, 'etcd is not installed');
-    else await stage.checks.run(back, () => mirror(stage, ctl));
+    if (findProgram('etcd') === undefined) sandbox.checks.skip(back, 'etcd is not installed');
+    else await sandbox.checks.run(back, () => mirror(sandbox, ctl));
     await cluster.close();
-    await stage.checks.run('etcdctl with a user', () => withUser(stage));
+    await sandbox.checks.run('etcdctl with a user', () => withUser(sandbox));
   },
 };
 
@@ -187,7 +187,7 @@ function coordinationChecks(ctl: Etcdctl) {
   };
 }
 
-function clusterChecks(stage: Stage, ctl: Etcdctl, cluster: ReplicaCluster) {
+function clusterChecks(sandbox: Sandbox, ctl: Etcdctl, cluster: ReplicaCluster) {
   const leaders = async (): Promise<readonly number[]> => {
     const schema = z.array(z.object({ Status: z.object({ leader: z.number() }) }));
     return (await ctl.json('endpoint status', schema)).map(({ Status }) => Status.leader);
@@ -212,8 +212,8 @@ function clusterChecks(stage: Stage, ctl: Etcdctl, cluster: ReplicaCluster) {
       const schema = z.array(z.object({ HashKV: headed.extend({ hash: z.number() }) }));
       const hashAt = async (revision: number) => {
         const all = await eventually(`hashes at revision ${revision}`, async () => {
-          const answers = (await ctl.json('endpoint hashkv', schema)).map(({ HashKV }) => HashKV);
-          return answers.every(({ header }) => header.revision === revision) && answers;
+          const responses = (await ctl.json('endpoint hashkv', schema)).map(({ HashKV }) => HashKV);
+          return responses.every(({ header }) => header.revision === revision) && responses;
         });
         const hashes = new Set(all.map(({ hash }) => hash));
         assert.equal(hashes.size, 1);
@@ -242,18 +242,18 @@ function clusterChecks(stage: Stage, ctl: Etcdctl, cluster: ReplicaCluster) {
         await replica.kill();
         await cluster.start();
       }
-      await new Etcdctl(stage, others).prints('put f 2', 'OK');
+      await new Etcdctl(sandbox, others).prints('put f 2', 'OK');
       await watch.printed(/^PUT\nf\n1\n(?:\{.*\n)*PUT\nf\n2$/);
     },
   };
 }
 
 /** The way back that docs/guide/etcd.md describes. */
-async function mirror(stage: Stage, synod: Etcdctl): Promise<string> {
-  const server = await startSingleEtcd(stage.directory);
-  stage.atEnd(() => server.stop());
+async function mirror(sandbox: Sandbox, synod: Etcdctl): Promise<string> {
+  const server = await startSingleEtcd(sandbox.directory);
+  sandbox.atEnd(() => server.stop());
   const { host } = new URL(server.url);
-  const etcd = new Etcdctl(stage, [host]);
+  const etcd = new Etcdctl(sandbox, [host]);
   synod.start(`make-mirror ${host}`);
   await etcd.hasKeys('k/', 3);
   await synod.prints('del k/a', '1');
@@ -264,23 +264,23 @@ async function mirror(stage: Stage, synod: Etcdctl): Promise<string> {
   return `${all.length / 2} keys are equal`;
 }
 
-async function withUser(stage: Stage): Promise<void> {
+async function withUser(sandbox: Sandbox): Promise<void> {
   const token = randomBytes(32).toString('hex');
-  const adminTokenFile = join(stage.directory, 'admin.token');
+  const adminTokenFile = join(sandbox.directory, 'admin.token');
   writeFileSync(adminTokenFile, token, { mode: 0o600 });
-  const cluster = await stage.startSynod('secured', { adminTokenFile });
+  const cluster = await sandbox.startSynod('secured', { adminTokenFile });
   const urls = cluster.replicas.map(({ clientUrl }) => clientUrl);
   for (const url of urls) {
     await eventually('access control', async () => (await fetch(`${url}/v1/kv/a`)).status === 401);
   }
   const admin = connect(urls, { token });
-  stage.atEnd(() => admin.close());
+  sandbox.atEnd(() => admin.close());
   const made = await admin.request('POST', '/v1/access/tokens', {
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ name: 'web', rules: [{ allow: 'write', keys: 'app/' }] }),
   });
   const secret = z.object({ token: z.string() }).parse(made.json()).token;
-  const as = (...flags: readonly string[]) => new Etcdctl(stage, addressesOf(cluster), ...flags);
+  const as = (...flags: readonly string[]) => new Etcdctl(sandbox, addressesOf(cluster), ...flags);
   const web = as(`--user=web:${secret}`);
   const watch = web.start(`watch app/a --rev=${await web.revisionOf('put app/a 1')}`);
   await watch.printed(/^PUT\napp\/a\n1$/);

@@ -8,7 +8,7 @@ import { fetchWith } from '../../../src/client/tls.ts';
 import { freePorts } from '../../../src/dev/processes/ports.ts';
 import type { ReplicaCluster } from '../processes/replica-cluster.ts';
 import { findProgram } from './programs.ts';
-import { eventually, LIMIT_MS, type Part, type Stage, urlsOf } from './stage.ts';
+import { eventually, LIMIT_MS, type Part, type Sandbox, urlsOf } from './sandbox.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
 const metadata = z.object({ resourceVersion: z.string(), continue: z.string().optional() });
@@ -19,9 +19,9 @@ type Ask = (method: string, path: string, json?: object) => Promise<Response>;
 
 export const KUBERNETES: Part = {
   missing: () => ['kube-apiserver'].filter((name) => findProgram(name) === undefined),
-  async run(stage) {
-    const cluster = await stage.startSynod();
-    const ask = await startApiServer(stage, cluster);
+  async run(sandbox) {
+    const cluster = await sandbox.startSynod();
+    const ask = await startApiServer(sandbox, cluster);
     const expecting = async (status: number, ...request: Parameters<Ask>): Promise<string> => {
       const response = await ask(...request);
       const text = await response.text();
@@ -32,7 +32,7 @@ export const KUBERNETES: Part = {
       versioned.parse(JSON.parse(await expecting(201, 'POST', MAPS, { metadata: { name }, data })));
     const isReady = () => eventually('readiness', () => expecting(200, 'GET', '/readyz'));
 
-    await stage.checks.runInOrder({
+    await sandbox.checks.runInOrder({
       async 'kube-apiserver becomes ready'() {
         await isReady();
         await eventually('namespace', () => expecting(200, 'GET', '/api/v1/namespaces/default'));
@@ -77,20 +77,20 @@ export const KUBERNETES: Part = {
   },
 };
 
-async function startApiServer(stage: Stage, cluster: ReplicaCluster): Promise<Ask> {
-  const fileOf = (name: string): string => join(stage.directory, name);
+async function startApiServer(sandbox: Sandbox, cluster: ReplicaCluster): Promise<Ask> {
+  const fileOf = (name: string): string => join(sandbox.directory, name);
   const token = randomBytes(16).toString('hex');
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   writeFileSync(fileOf('account.key'), privateKey.export({ type: 'pkcs1', format: 'pem' }));
   writeFileSync(fileOf('tokens.csv'), `${token},admin,admin,system:masters\n`);
   const [port] = await freePorts(1);
-  const server = stage.start('kube-apiserver', [
+  const server = sandbox.start('kube-apiserver', [
     `--etcd-servers=${urlsOf(cluster).join(',')}`,
     '--bind-address=127.0.0.1',
     '--advertise-address=127.0.0.1',
     '--endpoint-reconciler-type=none',
     `--secure-port=${port}`,
-    `--cert-dir=${stage.directory}`,
+    `--cert-dir=${sandbox.directory}`,
     `--token-auth-file=${fileOf('tokens.csv')}`,
     '--authorization-mode=RBAC',
     '--service-cluster-ip-range=10.0.0.0/24',
@@ -98,7 +98,7 @@ async function startApiServer(stage: Stage, cluster: ReplicaCluster): Promise<As
     `--service-account-key-file=${fileOf('account.key')}`,
     `--service-account-signing-key-file=${fileOf('account.key')}`,
   ]);
-  stage.atEnd(async () => writeFileSync(fileOf('kube-apiserver.log'), server.text()));
+  sandbox.atEnd(async () => writeFileSync(fileOf('kube-apiserver.log'), server.text()));
   await server.printed(/Serving securely/);
   const send = fetchWith({ ca: readFileSync(fileOf('apiserver.crt'), 'utf8') });
   return (method, path, json) =>

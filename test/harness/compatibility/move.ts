@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { allHaveRows, missingForPatroni, primaryOf, startMembers } from './patroni-members.ts';
 import { findProgram, outputOf } from './programs.ts';
 import { startSingleEtcd } from './single-etcd.ts';
-import { addressesOf, eventually, type Part, type Stage } from './stage.ts';
+import { addressesOf, eventually, type Part, type Sandbox } from './sandbox.ts';
 
 const COMMAND = fileURLToPath(new URL('../../../src/cli/main.js', import.meta.url));
 const STARTED_AT = 'select pg_postmaster_start_time()';
@@ -14,11 +14,11 @@ export const MOVE: Part = {
     ...missingForPatroni(),
     ...['patronictl', 'etcd', 'etcdctl'].filter((name) => findProgram(name) === undefined),
   ],
-  async run(stage) {
-    const cluster = await stage.startSynod();
+  async run(sandbox) {
+    const cluster = await sandbox.startSynod();
     const synod = addressesOf(cluster);
-    const old = await startEtcd(stage);
-    const members = await startMembers(stage, [old.host]);
+    const old = await startEtcd(sandbox);
+    const members = await startMembers(sandbox, [old.host]);
     const primary = await primaryOf(members);
     await primary.sql('create table orders (id int)');
     await allHaveRows(members, 0);
@@ -42,7 +42,7 @@ export const MOVE: Part = {
       await allHaveRows(members, rows);
     };
 
-    await stage.checks.runInOrder({
+    await sandbox.checks.runInOrder({
       async 'Patroni moves from etcd to Synod, and keeps its primary'() {
         const endpoints = cluster.replicas.map(({ clientUrl }) => clientUrl).join(',');
         const args = [COMMAND, 'import', '--from-etcd', old.url, '--endpoints', endpoints];
@@ -53,8 +53,12 @@ export const MOVE: Part = {
         });
       },
       async 'Patroni moves back to a new etcd, and keeps its primary'() {
-        const { host } = await startEtcd(stage);
-        const mirror = stage.start('etcdctl', [`--endpoints=${synod.join()}`, 'make-mirror', host]);
+        const { host } = await startEtcd(sandbox);
+        const mirror = sandbox.start('etcdctl', [
+          `--endpoints=${synod.join()}`,
+          'make-mirror',
+          host,
+        ]);
         await moveTo([host], async () => {
           const hasNoLease = async () =>
             (await etcdctl(synod, 'lease', 'list')).startsWith('found 0 ');
@@ -70,9 +74,9 @@ export const MOVE: Part = {
   },
 };
 
-async function startEtcd(stage: Stage) {
-  const etcd = await startSingleEtcd(stage.directory);
-  stage.atEnd(() => etcd.stop());
+async function startEtcd(sandbox: Sandbox) {
+  const etcd = await startSingleEtcd(sandbox.directory);
+  sandbox.atEnd(() => etcd.stop());
   return { ...etcd, host: new URL(etcd.url).host };
 }
 

@@ -15,7 +15,7 @@ import { atExit } from '../../../src/dev/processes/at-exit.ts';
 import { type Child, startChild } from '../../../src/dev/processes/child.ts';
 import { freePorts } from '../../../src/dev/processes/ports.ts';
 import { bareEnvironment, findProgram, outputOf } from './programs.ts';
-import { eventually, type Stage } from './stage.ts';
+import { eventually, type Sandbox } from './sandbox.ts';
 
 /** The lowest that Patroni 3 and 4 both take. */
 export const TIMES = { ttl: 20, loop_wait: 2, retry_timeout: 8 } as const;
@@ -58,7 +58,7 @@ export class Member {
     this.#forget = atExit(() => this.#killBoth());
   }
 
-  /** Stops Patroni. While the cluster is paused, PostgreSQL goes on. */
+  /** Stops Patroni. While the cluster is paused, PostgreSQL continues. */
   async stop(): Promise<void> {
     this.#child.signal('SIGTERM');
     await this.#child.ended;
@@ -152,14 +152,15 @@ export class Member {
 }
 
 export async function startMembers(
-  stage: Stage,
+  sandbox: Sandbox,
   hosts: readonly string[],
 ): Promise<readonly Member[]> {
-  if (isRoot) for (const one of [dirname(stage.directory), stage.directory]) chmodSync(one, 0o711);
+  if (isRoot)
+    for (const one of [dirname(sandbox.directory), sandbox.directory]) chmodSync(one, 0o711);
   const members: Member[] = [];
   for (const name of ['anna', 'berta', 'carla']) {
-    const member = new Member(stage.directory, name, await freePorts(2), hosts);
-    stage.atEnd(() => member.kill());
+    const member = new Member(sandbox.directory, name, await freePorts(2), hosts);
+    sandbox.atEnd(() => member.kill());
     members.push(member);
   }
   return members;
@@ -167,8 +168,8 @@ export async function startMembers(
 
 export async function primaryOf(members: readonly Member[]): Promise<Member> {
   const [primary, second] = await eventually('primary', async () => {
-    const answers = await Promise.all(members.map((one) => one.isPrimary()));
-    return answers.includes(true) && members.filter((_, at) => answers[at]);
+    const responses = await Promise.all(members.map((one) => one.isPrimary()));
+    return responses.includes(true) && members.filter((_, at) => responses[at]);
   });
   assert.ok(primary !== undefined && second === undefined, 'there are two primaries');
   // Patroni says so a moment before the promotion is complete.

@@ -9,23 +9,23 @@ import {
   startMembers,
   TIMES,
 } from './patroni-members.ts';
-import { addressesOf, type Part } from './stage.ts';
+import { addressesOf, type Part } from './sandbox.ts';
 
 const MS_PER_S = 1000;
 const WRITE_EVERY_MS = 500;
 
 export const PATRONI: Part = {
   missing: missingForPatroni,
-  async run(stage) {
-    const cluster = await stage.startSynod();
-    const members = await startMembers(stage, addressesOf(cluster));
+  async run(sandbox) {
+    const cluster = await sandbox.startSynod();
+    const members = await startMembers(sandbox, addressesOf(cluster));
     let rows = 0;
     const write = async (primary: Member): Promise<void> => {
       await primary.sql(`insert into orders values (${rows})`);
       rows += 1;
     };
 
-    await stage.checks.runInOrder({
+    await sandbox.checks.runInOrder({
       async 'Patroni elects a primary, and two replicas follow it'() {
         const primary = await primaryOf(members);
         await primary.sql('create table orders (id int)');

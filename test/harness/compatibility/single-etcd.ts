@@ -13,7 +13,7 @@ export interface SingleEtcd {
 }
 
 export interface EtcdOptions {
-  /** With these files it speaks TLS, and wants a client certificate from the same authority. */
+  /** With these files it speaks TLS, and wants a client certificate from the same CA. */
   readonly tls?: { readonly certFile: string; readonly keyFile: string; readonly caFile: string };
   readonly flags?: readonly string[];
 }

@@ -23,7 +23,7 @@ import {
 
 /** A message starts with a flag for compression, and its length. */
 const PREFIX_BYTES = 5;
-/** Large enough that no answer waits for the client, as with etcd's own client. */
+/** Large enough that no response waits for the client, as with etcd's own client. */
 const WINDOW_BYTES = 16 * 1024 * 1024;
 
 export class GrpcWire implements Wire {
@@ -141,7 +141,7 @@ function decoded(rpc: Rpc, bytes: Buffer): unknown {
   try {
     return decodeResponse(rpc, bytes);
   } catch (cause) {
-    throw new Malformed(`not an answer to ${rpc}: ${bytes.toString('hex')}`, { cause });
+    throw new Malformed(`not a response to ${rpc}: ${bytes.toString('hex')}`, { cause });
   }
 }
 

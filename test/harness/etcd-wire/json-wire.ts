@@ -42,10 +42,10 @@ export class JsonWire implements Wire {
 
   async *exchange({ message, rpc, signal }: Exchange): AsyncIterable<unknown> {
     const request = { method: 'POST', path: RPCS[rpc].jsonPath, signal } as const;
-    const answer = await this.#pool.request({ ...request, body: JSON.stringify(message) });
-    if (answer.statusCode !== 200) throw errorOf(await answer.body.text());
-    if (STREAMS.has(rpc)) for await (const line of linesOf(answer.body)) yield resultOf(line);
-    else yield jsonOf(await answer.body.text());
+    const response = await this.#pool.request({ ...request, body: JSON.stringify(message) });
+    if (response.statusCode !== 200) throw errorOf(await response.body.text());
+    if (STREAMS.has(rpc)) for await (const line of linesOf(response.body)) yield resultOf(line);
+    else yield jsonOf(await response.body.text());
   }
 
   async close(): Promise<void> {
@@ -83,6 +83,6 @@ function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (cause) {
-    throw new Malformed(`the answer is not JSON: ${text}`, { cause });
+    throw new Malformed(`the response is not JSON: ${text}`, { cause });
   }
 }

@@ -21,7 +21,7 @@ export interface Exchange {
 
 export interface Wire {
   /**
-   * Yields the answers. Throws `StatusError` or `NotSent`, and any other error if the connection
+   * Yields the responses. Throws `StatusError` or `NotSent`, and any other error if the connection
    * breaks or the signal aborts.
    */
   exchange(exchange: Exchange): AsyncIterable<unknown>;
@@ -29,7 +29,7 @@ export interface Wire {
 }
 
 export interface WireOptions {
-  /** Never opens a second connection, so that all answers come from the same process. */
+  /** Never opens a second connection, so that all responses come from the same process. */
   readonly connectsOnce?: boolean;
 }
 
@@ -52,7 +52,7 @@ export class NotSent extends Error {
   override readonly name = 'NotSent';
 }
 
-/** The server's answer is not one of this API. */
+/** The server's response is not one of this API. */
 export class Malformed extends Error {
   override readonly name = 'Malformed';
 }

@@ -24,7 +24,7 @@ import {
   type Command,
   type Report,
 } from './messages.ts';
-import { Player } from './player.ts';
+import { RoleRunner } from './role-runner.ts';
 
 keepDebuggerClosed();
 
@@ -35,7 +35,7 @@ const casting = parseCasting(process.argv[2] ?? '');
 const { party } = casting;
 const drops = { random: casting.seed };
 const delays = { random: casting.seed + 1 };
-const players = new Map<number, Player>();
+const runners = new Map<number, RoleRunner>();
 const urls = new Map<string, string>();
 let connections = 0;
 let dropped = 0;
@@ -54,28 +54,28 @@ server.listen(0, '127.0.0.1', () => {
 });
 
 const lines = createInterface({ input: process.stdin });
-lines.on('line', (line) => carryOut(parseCommand(line)));
+lines.on('line', (line) => execute(parseCommand(line)));
 lines.on('close', () => process.exit(0));
 
-function carryOut(command: Command): void {
+function execute(command: Command): void {
   switch (command.type) {
     case 'peers':
-      for (const peer of command.peers) urls.set(nameOf(peer.party), peer.url);
+      for (const peer of command.peers) urls.set(partyName(peer.party), peer.url);
       return;
     case 'propose':
-      playerOf(command.instance).propose(command.value);
+      runnerOf(command.instance).propose(command.value);
       return;
     case 'learn':
-      playerOf(command.instance).watch();
+      runnerOf(command.instance).watch();
       return;
     case 'count':
       report({ type: 'counted', connections, dropped });
   }
 }
 
-function playerOf(instance: number): Player {
-  return instanceOf(players, instance, () => {
-    return new Player(casting, instance, {
+function runnerOf(instance: number): RoleRunner {
+  return instanceOf(runners, instance, () => {
+    return new RoleRunner(casting, instance, {
       send: (to, message) => post({ instance, from: party, to, message }),
       learned: (value) => report({ type: 'learned', instance, value }),
       failed: stop,
@@ -86,12 +86,12 @@ function playerOf(instance: number): Player {
 
 /** After a failed write, the content of the disk is unknown, so there is no retry. */
 function stop(error: unknown): void {
-  process.stderr.write(`${nameOf(party)} cannot write its record: ${String(error)}\n`);
+  process.stderr.write(`${partyName(party)} cannot write its record: ${String(error)}\n`);
   process.exit(1);
 }
 
 function post(envelope: Envelope): void {
-  const url = urls.get(nameOf(envelope.to));
+  const url = urls.get(partyName(envelope.to));
   if (url === undefined) return;
   const headers = { 'content-type': 'application/json' };
   const options = { method: 'POST', agent: false, timeout: REQUEST_TIMEOUT_MS, headers } as const;
@@ -124,8 +124,8 @@ function take(body: string): number {
   } catch {
     return 400;
   }
-  if (nameOf(envelope.to) !== nameOf(party)) return 421;
-  playerOf(envelope.instance).onMessage(envelope.from, envelope.message);
+  if (partyName(envelope.to) !== partyName(party)) return 421;
+  runnerOf(envelope.instance).onMessage(envelope.from, envelope.message);
   return 204;
 }
 
@@ -133,6 +133,6 @@ function report(line: Report): void {
   process.stdout.write(`${JSON.stringify(line)}\n`);
 }
 
-function nameOf({ role, id }: Party): string {
+function partyName({ role, id }: Party): string {
   return `${role} ${id}`;
 }

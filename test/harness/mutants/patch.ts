@@ -14,7 +14,7 @@ const SIGNATURE = /^-- \n\d.*$/gm;
 const FUZZ_LINES = 2;
 const NOWHERE = '/dev/null';
 
-/** Throws a `PlantingError` if the file is no unified diff. */
+/** Throws a `PlantingError` if the file is not a unified diff. */
 export async function readPatch(file: string): Promise<readonly StructuredPatch[]> {
   const text = await readFile(file, 'utf8').catch((error: unknown) => {
     throw new PlantingError(`the file cannot be read: ${String(error)}`);

@@ -7,7 +7,7 @@ import { PlantingError, PROJECT } from './source-copy.ts';
 
 /**
  * Writes the changed files into the directory and returns their paths. Throws a `PlantingError` if
- * a text to replace does not occur exactly once.
+ * a string to replace does not occur exactly once.
  */
 export async function plantMutations(
   directory: string,

@@ -58,8 +58,8 @@ async function equalState(
   cluster: TortureCluster,
 ): Promise<{ readonly slot: number; readonly hash: string } | undefined> {
   const members = cluster.members();
-  const answers = await Promise.all(members.map(({ clientUrl }) => clusterStatus(clientUrl)));
-  const own = answers.map((status) =>
+  const responses = await Promise.all(members.map(({ clientUrl }) => clusterStatus(clientUrl)));
+  const own = responses.map((status) =>
     status?.members.find(({ id }) => id === status.replica && status.role !== 'starting'),
   );
   const [first] = own;
@@ -95,7 +95,7 @@ export function checkService(backMs: number | undefined, startedMs: number): Che
 }
 
 /** A run proves nothing if hardly any call was answered. */
-export function checkAnswers({ ok }: Counts, minutes: number): Check {
+export function checkResponses({ ok }: Counts, minutes: number): Check {
   const least = Math.ceil(LEAST_PER_MINUTE * minutes);
   const text = `${ok} calls were answered; at least ${least} are needed`;
   const isEnough = ok >= least;

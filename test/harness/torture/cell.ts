@@ -1,4 +1,4 @@
-/** Carries out one named run, for instance a cell of the matrix, and writes its folder. */
+/** Executes one named run, for instance a cell of the matrix, and writes its folder. */
 import { execFileSync } from 'node:child_process';
 import { availableParallelism, release } from 'node:os';
 import type { EtcdShare } from './etcd/share.ts';
@@ -7,7 +7,7 @@ import type { Needs } from './needs.ts';
 import { openNetwork, type NetworkChoice } from './network.ts';
 import { RunLog } from './run-log.ts';
 import { renderReport } from './report/render.ts';
-import { carryOut, type RunResult } from './run.ts';
+import { execute, type RunResult } from './run.ts';
 import { RunFolder } from './run-folder.ts';
 import type { Check, Verdict } from './run-record.ts';
 import { traceOf } from './trace.ts';
@@ -55,7 +55,7 @@ export async function tryCell(cell: Cell, write: (line: string) => void): Promis
   log.say(`seed ${cell.seed}, ${cell.minutes} min, ${network.type}, in ${folder.path}`);
   try {
     const plan = { needs: {}, sabotage: new Set<string>(), ...cell, faults: able };
-    const result = await carryOut({ plan, folder, network, log });
+    const result = await execute({ plan, folder, network, log });
     const verdict = verdictOf(about, result, skipped);
     await conclude(folder, verdict, result);
     if (verdict.result === 'green' && !cell.keepsData) folder.deleteData();

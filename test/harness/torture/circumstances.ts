@@ -5,7 +5,7 @@ import type { Circumstances } from '../checkers/watch/watch.ts';
 import { CLOCK_RATE_ERROR, CLOCKS } from './faults/clocks.ts';
 import { STAGES } from './faults/snapshot.ts';
 import type { TortureReplica } from './replica.ts';
-import type { RunPlan } from './stage.ts';
+import type { RunPlan } from './run-context.ts';
 import { UNDISTURBED } from './workload.ts';
 
 /** Faults that do not damage disks, change the membership, or write more than the history holds. */

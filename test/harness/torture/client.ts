@@ -1,7 +1,7 @@
 /**
- * Clients of one replica that never retry. The status and the `outcome` of an answer tell what
+ * Clients of one replica that never retry. The status and the `outcome` of a response tell what
  * happened to a request. If the connection breaks or times out, the outcome of a write is unknown,
- * unless no byte of it was sent. An unexpected answer throws: it is a bug of the server or of the
+ * unless no byte of it was sent. An unexpected response throws: it is a bug of the server or of the
  * workload, and ends the run.
  */
 import { buildConnector, Client, errors, Pool } from 'undici';
@@ -17,7 +17,7 @@ export interface Request {
   readonly limitMs?: number;
 }
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number;
   /** The names are in lower case. */
   readonly headers: Readonly<Record<string, string>>;
@@ -26,14 +26,14 @@ export interface Answer {
 
 export type Outcome =
   /** The status is below 300. */
-  | ({ readonly type: 'ok' } & Answer)
+  | ({ readonly type: 'ok' } & HttpResponse)
   /** The state of the store led to a 304, 404, 409, 410, 412 or 422. Nothing was changed. */
-  | ({ readonly type: 'refused'; readonly code: string } & Answer)
+  | ({ readonly type: 'refused'; readonly code: string } & HttpResponse)
   /** The request had no effect, and never will. */
   | { readonly type: 'fail'; readonly why: string }
   | { readonly type: 'unknown'; readonly why: string };
 
-/** An answer that does not end by itself, such as a watch. */
+/** A response that does not end by itself, such as a watch. */
 export interface OpenAnswer {
   readonly type: 'open';
   /** The names are in lower case. */
@@ -48,7 +48,7 @@ export type Opened = OpenAnswer | Exclude<Outcome, { type: 'ok' }>;
 const CONNECTIONS = 32;
 const CONNECT_MS = 1_000;
 const DEFAULT_LIMIT_MS = 3_000;
-/** A refusal that is an answer. */
+/** A refusal that is a response. */
 export const REFUSED: ReadonlySet<number> = new Set([304, 404, 409, 410, 412, 422]);
 /** The server is busy, not ready, or full, so a client should try again later. */
 const UNAVAILABLE: ReadonlySet<number> = new Set([408, 429, 503, 507]);
@@ -69,8 +69,8 @@ export interface Respondent {
   ask(request: Request): Promise<Outcome>;
 }
 
-export class WrongAnswer extends Error {
-  override readonly name = 'WrongAnswer';
+export class WrongResponse extends Error {
+  override readonly name = 'WrongResponse';
 }
 
 export class ReplicaClient implements Respondent {
@@ -101,8 +101,8 @@ export class ReplicaClient implements Respondent {
 }
 
 /**
- * A single connection that is never reopened, so all its answers come from the same process. After
- * it breaks, every request fails.
+ * A single connection that is never reopened, so all its responses come from the same process.
+ * After it breaks, every request fails.
  */
 export class Connection {
   readonly replica: ReplicaClient;
@@ -130,8 +130,8 @@ export class Connection {
   }
 }
 
-/** Opens a connection of its own for the answer. Resolves when the headers have arrived. */
-export async function openAnswer(url: string, request: Request): Promise<Opened> {
+/** Opens a connection of its own for the response. Resolves when the headers have arrived. */
+export async function openResponse(url: string, request: Request): Promise<Opened> {
   const connection = new Client(url, { connect: { timeout: CONNECT_MS }, bodyTimeout: 0 });
   const opened = await openThrough(connection, request);
   if (opened.type !== 'open') await connection.destroy();
@@ -149,7 +149,7 @@ async function openThrough(connection: Client, request: Request): Promise<Opened
       return { type: 'open', headers: single, chunks: body, close };
     }
     const outcome = outcomeOf(request, { status, headers: single, body: await body.text() });
-    if (outcome.type === 'ok') throw new WrongAnswer(`a stream was answered with ${status}`);
+    if (outcome.type === 'ok') throw new WrongResponse(`a stream was answered with ${status}`);
     return outcome;
   } catch (error) {
     return failureOf(error);
@@ -160,8 +160,8 @@ async function askThrough(connection: Pool | Client, request: Request): Promise<
   const { method, path, headers = {}, body = null, limitMs = DEFAULT_LIMIT_MS } = request;
   try {
     const signal = AbortSignal.timeout(limitMs);
-    const answer = await connection.request({ method, path, headers, body, signal });
-    const { statusCode: status, headers: received, body: stream } = answer;
+    const response = await connection.request({ method, path, headers, body, signal });
+    const { statusCode: status, headers: received, body: stream } = response;
     const text = await stream.text();
     return outcomeOf(request, { status, headers: singleHeaders(received), body: text });
   } catch (error) {
@@ -178,31 +178,32 @@ function singleHeaders(headers: Readonly<Record<string, string | string[] | unde
   );
 }
 
-function outcomeOf(request: Request, answer: Answer): Outcome {
-  const { status, body } = answer;
-  if (status < 300) return { type: 'ok', ...answer };
-  if (status === 304) return { type: 'refused', code: 'not_modified', ...answer };
-  const problem = problemOf(request, answer);
+function outcomeOf(request: Request, response: HttpResponse): Outcome {
+  const { status, body } = response;
+  if (status < 300) return { type: 'ok', ...response };
+  if (status === 304) return { type: 'refused', code: 'not_modified', ...response };
+  const problem = problemOf(request, response);
   const { attempt: outcome = problem.outcome, code } = problem;
   const why = `${status} ${code}`;
-  if (REFUSED.has(status) && outcome === 'not_applied') return { type: 'refused', code, ...answer };
+  if (REFUSED.has(status) && outcome === 'not_applied')
+    return { type: 'refused', code, ...response };
   if (outcome === 'unknown') return { type: 'unknown', why };
   if (UNAVAILABLE.has(status) && outcome === 'not_applied') return { type: 'fail', why };
-  throw new WrongAnswer(`${request.method} ${request.path}: ${status} ${body}`);
+  throw new WrongResponse(`${request.method} ${request.path}: ${status} ${body}`);
 }
 
-function problemOf(request: Request, { status, body }: Answer) {
+function problemOf(request: Request, { status, body }: HttpResponse) {
   try {
     return problemSchema.parse(JSON.parse(body));
   } catch (error) {
     const text = `${request.method} ${request.path}: ${status} ${body}`;
-    throw new WrongAnswer(text, { cause: error });
+    throw new WrongResponse(text, { cause: error });
   }
 }
 
 /** A request that was never sent had no effect; otherwise its outcome is unknown. */
-function failureOf(error: unknown): Exclude<Outcome, Answer> {
-  if (error instanceof WrongAnswer) throw error;
+function failureOf(error: unknown): Exclude<Outcome, HttpResponse> {
+  if (error instanceof WrongResponse) throw error;
   return { type: wasNeverConnected(error) ? 'fail' : 'unknown', why: String(error) };
 }
 

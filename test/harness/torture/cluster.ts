@@ -56,7 +56,7 @@ export class TortureCluster {
     const command = [process.execPath, ...(needs.nodeArguments ?? []), main];
     const replicas = plans.map((plan) => {
       const wrapped = network.wrap(plan.id, [...command, '--config', plan.configFile]);
-      const shimFolder = needs.shim === true ? join(placeOf(plan), 'shim') : undefined;
+      const shimFolder = needs.shim === true ? join(folderAroundData(plan), 'shim') : undefined;
       return new TortureReplica(plan, wrapped, { shimFolder, disk: mountDisk(plan, needs) });
     });
     return new TortureCluster({ replicas, founders: replicas.slice(0, founders), links, secret });
@@ -92,15 +92,15 @@ export class TortureCluster {
     return waitFor(() => this.leader(), { what: 'leader', limitMs, everyMs: ASK_EVERY_MS });
   }
 
-  /** What each member that answers says about the cluster, by replica id. */
+  /** What each member that responds says about the cluster, by replica id. */
   async statuses(): Promise<ReadonlyMap<number, ClusterStatus>> {
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       this.members().map(async (replica) => {
         const status = await replica.status();
         return status === undefined ? [] : [[replica.id, status] as const];
       }),
     );
-    return new Map(answers.flat());
+    return new Map(responses.flat());
   }
 
   /** Kills all replicas, and closes their links and disks. */
@@ -116,12 +116,12 @@ export class TortureCluster {
 }
 
 /** The folder that lies on the same disk as the replica's data. */
-function placeOf({ directory }: ReplicaPlan): string {
+function folderAroundData({ directory }: ReplicaPlan): string {
   return dirname(directory);
 }
 
 /** `undefined` if this user may not mount one: faults of a full disk have another way then. */
 function mountDisk(plan: ReplicaPlan, { diskBytes }: Needs): SmallDisk | undefined {
   if (diskBytes === undefined || !canMount()) return undefined;
-  return new SmallDisk(placeOf(plan), diskBytes);
+  return new SmallDisk(folderAroundData(plan), diskBytes);
 }

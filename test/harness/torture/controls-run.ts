@@ -1,4 +1,4 @@
-/** Carries out the negative controls, and says whether each one is red, as it must be. */
+/** Executes the negative controls, and says whether each one is red, as it must be. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseHistory } from '../checkers/history.ts';
@@ -77,7 +77,7 @@ export function controlFaults({ faults }: Control): readonly Fault[] {
   });
 }
 
-/** Without faults all workloads must be green. With one changed answer, each must be red. */
+/** Without faults all workloads must be green. With one changed response, each must be red. */
 async function runDamaged(
   options: TortureOptions,
   say: Say,
@@ -88,7 +88,7 @@ async function runDamaged(
   const tried = await tryCell(cell, say);
   say(describeTried(tried));
   if (tried.verdict.result !== 'green')
-    return new Map([['none', 'the run is red even without a changed answer']]);
+    return new Map([['none', 'the run is red even without a changed response']]);
   return new Map(
     workloads.map((workload) => [workload.id, checkDamaged(workload, tried.folder)] as const),
   );
@@ -97,9 +97,9 @@ async function runDamaged(
 function checkDamaged(workload: Workload, folder: string): string | undefined {
   const text = readFileSync(join(folder, 'history', `${workload.name}.jsonl`), 'utf8');
   const damaged = damagedHistory(workload.id, parseHistory(text));
-  if (damaged === undefined) return 'its history has no answer that could be changed';
+  if (damaged === undefined) return 'its history has no response that could be changed';
   const isRed = workload.check(damaged, true).some(({ result }) => result === 'failed');
-  return isRed ? undefined : 'it is green although an answer is wrong';
+  return isRed ? undefined : 'it is green although a response is wrong';
 }
 
 function cellOf(

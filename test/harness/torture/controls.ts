@@ -108,7 +108,7 @@ export const CONTROLS: readonly Control[] = [
     minutes: 1,
     planted: 'M63',
     mustFail: [COUNTERS],
-    // The workload notices that a repeated request got another answer.
+    // The workload notices that a repeated request got another response.
     mayStopFor: /, and when it was repeated /,
   },
   {

@@ -1,11 +1,11 @@
 /**
- * Changes one answer in a recorded history so that it must be wrong. This is a negative control for
- * the checker of each workload.
+ * Changes one response in a recorded history so that it must be wrong. This is a negative control
+ * for the checker of each workload.
  */
 import { isRecord } from '../checkers/json.ts';
 import type { HistoryEvent } from '../checkers/history.ts';
 
-/** Returns the wrong value for an answer; `undefined` if this one cannot be changed. */
+/** Returns the wrong value for a response; `undefined` if this one cannot be changed. */
 type Damage = (event: HistoryEvent, earlier: readonly HistoryEvent[]) => unknown;
 
 /** No client ever writes this number. */
@@ -26,7 +26,7 @@ const DAMAGES: Readonly<Record<string, Damage>> = {
       : undefined,
 };
 
-/** `undefined` if the history has no answer that could be changed. */
+/** `undefined` if the history has no response that could be changed. */
 export function damagedHistory(
   workload: string,
   events: readonly HistoryEvent[],

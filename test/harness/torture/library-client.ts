@@ -3,7 +3,7 @@
  * repeats, where it moves on to, and what it says about the outcome.
  */
 import { type Client, connect, SynodError } from '../../../src/client/client.ts';
-import { type Outcome, REFUSED, type Request, type Respondent, WrongAnswer } from './client.ts';
+import { type Outcome, REFUSED, type Request, type Respondent, WrongResponse } from './client.ts';
 import type { WorkloadContext } from './workload.ts';
 
 const TIMEOUT_MS = 8_000;
@@ -29,9 +29,9 @@ export class LibraryClient implements Respondent {
     const { 'idempotency-key': idempotencyKey, ...others } = headers;
     const options = { body, headers: others, idempotencyKey, attemptMs: limitMs };
     try {
-      const answer = await this.store.request(method, path, options);
-      const { status, text } = answer;
-      return { type: 'ok', status, headers: Object.fromEntries(answer.headers), body: text };
+      const response = await this.store.request(method, path, options);
+      const { status, text } = response;
+      return { type: 'ok', status, headers: Object.fromEntries(response.headers), body: text };
     } catch (error) {
       if (error instanceof SynodError) return outcomeOf(error);
       throw error;
@@ -45,11 +45,11 @@ export class LibraryClient implements Respondent {
 
 export function outcomeOf(error: SynodError): Exclude<Outcome, { type: 'ok' }> {
   const { code, outcome, problem, retryable, status } = error;
-  const why = `${status ?? 'no answer'}: ${error.message}`;
+  const why = `${status ?? 'no response'}: ${error.message}`;
   if (outcome === 'unknown') return { type: 'unknown', why };
   if (status !== undefined && REFUSED.has(status)) {
     return { type: 'refused', code, status, headers: {}, body: JSON.stringify(problem) };
   }
   if (retryable || status === 507) return { type: 'fail', why };
-  throw new WrongAnswer(`the client library failed: ${why}`, { cause: error });
+  throw new WrongResponse(`the client library failed: ${why}`, { cause: error });
 }

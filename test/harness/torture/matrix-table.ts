@@ -18,7 +18,7 @@ export function matrixTable(entries: ReadonlyMap<string, MatrixEntry>): string {
   return [`| | ${columns.join(' | ')} |`, rule, ...rows].join('\n');
 }
 
-/** The number of answered calls, and the time from the end of the faults to the first answer. */
+/** The number of answered calls, and the time from the end of the faults to the first response. */
 function textOf(entry: MatrixEntry | undefined): string {
   if (entry === undefined) return 'open';
   const { result, ok, serviceMs } = entry;

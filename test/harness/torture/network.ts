@@ -73,8 +73,8 @@ async function openNamespaces(replicas: number): Promise<RunNetwork> {
   const bridge = bridgeName(number);
   const subnet = freeSubnet();
   const linkHost = `${subnet}.${BRIDGE_HOST}`;
-  const nameOf = (id: number): string => `synod-${process.pid}-${number}-${id}`;
-  const names = Array.from({ length: replicas }, (_, at) => nameOf(at + 1));
+  const namespaceOf = (id: number): string => `synod-${process.pid}-${number}-${id}`;
+  const names = Array.from({ length: replicas }, (_, at) => namespaceOf(at + 1));
   const cancel = atExit(() => {
     for (const name of names) spawnSync('ip', ['netns', 'del', name]);
     spawnSync('ip', ['link', 'del', bridge]);
@@ -83,7 +83,7 @@ async function openNamespaces(replicas: number): Promise<RunNetwork> {
     type: 'namespaces',
     hostOf: (id) => `${subnet}.${id}`,
     linkHost,
-    wrap: (id, command) => ['ip', 'netns', 'exec', nameOf(id), ...command],
+    wrap: (id, command) => ['ip', 'netns', 'exec', namespaceOf(id), ...command],
     close: async () => {
       for (const name of names) await ip('netns', 'del', name).catch(() => undefined);
       await ip('link', 'del', bridge).catch(() => undefined);
@@ -95,7 +95,7 @@ async function openNamespaces(replicas: number): Promise<RunNetwork> {
     await ip('addr', 'add', `${linkHost}/24`, 'dev', bridge);
     await ip('link', 'set', bridge, 'up');
     for (let id = 1; id <= replicas; id += 1) {
-      await addHost({ name: nameOf(id), bridge, address: `${subnet}.${id}/24`, number, id });
+      await addHost({ name: namespaceOf(id), bridge, address: `${subnet}.${id}/24`, number, id });
     }
     return network;
   } catch (error) {

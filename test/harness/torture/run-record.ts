@@ -28,7 +28,7 @@ export interface Check {
 export interface Finding {
   readonly text: string;
   /**
-   * The start of the call whose answer shows the problem; `undefined` if it is not a single call.
+   * The start of the call whose response shows the problem; `undefined` if it is not a single call.
    */
   readonly atUs?: number;
   readonly process?: number;
@@ -68,7 +68,7 @@ export interface Sample {
 export interface Verdict {
   readonly name: string;
   readonly result: 'green' | 'red';
-  /** Why this host cannot carry out the run; `null` if it can. If set, ignore everything else. */
+  /** Why this host cannot execute the run; `null` if it can. If set, ignore everything else. */
   readonly skipped: string | null;
   readonly workloads: readonly string[];
   readonly faults: readonly string[];

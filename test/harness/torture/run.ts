@@ -5,7 +5,7 @@
  *     cluster starts -> prepare -> |clients .......................................| -> finish -> checks
  *                                  |faults for the given time| heal | until it serves|
  */
-import { checkAnswers, checkService, CATCH_UP_MS, waitForEqualHashes } from './aftermath.ts';
+import { checkResponses, checkService, CATCH_UP_MS, waitForEqualHashes } from './aftermath.ts';
 import { RUN_ENDS } from './controls.ts';
 import { circumstancesOf } from './circumstances.ts';
 import { checkPortUse } from './etcd/share.ts';
@@ -19,7 +19,7 @@ import { runFaults } from './schedule.ts';
 import { untilServed } from './service-probe.ts';
 import { checkOccurrence } from './journal.ts';
 import { pauseUnless } from '../../../src/dev/processes/wait.ts';
-import { Stage, type RunPlan, type StageOptions } from './stage.ts';
+import { RunContext, type RunPlan, type RunOptions } from './run-context.ts';
 
 export interface RunResult extends Pick<RunRecord, 'histories' | 'faults' | 'samples'> {
   readonly checks: readonly Check[];
@@ -46,16 +46,16 @@ const AFTER_HEALING_MS = 5_000;
 const MIX_MINUTES = 5;
 
 /** However the run ends, no process of it is left when this resolves. */
-export async function carryOut(options: StageOptions): Promise<RunResult> {
-  const stage = await Stage.set(options);
+export async function execute(options: RunOptions): Promise<RunResult> {
+  const run = await RunContext.open(options);
   try {
-    return await underLoad(stage);
+    return await underLoad(run);
   } finally {
-    await stage.close();
+    await run.close();
   }
 }
 
-async function start({ cluster, plan, workloads }: Stage): Promise<void> {
+async function start({ cluster, plan, workloads }: RunContext): Promise<void> {
   const founders = cluster.replicas.slice(0, plan.replicas);
   for (const replica of founders) replica.start();
   await Promise.all(founders.map((replica) => replica.becomeReady(START_MS)));
@@ -63,39 +63,39 @@ async function start({ cluster, plan, workloads }: Stage): Promise<void> {
   for (const workload of workloads) await workload.prepare();
 }
 
-async function underLoad(stage: Stage): Promise<RunResult> {
-  const { workloads, log, journal } = stage;
-  const sampler = stage.sample();
+async function underLoad(run: RunContext): Promise<RunResult> {
+  const { workloads, log, journal } = run;
+  const sampler = run.sample();
   const stopTelling = log.follow(() => ({
     counts: workloads.map(({ counts }) => counts),
     faults: journal.now,
     leader: sampler.leader,
   }));
-  const after = await workAndCheck(stage).catch(broken);
+  const after = await workAndCheck(run).catch(broken);
   stopTelling();
   await sampler.stop();
   const histories = historiesOf(workloads);
   const operations = sum(workloads.map(({ counts }) => counts));
-  const messages = stage.cluster.links.counts();
+  const messages = run.cluster.links.counts();
   const { samples } = sampler;
   return { ...after, histories, operations, messages, samples, faults: journal.marks };
 }
 
 type After = Pick<RunResult, 'checks' | 'recovery'>;
 
-async function workAndCheck(stage: Stage): Promise<After> {
-  const { workloads } = stage;
-  await start(stage);
+async function workAndCheck(run: RunContext): Promise<After> {
+  const { workloads } = run;
+  await start(run);
   const works = workloads.map((workload) => workload.run());
-  const healing = runFaultsAndHeal(stage);
+  const healing = runFaultsAndHeal(run);
   try {
     const healed = await Promise.race([healing, failureOf(works)]);
     for (const workload of workloads) workload.end();
     await Promise.all(works);
-    return await checkAfter(stage, healed);
+    return await checkAfter(run, healed);
   } finally {
     // If a workload has failed, end the faults too before the cluster they work on is closed.
-    stage.isOver = true;
+    run.isOver = true;
     for (const workload of workloads) workload.end();
     await Promise.allSettled([healing, ...works]);
   }
@@ -120,32 +120,31 @@ function failureOf(works: readonly Promise<void>[]): Promise<never> {
   });
 }
 
-async function runFaultsAndHeal(stage: Stage): Promise<Healing> {
-  const { faults, minutes } = stage.plan;
+async function runFaultsAndHeal(run: RunContext): Promise<Healing> {
+  const { faults, minutes } = run.plan;
   const endsAt = performance.now() + minutes * MS_PER_MINUTE;
-  const isOver = (): boolean => stage.isOver || performance.now() >= endsAt;
-  const random = (name: string): Random => stage.random(`faults ${name}`);
-  const contextOf = (fault: Fault, own: Random): FaultContext =>
-    stage.contextOf(fault, own, isOver);
+  const isOver = (): boolean => run.isOver || performance.now() >= endsAt;
+  const random = (name: string): Random => run.random(`faults ${name}`);
+  const contextOf = (fault: Fault, own: Random): FaultContext => run.contextOf(fault, own, isOver);
   const giveUp = (): void => {
-    stage.isOver = true;
+    run.isOver = true;
   };
   if (faults.length > 0) await runFaults({ faults, random, contextOf, giveUp }, isOver);
   await pauseUnless(isOver, minutes * MS_PER_MINUTE);
-  const healing = await heal(stage, contextOf);
-  await pauseUnless(() => stage.isOver, AFTER_HEALING_MS);
+  const healing = await heal(run, contextOf);
+  await pauseUnless(() => run.isOver, AFTER_HEALING_MS);
   return healing;
 }
 
 async function heal(
-  stage: Stage,
+  run: RunContext,
   contextOf: (fault: Fault, random: Random) => FaultContext,
 ): Promise<Healing> {
-  const { cluster, plan, journal, clock, log } = stage;
+  const { cluster, plan, journal, clock, log } = run;
   cluster.links.heal();
   for (const replica of cluster.members()) replica.resume();
   for (const fault of plan.faults) {
-    await fault.heal?.(contextOf(fault, stage.random(`heal ${fault.id}`)));
+    await fault.heal?.(contextOf(fault, run.random(`heal ${fault.id}`)));
   }
   for (const replica of cluster.members()) replica.start();
   journal.endAll();
@@ -178,7 +177,7 @@ async function allOf<T>(waiting: readonly Promise<T>[]): Promise<readonly T[]> {
 }
 
 async function checkAfter(
-  { cluster, workloads, journal, plan }: Stage,
+  { cluster, workloads, journal, plan }: RunContext,
   healing: Healing,
 ): Promise<After> {
   const equality = await waitForEqualHashes(cluster);
@@ -186,7 +185,7 @@ async function checkAfter(
   const circumstances = circumstancesOf(plan, cluster.replicas);
   const checks = [
     ...workloads.flatMap((workload) => workload.check(isShortMix(plan), circumstances)),
-    checkAnswers(sum(workloads.map(({ counts }) => counts)), plan.minutes),
+    checkResponses(sum(workloads.map(({ counts }) => counts)), plan.minutes),
     ...(plan.etcd === 'none' ? [] : [checkPortUse(historiesOf(workloads))]),
     ...journal.checks(),
     ...checkOccurrence(plan.faults, journal.marks),
@@ -199,7 +198,7 @@ async function checkAfter(
   return { checks, recovery: { serviceMs: serviceMs ?? null, readyMs, equalMs } };
 }
 
-function historiesOf(workloads: Stage['workloads']): RunResult['histories'] {
+function historiesOf(workloads: RunContext['workloads']): RunResult['histories'] {
   return new Map(workloads.map(({ name, events }) => [name, events]));
 }
 

@@ -1,5 +1,5 @@
 /**
- * A run as one list in the order of time, for the page of recorded runs
+ * A run as one list in the order of time, for the web UI's view of recorded runs
  * (docs/learn/recorded-runs.md). The lines `invoke`, `return` and `violation` are like those in a
  * trace of the simulator.
  */
@@ -15,7 +15,7 @@ const MAX_VALUE_CHARS = 120;
 interface Line {
   readonly atMs: number;
   readonly type: 'invoke' | 'return' | 'fault' | 'status' | 'silent' | 'violation';
-  readonly [member: string]: unknown;
+  readonly [field: string]: unknown;
 }
 
 /** The header, and then the events. A long run has millions of calls, so they are not copied. */
@@ -24,7 +24,7 @@ export function* traceOf({ faults, histories, samples, verdict }: RunRecord): Ge
   const endMs =
     [...calls, ...faults, ...samples].reduce((last, { time }) => Math.max(last, time), 0) /
     US_PER_MS;
-  const answers = answerTimes(
+  const responses = responseTimes(
     verdict.checks.flatMap(({ findings }) => findings),
     calls,
   );
@@ -32,7 +32,7 @@ export function* traceOf({ faults, histories, samples, verdict }: RunRecord): Ge
     .filter(({ result }) => result === 'failed' || result === 'undecided')
     .flatMap(({ findings, name, result, text }) =>
       (findings.length > 0 ? findings : [{ text }]).map((finding): Line => ({
-        atMs: answers.get(finding) ?? endMs,
+        atMs: responses.get(finding) ?? endMs,
         type: 'violation',
         invariant: result === 'undecided' ? `${name} (undecided)` : name,
         text: finding.text,
@@ -65,8 +65,8 @@ function callLine({ error, f, key, process, replica, time, type, value }: Histor
   return { ...call, type: 'return', outcome, text: `${f} ${key}: ${outcome}, ${error ?? short}` };
 }
 
-/** A finding names the start of a call, but it is the answer that shows the problem. */
-function answerTimes(
+/** A finding names the start of a call, but it is the response that shows the problem. */
+function responseTimes(
   findings: readonly Finding[],
   calls: readonly HistoryEvent[],
 ): ReadonlyMap<Finding, number> {
@@ -78,8 +78,8 @@ function answerTimes(
   for (const finding of findings) {
     const { atUs, process } = finding;
     if (atUs === undefined) continue;
-    const answerUs = byProcess.get(process)?.find((time) => time > atUs) ?? atUs;
-    times.set(finding, answerUs / US_PER_MS);
+    const responseUs = byProcess.get(process)?.find((time) => time > atUs) ?? atUs;
+    times.set(finding, responseUs / US_PER_MS);
   }
   return times;
 }

@@ -10,7 +10,7 @@ const METHOD = '/etcdserverpb.KV/Put';
 const HEADERS = { ':status': 200, 'content-type': 'application/grpc' };
 const EMPTY_MESSAGE = Buffer.alloc(5);
 
-interface Received {
+interface IncomingCall {
   readonly headers: object;
   readonly body: Buffer;
 }
@@ -28,7 +28,7 @@ function call(connection: GrpcConnection, message: Buffer): Promise<boolean> {
 describe('the gRPC client', () => {
   let server: Http2Server | undefined;
   let socket: Socket | undefined;
-  let received: Received[] = [];
+  let received: IncomingCall[] = [];
 
   afterEach(async () => {
     socket?.destroy();

@@ -62,7 +62,7 @@ export function checkHistory<State extends Defined, Input, Output>(
   const groups = partsOf(attemptsOf(events), (attempt) => model.keysOf(attempt));
   const parts = groups.map(({ keys, attempts }) => {
     const calls = callsOf(attempts, model);
-    return { name: nameOf(keys), calls, behaviour: model.behaviourIn(calls) };
+    return { name: describeKeys(keys), calls, behaviour: model.behaviourIn(calls) };
   });
   const results = searchParts(parts, limits);
   const unit = events.some((event) => event.line !== undefined) ? 'line' : 'event';
@@ -119,7 +119,7 @@ function searchParts<State extends Defined, Input, Output>(
 /** How many keys a finding lists. */
 const MAX_NAMED_KEYS = 5;
 
-function nameOf(keys: readonly string[]): string {
+function describeKeys(keys: readonly string[]): string {
   const named = keys.slice(0, MAX_NAMED_KEYS).map((key) => JSON.stringify(key));
   const others = keys.length - named.length;
   const more = others > 0 ? ` and ${others} more` : '';

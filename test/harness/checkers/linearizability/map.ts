@@ -81,7 +81,7 @@ class MapBehaviour implements Behaviour<MapState, Transaction, TransactionOutput
     return (output.succeeded ? input.held : input.notHeld).every(({ op }) => op === 'get');
   }
 
-  /** JSON texts contain no line breaks. */
+  /** JSON strings contain no line breaks. */
   nameState(state: MapState): string {
     return state.join('\n');
   }

@@ -16,14 +16,14 @@ export function partsOf(
   for (const keys of keysOfEach) for (const key of keys) names.join(keys[0] ?? key, key);
   const parts = new Map<string, { keys: string[]; attempts: Attempt[] }>();
   for (const key of names.keys()) {
-    const name = names.nameOf(key);
+    const name = names.rootOf(key);
     const part = parts.get(name);
     if (part === undefined) parts.set(name, { keys: [key], attempts: [] });
     else part.keys.push(key);
   }
   for (const [index, attempt] of attempts.entries()) {
     const key = keysOfEach[index]?.[0];
-    if (key !== undefined) parts.get(names.nameOf(key))?.attempts.push(attempt);
+    if (key !== undefined) parts.get(names.rootOf(key))?.attempts.push(attempt);
   }
   return [...parts.values()];
 }
@@ -36,7 +36,7 @@ class KeyNames {
     return this.#upper.keys();
   }
 
-  nameOf(key: string): string {
+  rootOf(key: string): string {
     let name = key;
     for (;;) {
       const upper = this.#upper.get(name) ?? name;
@@ -49,6 +49,6 @@ class KeyNames {
 
   join(a: string, b: string): void {
     for (const key of [a, b]) if (!this.#upper.has(key)) this.#upper.set(key, key);
-    this.#upper.set(this.nameOf(b), this.nameOf(a));
+    this.#upper.set(this.rootOf(b), this.rootOf(a));
   }
 }

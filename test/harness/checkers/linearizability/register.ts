@@ -1,6 +1,6 @@
 /**
  * The model of a register with compare-and-set: one key with the calls `read`, `write` and `cas` of
- * history.ts. Values are compared as JSON texts with sorted members. `null` means that the key is
+ * history.ts. Values are compared as JSON strings with sorted fields. `null` means that the key is
  * absent, as it is at first. So writing `null` deletes the key, and a cas from `null` creates it.
  */
 import type { Attempt } from '../attempt.ts';

@@ -5,7 +5,7 @@
  * unknown call that is worth trying for the same reason.
  */
 import type { Behaviour, Call, Defined, Route } from './model.ts';
-import type { Place } from './walk.ts';
+import type { NextCalls } from './walk.ts';
 
 interface Endings {
   readonly endOf: (number: number) => number;
@@ -40,7 +40,7 @@ export class Routes {
    */
   byUrgency(
     stateName: string,
-    { candidates, refuted, endOf }: Pick<Place, 'candidates' | 'refuted'> & Endings,
+    { candidates, refuted, endOf }: Pick<NextCalls, 'candidates' | 'refuted'> & Endings,
   ): readonly number[] {
     const waits = new Map<string, number>();
     for (const number of [...candidates, ...refuted]) {

@@ -25,7 +25,7 @@
 import type { Behaviour, Call, Defined } from './model.ts';
 import { PriorityQueue } from './priority-queue.ts';
 import { type Routes, routesOf } from './routes.ts';
-import { type Choice, type Place, type Step, Walk } from './walk.ts';
+import { type Choice, type NextCalls, type Step, Walk } from './walk.ts';
 
 export interface SearchLimits {
   /** Maximum number of calls to the model and of comparisons with visited configurations. */
@@ -60,7 +60,7 @@ type PutOff<State> =
   | {
       readonly type: 'unknown';
       readonly step: Step<State>;
-      readonly place: Place;
+      readonly nextCalls: NextCalls;
       readonly groups: readonly number[];
       readonly next: number;
       readonly promise: number;
@@ -129,8 +129,9 @@ export class Search<State extends Defined, Input, Output> {
   advance(maxSteps: number, maxBytes: number): SearchResult<State> | undefined {
     while (this.steps < maxSteps && this.bytes < maxBytes) {
       const { tip } = this.#walk;
-      const { place } = tip;
-      if (place !== undefined && place.next < place.candidates.length) this.#tryKnown(place);
+      const { nextCalls } = tip;
+      if (nextCalls !== undefined && nextCalls.next < nextCalls.candidates.length)
+        this.#tryKnown(nextCalls);
       else if (tip !== this.#base) this.#leave(tip);
       else if (!this.#leaveBase(tip)) return this.#result();
       if (this.#ends.size > 0 && !this.#all) return this.#result();
@@ -187,23 +188,23 @@ export class Search<State extends Defined, Input, Output> {
   }
 
   #putOffUnknown(step: Step<State>): void {
-    const { place } = step;
-    if (place === undefined) return;
-    step.place = undefined;
-    const groups = this.#groupsToTry(place, step.state);
+    const { nextCalls } = step;
+    if (nextCalls === undefined) return;
+    step.nextCalls = undefined;
+    const groups = this.#groupsToTry(nextCalls, step.state);
     if (groups.length > 0) {
-      const promise = place.firstEnd - this.#walk.unknownTaken / (this.#calls.length + 1);
-      this.#postponed.put({ type: 'unknown', step, place, groups, next: 0, promise }, promise);
+      const promise = nextCalls.firstEnd - this.#walk.unknownTaken / (this.#calls.length + 1);
+      this.#postponed.put({ type: 'unknown', step, nextCalls, groups, next: 0, promise }, promise);
     }
   }
 
   /** A search for all end states must also try all unknown calls at the end. */
-  #groupsToTry(place: Place, state: State): readonly number[] {
-    const isAvailable = (group: number) => this.#unknown(group, place) !== undefined;
+  #groupsToTry(nextCalls: NextCalls, state: State): readonly number[] {
+    const isAvailable = (group: number) => this.#unknown(group, nextCalls) !== undefined;
     if (this.#walk.knownLeft === 0) {
       return this.#groups.map((_, group) => group).filter(isAvailable);
     }
-    const { candidates, refuted } = place;
+    const { candidates, refuted } = nextCalls;
     const name = this.#behaviour.nameState(state);
     const groups = this.#routes.worthTrying(name, [...candidates, ...refuted], isAvailable);
     this.#asked += groups.length;
@@ -235,20 +236,20 @@ export class Search<State extends Defined, Input, Output> {
     if (!this.#walk.memo.isNew(name)) return;
     const endOf = (number: number) => this.#known[number]?.returned ?? Infinity;
     const sorted = this.#routes.byUrgency(name, { candidates, refuted, endOf });
-    this.#walk.tip.place = { candidates: sorted, next: 0, refuted, firstEnd };
+    this.#walk.tip.nextCalls = { candidates: sorted, next: 0, refuted, firstEnd };
   }
 
-  #tryKnown(place: Place): void {
-    const number = place.candidates[place.next] ?? 0;
-    place.next += 1;
+  #tryKnown(nextCalls: NextCalls): void {
+    const number = nextCalls.candidates[nextCalls.next] ?? 0;
+    nextCalls.next += 1;
     this.#try({ isKnown: true, number }, this.#known[number]);
   }
 
   #tryUnknown(putOff: Extract<PutOff<State>, { type: 'unknown' }>): void {
-    const { place, groups, next, promise } = putOff;
+    const { nextCalls, groups, next, promise } = putOff;
     const number = groups[next] ?? 0;
     if (next + 1 < groups.length) this.#postponed.put({ ...putOff, next: next + 1 }, promise);
-    this.#try({ isKnown: false, number }, this.#unknown(number, place));
+    this.#try({ isKnown: false, number }, this.#unknown(number, nextCalls));
   }
 
   #try(choice: Choice, call: Call<Input, Output> | undefined): void {
@@ -259,7 +260,7 @@ export class Search<State extends Defined, Input, Output> {
   }
 
   /** The next call of a group that is not taken yet, if it began before the first open end. */
-  #unknown(group: number, { firstEnd }: Place): Call<Input, Output> | undefined {
+  #unknown(group: number, { firstEnd }: NextCalls): Call<Input, Output> | undefined {
     const call = this.#groups[group]?.[this.#walk.memo.takenOf(group)];
     return call !== undefined && call.invoked < firstEnd ? call : undefined;
   }

@@ -8,9 +8,9 @@
  * length of the appended text, however long the whole text is.
  */
 
-export type TextPlace = number;
+export type TextPosition = number;
 
-export const NOWHERE: TextPlace = -1;
+export const NOWHERE: TextPosition = -1;
 
 /**
  * The part of a text after its parent, up to the point at which texts differ or one of them ends.
@@ -39,14 +39,14 @@ export class SeenTexts {
     this.#placesOfEach = 1 + (longestFirst[0]?.length ?? -1);
   }
 
-  placeOf(text: string): TextPlace {
+  positionOf(text: string): TextPosition {
     const branch = this.#branchOf.get(text);
     if (branch !== undefined) return branch.number * this.#placesOfEach + text.length;
     return this.#placesOfEach === 0 ? NOWHERE : this.appended(0, text);
   }
 
   /** The place after appending `more` to the text at `place`. */
-  appended(place: TextPlace, more: string): TextPlace {
+  appended(place: TextPosition, more: string): TextPosition {
     if (place === NOWHERE) return NOWHERE;
     let branch = this.#branchAt(place);
     let length = place % this.#placesOfEach;
@@ -65,12 +65,12 @@ export class SeenTexts {
   }
 
   /** `undefined` for `NOWHERE`. */
-  textAt(place: TextPlace): string | undefined {
+  textAt(place: TextPosition): string | undefined {
     if (place === NOWHERE) return undefined;
     return this.#branchAt(place).text.slice(0, place % this.#placesOfEach);
   }
 
-  #branchAt(place: TextPlace): Branch {
+  #branchAt(place: TextPosition): Branch {
     return this.#branches[Math.floor(place / this.#placesOfEach)] ?? this.#root;
   }
 

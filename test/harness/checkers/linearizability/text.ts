@@ -3,7 +3,7 @@
  */
 import type { Attempt } from '../attempt.ts';
 import type { Asked, Behaviour, Call, Model } from './model.ts';
-import { NOWHERE, SeenTexts, type TextPlace } from './seen-texts.ts';
+import { NOWHERE, SeenTexts, type TextPosition } from './seen-texts.ts';
 
 type TextInput =
   | { readonly type: 'put' | 'append'; readonly text: string }
@@ -20,7 +20,7 @@ type TextCall = Call<TextInput, TextOutput>;
  */
 const MAX_DESCRIBED_CHARS = 120;
 
-export const textModel: Model<TextPlace, TextInput, TextOutput> = {
+export const textModel: Model<TextPosition, TextInput, TextOutput> = {
   keysOf: (attempt) => [attempt.key],
   callOf,
   behaviourIn,
@@ -48,19 +48,19 @@ function inputOf(attempt: Attempt): TextInput {
 
 function textOf(value: unknown, place: string): string {
   if (typeof value === 'string') return value;
-  throw new Error(`${place}: a value is not a text`);
+  throw new Error(`${place}: a value is not a string`);
 }
 
 /** Only keeps how far the present text agrees with the texts that were returned. */
-function behaviourIn(calls: readonly TextCall[]): Behaviour<TextPlace, TextInput, TextOutput> {
+function behaviourIn(calls: readonly TextCall[]): Behaviour<TextPosition, TextInput, TextOutput> {
   const gets = calls.filter(({ input }) => input.type === 'get');
   const seen = new SeenTexts(gets.map(({ output }) => output ?? ''));
   return {
-    initial: seen.placeOf(''),
+    initial: seen.positionOf(''),
     step: (place, input, output) => {
-      if (input.type === 'put') return seen.placeOf(input.text);
+      if (input.type === 'put') return seen.positionOf(input.text);
       if (input.type === 'append') return seen.appended(place, input.text);
-      return output === undefined || seen.placeOf(output) === place ? place : undefined;
+      return output === undefined || seen.positionOf(output) === place ? place : undefined;
     },
     onlyReads: (input) => input.type === 'get',
     nameState: String,

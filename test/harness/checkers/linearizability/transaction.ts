@@ -12,7 +12,7 @@ import type { Attempt, Ending } from '../attempt.ts';
 import { isRecord, jsonOf } from '../json.ts';
 import { messageOf } from '../../../../src/config/unknown-values.ts';
 
-/** Values are JSON texts. */
+/** Values are JSON strings. */
 export interface Guard {
   readonly key: string;
   /** The value to compare with; `undefined` to check whether the key exists. */
@@ -136,7 +136,7 @@ function writing(key: string, value: unknown): MapAction {
 
 function keyOf({ key }: Readonly<Record<string, unknown>>): string {
   if (typeof key === 'string') return key;
-  throw new Error('a key is not a text');
+  throw new Error('a key is not a string');
 }
 
 function listOf(value: unknown): readonly unknown[] {
@@ -147,5 +147,5 @@ function listOf(value: unknown): readonly unknown[] {
 
 function onlyMembers(value: object, names: readonly string[]): void {
   const other = Object.keys(value).find((name) => !names.includes(name));
-  if (other !== undefined) throw new Error(`unknown member ${JSON.stringify(other)}`);
+  if (other !== undefined) throw new Error(`unknown field ${JSON.stringify(other)}`);
 }

@@ -20,11 +20,11 @@ export interface Step<State> {
   readonly state: State;
   readonly depth: number;
   /** What could come next after this step; `undefined` if there was no choice. */
-  place: Place | undefined;
+  nextCalls: NextCalls | undefined;
 }
 
 /** The calls that may come next. */
-export interface Place {
+export interface NextCalls {
   /** Known calls to try. Those before index `next` have been tried. */
   readonly candidates: readonly number[];
   next: number;
@@ -85,7 +85,7 @@ export class Walk<State> {
 
   take(choice: Choice, state: State): void {
     const before = this.#tip;
-    this.#go({ before, choice, state, depth: before.depth + 1, place: undefined });
+    this.#go({ before, choice, state, depth: before.depth + 1, nextCalls: undefined });
   }
 
   /** Undoes the last step, if there is one. */
@@ -134,5 +134,5 @@ export class Walk<State> {
 }
 
 function firstStep<State>(state: State): Step<State> {
-  return { before: undefined, choice: undefined, state, depth: 0, place: undefined };
+  return { before: undefined, choice: undefined, state, depth: 0, nextCalls: undefined };
 }

@@ -1,7 +1,7 @@
 /**
  * Reads the text histories in Porcupine's test data, which have one EDN event per line: `{:process
- * 9, :type :invoke, :f :append, :key "0", :value "x 9 0 y"}`. Members may be in any order. Other
- * members and empty lines are ignored.
+ * 9, :type :invoke, :f :append, :key "0", :value "x 9 0 y"}`. Fields may be in any order. Other
+ * fields and empty lines are ignored.
  */
 import { messageOf } from '../../../../src/config/unknown-values.ts';
 import { type EventType, type HistoryEvent, withLostEndings } from '../history.ts';
@@ -31,7 +31,7 @@ function eventOf(map: EdnValue, line: number): HistoryEvent {
   const type = typeOf(keywordOf(map, 'type'));
   const f = keywordOf(map, 'f');
   const key = map.get('key');
-  if (typeof key !== 'string') throw new Error(':key is not a text');
+  if (typeof key !== 'string') throw new Error(':key is not a string');
   const value = map.get('value') ?? null;
   const got = type === 'ok' && f === 'get' && value === null ? '' : value;
   return { process, type, f, key, value: got, time: line, line };

@@ -74,7 +74,7 @@ class EdnReader {
     while (!this.#isNext('}')) {
       const name = this.value(depth + 1);
       if (!(name instanceof EdnKeyword)) throw new Error('a key of a map is not a keyword');
-      if (map.has(name.name)) throw new Error(`the map has two members :${name.name}`);
+      if (map.has(name.name)) throw new Error(`the map has two fields :${name.name}`);
       map.set(name.name, this.value(depth + 1));
       this.#skip(SPACE);
     }

@@ -135,7 +135,7 @@ function moved(seed: number, more: Readonly<Record<string, number>>) {
 function banks(isGuarded: boolean): Workload {
   const balances = new Map<string, number>(Object.entries(ACCOUNTS));
   return {
-    wish: (random) => {
+    request: (random) => {
       if (random(2) === 0) return { f: 'read', key: 'bank', value: null };
       const [from, to] = pick(random, [
         ['a', 'b'],
@@ -148,7 +148,7 @@ function banks(isGuarded: boolean): Workload {
     },
     apply: (_, { f, value }) => {
       if (f === 'read') return { type: 'ok', value: Object.fromEntries(balances) };
-      if (!isRecord(value)) throw new Error('a wish of another workload');
+      if (!isRecord(value)) throw new Error('a request of another workload');
       const [from, to, amount] = [
         String(value['from']),
         String(value['to']),
@@ -162,6 +162,6 @@ function banks(isGuarded: boolean): Workload {
       balances.set(to, (balances.get(to) ?? 0) + amount);
       return { type: 'ok', value };
     },
-    otherAnswer: (_random, _wish, answer) => answer,
+    otherAnswer: (_random, _request, answer) => answer,
   };
 }

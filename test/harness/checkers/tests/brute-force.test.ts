@@ -4,11 +4,7 @@ import { attemptsOf } from '../attempt.ts';
 import type { HistoryEvent } from '../history.ts';
 import { checkCalls, checkHistory } from '../linearizability/check.ts';
 import { mapModel } from '../linearizability/map.ts';
-import {
-  callsOf,
-  type Defined,
-  type Model,
-} from '../linearizability/model.ts';
+import { callsOf, type Defined, type Model } from '../linearizability/model.ts';
 import { registerModel } from '../linearizability/register.ts';
 import { textModel } from '../linearizability/text.ts';
 import { falsify, record } from './recorder.ts';
@@ -89,7 +85,7 @@ function lengths<State extends Defined, Input, Output>(
     if (verdict.type !== 'notLinearizable') continue;
     const { call, explanations } = verdict.counterexample;
     const end = call.returned ?? 0;
-    const calls = plainCalls(events).filter(({ wish, answer }) => isTold(wish.f, answer));
+    const calls = plainCalls(events).filter(({ request, answer }) => isTold(request.f, answer));
     expect(hasOrder(openAt(calls, end - 1), workload)).toBe(true);
     expect(hasOrder(openAt(calls, end), workload)).toBe(false);
     expect(explanations.at(-1)?.after).toBe(0);

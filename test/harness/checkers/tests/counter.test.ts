@@ -138,7 +138,7 @@ interface Options {
 function counters({ answers, goesDown = false, twice = 0 }: Options): Workload {
   let [sum, adds] = [0, 0];
   return {
-    wish: (random) => {
+    request: (random) => {
       const amount = goesDown ? random(4) - 5 * random(2) : 1 + random(3);
       const isRead = random(3) === 0 || amount === 0;
       return { f: isRead ? 'read' : 'add', key: 'c', value: isRead ? null : amount };
@@ -152,6 +152,6 @@ function counters({ answers, goesDown = false, twice = 0 }: Options): Workload {
       const answersIt = answers === 'all' || (answers === 'some' && adds % 2 === 0);
       return { type: 'ok', value: answersIt ? { after } : value };
     },
-    otherAnswer: (_random, _wish, answer) => answer,
+    otherAnswer: (_random, _request, answer) => answer,
   };
 }

@@ -43,10 +43,10 @@ describe('a history file', () => {
     ['no f', line.replace('"f":"write",', '')],
     ['no key', line.replace('"key":"k",', '')],
     ['no time', line.replace(',"time":12', '')],
-    ['an error that is not a text', line.replace('}', ',"error":1}')],
+    ['an error that is not a string', line.replace('}', ',"error":1}')],
     ['a replica that is not a number', line.replace('}', ',"replica":"3"}')],
     ['a replica 0', line.replace('}', ',"replica":0}')],
-    ['an unknown member', line.replace('}', ',"node":1}')],
+    ['an unknown field', line.replace('}', ',"node":1}')],
   ])('is rejected with a line number if a line has %s', (_, wrong) => {
     expect(() => parseHistory(`${line}\n${wrong}\n`)).toThrow(/^line 2 of the history: /);
   });

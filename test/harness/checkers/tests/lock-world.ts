@@ -7,10 +7,10 @@ import { pick, type Chance } from './workloads.ts';
 interface Client {
   /** The fence with which the client believes to hold the lock. */
   fence: number | undefined;
-  open: { f: string; value: Record<string, unknown>; answer: Answer | undefined } | undefined;
+  open: { f: string; value: Record<string, unknown>; answer: LockResult | undefined } | undefined;
 }
 
-interface Answer {
+interface LockResult {
   readonly type: EventType;
   readonly value: unknown;
 }
@@ -74,7 +74,7 @@ class LockWorld {
     this.#note(process, 'invoke', f, value);
   }
 
-  #answer(f: string, value: Record<string, unknown>): Answer {
+  #answer(f: string, value: Record<string, unknown>): LockResult {
     const untilMs = this.#nowMs + TTL_MS;
     const isHeld = this.#holder !== undefined && this.#holder.fence === value['fence'];
     if (f === 'acquire') {

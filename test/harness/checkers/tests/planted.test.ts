@@ -36,11 +36,11 @@ function appends(keys: readonly string[]): Workload {
   const workload = texts(keys, ['']);
   return {
     ...workload,
-    wish: (random) => {
-      const wish = workload.wish(random);
-      if (wish.f === 'get') return wish;
+    request: (random) => {
+      const request = workload.request(random);
+      if (request.f === 'get') return request;
       count += 1;
-      return { ...wish, f: 'append', value: `x ${count} y`.padEnd(50, '.') };
+      return { ...request, f: 'append', value: `x ${count} y`.padEnd(50, '.') };
     },
   };
 }

@@ -1,7 +1,7 @@
 /** Records histories of a correct object and changes them. */
 import type { EventType, HistoryEvent } from '../history.ts';
 import { randomFrom } from './stories.ts';
-import type { Answer, Chance, Contents, Wish, Workload } from './workloads.ts';
+import type { CallResult, Chance, Contents, CallRequest, Workload } from './workloads.ts';
 
 export interface Recording {
   readonly seed: number;
@@ -19,8 +19,8 @@ interface Recorded {
 }
 
 interface Open {
-  readonly wish: Wish;
-  answer: Answer | undefined;
+  readonly request: CallRequest;
+  answer: CallResult | undefined;
 }
 
 /**
@@ -33,29 +33,29 @@ export function record(recording: Recording, workload: Workload): Recorded {
   const events: HistoryEvent[] = [];
   const contents: Contents = new Map();
   const open = new Map<number, Open>();
-  const late: Wish[] = [];
-  const note = (process: number, type: EventType, { f, key }: Wish, value: unknown) =>
+  const late: CallRequest[] = [];
+  const note = (process: number, type: EventType, { f, key }: CallRequest, value: unknown) =>
     events.push({ process, type, f, key, value, time: events.length });
   while (events.length < recording.events) {
     const process = random(recording.processes);
     const call = open.get(process);
     if (late.length > 0 && random(50) === 0) {
-      const [wish] = late.splice(random(late.length), 1);
-      if (wish !== undefined) workload.apply(contents, wish);
+      const [request] = late.splice(random(late.length), 1);
+      if (request !== undefined) workload.apply(contents, request);
     }
     if (call === undefined) {
-      const wish = workload.wish(random);
-      open.set(process, { wish, answer: undefined });
-      note(process, 'invoke', wish, wish.value);
+      const request = workload.request(random);
+      open.set(process, { request, answer: undefined });
+      note(process, 'invoke', request, request.value);
     } else if (call.answer === undefined && random(100) < recording.unknownPercent) {
       giveUp(random, call, { late, contents, workload });
-      note(process, 'info', call.wish, null);
+      note(process, 'info', call.request, null);
       open.delete(process);
     } else if (random(10) < haste) {
-      call.answer ??= workload.apply(contents, call.wish);
+      call.answer ??= workload.apply(contents, call.request);
     } else {
-      const { type, value } = (call.answer ??= workload.apply(contents, call.wish));
-      note(process, type, call.wish, value);
+      const { type, value } = (call.answer ??= workload.apply(contents, call.request));
+      note(process, type, call.request, value);
       open.delete(process);
     }
   }
@@ -64,12 +64,12 @@ export function record(recording: Recording, workload: Workload): Recorded {
 
 function giveUp(
   random: Chance,
-  { wish }: Open,
-  { late, contents, workload }: { late: Wish[]; contents: Contents; workload: Workload },
+  { request }: Open,
+  { late, contents, workload }: { late: CallRequest[]; contents: Contents; workload: Workload },
 ): void {
   const fate = random(3);
-  if (fate === 0) workload.apply(contents, wish);
-  if (fate === 1) late.push(wish);
+  if (fate === 0) workload.apply(contents, request);
+  if (fate === 1) late.push(request);
 }
 
 /** Replaces one answer by another, which may also be correct. */
@@ -84,14 +84,14 @@ export function falsify(
   const chosen = endings[random(Math.max(1, endings.length))];
   return events.map((event, at) => {
     if (at !== chosen || (event.type !== 'ok' && event.type !== 'fail')) return event;
-    const wish = wishOf(events, at);
-    const answer = workload.otherAnswer(random, wish, { type: event.type, value: event.value });
+    const request = requestOf(events, at);
+    const answer = workload.otherAnswer(random, request, { type: event.type, value: event.value });
     return { ...event, ...answer };
   });
 }
 
 /** The call that ends with the event at this index. */
-export function wishOf(events: readonly HistoryEvent[], at: number): Wish {
+export function requestOf(events: readonly HistoryEvent[], at: number): CallRequest {
   const { process } = events[at] ?? {};
   const invoke = events.slice(0, at).findLast((event) => event.process === process);
   if (invoke === undefined) throw new Error('an ending without a beginning');

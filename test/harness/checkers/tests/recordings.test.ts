@@ -94,7 +94,7 @@ function textVerdictOf(...lines: readonly string[]): string {
 }
 
 describe('an EDN history', () => {
-  it('may have its members in any order, and other members', () => {
+  it('may have its fields in any order, and other fields', () => {
     const text = [
       '{:process 9, :type :ok, :f :append, :key "0", :value "x 9 0 y"}\r',
       '   ',
@@ -117,9 +117,9 @@ describe('an EDN history', () => {
     ['two maps', `${good} ${good}`],
     ['no process', good.replace(':process 0, ', '')],
     ['an unknown type', good.replace(':invoke', ':begin')],
-    ['a type that is a text', good.replace(':invoke', '"invoke"')],
-    ['a key that is not a text', good.replace('"k"', '7')],
-    ['a duplicated member', good.replace(':f :get', ':f :get, :f :put')],
+    ['a type that is a string', good.replace(':invoke', '"invoke"')],
+    ['a key that is not a string', good.replace('"k"', '7')],
+    ['a duplicated field', good.replace(':f :get', ':f :get, :f :put')],
     ['an invalid escape', good.replace('"k"', String.raw`"\q"`)],
     ['words', 'process 0 invokes get'],
   ])('is rejected with a line number if a line has %s', (_, wrong) => {

@@ -3,10 +3,10 @@
  * key, and shares no code with the checker that it tests.
  */
 import type { HistoryEvent } from '../history.ts';
-import type { Answer, Contents, Wish, Workload } from './workloads.ts';
+import type { CallResult, Contents, CallRequest, Workload } from './workloads.ts';
 
 export interface PlainCall {
-  readonly wish: Wish;
+  readonly request: CallRequest;
   readonly invoked: number;
   /**
    * `undefined` if the outcome is unknown: it may take effect at any time after its start, or
@@ -14,7 +14,7 @@ export interface PlainCall {
    */
   readonly returned: number | undefined;
   /** The answer if the call took effect; `undefined` if any answer is possible. */
-  readonly answer: Answer | undefined;
+  readonly answer: CallResult | undefined;
 }
 
 /** Events are numbered from 1. */
@@ -24,8 +24,8 @@ export function plainCalls(events: readonly HistoryEvent[]): PlainCall[] {
   for (const [index, { process, type, f, key, value }] of events.entries()) {
     if (type === 'invoke') {
       open.set(process, calls.length);
-      const wish = { f, key, value };
-      calls.push({ wish, invoked: index + 1, returned: undefined, answer: undefined });
+      const request = { f, key, value };
+      calls.push({ request, invoked: index + 1, returned: undefined, answer: undefined });
       continue;
     }
     const at = open.get(process) ?? -1;
@@ -58,16 +58,16 @@ interface Walk {
 }
 
 function collect(calls: readonly PlainCall[], contents: Contents, walk: Walk): void {
-  const name = `${nameOf(contents)} ${calls.map((call) => call.invoked).join()}`;
+  const name = `${contentsKey(contents)} ${calls.map((call) => call.invoked).join()}`;
   if (walk.been.has(name)) return;
   walk.been.add(name);
   const known = calls.filter((call) => call.returned !== undefined);
-  if (known.length === 0) walk.ends.set(nameOf(contents), contents);
+  if (known.length === 0) walk.ends.set(contentsKey(contents), contents);
   const firstEnd = Math.min(...known.map((call) => call.returned ?? Infinity));
   for (const call of calls) {
     if (call.invoked > firstEnd) continue;
     const after = new Map(contents);
-    const answer = walk.workload.apply(after, call.wish);
+    const answer = walk.workload.apply(after, call.request);
     if (call.answer !== undefined && JSON.stringify(call.answer) !== JSON.stringify(answer))
       continue;
     const others = calls.filter((other) => other !== call);
@@ -75,7 +75,7 @@ function collect(calls: readonly PlainCall[], contents: Contents, walk: Walk): v
   }
 }
 
-export function nameOf(contents: Contents): string {
+export function contentsKey(contents: Contents): string {
   const entries = [...contents].filter(([, value]) => value !== null && value !== '');
   return JSON.stringify(entries.toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }

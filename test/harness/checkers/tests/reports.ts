@@ -2,9 +2,9 @@
 import * as fc from 'fast-check';
 import type { HistoryEvent } from '../history.ts';
 import type { Report } from '../report.ts';
-import { record, wishOf, type Recording } from './recorder.ts';
+import { record, requestOf, type Recording } from './recorder.ts';
 import { randomFrom } from './stories.ts';
-import type { Chance, Wish, Workload } from './workloads.ts';
+import type { Chance, CallRequest, Workload } from './workloads.ts';
 
 /** The kinds of violations found, each once. */
 export function kindsOf({ findings }: Report): readonly string[] {
@@ -59,10 +59,10 @@ export function eventsOf(
 export function damaged(
   events: readonly HistoryEvent[],
   seed: number,
-  valueOf: (event: HistoryEvent, wish: Wish, at: number) => unknown,
+  valueOf: (event: HistoryEvent, request: CallRequest, at: number) => unknown,
 ): readonly HistoryEvent[] | undefined {
   const others = events.flatMap((event, at) => {
-    const value = event.type === 'ok' ? valueOf(event, wishOf(events, at), at) : undefined;
+    const value = event.type === 'ok' ? valueOf(event, requestOf(events, at), at) : undefined;
     return value === undefined ? [] : [{ at, event: { ...event, value } }];
   });
   const random: Chance = randomFrom(seed);

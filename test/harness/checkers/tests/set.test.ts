@@ -116,7 +116,7 @@ function sets(): Workload {
     ['b', []],
   ]);
   return {
-    wish: (random) => {
+    request: (random) => {
       const key = pick(random, ['a', 'b']);
       return random(2) === 0 ? { f: 'read', key, value: null } : { f: 'add', key, value: ++last };
     },
@@ -126,6 +126,6 @@ function sets(): Workload {
       elements.push(Number(value));
       return { type: 'ok', value };
     },
-    otherAnswer: (_random, _wish, answer) => answer,
+    otherAnswer: (_random, _request, answer) => answer,
   };
 }

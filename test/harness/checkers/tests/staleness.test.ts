@@ -181,7 +181,7 @@ describe('the checker of stale reads', () => {
     ['an age that is not a number', '1 invoke read {"session":"s","maxStalenessMs":"1s"}'],
     ['an answer without a revision', '1 invoke read {"session":"s"} \n 1 ok read {"value":"x"}'],
     ['a value that is put twice', `${put('x', 4)} \n ${put('x', 6)}`],
-    ['a put without a text', '0 invoke put {"value":1}'],
+    ['a put without a string', '0 invoke put {"value":1}'],
     ['an unknown call', '0 invoke cas {"value":1}'],
   ])('rejects %s', (_, text) => {
     expect(() => checkStaleness(story(text))).toThrow(/^event \d: /);
@@ -205,9 +205,9 @@ describe('the checker of stale reads', () => {
     expect(
       missedDamages(checkStaleness, (seed) => {
         const events = eventsOf(seed, replicas());
-        return damaged(events, seed, ({ f, value }, wish, at) => {
+        return damaged(events, seed, ({ f, value }, request, at) => {
           const before = answeredBefore(events, at).filter((e) => e.f === 'read');
-          const session = isRecord(wish.value) ? wish.value['session'] : undefined;
+          const session = isRecord(request.value) ? request.value['session'] : undefined;
           const invokes = events.slice(0, at).filter((e) => e.f === 'read' && e.type === 'invoke');
           const same = before.filter((e) => {
             const call = invokes.findLast((i) => i.process === e.process && i.time < e.time);
@@ -233,7 +233,7 @@ function replicas(isDeleting = true): Workload {
   const applied = [0, 0, 0];
   let [lag] = [7];
   return {
-    wish: (random) => {
+    request: (random) => {
       lag = random(1000);
       const key = pick(random, ['a', 'b']);
       const f = pick(random, ['read', 'read', 'put', isDeleting ? 'delete' : 'read']);
@@ -261,6 +261,6 @@ function replicas(isDeleting = true): Workload {
       const keyRevision = item === undefined || lag % 2 === 0 ? {} : { keyRevision: item.revision };
       return { type: 'ok', value: { revision: at, value: item?.value ?? null, ...keyRevision } };
     },
-    otherAnswer: (_random, _wish, answer) => answer,
+    otherAnswer: (_random, _request, answer) => answer,
   };
 }

@@ -2,7 +2,7 @@
 import type { EventType, HistoryEvent } from '../history.ts';
 
 /**
- * Reads events from a text, one per line: `PROCESS TYPE F [VALUE] [!ERROR]`, with the value in
+ * Reads events from a string, one per line: `PROCESS TYPE F [VALUE] [!ERROR]`, with the value in
  * JSON. The key is `k` unless the line begins with another one and a colon: `x: 0 invoke read`.
  */
 export function story(text: string): readonly HistoryEvent[] {

@@ -1,6 +1,12 @@
 /** A correct store with watches. Each stream reports what has happened so far. */
 import { isRecord } from '../json.ts';
-import { pick, type Answer, type Chance, type Wish, type Workload } from './workloads.ts';
+import {
+  pick,
+  type CallResult,
+  type Chance,
+  type CallRequest,
+  type Workload,
+} from './workloads.ts';
 
 interface Item {
   readonly value: string;
@@ -30,7 +36,7 @@ class WatchedStore implements Workload {
   #values = 0;
   #chance = 0;
 
-  wish(random: Chance): Wish {
+  request(random: Chance): CallRequest {
     this.#chance = random(1000);
     const key = pick(random, KEYS);
     const f = pick(random, ['put', 'put', 'delete', 'txn', 'watch', 'watch']);
@@ -43,7 +49,7 @@ class WatchedStore implements Workload {
     return { f, key: '', value: { ...watched, since, prev: random(2) === 0, lines } };
   }
 
-  apply(_: unknown, { f, key, value }: Wish): Answer {
+  apply(_: unknown, { f, key, value }: CallRequest): CallResult {
     if (f === 'watch') return { type: 'ok', value: this.#watch(recordOf(value)) };
     if (f === 'put') {
       this.#revision += 1;
@@ -59,7 +65,7 @@ class WatchedStore implements Workload {
     return this.#transact(recordOf(value));
   }
 
-  otherAnswer(_random: Chance, _wish: Wish, answer: Answer): Answer {
+  otherAnswer(_random: Chance, _request: CallRequest, answer: CallResult): CallResult {
     return answer;
   }
 
@@ -73,7 +79,7 @@ class WatchedStore implements Workload {
     return { puts, deletes: others };
   }
 
-  #transact({ puts, deletes }: Readonly<Record<string, unknown>>): Answer {
+  #transact({ puts, deletes }: Readonly<Record<string, unknown>>): CallResult {
     const written = Object.entries(recordOf(puts));
     const asked = Array.isArray(deletes) ? deletes.map(String) : [];
     const deleted = asked.filter((key) => this.#items.has(key));
@@ -125,6 +131,6 @@ function eventOf({ key, revision, item }: Change): Readonly<Record<string, unkno
 }
 
 function recordOf(value: unknown): Readonly<Record<string, unknown>> {
-  if (!isRecord(value)) throw new Error('a wish of another workload');
+  if (!isRecord(value)) throw new Error('a request of another workload');
   return value;
 }

@@ -2,13 +2,13 @@
  * Simple models of the objects whose histories are checked. They are written independently of the
  * checker's own models, so that the two can be compared.
  */
-export interface Wish {
+export interface CallRequest {
   readonly f: string;
   readonly key: string;
   readonly value: unknown;
 }
 
-export interface Answer {
+export interface CallResult {
   readonly type: 'ok' | 'fail';
   readonly value: unknown;
 }
@@ -18,11 +18,11 @@ export type Contents = Map<string, unknown>;
 export type Chance = (below: number) => number;
 
 export interface Workload {
-  wish(random: Chance): Wish;
+  request(random: Chance): CallRequest;
   /** Executes the call at once. */
-  apply(contents: Contents, wish: Wish): Answer;
+  apply(contents: Contents, request: CallRequest): CallResult;
   /** Another answer that the call could have returned. */
-  otherAnswer(random: Chance, wish: Wish, answer: Answer): Answer;
+  otherAnswer(random: Chance, request: CallRequest, answer: CallResult): CallResult;
 }
 
 export function pick<Item>(random: Chance, items: readonly Item[]): Item {
@@ -31,13 +31,13 @@ export function pick<Item>(random: Chance, items: readonly Item[]): Item {
   return item;
 }
 
-function other(answer: Answer, value: unknown): Answer {
+function other(answer: CallResult, value: unknown): CallResult {
   return { ...answer, value };
 }
 
 export function registers(keys: readonly string[], values: readonly unknown[]): Workload {
   return {
-    wish: (random) => {
+    request: (random) => {
       const f = pick(random, ['read', 'write', 'cas']);
       const [a, b] = [pick(random, values), pick(random, values)];
       return { f, key: pick(random, keys), value: f === 'read' ? null : f === 'cas' ? [a, b] : a };
@@ -58,7 +58,7 @@ export function registers(keys: readonly string[], values: readonly unknown[]): 
 
 export function texts(keys: readonly string[], pieces: readonly string[]): Workload {
   return {
-    wish: (random) => {
+    request: (random) => {
       const f = pick(random, ['put', 'append', 'append', 'get', 'get']);
       return { f, key: pick(random, keys), value: f === 'get' ? null : pick(random, pieces) };
     },
@@ -101,17 +101,17 @@ function isTxn(value: unknown): value is Txn {
 
 export function maps(keys: readonly string[], values: readonly number[]): Workload {
   return {
-    wish: (random) => ({ f: 'txn', key: 'map', value: txn(random, keys, values) }),
+    request: (random) => ({ f: 'txn', key: 'map', value: txn(random, keys, values) }),
     apply: (contents, { value: asked }) => {
-      if (!isTxn(asked)) throw new Error('a wish of another workload');
+      if (!isTxn(asked)) throw new Error('a request of another workload');
       const succeeded = asked.if.every((guard) => holds(contents, guard));
       const results = (succeeded ? asked.then : asked.else).map((action) => act(contents, action));
       return { type: 'ok', value: { succeeded, results } };
     },
-    otherAnswer: (random, wish, answer) => {
+    otherAnswer: (random, request, answer) => {
       const contents = new Map(keys.map((key) => [key, pick(random, values)]));
       for (const key of keys) if (random(3) === 0) contents.delete(key);
-      return random(2) === 0 ? answer : maps(keys, values).apply(contents, wish);
+      return random(2) === 0 ? answer : maps(keys, values).apply(contents, request);
     },
   };
 }

@@ -48,7 +48,7 @@ class Deletes {
   #tell(stream: Stream): void {
     const { attempt: from, start = Number.POSITIVE_INFINITY } = stream;
     for (const event of stream.items.filter(isEvent)) {
-      const name = nameOf(event);
+      const name = eventIdOf(event);
       if (!stream.isOfEtcd || event.type !== 'delete') this.#history.tell({ ...event, from });
       else this.#starts.set(name, Math.min(start, this.#starts.get(name) ?? start));
     }
@@ -58,7 +58,7 @@ class Deletes {
   #mayBeExpiry(event: StreamEvent): boolean {
     const { key, revision } = event;
     const before = this.#history.before(key, revision);
-    const start = this.#starts.get(nameOf(event)) ?? revision;
+    const start = this.#starts.get(eventIdOf(event)) ?? revision;
     if (before?.type !== 'put' || before.revision < start) return this.#mayExpire.has(key);
     return this.#hasLifetime(before);
   }
@@ -72,6 +72,6 @@ function isUnnamed({ isOfEtcd }: Stream, item: StreamItem): item is StreamEvent 
   return isOfEtcd && item.type === 'delete';
 }
 
-function nameOf({ key, revision }: StreamEvent): string {
+function eventIdOf({ key, revision }: StreamEvent): string {
   return `${revision} ${key}`;
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../../src/client/json.ts';
 import { findProgram } from '../programs.ts';
 import { startSingleEtcd } from '../single-etcd.ts';
-import { type Part, urlsOf } from '../stage.ts';
+import { type Part, urlsOf } from '../sandbox.ts';
 import { ALLOWED } from './differences.ts';
 import { memberAt } from './gateway.ts';
 import {
@@ -78,11 +78,11 @@ const REFUSED: readonly (readonly [what: string, path: string, JsonObject, code:
 
 export const ANSWERS: Part = {
   missing: () => ['etcd'].filter((name) => findProgram(name) === undefined),
-  async run(stage) {
-    const { checks, requests, seed } = stage.options;
-    const etcd = await startSingleEtcd(stage.directory);
-    stage.atEnd(() => etcd.stop());
-    const pair = new Pair(etcd.url, urlsOf(await stage.startSynod()));
+  async run(sandbox) {
+    const { checks, requests, seed } = sandbox.options;
+    const etcd = await startSingleEtcd(sandbox.directory);
+    sandbox.atEnd(() => etcd.stop());
+    const pair = new Pair(etcd.url, urlsOf(await sandbox.startSynod()));
     const random = { [`at random, seed ${seed}`]: () => sendRandomly(pair, seed, requests) };
     for (const [name, send] of Object.entries({ ...SCRIPT, ...random })) {
       await checks.run(`answers as etcd, ${name}`, async () => {

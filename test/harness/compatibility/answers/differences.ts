@@ -1,4 +1,4 @@
-/** Compares two answers member by member. This is the whole list of what may differ. */
+/** Compares two responses field by field. This is the whole list of what may differ. */
 import { isObject } from '../../../../src/client/json.ts';
 import type { RevisionMap } from './revision-map.ts';
 
@@ -9,7 +9,7 @@ export const ALLOWED = {
   order: 'leases, and the keys of a lease, come in no fixed order',
   chosenId: 'the server chooses the id of a lease that asks for none',
   parserText: 'the text that explains a malformed request is that of another parser',
-  addition: 'Synod sends a member that etcd leaves out, at least in version 3.4',
+  addition: 'Synod sends a field that etcd leaves out, at least in version 3.4',
   lockCode: 'an error of a lock or an election has its own code, where etcd says Unknown',
   lockAgain: 'a second call for a lock with the same lease writes its key again',
   wonAt: 'a campaign that waited has the revision of its victory, where etcd has that of its start',
@@ -17,7 +17,7 @@ export const ALLOWED = {
 } as const;
 export type Allowed = keyof typeof ALLOWED;
 
-/** The members that hold a revision, in requests and in answers. */
+/** The fields that hold a revision, in requests and in responses. */
 export const REVISION = /(^|_)revision$|Revision$|^rev$/;
 const IDENTITY = new Set(['cluster_id', 'member_id', 'raft_term']);
 const UNORDERED = new Set(['leases', 'keys']);
@@ -25,7 +25,7 @@ const TTL_SLACK_S = 5;
 
 export interface Comparing {
   readonly revisions: RevisionMap;
-  /** Members that may have another value in this answer, or be missing, and why. */
+  /** Fields that may have another value in this response, or be missing, and why. */
   readonly free?: Readonly<Record<string, Allowed>> | undefined;
   /** Is told each difference that is allowed. */
   allow(why: Allowed): void;

@@ -4,17 +4,22 @@ import { createInterface } from 'node:readline';
 import { isObject, type JsonObject } from '../../../../src/client/json.ts';
 import { withinMs } from '../../../../src/dev/processes/wait.ts';
 
-const ANSWER_LIMIT_MS = 30_000;
+const RESPONSE_LIMIT_MS = 30_000;
 
-export interface Answer {
+export interface GatewayResponse {
   readonly status: number;
-  /** The text, if it is no JSON. */
+  /** The text, if it is not JSON. */
   readonly body: unknown;
 }
 
 /** A path without a slash at its start is below `/v3/`. */
-export function ask(url: string, path: string, body: string, method = 'POST'): Promise<Answer> {
-  return withinMs(ANSWER_LIMIT_MS, async (signal) => {
+export function ask(
+  url: string,
+  path: string,
+  body: string,
+  method = 'POST',
+): Promise<GatewayResponse> {
+  return withinMs(RESPONSE_LIMIT_MS, async (signal) => {
     const target = path.startsWith('/') ? url + path : `${url}/v3/${path}`;
     const response = await fetch(target, { method, signal, ...(method === 'POST' && { body }) });
     return { status: response.status, body: parsed(await response.text()) };
@@ -29,12 +34,12 @@ function parsed(text: string): unknown {
   }
 }
 
-/** The member at a path, or `undefined`. */
+/** The field at a path, or `undefined`. */
 export function memberAt(json: unknown, ...path: readonly string[]): unknown {
   return path.reduce((parent, name) => (isObject(parent) ? parent[name] : undefined), json);
 }
 
-/** An answer that goes on. */
+/** A response that continues. */
 export class Stream {
   readonly #url: string;
   readonly #lines: Promise<AsyncIterator<string>>;
@@ -64,7 +69,11 @@ export class Stream {
     if (this.#unread.length > 0) return this.#unread.shift();
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(reject, ANSWER_LIMIT_MS, new Error(`not within ${ANSWER_LIMIT_MS} ms`));
+      timer = setTimeout(
+        reject,
+        RESPONSE_LIMIT_MS,
+        new Error(`not within ${RESPONSE_LIMIT_MS} ms`),
+      );
     });
     try {
       const { done, value } = await Promise.race([this.#lines.then((lines) => lines.next()), late]);

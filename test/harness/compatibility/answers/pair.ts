@@ -1,10 +1,10 @@
 /**
- * Sends each request to an etcd and to Synod, and collects how the answers differ. Requests have
+ * Sends each request to an etcd and to Synod, and collects how the responses differ. Requests have
  * etcd's revisions, and their keys, values and names are text with one character for each byte.
  */
 import { isObject, type JsonObject } from '../../../../src/client/json.ts';
 import { type Allowed, type Comparing, differencesOf, REVISION } from './differences.ts';
-import { type Answer, ask, memberAt, Stream } from './gateway.ts';
+import { type GatewayResponse, ask, memberAt, Stream } from './gateway.ts';
 import { RevisionMap } from './revision-map.ts';
 
 const BYTES = new Set(['key', 'range_end', 'rangeEnd', 'value', 'name']);
@@ -40,22 +40,22 @@ export class Pair {
     return this.#differences.length > 0;
   }
 
-  /** Resolves with the body of etcd's answer. */
+  /** Resolves with the body of etcd's response. */
   send(path: string, request: JsonObject, free?: Comparing['free']): Promise<unknown> {
     return this.begin(path, request, free)();
   }
 
-  /** For a request that waits. The result waits for both answers, and compares them. */
+  /** For a request that waits. The result waits for both responses, and compares them. */
   begin(path: string, request: JsonObject, free?: Comparing['free']): () => Promise<unknown> {
     const [forEtcd, forSynod] = this.#forBoth(request).map((one) => JSON.stringify(one));
-    const answers = Promise.all([
+    const responses = Promise.all([
       ask(this.#etcd, path, forEtcd ?? ''),
       ask(this.#synod, path, forSynod ?? ''),
     ]);
     // The result reports it.
-    answers.catch(() => undefined);
+    responses.catch(() => undefined);
     return async () => {
-      const [etcd, synod] = await answers;
+      const [etcd, synod] = await responses;
       const mayGain = path.includes('lease/') || free?.['revision'] === 'lockAgain';
       await this.settle({ mayGain });
       this.#compare(`${path} ${JSON.stringify(request)}`, etcd, synod, free);
@@ -77,7 +77,7 @@ export class Pair {
   }
 
   /** For what Synod is known to answer differently. etcd is not asked. */
-  askSynod(path: string, request: JsonObject): Promise<Answer> {
+  askSynod(path: string, request: JsonObject): Promise<GatewayResponse> {
     return ask(this.#synod, path, JSON.stringify(this.#forBoth(request)[1]));
   }
 
@@ -108,10 +108,10 @@ export class Pair {
   /** Whether both have so many keys with this prefix. It compares nothing. */
   async bothHave(range: JsonObject, count: number): Promise<boolean> {
     const body = JSON.stringify(this.#forBoth({ ...range, count_only: true })[0]);
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       [this.#etcd, this.#synod].map((url) => ask(url, 'kv/range', body)),
     );
-    return answers.every((answer) => Number(memberAt(answer.body, 'count') ?? 0) === count);
+    return responses.every((response) => Number(memberAt(response.body, 'count') ?? 0) === count);
   }
 
   /**
@@ -137,7 +137,7 @@ export class Pair {
     this.#differences = [];
     this.#compared = 0;
     if (differences.length > 0) throw new Error(differences.join('\n'));
-    return `${compared} answers`;
+    return `${compared} responses`;
   }
 
   get #synod(): string {
@@ -160,16 +160,14 @@ export class Pair {
 }
 
 function encoded(request: JsonObject, translate: (revision: number) => number): JsonObject {
-  const member = (name: string, value: unknown): unknown => {
-    if (Array.isArray(value)) return value.map((one) => member(name, one));
+  const field = (name: string, value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map((one) => field(name, one));
     if (isObject(value)) return encoded(value, translate);
     if (typeof value === 'number' && REVISION.test(name)) return translate(value);
     if (typeof value !== 'string' || !BYTES.has(name)) return value;
     return Buffer.from(value, 'latin1').toString('base64');
   };
-  return Object.fromEntries(
-    Object.entries(request).map(([name, one]) => [name, member(name, one)]),
-  );
+  return Object.fromEntries(Object.entries(request).map(([name, one]) => [name, field(name, one)]));
 }
 
 async function revisionAt(url: string): Promise<number> {

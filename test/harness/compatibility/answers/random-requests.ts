@@ -60,8 +60,8 @@ class RandomRequests {
     return ['kv/txn', this.#transaction(DEPTH, { writes: random.chance(0.8), deletes: true })];
   }
 
-  #sometimes(probability: number, members: JsonObject): JsonObject {
-    return this.#random.chance(probability) ? members : {};
+  #sometimes(probability: number, fields: JsonObject): JsonObject {
+    return this.#random.chance(probability) ? fields : {};
   }
 
   #revision(): number {

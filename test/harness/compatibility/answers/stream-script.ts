@@ -1,5 +1,5 @@
 /** Requests about leases, watches, locks, elections and the cluster. */
-import { eventually } from '../stage.ts';
+import { eventually } from '../sandbox.ts';
 import { memberAt } from './gateway.ts';
 import type { Pair } from './pair.ts';
 import { del, prefixed, put } from './requests.ts';
@@ -160,7 +160,7 @@ export async function elections(pair: Pair): Promise<void> {
   await pair.send('election/campaign', { name, lease: 99 }, OWN_CODE);
 }
 
-/** Members of an answer that describe the server itself. */
+/** Fields of a response that describe the server itself. */
 function own(...names: readonly string[]) {
   return Object.fromEntries(names.map((name) => [name, 'membership' as const]));
 }

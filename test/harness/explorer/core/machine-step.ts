@@ -1,5 +1,5 @@
 /**
- * One step of one replica. The real core runs and its effects are carried out. On the way, the disk
+ * One step of one replica. The real core runs and its effects are executed. On the way, the disk
  * and all sent messages are checked.
  */
 import { AssertionFailed, unreachable } from '../../../../src/paxos/assert.ts';
@@ -100,7 +100,7 @@ class MachineStepInProgress {
   #crash(): void {
     const { machine, effects } = restarted(this.#machine, this.#scope);
     this.#machine = machine;
-    this.#carryOut(effects, 0);
+    this.#execute(effects, 0);
   }
 
   #step(input: Input): void {
@@ -108,8 +108,8 @@ class MachineStepInProgress {
     const wasLeader = core.role.name === 'leader';
     const before = core.learner.chosenUpTo;
     const effects = step(core, 0, input);
-    if (!wasLeader && core.role.name === 'leader') this.#takeOffice(core, core.role);
-    this.#carryOut(effects, before);
+    if (!wasLeader && core.role.name === 'leader') this.#takeLeadership(core, core.role);
+    this.#execute(effects, before);
   }
 
   /** Handles the replica's own messages. With a fast disk, also completes all writes. */
@@ -126,7 +126,7 @@ class MachineStepInProgress {
     }
   }
 
-  #takeOffice(core: CoreState, role: Leader): void {
+  #takeLeadership(core: CoreState, role: Leader): void {
     const log: Command[] = [];
     for (let slot = 1; slot < role.nextSlot; slot += 1) {
       const entry = role.inFlight.get(slot) ?? core.acceptor.accepted.get(slot);
@@ -136,7 +136,7 @@ class MachineStepInProgress {
     this.#events.push({ type: 'leads', epoch, ballot: role.ballot, log });
   }
 
-  #carryOut(effects: readonly Effect[], chosenUpTo: Slot): void {
+  #execute(effects: readonly Effect[], chosenUpTo: Slot): void {
     let last = chosenUpTo;
     for (const effect of effects) {
       switch (effect.type) {
@@ -181,7 +181,7 @@ class MachineStepInProgress {
   #startNextEpoch(): void {
     const { core, effects } = startNextEpoch(this.#machine.core, 0);
     this.#machine = { ...this.#machine, core };
-    this.#carryOut(effects, core.learner.chosenUpTo);
+    this.#execute(effects, core.learner.chosenUpTo);
   }
 
   #send(held: Held): void {

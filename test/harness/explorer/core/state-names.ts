@@ -6,7 +6,12 @@
 import { unreachable } from '../../../../src/paxos/assert.ts';
 import { formatBallot } from '../../../../src/paxos/ballot.ts';
 import type { Command, Proposal, Slot } from '../../../../src/paxos/command.ts';
-import type { CoreState, LearnerState, PromiseReport, Role } from '../../../../src/paxos/core-state.ts';
+import type {
+  CoreState,
+  LearnerState,
+  PromiseReport,
+  Role,
+} from '../../../../src/paxos/core-state.ts';
 import type { LogRecord } from '../../../../src/paxos/effects.ts';
 import type { Message } from '../../../../src/paxos/messages.ts';
 import type { Epoch } from '../../../../src/paxos/membership.ts';
@@ -30,7 +35,7 @@ export function nameMachine(machine: Machine): string {
     nameRole(core.role),
     canFetch(machine) ? nameSources(core) : '',
     machine.campaignsLeft > 0 ? core.election.highestRound : '',
-    nameOffice(machine),
+    nameLeadership(machine),
     [...disk.epochs]
       .toSorted(([a], [b]) => a - b)
       .map(nameEpoch)
@@ -53,7 +58,7 @@ export function canFetch({ core, campaignsLeft, lastEpoch }: Machine): boolean {
 }
 
 /** From which slot on a leader may end the epoch, if it still can. */
-function nameOffice({ commandsLeft, core, lastEpoch }: Machine): string {
+function nameLeadership({ commandsLeft, core, lastEpoch }: Machine): string {
   const { membership, role } = core;
   const mayStop = commandsLeft > 0 && membership.epoch < lastEpoch;
   return mayStop && role.name === 'leader' ? `own from ${role.firstOwnSlot}` : '';

@@ -140,19 +140,21 @@ export class CourseSystem implements System<State, Action> {
   describe(action: Action, before: State, after: State | undefined): string {
     switch (action.type) {
       case 'promise':
-        return `${nameOf(action.acceptor)} promises ${action.ballot}`;
+        return `${acceptorName(action.acceptor)} promises ${action.ballot}`;
       case 'propose': {
         const { heard, proposal } = action;
-        const reports = heard.map(({ from, vote }) => `${nameOf(from)} reports ${textOf(vote)}`);
+        const reports = heard.map(
+          ({ from, vote }) => `${acceptorName(from)} reports ${textOf(vote)}`,
+        );
         return `ballot ${ballotOf(proposal)} proposes ${textOf(proposal)}: ${reports.join(', ')}`;
       }
       case 'accept': {
         const isChosen = this.#chosen(after ?? before).length > this.#chosen(before).length;
-        const text = `${nameOf(action.acceptor)} accepts ${textOf(action.proposal)}`;
+        const text = `${acceptorName(action.acceptor)} accepts ${textOf(action.proposal)}`;
         return isChosen ? `${text} -- CHOSEN` : text;
       }
       case 'forget':
-        return `${nameOf(action.acceptor)} forgets everything`;
+        return `${acceptorName(action.acceptor)} forgets everything`;
       default:
         return unreachable(action);
     }
@@ -242,7 +244,7 @@ function plus(set: Proposals, proposal: Proposal): Proposals {
   return set | (1 << proposal);
 }
 
-function nameOf(acceptor: number): string {
+function acceptorName(acceptor: number): string {
   return `A${acceptor + 1}`;
 }
 

@@ -1,5 +1,5 @@
 /** A client of the example. It puts a value at one server and then gets it from the next one. */
-import type { ActorId, ExampleMessage, Sent } from './server.ts';
+import type { ActorId, ExampleMessage, Outgoing } from './server.ts';
 
 export interface ClientState {
   /** The request that the client is waiting for. */
@@ -14,7 +14,7 @@ export interface Client {
 
 export function startClient({ id, servers }: Client): {
   readonly state: ClientState;
-  readonly sent: Sent;
+  readonly sent: Outgoing;
 } {
   const value = String.fromCodePoint('A'.charCodeAt(0) + id - servers);
   return {
@@ -28,7 +28,7 @@ export function stepClient(
   { id, servers }: Client,
   { awaiting, operations }: ClientState,
   message: ExampleMessage,
-): { readonly state: ClientState; readonly sent: readonly Sent[] } | undefined {
+): { readonly state: ClientState; readonly sent: readonly Outgoing[] } | undefined {
   if (message.type === 'putOk' && message.request === awaiting) {
     const request = (operations + 1) * id;
     return {

@@ -21,7 +21,7 @@ import {
   type ActorId,
   type ExampleMessage,
   INITIAL_SERVER,
-  type Sent,
+  type Outgoing,
   type Server,
   type ServerState,
   stepServer,
@@ -141,7 +141,7 @@ export class PaxosExample implements System<ExampleState, number> {
     id: ActorId,
     from: ActorId,
     message: ExampleMessage,
-  ): { readonly actor: ActorState; readonly sent: readonly Sent[] } | undefined {
+  ): { readonly actor: ActorState; readonly sent: readonly Outgoing[] } | undefined {
     if (actor.type === 'server') {
       const stepped = stepServer(this.#server(id), actor.state, from, message);
       return stepped && { actor: { type: 'server', state: stepped.state }, sent: stepped.sent };
@@ -151,7 +151,7 @@ export class PaxosExample implements System<ExampleState, number> {
   }
 
   /** A call starts when it is sent and ends when its answer arrives. */
-  #send(state: ExampleState, from: ActorId, { to, message }: Sent): ExampleState {
+  #send(state: ExampleState, from: ActorId, { to, message }: Outgoing): ExampleState {
     const envelope = this.#envelopes.numberOf({ from, to, message });
     const network = withAdded(state.network, envelope);
     if (message.type !== 'put' && message.type !== 'get') return { ...state, network };

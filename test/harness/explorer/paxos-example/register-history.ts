@@ -53,7 +53,7 @@ export function complete(
 
 /** Whether some order of the calls explains all answers. Open calls may or may not be included. */
 export function isLinearizable(history: RegisterHistory): boolean {
-  return canGoOn(
+  return canContinue(
     history,
     history.map(() => 0),
     NOTHING,
@@ -61,7 +61,7 @@ export function isLinearizable(history: RegisterHistory): boolean {
 }
 
 /** `taken` is the number of calls of each client in the order so far. */
-function canGoOn(history: RegisterHistory, taken: readonly number[], value: Value): boolean {
+function canContinue(history: RegisterHistory, taken: readonly number[], value: Value): boolean {
   if (history.every(({ completed }, client) => (taken[client] ?? 0) >= completed.length)) {
     return true;
   }
@@ -75,6 +75,6 @@ function canGoOn(history: RegisterHistory, taken: readonly number[], value: Valu
     const isWrong = next.input.type === 'read' && call !== undefined && call.output !== value;
     if (isWrong) return false;
     const after = taken.map((count, other) => (other === client ? count + 1 : count));
-    return canGoOn(history, after, next.input.type === 'write' ? next.input.value : value);
+    return canContinue(history, after, next.input.type === 'write' ? next.input.value : value);
   });
 }

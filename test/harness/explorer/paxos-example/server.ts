@@ -64,14 +64,14 @@ export interface Server {
   readonly peers: readonly ActorId[];
 }
 
-export interface Sent {
+export interface Outgoing {
   readonly to: ActorId;
   readonly message: ExampleMessage;
 }
 
 interface ServerStep {
   readonly state: ServerState;
-  readonly sent: readonly Sent[];
+  readonly sent: readonly Outgoing[];
 }
 
 /** `undefined` if the message changes nothing. */

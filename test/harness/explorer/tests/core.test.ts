@@ -55,10 +55,10 @@ describe('the core at small scope', () => {
  * or has no influence without ticks, reads and `applied`. A part that is added to the core does not
  * compile here until it is classified.
  */
-type Standing = 'named' | 'constant' | 'decides nothing';
-type Standings<State> = Readonly<Record<keyof State, Standing>>;
+type Treatment = 'named' | 'constant' | 'decides nothing';
+type Treatments<State> = Readonly<Record<keyof State, Treatment>>;
 
-const CORE: Standings<CoreState> = {
+const CORE: Treatments<CoreState> = {
   self: 'named',
   membership: 'named',
   epochFrom: 'named',
@@ -82,7 +82,7 @@ const CORE: Standings<CoreState> = {
   stampMs: 'constant',
   tookOffice: 'constant',
 };
-const ACCEPTOR: Standings<AcceptorState> = {
+const ACCEPTOR: Treatments<AcceptorState> = {
   promised: 'named',
   promisedWrite: 'named',
   accepted: 'named',
@@ -91,7 +91,7 @@ const ACCEPTOR: Standings<AcceptorState> = {
   highestSlot: 'named',
   floor: 'constant',
 };
-const LEARNER: Standings<LearnerState> = {
+const LEARNER: Treatments<LearnerState> = {
   chosenUpTo: 'named',
   appliedUpTo: 'constant',
   announced: 'named',
@@ -105,7 +105,7 @@ const LEARNER: Standings<LearnerState> = {
   slowPeer: 'decides nothing',
   isPausing: 'named',
 };
-const ELECTION: Standings<ElectionState> = {
+const ELECTION: Treatments<ElectionState> = {
   heard: 'named',
   leader: 'named',
   beat: 'decides nothing',
@@ -117,7 +117,7 @@ const ELECTION: Standings<ElectionState> = {
   failedCampaigns: 'decides nothing',
   random: 'decides nothing',
 };
-const CANDIDATE: Standings<Candidate> = {
+const CANDIDATE: Treatments<Candidate> = {
   name: 'named',
   ballot: 'named',
   from: 'named',
@@ -126,7 +126,7 @@ const CANDIDATE: Standings<Candidate> = {
   ticks: 'constant',
   progress: 'decides nothing',
 };
-const LEADER: Standings<Leader> = {
+const LEADER: Treatments<Leader> = {
   name: 'named',
   ballot: 'named',
   nextSlot: 'named',
@@ -143,7 +143,7 @@ const LEADER: Standings<Leader> = {
   transfer: 'constant',
   recentVotes: 'decides nothing',
 };
-const IN_FLIGHT: Standings<InFlight> = {
+const IN_FLIGHT: Treatments<InFlight> = {
   command: 'named',
   votes: 'named',
   chosen: 'named',

@@ -81,7 +81,7 @@ function groupsOf(mutants: readonly Mutant[]): (readonly Mutation[])[] {
 }
 
 /**
- * The changed files after planting this bug too. Undefined if it changes a text that is already
+ * The changed files after planting this bug too. Undefined if it changes a string that is already
  * changed.
  */
 function planted(

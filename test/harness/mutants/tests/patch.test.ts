@@ -132,7 +132,7 @@ describe('a patch is refused', () => {
   });
 
   test.each(['', 'no diff at all\n', '@@ -1 +1 @@\n-only\n'])(
-    'if it is no diff: %j',
+    'if it is not a diff: %j',
     async (text) => {
       await expect(plant(makeCopy(), text)).rejects.toThrow(/not a unified diff|only files in src/);
     },

@@ -77,24 +77,24 @@ export class Client {
     return up[Math.floor(share * up.length)];
   }
 
-  /** The client goes on after its usual deadline, while the request still waits. */
+  /** The client continues after its usual deadline, while the request still waits. */
   #waitPatiently(request: ClientRequest, at: SimulatedReplica): void {
     const { calls, leases, time } = this.#options;
     const usual = this.#callOf(request, at);
     const call = { ...usual, deadlineMs: PATIENT_MS };
     let hasGoneOn = false;
-    const goOn = (): void => {
+    const resume = (): void => {
       if (!hasGoneOn) this.think();
       hasGoneOn = true;
     };
-    time.after(usual.deadlineMs, goOn);
+    time.after(usual.deadlineMs, resume);
     if (request.kind === 'read') {
       const key = this.#keyOf(request);
-      calls.read({ ...call, consistency: leases.consistency(), key, minRevision: 0 }, goOn);
+      calls.read({ ...call, consistency: leases.consistency(), key, minRevision: 0 }, resume);
     } else {
       calls.write(call, this.#maker(request), (outcome) => {
         this.#learn(outcome);
-        goOn();
+        resume();
       });
     }
   }
@@ -263,7 +263,7 @@ function rangeOf({ revision }: ClientRequest, key: string): string {
   return revision < 0.5 ? 'k' : key;
 }
 
-/** Decides which reads ask for the lease level. It has its own random stream. */
+/** Decides which reads ask for lease consistency. It has its own random stream. */
 export class ReadConsistencies {
   readonly #random: Random;
   readonly #share: number;
@@ -273,7 +273,7 @@ export class ReadConsistencies {
     this.#share = share;
   }
 
-  /** The level of the next read. */
+  /** The consistency of the next read. */
   consistency(): 'linearizable' | 'lease' {
     return this.#share > 0 && this.#random.chance(this.#share) ? 'lease' : 'linearizable';
   }

@@ -24,10 +24,10 @@ function isSame(a: unknown, b: unknown): boolean {
     return Object.is(a, b);
   }
   if (Array.isArray(a) !== Array.isArray(b)) return false;
-  const members = new Map<string, unknown>(Object.entries(b));
+  const fields = new Map<string, unknown>(Object.entries(b));
   const own = Object.entries(a);
   return (
-    own.length === members.size &&
-    own.every(([name, value]) => members.has(name) && isSame(value, members.get(name)))
+    own.length === fields.size &&
+    own.every(([name, value]) => fields.has(name) && isSame(value, fields.get(name)))
   );
 }

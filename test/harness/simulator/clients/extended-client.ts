@@ -98,7 +98,7 @@ export class ExtendedClient {
       case 'grant':
         return { type: 'leaseGrant', ttlMs };
       case 'namedGrant':
-        return { type: 'leaseGrant', ttlMs, lease: this.#wishedId(random) };
+        return { type: 'leaseGrant', ttlMs, lease: this.#requestedId(random) };
       case 'revoke':
         return { type: 'leaseRevoke', lease: random.pick([1, ...leases]) };
       case 'compact': {
@@ -117,7 +117,7 @@ export class ExtendedClient {
   }
 
   /** An id that it had before, one that the store will soon reach, or the highest. */
-  #wishedId(random: Random): number {
+  #requestedId(random: Random): number {
     const soon = [1, 2, 3].map((ahead) => this.#counted + ahead);
     return random.pick([...this.#leases, ...soon, Number.MAX_SAFE_INTEGER]);
   }
@@ -138,12 +138,12 @@ export class ExtendedClient {
   /** A local read, so the replica may not have applied the compaction yet. */
   #page(random: Random, call: Call): void {
     const { calls, keys } = this.#options;
-    const wished = Math.max(0, this.#compacted - random.between(0, 1));
+    const requested = Math.max(0, this.#compacted - random.between(0, 1));
     calls.read(
       { ...call, consistency: 'local', key: random.pick(keys), minRevision: 0 },
       (seen) => {
         if (seen !== undefined) {
-          const revision = Math.min(wished, seen.revision);
+          const revision = Math.min(requested, seen.revision);
           const query = { start: '', end: undefined, revision, limit: MANY, maxBytes: MANY * MANY };
           calls.page(call.at, seen, query);
         }

@@ -136,11 +136,11 @@ class Drawing {
       limit: random.pick([0, 1, 1, 2, 3, ALL_ITEMS]),
       keysOnly: random.chance(0.2),
       ...(random.chance(0.2) ? { withoutValues: true } : {}),
-      ...this.#wishes(),
+      ...this.#listOptions(),
     };
   }
 
-  #wishes(): ListOptions {
+  #listOptions(): ListOptions {
     const random = this.#random;
     const order = { by: random.pick(ORDERS), descending: random.chance(0.5) };
     const filter = {

@@ -1,7 +1,7 @@
 /**
  * Access control in a simulated world. An admin creates, changes, renews and deletes the tokens of
  * the clients, and sometimes turns access control off for a while. Replicas let in whom they know,
- * as the real door does, but leave it to the state machine to judge what a token may do. So many
+ * as a real port does, but leave it to the state machine to judge what a token may do. So many
  * writes reach the log with a token that was revoked meanwhile, or that lacks the right.
  */
 import type { AccessOperation } from '../../../../src/kv/access/access-operations.ts';

@@ -9,7 +9,7 @@ export const ADMIN: Sender = { name: 'admin' };
 
 const HASH_DIGITS = 64;
 
-/** The texts that each client was ever given. It forgets none, also those that were revoked. */
+/** The tokens that each client was ever given. It forgets none, also those that were revoked. */
 export class Wallets {
   readonly #hashes = new Map<number, string[]>();
   #issued = 0;
@@ -21,7 +21,7 @@ export class Wallets {
     return hash;
   }
 
-  /** As whom the replica lets the client in. `'refused'`: it knows none of the client's texts. */
+  /** As whom the replica lets the client in. `'refused'`: it knows none of the client's tokens. */
   senderOf(client: number, { isOn, tokens }: Access): Sender | undefined | 'refused' {
     if (client === WORLD) return ADMIN;
     if (!isOn) return undefined;

@@ -65,7 +65,7 @@ export class Writes {
   }
 
   settle(write: Write, at: ReplicaId, outcome: WriteOutcome): void {
-    const text = nameOf(write, at);
+    const text = describeWrite(write, at);
     if (write.outcome !== undefined) violate('I14: a request gets one answer', text);
     write.outcome = outcome;
     if (outcome.type === 'applied') this.#checkApplied(write, outcome, text);
@@ -179,7 +179,7 @@ function numberOfTransaction({ guards: [first] }: Transaction): number | undefin
   return first?.type === 'revision' ? numberOfMark(first.operand) : undefined;
 }
 
-function nameOf({ number, operation }: Write, at: ReplicaId): string {
+function describeWrite({ number, operation }: Write, at: ReplicaId): string {
   return `write ${number}, a ${operation.type}, at replica ${at}`;
 }
 

@@ -6,7 +6,11 @@
 import type { StagingArea } from '../../../../src/host/snapshots/snapshot-receiver.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';
-import type { DatabaseWrite, WriteDone, WriteOptions } from '../../../../src/storage/database/database.ts';
+import type {
+  DatabaseWrite,
+  WriteDone,
+  WriteOptions,
+} from '../../../../src/storage/database/database.ts';
 import {
   MemoryDatabase,
   type MemoryDatabaseOptions,
@@ -200,8 +204,8 @@ export class SimulatedDisk {
   }
 
   /**
-   * A transfer is no state yet, so this does not count as damage to a disk. Returns where the bit
-   * is, from 0 to 1, or undefined if none flipped.
+   * A transfer is not a state yet, so this does not count as damage to a disk. Returns where the
+   * bit is, from 0 to 1, or undefined if none flipped.
    */
   #flipStaged(random: Random, chance: number): number | undefined {
     if (this.#staged === undefined || chance === 0) return undefined;

@@ -7,7 +7,7 @@ import type { MembershipOutcome } from '../../../../src/transport/membership-req
 import {
   drawOrder,
   drawVoterChange,
-  OpenOrders,
+  OpenMembershipRequests,
   type OperatorOrder,
   ORDER_PROBES,
   startVoterChange,
@@ -53,7 +53,7 @@ export interface FaultsOptions {
 
 export class Faults {
   readonly #options: FaultsOptions;
-  readonly #orders = new OpenOrders();
+  readonly #orders = new OpenMembershipRequests();
   #turnover: Turnover | undefined;
   #isOver = false;
 

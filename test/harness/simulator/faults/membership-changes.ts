@@ -61,7 +61,7 @@ type Ordered = Pick<Host, 'changeMembership'>;
  * L2 for operators: each order gets exactly one answer, even if the replica is asked to shut down
  * meanwhile. A replica that crashes owes no answer, since its client sees the connection break.
  */
-export class OpenOrders {
+export class OpenMembershipRequests {
   readonly #owed = new WeakMap<Ordered, number>();
 
   give(

@@ -33,7 +33,7 @@ export const CUT_SHAPES = [
 export type CutShape = (typeof CUT_SHAPES)[number];
 
 /** A directed link between two positions in the order. */
-interface Place {
+interface PositionLink {
   readonly from: number;
   readonly to: number;
 }
@@ -54,7 +54,7 @@ export function linksOf(ids: readonly ReplicaId[]): Link[] {
   return ids.flatMap((from) => ids.filter((to) => to !== from).map((to): Link => [from, to]));
 }
 
-function cutRule(shape: CutShape, size: number): (place: Place) => boolean {
+function cutRule(shape: CutShape, size: number): (place: PositionLink) => boolean {
   const half = Math.floor(size / 2);
   const bridgeHalf = 1 + Math.floor((size - 1) / 2);
   switch (shape) {

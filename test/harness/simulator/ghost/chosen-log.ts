@@ -281,7 +281,7 @@ export class ChosenLog {
     const result = this.model.apply(operation, { id, timeMs, ballot: this.#ballot });
     leaseAnswered(this.#probes, operation, result.answer);
     extendedAnswered(this.#probes, operation, result.answer, revision);
-    if (leases.passedIds > passedIds) this.#probes.reached('leaseIdPassedOver');
+    if (leases.passedIds > passedIds) this.#probes.reached('leaseIdSkipped');
     return result;
   }
 

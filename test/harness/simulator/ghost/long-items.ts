@@ -31,14 +31,14 @@ export function problemInLongItems(content: SortedByteMap): string | undefined {
     const name = `item ${JSON.stringify(key)} of revision ${revision}`;
     if (whole === undefined) return `${name} has only one record`;
     if (!isWholeOf(whole, head)) return `the records of ${name} differ`;
-    needed.add(nameOf(wholeKey));
+    needed.add(hexOf(wholeKey));
   }
   for (const [wholeKey] of content.range(LONG_ITEM_RANGE.gte, LONG_ITEM_RANGE.lt, false)) {
-    if (!needed.has(nameOf(wholeKey))) return `nothing refers to record ${nameOf(wholeKey)}`;
+    if (!needed.has(hexOf(wholeKey))) return `nothing refers to record ${hexOf(wholeKey)}`;
   }
   return undefined;
 }
 
-function nameOf(recordKey: Uint8Array): string {
+function hexOf(recordKey: Uint8Array): string {
   return asBuffer(recordKey).toString('hex');
 }

@@ -85,8 +85,9 @@ export class LivenessBounds {
   }
 
   /**
-   * Whether a leader can stay in office at all. The timeout on the quickest clock must be longer
-   * than a heartbeat interval plus two ticks on the slowest, or followers give up a healthy leader.
+   * Whether a leader can keep its leadership at all. The timeout on the quickest clock must be
+   * longer than a heartbeat interval plus two ticks on the slowest, or followers give up a healthy
+   * leader.
    */
   get canSettle(): boolean {
     const { clockDrift, limits } = this.#plan;

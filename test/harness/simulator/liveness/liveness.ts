@@ -7,7 +7,7 @@
  * - L2: every client request gets its final answer.
  * - L3: few elections. Each replica of the core may finish a campaign that it had begun or was
  *   about to begin, so there is at most one more new leader than replicas. After that, the leader
- *   stays in office.
+ *   keeps its leadership.
  * - L4: a healthy replica reports that it is ready. Any other one says why it is not, or has ended.
  * - L5: no healed replica stays behind.
  *
@@ -15,7 +15,7 @@
  * some worlds, three replicas are then damaged in three different ways, and must recover from that
  * too.
  *
- * L1, L3 and L5 are not required if the drawn timeouts let no leader stay in office.
+ * L1, L3 and L5 are not required if the drawn timeouts let no leader keep its leadership.
  */
 import { check } from '../ghost/invariant.ts';
 import { breakForEver, drawLastingFault } from '../faults/lasting-faults.ts';
@@ -184,7 +184,7 @@ export class Liveness {
     const restless = ghost.campaigns - quiet - (ghost.epochs.latest - settled);
     check(
       restless <= 0,
-      'L3: a leader stays in office',
+      'L3: a leader keeps its leadership',
       `${restless} campaigns, after ${quiet - campaigns} earlier ones`,
     );
     checkFullLeaders(this.#options, frozen);
@@ -227,7 +227,9 @@ export class Liveness {
     for (const replica of replicas) replica.heal();
   }
 
-  /** Checks L1, L2, L4 and L5 for all replicas, and that the present leader stays in office. */
+  /**
+   * Checks L1, L2, L4 and L5 for all replicas, and that the present leader keeps its leadership.
+   */
   #checkAll(maxChanges: number | undefined): void {
     const { clients, ghost, network, partitions, plan } = this.#options;
     const { leaders } = ghost;

@@ -58,8 +58,8 @@ function longestRetryMs({ limits }: Plan): number {
 }
 
 /**
- * All replicas are ready, one leads, and it can stay in office, since heartbeats arrive as often as
- * before.
+ * All replicas are ready, one leads, and it can keep its leadership, since heartbeats arrive as
+ * often as before.
  */
 function isPossible({ plan, replicas }: HealedWorld, oneWayMs: number): boolean {
   const { clockDrift, limits, orderEveryMs, stopEveryMs } = plan;

@@ -116,7 +116,7 @@ export function beginEchoes(
     ghost.hasPromisedAbove(at, ballot) === areOver;
   const options = { random, everyMs: plan.limits.tickMs, isWanted };
   if (!network.echoes.begin(ids, options)) return;
-  probes.reached(areOver ? 'lastingEcho' : 'lastingEchoOfOffice');
+  probes.reached(areOver ? 'lastingEcho' : 'lastingEchoOfLeader');
   record(
     'fault',
     `until all heal: messages of ballots that are ${areOver ? '' : 'not '}over arrive repeatedly`,

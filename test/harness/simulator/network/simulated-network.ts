@@ -183,9 +183,9 @@ export class SimulatedNetwork {
     this.#trace.note(from * 64 + to + noteOf(message));
     if (this.#trace.isRecording) this.#recordSent(number, from, to, messageBody(message));
     const parcel = this.#wire.pack(directory, to, message);
-    const isOldWish = message.type === 'handOver' && !this.#isPeaceful;
+    const isOldHandOver = message.type === 'handOver' && !this.#isPeaceful;
     const arrive = (endpoint: Endpoint): void => {
-      if (isOldWish && this.#isPeaceful) return;
+      if (isOldHandOver && this.#isPeaceful) return;
       const arrived = parcel(endpoint.directory);
       if (arrived === undefined) {
         this.#reached('frameRefused');

@@ -111,7 +111,7 @@ function judged(
   return receiver.judge(frame, message.type) === undefined ? { frame, message } : undefined;
 }
 
-/** Compares JSON regardless of the order of an object's members. */
+/** Compares JSON regardless of the order of an object's fields. */
 function isSameText(a: string, b: string): boolean {
   return a === b || inOrder(a) === inOrder(b);
 }

@@ -78,7 +78,7 @@ export interface Plan
   readonly stopEveryMs: number;
   /** Between two membership orders by an operator, in the same worlds. */
   readonly orderEveryMs: number;
-  /** The number of replicas that are no members at first, and may be added. */
+  /** The number of replicas that are not members at first, and may be added. */
   readonly strangers: number;
   /**
    * How long a replica stays down after a crash. `launcherMs`: the delay before a process that
@@ -111,7 +111,7 @@ export interface Plan
  * that freeze, connections that close, quick restarts, leadership transfers.
  */
 export interface LeasePlan {
-  /** The share of the non-local reads that ask for the lease level. */
+  /** The share of the non-local reads that ask for lease consistency. */
   readonly leaseReads: number;
   /**
    * The last this many replicas have leases disabled, as while an operator changes that setting one

@@ -95,6 +95,6 @@ export function leaseAnswered(probes: Probes, operation: Operation, answer: Answ
   if (name !== undefined) probes.reached(name);
   if (answer.type !== 'expired' || operation.type !== 'expire') return;
   if (answer.deleted > 0) probes.reached('keyExpired');
-  const wished = operation.keys.length + operation.leases.length;
-  if (answer.deleted === 0 && wished > 0) probes.reached('expiredNothing');
+  const requested = operation.keys.length + operation.leases.length;
+  if (answer.deleted === 0 && requested > 0) probes.reached('expiredNothing');
 }

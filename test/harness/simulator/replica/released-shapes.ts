@@ -1,8 +1,8 @@
 /**
- * What the released versions know, member by member. Each refuses a message, command or record with
- * any other member. These lists never change, and later additions do not belong in them.
+ * What the released versions know, field by field. Each refuses a message, command or record with
+ * any other field. These lists never change, and later additions do not belong in them.
  *
- * Each line is one shape: where it occurs (the name of the member that holds it), its `type` if it
+ * Each line is one shape: where it occurs (the name of the field that holds it), its `type` if it
  * has one, and its other members. Those with a question mark are optional.
  */
 export const RELEASED_VERSIONS = ['0.1.0', '0.2.0', '0.3.0'] as const;
@@ -225,7 +225,7 @@ order: by descending
 filter: minRevision maxRevision minCreateRevision maxCreateRevision
 `;
 
-/** The lowest and highest values of some members. */
+/** The lowest and highest values of some fields. */
 type Bounds = ReadonlyMap<string, readonly [number, number]>;
 
 const FIRST_BOUNDS: Bounds = new Map([
@@ -266,14 +266,14 @@ export function unknownIn(
     return isInBounds(place, value, version) ? undefined : `${place} ${value}`;
   if (Array.isArray(value)) return firstOf(value, (item) => unknownIn(place, item, version));
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return undefined;
-  const members = Object.entries(value).filter(([, member]) => member !== undefined);
-  const type = members.find(([name]) => name === 'type')?.[1];
+  const fields = Object.entries(value).filter(([, field]) => field !== undefined);
+  const type = fields.find(([name]) => name === 'type')?.[1];
   const name = typeof type === 'string' ? `${place} ${type}` : place;
-  const others = members.filter(([member]) => member !== 'type').map(([member]) => member);
+  const others = fields.filter(([field]) => field !== 'type').map(([field]) => field);
   const shapes = KNOWN[version].shapes.get(name);
   if (shapes === undefined) return `"${name}" as a whole`;
   if (!shapes.some((shape) => fits(shape, others))) return `"${name}" with ${others.join(', ')}`;
-  return firstOf(members, ([member, held]) => unknownIn(member, held, version));
+  return firstOf(fields, ([field, held]) => unknownIn(field, held, version));
 }
 
 function isInBounds(place: string, value: number, version: ReleasedVersion): boolean {
@@ -299,9 +299,9 @@ function firstOf<T>(
 function readShapes(lines: string): Shapes {
   const shapes = new Map<string, readonly Shape[]>();
   for (const line of lines.split('\n')) {
-    const [place = '', members = ''] = line.split(':');
+    const [place = '', fields = ''] = line.split(':');
     if (place === '') continue;
-    const names = members.split(' ').filter((name) => name !== '');
+    const names = fields.split(' ').filter((name) => name !== '');
     const allowed = new Set(names.map((name) => name.replace('?', '')));
     const required = names.filter((name) => !name.endsWith('?'));
     shapes.set(place, [...(shapes.get(place) ?? []), { required, allowed }]);

@@ -265,7 +265,7 @@ export class SimulatedReplica {
     if (this.#isClosing) this.#end('kill');
     this.disk.heal();
     this.diskSpace.clear();
-    this.clock.goOn();
+    this.clock.resume();
     this.#processor?.resume();
     this.#launcher.worked();
     this.start();

@@ -62,13 +62,13 @@ export class Processor implements Scheduler {
   stop(forMs: number): void {
     if (!this.isStopped) this.#stoppedAtMs = this.#time.nowMs();
     this.#stoppedUntilMs = Math.max(this.#stoppedUntilMs, this.#time.nowMs() + forMs);
-    if (Number.isFinite(forMs)) this.#time.after(forMs, () => this.#goOn());
+    if (Number.isFinite(forMs)) this.#time.after(forMs, () => this.#resume());
   }
 
   /** Resumes the process now, however long it should have been stopped. */
   resume(): void {
     this.#stoppedUntilMs = 0;
-    this.#time.after(0, () => this.#goOn());
+    this.#time.after(0, () => this.#resume());
   }
 
   /** Handles something that has arrived: now, or when the process resumes. */
@@ -118,7 +118,7 @@ export class Processor implements Scheduler {
     if (this.#timers.has(timer)) this.#arm(timer);
   }
 
-  #goOn(): void {
+  #resume(): void {
     if (this.isStopped) return;
     const overdue = [...this.#overdue];
     this.#overdue.clear();

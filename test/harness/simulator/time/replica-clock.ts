@@ -53,7 +53,7 @@ export class ReplicaClock implements Clock {
   }
 
   /** Ends a freeze early. */
-  goOn(): void {
+  resume(): void {
     if (this.#sinceMs <= this.#time.nowMs()) return;
     this.#sinceMs = this.#time.nowMs();
     this.#onChange('runs again');

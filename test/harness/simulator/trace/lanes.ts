@@ -16,7 +16,7 @@ import type {
   Lost,
   ReplicaTraceEvent,
   Return,
-  Sent,
+  SentEvent,
   TracedEvent,
   TraceEvent,
   WorldTraceEvent,
@@ -77,7 +77,7 @@ class Lanes {
   readonly heading: string;
   readonly #rows: LaneRows;
   readonly #clients: ReadonlyMap<number, string>;
-  readonly #sent = new Map<number, { readonly atMs: number; readonly event: Sent }>();
+  readonly #sent = new Map<number, { readonly atMs: number; readonly event: SentEvent }>();
   /** For each link, the message that was lost last, if none has arrived since. */
   readonly #lost = new Map<string, string>();
   #nowMs = 0;

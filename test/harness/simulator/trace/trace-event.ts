@@ -42,7 +42,7 @@ export interface ProposalBody {
 }
 
 /** A message is sent. `message` is its number, from 1, which the events of its arrival refer to. */
-export interface Sent {
+export interface SentEvent {
   readonly type: 'sent';
   readonly message: number;
   readonly from: ReplicaId;
@@ -149,7 +149,7 @@ export interface Violation {
 }
 
 export type TraceEvent =
-  | Sent
+  | SentEvent
   | Lost
   | Delivered
   | ReplicaTraceEvent

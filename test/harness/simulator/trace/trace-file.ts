@@ -1,6 +1,6 @@
 /**
  * A trace as a file for other tools: JSON lines, first a header, then the events in order.
- * trace-event.ts describes every member. The header contains the case, so a file can be replayed
+ * trace-event.ts describes every field. The header contains the case, so a file can be replayed
  * exactly.
  */
 import { messageOf, isObject } from '../../../../src/config/unknown-values.ts';
@@ -29,7 +29,7 @@ export interface TraceFile {
   readonly case: Case;
   readonly replicas: number;
   /**
-   * Everything that was drawn, for readers. Not validated: older files may have members that no
+   * Everything that was drawn, for readers. Not validated: older files may have fields that no
    * longer exist.
    */
   readonly plan: Fields;
@@ -76,7 +76,7 @@ export function formatTrace(file: TraceFile): string {
   return `${[JSON.stringify(header), ...lines].join('\n')}\n`;
 }
 
-/** Throws an error that names the line if the text is no valid trace. */
+/** Throws an error that names the line if the text is not a valid trace. */
 export function parseTrace(file: string): TraceFile {
   const [first = '', ...rest] = file.replace(/\n$/, '').split('\n');
   const header = atLine(1, () => headerOf(JSON.parse(first)));
@@ -177,9 +177,9 @@ const QUORUMS = { phase1: whole, phase2: whole };
 function planPartProblem(value: unknown): string | undefined {
   if (!isObject(value)) return 'not an object';
   const known = checks();
-  for (const [name, member] of Object.entries(value)) {
+  for (const [name, field] of Object.entries(value)) {
     const check = known.get(name);
-    const problem = check === undefined ? 'unknown' : check(member);
+    const problem = check === undefined ? 'unknown' : check(field);
     if (problem !== undefined) return `${name}: ${problem}`;
   }
   return undefined;
@@ -187,7 +187,7 @@ function planPartProblem(value: unknown): string | undefined {
 
 function checks(): ReadonlyMap<string, Check> {
   const drawn = Object.entries(drawPlan(new Random(1)));
-  const isLike = drawn.map(([name, member]): [string, Check] => [name, like(member)]);
+  const isLike = drawn.map(([name, field]): [string, Check] => [name, like(field)]);
   return new Map([...isLike, ['quorums', quorumsProblem]]);
 }
 
@@ -195,11 +195,11 @@ function quorumsProblem(value: unknown): string | undefined {
   return value === undefined ? undefined : problemOf(QUORUMS, value);
 }
 
-/** Accepts values of the same type as the sample, with the same members. */
+/** Accepts values of the same type as the sample, with the same fields. */
 function like(sample: unknown): Check {
   if (isObject(sample)) {
-    const members = Object.entries(sample).map(([name, member]) => [name, like(member)]);
-    const shape: Checks = Object.fromEntries(members);
+    const fields = Object.entries(sample).map(([name, field]) => [name, like(field)]);
+    const shape: Checks = Object.fromEntries(fields);
     return (value) => problemOf(shape, value);
   }
   return (value) => {

@@ -1,4 +1,4 @@
-/** The schema of the lines of a trace file. Unknown members are refused. */
+/** The schema of the lines of a trace file. Unknown fields are refused. */
 import { CHOICE_KINDS } from '../choices.ts';
 import {
   type MessageBody,
@@ -12,19 +12,19 @@ import { isObject } from '../../../../src/config/unknown-values.ts';
 /** Returns what is wrong with a value, or undefined if it is valid. */
 export type Check = (value: unknown) => string | undefined;
 
-/** A check for each member that a value of the type may have. */
-export type Shape<T> = { readonly [Member in keyof Required<T>]: Check };
+/** A check for each field that a value of the type may have. */
+export type Shape<T> = { readonly [Field in keyof Required<T>]: Check };
 
 export type Checks = Readonly<Record<string, Check>>;
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-/** Requires exactly the members of the shape, each valid. */
+/** Requires exactly the fields of the shape, each valid. */
 export function problemOf(shape: Checks, value: unknown): string | undefined {
   if (!isObject(value)) return 'not an object';
   const checks = new Map<string, Check>(Object.entries(shape));
   for (const name of Object.keys(value)) {
-    if (!checks.has(name)) return `unknown member ${JSON.stringify(name)}`;
+    if (!checks.has(name)) return `unknown field ${JSON.stringify(name)}`;
   }
   for (const [name, check] of checks) {
     const problem = check(value[name]);

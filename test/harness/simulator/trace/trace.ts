@@ -19,7 +19,7 @@ export class Trace {
   }
 
   /**
-   * Check `isRecording` before building an event: building the texts costs more than running the
+   * Check `isRecording` before building an event: building the strings costs more than running the
    * world.
    */
   record(event: TraceEvent): void {

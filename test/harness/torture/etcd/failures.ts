@@ -3,7 +3,7 @@
  * proposes a request count as `fail`. So `request timed out` and `server stopped` are unknown.
  */
 import { Malformed, NotSent, StatusError } from '../../etcd-wire/wire.ts';
-import { type Outcome, WrongAnswer } from '../client.ts';
+import { type Outcome, WrongResponse } from '../client.ts';
 
 export type Failure = Exclude<Outcome, { type: 'ok' }>;
 
@@ -30,10 +30,10 @@ const CALL_ENDED = /^2 context (deadline exceeded|canceled)$/;
 /** The lock service says so if the lease ends while its client waits. */
 const WAITER_GONE = /session is expired|lost watcher waiting for delete/;
 
-/** Throws `WrongAnswer` for an error that no fault explains. */
+/** Throws `WrongResponse` for an error that no fault explains. */
 export function failureOf(error: unknown): Failure {
-  if (error instanceof WrongAnswer) throw error;
-  if (error instanceof Malformed) throw new WrongAnswer(error.message, { cause: error });
+  if (error instanceof WrongResponse) throw error;
+  if (error instanceof Malformed) throw new WrongResponse(error.message, { cause: error });
   if (error instanceof NotSent) return { type: 'fail', why: String(error) };
   if (!(error instanceof StatusError)) return { type: 'unknown', why: String(error) };
   const why = `${error.code} ${error.message}`;
@@ -42,7 +42,7 @@ export function failureOf(error: unknown): Failure {
   if (WAITER_GONE.test(why)) return refusal('lease_not_found');
   if (NOT_PROPOSED.has(why)) return { type: 'fail', why };
   if (UNKNOWN.has(error.code) || CALL_ENDED.test(why)) return { type: 'unknown', why };
-  throw new WrongAnswer(`the etcd port answered with the error ${why}`);
+  throw new WrongResponse(`the etcd port answered with the error ${why}`);
 }
 
 /** The state of the store did not allow the request. Workloads go by the code, not the status. */

@@ -1,6 +1,6 @@
 /** A client of one replica's etcd port that never retries. */
 import type { EtcdApi, Exchange, Wire, WireOptions } from '../../etcd-wire/wire.ts';
-import { type Outcome, type Request, type Respondent, WrongAnswer } from '../client.ts';
+import { type Outcome, type Request, type Respondent, WrongResponse } from '../client.ts';
 import { failureOf } from './failures.ts';
 import { RESPONSES, type Responses } from './responses.ts';
 import { askInEtcdTerms, type Reply } from './translation.ts';
@@ -33,24 +33,26 @@ export class PortClient implements Respondent {
     return askInEtcdTerms(this, request);
   }
 
-  /** Makes a call that has one answer. */
+  /** Makes a call that has one response. */
   async call<Name extends keyof Responses>(
     rpc: Name,
     message: object,
     limitMs = DEFAULT_LIMIT_MS,
   ): Promise<Reply<Responses[Name]>> {
     const signal = AbortSignal.timeout(limitMs);
-    const answers: Responses[Name][] = [];
+    const responses: Responses[Name][] = [];
     try {
-      for await (const answer of this.stream({ rpc, message, signal, deadlineMs: limitMs })) {
-        answers.push(answer);
+      for await (const response of this.stream({ rpc, message, signal, deadlineMs: limitMs })) {
+        responses.push(response);
       }
     } catch (error) {
       return failureOf(error);
     }
-    const [answer] = answers;
-    if (answer !== undefined && answers.length === 1) return { type: 'ok', message: answer };
-    throw new WrongAnswer(`${rpc} over ${this.via} got ${answers.length} answers instead of one`);
+    const [response] = responses;
+    if (response !== undefined && responses.length === 1) return { type: 'ok', message: response };
+    throw new WrongResponse(
+      `${rpc} over ${this.via} got ${responses.length} responses instead of one`,
+    );
   }
 
   /** Throws what `failureOf` takes. */
@@ -58,10 +60,10 @@ export class PortClient implements Respondent {
     exchange: Exchange & { readonly rpc: Name },
   ): AsyncIterable<Responses[Name]> {
     const rpc: Name = exchange.rpc;
-    for await (const answer of this.#wire.exchange(exchange)) {
-      const parsed = RESPONSES[rpc].safeParse(answer);
+    for await (const response of this.#wire.exchange(exchange)) {
+      const parsed = RESPONSES[rpc].safeParse(response);
       if (!parsed.success) {
-        throw new WrongAnswer(`not an answer to ${rpc}: ${JSON.stringify(answer)}`);
+        throw new WrongResponse(`not a response to ${rpc}: ${JSON.stringify(response)}`);
       }
       yield parsed.data;
     }

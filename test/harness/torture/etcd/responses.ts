@@ -1,4 +1,4 @@
-/** The members of etcd's answers that workloads use. What is 0, false or empty may be left out. */
+/** The fields of etcd's responses that workloads use. What is 0, false or empty may be left out. */
 import { z } from 'zod';
 import { toText } from '../../etcd-wire/wire.ts';
 

@@ -1,11 +1,11 @@
 /**
- * Carries out a workload's request of `/v1` with calls of etcd's API, and words the answer as `/v1`
+ * Executes a workload's request of `/v1` with calls of etcd's API, and words the response as `/v1`
  * would. So the same code records the calls of both ports. A request that etcd's API cannot express
  * throws: it never goes to `/v1` instead.
  */
 import { z } from 'zod';
 import { endOfPrefix, toBytes } from '../../etcd-wire/wire.ts';
-import { type Outcome, type Request, WrongAnswer } from '../client.ts';
+import { type Outcome, type Request, WrongResponse } from '../client.ts';
 import { refusal, type Failure } from './failures.ts';
 import { isChangedAt, isCreatedAt, leaseSeconds, putOp } from './requests.ts';
 import { translateTxn } from './txn-translation.ts';
@@ -68,7 +68,7 @@ async function get(port: EtcdCalls, { name, query }: Asked): Promise<Outcome> {
   const reply = await port.call('range', { key: toBytes(name), serializable });
   if (reply.type !== 'ok') return reply;
   const [found] = reply.message.kvs;
-  return found === undefined ? refusal('key_not_found') : answer(found.value, found.mod_revision);
+  return found === undefined ? refusal('key_not_found') : respond(found.value, found.mod_revision);
 }
 
 function put(port: EtcdCalls, asked: Asked): Promise<Outcome> {
@@ -85,7 +85,7 @@ async function putIf(port: EtcdCalls, { body, name }: Asked, compare: object): P
   const reply = await port.call('txn', { compare: [compare], success: [putOp(name, body)] });
   if (reply.type !== 'ok') return reply;
   const { header, succeeded } = reply.message;
-  return succeeded ? answer('', header.revision) : refusal('condition_failed');
+  return succeeded ? respond('', header.revision) : refusal('condition_failed');
 }
 
 /** The key gets a lease of its own. */
@@ -101,14 +101,14 @@ async function putOn(port: EtcdCalls, { body, name }: Asked, lease: string): Pro
   if (reply.type !== 'ok') return reply;
   const { revision } = reply.message.header;
   const version = (reply.message.prev_kv?.version ?? 0) + 1;
-  return answer(JSON.stringify({ revision, version }), revision);
+  return respond(JSON.stringify({ revision, version }), revision);
 }
 
 async function remove(port: EtcdCalls, { name }: Asked): Promise<Outcome> {
   const reply = await port.call('deleteRange', { key: toBytes(name) });
   if (reply.type !== 'ok') return reply;
   const { deleted, header } = reply.message;
-  return deleted === 0 ? refusal('key_not_found') : answer(JSON.stringify(header));
+  return deleted === 0 ? refusal('key_not_found') : respond(JSON.stringify(header));
 }
 
 /** Pages as Kubernetes does: from after the last key, at the revision of the first page. */
@@ -120,37 +120,37 @@ async function list(port: EtcdCalls, { query }: Asked): Promise<Outcome> {
   if (reply.type !== 'ok') return reply;
   const { count, header, kvs, more } = reply.message;
   if (count < kvs.length || more !== count > kvs.length) {
-    throw new WrongAnswer(`a page of ${kvs.length} keys says count ${count} and more ${more}`);
+    throw new WrongResponse(`a page of ${kvs.length} keys says count ${count} and more ${more}`);
   }
   const at = revision === '0' ? header.revision : revision;
   const next = more ? `${at} ${toBytes(`${kvs.at(-1)?.key}\0`)}` : null;
-  return answer(JSON.stringify({ items: kvs, next }));
+  return respond(JSON.stringify({ items: kvs, next }));
 }
 
 async function transact(port: EtcdCalls, { body }: Asked): Promise<Outcome> {
   const txn = translateTxn(body);
   const reply = await port.call('txn', txn.request);
   if (reply.type !== 'ok') return reply;
-  const result = txn.answerOf(reply.message);
-  return result === undefined ? refusal('condition_failed') : answer(JSON.stringify(result));
+  const result = txn.responseOf(reply.message);
+  return result === undefined ? refusal('condition_failed') : respond(JSON.stringify(result));
 }
 
 async function grant(port: EtcdCalls, { body }: Asked): Promise<Outcome> {
   const reply = await port.call('grant', {
     TTL: secondsOf(grantSchema.parse(JSON.parse(body)).ttl),
   });
-  return reply.type === 'ok' ? answer(JSON.stringify({ id: reply.message.ID })) : reply;
+  return reply.type === 'ok' ? respond(JSON.stringify({ id: reply.message.ID })) : reply;
 }
 
 async function keepAlive(port: EtcdCalls, { name }: Asked): Promise<Outcome> {
   const reply = await port.call('keepAlive', { ID: name });
   if (reply.type !== 'ok') return reply;
-  return reply.message.TTL > 0 ? answer('') : refusal('lease_not_found');
+  return reply.message.TTL > 0 ? respond('') : refusal('lease_not_found');
 }
 
 async function revoke(port: EtcdCalls, { name }: Asked): Promise<Outcome> {
   const reply = await port.call('revoke', { ID: name });
-  return reply.type === 'ok' ? answer('') : reply;
+  return reply.type === 'ok' ? respond('') : reply;
 }
 
 /** Throws rather than rounds, because the history has the time that was asked for. */
@@ -160,7 +160,7 @@ function secondsOf(ttl: string): number {
   return seconds;
 }
 
-function answer(body: string, keyRevision?: number): Outcome {
+function respond(body: string, keyRevision?: number): Outcome {
   const headers = keyRevision === undefined ? {} : { etag: `"${keyRevision}"` };
   return { type: 'ok', status: 200, headers, body };
 }

@@ -1,7 +1,7 @@
-/** Translates a transaction of `/v1/txn` into one of etcd, and its answer back. */
+/** Translates a transaction of `/v1/txn` into one of etcd, and its response back. */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { z } from 'zod';
-import { WrongAnswer } from '../client.ts';
+import { WrongResponse } from '../client.ts';
 import { deleteOp, getOp, hasValue, isCreatedAt, isPresent, putOp } from './requests.ts';
 import type { ResponseOp, Responses, TxnResponse } from './responses.ts';
 
@@ -25,7 +25,7 @@ type Guard = z.infer<typeof guardSchema>;
 export interface TranslatedTxn {
   readonly request: object;
   /** The body with which `/v1/txn` would have answered; `undefined` if it would have refused. */
-  answerOf(response: Responses['txn']): object | undefined;
+  responseOf(response: Responses['txn']): object | undefined;
 }
 
 /**
@@ -45,7 +45,7 @@ export function translateTxn(body: string): TranslatedTxn {
   const compare = transaction.if.filter((guard) => !isOpposite(guard)).map(compareOf);
   return {
     request: { compare, success, failure },
-    answerOf: (response) => {
+    responseOf: (response) => {
       const { succeeded, responses } = unnested(response, opposites.length);
       if (!succeeded && transaction.else === undefined) return undefined;
       return { succeeded, revision: response.header.revision, results: responses.map(resultOf) };
@@ -71,7 +71,7 @@ function opOf(action: z.infer<typeof actionSchema>): object {
 function unnested({ succeeded, responses }: TxnResponse, depth: number): TxnResponse {
   if (!succeeded || depth === 0) return { succeeded, responses };
   const nested = responses[0]?.response_txn;
-  if (nested === undefined) throw new WrongAnswer('a nested transaction has no answer');
+  if (nested === undefined) throw new WrongResponse('a nested transaction has no response');
   return unnested({ ...nested, succeeded: !nested.succeeded }, depth - 1);
 }
 
@@ -80,5 +80,5 @@ function resultOf(response: ResponseOp): object | null {
   if (range !== undefined) return range.kvs[0] ?? null;
   if (deletion !== undefined) return { deleted: deletion.deleted };
   if (response.response_put !== undefined) return {};
-  throw new WrongAnswer(`not the answer to an operation: ${JSON.stringify(response)}`);
+  throw new WrongResponse(`not the response to an operation: ${JSON.stringify(response)}`);
 }

@@ -11,7 +11,7 @@ export interface BallotReport {
   /** How long before the end a leader was last seen; `undefined` if there was none. */
   readonly leaderlessMs: number | undefined;
   /** How many different ballots had a leader. */
-  readonly offices: number;
+  readonly leaderships: number;
   /** By how many rounds the highest promise has risen. */
   readonly rounds: number;
 }
@@ -19,7 +19,7 @@ export interface BallotReport {
 const SAMPLE_MS = 100;
 
 export class BallotCount {
-  readonly #offices = new Set<string>();
+  readonly #leaderships = new Set<string>();
   #lastLeaderMs: number | undefined;
   #first: number | undefined;
   #highest = 0;
@@ -31,7 +31,7 @@ export class BallotCount {
     this.#highest = Math.max(this.#highest, highest);
     for (const { ballot, replica, role } of statuses) {
       if (role !== 'leader') continue;
-      this.#offices.add(`${ballot?.round ?? 0}.${replica}`);
+      this.#leaderships.add(`${ballot?.round ?? 0}.${replica}`);
       this.#lastLeaderMs = atMs;
     }
   }
@@ -41,7 +41,7 @@ export class BallotCount {
     return {
       lastedMs,
       leaderlessMs: last === undefined ? undefined : lastedMs - last,
-      offices: this.#offices.size,
+      leaderships: this.#leaderships.size,
       rounds: this.#highest - (this.#first ?? this.#highest),
     };
   }

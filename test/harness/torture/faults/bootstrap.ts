@@ -8,7 +8,7 @@ import { waitFor } from '../../../../src/dev/processes/wait.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';
 import { FoundingSite } from './founding-site.ts';
-import { type Membership, membershipsAt } from './membership-orders.ts';
+import { type Membership, membershipsAt } from './membership-requests.ts';
 
 const FOUND_LIMIT_MS = 120_000;
 const READY_LIMIT_MS = 10_000;

@@ -1,7 +1,7 @@
 /**
  * A badly behaved client that increments a counter of its own. It abandons requests, sends them to
  * several replicas at once, and repeats old ones. Each request has an idempotency key of its own.
- * So the numbers must be consecutive, whatever happened to the answers.
+ * So the numbers must be consecutive, whatever happened to the responses.
  */
 import type { Random } from '../../simulator/random.ts';
 import type { Outcome, ReplicaClient, Request } from '../client.ts';
@@ -46,7 +46,8 @@ export class CountingClient {
   }
 
   /**
-   * Returns false if the run ended before an answer came. The value of the counter is unknown then.
+   * Returns false if the run ended before a response came. The value of the counter is unknown
+   * then.
    */
   async #add(): Promise<boolean> {
     const { isOver, pause, random } = this.#options;
@@ -68,14 +69,14 @@ export class CountingClient {
     }
   }
 
-  /** A repeated request must get the same answer, marked as a replay. */
+  /** A repeated request must get the same response, marked as a replay. */
   async #askOld(): Promise<void> {
     const old = this.#options.random.between(1, this.#count);
     const outcome = await this.#ask(this.#any(), this.#requestOf(old));
     for (const body of bodyOf(outcome)) this.#judge(old, body);
     if (outcome.type !== 'ok' || outcome.headers[REPLAYED] === 'true') return;
     this.#options.onWrong(
-      `${this.#options.name}: the repeated answer ${old} is not marked as a replay`,
+      `${this.#options.name}: the repeated response ${old} is not marked as a replay`,
     );
   }
 

@@ -28,11 +28,11 @@ export function recut(links: Links, before: readonly Link[], after: readonly Lin
 
 /** The links of the second set that are missing in the first. */
 function lacking(first: readonly Link[], second: readonly Link[]): readonly Link[] {
-  const has = new Set(first.map(nameOf));
-  return second.filter((link) => !has.has(nameOf(link)));
+  const has = new Set(first.map(linkName));
+  return second.filter((link) => !has.has(linkName(link)));
 }
 
-function nameOf([from, to]: Link): string {
+function linkName([from, to]: Link): string {
   return `${from}>${to}`;
 }
 

@@ -2,7 +2,7 @@
 import type { Fault, FaultContext } from '../fault.ts';
 import { type Badness, both, drawCorruption, inPieces, makeBad } from './bad-links.ts';
 import { endedByItselfSince, countEnds } from './unexpected-ends.ts';
-import { statusOfAnswer, headOf, posted } from './peer-request.ts';
+import { statusOfResponse, headOf, posted } from './peer-request.ts';
 import { expectRefusals, refusalsOf } from './refusals.ts';
 import { expectAlone } from './recovery.ts';
 import type { Random } from '../../simulator/random.ts';
@@ -57,18 +57,18 @@ async function throwGarbage(context: FaultContext): Promise<number> {
   const { cluster, random } = context;
   const replica = random.pick(cluster.members());
   context.once(`garbage to the peer port of replica ${replica.id}`, [replica.id]);
-  let answers = 0;
+  let responses = 0;
   for (const { bytes, name, status } of drawGarbage(random)) {
     if (context.isOver()) break;
-    const answered = await statusOfAnswer(replica, bytes);
-    if (answered !== undefined) answers += 1;
+    const answered = await statusOfResponse(replica, bytes);
+    if (answered !== undefined) responses += 1;
     const finding =
       answered === status
         ? undefined
         : `replica ${replica.id}, ${name}: status ${answered} instead of ${status}`;
     expectAlone(context, 'garbage at the peer port is refused with the right status', finding);
   }
-  return answers;
+  return responses;
 }
 
 interface Garbage {

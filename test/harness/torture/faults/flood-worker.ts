@@ -12,7 +12,7 @@ const NOT_NOW: ReadonlySet<number> = new Set([429, 503]);
 const plan = z
   .object({ urls: z.array(z.string()), connections: z.number(), prefix: z.string() })
   .parse(workerData);
-const answers = new Map<string, number>();
+const responses = new Map<string, number>();
 let withoutRetryAfter = 0;
 const over = { isIt: false };
 
@@ -25,11 +25,11 @@ async function write(pool: Pool, n: number): Promise<string> {
   const path = `/v1/kv/${plan.prefix}${key}`;
   try {
     const signal = AbortSignal.timeout(LIMIT_MS);
-    const answer = await pool.request({ method: 'PUT', path, body: VALUE, signal });
-    await answer.body.dump();
-    const isLacking = answer.headers['retry-after'] === undefined;
-    if (NOT_NOW.has(answer.statusCode) && isLacking) withoutRetryAfter += 1;
-    return String(answer.statusCode);
+    const response = await pool.request({ method: 'PUT', path, body: VALUE, signal });
+    await response.body.dump();
+    const isLacking = response.headers['retry-after'] === undefined;
+    if (NOT_NOW.has(response.statusCode) && isLacking) withoutRetryAfter += 1;
+    return String(response.statusCode);
   } catch {
     return 'broken';
   }
@@ -37,8 +37,8 @@ async function write(pool: Pool, n: number): Promise<string> {
 
 async function flow(pool: Pool, from: number): Promise<void> {
   for (let n = from; !over.isIt; n += 1) {
-    const answer = await write(pool, n);
-    answers.set(answer, (answers.get(answer) ?? 0) + 1);
+    const response = await write(pool, n);
+    responses.set(response, (responses.get(response) ?? 0) + 1);
   }
 }
 
@@ -49,6 +49,6 @@ await Promise.all(
   pools.flatMap((pool) => Array.from({ length: plan.connections }, (_, n) => flow(pool, n))),
 );
 await Promise.all(pools.map((pool) => pool.destroy()));
-const report: FloodReport = { answers: Object.fromEntries(answers), withoutRetryAfter };
+const report: FloodReport = { responses: Object.fromEntries(responses), withoutRetryAfter };
 parentPort?.postMessage(report);
 parentPort?.close();

@@ -7,8 +7,8 @@ export interface FloodPlan {
 }
 
 export interface FloodReport {
-  /** How many answers, by status. `broken`: no answer came. */
-  readonly answers: Readonly<Record<string, number>>;
+  /** How many responses, by status. `broken`: no response came. */
+  readonly responses: Readonly<Record<string, number>>;
   /** Temporary refusals without a `Retry-After`. */
   readonly withoutRetryAfter: number;
 }
@@ -18,11 +18,11 @@ export const FLOOD_END = 'end';
 
 const ALLOWED: ReadonlySet<string> = new Set(['200', '201', '429', '503', '504', '507', 'broken']);
 
-/** What is wrong with the answers to a flood; `undefined` if they are all right. */
-export function wrongInFlood({ answers, withoutRetryAfter }: FloodReport): string | undefined {
-  const wrong = Object.keys(answers).filter((status) => !ALLOWED.has(status));
+/** What is wrong with the responses to a flood; `undefined` if they are all right. */
+export function wrongInFlood({ responses, withoutRetryAfter }: FloodReport): string | undefined {
+  const wrong = Object.keys(responses).filter((status) => !ALLOWED.has(status));
   if (wrong.length > 0) return `answered with ${wrong.join(', ')}`;
   if (withoutRetryAfter > 0)
-    return `${withoutRetryAfter} answers of 429 or 503 without Retry-After`;
+    return `${withoutRetryAfter} responses of 429 or 503 without Retry-After`;
   return undefined;
 }

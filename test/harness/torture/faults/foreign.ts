@@ -18,8 +18,8 @@ import {
   strangeIncarnation,
 } from './forged-frames.ts';
 import { endedByItselfSince, countEnds } from './unexpected-ends.ts';
-import { sendOrder, type Membership, membershipOf, membershipsAt } from './membership-orders.ts';
-import { posted, statusOfAnswer } from './peer-request.ts';
+import { sendOrder, type Membership, membershipOf, membershipsAt } from './membership-requests.ts';
+import { posted, statusOfResponse } from './peer-request.ts';
 import { expectRefusals, refusalsOf } from './refusals.ts';
 import { idsOf } from './targets.ts';
 import { becomeHealthy, expectAlone } from './recovery.ts';
@@ -111,7 +111,7 @@ async function put(context: FaultContext, messages: readonly LinkMessage[]): Pro
   return said.length;
 }
 
-/** Sends forged requests for chosen slots, since the answers show whether they are refused. */
+/** Sends forged requests for chosen slots, since the responses show whether they are refused. */
 async function pull(
   context: FaultContext,
   key: KeyObject,
@@ -124,7 +124,7 @@ async function pull(
     const { body: _said, ...header }: Envelope = { ...heard, ...changes };
     const line = signFrame(key, header, Buffer.from(body));
     const replica = context.cluster.replica(heard.to);
-    const status = await statusOfAnswer(replica, posted(CHOSEN_PATH, line));
+    const status = await statusOfResponse(replica, posted(CHOSEN_PATH, line));
     const finding =
       status === FORBIDDEN ? undefined : `${text}: status ${status} instead of ${FORBIDDEN}`;
     if (!context.isOver()) expectAlone(context, 'a foreign request is refused with 403', finding);

@@ -7,9 +7,9 @@ import { expectAlone } from './recovery.ts';
 /** Many times the duration of an election, to allow for slow machines. */
 const SETTLE_MS = 10_000;
 const LEADERLESS_LIMIT_MS = 5_000;
-/** A stable cluster has one term of office. A flapping leader changes more than once a second. */
-const OFFICES = 5;
-const OFFICES_PER_S = 0.3;
+/** A stable cluster has one leadership. A flapping leader changes more than once a second. */
+const LEADERSHIPS = 5;
+const LEADERSHIPS_PER_S = 0.3;
 /** Failed campaigns raise the ballot too. */
 const ROUNDS = 20;
 const ROUNDS_PER_S = 2;
@@ -55,9 +55,9 @@ export function noLeader({ lastedMs, leaderlessMs }: BallotReport): string | und
   return `there was no leader for the last ${since} of ${Math.round(lastedMs)} ms`;
 }
 
-export function flapping({ lastedMs, offices }: BallotReport): string | undefined {
-  const most = OFFICES + (OFFICES_PER_S * lastedMs) / MS_PER_S;
-  return offices <= most ? undefined : `${offices} leaders in ${Math.round(lastedMs)} ms`;
+export function flapping({ lastedMs, leaderships }: BallotReport): string | undefined {
+  const most = LEADERSHIPS + (LEADERSHIPS_PER_S * lastedMs) / MS_PER_S;
+  return leaderships <= most ? undefined : `${leaderships} leaders in ${Math.round(lastedMs)} ms`;
 }
 
 export function runaway({ lastedMs, rounds }: BallotReport): string | undefined {

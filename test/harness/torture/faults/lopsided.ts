@@ -57,7 +57,7 @@ async function cutShape(context: FaultContext): Promise<void> {
   const order = leaderAtPlace(
     random.shuffle(ids),
     (await cluster.leader())?.id,
-    placeOf(shape, random),
+    leaderPositionIn(shape, random),
   );
   const cuts = cutsOf(shape, order);
   const end = context.begin(`${wordsOf(shape)}, in the order ${order.join(', ')}`, order);
@@ -70,7 +70,7 @@ async function cutShape(context: FaultContext): Promise<void> {
 }
 
 /** The place of the leader in the shape, which matters; `undefined`: any place. */
-function placeOf(shape: CutShape, random: Random): number | undefined {
+function leaderPositionIn(shape: CutShape, random: Random): number | undefined {
   // The isolated replica must be the leader. Only then must another one be elected.
   if (shape === 'constrainedElection') return 1;
   return random.chance(0.5) ? 0 : undefined;

@@ -17,7 +17,7 @@ const REFUSAL = 'refused this replica';
 const REFUSAL_LIMIT_MS = 30_000;
 const ORDER_LIMIT_MS = 60_000;
 const ORDER_EVERY_MS = 500;
-const ANSWER_MS = 10_000;
+const RESPONSE_MS = 10_000;
 
 export const LOST_DISK: Fault = {
   name: 'lost-disk',
@@ -79,13 +79,13 @@ async function replace(
       method: 'POST',
       headers: { 'Content-Type': 'application/json' },
       body,
-      signal: AbortSignal.timeout(ANSWER_MS),
+      signal: AbortSignal.timeout(RESPONSE_MS),
     });
     answered = `${response.status} ${await response.text()}`;
     return response.ok || undefined;
   };
   try {
-    const what = 'answer to the order';
+    const what = 'response to the order';
     await waitFor(ask, { what, limitMs: ORDER_LIMIT_MS, everyMs: ORDER_EVERY_MS });
     return undefined;
   } catch {

@@ -6,7 +6,7 @@ import { namesOf } from './targets.ts';
 import { expectAlone } from './recovery.ts';
 
 /** How long a write may take after an election: a few attempts, on a slow machine. */
-const ANSWER_MS = 2_000;
+const RESPONSE_MS = 2_000;
 
 export interface Side {
   /** Healthy replicas that can reach each other. */
@@ -17,7 +17,7 @@ export interface Side {
 
 /** Whether they are a majority, for long enough to elect a leader and to answer a write. */
 export function mustContinue({ side, members, lastsMs }: Side): boolean {
-  return 2 * side.length > members && lastsMs >= SERVICE_BACK_MS + ANSWER_MS;
+  return 2 * side.length > members && lastsMs >= SERVICE_BACK_MS + RESPONSE_MS;
 }
 
 /** The part of a fault's context that is needed here. */
@@ -37,8 +37,8 @@ export async function lastsWhileServed(
   if (context.isOver()) return;
   const asked = members.filter(({ id }) => side.includes(id));
   const rest = context.lasts(lastsMs - SERVICE_BACK_MS);
-  const [servedMs] = await Promise.all([untilServed(asked, ANSWER_MS), rest]);
-  const sinceMs = SERVICE_BACK_MS + ANSWER_MS;
+  const [servedMs] = await Promise.all([untilServed(asked, RESPONSE_MS), rest]);
+  const sinceMs = SERVICE_BACK_MS + RESPONSE_MS;
   const finding = `${namesOf(side)} answered no write within ${sinceMs} ms of the fault`;
   expectAlone(context, 'the majority continues', servedMs === undefined ? finding : undefined);
 }

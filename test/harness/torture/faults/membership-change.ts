@@ -1,5 +1,5 @@
 /**
- * Steps from one membership to another. Each is repeated until it is done, because answers get
+ * Steps from one membership to another. Each is repeated until it is done, because responses get
  * lost.
  */
 import { rmSync } from 'node:fs';
@@ -16,7 +16,7 @@ import {
   type Membership,
   membershipOf,
   type Order,
-} from './membership-orders.ts';
+} from './membership-requests.ts';
 
 export interface Step {
   readonly what: string;
@@ -32,7 +32,7 @@ const STEP_LIMIT_MS = 150_000;
 const ASK_EVERY_MS = 200;
 
 /** Completes the step even if the run is over. Returns whether it was done within the limit. */
-export async function carryOutStep(context: FaultContext, step: Step): Promise<boolean> {
+export async function executeStep(context: FaultContext, step: Step): Promise<boolean> {
   let last = 'no order was sent';
   const ask = async (): Promise<true | undefined> => {
     if (step.comes?.isRunning() === false) startApart(step.comes);
@@ -53,7 +53,7 @@ export async function carryOutStep(context: FaultContext, step: Step): Promise<b
   return isDone;
 }
 
-/** Waits for an answer, because all replicas may be down for a while. */
+/** Waits for a response, because all replicas may be down for a while. */
 export async function knownMembership(
   context: Members & Pick<FaultContext, 'expect' | 'isAlone'>,
 ): Promise<Membership | undefined> {

@@ -10,10 +10,10 @@ import {
   replacing,
   replacingItself,
   startEmpty,
-  carryOutStep,
+  executeStep,
   wipe,
 } from './membership-change.ts';
-import { addressOf, sendOrder, isNamed, isVoter, membershipOf } from './membership-orders.ts';
+import { addressOf, sendOrder, isNamed, isVoter, membershipOf } from './membership-requests.ts';
 import { PARTITION } from './partition.ts';
 import { PAUSE } from './pause.ts';
 import { idsOf } from './targets.ts';
@@ -91,12 +91,12 @@ async function tell(context: FaultContext, story: Story): Promise<void> {
 
 async function add(context: FaultContext, spare: TortureReplica): Promise<void> {
   startEmpty(spare);
-  spare.isMember = await carryOutStep(context, joining(spare));
+  spare.isMember = await executeStep(context, joining(spare));
   await stay(context);
 }
 
 async function remove(context: FaultContext, replica: TortureReplica): Promise<void> {
-  if (await carryOutStep(context, leaving(replica))) await wipe(replica);
+  if (await executeStep(context, leaving(replica))) await wipe(replica);
   await stay(context);
 }
 
@@ -106,7 +106,7 @@ async function replaceBy(
   spare: TortureReplica,
 ): Promise<void> {
   startEmpty(spare);
-  if (await carryOutStep(context, replacing(old, spare))) {
+  if (await executeStep(context, replacing(old, spare))) {
     spare.isMember = true;
     await wipe(old);
   }
@@ -120,7 +120,7 @@ const replaceInPlace = stakingVotes(async (context) => {
   const replica = context.random.pick(context.cluster.members());
   await wipe(replica);
   startEmpty(replica);
-  replica.isMember = await carryOutStep(context, replacingItself(replica));
+  replica.isMember = await executeStep(context, replacingItself(replica));
 });
 
 /** No replica runs at this address. */
@@ -138,7 +138,7 @@ async function addNobody(context: FaultContext, spare: TortureReplica): Promise<
 /** The new replica is killed before it has caught up, for good or for a while. */
 async function addAndKill(context: FaultContext, spare: TortureReplica): Promise<void> {
   startEmpty(spare);
-  const isThere = await carryOutStep(context, {
+  const isThere = await executeStep(context, {
     ...joining(spare),
     isDone: (now) => isNamed(now, spare.id),
   });
@@ -146,7 +146,7 @@ async function addAndKill(context: FaultContext, spare: TortureReplica): Promise
   await stay(context);
   if (!isThere || context.isOver() || context.random.chance(0.5)) return;
   spare.start();
-  spare.isMember = await carryOutStep(context, joining(spare));
+  spare.isMember = await executeStep(context, joining(spare));
 }
 
 async function stay(context: FaultContext): Promise<void> {
@@ -165,10 +165,10 @@ async function restoreFounders(context: FaultContext): Promise<void> {
     }
     // A founder that is a voter but was wiped must replace itself, since its old votes are gone.
     const step = isVoter(now, founder.id) ? replacingItself(founder) : joining(founder);
-    founder.isMember = await carryOutStep(context, step);
+    founder.isMember = await executeStep(context, step);
   }
   for (const spare of sparesOf(context)) {
-    if (await carryOutStep(context, leaving(spare))) await wipe(spare);
+    if (await executeStep(context, leaving(spare))) await wipe(spare);
   }
 }
 

@@ -15,7 +15,7 @@ const CONNECTIONS = 200;
 const FEWEST_WATCHERS = 200;
 const MOST_WATCHERS = 1_000;
 const PREFIX = 'overload/';
-/** More than a replica can need within its limits for requests, answers, watches and peers. */
+/** More than a replica can need within its limits for requests, responses, watches and peers. */
 const RESIDENT_LIMIT_MIB = 1_536;
 const RECOVERY_LIMIT_MS = 30_000;
 const LEAST_FLOOD_MS = 4_000;
@@ -28,7 +28,7 @@ export const OVERLOAD: Fault = {
 };
 
 const reportSchema = z.object({
-  answers: z.record(z.string(), z.number()),
+  responses: z.record(z.string(), z.number()),
   withoutRetryAfter: z.number(),
 });
 
@@ -45,7 +45,7 @@ async function flood(context: FaultContext): Promise<void> {
   const most = await mostMemory(context, LEAST_FLOOD_MS + drawPeriodMs(random));
   const report = await floodEnds();
   for (const socket of watchers) socket.destroy();
-  end(`most memory: ${Math.round(most.mib)} MiB; ${JSON.stringify(report.answers)}`);
+  end(`most memory: ${Math.round(most.mib)} MiB; ${JSON.stringify(report.responses)}`);
   expectAlone(context, 'overload is answered with 429 or 503, or late', wrongInFlood(report));
   const finding = memoryFinding(most, RESIDENT_LIMIT_MIB);
   context.expect('memory stays within its limit under overload', finding);

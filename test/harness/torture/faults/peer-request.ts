@@ -1,12 +1,12 @@
 /**
  * Sends a request to a peer port over a connection of its own, and returns the status of the
- * answer.
+ * response.
  */
 import { connect } from 'node:net';
 import type { TortureReplica } from '../replica.ts';
 import { STREAM_TYPE } from '../../../../src/transport/routes.ts';
 
-const ANSWER_LIMIT_MS = 10_000;
+const RESPONSE_LIMIT_MS = 10_000;
 const STATUS = /^HTTP\/1\.1 ([0-9]{3}) /;
 
 export interface RequestHead {
@@ -25,26 +25,26 @@ export function posted(path: string, body: Buffer): Buffer {
   return Buffer.concat([headOf({ path, headers }), body]);
 }
 
-/** `undefined` if no answer came before the connection ended or the time was up. */
-export function statusOfAnswer(
+/** `undefined` if no response came before the connection ended or the time was up. */
+export function statusOfResponse(
   replica: TortureReplica,
   bytes: Buffer,
 ): Promise<number | undefined> {
   const { host, peerPort } = replica.plan;
   return new Promise((resolve) => {
-    let answer = '';
+    let response = '';
     const socket = connect(peerPort, host);
-    const timer = setTimeout(() => socket.destroy(), ANSWER_LIMIT_MS);
+    const timer = setTimeout(() => socket.destroy(), RESPONSE_LIMIT_MS);
     socket.setEncoding('latin1');
     socket.on('connect', () => socket.write(bytes));
     socket.on('data', (text: string) => {
-      answer += text;
-      if (STATUS.test(answer)) socket.destroy();
+      response += text;
+      if (STATUS.test(response)) socket.destroy();
     });
     socket.on('error', () => {});
     socket.on('close', () => {
       clearTimeout(timer);
-      const found = STATUS.exec(answer)?.[1];
+      const found = STATUS.exec(response)?.[1];
       resolve(found === undefined ? undefined : Number(found));
     });
   });

@@ -9,7 +9,7 @@ import { becomeHealthy, drawPeriodMs, revive } from './recovery.ts';
 
 const CLIENTS = 8;
 const SEED_BITS = 31;
-const WHAT = 'a repeated request takes effect once, and gets the same answer';
+const WHAT = 'a repeated request takes effect once, and gets the same response';
 
 export const RETRIES: Fault = {
   name: 'retries',
@@ -46,7 +46,7 @@ async function countWildly(context: FaultContext): Promise<void> {
   await becomeHealthy(context);
 }
 
-/** Kills replicas, so that answers are lost and other replicas must know them. */
+/** Kills replicas, so that responses are lost and other replicas must know them. */
 async function killSome(context: FaultContext): Promise<void> {
   if (context.isOver()) return;
   const affected = await drawTarget(context, ['leader', 'nonLeader', 'all']);

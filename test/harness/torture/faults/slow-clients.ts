@@ -18,7 +18,7 @@ const MOST_AT_PEER_PORT = 1_000;
 const SHARE = 0.4;
 const LEAST_MS = 4_000;
 const PROBE_EVERY_MS = 500;
-/** An answer usually takes a few ms. The limit allows for slow machines. */
+/** A response usually takes a few ms. The limit allows for slow machines. */
 const PROBE_LIMIT_MS = 10_000;
 
 export const SLOW_CLIENTS: Fault = {
@@ -62,9 +62,9 @@ async function probe(context: FaultContext, replica: TortureReplica, ms: number)
 async function askOnce({ clientUrl, id }: TortureReplica): Promise<string | undefined> {
   try {
     const signal = AbortSignal.timeout(PROBE_LIMIT_MS);
-    const answer = await request(`${clientUrl}/livez`, { signal, reset: true });
-    await answer.body.dump();
-    return answer.statusCode === 200 ? undefined : `replica ${id}: ${answer.statusCode}`;
+    const response = await request(`${clientUrl}/livez`, { signal, reset: true });
+    await response.body.dump();
+    return response.statusCode === 200 ? undefined : `replica ${id}: ${response.statusCode}`;
   } catch (error) {
     return `replica ${id}: ${String(error)}`;
   }

@@ -9,10 +9,10 @@ import { becomeHealthy, drawPeriodMs, drawScaledMs, expectAlone } from './recove
 const LEAST_MS = 10;
 const MOST_MS = 1_000;
 /**
- * A leader steps down after 1 s without an answer of its disk. Then comes an election, on a slow
+ * A leader steps down after 1 s without a response of its disk. Then comes an election, on a slow
  * machine.
  */
-const LOSES_OFFICE_MS = 10_000;
+const LOSES_LEADERSHIP_MS = 10_000;
 
 export const SLOW_DISK: Fault = {
   name: 'slow-disk',
@@ -59,9 +59,9 @@ async function hangLeader(context: FaultContext): Promise<void> {
       const now = await cluster.leader();
       return context.isOver() || (now !== undefined && now.id !== id) || undefined;
     };
-    const finding = await waitFor(hasLost, { what: 'end', limitMs: LOSES_OFFICE_MS })
+    const finding = await waitFor(hasLost, { what: 'end', limitMs: LOSES_LEADERSHIP_MS })
       .then(() => undefined)
-      .catch(() => `replica ${id} still leads ${LOSES_OFFICE_MS} ms after its disk hung`);
+      .catch(() => `replica ${id} still leads ${LOSES_LEADERSHIP_MS} ms after its disk hung`);
     expectAlone(context, 'a leader steps down when its disk hangs', finding);
     const tookMs = Math.round(performance.now() - began);
     if (finding === undefined) context.once(`another replica leads after ${tookMs} ms`, [id]);

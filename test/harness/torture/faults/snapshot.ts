@@ -109,8 +109,8 @@ async function outgrow(
   }
   const areTrimmed = async (): Promise<boolean | undefined> => {
     const looks = others.map((client) => client.ask({ method: 'GET', path: `/v1/log/${slot}` }));
-    const answers = await Promise.all(looks);
-    const isGone = answers.every((one) => one.type === 'refused' && one.code === 'compacted');
+    const responses = await Promise.all(looks);
+    const isGone = responses.every((one) => one.type === 'refused' && one.code === 'compacted');
     return isGone || (context.isOver() ? false : undefined);
   };
   // Another fault may prevent it.

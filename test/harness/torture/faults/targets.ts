@@ -80,7 +80,7 @@ export function idsOf(replicas: readonly TortureReplica[]): readonly number[] {
   return replicas.map(({ id }) => id);
 }
 
-/** A text for people, such as `replicas 1, 3`. */
+/** A description for people, such as `replicas 1, 3`. */
 export function namesOf(ids: readonly number[]): string {
   return `${ids.length === 1 ? 'replica' : 'replicas'} ${ids.join(', ')}`;
 }

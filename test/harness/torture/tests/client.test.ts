@@ -1,7 +1,7 @@
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import { afterEach, expect, test } from 'vitest';
 import { freePorts } from '../../../../src/dev/processes/ports.ts';
-import { Connection, ReplicaClient, WrongAnswer } from '../client.ts';
+import { Connection, ReplicaClient, WrongResponse } from '../client.ts';
 
 const GET = { method: 'GET', path: '/v1/kv/a' } as const;
 const closing: (() => Promise<unknown>)[] = [];
@@ -21,7 +21,7 @@ test.each([
     { type: 'fail', why: '503 no_leader' },
   ],
   [504, problem('timed_out', 'unknown'), { type: 'unknown', why: '504 timed_out' }],
-])('the outcome of a request follows from its answer: %i', async (status, body, outcome) => {
+])('the outcome of a request follows from its response: %i', async (status, body, outcome) => {
   const client = await clientOf((response) => answer(response, status, body));
   expect(await client.ask(GET)).toMatchObject(outcome);
 });
@@ -30,9 +30,9 @@ test.each([
   [400, problem('invalid_json', 'not_applied')],
   [412, problem('condition_failed', 'applied')],
   [404, 'not a problem document'],
-])('a wrong answer ends the run: %i', async (status, body) => {
+])('a wrong response ends the run: %i', async (status, body) => {
   const client = await clientOf((response) => answer(response, status, body));
-  await expect(client.ask(GET)).rejects.toThrow(WrongAnswer);
+  await expect(client.ask(GET)).rejects.toThrow(WrongResponse);
 });
 
 test('a request that was never sent has failed; the outcome of an interrupted one is unknown', async () => {
@@ -44,7 +44,7 @@ test('a request that was never sent has failed; the outcome of an interrupted on
   expect(await unreachable.ask(GET)).toMatchObject({ type: 'fail' });
 });
 
-test('the outcome is unknown if no answer comes in time', async () => {
+test('the outcome is unknown if no response comes in time', async () => {
   const client = await clientOf(() => undefined);
   expect(await client.ask({ ...GET, limitMs: 50 })).toMatchObject({ type: 'unknown' });
 });

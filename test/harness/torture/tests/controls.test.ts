@@ -1,10 +1,5 @@
 import { expect, it } from 'vitest';
-import {
-  CONTROLS,
-  RUN_ENDS,
-  whatIsWrong,
-  type Control,
-} from '../controls.ts';
+import { CONTROLS, RUN_ENDS, whatIsWrong, type Control } from '../controls.ts';
 import { workloadsOf } from '../plan.ts';
 import type { Check, Verdict } from '../run-record.ts';
 import { verdict } from './verdicts.ts';
@@ -26,8 +21,8 @@ it('accepts a negative control only if an expected check fails', () => {
   const control = controlOf('no-idempotency');
   const right = redBy('counter: each addition takes effect once');
   expect(whatIsWrong(control, right)).toBeUndefined();
-  const noAnswers = { ...right, operations: { ...operations, ok: 0 } };
-  expect(whatIsWrong(control, noAnswers)).toMatch(/no call ever succeeded/);
+  const noResponses = { ...right, operations: { ...operations, ok: 0 } };
+  expect(whatIsWrong(control, noResponses)).toMatch(/no call ever succeeded/);
   expect(whatIsWrong(control, { ...right, checks: [] })).toMatch(/green/);
   for (const other of ['service is back', 'counter: enough happened', RUN_ENDS]) {
     expect(whatIsWrong(control, redBy(other))).toBe(

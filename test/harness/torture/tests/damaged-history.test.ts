@@ -13,7 +13,7 @@ it.each([
   ['W5', 'read', { a: 1, b: 9 }],
   ['W2', 'txn', { succeeded: true, results: [null, 4] }],
   ['W8', 'read', { revision: 4, value: 'x' }],
-])('changes only the last answer of %s', (workload, f, value) => {
+])('changes only the last response of %s', (workload, f, value) => {
   const events = [ended(f, value, 1), ended(f, value, 2), ended('other', null, 3)];
   const damaged = damagedHistory(workload, events);
   expect(damaged).toHaveLength(events.length);
@@ -35,7 +35,7 @@ it('repeats a fence, and omits an event of a watch', () => {
   });
 });
 
-it('returns nothing if no answer can be changed', () => {
+it('returns nothing if no response can be changed', () => {
   expect(damagedHistory('W1', [ended('read', null, 1)])).toBeUndefined();
   expect(damagedHistory('W6', [ended('acquire', { fence: 3 }, 1)])).toBeUndefined();
 });

@@ -4,9 +4,9 @@
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { z } from 'zod';
-import { WrongAnswer, type Answer, type Outcome } from '../client.ts';
+import { WrongResponse, type HttpResponse, type Outcome } from '../client.ts';
 import type { Ending } from '../recorder.ts';
-import { endingOfWrite, jsonOf } from './answers.ts';
+import { endingOfWrite, jsonOf } from './responses.ts';
 import { endingOf, requestOf, resultOf, type Transaction } from './transaction.ts';
 import type { Worker } from './worker.ts';
 
@@ -29,9 +29,9 @@ export async function readByTransaction(worker: Worker, bank: string): Promise<O
   );
 }
 
-/** The balances in the answer to such a transaction. */
-export function balancesOf(answer: Answer, bank: string): Balances {
-  const { results } = resultOf(answer, readingAll(bank));
+/** The balances in the response to such a transaction. */
+export function balancesOf(response: HttpResponse, bank: string): Balances {
+  const { results } = resultOf(response, readingAll(bank));
   const found = ACCOUNTS.map((name, index) => [name, results[index] ?? null] as const);
   return Object.fromEntries(found.flatMap(([name, one]) => (one === null ? [] : [[name, one]])));
 }
@@ -68,9 +68,9 @@ function endingOfList(outcome: Exclude<Outcome, { type: 'ok' }>): Ending {
     : endingOfWrite(outcome);
 }
 
-function pageOf({ body }: Answer): z.infer<typeof pageSchema> {
+function pageOf({ body }: HttpResponse): z.infer<typeof pageSchema> {
   const page = pageSchema.safeParse(jsonOf(body));
-  if (!page.success) throw new WrongAnswer(`the answer is not a page of a list: ${body}`);
+  if (!page.success) throw new WrongResponse(`the response is not a page of a list: ${body}`);
   return page.data;
 }
 

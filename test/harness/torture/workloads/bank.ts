@@ -7,7 +7,7 @@
 import { checkBank } from '../../checkers/bank/bank.ts';
 import type { Outcome } from '../client.ts';
 import type { Workload, WorkloadContext } from '../workload.ts';
-import { endingOfWrite } from './answers.ts';
+import { endingOfWrite } from './responses.ts';
 import {
   ACCOUNTS,
   balancesOf,

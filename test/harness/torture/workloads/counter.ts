@@ -1,14 +1,14 @@
 /**
  * W4: counters. Each addition has an `Idempotency-Key`, and is repeated at other replicas until its
  * outcome is known. It must take effect exactly once. Now and then an addition that was already
- * answered is repeated, and must get the same answer. Through the etcd port, an addition is a
+ * answered is repeated, and must get the same response. Through the etcd port, an addition is a
  * compare-and-swap with a receipt.
  */
 import { checkCounter } from '../../checkers/counter.ts';
-import { WrongAnswer, type Answer, type Outcome, type Respondent } from '../client.ts';
+import { WrongResponse, type HttpResponse, type Outcome, type Respondent } from '../client.ts';
 import { PortClient } from '../etcd/port-client.ts';
 import type { Workload, WorkloadContext } from '../workload.ts';
-import { endingOfWrite, jsonOf, kvPath } from './answers.ts';
+import { endingOfWrite, jsonOf, kvPath } from './responses.ts';
 import { checkEnough, checkPromise } from './history-check.ts';
 import { drawPlace, USUAL_PACE, type Pace } from './pace.ts';
 import { readEveryKey, readKey } from './reads.ts';
@@ -98,20 +98,20 @@ class Counters {
   }
 }
 
-/** Throws unless the first answer came again. `/v1` also marks it as a replay. */
-function mustReplay(first: Answer, again: Answer, isMarked: boolean): void {
+/** Throws unless the first response came again. `/v1` also marks it as a replay. */
+function mustReplay(first: HttpResponse, again: HttpResponse, isMarked: boolean): void {
   const isSame = again.body === first.body && again.headers['etag'] === first.headers['etag'];
   if (isSame && (!isMarked || again.headers['idempotency-replayed'] === 'true')) return;
-  throw new WrongAnswer(`first ${textOf(first)}, and when it was repeated ${textOf(again)}`);
+  throw new WrongResponse(`first ${textOf(first)}, and when it was repeated ${textOf(again)}`);
 }
 
-function textOf({ body, headers }: Answer): string {
+function textOf({ body, headers }: HttpResponse): string {
   return `${body} with ${JSON.stringify(headers)}`;
 }
 
-function afterOf({ body }: Answer): { readonly after: number } {
+function afterOf({ body }: HttpResponse): { readonly after: number } {
   const after = jsonOf(body);
-  if (typeof after !== 'number') throw new WrongAnswer(`an addition was answered with ${body}`);
+  if (typeof after !== 'number') throw new WrongResponse(`an addition was answered with ${body}`);
   return { after };
 }
 

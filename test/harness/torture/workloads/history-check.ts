@@ -84,7 +84,7 @@ function okCounts(events: readonly HistoryEvent[]): ReadonlyMap<string, number> 
   return counts;
 }
 
-/** The first call in the text of a finding is the one whose answer does not fit. */
+/** The first call in the text of a finding is the one whose response does not fit. */
 function findingOf(text: string, events: readonly HistoryEvent[]): Finding {
   const named = /process ([0-9]+): .* \(events ([0-9]+) to /.exec(text);
   const event = named === null ? undefined : events[Number(named[2]) - 1];

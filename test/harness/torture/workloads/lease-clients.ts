@@ -3,9 +3,9 @@
  * the keys exist. Then it revokes the lease, or stays silent until the lease must have expired.
  */
 import { z } from 'zod';
-import { WrongAnswer, type Answer, type Outcome } from '../client.ts';
+import { WrongResponse, type HttpResponse, type Outcome } from '../client.ts';
 import { leaseSeconds } from '../etcd/requests.ts';
-import { endingOfRead, endingOfWrite, JSON_BODY, jsonOf, kvPath, TEXT_BODY } from './answers.ts';
+import { endingOfRead, endingOfWrite, JSON_BODY, jsonOf, kvPath, TEXT_BODY } from './responses.ts';
 import { shareOf, type Pace } from './pace.ts';
 import type { Worker } from './worker.ts';
 
@@ -100,8 +100,8 @@ function revoke(worker: Worker, { name, path }: Lease): Promise<Outcome> {
   return worker.call({ f: 'revoke', key: name, value: null }, request, endingOfWrite);
 }
 
-function idOf({ body }: Answer): string {
+function idOf({ body }: HttpResponse): string {
   const lease = leaseSchema.safeParse(jsonOf(body));
-  if (!lease.success) throw new WrongAnswer(`the answer does not contain a lease: ${body}`);
+  if (!lease.success) throw new WrongResponse(`the response does not contain a lease: ${body}`);
   return lease.data.id;
 }

@@ -4,10 +4,10 @@
  */
 import { type Lock, SynodError } from '../../../../src/client/client.ts';
 import { waitFor } from '../../../../src/dev/processes/wait.ts';
-import { WrongAnswer } from '../client.ts';
+import { WrongResponse } from '../client.ts';
 import { type LibraryClient, outcomeOf } from '../library-client.ts';
 import type { Ending } from '../recorder.ts';
-import { endingOfWrite } from './answers.ts';
+import { endingOfWrite } from './responses.ts';
 import type { Worker } from './worker.ts';
 
 const MIN_TTL_MS = 1_000;
@@ -49,7 +49,7 @@ export async function useLibraryLock(
     await record(worker, library, { f: 'release', key: name, value }, release(lock));
 }
 
-/** Without a request there is no answer that the history could be checked with. */
+/** Without a request there is no response that the history could be checked with. */
 function release(lock: Lock) {
   return async (): Promise<undefined> => {
     try {
@@ -69,7 +69,7 @@ async function mustTell(signal: AbortSignal, ttlMs: number, name: string): Promi
   try {
     await waitFor(() => signal.aborted || undefined, { what: 'loss of a lock', limitMs });
   } catch (cause) {
-    throw new WrongAnswer(`the client library did not say that ${name} was lost`, { cause });
+    throw new WrongResponse(`the client library did not say that ${name} was lost`, { cause });
   }
 }
 

@@ -1,6 +1,6 @@
 /**
  * A watcher that uses the client library. Its streams are recorded as if they were single ones, so
- * that the checker sees whether the library goes on exactly where it was.
+ * that the checker sees whether the library continues exactly where it was.
  */
 import {
   Aborted,
@@ -9,7 +9,7 @@ import {
   type WatchEvent as LibraryEvent,
 } from '../../../../src/client/client.ts';
 import type { LibraryClient } from '../library-client.ts';
-import type { Stay, WatchResult } from './watch-place.ts';
+import type { Stay, WatchResult } from './watch-position.ts';
 import type { WatchEvent } from './watch-stream.ts';
 import type { WatcherOptions } from './watcher.ts';
 import type { Worker } from './worker.ts';

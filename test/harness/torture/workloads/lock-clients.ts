@@ -4,8 +4,8 @@
  * have expired, and writes with the old fence.
  */
 import { z } from 'zod';
-import { WrongAnswer, type Answer, type Outcome, type Request } from '../client.ts';
-import { endingOfWrite, JSON_BODY, jsonOf, kvPath, TEXT_BODY } from './answers.ts';
+import { WrongResponse, type HttpResponse, type Outcome, type Request } from '../client.ts';
+import { endingOfWrite, JSON_BODY, jsonOf, kvPath, TEXT_BODY } from './responses.ts';
 import { useLibraryLock } from './library-locks.ts';
 import { drawPlace, type Pace } from './pace.ts';
 import { usePortLock } from './port-locks.ts';
@@ -16,8 +16,8 @@ const MIN_TTL_MS = 1_000;
 const MAX_TTL_MS = 3_000;
 const WAITS = 0.75;
 const MAX_WAIT_MS = 2_000;
-/** How long the answer to an acquisition may take, in addition to its wait. */
-const ANSWER_MS = 3_000;
+/** How long the response to an acquisition may take, in addition to its wait. */
+const RESPONSE_MS = 3_000;
 const MAX_STEPS = 5;
 const RENEWALS = 0.3;
 const RELEASES = 0.7;
@@ -76,7 +76,7 @@ async function acquire(worker: Worker, name: string): Promise<Held | undefined> 
   const wait = waitMs === 0 ? {} : { wait: `${waitMs}ms` };
   const body = JSON.stringify({ ttl: `${ttlMs}ms`, ...wait });
   const call = { f: 'acquire', key: name, value: { ttlMs, waitMs } };
-  const limitMs = waitMs + ANSWER_MS;
+  const limitMs = waitMs + RESPONSE_MS;
   const request = {
     method: 'POST',
     headers: JSON_BODY,
@@ -110,9 +110,9 @@ function call(worker: Worker, f: string, held: Held, request: Request): Promise<
   return worker.call(what, { ...request, headers }, endingOfWrite);
 }
 
-function fenceOf({ body }: Answer): number {
+function fenceOf({ body }: HttpResponse): number {
   const held = heldSchema.safeParse(jsonOf(body));
-  if (!held.success) throw new WrongAnswer(`the answer does not contain a fence: ${body}`);
+  if (!held.success) throw new WrongResponse(`the response does not contain a fence: ${body}`);
   return held.data.fence;
 }
 

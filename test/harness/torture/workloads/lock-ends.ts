@@ -5,9 +5,9 @@
  */
 import { z } from 'zod';
 import { waitFor } from '../../../../src/dev/processes/wait.ts';
-import { WrongAnswer } from '../client.ts';
+import { WrongResponse } from '../client.ts';
 import type { WorkloadContext } from '../workload.ts';
-import { jsonOf } from './answers.ts';
+import { jsonOf } from './responses.ts';
 
 const AGAIN_MS = 50;
 
@@ -54,7 +54,7 @@ async function isHeld(context: WorkloadContext, name: string): Promise<boolean> 
 async function someKeys(context: WorkloadContext, prefix: string): Promise<readonly string[]> {
   const path = `/v1/kv?prefix=${encodeURIComponent(prefix)}&keys&limit=3`;
   const outcome = await ask(context, path);
-  if (outcome.type !== 'ok') throw new WrongAnswer(`a list was not answered: ${outcome.type}`);
+  if (outcome.type !== 'ok') throw new WrongResponse(`a list was not answered: ${outcome.type}`);
   return pageSchema.parse(jsonOf(outcome.body)).items;
 }
 

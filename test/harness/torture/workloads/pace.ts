@@ -4,7 +4,7 @@ import type { Random } from '../../simulator/random.ts';
 export interface Pace {
   /** Starts the name and the keys of the workload, to keep the parts of a mix apart. */
   readonly prefix: string;
-  /** The rate of all clients together, if answers took no time. */
+  /** The rate of all clients together, if responses took no time. */
   readonly callsPerSecond: number;
   /** Whether most calls use only a few keys. */
   readonly isSkewed: boolean;

@@ -8,7 +8,7 @@ import { type Failure, refusal } from '../etcd/failures.ts';
 import type { PortClient } from '../etcd/port-client.ts';
 import { isCreatedAt, putOp } from '../etcd/requests.ts';
 import type { Ending } from '../recorder.ts';
-import { endingOfWrite } from './answers.ts';
+import { endingOfWrite } from './responses.ts';
 import type { Worker } from './worker.ts';
 
 export interface PortLock {

@@ -8,7 +8,7 @@ import { PortClient } from '../etcd/port-client.ts';
 import type { Reply } from '../etcd/translation.ts';
 import type { Responses } from '../etcd/responses.ts';
 import type { Ending } from '../recorder.ts';
-import { endingOfWrite } from './answers.ts';
+import { endingOfWrite } from './responses.ts';
 import type { Reader } from './stale-readers.ts';
 import type { Worker } from './worker.ts';
 

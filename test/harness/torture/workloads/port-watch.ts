@@ -1,10 +1,10 @@
-/** Follows one watch through the etcd port, and words its answers as the events of a history. */
+/** Follows one watch through the etcd port, and words its responses as the events of a history. */
 import { endOfPrefix, toBytes } from '../../etcd-wire/wire.ts';
-import { WrongAnswer } from '../client.ts';
+import { WrongResponse } from '../client.ts';
 import { type Failure, failureOf } from '../etcd/failures.ts';
 import type { PortClient } from '../etcd/port-client.ts';
 import type { KeyValue, Responses } from '../etcd/responses.ts';
-import type { Stay, WatchCall, WatchResult } from './watch-place.ts';
+import type { Stay, WatchCall, WatchResult } from './watch-position.ts';
 import type { WatchEvent } from './watch-stream.ts';
 
 export interface PortWatch {
@@ -13,7 +13,7 @@ export interface PortWatch {
   readonly nowUs: () => number;
 }
 
-type Answer = Responses['watch'];
+type WatchResponse = Responses['watch'];
 
 const PROGRESS = { message: { progress_request: {} }, everyMs: 300 };
 
@@ -28,16 +28,18 @@ export async function followAtPort(
   const exchange = { message: requestOf(call), signal: leaving.signal, repeated: PROGRESS };
   const events: WatchEvent[] = [];
   let from: number | undefined;
-  let failure: Failure = { type: 'unknown', why: 'the stream ended without an answer' };
+  let failure: Failure = { type: 'unknown', why: 'the stream ended without a response' };
   try {
-    for await (const answer of port.stream({ rpc: 'watch', ...exchange })) {
-      if (answer.created !== (from === undefined)) {
-        throw new WrongAnswer(`only the first answer must say created: ${JSON.stringify(answer)}`);
+    for await (const response of port.stream({ rpc: 'watch', ...exchange })) {
+      if (response.created !== (from === undefined)) {
+        throw new WrongResponse(
+          `only the first response must say created: ${JSON.stringify(response)}`,
+        );
       }
-      from ??= answer.header.revision;
-      const came = eventsOf(answer, watch);
+      from ??= response.header.revision;
+      const came = eventsOf(response, watch);
       events.push(...came);
-      if (!answer.canceled && !came.some((event) => stay.isEnough(event))) continue;
+      if (!response.canceled && !came.some((event) => stay.isEnough(event))) continue;
       leaving.abort();
       break;
     }
@@ -56,17 +58,17 @@ function requestOf(call: WatchCall): object {
       ? { key: toBytes(call.key) }
       : { key: toBytes(call.prefix), range_end: endOfPrefix(call.prefix) };
   const start = call.since === null ? {} : { start_revision: call.since + 1 };
-  const wishes = { prev_kv: call.prev === true, progress_notify: true };
-  return { create_request: { ...range, ...start, ...wishes } };
+  const options = { prev_kv: call.prev === true, progress_notify: true };
+  return { create_request: { ...range, ...start, ...options } };
 }
 
 /**
- * The last event of each revision in an answer gets an `id`. So the checker notices a revision
- * that is split over two answers.
+ * The last event of each revision in a response gets an `id`. So the checker notices a revision
+ * that is split over two responses.
  */
-function eventsOf(answer: Answer, watch: PortWatch): readonly WatchEvent[] {
-  const { canceled, compact_revision: lowest, created, events, header } = answer;
-  if (canceled && lowest === 0) throw new WrongAnswer(`canceled: ${answer.cancel_reason}`);
+function eventsOf(response: WatchResponse, watch: PortWatch): readonly WatchEvent[] {
+  const { canceled, compact_revision: lowest, created, events, header } = response;
+  if (canceled && lowest === 0) throw new WrongResponse(`canceled: ${response.cancel_reason}`);
   if (canceled) return [{ event: 'reset', oldestRevision: lowest - 1 }];
   if (events.length === 0) return created ? [] : [{ event: 'bookmark', revision: header.revision }];
   return events.map((event, index) => {
@@ -77,7 +79,7 @@ function eventsOf(answer: Answer, watch: PortWatch): readonly WatchEvent[] {
 }
 
 /** A delete gets its time, because it may be an expiry. */
-function eventOf(event: Answer['events'][number], { call, nowUs }: PortWatch): WatchEvent {
+function eventOf(event: WatchResponse['events'][number], { call, nowUs }: PortWatch): WatchEvent {
   const { kv, prev_kv: before } = event;
   const prev = call.prev === true ? { prev: before === undefined ? null : contentOf(before) } : {};
   const common = { key: kv.key, revision: kv.mod_revision, ...prev };

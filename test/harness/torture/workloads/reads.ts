@@ -5,11 +5,11 @@
 import { waitFor } from '../../../../src/dev/processes/wait.ts';
 import type { Outcome } from '../client.ts';
 import type { WorkloadContext } from '../workload.ts';
-import { endingOfRead, kvPath } from './answers.ts';
+import { endingOfRead, kvPath } from './responses.ts';
 import { Worker } from './worker.ts';
 
 const READERS = 4;
-const ANSWER_LIMIT_MS = 30_000;
+const RESPONSE_LIMIT_MS = 30_000;
 const AGAIN_MS = 100;
 
 /** Reads a key whose value is JSON. */
@@ -52,10 +52,14 @@ export async function untilAnswered(ask: (attempt: number) => Promise<Outcome>):
     async () => {
       attempt += 1;
       const outcome = await orThrown(() => ask(attempt));
-      const isAnswer = 'thrown' in outcome || outcome.type === 'ok' || outcome.type === 'refused';
-      return isAnswer ? outcome : undefined;
+      const isResponse = 'thrown' in outcome || outcome.type === 'ok' || outcome.type === 'refused';
+      return isResponse ? outcome : undefined;
     },
-    { what: 'answer, although all faults are healed', limitMs: ANSWER_LIMIT_MS, everyMs: AGAIN_MS },
+    {
+      what: 'response, although all faults are healed',
+      limitMs: RESPONSE_LIMIT_MS,
+      everyMs: AGAIN_MS,
+    },
   );
   if ('thrown' in asked) throw asked.thrown;
   return asked;

@@ -7,7 +7,7 @@
 import { registerModel } from '../../checkers/linearizability/register.ts';
 import type { Outcome } from '../client.ts';
 import type { Workload, WorkloadContext } from '../workload.ts';
-import { BY_LEASE, endingOfWrite, kvPath, LOCAL, revisionOf, TEXT_BODY } from './answers.ts';
+import { BY_LEASE, endingOfWrite, kvPath, LOCAL, revisionOf, TEXT_BODY } from './responses.ts';
 import { checkEnough, checkLinearizable } from './history-check.ts';
 import { USUAL_PACE, type Pace } from './pace.ts';
 import { readEveryKey, readKey } from './reads.ts';
@@ -51,7 +51,7 @@ class Registers {
   readonly #context: WorkloadContext;
   readonly #pace: Pace;
   readonly #registers: Rotation<Register>;
-  /** Each value is written only once, so that an answer shows which write it saw. */
+  /** Each value is written only once, so that a response shows which write it saw. */
   #values = 0;
 
   constructor(context: WorkloadContext, name: string, pace: Pace) {

@@ -1,9 +1,9 @@
 /** Writes that are recorded with their revisions, for the checks of watches and of old reads. */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { z } from 'zod';
-import { WrongAnswer, type Answer, type Outcome } from '../client.ts';
+import { WrongResponse, type HttpResponse, type Outcome } from '../client.ts';
 import type { Ending } from '../recorder.ts';
-import { endingOfWrite, JSON_BODY, jsonOf, kvPath, TEXT_BODY } from './answers.ts';
+import { endingOfWrite, JSON_BODY, jsonOf, kvPath, TEXT_BODY } from './responses.ts';
 import type { Worker } from './worker.ts';
 
 export interface Lifetime {
@@ -63,20 +63,20 @@ export function change(worker: Worker, key: string, changes: Changes): Promise<O
 }
 
 /** The revision of a put or a delete. */
-export function madeRevision(answer: Answer): number {
-  return parsed(deletedSchema, answer).revision;
+export function madeRevision(response: HttpResponse): number {
+  return parsed(deletedSchema, response).revision;
 }
 
-function endingOfChange({ puts, deletes }: Changes, answer: Answer): Ending {
-  const { results, revision } = parsed(transactionSchema, answer);
+function endingOfChange({ puts, deletes }: Changes, response: HttpResponse): Ending {
+  const { results, revision } = parsed(transactionSchema, response);
   const first = Object.keys(puts).length;
   const deleted = deletes.filter((_, index) => results[first + index]?.deleted === 1);
   const isWritten = first > 0 || deleted.length > 0;
   return { type: 'ok', value: { revision: isWritten ? revision : null, deleted } };
 }
 
-function parsed<T>(schema: z.ZodType<T>, { body }: Answer): T {
-  const answer = schema.safeParse(jsonOf(body));
-  if (!answer.success) throw new WrongAnswer(`not the answer to a write: ${body}`);
-  return answer.data;
+function parsed<T>(schema: z.ZodType<T>, { body }: HttpResponse): T {
+  const response = schema.safeParse(jsonOf(body));
+  if (!response.success) throw new WrongResponse(`not the response to a write: ${body}`);
+  return response.data;
 }

@@ -7,7 +7,7 @@ import { checkSet } from '../../checkers/set.ts';
 import type { Respondent } from '../client.ts';
 import type { Ending } from '../recorder.ts';
 import type { Workload, WorkloadContext } from '../workload.ts';
-import { endingOfRead, endingOfWrite, JSON_BODY, kvPath, LOCAL, revisionOf } from './answers.ts';
+import { endingOfRead, endingOfWrite, JSON_BODY, kvPath, LOCAL, revisionOf } from './responses.ts';
 import { checkEnough, checkPromise } from './history-check.ts';
 import { USUAL_PACE, type Pace } from './pace.ts';
 import { readEveryKey, readKey } from './reads.ts';

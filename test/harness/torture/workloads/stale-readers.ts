@@ -1,14 +1,14 @@
 /** Clients that read possibly old values. Within a session, revisions must never go back. */
 import {
   Connection,
-  WrongAnswer,
-  type Answer,
+  WrongResponse,
+  type HttpResponse,
   type Outcome,
   type ReplicaClient,
   type Request,
 } from '../client.ts';
 import type { Ending } from '../recorder.ts';
-import { endingOfWrite, kvPath, LOCAL, revisionOf } from './answers.ts';
+import { endingOfWrite, kvPath, LOCAL, revisionOf } from './responses.ts';
 import type { Worker } from './worker.ts';
 
 export interface Reader {
@@ -93,8 +93,8 @@ export class Traveller implements Reader {
     const { random } = this.#worker.context;
     if (this.#seen > MAX_BACK && random.chance(PAST)) return this.#readPast(key);
     const minRevision = random.chance(BOUNDED) ? this.#written() : this.#seen;
-    const level = random.chance(LINEARIZABLE) ? [] : [LOCAL];
-    const query = [TIMEOUT, ...level].join('&');
+    const consistency = random.chance(LINEARIZABLE) ? [] : [LOCAL];
+    const query = [TIMEOUT, ...consistency].join('&');
     const session = this.#session;
     const least = Math.max(minRevision, this.#seen);
     const read = { key, session, query, minRevision: least };
@@ -110,7 +110,7 @@ export class Traveller implements Reader {
     const read = { key, session, query: `${TIMEOUT}&revision=${revision}` };
     const outcome = await readAt(this.#worker, this.#worker.draw(), read);
     if (!isAnswered(outcome) || claimOf(outcome) === revision) return;
-    throw new WrongAnswer(`got revision ${claimOf(outcome)} instead of ${revision}`);
+    throw new WrongResponse(`got revision ${claimOf(outcome)} instead of ${revision}`);
   }
 
   close(): Promise<void> {
@@ -141,12 +141,12 @@ export async function readAt(
 
 type Answered = Exclude<Outcome, { type: 'fail' | 'unknown' }>;
 
-/** Whether the answer contains the content of the key. */
+/** Whether the response contains the content of the key. */
 function isAnswered(outcome: Outcome): outcome is Answered {
   return outcome.type === 'ok' || (outcome.type === 'refused' && outcome.code === 'key_not_found');
 }
 
-/** If the history is deleted, the answer says nothing about the key. */
+/** If the history is deleted, the response says nothing about the key. */
 function endingOf(outcome: Outcome): Ending {
   if (outcome.type === 'fail' || outcome.type === 'unknown') return endingOfWrite(outcome);
   if (!isAnswered(outcome)) return { type: 'fail', error: 'the history is deleted' };
@@ -156,14 +156,16 @@ function endingOf(outcome: Outcome): Ending {
   return { type: 'ok', value: { revision, value: outcome.body, keyRevision } };
 }
 
-function claimOf({ headers, body }: Answer): number {
+function claimOf({ headers, body }: HttpResponse): number {
   const revision = Number(headers['synod-revision']);
   if (Number.isSafeInteger(revision)) return revision;
-  throw new WrongAnswer(`the answer has no Synod-Revision: ${body}`);
+  throw new WrongResponse(`the response has no Synod-Revision: ${body}`);
 }
 
-function mustBeFresh({ headers }: Answer, maxStalenessMs: number): void {
+function mustBeFresh({ headers }: HttpResponse, maxStalenessMs: number): void {
   const told = headers['synod-staleness'] ?? '';
   if (Number.parseInt(told, 10) <= maxStalenessMs) return;
-  throw new WrongAnswer(`the limit was ${maxStalenessMs} ms, but the answer has the age ${told}`);
+  throw new WrongResponse(
+    `the limit was ${maxStalenessMs} ms, but the response has the age ${told}`,
+  );
 }

@@ -1,9 +1,9 @@
 /**
  * W8: reads that may return old values. Half of the clients write. The others read the local state
  * of a replica, with and without a limit on its age, and older revisions. A value must have existed
- * at the revision that the answer names. And revisions must never go back within a session: neither
- * on one connection, nor for a client that changes replicas and sends the last revision that it saw
- * (`Min-Revision`).
+ * at the revision that the response names. And revisions must never go back within a session:
+ * neither on one connection, nor for a client that changes replicas and sends the last revision
+ * that it saw (`Min-Revision`).
  */
 import { checkStaleness } from '../../checkers/staleness/staleness.ts';
 import { UNDISTURBED, type Workload, type WorkloadContext } from '../workload.ts';

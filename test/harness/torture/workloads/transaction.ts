@@ -1,13 +1,13 @@
 /**
  * Translates transactions on keys with whole numbers from the format of histories
- * (docs/internals/histories.md) into requests, and their answers back.
+ * (docs/internals/histories.md) into requests, and their responses back.
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { z } from 'zod';
 import { unreachable } from '../../../../src/kv/unreachable.ts';
-import { WrongAnswer, type Answer, type Outcome, type Request } from '../client.ts';
+import { WrongResponse, type HttpResponse, type Outcome, type Request } from '../client.ts';
 import type { Ending } from '../recorder.ts';
-import { endingOfWrite, JSON_BODY, jsonOf } from './answers.ts';
+import { endingOfWrite, JSON_BODY, jsonOf } from './responses.ts';
 
 export type Guard = { readonly key: string; readonly op?: '!=' } & (
   | { readonly value: number }
@@ -32,7 +32,7 @@ export interface TransactionResult {
   readonly revision: number;
 }
 
-const answerSchema = z.looseObject({
+const responseSchema = z.looseObject({
   succeeded: z.boolean(),
   revision: z.number(),
   results: z.array(z.unknown()),
@@ -59,13 +59,13 @@ export function endingOf(outcome: Outcome, transaction: Transaction): Ending {
   return { type: 'ok', value: { succeeded, results } };
 }
 
-export function resultOf({ body }: Answer, transaction: Transaction): TransactionResult {
-  const parsed = answerSchema.safeParse(jsonOf(body));
-  if (!parsed.success) throw new WrongAnswer(`not the answer to a transaction: ${body}`);
+export function resultOf({ body }: HttpResponse, transaction: Transaction): TransactionResult {
+  const parsed = responseSchema.safeParse(jsonOf(body));
+  if (!parsed.success) throw new WrongResponse(`not the response to a transaction: ${body}`);
   const { succeeded, results, revision } = parsed.data;
   const actions = (succeeded ? transaction.then : transaction.else) ?? [];
   if (results.length !== actions.length)
-    throw new WrongAnswer(`the number of results is wrong: ${body}`);
+    throw new WrongResponse(`the number of results is wrong: ${body}`);
   return {
     succeeded,
     revision,
@@ -94,7 +94,7 @@ function numberOf({ op, key }: Action, result: unknown): number | null {
         return unreachable(op);
     }
   } catch (error) {
-    throw new WrongAnswer(`not a result of ${op} ${key}: ${JSON.stringify(result)}`, {
+    throw new WrongResponse(`not a result of ${op} ${key}: ${JSON.stringify(result)}`, {
       cause: error,
     });
   }

@@ -1,6 +1,6 @@
 /** Parses the events of a watch from server-sent events or from lines of JSON. */
 import { z } from 'zod';
-import { WrongAnswer } from '../client.ts';
+import { WrongResponse } from '../client.ts';
 
 const itemSchema = z.object({ value: z.string(), revision: z.number(), version: z.number() });
 const prevSchema = itemSchema.nullable().optional();
@@ -63,7 +63,7 @@ function eventOfBlock(block: string): readonly WatchEvent[] {
   if (data === undefined) return [];
   const event = eventOf(data);
   if (event.event !== fields.get('event'))
-    throw new WrongAnswer(`the event names differ: ${block}`);
+    throw new WrongResponse(`the event names differ: ${block}`);
   const id = fields.get('id');
   return [id === undefined ? event : { ...event, id: Number(id) }];
 }
@@ -72,6 +72,6 @@ function eventOf(json: string): WatchEvent {
   try {
     return eventSchema.parse(JSON.parse(json));
   } catch (error) {
-    throw new WrongAnswer(`not an event of a watch: ${json}`, { cause: error });
+    throw new WrongResponse(`not an event of a watch: ${json}`, { cause: error });
   }
 }

@@ -15,7 +15,7 @@ import { LibraryWatcher } from './library-watcher.ts';
 import { drawPlace, USUAL_PACE, type Pace } from './pace.ts';
 import { untilAnswered } from './reads.ts';
 import { change, madeRevision, put, remove } from './revision-writes.ts';
-import { isWatched } from './watch-place.ts';
+import { isWatched } from './watch-position.ts';
 import type { WatchEvent } from './watch-stream.ts';
 import { Watcher } from './watcher.ts';
 import { runTogether } from './together.ts';

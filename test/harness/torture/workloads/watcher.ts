@@ -7,22 +7,22 @@ import { z } from 'zod';
 import { unreachable } from '../../../../src/kv/unreachable.ts';
 import type { EtcdApi } from '../../etcd-wire/wire.ts';
 import {
-  openAnswer,
+  openResponse,
   type OpenAnswer,
   type Opened,
   type ReplicaClient,
   type Request,
-  WrongAnswer,
+  WrongResponse,
 } from '../client.ts';
-import { endingOfWrite, jsonOf, LOCAL } from './answers.ts';
+import { endingOfWrite, jsonOf, LOCAL } from './responses.ts';
 import { followAtPort } from './port-watch.ts';
 import {
-  placeAfter,
+  positionAfter,
   type Stay,
   type WatchCall,
   type Watched,
   type WatchResult,
-} from './watch-place.ts';
+} from './watch-position.ts';
 import { WatchReader, type WatchEvent, type WatchFormat } from './watch-stream.ts';
 import type { Worker } from './worker.ts';
 
@@ -90,7 +90,7 @@ export class Watcher {
       end(endingOfWrite(result));
       return undefined;
     }
-    this.#place = placeAfter(call, result);
+    this.#place = positionAfter(call, result);
     end({ type: 'ok', value: result });
     return result;
   }
@@ -99,11 +99,11 @@ export class Watcher {
     const replica = this.#another();
     const call = this.#call();
     const end = this.#worker.begin({ f: 'watch', key: this.options.name, value: call }, replica);
-    const opened = await openAnswer(replica.url, this.#request(call));
+    const opened = await openResponse(replica.url, this.#request(call));
     switch (opened.type) {
       case 'open': {
         const result = await this.#read(opened, call, stay);
-        this.#place = placeAfter(call, result);
+        this.#place = positionAfter(call, result);
         end({ type: 'ok', value: result });
         return result;
       }
@@ -142,7 +142,7 @@ export class Watcher {
         }
       }
     } catch (error) {
-      if (error instanceof WrongAnswer) throw error;
+      if (error instanceof WrongResponse) throw error;
     }
     open.close();
     const result = { events, ended: events.at(-1)?.event === 'reset' ? 'reset' : ended } as const;
@@ -193,7 +193,7 @@ export class Watcher {
 function oldestOf({ code, body }: Extract<Opened, { type: 'refused' }>): number {
   const refusal = compactedSchema.safeParse(jsonOf(body));
   if (code === 'compacted' && refusal.success) return refusal.data.oldestRevision;
-  throw new WrongAnswer(`a watch was refused: ${body}`);
+  throw new WrongResponse(`a watch was refused: ${body}`);
 }
 
 function fromOf({ headers }: OpenAnswer): number {

@@ -73,16 +73,20 @@ export class LeaseModel {
     this.#maxKeys = maxKeys;
   }
 
-  /** How many ids the store's own count has passed over, because clients had taken them. */
+  /** How many ids the store's own count has skipped, because clients had taken them. */
   get passedIds(): number {
     return this.#passedIds;
   }
 
   /** Returns `'gone'` if the lease has ended. */
-  lifetimeOf(wish: RequestedLifetime | undefined, timeMs: number): Lifetime | undefined | 'gone' {
-    if (wish === undefined) return undefined;
-    if (wish.type === 'ttl') return { type: 'until', untilMs: Math.ceil(timeMs + wish.ttlMs) };
-    return this.#living(wish.lease) === undefined ? 'gone' : wish;
+  lifetimeOf(
+    requested: RequestedLifetime | undefined,
+    timeMs: number,
+  ): Lifetime | undefined | 'gone' {
+    if (requested === undefined) return undefined;
+    if (requested.type === 'ttl')
+      return { type: 'until', untilMs: Math.ceil(timeMs + requested.ttlMs) };
+    return this.#living(requested.lease) === undefined ? 'gone' : requested;
   }
 
   overdue(timeMs: number): string | undefined {
@@ -136,12 +140,13 @@ export class LeaseModel {
 
   /** A lease that has ended keeps its id until its last key is deleted. */
   #grantFor(
-    { lease: wished, ttlMs }: LeaseGrant,
+    { lease: requested, ttlMs }: LeaseGrant,
     at: ModelMoment,
   ): readonly [ModelAnswer, boolean] {
-    if (wished !== undefined && this.#leases.has(wished)) return [{ type: 'leaseExists' }, false];
+    if (requested !== undefined && this.#leases.has(requested))
+      return [{ type: 'leaseExists' }, false];
     if (this.#leases.size >= this.#limits.leases) return [{ type: 'tooManyLeases' }, false];
-    const lease = this.#grant(wished ?? this.#nextId(), ttlMs, at, undefined);
+    const lease = this.#grant(requested ?? this.#nextId(), ttlMs, at, undefined);
     return [{ type: 'leaseGranted', lease, ttlMs }, true];
   }
 

@@ -34,7 +34,8 @@ export function looksAtAll({ count, filter, order }: List): boolean {
 export function listed(all: readonly Entry[], list: List): ActionResult {
   const { filter, keysOnly, limit, order } = list;
   const passed = filter === undefined ? all : all.filter(({ item }) => passes(item, filter));
-  const sorted = order === undefined ? passed : passed.toSorted((a, b) => placeOf(a, b, order));
+  const sorted =
+    order === undefined ? passed : passed.toSorted((a, b) => compareEntries(a, b, order));
   const items = sorted.slice(0, limit).map(({ item, key }) => {
     if (keysOnly) return { key };
     return { key, item: list.withoutValues === true ? { ...item, value: new Uint8Array() } : item };
@@ -50,7 +51,7 @@ function passes({ createRevision, revision }: Item, filter: RevisionFilter): boo
 }
 
 /** Sorting is stable, so equal items stay in the order of their keys. */
-function placeOf(a: Entry, b: Entry, { by, descending }: ListOrder): number {
+function compareEntries(a: Entry, b: Entry, { by, descending }: ListOrder): number {
   const [first, second] = descending ? [b, a] : [a, b];
   if (by === 'key') return first.key < second.key ? -1 : 1;
   if (by === 'value') return orderOf(first.item.value, second.item.value);

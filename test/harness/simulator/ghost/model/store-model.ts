@@ -188,8 +188,8 @@ export class StoreModel {
   #transaction(transaction: Transaction, { timeMs }: ModelMoment): ModelResult {
     const next = this.#revision + 1;
     const maxChangedKeys = this.#maxChangedKeys;
-    const lifetimeOf = (wish: RequestedLifetime | undefined) =>
-      this.leases.lifetimeOf(wish, timeMs);
+    const lifetimeOf = (requested: RequestedLifetime | undefined) =>
+      this.leases.lifetimeOf(requested, timeMs);
     const bounds = { maxChangedKeys, lifetimeOf };
     const outcome = modelTransaction(this.#items, transaction, next, bounds);
     const { after, answer, written } = outcome;

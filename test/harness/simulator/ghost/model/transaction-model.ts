@@ -21,7 +21,7 @@ type Items = ReadonlyMap<string, Item>;
 export interface TransactionBounds {
   readonly maxChangedKeys: number;
   /** The lifetime that a put requests. `'gone'`: its lease has ended. */
-  readonly lifetimeOf: (wish: RequestedLifetime | undefined) => Lifetime | undefined | 'gone';
+  readonly lifetimeOf: (requested: RequestedLifetime | undefined) => Lifetime | undefined | 'gone';
 }
 
 export interface TransactionOutcome {
@@ -169,10 +169,10 @@ class Steps {
     const before = this.items.get(key);
     const created = before === undefined;
     if (created && (keepValue || keepLifetime)) this.refusal ??= { type: 'keyAbsent', action };
-    const wished = keepLifetime ? before?.lifetime : this.#bounds.lifetimeOf(put.lifetime);
-    if (wished === 'gone') this.refusal ??= { type: 'leaseGone', action };
+    const requested = keepLifetime ? before?.lifetime : this.#bounds.lifetimeOf(put.lifetime);
+    if (requested === 'gone') this.refusal ??= { type: 'leaseGone', action };
     const { contentType, value } = (keepValue ? before : undefined) ?? put;
-    const lifetime = wished === 'gone' ? undefined : wished;
+    const lifetime = requested === 'gone' ? undefined : requested;
     const version = this.#set(key, { contentType, value, lifetime });
     const prev = put.prev === true ? { prev: before ?? null } : {};
     return { type: 'put', key, created, version, ...prev };
@@ -219,7 +219,7 @@ class Steps {
   }
 }
 
-/** Undefined if the present value or the sum is no whole number below 2^53. */
+/** Undefined if the present value or the sum is not a whole number below 2^53. */
 export function sumOf(item: Item | undefined, by: number): number | undefined {
   const text = item === undefined ? '0' : new TextDecoder('latin1').decode(item.value);
   if (!/^(0|-?[1-9]\d{0,15})$/.test(text)) return undefined;

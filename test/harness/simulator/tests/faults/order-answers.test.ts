@@ -4,7 +4,7 @@ import type {
   RequestedChange,
   MembershipOutcome,
 } from '../../../../../src/transport/membership-request.ts';
-import { OpenOrders } from '../../faults/membership-changes.ts';
+import { OpenMembershipRequests } from '../../faults/membership-changes.ts';
 
 type Done = (outcome: MembershipOutcome) => void;
 
@@ -20,7 +20,7 @@ class Asked {
 }
 
 test('an unanswered order is noticed when its replica has shut down', () => {
-  const orders = new OpenOrders();
+  const orders = new OpenMembershipRequests();
   const [host, other] = [new Asked(), new Asked()];
   const outcomes: MembershipOutcome[] = [];
   for (const asked of [host, host, other]) orders.give(asked, GIVEN, (o) => outcomes.push(o));
@@ -35,7 +35,7 @@ test('an unanswered order is noticed when its replica has shut down', () => {
 });
 
 test('a second answer is refused', () => {
-  const orders = new OpenOrders();
+  const orders = new OpenMembershipRequests();
   const host = new Asked();
   orders.give(host, GIVEN, () => undefined);
   host.waiting[0]?.(CLOSING);

@@ -5,7 +5,7 @@ import { World } from '../../world.ts';
 
 /** The rarest of these happens in about one of fifty worlds. */
 const MOST_SEEDS = 200;
-const RARE = ['gapFilledByNoop', 'lastingEcho', 'lastingEchoOfOffice', 'stalledTogether'] as const;
+const RARE = ['gapFilledByNoop', 'lastingEcho', 'lastingEchoOfLeader', 'stalledTogether'] as const;
 
 test('there is no gap without replicas', () => {
   expect(holdersOfMissingSlot([], 1)).toBeUndefined();

@@ -39,8 +39,8 @@ describe('a replica of version 0.1.0', () => {
   });
 
   test.each([
-    ['a member', { ...heartbeat, later: 1 }, '"message heartbeat" with epoch'],
-    ['a member further in', { ...heartbeat, ballot: { ...ballot, later: 1 } }, '"ballot" with'],
+    ['a field', { ...heartbeat, later: 1 }, '"message heartbeat" with epoch'],
+    ['a field further in', { ...heartbeat, ballot: { ...ballot, later: 1 } }, '"ballot" with'],
     ['a type', { type: 'later' }, '"message later" as a whole'],
     ['too little', { type: 'heartbeat' }, '"message heartbeat" with'],
   ])('does not know %s of a later version', (_, message, unknown) => {
@@ -74,13 +74,13 @@ describe('a replica of version 0.3.0', () => {
     expect(unknownIn('membership', { ...membership, level: 4 }, '0.3.0')).toBe('level 4');
   });
 
-  test('knows a compaction, but no further member of a command', () => {
+  test('knows a compaction, but no further field of a command', () => {
     const command = { id: '1'.repeat(32), operation: { type: 'compact', revision: 1 } };
     expect(unknownIn('clientCommand', command, '0.3.0')).toBeUndefined();
     expect(unknownIn('clientCommand', { ...command, later: 1 }, '0.3.0')).toContain('later');
   });
 
-  test('never finds a further member in the meta record of a state', () => {
+  test('never finds a further field in the meta record of a state', () => {
     const meta = { clusterId: 'a', replicaId: 1, incarnation: 'b', ...EMPTY_META };
     expect(readMeta(meta)).not.toThrow();
     expect(readMeta({ ...meta, later: 1 })).toThrow(/^I27: .*"meta" with .*later/);

@@ -63,7 +63,7 @@ describe('the clock of a replica', () => {
     expect(clock.nowMs()).toBe(11);
     expect(seen).toEqual(['tick 110']);
     clock.standStill(1_000);
-    clock.goOn();
+    clock.resume();
     processor.clockChanged();
     runTo(121);
     expect(seen).toEqual(['tick 110', 'tick 120']);

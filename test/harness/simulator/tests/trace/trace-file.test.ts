@@ -1,11 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { runCase } from '../../case.ts';
-import {
-  formatTrace,
-  parseTrace,
-  type TraceFile,
-  traceFileOf,
-} from '../../trace/trace-file.ts';
+import { formatTrace, parseTrace, type TraceFile, traceFileOf } from '../../trace/trace-file.ts';
 import { SAMPLE } from './trace-samples.ts';
 
 const CASE = {
@@ -24,7 +19,7 @@ const FILE: TraceFile = {
   trace: SAMPLE,
 };
 
-/** The sample, with a text replaced in one line. */
+/** The sample, with a string replaced in one line. */
 function spoiled(find: string, replace: string): string {
   const parts = formatTrace(FILE).split(find);
   expect(parts.length).toBeGreaterThan(1);
@@ -58,8 +53,8 @@ describe('a trace file', () => {
     ['an unknown kind of choice', '"loss":[0,4]', '"luck":[0,4]', 'case: kept: luck'],
     ['a line that is not JSON', '"type":"invoke"', 'type', 'line 6 of the trace'],
     ['an unknown event', '"type":"invoke"', '"type":"ask"', 'line 6 of the trace: unknown type'],
-    ['an unknown member', '"atMs":5,', '"atMs":5,"x":1,', 'unknown member "x"'],
-    ['a missing member', '"why":"cut"', '"y":0', 'line 9 of the trace'],
+    ['an unknown field', '"atMs":5,', '"atMs":5,"x":1,', 'unknown field "x"'],
+    ['a missing field', '"why":"cut"', '"y":0', 'line 9 of the trace'],
     ['a wrong body', '"chosenUpTo":4}', '"chosenUpTo":-4}', 'body: chosenUpTo: not a whole'],
     ['a wrong ballot', '"ballot":"3.1"', '"ballot":"3"', 'not a ballot such as 3.1'],
     ['a link without a receiver', '[[1,3]]', '[[1]]', 'links: not a pair'],

@@ -6,7 +6,7 @@ import type { Socket } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { ETCD_APIS, type EtcdApi, type WireOptions } from '../../../etcd-wire/wire.ts';
 import { freePorts } from '../../../../../src/dev/processes/ports.ts';
-import { WrongAnswer } from '../../client.ts';
+import { WrongResponse } from '../../client.ts';
 import { PortClient } from '../../etcd/port-client.ts';
 import { destroySoon } from '../../../../../src/etcd/http2-teardown.ts';
 
@@ -65,7 +65,7 @@ describe.each(ETCD_APIS)('over %s', (via) => {
 
   test('an error that no fault explains ends the run', async () => {
     const client = await clientOf(via, { code: 13, message: 'a bug' });
-    await expect(client.ask(PUT)).rejects.toThrow(WrongAnswer);
+    await expect(client.ask(PUT)).rejects.toThrow(WrongResponse);
   });
 
   test('a request without a connection has failed', async () => {
@@ -73,7 +73,7 @@ describe.each(ETCD_APIS)('over %s', (via) => {
     expect(await client.ask(PUT)).toMatchObject({ type: 'fail' });
   });
 
-  test('a request without an answer is unknown', async () => {
+  test('a request without a response is unknown', async () => {
     const client = await clientOf(via, 'is silent');
     expect(await client.call('put', { key: 'YQ==' }, 50)).toMatchObject({ type: 'unknown' });
   });

@@ -3,12 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { ClusterStatus } from '../../../../../src/dev/processes/replica-status.ts';
 import { statusWith } from '../../../../support/replica-status.ts';
 import { BallotCount } from '../../faults/ballot-watch.ts';
-import {
-  canLead,
-  flapping,
-  noLeader,
-  runaway,
-} from '../../faults/leadership.ts';
+import { canLead, flapping, noLeader, runaway } from '../../faults/leadership.ts';
 import { leaderAtPlace, shapesFor } from '../../faults/lopsided.ts';
 import { cutsOf } from '../../../simulator/faults/partition-shapes.ts';
 
@@ -76,7 +71,7 @@ describe('counts ballots', () => {
       count.add([status(1, 'leader', 4, 1), status(2, 'follower', 4, 1)], atMs);
     }
     const report = count.report(12_000);
-    expect(report).toEqual({ lastedMs: 12_000, leaderlessMs: 100, offices: 1, rounds: 0 });
+    expect(report).toEqual({ lastedMs: 12_000, leaderlessMs: 100, leaderships: 1, rounds: 0 });
     expect([noLeader(report), flapping(report), runaway(report)]).toEqual([
       undefined,
       undefined,
@@ -90,7 +85,7 @@ describe('counts ballots', () => {
       const leader = (round % 2) + 1;
       count.add([status(leader, 'leader', round, leader)], round * 200);
     }
-    expect(count.report(10_000)).toMatchObject({ offices: 50, rounds: 49 });
+    expect(count.report(10_000)).toMatchObject({ leaderships: 50, rounds: 49 });
     expect(flapping(count.report(10_000))).toBe('50 leaders in 10000 ms');
     expect(runaway(count.report(10_000))).toBe('the highest ballot rose by 49 rounds in 10000 ms');
   });

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../../../../../src/dev/processes/ports.ts';
 import { knownMembership } from '../../faults/membership-change.ts';
-import { membershipOf } from '../../faults/membership-orders.ts';
+import { membershipOf } from '../../faults/membership-requests.ts';
 
 test('the membership is known as soon as any replica answers', async () => {
   const now = { clusterId: 'c', epoch: 3, members: [{ id: 2, role: 'voter' }] };

@@ -1,10 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { formatBurn, parseBurn } from '../../faults/burn.ts';
 import { wrongInFlood } from '../../faults/flood.ts';
-import {
-  isExplainedByAnotherFault,
-  ledUntilItEnded,
-} from '../../faults/stop.ts';
+import { isExplainedByAnotherFault, ledUntilItEnded } from '../../faults/stop.ts';
 import { drawScaledMs } from '../../faults/recovery.ts';
 import { Random } from '../../../simulator/random.ts';
 
@@ -14,13 +11,13 @@ test('reads what a replica is told to burn', () => {
   expect(() => parseBurn('{"type":"disk","ms":1}')).toThrow('Invalid option');
 });
 
-describe('allowed answers to a flood', () => {
+describe('allowed responses to a flood', () => {
   test.each([
     [{ 200: 10, 201: 1, 429: 3, 503: 2, 504: 1, broken: 4 }, 0, undefined],
     [{ 200: 10, 500: 1 }, 0, 'answered with 500'],
-    [{ 200: 10, 503: 2 }, 2, '2 answers of 429 or 503 without Retry-After'],
-  ])('%j', (answers, withoutRetryAfter, expected) => {
-    expect(wrongInFlood({ answers, withoutRetryAfter })).toBe(expected);
+    [{ 200: 10, 503: 2 }, 2, '2 responses of 429 or 503 without Retry-After'],
+  ])('%j', (responses, withoutRetryAfter, expected) => {
+    expect(wrongInFlood({ responses, withoutRetryAfter })).toBe(expected);
   });
 });
 

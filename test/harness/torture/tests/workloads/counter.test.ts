@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { WrongAnswer } from '../../client.ts';
+import { WrongResponse } from '../../client.ts';
 import { counterWorkload } from '../../workloads/counter.ts';
 import { memoryRun, type MemoryRun } from './memory-run.ts';
 
 const EVENTS = 60;
 
-/** Replaces some answers by an unknown outcome, although the writes took effect. */
-function loseAnswers({ replica }: MemoryRun, everyTh: number): void {
+/** Replaces some responses by an unknown outcome, although the writes took effect. */
+function loseResponses({ replica }: MemoryRun, everyTh: number): void {
   const write = replica.write.bind(replica);
   let writes = 0;
   replica.write = (operation, options, done) => {
@@ -17,9 +17,9 @@ function loseAnswers({ replica }: MemoryRun, everyTh: number): void {
   };
 }
 
-test('an addition is repeated if its answer was lost, but takes effect once', async () => {
+test('an addition is repeated if its response was lost, but takes effect once', async () => {
   const one = await memoryRun();
-  loseAnswers(one, 3);
+  loseResponses(one, 3);
   const workload = counterWorkload();
   await one.run(workload, EVENTS);
   const [check] = workload.check(one.recorder.events, true);
@@ -31,7 +31,7 @@ test('an addition is repeated if its answer was lost, but takes effect once', as
 
 test('reports additions that take effect twice without idempotency keys', async () => {
   const one = await memoryRun(['noIdempotency']);
-  loseAnswers(one, 3);
+  loseResponses(one, 3);
   const workload = counterWorkload();
   await one.run(workload, EVENTS);
   const [check] = workload.check(one.recorder.events, true);
@@ -39,10 +39,10 @@ test('reports additions that take effect twice without idempotency keys', async 
   expect(check?.findings[0]?.atUs).toBeTypeOf('number');
 });
 
-test('the run ends if a repeated request gets another answer', async () => {
+test('the run ends if a repeated request gets another response', async () => {
   const one = await memoryRun();
   const write = one.replica.write.bind(one.replica);
   one.replica.write = (operation, options, done) =>
     write(operation, { ...options, idempotency: undefined }, done);
-  await expect(one.run(counterWorkload(), 10 * EVENTS)).rejects.toThrow(WrongAnswer);
+  await expect(one.run(counterWorkload(), 10 * EVENTS)).rejects.toThrow(WrongResponse);
 });

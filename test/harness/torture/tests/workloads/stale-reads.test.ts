@@ -14,7 +14,7 @@ test('reports reads that are much older than allowed, even if the server claims 
   // A minute after the end, the same read gets the value from before the first write.
   const time = (events.at(-1)?.time ?? 0) + MINUTE_US;
   const late = { ...asked, process: 1_000_000, time };
-  const answer = { ...late, type: 'ok', value: { revision: 0, value: null } } as const;
-  const [check] = workload.check([...events, late, answer], true);
+  const response = { ...late, type: 'ok', value: { revision: 0, value: null } } as const;
+  const [check] = workload.check([...events, late, response], true);
   expect(check?.findings.map(({ text }) => text.split(':')[0])).toContain('tooStale');
 });

@@ -1,11 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { WrongAnswer } from '../../client.ts';
-import { placeAfter, type WatchResult } from '../../workloads/watch-place.ts';
-import {
-  WatchReader,
-  type WatchEvent,
-  type WatchFormat,
-} from '../../workloads/watch-stream.ts';
+import { WrongResponse } from '../../client.ts';
+import { positionAfter, type WatchResult } from '../../workloads/watch-position.ts';
+import { WatchReader, type WatchEvent, type WatchFormat } from '../../workloads/watch-stream.ts';
 
 const put = {
   event: 'put',
@@ -53,7 +49,7 @@ test.each([
   ['lines', '{"event":"moved","key":"w/a","revision":3}\n'],
   ['events', `event: delete\ndata: ${json(gone)}\n\n`],
 ] as const)('invalid %s end the run: %j', (format, text) => {
-  expect(() => read(format, text, text.length)).toThrow(WrongAnswer);
+  expect(() => read(format, text, text.length)).toThrow(WrongResponse);
 });
 
 describe('the revision at which a watch continues', () => {
@@ -61,22 +57,22 @@ describe('the revision at which a watch continues', () => {
   const lines = { ...call, lines: true } as const;
 
   test('is that of the request if no event came', () => {
-    expect(placeAfter(call, cut())).toBe(5);
-    expect(placeAfter({ ...call, since: null }, { ...cut(), from: 6 })).toBe(6);
-    expect(placeAfter({ ...call, since: null }, cut())).toBeNull();
+    expect(positionAfter(call, cut())).toBe(5);
+    expect(positionAfter({ ...call, since: null }, { ...cut(), from: 6 })).toBe(6);
+    expect(positionAfter({ ...call, since: null }, cut())).toBeNull();
   });
 
   test('is the last id, since a revision without an id may be incomplete', () => {
-    expect(placeAfter(call, cut({ ...put, id: 7 }, gone))).toBe(7);
-    expect(placeAfter(call, cut(put))).toBe(5);
+    expect(positionAfter(call, cut({ ...put, id: 7 }, gone))).toBe(7);
+    expect(positionAfter(call, cut(put))).toBe(5);
   });
 
   test('is before the last revision if lines have no ids', () => {
-    expect(placeAfter(lines, cut(put, gone))).toBe(7);
+    expect(positionAfter(lines, cut(put, gone))).toBe(7);
   });
 
   test('is the last bookmark, or the oldest revision if the history was deleted', () => {
-    expect(placeAfter(lines, cut(put, bookmark))).toBe(9);
-    expect(placeAfter(call, cut({ ...put, id: 7 }, reset))).toBe(12);
+    expect(positionAfter(lines, cut(put, bookmark))).toBe(9);
+    expect(positionAfter(call, cut({ ...put, id: 7 }, reset))).toBe(12);
   });
 });

@@ -9,7 +9,7 @@ import { isRecord } from '../../../checkers/json.ts';
 import { memoryRun } from './memory-run.ts';
 
 const EVENTS = 600;
-/** So slow that the lifetime of a key is long compared with the time of an answer. */
+/** So slow that the lifetime of a key is long compared with the time of a response. */
 const SPEED = 0.5;
 /** How many revisions the shortened history contains. */
 const KEPT = 1;

@@ -26,16 +26,16 @@ export interface WatchResult {
 }
 
 /** The revision after which the next stream must continue; null if the stream named none. */
-export function placeAfter(call: WatchCall, result: WatchResult): number | null {
-  let place = call.since ?? result.from ?? null;
+export function positionAfter(call: WatchCall, result: WatchResult): number | null {
+  let position = call.since ?? result.from ?? null;
   for (const event of result.events) {
-    if (event.event === 'reset') place = event.oldestRevision;
-    else if (event.event === 'bookmark') place = event.revision;
+    if (event.event === 'reset') position = event.oldestRevision;
+    else if (event.event === 'bookmark') position = event.revision;
     // A line does not say whether it was the last one of its revision, so read that revision again.
-    else if (call.lines === true) place = Math.max(place ?? 0, event.revision - 1);
-    else place = event.id ?? place;
+    else if (call.lines === true) position = Math.max(position ?? 0, event.revision - 1);
+    else position = event.id ?? position;
   }
-  return place;
+  return position;
 }
 
 export function isWatched(watched: Watched, key: string): boolean {

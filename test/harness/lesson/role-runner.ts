@@ -1,20 +1,25 @@
 /**
- * Runs one role of one instance: carries out the effects of its state machine, holds messages back
+ * Runs one role of one instance: executes the effects of its state machine, holds messages back
  * until the records they depend on are durable, and provides the timer.
  */
 import { join } from 'node:path';
 import { newAcceptor, stepAcceptor } from '../../../src/paxos/single-decree/acceptor.ts';
 import type { Learned, Preempted, Send, Write } from '../../../src/paxos/single-decree/effects.ts';
 import { newLearner, stepLearner } from '../../../src/paxos/single-decree/learner.ts';
-import type { Message, Party, ToAcceptor, Value } from '../../../src/paxos/single-decree/messages.ts';
+import type {
+  Message,
+  Party,
+  ToAcceptor,
+  Value,
+} from '../../../src/paxos/single-decree/messages.ts';
 import { newProposer, stepProposer } from '../../../src/paxos/single-decree/proposer.ts';
 import { acceptorRecord, proposerRecord, type Casting } from './messages.ts';
 import { readRecord, RecordFile } from './record-file.ts';
 
 type Effect = Write<object> | Send<Message> | Learned | Preempted;
 
-/** What a player needs from its process. */
-export interface Surroundings {
+/** What a runner needs from its process. */
+export interface RoleContext {
   readonly send: (to: Party, message: Message) => void;
   readonly learned: (value: Value) => void;
   readonly failed: (error: unknown) => void;
@@ -36,29 +41,29 @@ const MAX_TIMER_MS = 120;
 /** After this many timers without an answer, the proposer tries a new ballot. */
 const PATIENCE = 4;
 
-export class Player {
+export class RoleRunner {
   readonly #machine: Machine;
   readonly #file: RecordFile<object>;
-  readonly #around: Surroundings;
+  readonly #context: RoleContext;
   #held: Send<Message>[] = [];
   #durable = 0;
   #timer: NodeJS.Timeout | undefined;
   #isDone = false;
 
-  constructor(casting: Casting, instance: number, around: Surroundings) {
+  constructor(casting: Casting, instance: number, context: RoleContext) {
     const { role, id } = casting.party;
     const path = join(casting.directory, `${role}-${id}-instance-${instance}.json`);
     this.#machine = machineOf(casting, readRecord(path));
-    this.#file = new RecordFile(path, (write) => this.#release(write), around.failed);
-    this.#around = around;
+    this.#file = new RecordFile(path, (write) => this.#release(write), context.failed);
+    this.#context = context;
   }
 
   onMessage(from: Party, message: Message): void {
-    this.#carryOut(this.#machine.message(from, message));
+    this.#execute(this.#machine.message(from, message));
   }
 
   propose(value: Value): void {
-    this.#carryOut(this.#machine.propose(value));
+    this.#execute(this.#machine.propose(value));
     this.watch();
   }
 
@@ -70,14 +75,14 @@ export class Player {
     this.#timer = setTimeout(
       () => {
         this.#timer = undefined;
-        this.#carryOut(timer());
+        this.#execute(timer());
         this.watch();
       },
-      this.#around.random(MIN_TIMER_MS, MAX_TIMER_MS),
+      this.#context.random(MIN_TIMER_MS, MAX_TIMER_MS),
     );
   }
 
-  #carryOut(effects: readonly Effect[]): void {
+  #execute(effects: readonly Effect[]): void {
     for (const effect of effects) {
       if (effect.type === 'write') this.#file.save(effect.write, effect.record);
       else if (effect.type === 'send') this.#send(effect);
@@ -86,7 +91,7 @@ export class Player {
   }
 
   #send(send: Send<Message>): void {
-    if (send.after <= this.#durable) this.#around.send(send.to, send.message);
+    if (send.after <= this.#durable) this.#context.send(send.to, send.message);
     else this.#held.push(send);
   }
 
@@ -94,13 +99,13 @@ export class Player {
     this.#durable = write;
     const ready = this.#held.filter((send) => send.after <= write);
     this.#held = this.#held.filter((send) => send.after > write);
-    for (const send of ready) this.#around.send(send.to, send.message);
+    for (const send of ready) this.#context.send(send.to, send.message);
   }
 
   #learn(value: Value): void {
     this.#isDone = true;
     clearTimeout(this.#timer);
-    this.#around.learned(value);
+    this.#context.learned(value);
   }
 }
 

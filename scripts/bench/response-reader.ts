@@ -1,12 +1,13 @@
 /**
- * Finds the end of each HTTP answer on a connection. Understands answers with a `Content-Length`,
- * chunked ones, and those without a body (204, 304), which is enough for Synod and etcd.
+ * Finds the end of each HTTP response on a connection. Understands responses with a
+ * `Content-Length`, chunked ones, and those without a body (204, 304), which is enough for Synod
+ * and etcd.
  */
 const END_OF_HEAD = '\r\n\r\n';
 const END_OF_CHUNKS = '0\r\n\r\n';
 
-export class AnswerReader {
-  readonly #onAnswer: (status: number) => void;
+export class ResponseReader {
+  readonly #onResponse: (status: number) => void;
   #kept: Buffer | undefined;
   #status = 0;
   /**
@@ -15,8 +16,8 @@ export class AnswerReader {
    */
   #missing: number | undefined;
 
-  constructor(onAnswer: (status: number) => void) {
-    this.#onAnswer = onAnswer;
+  constructor(onResponse: (status: number) => void) {
+    this.#onResponse = onResponse;
   }
 
   take(bytes: Buffer): void {
@@ -75,6 +76,6 @@ export class AnswerReader {
 
   #end(): void {
     this.#missing = undefined;
-    this.#onAnswer(this.#status);
+    this.#onResponse(this.#status);
   }
 }

@@ -32,14 +32,14 @@ export interface RunPlan {
   readonly needs: Needs;
 }
 
-export interface StageOptions {
+export interface RunOptions {
   readonly plan: RunPlan;
   readonly folder: RunFolder;
   readonly network: RunNetwork;
   readonly log: RunLog;
 }
 
-export class Stage {
+export class RunContext {
   readonly plan: RunPlan;
   readonly clock = new RunClock();
   readonly cluster: TortureCluster;
@@ -52,7 +52,7 @@ export class Stage {
   readonly #streams: RandomStreams;
   readonly #folder: RunFolder;
 
-  private constructor({ plan, folder, log }: StageOptions, cluster: TortureCluster) {
+  private constructor({ plan, folder, log }: RunOptions, cluster: TortureCluster) {
     this.plan = plan;
     this.cluster = cluster;
     this.log = log;
@@ -77,7 +77,7 @@ export class Stage {
     });
   }
 
-  static async set(options: StageOptions): Promise<Stage> {
+  static async open(options: RunOptions): Promise<RunContext> {
     const { plan, folder, network } = options;
     const { replicas, faults } = plan;
     // Lease reads are off by default, so half of the runs enable them.
@@ -92,7 +92,7 @@ export class Stage {
       network,
       etcd: plan.etcd !== 'none',
     });
-    return new Stage(options, cluster);
+    return new RunContext(options, cluster);
   }
 
   /** A random stream with this name, derived from the seed of the run. */

@@ -1,6 +1,6 @@
-/** Helpers for the requests of workloads, and the translation of answers into history events. */
+/** Helpers for the requests of workloads, and the translation of responses into history events. */
 import { unreachable } from '../../../../src/kv/unreachable.ts';
-import { WrongAnswer, type Answer, type Outcome } from '../client.ts';
+import { WrongResponse, type HttpResponse, type Outcome } from '../client.ts';
 import type { Ending } from '../recorder.ts';
 
 export const JSON_BODY = { 'content-type': 'application/json' } as const;
@@ -16,10 +16,10 @@ export function kvPath(key: string, query = ''): string {
 }
 
 /** The revision of the key that was read or written. */
-export function revisionOf({ headers, body }: Answer): number {
+export function revisionOf({ headers, body }: HttpResponse): number {
   const revision = /^"([0-9]+)"$/.exec(headers['etag'] ?? '')?.[1];
   if (revision === undefined)
-    throw new WrongAnswer(`the answer has no ETag with a revision: ${body}`);
+    throw new WrongResponse(`the response has no ETag with a revision: ${body}`);
   return Number(revision);
 }
 
@@ -42,18 +42,18 @@ export function endingOfWrite(outcome: Outcome): Ending {
 /** The end of a read, with the value; null if the key is absent. */
 export function endingOfRead(
   outcome: Outcome,
-  valueOf: (answer: Answer) => unknown = ({ body }) => jsonOf(body),
+  valueOf: (response: HttpResponse) => unknown = ({ body }) => jsonOf(body),
 ): Ending {
   if (outcome.type === 'ok') return { type: 'ok', value: valueOf(outcome) };
   if (outcome.type !== 'refused') return endingOfWrite(outcome);
   if (outcome.code === 'key_not_found') return { type: 'ok', value: null };
-  throw new WrongAnswer(`a read was refused: ${outcome.status} ${outcome.body}`);
+  throw new WrongResponse(`a read was refused: ${outcome.status} ${outcome.body}`);
 }
 
 export function jsonOf(body: string): unknown {
   try {
     return JSON.parse(body);
   } catch (error) {
-    throw new WrongAnswer(`the answer is not JSON: ${body}`, { cause: error });
+    throw new WrongResponse(`the response is not JSON: ${body}`, { cause: error });
   }
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { AnswerReader } from '../../../scripts/bench/answer-reader.ts';
+import { ResponseReader } from '../../../scripts/bench/response-reader.ts';
 
 const WITH_LENGTH = 'HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello';
 const WITHOUT_BODY = 'HTTP/1.1 204 No Content\r\nContent-Length: 0\r\n\r\n';
@@ -9,16 +9,16 @@ const CHUNKED =
 
 function statusesOf(text: string, pieceBytes: number): readonly number[] {
   const statuses: number[] = [];
-  const reader = new AnswerReader((status) => statuses.push(status));
+  const reader = new ResponseReader((status) => statuses.push(status));
   for (let at = 0; at < text.length; at += pieceBytes) {
     reader.take(Buffer.from(text.slice(at, at + pieceBytes), 'latin1'));
   }
   return statuses;
 }
 
-describe('the answer reader', () => {
+describe('the response reader', () => {
   it.each([1, 2, 3, 7, 20, 1_000])(
-    'finds the end of each answer in pieces of %i bytes',
+    'finds the end of each response in pieces of %i bytes',
     (pieceBytes) => {
       const text = WITH_LENGTH + CHUNKED + WITHOUT_BODY + WITH_LENGTH;
       expect(statusesOf(text, pieceBytes)).toEqual([200, 503, 204, 200]);

@@ -9,8 +9,8 @@ export interface Membership {
   readonly members: readonly { readonly id: number; readonly role: string }[];
 }
 
-export interface OrderAnswer {
-  /** 0 if no answer came. */
+export interface MembershipResponse {
+  /** 0 if no response came. */
   readonly status: number;
   readonly text: string;
 }
@@ -50,34 +50,34 @@ export async function membershipOf({ cluster }: Members): Promise<Membership | u
 export async function membershipsAt(
   replicas: readonly { readonly clientUrl: string }[],
 ): Promise<readonly Membership[]> {
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     replicas.map(async ({ clientUrl }) => {
       try {
         const signal = AbortSignal.timeout(ASK_LIMIT_MS);
-        const answer = await fetch(`${clientUrl}/v1/cluster`, { signal });
-        return [membershipSchema.parse(await answer.json())];
+        const response = await fetch(`${clientUrl}/v1/cluster`, { signal });
+        return [membershipSchema.parse(await response.json())];
       } catch {
         return [];
       }
     }),
   );
-  return answers.flat();
+  return responses.flat();
 }
 
 /** Sends the order to any member. */
 export async function sendOrder(
   { cluster, random }: FaultContext,
   order: Order,
-): Promise<OrderAnswer> {
+): Promise<MembershipResponse> {
   const { body, method, path } = order;
   const { clientUrl } = random.pick(cluster.members());
   try {
-    const answer = await fetch(`${clientUrl}/v1/cluster/${path}`, {
+    const response = await fetch(`${clientUrl}/v1/cluster/${path}`, {
       method,
       signal: AbortSignal.timeout(ORDER_LIMIT_MS),
       ...(body === undefined ? {} : { body: JSON.stringify(body), headers: JSON_TYPE }),
     });
-    return { status: answer.status, text: await answer.text() };
+    return { status: response.status, text: await response.text() };
   } catch (error) {
     return { status: 0, text: String(error) };
   }

@@ -9,10 +9,10 @@ import { bareEnvironment } from './programs.ts';
 export interface Part {
   /** The programs that it needs and that are not installed. */
   missing(): readonly string[];
-  run(stage: Stage): Promise<void>;
+  run(sandbox: Sandbox): Promise<void>;
 }
 
-export interface StageOptions {
+export interface SandboxOptions {
   readonly checks: Checks;
   readonly directory: string;
   readonly seed: number;
@@ -33,8 +33,8 @@ const KEPT_LINES = 1000;
 
 export function eventually<T>(what: string, ask: () => Promise<T | false | undefined>): Promise<T> {
   const known = async (): Promise<T | undefined> => {
-    const answer = await ask();
-    return answer === false ? undefined : answer;
+    const response = await ask();
+    return response === false ? undefined : response;
   };
   return waitFor(known, { what, limitMs: LIMIT_MS, everyMs: ASK_EVERY_MS });
 }
@@ -48,13 +48,13 @@ export function addressesOf({ replicas }: ReplicaCluster): readonly string[] {
   return replicas.map((replica) => new URL(replica.etcdUrl).host);
 }
 
-export class Stage {
+export class Sandbox {
   readonly checks: Checks;
   readonly directory: string;
-  readonly options: StageOptions;
+  readonly options: SandboxOptions;
   readonly #closers: (() => Promise<unknown>)[] = [];
 
-  constructor(options: StageOptions) {
+  constructor(options: SandboxOptions) {
     this.checks = options.checks;
     this.directory = options.directory;
     this.options = options;
