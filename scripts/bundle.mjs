@@ -96,6 +96,25 @@ const notePackages = {
   },
 };
 
+/**
+ * The peers need only undici's `Client` for HTTP/1.1. Its main file would bring `fetch`, WebSockets,
+ * caches and mocks along, and `Client` itself refers to `fetch` for forms, and to HTTP/2.
+ */
+const onlyUndicisClient = {
+  name: 'only-undicis-client',
+  resolveId(id) {
+    if (id === 'undici') return '\0undici';
+    const isUnused = id === '../web/fetch/body.js' || id === './client-h2.js';
+    return isUnused ? '\0unused.cjs' : undefined;
+  },
+  load(id) {
+    if (id === '\0unused.cjs') return 'module.exports = {};';
+    if (id !== '\0undici') return undefined;
+    const file = path.join(ROOT, 'node_modules/undici/lib/dispatcher/client.js');
+    return `export { default as Client } from ${JSON.stringify(file)};`;
+  },
+};
+
 /** LevelDB's package looks for its native part beside itself. Here it finds it in this folder. */
 function nativePartIn(folder) {
   return {
@@ -156,7 +175,11 @@ async function bundleServer() {
     input: path.join(ROOT, 'src', 'replica-process.ts'),
     platform: 'node',
     external: ['pino-pretty'],
-    plugins: [notePackages, nativePartIn("require('node:path').join(__dirname, '../native')")],
+    plugins: [
+      notePackages,
+      onlyUndicisClient,
+      nativePartIn("require('node:path').join(__dirname, '../native')"),
+    ],
   });
   const written = await server.write({
     ...output,

@@ -24,7 +24,7 @@ import { guardOutput } from './process/lost-output.ts';
 import { etcdAddressOf } from './config/etcd-settings.ts';
 import { mostConnectionsOf } from './config/connection-limit.ts';
 import { closePorts, exitInTime, killLater } from './process/forced-exit.ts';
-import { tuneGarbageCollection } from './process/garbage-collection.ts';
+import { tuneV8 } from './process/v8-settings.ts';
 import { openServer, type Server, type ServerOptions } from './server.ts';
 
 /** The longest time that an exit at once takes, even if the disk hangs. */
@@ -100,7 +100,7 @@ async function run(loaded: RunnableConfig, sources: ConfigSources): Promise<void
   process.on('SIGHUP', () => reload(sources, { started: loaded, logger, credentials }));
   process.on('SIGUSR1', () => logger.info(NO_REOPENING));
   logWarnings(logger);
-  tuneGarbageCollection();
+  tuneV8();
   const version = versionOfThis();
   const { client, peer } = config.listen;
   logger.info({ version, dataDir: config.dataDir, node: process.version }, 'starting');

@@ -1,6 +1,6 @@
 /**
  * One attempt to open a stream to a peer: a single long-lived `POST /paxos/v1/stream`. Its first
- * line is a `hello`. The peer answers 200 at once, and the stream is then linked. Both ends
+ * line is a `hello`. The peer responds with 200 at once, and the stream is then linked. Both ends
  * regularly write an empty line, so that each notices when the other is gone even if TCP does not
  * report it.
  *
@@ -8,57 +8,41 @@
  * in one write. Nothing more is passed to the socket while it is full.
  */
 import { Buffer } from 'node:buffer';
-import { Agent, type ClientRequest, type IncomingMessage } from 'node:http';
-import type { LookupFunction } from 'node:net';
-import type { PortTls } from '../certificates/port-tls.ts';
+import { Readable } from 'node:stream';
 import type { TransportLimits } from './limits.ts';
-import { requestTo, tlsTrouble } from './peer-request.ts';
+import { type ConnectOptions, failureText, lastingTrouble, postToPeer } from './peer-request.ts';
 import { refusalIn } from './peer-warnings.ts';
 import type { RefusalReason } from './refusal.ts';
-import { STREAM_PATH, STREAM_TYPE } from './routes.ts';
+import { STREAM_PATH } from './routes.ts';
 import type { Timers } from './timers.ts';
 
-export interface OutgoingStreamOptions {
+export interface OutgoingStreamOptions extends ConnectOptions {
   readonly peerUrl: string;
   /** `STREAM_PATH` if absent. */
   readonly path?: string;
   readonly hello: Buffer;
   readonly limits: TransportLimits;
   readonly timers: Timers;
-  readonly lookup: LookupFunction;
-  readonly tls?: PortTls | undefined;
   readonly onLinked: () => void;
   /** The server at this address refused the stream. */
   readonly onRefused: (reason: RefusalReason) => void;
-  /** TLS does not work with this peer. `what` follows its name in a sentence. */
+  /** Only an operator can make the stream open. `what` follows its name in a sentence. */
   readonly onTrouble: (what: string) => void;
   /** Called once, after everything else, even after our own `close`. `why` is for the log. */
   readonly onEnd: (why: string) => void;
 }
 
-/** Longer chunks are not copied again. */
-const SMALL_BYTES = 16_384;
 const EMPTY_LINE = Buffer.from('\n');
 /** How much of a refusal's body is read. */
 const MAX_PROBLEM_CHARS = 1_024;
 
-/**
- * Builds an HTTP chunk in one piece. `request.write` passes four pieces to the socket, which costs
- * more than a short message itself.
- */
-function httpChunk(bytes: Buffer): Buffer {
-  const head = `${bytes.length.toString(16)}\r\n`;
-  const chunk = Buffer.allocUnsafe(head.length + bytes.length + 2);
-  chunk.write(head, 'latin1');
-  bytes.copy(chunk, head.length);
-  chunk.write('\r\n', head.length + bytes.length, 'latin1');
-  return chunk;
-}
-
 export class OutgoingStream {
   readonly #options: OutgoingStreamOptions;
-  readonly #agent = new Agent({ keepAlive: false, noDelay: true });
-  readonly #request: ClientRequest;
+  /** undici reads from it as long as the socket takes more. It buffers one chunk at most. */
+  readonly #body = new Readable({ highWaterMark: 0, read: () => this.#onDrain() });
+  readonly #abort: () => void;
+  /** If the status of the response is not 200. */
+  #refusal: { readonly status: number; problem: string } | undefined;
   #state: 'opening' | 'linked' | 'closing' | 'ended' = 'opening';
   #queue: Buffer[] = [];
   #queuedBytes = 0;
@@ -70,16 +54,26 @@ export class OutgoingStream {
 
   constructor(options: OutgoingStreamOptions) {
     this.#options = options;
-    this.#request = this.#open();
-    this.#awaitAnswer();
+    const { peerUrl, hello, lookup, tls, path = STREAM_PATH } = options;
+    this.#write(hello);
+    this.#abort = postToPeer(new URL(path, peerUrl), {
+      lookup,
+      tls,
+      body: this.#body,
+      onConnected: () => this.#awaitResponse(),
+      onStatus: (status) => this.#onStatus(status),
+      onData: (piece) => this.#onData(piece),
+      onEnd: (error) => (error === undefined ? this.#onResponseEnd() : this.#onError(error)),
+    });
+    this.#awaitResponse();
   }
 
   /** TCP, TLS and the hello each take a round trip, so each has a time limit of its own. */
-  #awaitAnswer(): void {
+  #awaitResponse(): void {
     if (this.#state !== 'opening') return;
     const { limits, timers } = this.#options;
     this.#cancelTimer();
-    this.#cancelTimer = timers.after(limits.handshakeMs, () => this.#end('no answer in time'));
+    this.#cancelTimer = timers.after(limits.handshakeMs, () => this.#end('no response in time'));
   }
 
   get isLinked(): boolean {
@@ -110,56 +104,33 @@ export class OutgoingStream {
     if (!this.#socketFull) this.#flush();
   }
 
-  #open(): ClientRequest {
-    const { peerUrl, hello, lookup, tls, path = STREAM_PATH } = this.#options;
-    const outgoing = requestTo(new URL(path, peerUrl), {
-      method: 'POST',
-      agent: this.#agent,
-      tls,
-      lookup,
-      headers: { 'content-type': STREAM_TYPE, 'transfer-encoding': 'chunked' },
-    });
-    outgoing.setNoDelay(true);
-    outgoing.on('response', (response) => this.#onResponse(response));
-    outgoing.on('error', (error) => {
-      const trouble = this.#state === 'opening' ? tlsTrouble(error) : undefined;
-      if (trouble !== undefined) this.#options.onTrouble(trouble);
-      this.#end(error.message);
-    });
-    outgoing.on('close', () => this.#end('connection closed'));
-    outgoing.on('socket', (socket) => {
-      socket.on('drain', () => this.#onDrain());
-      for (const step of ['connect', 'secureConnect']) socket.once(step, () => this.#awaitAnswer());
-    });
-    outgoing.write(hello);
-    return outgoing;
-  }
-
-  #onResponse(response: IncomingMessage): void {
-    response.on('error', (error) => this.#end(error.message));
-    if (response.statusCode !== 200) return this.#onRefused(response);
-    response.on('data', () => {
-      this.#silentPeriods = 0;
-    });
-    response.on('end', () => this.#end('the peer ended the stream'));
-    if (this.#state !== 'opening') return;
+  #onStatus(status: number): void {
+    if (status !== 200) return void (this.#refusal = { status, problem: '' });
     this.#state = 'linked';
     this.#cancelTimer();
     this.#planPeriod();
     this.#options.onLinked();
   }
 
-  #onRefused(response: IncomingMessage): void {
-    let problem = '';
-    response.setEncoding('latin1');
-    response.on('data', (piece: string) => {
-      problem = `${problem}${piece}`.slice(0, MAX_PROBLEM_CHARS);
-    });
-    response.on('end', () => {
-      const reason = refusalIn(response.statusCode, problem);
-      if (reason !== undefined && this.#state === 'opening') this.#options.onRefused(reason);
-      this.#end(`refused: ${response.statusCode ?? ''} ${problem}`);
-    });
+  #onData(piece: Buffer): void {
+    this.#silentPeriods = 0;
+    const refusal = this.#refusal;
+    if (refusal === undefined) return;
+    refusal.problem += piece.toString('latin1', 0, MAX_PROBLEM_CHARS - refusal.problem.length);
+  }
+
+  #onResponseEnd(): void {
+    if (this.#refusal === undefined) return this.#end('the peer ended the stream');
+    const { status, problem } = this.#refusal;
+    const reason = refusalIn(status, problem);
+    if (reason !== undefined) this.#options.onRefused(reason);
+    this.#end(`refused: ${status} ${problem}`);
+  }
+
+  #onError(error: Error): void {
+    const trouble = this.#state === 'opening' ? lastingTrouble(error) : undefined;
+    if (trouble !== undefined) this.#options.onTrouble(trouble);
+    this.#end(failureText(error));
   }
 
   /**
@@ -190,7 +161,7 @@ export class OutgoingStream {
     while (this.#queue.length > 0 && !this.#socketFull && this.#state !== 'ended') {
       this.#write(this.#takeChunk());
     }
-    if (this.#state === 'closing' && this.#queue.length === 0) this.#request.end();
+    if (this.#state === 'closing' && this.#queue.length === 0) this.#body.push(null);
   }
 
   /** The next lines as one buffer: up to `writeBytes`, but at least one line. */
@@ -211,9 +182,7 @@ export class OutgoingStream {
 
   #write(chunk: Buffer): void {
     this.#hasWrittenThisPeriod = true;
-    const { socket } = this.#request;
-    const isSmall = chunk.length <= SMALL_BYTES && socket !== null;
-    this.#socketFull = isSmall ? !socket.write(httpChunk(chunk)) : !this.#request.write(chunk);
+    this.#socketFull = !this.#body.push(chunk);
   }
 
   #onDrain(): void {
@@ -227,8 +196,7 @@ export class OutgoingStream {
     this.#cancelTimer();
     this.#queue = [];
     this.#queuedBytes = 0;
-    this.#request.destroy();
-    this.#agent.destroy();
+    this.#abort();
     this.#options.onEnd(why);
   }
 }

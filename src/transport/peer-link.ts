@@ -4,28 +4,16 @@
  * for a while.
  */
 import type { Buffer } from 'node:buffer';
-import type { LookupFunction } from 'node:net';
-import type { PortTls } from '../certificates/port-tls.ts';
-import type { TransportLimits } from './limits.ts';
-import { OutgoingStream } from './outgoing-stream.ts';
-import type { RefusalReason } from './refusal.ts';
-import type { Timers } from './timers.ts';
+import { OutgoingStream, type OutgoingStreamOptions } from './outgoing-stream.ts';
 
-export interface PeerLinkOptions {
-  readonly peerUrl: string;
-  /** `STREAM_PATH` if absent. */
-  readonly path?: string;
+export interface PeerLinkOptions extends Omit<
+  OutgoingStreamOptions,
+  'hello' | 'onLinked' | 'onEnd'
+> {
   /** Makes the first line of each new stream. Its content changes with genesis. */
   readonly makeHello: () => Buffer;
-  readonly limits: TransportLimits;
-  readonly timers: Timers;
-  readonly lookup: LookupFunction;
   /** Returns a number from 0 up to, not including, 1. */
   readonly random: () => number;
-  readonly tls?: PortTls | undefined;
-  readonly onRefused: (reason: RefusalReason) => void;
-  /** TLS does not work with this peer. `what` follows its name in a sentence. */
-  readonly onTrouble: (what: string) => void;
   readonly onChange: (linked: boolean, why: string) => void;
 }
 

@@ -1,27 +1,100 @@
 /**
- * Opens requests to peers, with TLS if the peer's URL begins with `https://`. Only then is Node's
- * TLS loaded.
+ * Every request to a peer, whether a single one or a stream: a POST through undici, on a connection
+ * of its own. The bundle has only undici's `Client` and its `dispatch` (scripts/bundle.mjs).
+ *
+ * The callers keep the time limits, on timers that tests control. The socket is opened here, since
+ * undici can neither abort a connection that is being opened nor report the steps of opening it.
  */
-import { type Agent, type ClientRequest, request, type RequestOptions } from 'node:http';
+import type { Buffer } from 'node:buffer';
+import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
+import type { Readable } from 'node:stream';
+import { Client } from 'undici';
 import type { PortTls } from '../certificates/port-tls.ts';
 import { serverCertificateTrouble } from '../certificates/tls-failures.ts';
+import { STREAM_TYPE } from './routes.ts';
 
-/** `tls` is that of our own peer port: its certificate also proves who we are to the peer. */
-export function requestTo(
-  url: URL,
-  { agent, tls, ...options }: RequestOptions & { agent: Agent; tls: PortTls | undefined },
-): ClientRequest {
-  if (url.protocol !== 'https:') return request(url, { ...options, agent });
-  const https = process.getBuiltinModule('node:https');
-  // A new agent for this request alone, as for one without TLS.
-  return https.request(url, { ...options, ...tls?.context, agent: false });
+export interface ConnectOptions {
+  readonly lookup: LookupFunction;
+  /** That of our own peer port: its certificate also proves who we are to the peer. */
+  readonly tls?: PortTls | undefined;
+}
+
+export interface PeerRequest extends ConnectOptions {
+  readonly body: Buffer | Readable;
+  /** A longer body of the response is an error. */
+  readonly maxResponseBytes?: number;
+  /** TCP has connected, and once more when TLS has. */
+  readonly onConnected?: () => void;
+  readonly onStatus: (status: number) => void;
+  readonly onData: (piece: Buffer) => void;
+  /** Called last, and without an error if the response is complete. */
+  readonly onEnd: (error?: NodeJS.ErrnoException) => void;
+}
+
+/** Returns a function that aborts the request. No callback is called after that. */
+export function postToPeer(url: URL, request: PeerRequest): () => void {
+  const { body, maxResponseBytes = -1, onConnected, onData, onEnd, onStatus } = request;
+  const socket = openSocket(url, request);
+  const ready = url.protocol === 'https:' ? 'secureConnect' : 'connect';
+  const client = new Client(url.origin, {
+    connect: (_, done) => socket.once(ready, () => done(null, socket)),
+    pipelining: 0,
+    headersTimeout: 0,
+    bodyTimeout: 0,
+    maxResponseSize: maxResponseBytes,
+  });
+  const abort = (): void => {
+    void client.destroy();
+    socket.destroy();
+  };
+  // undici turns what a callback throws into a failed request, but our bugs must end the process.
+  const report = (callback: () => void): void =>
+    process.nextTick(() => client.destroyed || callback());
+  const end = (error?: Error): void =>
+    report(() => {
+      abort();
+      onEnd(error);
+    });
+  for (const step of ['connect', 'secureConnect']) socket.once(step, () => onConnected?.());
+  socket.on('error', end);
+  client.dispatch(
+    { method: 'POST', path: url.pathname, headers: { 'content-type': STREAM_TYPE }, body },
+    {
+      // undici tells its current kind of handler from the older one by this method.
+      onRequestStart: () => {},
+      onResponseStart: (_, status) => status < 200 || report(() => onStatus(status)),
+      onResponseData: (_, piece) => report(() => onData(piece)),
+      onResponseEnd: () => end(),
+      onResponseError: (_, error) => end(error),
+    },
+  );
+  return abort;
+}
+
+/** Uses the certificate that `tls` has at this moment. Node's TLS is only loaded if it is needed. */
+function openSocket(url: URL, { lookup, tls }: ConnectOptions): Socket {
+  const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
+  const isSecure = url.protocol === 'https:';
+  const address = { host, port: Number(url.port || (isSecure ? 443 : 80)), lookup };
+  if (!isSecure) return connect(address).setNoDelay();
+  const name = isIP(host) === 0 ? { servername: host } : {};
+  const options = { ...address, ...name, ...tls?.context };
+  return process.getBuiltinModule('node:tls').connect(options).setNoDelay();
+}
+
+/** For the log. undici calls a response that is cut off a violation of HTTP. */
+export function failureText({ code, message }: NodeJS.ErrnoException): string {
+  return code === 'HPE_INVALID_EOF_STATE' ? 'connection closed' : message;
 }
 
 /**
- * Why TLS with a peer fails for as long as nobody does something about it, to follow the name of
- * the peer; `undefined` if the error has another cause.
+ * Why requests to a peer fail for as long as nobody does something about it, to follow the name of
+ * the peer; `undefined` if the error may pass by itself.
  */
-export function tlsTrouble(error: NodeJS.ErrnoException): string | undefined {
+export function lastingTrouble(error: NodeJS.ErrnoException): string | undefined {
+  if (error.message.includes('WebAssembly')) {
+    return `cannot be reached, because the HTTP parser needs WebAssembly (${error.message}): start this replica without --jitless and without a limit on virtual memory (ulimit -v)`;
+  }
   const certificate = serverCertificateTrouble(error);
   if (certificate !== undefined) {
     return `has a certificate that this replica refuses: ${certificate}. Check tls.peer.certFile there and tls.peer.caFile here`;

@@ -97,7 +97,7 @@ const WHAT: { readonly [Reason in RefusalReason]?: string } = {
 };
 
 /** Finds out from a response why the server at a peer's address refused our stream. */
-export function refusalIn(status: number | undefined, body: string): RefusalReason | undefined {
+export function refusalIn(status: number, body: string): RefusalReason | undefined {
   for (const [reason, of] of REASONS) {
     if (status === of && body.includes(`"reason":"${reason}"`)) return reason;
   }

@@ -52,12 +52,33 @@ test('it is small, and has nothing for development', () => {
   expect(sources.filter((name) => !name.startsWith('// src/'))).toEqual([]);
 });
 
+test('it has the dispatcher of undici, which the server loads at its start, and not its fetch', () => {
+  const modulesIn = (file: string): readonly string[] =>
+    readFileSync(path.join(unpacked, file), 'utf8').match(/(?<=^\/\/.*\/undici\/)\S+\.js$/gm) ?? [];
+  const server = 'dist/bundle/replica-process.js';
+  expect(files.filter((file) => file.endsWith('.js') && modulesIn(file).length > 0)).toEqual([
+    server,
+  ]);
+  expect(modulesIn(server)).toContain('lib/dispatcher/client.js');
+  const dispatcher =
+    /^lib\/(?:dispatcher\/(?:client|client-h1|dispatcher.*)\.js|core|llhttp|util|handler)/;
+  expect(modulesIn(server).filter((name) => !dispatcher.test(name))).toEqual([]);
+});
+
 test('nothing else is installed with it, and nothing runs when it is installed', () => {
   expect(manifest).not.toHaveProperty('dependencies');
   const atInstallation = ['preinstall', 'install', 'postinstall', 'prepare'];
   expect(Object.keys(manifest.scripts).filter((name) => atInstallation.includes(name))).toEqual([]);
   const licenses = readFileSync(path.join(unpacked, 'dist', 'LICENSES'), 'utf8');
-  for (const name of ['fastify', 'classic-level', 'leveldb', 'snappy', 'commander', 'zod']) {
+  for (const name of [
+    'fastify',
+    'classic-level',
+    'leveldb',
+    'snappy',
+    'commander',
+    'undici',
+    'zod',
+  ]) {
     expect(licenses).toMatch(new RegExp(`^--- ${name}\\b`, 'm'));
   }
   // Each has its terms, and not only their name.

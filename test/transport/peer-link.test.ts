@@ -174,7 +174,7 @@ describe('a peer that goes silent without closing', () => {
     const [one] = await withPeer3(url, limits);
     await until(() => silent.sockets.length >= 2);
     expect(one.network.send(3, heartbeat(1))).toBe(false);
-    expect(one.changes.map(({ why }) => why)).toContain('no answer in time');
+    expect(one.changes.map(({ why }) => why)).toContain('no response in time');
   });
 });
 

@@ -87,7 +87,7 @@ it.each([
   [401, '{"status":401,"reason":"badMac"}', 'badMac'],
   [403, '{"status":401,"reason":"badMac"}', undefined],
   [502, '<html>bad gateway</html>', undefined],
-  [undefined, '', undefined],
+  [404, '', 'noRoute'],
 ])('a refusal with status %s and body %s is read as %s', (status, body, expected) => {
   expect(refusalIn(status, body)).toBe(expected);
 });

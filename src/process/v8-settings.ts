@@ -1,4 +1,4 @@
-/** Settings of V8's garbage collector that make a write cheaper. */
+/** Settings of V8 that make a write cheaper and a replica smaller. */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 /** A higher limit makes puts of 4 KiB a few percent cheaper, but every replica uses more memory. */
@@ -7,10 +7,20 @@ const GROWTH_BYTES = 64 * 1024 * 1024;
 const MAX_HEAP_BYTES = GROWTH_BYTES;
 const ADJUST_MS = 10_000;
 
-export function tuneGarbageCollection(): void {
+export function tuneV8(): void {
+  leaveWebAssemblyUnoptimized();
   collectYoungObjectsAlone();
   allowHeapGrowth();
   setInterval(allowHeapGrowth, ADJUST_MS).unref();
+}
+
+/**
+ * undici's HTTP parser is the only WebAssembly here, and it has little to do. Optimizing it would
+ * take 0.15 s of processor time and 25 MiB at each start. Set this before the first connection.
+ */
+function leaveWebAssemblyUnoptimized(): void {
+  setFlagsFromString('--no-wasm-tier-up');
+  setFlagsFromString('--no-wasm-dynamic-tiering');
 }
 
 /**
