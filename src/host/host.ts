@@ -20,11 +20,11 @@ import type {
   Probed,
 } from '../transport/membership-request.ts';
 import {
-  type ChosenAnswer,
+  type ChosenResponse,
   type ChosenRequest,
   type NetworkHandlers,
   NO_KNOWN_WRITES,
-  type SnapshotAnswer,
+  type SnapshotResponse,
   type SnapshotRequest,
   type KnownWrites,
 } from '../transport/network.ts';
@@ -341,7 +341,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
   /** `by`: the replica that asks. */
   serveChosen(
     request: ChosenRequest,
-    done: (answer: ChosenAnswer | undefined) => void,
+    done: (answer: ChosenResponse | undefined) => void,
     by?: ReplicaId,
   ): void {
     if (this.replica === undefined) done(undefined);
@@ -351,7 +351,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
   serveSnapshot(
     from: ReplicaId,
     request: SnapshotRequest,
-    done: (answer: SnapshotAnswer | undefined) => void,
+    done: (answer: SnapshotResponse | undefined) => void,
   ): void {
     const canRead = this.replica?.knowsLevel(from) !== false;
     if (this.#isClosed || !canRead) done(undefined);

@@ -21,7 +21,7 @@ import { DamagedStateError } from '../storage/database/storage-error.ts';
 import type { AcceptorLog } from '../storage/log/acceptor-log.ts';
 import type { StateStore } from '../storage/state/state-store.ts';
 import type { PeerMessage } from '../transport/messages/messages.ts';
-import type { ChosenAnswer, ChosenRequest, KnownWrites } from '../transport/network.ts';
+import type { ChosenResponse, ChosenRequest, KnownWrites } from '../transport/network.ts';
 import type { NotDoneReason, ReadGrant, ReadOptions, WriteDone, WriteOptions } from './outcomes.ts';
 import { AccessBootstrap } from './access-bootstrap.ts';
 import { Applier } from './applier.ts';
@@ -303,7 +303,7 @@ export class Replica {
   /** `by`: the replica that asks; `undefined` if it can read everything. */
   serveChosen(
     request: ChosenRequest,
-    done: (answer: ChosenAnswer | undefined) => void,
+    done: (answer: ChosenResponse | undefined) => void,
     by?: ReplicaId,
   ): void {
     const { clock, log } = this.#options;

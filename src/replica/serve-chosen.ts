@@ -10,7 +10,7 @@ import { commandBytes, type EpochProposal, type Slot } from '../paxos/command.ts
 import { type Level, levelOf } from '../paxos/cluster-level.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import type { AcceptorLog } from '../storage/log/acceptor-log.ts';
-import type { ChosenAnswer, ChosenRequest } from '../transport/network.ts';
+import type { ChosenResponse, ChosenRequest } from '../transport/network.ts';
 import { DamagedRecordError } from '../storage/database/storage-error.ts';
 import type { DiskWaits } from './disk-stalls.ts';
 import type { Loop } from './loop.ts';
@@ -27,7 +27,7 @@ export function serveChosen(
     readonly trimmer: { cutDamaged(slot: Slot): void };
   },
   request: ChosenRequest,
-  done: (answer: ChosenAnswer | undefined) => void,
+  done: (answer: ChosenResponse | undefined) => void,
 ): void {
   const { diskWaits, loop, log, nowMs } = parts;
   const { core } = loop;
@@ -64,8 +64,8 @@ export function serveChosen(
 /** Leaves out everything from the slot on that raises the cluster above this level. */
 export function readableAt(
   level: Level,
-  answer: ChosenAnswer | undefined,
-): ChosenAnswer | undefined {
+  answer: ChosenResponse | undefined,
+): ChosenResponse | undefined {
   if (answer?.type !== 'chosenSlots') return answer;
   const { proposals } = answer;
   const end = proposals.findIndex(

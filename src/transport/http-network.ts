@@ -9,7 +9,6 @@ import type { Incarnation, Membership } from '../paxos/membership.ts';
 import { AddressBook, type FindAddresses } from './address-book.ts';
 import { HeartbeatLane } from './heartbeat-lane.ts';
 import { CHOSEN } from './messages/chosen-messages.ts';
-import { ETCD_URL, type EtcdUrl } from './messages/etcd-url-messages.ts';
 import { PeerDirectory, type Peer, type Self } from './peer-directory.ts';
 import { MessageSigner, type Received } from './message-signer.ts';
 import { DEFAULT_LIMITS, type TransportLimits } from './limits.ts';
@@ -18,21 +17,21 @@ import { isLoopback } from './loopback.ts';
 import type { PeerMessage, StreamMessage } from './messages/messages.ts';
 import type {
   Addressed,
-  ChosenAnswer,
+  ChosenResponse,
   ChosenRequest,
   Network,
   NetworkHandlers,
-  SnapshotAnswer,
+  SnapshotResponse,
   SnapshotRequest,
 } from './network.ts';
-import { MEMBERSHIP } from './messages/order-messages.ts';
+import { MEMBERSHIP } from './messages/membership-messages.ts';
 import type { MembershipOutcome, MembershipRequest, Probed } from './membership-request.ts';
 import { NameLookup, withFamily } from './name-lookup.ts';
 import { keysFor, PeerKeys, type PeerSecrets } from './peer-keys.ts';
 import { PeerLink } from './peer-link.ts';
 import { PeerWarnings, type PeerWarning } from './peer-warnings.ts';
 import { PeerServer } from './peer-server.ts';
-import { PROBE } from './messages/probe-messages.ts';
+import { ETCD_URL, type EtcdUrl, PROBE } from './messages/probe-messages.ts';
 import { RequestClient } from './request-client.ts';
 import type { PortTls } from '../certificates/port-tls.ts';
 import type { OnTlsFailure } from '../certificates/tls-failures.ts';
@@ -101,8 +100,8 @@ export class HttpNetwork implements Network {
   readonly #counters = new RefusalCounters();
   readonly #warnings: PeerWarnings;
   readonly #server: PeerServer;
-  readonly #chosenClient: RequestClient<ChosenRequest, ChosenAnswer>;
-  readonly #snapshotClient: RequestClient<SnapshotRequest, SnapshotAnswer>;
+  readonly #chosenClient: RequestClient<ChosenRequest, ChosenResponse>;
+  readonly #snapshotClient: RequestClient<SnapshotRequest, SnapshotResponse>;
   readonly #probeClient: RequestClient<undefined, Probed>;
   readonly #orderClient: RequestClient<MembershipRequest, MembershipOutcome>;
   readonly #etcdUrlClient: RequestClient<undefined, EtcdUrl>;
@@ -248,7 +247,7 @@ export class HttpNetwork implements Network {
   fetchChosen(
     to: ReplicaId,
     request: ChosenRequest,
-    done: (answer: ChosenAnswer | undefined) => void,
+    done: (answer: ChosenResponse | undefined) => void,
   ): void {
     const peer = this.#directory.peers.get(to);
     if (peer === undefined || this.#isClosed) return queueMicrotask(() => done(undefined));
@@ -258,7 +257,7 @@ export class HttpNetwork implements Network {
   fetchSnapshot(
     to: ReplicaId,
     request: SnapshotRequest,
-    done: (answer: SnapshotAnswer | undefined) => void,
+    done: (answer: SnapshotResponse | undefined) => void,
   ): void {
     const peer = this.#directory.peers.get(to);
     if (peer === undefined || this.#isClosed) return queueMicrotask(() => done(undefined));

@@ -21,7 +21,7 @@ export interface ChosenRequest {
   readonly maxBytes: number;
 }
 
-export type ChosenAnswer =
+export type ChosenResponse =
   /** Consecutive slots from the request's `from` on, none above `chosenUpTo`. */
   | {
       readonly type: 'chosenSlots';
@@ -58,7 +58,7 @@ export interface SnapshotPart {
   readonly totals: { readonly records: number; readonly bytes: number } | undefined;
 }
 
-export type SnapshotAnswer =
+export type SnapshotResponse =
   | SnapshotPart
   /** The sender no longer has this snapshot or this chunk. Start a new one. */
   | { readonly type: 'snapshotGone' }
@@ -89,13 +89,13 @@ export interface Network {
   fetchChosen(
     to: ReplicaId,
     request: ChosenRequest,
-    done: (answer: ChosenAnswer | undefined) => void,
+    done: (answer: ChosenResponse | undefined) => void,
   ): void;
   /** The same for a chunk of a snapshot. */
   fetchSnapshot(
     to: ReplicaId,
     request: SnapshotRequest,
-    done: (answer: SnapshotAnswer | undefined) => void,
+    done: (answer: SnapshotResponse | undefined) => void,
   ): void;
   /** Asks the replica at this address who it is. It need not be a peer. */
   probe(to: Addressed, done: (answer: Probed | undefined) => void): void;
@@ -135,14 +135,14 @@ export interface NetworkHandlers {
   /** Answers `undefined` if it cannot be served now. `by`: the replica that asks. */
   serveChosen(
     request: ChosenRequest,
-    done: (answer: ChosenAnswer | undefined) => void,
+    done: (answer: ChosenResponse | undefined) => void,
     by: ReplicaId,
   ): void;
   /** The same for a chunk of a snapshot. Each peer has at most one snapshot at a time. */
   serveSnapshot(
     from: ReplicaId,
     request: SnapshotRequest,
-    done: (answer: SnapshotAnswer | undefined) => void,
+    done: (answer: SnapshotResponse | undefined) => void,
   ): void;
   /** Answers any replica that has the cluster's secret. `undefined` if it cannot answer yet. */
   serveProbe(): Probed | undefined;

@@ -30,9 +30,8 @@ import { IncomingStream, type RefusedSender, type Sender } from './incoming-stre
 import type { TransportLimits } from './limits.ts';
 import type { StreamMessage } from './messages/messages.ts';
 import type { NetworkHandlers } from './network.ts';
-import { ETCD_URL, type EtcdUrl } from './messages/etcd-url-messages.ts';
-import { MEMBERSHIP } from './messages/order-messages.ts';
-import { PROBE } from './messages/probe-messages.ts';
+import { MEMBERSHIP } from './messages/membership-messages.ts';
+import { ETCD_URL, type EtcdUrl, PROBE } from './messages/probe-messages.ts';
 import {
   answerProblem,
   problemText,

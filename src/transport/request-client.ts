@@ -10,7 +10,7 @@ import { type ConnectOptions, postToPeer } from './peer-request.ts';
 import type { MessageSigner } from './message-signer.ts';
 import type { TransportLimits } from './limits.ts';
 import { lineOf } from './line-splitter.ts';
-import type { RequestKind } from './request-kind.ts';
+import type { RequestKind } from './messages/request-kind.ts';
 import type { RefusalCounters } from './refusal.ts';
 import type { Timers } from './timers.ts';
 
@@ -70,7 +70,9 @@ export class RequestClient<Request, Answer> {
     const line = lineOf(body);
     if (line === undefined) return undefined;
     const { signer, counters } = this.#options;
-    const received = signer.verifyAs(line, (value) => this.#kind.parseAnswer(value, nonce, wanted));
+    const received = signer.verifyAs(line, (value) =>
+      this.#kind.parseResponse(value, nonce, wanted),
+    );
     if (typeof received === 'string') {
       counters.count(received);
       return undefined;

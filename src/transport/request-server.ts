@@ -7,7 +7,7 @@ import { MAX_FRAMING_BYTES } from './signed-frame.ts';
 import type { TransportLimits } from './limits.ts';
 import { lineOf } from './line-splitter.ts';
 import { answerProblem, type RefusalCounters, type RefusalReason } from './refusal.ts';
-import type { RequestKind } from './request-kind.ts';
+import type { RequestKind } from './messages/request-kind.ts';
 import { STREAM_TYPE } from './routes.ts';
 import type { Timers } from './timers.ts';
 
@@ -84,7 +84,7 @@ export class RequestServer<Request, Answer> {
   #seal(to: ReplicaId, nonce: string, answer: Answer): Buffer | undefined {
     const { signer, limits } = this.#options;
     const room = limits.lineBytes - 2 * MAX_FRAMING_BYTES;
-    const body = this.#kind.encodeAnswer(nonce, answer, room);
+    const body = this.#kind.encodeResponse(nonce, answer, room);
     return signer.signBodyIfFits(to, this.#kind.type, Buffer.from(body));
   }
 

@@ -52,17 +52,21 @@ test('it is small, and has nothing for development', () => {
   expect(sources.filter((name) => !name.startsWith('// src/'))).toEqual([]);
 });
 
+function undiciModulesIn(file: string): readonly string[] {
+  return (
+    readFileSync(path.join(unpacked, file), 'utf8').match(/(?<=^\/\/.*\/undici\/)\S+\.js$/gm) ?? []
+  );
+}
+
 test('it has the dispatcher of undici, which the server loads at its start, and not its fetch', () => {
-  const modulesIn = (file: string): readonly string[] =>
-    readFileSync(path.join(unpacked, file), 'utf8').match(/(?<=^\/\/.*\/undici\/)\S+\.js$/gm) ?? [];
   const server = 'dist/bundle/replica-process.js';
-  expect(files.filter((file) => file.endsWith('.js') && modulesIn(file).length > 0)).toEqual([
+  expect(files.filter((file) => file.endsWith('.js') && undiciModulesIn(file).length > 0)).toEqual([
     server,
   ]);
-  expect(modulesIn(server)).toContain('lib/dispatcher/client.js');
+  expect(undiciModulesIn(server)).toContain('lib/dispatcher/client.js');
   const dispatcher =
     /^lib\/(?:dispatcher\/(?:client|client-h1|dispatcher.*)\.js|core|llhttp|util|handler)/;
-  expect(modulesIn(server).filter((name) => !dispatcher.test(name))).toEqual([]);
+  expect(undiciModulesIn(server).filter((name) => !dispatcher.test(name))).toEqual([]);
 });
 
 test('nothing else is installed with it, and nothing runs when it is installed', () => {

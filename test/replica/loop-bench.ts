@@ -15,7 +15,7 @@ import type { AcceptorLog } from '../../src/storage/log/acceptor-log.ts';
 import { openAcceptorLog } from '../../src/storage/log/log-recovery.ts';
 import { MemoryDatabase } from '../../src/storage/database/memory-database.ts';
 import type { PeerMessage } from '../../src/transport/messages/messages.ts';
-import type { ChosenAnswer } from '../../src/transport/network.ts';
+import type { ChosenResponse } from '../../src/transport/network.ts';
 import { Cores } from '../paxos/cores.ts';
 
 const EPOCH = 1;
@@ -115,8 +115,8 @@ export class LoopBench {
     };
   }
 
-  answer(epoch = EPOCH): () => ChosenAnswer | undefined {
-    let answered: ChosenAnswer | undefined;
+  answer(epoch = EPOCH): () => ChosenResponse | undefined {
+    let answered: ChosenResponse | undefined;
     const trimmer = { cutDamaged: (slot: Slot): void => void this.damaged.push(slot) };
     const parts = { loop: this.loop, log: this.log, diskWaits: this.diskWaits, trimmer, nowMs: 0 };
     serveChosen(parts, { epoch, from: 1, maxBytes: 1_000 }, (answer) => {

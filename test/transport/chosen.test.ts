@@ -11,7 +11,7 @@ import {
   encodeFetch,
   parseChosen,
 } from '../../src/transport/messages/chosen-messages.ts';
-import type { ChosenAnswer, ChosenRequest } from '../../src/transport/network.ts';
+import type { ChosenResponse, ChosenRequest } from '../../src/transport/network.ts';
 import { Malformed } from '../../src/transport/messages/json-checks.ts';
 import { type Cluster, heartbeat, openCluster, membershipOf, type Station } from './network-kit.ts';
 import { until } from '../support/until.ts';
@@ -44,11 +44,15 @@ function proposals(
   }));
 }
 
-function slotsOf(answer: ChosenAnswer | undefined): readonly EpochProposal[] {
+function slotsOf(answer: ChosenResponse | undefined): readonly EpochProposal[] {
   return answer?.type === 'chosenSlots' ? answer.proposals : [];
 }
 
-function fetch(station: Station, to: number, request = REQUEST): Promise<ChosenAnswer | undefined> {
+function fetch(
+  station: Station,
+  to: number,
+  request = REQUEST,
+): Promise<ChosenResponse | undefined> {
   return new Promise((resolve) => station.network.fetchChosen(to, request, resolve));
 }
 
@@ -56,7 +60,11 @@ describe('catch-up', () => {
   it('returns the requested chosen slots', async () => {
     const cluster = await linkedCluster(2);
     const asked: ChosenRequest[] = [];
-    const answer: ChosenAnswer = { type: 'chosenSlots', chosenUpTo: 9, proposals: proposals(5, 5) };
+    const answer: ChosenResponse = {
+      type: 'chosenSlots',
+      chosenUpTo: 9,
+      proposals: proposals(5, 5),
+    };
     cluster.station(2).serveChosen = (request, done) => {
       asked.push(request);
       done(answer);
@@ -90,7 +98,7 @@ describe('catch-up', () => {
   it('does not delay the stream', async () => {
     const cluster = await linkedCluster(2);
     const [asker, server] = [cluster.station(1), cluster.station(2)];
-    let finish: ((answer: ChosenAnswer) => void) | undefined;
+    let finish: ((answer: ChosenResponse) => void) | undefined;
     server.serveChosen = (_request, done) => {
       finish = done;
       server.network.send(1, heartbeat(1));
@@ -104,7 +112,7 @@ describe('catch-up', () => {
   it('is limited in number at both ends', async () => {
     const cluster = await linkedCluster(3, { limits: { fetches: 2, fetchesServed: 1 } });
     const [one, two, three] = [cluster.station(1), cluster.station(2), cluster.station(3)];
-    const finish: ((answer: ChosenAnswer) => void)[] = [];
+    const finish: ((answer: ChosenResponse) => void)[] = [];
     two.serveChosen = (_request, done) => void finish.push(done);
     const first = fetch(one, 2);
     await until(() => finish.length === 1);
@@ -184,8 +192,8 @@ async function withForger(respond: (nonce: string, one: Station) => Buffer): Pro
 }
 
 describe('an answer', () => {
-  const answer: ChosenAnswer = { type: 'chosenSlots', chosenUpTo: 7, proposals: proposals(5, 3) };
-  const wire = (nonce = NONCE, given: ChosenAnswer = answer) =>
+  const answer: ChosenResponse = { type: 'chosenSlots', chosenUpTo: 7, proposals: proposals(5, 3) };
+  const wire = (nonce = NONCE, given: ChosenResponse = answer) =>
     JSON.parse(encodeChosen(nonce, given, 1e6));
 
   it('is accepted for the request that it belongs to', () => {

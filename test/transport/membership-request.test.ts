@@ -2,7 +2,7 @@
  * Probes and membership orders over HTTP: who may send them, what is answered, and what is refused.
  */
 import { afterEach, describe, expect, it } from 'vitest';
-import { MEMBERSHIP } from '../../src/transport/messages/order-messages.ts';
+import { MEMBERSHIP } from '../../src/transport/messages/membership-messages.ts';
 import type {
   RequestedChange,
   MembershipOutcome,
@@ -176,7 +176,7 @@ describe('the bodies', () => {
       dryRun: false,
       remainingMs: 1,
     };
-    expect(() => MEMBERSHIP.parseAnswer(answer, NONCE, asked)).toThrow(Malformed);
+    expect(() => MEMBERSHIP.parseResponse(answer, NONCE, asked)).toThrow(Malformed);
   });
 
   it.each([
@@ -187,7 +187,9 @@ describe('the bodies', () => {
     ['with an additional member', { extra: 1 }],
   ])('the answer to a probe %s', (_, change) => {
     const answer = { type: 'probe', nonce: NONCE, ...PROBED };
-    expect(PROBE.parseAnswer(answer, NONCE, undefined)).toEqual(PROBED);
-    expect(() => PROBE.parseAnswer({ ...answer, ...change }, NONCE, undefined)).toThrow(Malformed);
+    expect(PROBE.parseResponse(answer, NONCE, undefined)).toEqual(PROBED);
+    expect(() => PROBE.parseResponse({ ...answer, ...change }, NONCE, undefined)).toThrow(
+      Malformed,
+    );
   });
 });

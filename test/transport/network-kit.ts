@@ -12,7 +12,7 @@ import type { TransportLimits } from '../../src/transport/limits.ts';
 import type { PeerWarning } from '../../src/transport/peer-warnings.ts';
 import type { PeerMessage } from '../../src/transport/messages/messages.ts';
 import {
-  type ChosenAnswer,
+  type ChosenResponse,
   type ChosenRequest,
   type NetworkHandlers,
   NO_KNOWN_WRITES,
@@ -42,8 +42,10 @@ export class Station {
   readonly troubles: PeerWarning[] = [];
   onMessage: (heard: Heard) => void = (heard) => void this.heard.push(heard);
   serveSnapshot: NetworkHandlers['serveSnapshot'] = (_from, _request, done) => done(undefined);
-  serveChosen: (request: ChosenRequest, done: (answer: ChosenAnswer | undefined) => void) => void =
-    (_request, done) => done(undefined);
+  serveChosen: (
+    request: ChosenRequest,
+    done: (answer: ChosenResponse | undefined) => void,
+  ) => void = (_request, done) => done(undefined);
   serveProbe: NetworkHandlers['serveProbe'] = () => undefined;
   serveMembershipRequest: NetworkHandlers['serveMembershipRequest'] = (_request, done) =>
     done({ type: 'notApplied', reason: 'notReady' });

@@ -47,7 +47,8 @@ test('it uses our name lookup, and reports the final response only', async () =>
 });
 
 test('a response that is cut off is a closed connection', async () => {
-  const url = await serverWith((socket) => socket.end(`${WELCOME}${chunk('hi').toString()}`));
+  const head = WELCOME.replace('\r\n', '\r\nConnection: close\r\n');
+  const url = await serverWith((socket) => socket.end(`${head}${chunk('hi').toString()}`));
   const { events } = post(url);
   await until(() => events.length === 3);
   expect(events).toEqual([200, 'hi', 'connection closed']);

@@ -1,6 +1,6 @@
 /** Fetching a snapshot over HTTP: requests, answers, and what is refused. */
 import { afterEach, describe, expect, it } from 'vitest';
-import type { SnapshotAnswer, SnapshotRequest } from '../../src/transport/network.ts';
+import type { SnapshotResponse, SnapshotRequest } from '../../src/transport/network.ts';
 import { Malformed } from '../../src/transport/messages/json-checks.ts';
 import { SNAPSHOT } from '../../src/transport/messages/snapshot-messages.ts';
 import { type Cluster, openCluster, type Station } from './network-kit.ts';
@@ -15,7 +15,7 @@ const REQUEST: SnapshotRequest = {
   after: Buffer.from('some key'),
   maxBytes: 1_000,
 };
-const CHUNK: SnapshotAnswer = {
+const CHUNK: SnapshotResponse = {
   type: 'snapshotChunk',
   id: ID,
   slot: 90,
@@ -37,12 +37,12 @@ async function linkedPair(): Promise<readonly [Station, Station]> {
   return [cluster.station(1), cluster.station(2)];
 }
 
-function pull(station: Station, request = REQUEST): Promise<SnapshotAnswer | undefined> {
+function pull(station: Station, request = REQUEST): Promise<SnapshotResponse | undefined> {
   return new Promise((resolve) => station.network.fetchSnapshot(2, request, resolve));
 }
 
 describe('a chunk of a snapshot', () => {
-  it.each<[string, SnapshotAnswer]>([
+  it.each<[string, SnapshotResponse]>([
     ['as it was sent', CHUNK],
     ['the last one, with its totals', { ...CHUNK, totals: { records: 12, bytes: 3_456 } }],
     ['that the sender no longer has', { type: 'snapshotGone' }],
@@ -88,13 +88,13 @@ function request(change: object): unknown {
 }
 
 function answer(change: object): unknown {
-  return { ...JSON.parse(SNAPSHOT.encodeAnswer(NONCE, CHUNK, 1_000_000)), ...change };
+  return { ...JSON.parse(SNAPSHOT.encodeResponse(NONCE, CHUNK, 1_000_000)), ...change };
 }
 
 describe('the format of requests and answers', () => {
   it('accepts valid ones', () => {
     expect(SNAPSHOT.parseRequest(request({}))).toEqual({ nonce: NONCE, request: REQUEST });
-    expect(SNAPSHOT.parseAnswer(answer({}), NONCE, REQUEST)).toEqual(CHUNK);
+    expect(SNAPSHOT.parseResponse(answer({}), NONCE, REQUEST)).toEqual(CHUNK);
   });
 
   it.each([
@@ -126,11 +126,11 @@ describe('the format of requests and answers', () => {
     ['with totals of nothing', { totals: { records: 0, bytes: 0 } }],
     ['with an additional member', { extra: 1 }],
   ])('refuses an answer %s', (_, change) => {
-    expect(() => SNAPSHOT.parseAnswer(answer(change), NONCE, REQUEST)).toThrow(Malformed);
+    expect(() => SNAPSHOT.parseResponse(answer(change), NONCE, REQUEST)).toThrow(Malformed);
   });
 
   it('refuses an answer that claims to be behind but is not', () => {
     const behind = { type: 'snapshotBehind', nonce: NONCE, appliedUpTo: 41 };
-    expect(() => SNAPSHOT.parseAnswer(behind, NONCE, REQUEST)).toThrow(Malformed);
+    expect(() => SNAPSHOT.parseResponse(behind, NONCE, REQUEST)).toThrow(Malformed);
   });
 });

@@ -4,7 +4,7 @@
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { ETCD_OPERATIONS } from '../../paxos/cluster-level.ts';
-import type { EtcdUrl } from '../../transport/messages/etcd-url-messages.ts';
+import type { EtcdUrl } from '../../transport/messages/probe-messages.ts';
 import type { EtcdReplica } from '../port-context.ts';
 
 export interface UrlOptions {

@@ -13,7 +13,7 @@ import { openStaging, type Staging } from '../../storage/state/snapshot-staging.
 import type { StateIdentity } from '../../storage/state/state-meta.ts';
 import { DamagedStateError, DiskFullError } from '../../storage/database/storage-error.ts';
 import { unreachable } from '../../paxos/assert.ts';
-import type { Network, SnapshotAnswer, SnapshotPart } from '../../transport/network.ts';
+import type { Network, SnapshotResponse, SnapshotPart } from '../../transport/network.ts';
 import type { SnapshotLimits } from '../../replica/limits.ts';
 
 /** Give up on an answer after this if the link was interrupted since the request. */
@@ -163,7 +163,7 @@ export class SnapshotReceiver {
     });
   }
 
-  #receive(staging: Staging, answer: SnapshotAnswer | undefined): void {
+  #receive(staging: Staging, answer: SnapshotResponse | undefined): void {
     if (answer === undefined) return this.#retryLater();
     this.#failures = 0;
     switch (answer.type) {

@@ -15,7 +15,7 @@ import {
 } from '../../storage/state/snapshot-chunk.ts';
 import type { StatePart, StateView } from '../../storage/state/state-view.ts';
 import type { WatchScan } from '../../storage/database/scans.ts';
-import type { SnapshotAnswer, SnapshotRequest } from '../../transport/network.ts';
+import type { SnapshotResponse, SnapshotRequest } from '../../transport/network.ts';
 import type { SendingFact } from '../replica-events.ts';
 import type { SnapshotLimits } from '../../replica/limits.ts';
 import type { Clock } from '../../replica/ports.ts';
@@ -42,7 +42,7 @@ export interface SnapshotSenderOptions {
  */
 const HUNG_MS = 5_000;
 
-type Done = (answer: SnapshotAnswer | undefined) => void;
+type Done = (answer: SnapshotResponse | undefined) => void;
 
 /** Where a chunk begins, with totals of everything before it. */
 interface Position {
@@ -60,7 +60,7 @@ interface Sending {
   /** The start of the chunk that was read last, which may be requested again. */
   last: Position;
   next: Position;
-  chunk: SnapshotAnswer | undefined;
+  chunk: SnapshotResponse | undefined;
   usedAtMs: number;
   /** The final chunk was sent. It is kept in case the peer requests it again. */
   isDone: boolean;
@@ -246,7 +246,7 @@ export class SnapshotSender {
     };
   }
 
-  #chunk(sending: Sending, position: Position, { entries, more }: StatePart): SnapshotAnswer {
+  #chunk(sending: Sending, position: Position, { entries, more }: StatePart): SnapshotResponse {
     const { clock, limits } = this.#options;
     const { id, view } = sending;
     const records = encodeRecords(entries);

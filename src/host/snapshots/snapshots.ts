@@ -7,7 +7,7 @@ import type { Slot } from '../../paxos/command.ts';
 import type { Level } from '../../paxos/cluster-level.ts';
 import { type Incarnation, type Membership, memberOf } from '../../paxos/membership.ts';
 import type { StateStore } from '../../storage/state/state-store.ts';
-import type { Network, SnapshotAnswer, SnapshotRequest } from '../../transport/network.ts';
+import type { Network, SnapshotResponse, SnapshotRequest } from '../../transport/network.ts';
 import type { SnapshotTransfer } from '../api.ts';
 import type { SendingFact } from '../replica-events.ts';
 import type { ReplicaLimits } from '../../replica/limits.ts';
@@ -91,7 +91,7 @@ export class Snapshots {
   serve(
     from: ReplicaId,
     request: SnapshotRequest,
-    done: (answer: SnapshotAnswer | undefined) => void,
+    done: (answer: SnapshotResponse | undefined) => void,
   ): void {
     if (this.#sender === undefined || request.epoch > (this.#membership?.epoch ?? 0)) {
       return done(undefined);

@@ -1,43 +1,43 @@
-/**
- * Encodes and parses catch-up requests and their answers. An answer repeats the random nonce of its
- * request, so that it only counts for that one.
- */
-import { hex128, exactFields, integer, refuse, typeOf } from './json-checks.ts';
-import type { ChosenAnswer, ChosenRequest } from '../network.ts';
-import { epochProposalText, parseEpochProposals } from './proposal-json.ts';
-import type { RequestKind } from '../request-kind.ts';
+/** A request to catch up, and its response. */
+import { z } from 'zod';
+import { MAX_PROPOSALS } from '../limits.ts';
+import type { ChosenResponse, ChosenRequest } from '../network.ts';
 import { CHOSEN_PATH } from '../routes.ts';
+import { refuse } from './json-checks.ts';
+import { belongsTo, epochProposalText, PROPOSAL } from './proposal-json.ts';
+import { type RequestKind, requestParser, responseParser } from './request-kind.ts';
+import { COUNT, integerIn, listOf, POSITIVE, variant } from './value-schemas.ts';
 
-/** The most that a request may ask for. The answer may contain less. */
+const TYPE = 'fetchChosen';
+/** The most that a request may ask for. The response may contain less. */
 const MAX_FETCH_BYTES = 1024 ** 3;
 
-export function encodeFetch(nonce: string, request: ChosenRequest): string {
-  const { epoch, from, maxBytes } = request;
-  return JSON.stringify({ type: 'fetchChosen', nonce, epoch, from, maxBytes });
-}
+const REQUEST = z.strictObject({
+  epoch: POSITIVE,
+  from: POSITIVE,
+  maxBytes: integerIn(1, MAX_FETCH_BYTES),
+});
+const EPOCH_PROPOSAL = z.strictObject({ epoch: POSITIVE, ...PROPOSAL.shape });
+const parseResponse = responseParser(
+  z.discriminatedUnion('type', [
+    variant('chosenSlots', { chosenUpTo: COUNT, proposals: listOf(EPOCH_PROPOSAL, MAX_PROPOSALS) }),
+    variant('trimmed', { floor: POSITIVE }),
+  ]),
+);
 
-function parseFetch(value: unknown): {
-  readonly nonce: string;
-  readonly request: ChosenRequest;
-} {
-  const names = ['type', 'nonce', 'epoch', 'from', 'maxBytes'];
-  const fields = exactFields(value, names);
-  if (fields.type !== 'fetchChosen') refuse('not a catch-up request');
-  const epoch = integer(fields.epoch, 1);
-  const from = integer(fields.from, 1);
-  const maxBytes = integer(fields.maxBytes, 1, MAX_FETCH_BYTES);
-  return { nonce: hex128(fields.nonce), request: { epoch, from, maxBytes } };
+export function encodeFetch(nonce: string, { epoch, from, maxBytes }: ChosenRequest): string {
+  return JSON.stringify({ type: TYPE, nonce, epoch, from, maxBytes });
 }
 
 /** Includes as many proposals as fit into `maxBytes` of JSON. The requester asks for the rest. */
-export function encodeChosen(nonce: string, answer: ChosenAnswer, maxBytes: number): string {
-  if (answer.type === 'trimmed') {
-    return `{"type":"trimmed","nonce":"${nonce}","floor":${answer.floor}}`;
+export function encodeChosen(nonce: string, response: ChosenResponse, maxBytes: number): string {
+  if (response.type === 'trimmed') {
+    return `{"type":"trimmed","nonce":"${nonce}","floor":${response.floor}}`;
   }
-  const head = `{"type":"chosenSlots","nonce":"${nonce}","chosenUpTo":${answer.chosenUpTo}`;
+  const head = `{"type":"chosenSlots","nonce":"${nonce}","chosenUpTo":${response.chosenUpTo}`;
   let room = maxBytes - head.length;
   const texts: string[] = [];
-  for (const proposal of answer.proposals) {
+  for (const proposal of response.proposals) {
     const proposalJson = epochProposalText(proposal);
     room -= proposalJson.length + 1;
     if (room < 0) break;
@@ -47,33 +47,26 @@ export function encodeChosen(nonce: string, answer: ChosenAnswer, maxBytes: numb
 }
 
 /** `nonce` and `from` belong to the request. */
-export function parseChosen(value: unknown, nonce: string, from: number): ChosenAnswer {
-  if (typeOf(value) === 'trimmed') return parseTrimmed(value, nonce, from);
-  const fields = exactFields(value, ['type', 'nonce', 'chosenUpTo', 'proposals']);
-  if (fields.type !== 'chosenSlots') refuse('not a catch-up answer');
-  if (fields.nonce !== nonce) refuse('the answer to another request');
-  const chosenUpTo = integer(fields.chosenUpTo, 0);
-  const proposals = parseEpochProposals(fields.proposals);
-  for (const [index, { slot }] of proposals.entries()) {
-    if (slot !== from + index) refuse('a gap in the chosen slots');
-    if (slot > chosenUpTo) refuse('a slot that is not chosen');
+export function parseChosen(value: unknown, nonce: string, from: number): ChosenResponse {
+  const response = parseResponse(value, nonce);
+  if (response.type === 'trimmed') {
+    return response.floor >= from ? response : refuse('a floor below the requested slot');
   }
-  return { type: 'chosenSlots', chosenUpTo, proposals };
+  const { chosenUpTo, proposals } = response;
+  for (const [at, { command, epoch, slot }] of proposals.entries()) {
+    if (slot !== from + at) refuse('a gap in the chosen slots');
+    if (slot > chosenUpTo) refuse('a slot that is not chosen');
+    if (epoch < (proposals[at - 1]?.epoch ?? 0)) refuse('epochs out of order');
+    if (!belongsTo(epoch, command)) refuse('a stop of another epoch');
+  }
+  return response;
 }
 
-function parseTrimmed(value: unknown, nonce: string, from: number): ChosenAnswer {
-  const fields = exactFields(value, ['type', 'nonce', 'floor']);
-  if (fields.nonce !== nonce) refuse('the answer to another request');
-  const floor = integer(fields.floor, 1);
-  if (floor < from) refuse('a floor below the requested slot');
-  return { type: 'trimmed', floor };
-}
-
-export const CHOSEN: RequestKind<ChosenRequest, ChosenAnswer> = {
+export const CHOSEN: RequestKind<ChosenRequest, ChosenResponse> = {
   path: CHOSEN_PATH,
-  type: 'fetchChosen',
+  type: TYPE,
   encodeRequest: encodeFetch,
-  parseRequest: parseFetch,
-  encodeAnswer: encodeChosen,
-  parseAnswer: (value, nonce, { from }) => parseChosen(value, nonce, from),
+  parseRequest: requestParser(TYPE, REQUEST),
+  encodeResponse: encodeChosen,
+  parseResponse: (value, nonce, { from }) => parseChosen(value, nonce, from),
 };

@@ -1,7 +1,9 @@
 /**
- * Checks everything that comes from a peer before it is used. The checks are exact: anything not
- * described is refused. Each returns the value with its type, or throws `Malformed`, which the
- * caller turns into a refusal (message-signer.ts, signed-frame.ts).
+ * Checks by hand for what every write sends between replicas: the frame, and `accept`, `accepted`,
+ * `heartbeat`, `forward` and `forwarded`. Other messages have zod schemas (value-schemas.ts).
+ *
+ * The checks are exact: anything not described is refused. Each returns the value with its type, or
+ * throws `Malformed`, which the caller turns into a refusal (message-signer.ts, signed-frame.ts).
  */
 import { Buffer } from 'node:buffer';
 import { isObject } from '../../config/unknown-values.ts';

@@ -1,44 +1,62 @@
-/**
- * Encodes and parses a probe, which asks a replica that is to become a member who it is. It is
- * allowed between replicas of any cluster or none, and changes nothing.
- */
-import { MAX_VERSION_CHARS } from '../limits.ts';
-import { PROBE_TYPE } from './messages.ts';
+/** The requests that ask a replica about itself. They change nothing. */
+import { z } from 'zod';
 import type { Probed } from '../membership-request.ts';
-import type { RequestKind } from '../request-kind.ts';
-import { PROBE_PATH } from '../routes.ts';
-import { parseDiskLevel } from './message-decoder.ts';
+import { ETCD_URL_PATH, PROBE_PATH } from '../routes.ts';
+import { PROBE_TYPE } from './messages.ts';
+import { type RequestKind, requestParser, responseParser } from './request-kind.ts';
 import {
-  exactFields,
-  hex128,
-  hex128OrEmpty,
-  integer,
-  refuse,
-  text,
-  typeOf,
-} from './json-checks.ts';
+  CLIENT_URL,
+  COUNT,
+  DISK_LEVEL,
+  HEX_128,
+  HEX_128_OR_EMPTY,
+  variant,
+  VERSION,
+} from './value-schemas.ts';
 
-export const PROBE: RequestKind<undefined, Probed> = {
-  path: PROBE_PATH,
-  type: PROBE_TYPE,
-  encodeRequest: (nonce) => JSON.stringify({ type: PROBE_TYPE, nonce }),
-  parseRequest(value) {
-    if (typeOf(value) !== PROBE_TYPE) refuse('not a probe');
-    const { nonce } = exactFields(value, ['type', 'nonce']);
-    return { nonce: hex128(nonce), request: undefined };
-  },
-  encodeAnswer: (nonce, answer) => JSON.stringify({ type: PROBE_TYPE, nonce, ...answer }),
-  parseAnswer(value, nonce) {
-    const names = ['type', 'nonce', 'incarnation', 'version', 'clusterId', 'disk', 'wallMs'];
-    const fields = exactFields(value, names);
-    if (fields.type !== PROBE_TYPE) refuse('not the answer to a probe');
-    if (fields.nonce !== nonce) refuse('the answer to another request');
-    return {
-      incarnation: hex128(fields.incarnation),
-      version: text(fields.version, MAX_VERSION_CHARS),
-      clusterId: hex128OrEmpty(fields.clusterId),
-      disk: parseDiskLevel(fields.disk),
-      wallMs: integer(fields.wallMs, 0),
-    };
-  },
-};
+export interface EtcdUrl {
+  /** `null` if the member has no etcd port. */
+  readonly url: string | null;
+}
+
+const NO_FIELDS = z.strictObject({}).transform(() => undefined);
+
+/** Who a replica is that is to become a member. Allowed between replicas of any cluster or none. */
+export const PROBE = question<Probed>(
+  PROBE_PATH,
+  PROBE_TYPE,
+  variant(PROBE_TYPE, {
+    incarnation: HEX_128,
+    version: VERSION,
+    clusterId: HEX_128_OR_EMPTY,
+    disk: DISK_LEVEL,
+    wallMs: COUNT,
+  }).transform(withoutType),
+);
+
+/** Where the etcd port of a member is. Versions before cluster level 3 do not have this route. */
+export const ETCD_URL = question<EtcdUrl>(
+  ETCD_URL_PATH,
+  'etcdUrl',
+  variant('etcdUrl', { url: CLIENT_URL.nullable() }).transform(withoutType),
+);
+
+function withoutType<Body extends { type: string }>(body: Body): Omit<Body, 'type'> {
+  const { type: _, ...fields } = body;
+  return fields;
+}
+
+function question<Response>(
+  path: string,
+  type: string,
+  schema: z.ZodType<Response>,
+): RequestKind<undefined, Response> {
+  return {
+    path,
+    type,
+    encodeRequest: (nonce) => JSON.stringify({ type, nonce }),
+    parseRequest: requestParser(type, NO_FIELDS),
+    encodeResponse: (nonce, response) => JSON.stringify({ type, nonce, ...response }),
+    parseResponse: responseParser(schema),
+  };
+}

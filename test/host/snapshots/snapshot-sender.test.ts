@@ -5,7 +5,7 @@ import { SnapshotSender } from '../../../src/host/snapshots/snapshot-sender.ts';
 import { VirtualTime } from '../../harness/simulator/time/virtual-time.ts';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
 import type { WatchScan } from '../../../src/storage/database/scans.ts';
-import type { SnapshotAnswer } from '../../../src/transport/network.ts';
+import type { SnapshotResponse } from '../../../src/transport/network.ts';
 import { flush, openState } from '../../storage/calls.ts';
 import { IDENTITY, put } from '../../storage/records.ts';
 
@@ -51,7 +51,7 @@ test.each([
     onSending: () => undefined,
     onFatal: (error) => expect.fail(error.message),
   });
-  const answers: (SnapshotAnswer | undefined)[] = [];
+  const answers: (SnapshotResponse | undefined)[] = [];
   const request = {
     epoch: 1,
     above: 0,
@@ -86,7 +86,7 @@ test('a receiver whose chunk cannot be read is refused, however short a snapshot
     onSending: () => undefined,
     onFatal: (error) => expect.fail(error.message),
   });
-  const answers: (SnapshotAnswer | undefined)[] = [];
+  const answers: (SnapshotResponse | undefined)[] = [];
   const request = { epoch: 1, above: 0, id: '', index: 0, after: new Uint8Array(0), maxBytes: 9 };
   sender.serve(2, request, (answer) => answers.push(answer));
   // The caller stops ticking once nothing is being sent.

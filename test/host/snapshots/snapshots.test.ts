@@ -1,6 +1,6 @@
 /** Snapshots between replicas in a simulated cluster: sending, fetching, and installing them. */
 import { describe, expect, test } from 'vitest';
-import type { SnapshotAnswer, SnapshotRequest } from '../../../src/transport/network.ts';
+import type { SnapshotResponse, SnapshotRequest } from '../../../src/transport/network.ts';
 import type { StreamedEvent } from '../../../src/host/replica-events.ts';
 import { DEFAULT_REPLICA_LIMITS, type SnapshotLimits } from '../../../src/replica/limits.ts';
 import { CalmWorld, put } from '../../replica/calm-world.ts';
@@ -235,7 +235,7 @@ describe('a sender', () => {
   };
 
   function ask(world: CalmWorld, from: number, change: Partial<SnapshotRequest> = {}) {
-    const answers: (SnapshotAnswer | undefined)[] = [];
+    const answers: (SnapshotResponse | undefined)[] = [];
     const { leader } = world;
     world.host(leader).serveSnapshot(from, { ...request, ...change }, (answer) => {
       answers.push(answer);

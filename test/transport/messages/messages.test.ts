@@ -213,6 +213,10 @@ describe('refused:', () => {
     ['a promise with a slot twice', promiseOf([proposal(2), proposal(2)])],
     ['a promise that reports a higher ballot', promiseOf([proposal(1), proposal(2, 6)])],
     ['a part number out of range', promiseOf([], { part: 1 })],
+    [
+      'a reason of 129 characters in 258 UTF-16 units',
+      { type: 'genesisRefused', clusterId: 'a'.repeat(32), reason: '😀'.repeat(129) },
+    ],
     ['no parts', promiseOf([], { parts: 0 })],
     [
       'a promise of more proposals than fit',

@@ -6,7 +6,7 @@
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { EpochProposal, Slot } from '../../../../src/paxos/command.ts';
 import type { Host } from '../../../../src/host/host.ts';
-import type { ChosenAnswer } from '../../../../src/transport/network.ts';
+import type { ChosenResponse } from '../../../../src/transport/network.ts';
 import type { Ghost } from './ghost.ts';
 import type { Random } from '../random.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
@@ -67,6 +67,6 @@ export class Audits {
   }
 }
 
-function proposalsOf(answer: ChosenAnswer | undefined): readonly EpochProposal[] {
+function proposalsOf(answer: ChosenResponse | undefined): readonly EpochProposal[] {
   return answer?.type === 'chosenSlots' ? answer.proposals : [];
 }

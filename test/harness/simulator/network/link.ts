@@ -4,7 +4,7 @@
  * link's own stream.
  */
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
-import type { SnapshotAnswer, SnapshotPart } from '../../../../src/transport/network.ts';
+import type { SnapshotResponse, SnapshotPart } from '../../../../src/transport/network.ts';
 import type { Choices } from '../choices.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Random } from '../random.ts';
@@ -88,7 +88,7 @@ export class LinkState {
   }
 
   /** What arrives of a snapshot chunk. Occasionally it is damaged. */
-  chunkOf(answer: SnapshotAnswer | undefined): SnapshotAnswer | undefined {
+  chunkOf(answer: SnapshotResponse | undefined): SnapshotResponse | undefined {
     const { damagedChunk } = this.#plan;
     if (this.isCalm || damagedChunk === 0 || answer?.type !== 'snapshotChunk') return answer;
     const isDamaged = this.#random.chance(damagedChunk);

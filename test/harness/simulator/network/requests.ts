@@ -6,10 +6,10 @@ import type {
   Probed,
 } from '../../../../src/transport/membership-request.ts';
 import type {
-  ChosenAnswer,
+  ChosenResponse,
   ChosenRequest,
   NetworkHandlers,
-  SnapshotAnswer,
+  SnapshotResponse,
   SnapshotRequest,
 } from '../../../../src/transport/network.ts';
 import type { ReleasedReader } from '../replica/released-reader.ts';
@@ -45,14 +45,14 @@ export interface SimulatedRequest<Answer> {
 export function chosenSlotsRequest(
   watch: NetworkObserver,
   request: ChosenRequest,
-  done: (answer: ChosenAnswer | undefined) => void,
-): SimulatedRequest<ChosenAnswer> {
+  done: (answer: ChosenResponse | undefined) => void,
+): SimulatedRequest<ChosenResponse> {
   return {
     type: 'fetchChosen',
     asked: fetchBody(request),
     answered: fetchedBody,
     serve(handlers, from, to, answer) {
-      const done = (served: ChosenAnswer | undefined): void => {
+      const done = (served: ChosenResponse | undefined): void => {
         if (served?.type === 'chosenSlots') watch.served(to, served.proposals);
         answer(served);
       };
@@ -66,8 +66,8 @@ export function chosenSlotsRequest(
 
 export function snapshotChunkRequest(
   request: SnapshotRequest,
-  done: (answer: SnapshotAnswer | undefined) => void,
-): SimulatedRequest<SnapshotAnswer> {
+  done: (answer: SnapshotResponse | undefined) => void,
+): SimulatedRequest<SnapshotResponse> {
   return {
     type: 'fetchSnapshot',
     asked: { type: 'fetchSnapshot', part: request.index },

@@ -10,7 +10,7 @@ import type { PeerMessage } from '../../../../src/transport/messages/messages.ts
 import type {
   Network,
   NetworkHandlers,
-  SnapshotAnswer,
+  SnapshotResponse,
 } from '../../../../src/transport/network.ts';
 import type { PeerDirectory } from '../../../../src/transport/peer-directory.ts';
 import type { Choices } from '../choices.ts';
@@ -158,7 +158,7 @@ export class SimulatedNetwork {
         this.#ask(from, to, chosenSlotsRequest(this.#options.watch, request, done), directory);
       },
       fetchSnapshot: (to, request, done) => {
-        const arrived = (answer: SnapshotAnswer | undefined): void =>
+        const arrived = (answer: SnapshotResponse | undefined): void =>
           done(this.link(to, from).chunkOf(answer));
         this.#ask(from, to, snapshotChunkRequest(request, arrived), directory);
       },

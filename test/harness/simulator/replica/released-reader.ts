@@ -10,7 +10,7 @@ import type { RecoveredLog } from '../../../../src/storage/log/acceptor-log.ts';
 import { decodeRecords } from '../../../../src/storage/state/snapshot-chunk.ts';
 import { META_KEY, openRecord } from '../../../../src/storage/state/state-records.ts';
 import type { PeerMessage } from '../../../../src/transport/messages/messages.ts';
-import type { ChosenAnswer, SnapshotAnswer } from '../../../../src/transport/network.ts';
+import type { ChosenResponse, SnapshotResponse } from '../../../../src/transport/network.ts';
 import { violate } from '../ghost/invariant.ts';
 import { RELEASED_VERSIONS, type ReleasedVersion, unknownIn } from './released-shapes.ts';
 
@@ -50,13 +50,13 @@ export class ReleasedReader {
     if (message.type === 'forward') this.#clientCommand(message.command);
   }
 
-  chosen(answer: ChosenAnswer | undefined): void {
+  chosen(answer: ChosenResponse | undefined): void {
     this.knows('answer', answer);
     if (answer?.type !== 'chosenSlots') return;
     for (const { command } of answer.proposals) this.#command(command);
   }
 
-  snapshot(answer: SnapshotAnswer | undefined): void {
+  snapshot(answer: SnapshotResponse | undefined): void {
     this.knows('answer', answer);
     if (answer?.type !== 'snapshotChunk') return;
     // A chunk that was damaged in transfer is refused for that reason.

@@ -17,7 +17,11 @@ import type {
   ForwardedOutcome,
   PeerMessage,
 } from '../../../../src/transport/messages/messages.ts';
-import type { ChosenAnswer, ChosenRequest, SnapshotAnswer } from '../../../../src/transport/network.ts';
+import type {
+  ChosenResponse,
+  ChosenRequest,
+  SnapshotResponse,
+} from '../../../../src/transport/network.ts';
 import { type Content, contentName, numberOfMark, numberOfPut } from '../clients/content.ts';
 import type { MessageBody, ProposalBody } from './trace-event.ts';
 
@@ -88,14 +92,14 @@ export function fetchBody(request: ChosenRequest): MessageBody {
 }
 
 /** A chunk of a snapshot, or why there is none. */
-export function chunkBody(answer: SnapshotAnswer | undefined): MessageBody {
+export function chunkBody(answer: SnapshotResponse | undefined): MessageBody {
   if (answer === undefined) return { type: 'snapshotRefused' };
   if (answer.type !== 'snapshotChunk') return { type: answer.type };
   return { type: 'snapshotChunk', slot: answer.slot, part: answer.index };
 }
 
 /** Undefined: the peer had nothing to send. */
-export function fetchedBody(answer: ChosenAnswer | undefined): MessageBody {
+export function fetchedBody(answer: ChosenResponse | undefined): MessageBody {
   if (answer?.type === 'trimmed') return { type: 'trimmed', slot: answer.floor };
   return { type: 'fetched', proposals: (answer?.proposals ?? []).map(proposalBody) };
 }

@@ -1,0 +1,113 @@
+/** The zod schemas of all messages on a stream, except the five that message-decoder.ts checks. */
+import { z } from 'zod';
+import { compareBallots } from '../../paxos/ballot.ts';
+import { MAX_MEMBERS } from '../../paxos/membership.ts';
+import type { PromiseMessage } from '../../paxos/messages.ts';
+import { MAX_PARTS, MAX_PROPOSALS } from '../limits.ts';
+import { BALLOT, belongsTo, PROPOSAL, USED_BALLOT } from './proposal-json.ts';
+import {
+  COUNT,
+  DISK_LEVEL,
+  HEX_128,
+  integerIn,
+  listOf,
+  MEMBERSHIP_RECORD,
+  POSITIVE,
+  REASON,
+  REPLICA_ID,
+  variant,
+  VERSION,
+} from './value-schemas.ts';
+
+const IN_BALLOT = { epoch: POSITIVE, ballot: USED_BALLOT };
+const PART = integerIn(0, MAX_PARTS - 1);
+const KNOWN_LOG = z.strictObject({ id: REPLICA_ID, incarnation: HEX_128, sequence: COUNT });
+
+export const MESSAGE = z.discriminatedUnion('type', [
+  variant('checkCampaign', IN_BALLOT),
+  variant('campaignChecked', { ...IN_BALLOT, granted: z.boolean(), promised: BALLOT }),
+  variant('prepare', {
+    ...IN_BALLOT,
+    from: POSITIVE,
+    succeeds: BALLOT.exactOptional(),
+    part: PART.exactOptional(),
+  }),
+  variant('promise', {
+    ...IN_BALLOT,
+    chosenUpTo: COUNT,
+    part: PART,
+    parts: integerIn(1, MAX_PARTS),
+    accepted: listOf(PROPOSAL, MAX_PROPOSALS),
+  }).refine(isConsistent),
+  variant('rejected', { ...IN_BALLOT, promised: BALLOT }),
+  variant('heard', {
+    ...IN_BALLOT,
+    beat: POSITIVE,
+    nonce: COUNT,
+    lease: z.strictObject({ sentAtMs: COUNT, forMs: POSITIVE }).exactOptional(),
+  }),
+  variant('confirmLeader', { ...IN_BALLOT, nonce: COUNT }),
+  variant('leaderConfirmed', { ...IN_BALLOT, nonce: COUNT }),
+  variant('readIndex', { epoch: POSITIVE, nonce: COUNT }),
+  variant('readIndexed', {
+    epoch: POSITIVE,
+    ballot: BALLOT,
+    nonce: COUNT,
+    readIndex: COUNT.exactOptional(),
+  }),
+  variant('handOver', { ...IN_BALLOT, to: REPLICA_ID }),
+  variant('takeOver', { ...IN_BALLOT, chosenUpTo: COUNT }),
+  variant('status', {
+    epoch: POSITIVE,
+    promised: BALLOT,
+    chosenUpTo: COUNT,
+    appliedUpTo: COUNT,
+    stateHash: HEX_128,
+    revision: COUNT,
+    floor: COUNT,
+    version: VERSION,
+    suspect: z.boolean(),
+    disk: DISK_LEVEL,
+    slowDiskMs: POSITIVE.exactOptional(),
+    known: listOf(KNOWN_LOG, MAX_MEMBERS),
+  }),
+  variant('epochEnded', { epoch: POSITIVE, slot: POSITIVE }),
+  variant('trace', { ballot: USED_BALLOT, slot: POSITIVE }),
+  variant('traced', { ballot: USED_BALLOT, slot: POSITIVE, heldUs: COUNT }),
+  variant('hello', {}),
+  variant('introduce', { incarnation: HEX_128, to: HEX_128.exactOptional() }),
+  variant('genesis', { membership: MEMBERSHIP_RECORD }),
+  variant('genesisStored', { clusterId: HEX_128 }),
+  variant('genesisRefused', { clusterId: HEX_128, reason: REASON }),
+]);
+
+/** Slots ascend, so none comes twice, and none was accepted in a ballot above the promised one. */
+function isConsistent({ accepted, ballot, epoch, part, parts }: PromiseMessage): boolean {
+  return (
+    part < parts &&
+    accepted.every(
+      (proposal, at) =>
+        proposal.slot > (accepted[at - 1]?.slot ?? 0) &&
+        compareBallots(proposal.ballot, ballot) <= 0 &&
+        belongsTo(epoch, proposal.command),
+    )
+  );
+}
+
+const ACCEPTED_TRACE = z.strictObject({
+  id: REPLICA_ID,
+  atUs: COUNT,
+  heldUs: COUNT.exactOptional(),
+});
+
+/** In a `forwarded`, if the client asked for it. */
+export const WRITE_TRACE = z.strictObject({
+  slot: POSITIVE,
+  ...IN_BALLOT,
+  commands: POSITIVE,
+  proposedUs: COUNT,
+  sync: z.strictObject({ startedUs: COUNT, durableUs: COUNT }).exactOptional(),
+  accepted: listOf(ACCEPTED_TRACE, MAX_MEMBERS),
+  chosenUs: COUNT.exactOptional(),
+  appliedUs: COUNT.exactOptional(),
+});

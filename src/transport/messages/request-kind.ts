@@ -1,0 +1,36 @@
+/** What all single requests to a peer have in common: one frame is sent and one comes back. */
+import type { z } from 'zod';
+import { isObject } from '../../config/unknown-values.ts';
+import { refuse } from './json-checks.ts';
+import { HEX_128, parseWith } from './value-schemas.ts';
+
+export interface RequestKind<Request, Response> {
+  readonly path: string;
+  /** Type of the request's body. */
+  readonly type: string;
+  /** The response must carry the same nonce, so that it only counts for this request. */
+  encodeRequest(nonce: string, request: Request): string;
+  /** Throws `Malformed` if the request is invalid, as `parseResponse` does for a response. */
+  parseRequest(value: unknown): { readonly nonce: string; readonly request: Request };
+  /** The result has at most `maxBytes` if the response can be shortened. */
+  encodeResponse(nonce: string, response: Response, maxBytes: number): string;
+  parseResponse(value: unknown, nonce: string, request: Request): Response;
+}
+
+/** `schema` describes the body without its type and its nonce. */
+export function requestParser<Request>(expectedType: string, schema: z.ZodType<Request>) {
+  return (value: unknown): { readonly nonce: string; readonly request: Request } => {
+    const { type, nonce, ...fields } = isObject(value) ? value : refuse('not an object');
+    if (type !== expectedType) refuse('a request of another type');
+    return { nonce: parseWith(HEX_128, nonce), request: parseWith(schema, fields) };
+  };
+}
+
+/** `schema` describes the body without its nonce. */
+export function responseParser<Response>(schema: z.ZodType<Response>) {
+  return (value: unknown, expectedNonce: string): Response => {
+    const { nonce, ...fields } = isObject(value) ? value : refuse('not an object');
+    if (nonce !== expectedNonce) refuse('the response to another request');
+    return parseWith(schema, fields);
+  };
+}

@@ -1,0 +1,91 @@
+/**
+ * The parts that the zod schemas of messages are built from. They are as exact as the checks in
+ * json-checks.ts, which the messages of every write use instead.
+ */
+import { z } from 'zod';
+import { isClientUrl, isPeerUrl, MAX_URL_CHARS } from '../../config/member-url.ts';
+import { FIRST_LEVEL, NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
+import { MAX_MEMBERS, type Membership, membershipProblem } from '../../paxos/membership.ts';
+import { MAX_REASON_CHARS, MAX_REPLICA_ID, MAX_VERSION_CHARS } from '../limits.ts';
+import { bytes, refuse } from './json-checks.ts';
+
+/** Throws `Malformed`. */
+export function parseWith<T>(schema: z.ZodType<T>, value: unknown): T {
+  const parsed = schema.safeParse(value);
+  return parsed.success ? parsed.data : refuse(parsed.error.issues[0]?.message ?? 'invalid');
+}
+
+/** For a part that the messages of every write have too, so that it is described once. */
+export function checkedBy<T>(check: (value: unknown) => T): z.ZodType<T> {
+  // `exactOptional` runs its schema for an absent field too, and `check` would throw.
+  return z.custom<unknown>((value) => value !== undefined).transform(check);
+}
+
+/** zod would accept -0. */
+export function integerIn(min: number, max = Number.MAX_SAFE_INTEGER) {
+  const schema = z.int().min(min).max(max);
+  return min > 0 ? schema : schema.refine((value) => !Object.is(value, -0));
+}
+
+/** zod's `max` counts code points, but senders shorten a string by its `length`. */
+function stringUpTo(maxChars: number) {
+  return z.string().refine((value) => value.length <= maxChars, { abort: true });
+}
+
+/** zod's `max` would first check each item of a list that is too long. */
+export function listOf<T>(item: z.ZodType<T>, max: number): z.ZodType<readonly T[]> {
+  return z
+    .custom<unknown>((value) => Array.isArray(value) && value.length <= max)
+    .pipe(z.array(item));
+}
+
+export function bytesUpTo(maxBytes: number): z.ZodType<Uint8Array> {
+  return checkedBy((value) => bytes(value, maxBytes));
+}
+
+/** One variant of a union. It has these fields and no others. */
+export function variant<const Type extends string, Shape extends z.ZodRawShape>(
+  type: Type,
+  shape: Shape,
+) {
+  return z.strictObject({ type: z.literal(type), ...shape });
+}
+
+export const COUNT = integerIn(0);
+export const POSITIVE = integerIn(1);
+export const REPLICA_ID = integerIn(1, MAX_REPLICA_ID);
+/** An incarnation, a cluster id, a hash or a nonce. */
+export const HEX_128 = z.string().regex(/^[0-9a-f]{32}$/);
+export const HEX_128_OR_EMPTY = HEX_128.or(z.literal(''));
+export const REASON = stringUpTo(MAX_REASON_CHARS);
+export const VERSION = stringUpTo(MAX_VERSION_CHARS);
+export const DISK_LEVEL = z.enum(['ok', 'low', 'full']);
+export const CLIENT_URL = stringUpTo(MAX_URL_CHARS).refine(isClientUrl);
+export const ADDRESS = z.strictObject({
+  peerUrl: stringUpTo(MAX_URL_CHARS).refine(isPeerUrl),
+  clientUrl: CLIENT_URL,
+});
+/** The first level is never written. */
+export const LEVEL = integerIn(FIRST_LEVEL + 1, NEWEST_LEVEL);
+export const QUORUMS = z.strictObject({
+  phase1: integerIn(1, MAX_MEMBERS),
+  phase2: integerIn(1, MAX_MEMBERS),
+});
+
+const MEMBER = z.strictObject({
+  id: REPLICA_ID,
+  incarnation: HEX_128,
+  role: z.enum(['voter', 'nonVoting', 'joining']),
+  ...ADDRESS.shape,
+  replaces: REPLICA_ID.exactOptional(),
+});
+
+export const MEMBERSHIP_RECORD: z.ZodType<Membership> = z
+  .strictObject({
+    clusterId: HEX_128,
+    epoch: POSITIVE,
+    members: listOf(MEMBER, MAX_MEMBERS),
+    quorums: QUORUMS,
+    level: LEVEL.exactOptional(),
+  })
+  .pipe(z.custom<Membership>().refine((membership) => membershipProblem(membership) === undefined));
