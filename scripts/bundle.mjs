@@ -13,7 +13,15 @@
  *   dist/ui         the web UI that every replica serves at `/ui/` (bundle-ui.mjs)
  *   dist/LICENSES   of the packages inside
  */
-import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs';
 import path from 'node:path';
 import { rolldown } from 'rolldown';
 import { bundleUi } from './bundle-ui.mjs';
@@ -259,8 +267,9 @@ async function bundleClient() {
   for (const name of names) {
     const types = readFileSync(path.join(DIST, 'types', `${name}.d.ts`), 'utf8');
     for (const [imported] of types.matchAll(IMPORTED_SOURCE)) {
-      names.add(path.basename(imported.replace(/.*\//, ''), '.ts'));
+      names.add(path.join(path.dirname(name), imported.replace(/^.*['"]|\.ts$/g, '')));
     }
+    mkdirSync(path.dirname(path.join(target, name)), { recursive: true });
     for (const [kind, extension] of [
       ['ts', 'js'],
       ['cts', 'cjs'],
