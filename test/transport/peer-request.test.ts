@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import type { LookupFunction, Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { failureText, type PeerRequest, postToPeer } from '../../src/transport/peer-request.ts';
-import { until } from './network-kit.ts';
+import { until } from '../support/until.ts';
 import { chunk, RawServer, WELCOME } from './raw-peer.ts';
 
 const lookup: LookupFunction = (_name, _options, found) =>
