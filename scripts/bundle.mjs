@@ -195,6 +195,8 @@ async function bundleServer() {
     codeSplitting: true,
     chunkFileNames: 'etcd-[name].js',
     sourcemap: true,
+    // Node keeps the whole source in memory.
+    comments: { jsdoc: false },
     paths: { 'pino-pretty': './pino-pretty.js' },
   });
   // The map serves stack traces only. Without the text of all sources, Node reads it much faster.

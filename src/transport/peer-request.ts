@@ -82,9 +82,9 @@ function openSocket(url: URL, { lookup, tls }: ConnectOptions): Socket {
   return process.getBuiltinModule('node:tls').connect(options).setNoDelay();
 }
 
-/** For the log. undici calls a response that is cut off a violation of HTTP. */
-export function failureText({ code, message }: NodeJS.ErrnoException): string {
-  return code === 'HPE_INVALID_EOF_STATE' ? 'connection closed' : message;
+/** For the log. undici calls a response that is cut off a violation of HTTP, without a code. */
+export function failureText({ message }: Error): string {
+  return message.includes('Invalid EOF state') ? 'connection closed' : message;
 }
 
 /**

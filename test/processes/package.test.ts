@@ -63,7 +63,7 @@ test('it has the dispatcher of undici, which the server loads at its start, and 
   expect(files.filter((file) => file.endsWith('.js') && undiciModulesIn(file).length > 0)).toEqual([
     server,
   ]);
-  expect(undiciModulesIn(server)).toContain('lib/dispatcher/client.js');
+  expect(undiciModulesIn(server)).toContain('lib/dispatcher/client-h1.js');
   const dispatcher =
     /^lib\/(?:dispatcher\/(?:client|client-h1|dispatcher.*)\.js|core|llhttp|util|handler)/;
   expect(undiciModulesIn(server).filter((name) => !dispatcher.test(name))).toEqual([]);
