@@ -9,7 +9,7 @@ export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
 /** `outcome` is that of this attempt alone. */
 export interface Failed extends Failure {
-  /** No answer arrived. */
+  /** No response arrived. */
   readonly isSilent: boolean;
   /** How long the server wants to be left alone. */
   readonly retryAfterMs: number;
@@ -34,7 +34,7 @@ const NEVER_CONNECTED: ReadonlySet<unknown> = new Set([
 /** These two only happen in a handshake. Other errors of TLS can also come after the request. */
 const BAD_CERTIFICATE = /^(CERT_|DEPTH_ZERO_|SELF_SIGNED_|UNABLE_TO_|ERR_TLS_CERT_)/;
 const OWN_CERTIFICATE = /alert (certificate|bad certificate|unsupported certificate|unknown ca)/;
-/** OpenSSL says this of an answer in plain text. Its code depends on who opened the connection. */
+/** OpenSSL says this of a response in plain text. Its code depends on who opened the connection. */
 const NO_TLS = /:wrong version number:/;
 const MS_PER_S = 1000;
 
@@ -61,7 +61,7 @@ export function failureOf(
     return { ...hopeless, code: 'certificate', detail };
   }
   if (BAD_CERTIFICATE.test(String(code)) || (isUnsent && /^ERR_(SSL|TLS)_/.test(String(code)))) {
-    const detail = `${endpoint} has no certificate that is trusted here: ${why}`;
+    const detail = `${endpoint} does not have a certificate that is trusted here: ${why}`;
     return { ...hopeless, code: 'certificate', detail };
   }
   if (isUnsent || (NEVER_CONNECTED.has(code) && !isLater(reason))) {
@@ -82,9 +82,9 @@ function isLater(error: unknown): boolean {
  * The server refused the request. `isFirst`: nobody can have sent it before this call, so that only
  * the outcome of the attempt counts.
  */
-export function refusalOf(answer: BufferedResponse, endpoint: string, isFirst: boolean): Failed {
-  const { headers, revision, status } = answer;
-  const problem = problemIn(answer);
+export function refusalOf(response: BufferedResponse, endpoint: string, isFirst: boolean): Failed {
+  const { headers, revision, status } = response;
+  const problem = problemIn(response);
   const { attempt, code, detail, outcome, retryable } = problem;
   const retryAfter = Number(headers.get('retry-after') ?? 0);
   return {
@@ -102,7 +102,7 @@ export function refusalOf(answer: BufferedResponse, endpoint: string, isFirst: b
 
 function outcomeOf(outcome: unknown, status: number): Outcome {
   if (outcome === 'not_applied' || outcome === 'applied' || outcome === 'unknown') return outcome;
-  // The answer is not Synod's. A proxy may have failed after it passed the request on.
+  // The response is not Synod's. A proxy may have failed after it passed the request on.
   return status < 500 ? 'not_applied' : 'unknown';
 }
 

@@ -184,7 +184,7 @@ export type Elected = Lock & {
 
 const URLS = kind('a string such as "http://127.0.0.1:7600", or an array of them', Array.isArray);
 const TIMEOUT_MS = 10_000;
-/** The server remembers the answers to writes of these routes. */
+/** The server remembers the responses to writes of these routes. */
 const REMEMBERED = /^\/v1\/(kv|txn|compact|leases|locks)\b/;
 
 /** `endpoints` are the URLs of the replicas. One is enough, but more survive its end. */
@@ -237,8 +237,8 @@ export class Client implements AsyncDisposable {
   async get(key: Key, options: RevisionOptions = {}): Promise<Item | undefined> {
     check('get: the key', key, KEY);
     checkOptions('get', options, READ_AT);
-    const answer = await this.send(KV.value(key, options)).catch(unlessAbsent);
-    return answer === undefined ? undefined : itemOf(key, answer);
+    const response = await this.send(KV.value(key, options)).catch(unlessAbsent);
+    return response === undefined ? undefined : itemOf(key, response);
   }
 
   /** All items of a range, or with a prefix, in the order of their keys unless you give another. */
@@ -342,7 +342,7 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Gives up the history below this revision, on every replica. Throws `HistoryGone` if it is
+   * Discards the history below this revision, on every replica. Throws `HistoryGone` if it is
    * already compacted that far.
    */
   async compact(revision: number, options: WriteOptions = {}): Promise<void> {
@@ -370,18 +370,18 @@ export class Client implements AsyncDisposable {
     checkOptions('request', options, REQUEST);
     if (!isWriting({ method })) {
       const { idempotencyKey: _, ...parts } = options;
-      return this.#requests.ask({ ...parts, method, path, isRepeatable: true });
+      return this.#requests.ask({ ...parts, method, path, isRetryable: true });
     }
     const { idempotencyKey = REMEMBERED.test(path) ? undefined : false } = options;
     const write = { ...options, idempotencyKey };
     return this.#requests.ask(writeRequest(method, path, write, options));
   }
 
-  /** The answer as it arrives, for long ones. The time limits end with its headers. */
+  /** The response as it arrives, for long ones. The time limits end with its headers. */
   async open(path: string, options: RequestOptions = {}): Promise<StreamedResponse> {
     check('open: the path', path, PATH);
     checkOptions('open', options, OPEN);
-    return this.#requests.open({ ...options, method: 'GET', path, isRepeatable: true });
+    return this.#requests.open({ ...options, method: 'GET', path, isRetryable: true });
   }
 
   /** Changes as they happen. See `Watch` for what it promises. */
@@ -408,7 +408,7 @@ export class Client implements AsyncDisposable {
 
   /**
    * Does some work under a lock. Its `signal` aborts if the lock is lost; then this throws
-   * `LeaseLost`, even if the work went on to its end.
+   * `LeaseLost`, even if the work continued to its end.
    */
   async withLock<T>(
     name: string,
@@ -471,7 +471,7 @@ export class Client implements AsyncDisposable {
   }
 
   async #write(request: Request): Promise<JsonObject> {
-    return answerJson(await this.#requests.ask(request));
+    return wholeJsonOf(await this.#requests.ask(request));
   }
 }
 
@@ -485,17 +485,17 @@ function deletedOf(json: JsonObject): DeleteDone {
   return { deleted: numberIn(json, 'deleted'), revision: numberIn(json, 'revision'), prev };
 }
 
-/** The server keeps only the start of a long answer for those who ask again. */
-function answerJson(answer: BufferedResponse): JsonObject {
-  const json = answer.json();
+/** The server keeps only the start of a long response for those who ask again. */
+function wholeJsonOf(response: BufferedResponse): JsonObject {
+  const json = response.json();
   if (!isObject(json) || json['truncated'] !== true) return objectOf(json);
   throw new SynodError({
     code: 'answer_lost',
-    detail: 'the write was done, but its answer was lost on the way and is too long to be kept',
-    revision: answer.revision,
+    detail: 'the write was done, but its response was lost on the way and is too long to be kept',
+    revision: response.revision,
     outcome: 'applied',
     retryable: false,
-    status: answer.status,
+    status: response.status,
     problem: json,
   });
 }

@@ -1,4 +1,4 @@
-/** A command of `GET /v1/log` in a few words, for the command line and the page. */
+/** A command of `GET /v1/log` in a few words, for the CLI and the web UI. */
 import { isObject, type JsonObject } from './json.ts';
 
 const SHOWN_ACTIONS = 3;

@@ -1,5 +1,3 @@
-import { addAbortListener, removeAbortListener } from './abort-listeners.ts';
-
 /** Ends one attempt or one stream: when its time is over, or when one of the signals aborts. */
 export class Cutoff {
   readonly #controller = new AbortController();
@@ -74,4 +72,26 @@ export async function pause(
     });
   }
   cutoff.release();
+}
+
+/**
+ * Node warns of a leak when a signal has more than ten listeners, but any number of calls may share a
+ * signal. So each signal gets one listener, which calls the others.
+ */
+const listenersOf = new WeakMap<AbortSignal, Set<() => void>>();
+
+function addAbortListener(signal: AbortSignal, listener: () => void): void {
+  const listeners = listenersOf.get(signal) ?? new Set();
+  if (listeners.size === 0) signal.addEventListener('abort', callListeners);
+  listenersOf.set(signal, listeners.add(listener));
+}
+
+function removeAbortListener(signal: AbortSignal, listener: () => void): void {
+  const listeners = listenersOf.get(signal);
+  listeners?.delete(listener);
+  if (listeners?.size === 0) signal.removeEventListener('abort', callListeners);
+}
+
+function callListeners(this: AbortSignal): void {
+  for (const listener of listenersOf.get(this) ?? []) listener();
 }

@@ -1,6 +1,6 @@
 /**
  * Which replica gets the next request: the leader, where it is known, because every other replica
- * would only forward to it. Only URLs that the caller gave are ever asked, so that no answer can
+ * would only forward to it. Only URLs that the caller gave are ever asked, so that no response can
  * send a token elsewhere.
  */
 
@@ -33,7 +33,7 @@ export class Endpoints {
     this.#current = others.find((one) => !this.#isAvoided(one)) ?? others[0] ?? endpoint;
   }
 
-  /** `leader` is the URL that an answer named. */
+  /** `leader` is the URL that a response named. */
   follow(leader: string | null): void {
     const found = leader === null ? undefined : this.all.find((one) => isSameOrigin(one, leader));
     if (found !== undefined && !this.#isAvoided(found)) this.#current = found;
@@ -48,7 +48,9 @@ export class Endpoints {
 /** Without a slash at its end. A path is kept, for a cluster behind a proxy. */
 function baseOf(text: string): string {
   if (!URL.canParse(text) || !/^https?:/i.test(text)) {
-    throw new TypeError(`"${text}" is no URL of a replica: write it like http://127.0.0.1:7600`);
+    throw new TypeError(
+      `"${text}" is not the URL of a replica: write it like http://127.0.0.1:7600`,
+    );
   }
   const { origin, password, pathname, username } = new URL(text);
   if (username !== '' || password !== '') {

@@ -11,11 +11,11 @@ export interface Failure {
   readonly detail: string;
   readonly outcome: Outcome;
   readonly retryable: boolean;
-  /** The status of the answer; `undefined` if there was none. */
+  /** The status of the response; `undefined` if there was none. */
   readonly status?: number | undefined;
-  /** The revision of the store that the answer reflects. */
+  /** The revision of the store that the response reflects. */
   readonly revision?: number | undefined;
-  /** All members of the server's answer. */
+  /** All fields of the server's response. */
   readonly problem?: Readonly<Record<string, unknown>> | undefined;
   readonly cause?: unknown;
 }
@@ -64,7 +64,7 @@ export class NotAllowed extends SynodError {
   override readonly name = 'NotAllowed';
 }
 
-/** The history that is needed is no longer kept: read the present, and go on from there. */
+/** The history that is needed is no longer kept: read the present, and continue from there. */
 export class HistoryGone extends SynodError {
   override readonly name = 'HistoryGone';
 
@@ -84,7 +84,7 @@ export class LeaseLost extends SynodError {
   override readonly name = 'LeaseLost';
 }
 
-/** None of the attempts had an effect, so the call can be repeated safely. */
+/** None of the attempts had an effect, so the call can be retried safely. */
 export class Unavailable extends SynodError {
   override readonly name = 'Unavailable';
 }
@@ -100,7 +100,7 @@ export class Aborted extends SynodError {
   override readonly name = 'AbortError';
 }
 
-/** The class for an answer with this status and code. */
+/** The class for a response with this status and code. */
 export function errorOf(failure: Failure): SynodError {
   const { code, outcome, status } = failure;
   if (code === 'stale_fence' || code === 'lease_expired') return new LeaseLost(failure);

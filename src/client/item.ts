@@ -1,7 +1,7 @@
 /** A key with its value, and what the store knows about it. */
 import { bytesOf, fromBase64, textOf } from './bytes.ts';
 import { isObject, type JsonObject, listIn, numberIn, objectOf, textIn } from './json.ts';
-import { type Key, Keyed, keyMember } from './names.ts';
+import { type Key, Keyed, keyField } from './names.ts';
 import type { BufferedResponse } from './responses.ts';
 
 export class Item extends Keyed {
@@ -75,7 +75,7 @@ export function itemOf(key: Key, { body, headers, revision }: BufferedResponse):
   const header = (name: string): string | undefined => headers.get(name) ?? undefined;
   const changed = Number(/^"([0-9]+)"$/.exec(header('etag') ?? '')?.[1] ?? revision);
   const json = {
-    ...keyMember(key),
+    ...keyField(key),
     contentType: header('content-type'),
     revision: changed,
     createRevision: Number(header('synod-create-revision')),

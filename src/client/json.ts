@@ -1,4 +1,4 @@
-/** Reads the JSON of answers. What is not as the API says throws, and is never guessed. */
+/** Reads the JSON of responses. What is not as the API says throws, and is never guessed. */
 import { SynodError } from './errors.ts';
 
 export type JsonObject = Readonly<Record<string, unknown>>;
@@ -30,11 +30,11 @@ function refuse(expected: string, value: unknown): never {
   throw wrongResponse(`expected ${expected}, but found ${JSON.stringify(value) ?? 'nothing'}`);
 }
 
-/** The request was answered with success, so a write was done, whatever the answer looks like. */
+/** The request was answered with success, so a write was done, whatever the response looks like. */
 export function wrongResponse(detail: string): SynodError {
   return new SynodError({
     code: 'wrong_answer',
-    detail: `the answer is not one of Synod: ${detail}`,
+    detail: `the response is not from Synod: ${detail}`,
     outcome: 'unknown',
     retryable: false,
   });

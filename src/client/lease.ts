@@ -113,10 +113,10 @@ export class Lock extends Held {
 export async function grantLease(requests: Requests, options: GrantOptions): Promise<Lease> {
   const { ttlMs = TTL_MS } = options;
   const grant = LEASES.grant(apiDuration(ttlMs), options);
-  const answer = await requests.ask(grant);
-  const { id } = grant.parse(answer);
+  const response = await requests.ask(grant);
+  const { id } = grant.parse(response);
   const holding = { keepAlive: LEASES.keepAlive(id), release: LEASES.revoke(id), ttlMs };
-  return new Lease(requests, id, await confirm(requests, holding, answer, options));
+  return new Lease(requests, id, await confirm(requests, holding, response, options));
 }
 
 /** Waits until the lock is free. */
@@ -147,11 +147,11 @@ async function acquireOnce(
   const { signal, timeoutMs, ttlMs } = options;
   const waitMs = Math.floor(Math.min(options.waitMs, WAIT_MS));
   const acquire = LOCKS.acquire(name, apiDuration(ttlMs), { signal, timeoutMs, waitMs });
-  const answer = await requests.ask(acquire);
-  const { fence: number, lease } = acquire.parse(answer);
+  const response = await requests.ask(acquire);
+  const { fence: number, lease } = acquire.parse(response);
   const fence = { name, number };
   const holding = { keepAlive: LOCKS.keepAlive(fence), release: LOCKS.release(fence), ttlMs };
-  return new Lock(requests, fence, lease, await confirm(requests, holding, answer, options));
+  return new Lock(requests, fence, lease, await confirm(requests, holding, response, options));
 }
 
 /**

@@ -6,13 +6,13 @@ import type { JsonObject } from './json.ts';
 export type Key = string | Uint8Array;
 
 /** The path and the query that address a key. */
-export interface KeyPlace {
+export interface KeyTarget {
   readonly path: string;
   readonly query: { readonly key64?: string };
 }
 
 /** `route` is `/v1/kv` or `/v1/history`. */
-export function placeOf(route: string, key: Key): KeyPlace {
+export function keyTarget(route: string, key: Key): KeyTarget {
   // A URL has no segment `.` or `..`, encoded or not: `fetch` would leave it out.
   if (typeof key === 'string' && key !== '.' && key !== '..') {
     return { path: `${route}/${encodeName(key)}`, query: {} };
@@ -36,8 +36,8 @@ export function nameSegment(owner: string, name: string): string {
   return encodeName(name);
 }
 
-/** As a member of a JSON body. */
-export function keyMember(key: Key): { readonly key: string } | { readonly key64: string } {
+/** As a field of a JSON body. */
+export function keyField(key: Key): { readonly key: string } | { readonly key64: string } {
   return typeof key === 'string' ? { key } : { key64: toBase64Url(key) };
 }
 

@@ -24,7 +24,7 @@ export interface ConnectOptions extends TlsOptions {
   /** The text of a token, or a function that is asked for it before each request. */
   readonly token?: string | (() => string | Promise<string>) | undefined;
   /**
-   * How long calls are repeated once a token is refused that was accepted before, so that the
+   * How long calls are retried once a token is refused that was accepted before, so that the
    * function has time to find its successor; 0 unless given.
    */
   readonly tokenGraceMs?: number | undefined;
@@ -39,7 +39,7 @@ export interface ReadOptions extends CallOptions {
   readonly consistency?: 'linearizable' | 'lease' | 'local' | undefined;
   /** Waits until the replica has applied this revision. */
   readonly minRevision?: number | undefined;
-  /** For `local` reads: how old the answer may be. */
+  /** For `local` reads: how old the response may be. */
   readonly maxStalenessMs?: number | undefined;
 }
 
@@ -57,9 +57,9 @@ export interface PageOptions extends ReadOptions {
 
 export interface ConditionOptions extends WriteOptions {
   /**
-   * The write is carried out only if the key is still at this revision, else `ConditionFailed` is
+   * The write is executed only if the key is still at this revision, else `ConditionFailed` is
    * thrown. 0 or `undefined` stand for a key that does not exist, so that `item?.revision` always
-   * means "as I have seen it". Leave the member out for a write without a condition.
+   * means "as I have seen it". Leave the field out for a write without a condition.
    */
   readonly ifRevision?: number | undefined;
 }
@@ -93,7 +93,7 @@ export interface RequestOptions extends CallOptions {
   readonly body?: string | Uint8Array | undefined;
   /** How long the first attempt may take; 2 s unless given. Later ones get more. */
   readonly attemptMs?: number | undefined;
-  /** As for the other writes. Changes to the cluster have none, and are repeated less. */
+  /** As for the other writes. Changes to the cluster have none, and are retried less. */
   readonly idempotencyKey?: string | false | undefined;
 }
 
@@ -118,7 +118,7 @@ const PEM = kind('the content of a PEM file', (value) =>
         : one === null || isBytes(one) || isRecord(one),
     ),
 );
-const FIELDS = kind(
+const STRINGS = kind(
   'a plain object of strings',
   (fields) =>
     fields === null ||
@@ -164,10 +164,10 @@ export const PUT: Kinds<PutOptions> = { ttlMs: NUMBER, lease: LEASE, contentType
 export const DELETE_PREFIX: Kinds = { all: FLAG, ...WRITE };
 export const DELETE_RANGE: Kinds<DeleteRangeOptions> = { all: FLAG, prev: FLAG, ...WRITE };
 
-export const OPEN: Kinds = { query: FIELDS, headers: FIELDS, attemptMs: TIME, ...CALL };
+export const OPEN: Kinds = { query: STRINGS, headers: STRINGS, attemptMs: TIME, ...CALL };
 export const REQUEST: Kinds<RequestOptions & WriteOptions> = {
-  query: FIELDS,
-  headers: FIELDS,
+  query: STRINGS,
+  headers: STRINGS,
   body: kind('a string or a Uint8Array', (body) => body === null || VALUE.accepts(body)),
   attemptMs: TIME,
   ...WRITE,

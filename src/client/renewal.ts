@@ -1,7 +1,7 @@
 /**
  * Keeps a lease alive until it is stopped, and tells when it was lost.
  *
- * A lease lasts for its `ttl` after the server has carried out a renewal, which is after the request
+ * A lease lasts for its `ttl` after the server has executed a renewal, which is after the request
  * was sent. So counting from there, it certainly still lasts, if the server's clock is right.
  */
 import { pause } from './cutoff.ts';

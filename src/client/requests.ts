@@ -1,8 +1,8 @@
 /**
  * Sends a request to one replica after another until one of them can answer it.
  *
- * What has no effect twice is repeated: reads, and writes with an `Idempotency-Key`. Any other write
- * is only repeated if the attempt before certainly did nothing.
+ * What has no effect twice is retried: reads, and writes with an `Idempotency-Key`. Any other write
+ * is only retried if the attempt before certainly did nothing.
  */
 import { type Failed, failureOf, type Fetch, refusalOf, unsent } from './attempt.ts';
 import { Cutoff, pause } from './cutoff.ts';
@@ -27,8 +27,8 @@ export interface Request extends CallOptions {
   readonly query?: Query | undefined;
   readonly headers?: Readonly<Record<string, string | undefined>> | undefined;
   readonly body?: string | Uint8Array | undefined;
-  /** It has no effect if it is carried out once more. */
-  readonly isRepeatable: boolean;
+  /** It has no effect if it is executed once more. */
+  readonly isRetryable: boolean;
   /** `true`: a new one each time that this is sent, which all its attempts share. */
   readonly idempotencyKey?: string | boolean | undefined;
   /** An attempt before this call may have had an effect, because the caller chose the key. */
@@ -58,7 +58,7 @@ const MAX_ATTEMPT_MS = 60_000;
 const FIRST_PAUSE_MS = 50;
 const MAX_PAUSE_MS = 500;
 /** The server knows an `Idempotency-Key` for ten minutes. */
-const REPEATED_MS = 480_000;
+const RETRIED_MS = 480_000;
 /** Another attempt would fail in the same way. */
 const HOPELESS: ReadonlySet<string> = new Set(['certificate', 'no_tls']);
 /** A request that failed with one of these may succeed later, or at another replica. */
@@ -74,7 +74,7 @@ const TEMPORARY: ReadonlySet<number | undefined> = new Set([
 /** These were decided where the write took its place in the log, so an earlier attempt did nothing. */
 const DECIDED: ReadonlySet<number | undefined> = new Set([404, 409, 410, 412, 413]);
 
-interface Sent {
+interface Outgoing {
   readonly endpoint: string;
   readonly sentAtMs: number;
   readonly cutoff: Cutoff;
@@ -82,7 +82,7 @@ interface Sent {
 
 type Endings = readonly (AbortSignal | undefined)[];
 
-type Read<T> = (response: Response, sent: Sent) => Promise<T>;
+type Read<T> = (response: Response, sent: Outgoing) => Promise<T>;
 
 interface Attempt<T> {
   readonly endpoint: string;
@@ -94,7 +94,7 @@ interface Attempt<T> {
 }
 
 type Tried<T> =
-  | { readonly type: 'answered'; readonly value: T }
+  | { readonly type: 'succeeded'; readonly value: T }
   | { readonly type: 'failed'; readonly failed: Failed };
 
 export class Requests {
@@ -127,26 +127,26 @@ export class Requests {
     this.#endpoints.leave(endpoint, false);
   }
 
-  /** Resolves when the whole answer has arrived. */
+  /** Resolves when the whole response has arrived. */
   ask(request: Request): Promise<BufferedResponse> {
-    return this.#untilAnswered(request, readWhole);
+    return this.#untilResponse(request, readWhole);
   }
 
   /** Resolves when the headers have arrived. The limits of time end there; the signal does not. */
   open(request: Request): Promise<StreamedResponse> {
-    return this.#untilAnswered(request, (response, { cutoff, endpoint }) => {
+    return this.#untilResponse(request, (response, { cutoff, endpoint }) => {
       cutoff.limit(undefined);
       return Promise.resolve(new StreamedResponse(endpoint, response, cutoff));
     });
   }
 
-  async #untilAnswered<T>(given: Request, read: Read<T>): Promise<T> {
+  async #untilResponse<T>(given: Request, read: Read<T>): Promise<T> {
     const request = withKey(given);
-    const { isRepeatable, signal, timeoutMs = this.#options.timeoutMs } = request;
+    const { isRetryable, signal, timeoutMs = this.#options.timeoutMs } = request;
     const { token } = this.#options;
     const isWrite = isWriting(request);
     const isKeyed = request.headers?.['idempotency-key'] !== undefined;
-    let untilMs = performance.now() + (isKeyed ? Math.min(timeoutMs, REPEATED_MS) : timeoutMs);
+    let untilMs = performance.now() + (isKeyed ? Math.min(timeoutMs, RETRIED_MS) : timeoutMs);
     const latestMs = untilMs + (request.waitMs ?? 0);
     let outcome: Outcome = request.isContinued === true ? 'unknown' : 'not_applied';
     const endings = [signal, this.#closing.signal];
@@ -159,10 +159,10 @@ export class Requests {
       const beganMs = performance.now();
       const limitMs = Math.max(0, Math.min(attemptMs(request, tries), untilMs - beganMs));
       const headers = headersOf(request, text);
-      const leftMs = Math.min(untilMs - beganMs - limitMs, REPEATED_MS);
+      const leftMs = Math.min(untilMs - beganMs - limitMs, RETRIED_MS);
       const extraMs = request.isPatient === true ? Math.max(0, leftMs) : (request.waitMs ?? 0);
       const tried = await this.#try(request, { endpoint, headers, limitMs, extraMs, read });
-      if (tried.type === 'answered') return tried.value;
+      if (tried.type === 'succeeded') return tried.value;
       const { failed } = tried;
       if (isWrite) outcome = outcomeOfAll(failed, outcome);
       throwIfEnded(endings, outcome);
@@ -173,9 +173,9 @@ export class Requests {
       this.#endpoints.leave(endpoint, failed.isSilent);
       const wasEverywhere = tries >= this.#endpoints.all.length;
       const waitMs = wasEverywhere || failed.status === 429 ? pauseAfter(failed, tries) : 0;
-      const mayRepeat = isRepeatable || failed.outcome === 'not_applied';
+      const mayRetry = isRetryable || failed.outcome === 'not_applied';
       const isHopeless = wasEverywhere && HOPELESS.has(failed.code);
-      if (!mayRepeat || isHopeless || performance.now() + waitMs >= untilMs) {
+      if (!mayRetry || isHopeless || performance.now() + waitMs >= untilMs) {
         throw errorOf({ ...failed, outcome });
       }
       if (waitMs > 0) await pause(waitMs, ...endings);
@@ -203,14 +203,14 @@ export class Requests {
       const fetched = this.#options.fetch(url, { ...options, ...FETCH_OPTIONS });
       const response = await cutoff.race(fetched);
       this.#endpoints.follow(response.headers.get('synod-leader'));
-      // A redirect is none of the answers that a replica gives.
+      // A redirect is none of the responses that a replica gives.
       if (response.status < 300 || response.status === 304 || response.status === expectedStatus) {
         this.#graceEndsMs = undefined;
-        return { type: 'answered', value: await read(response, sent) };
+        return { type: 'succeeded', value: await read(response, sent) };
       }
       if (DECIDED.has(response.status)) this.#graceEndsMs = undefined;
-      const answer = await readWhole(response, sent);
-      return { type: 'failed', failed: refusalOf(answer, endpoint, isContinued !== true) };
+      const refusal = await readWhole(response, sent);
+      return { type: 'failed', failed: refusalOf(refusal, endpoint, isContinued !== true) };
     } catch (error) {
       cutoff.release();
       const limitMs = attempt.limitMs + longerMs();
@@ -254,7 +254,7 @@ async function inTime(
   { endings, outcome, untilMs }: { endings: Endings; outcome: Outcome; untilMs: number },
 ): Promise<unknown> {
   const cutoff = new Cutoff(...endings);
-  cutoff.limit(Math.max(0, Math.min(untilMs - performance.now(), REPEATED_MS)));
+  cutoff.limit(Math.max(0, Math.min(untilMs - performance.now(), RETRIED_MS)));
   try {
     return await cutoff.race(Promise.resolve(token));
   } catch (error) {
@@ -282,7 +282,7 @@ function isUnshared(bytes: Uint8Array): bytes is Uint8Array<ArrayBuffer> {
 
 async function readWhole(
   response: Response,
-  { cutoff, sentAtMs }: Sent,
+  { cutoff, sentAtMs }: Outgoing,
 ): Promise<BufferedResponse> {
   const body = new Uint8Array(await cutoff.race(response.arrayBuffer()));
   cutoff.release();

@@ -7,7 +7,7 @@ export class BufferedResponse {
   readonly status: number;
   readonly headers: Headers;
   readonly body: Uint8Array;
-  /** When the attempt began that got this answer, by `performance.now()`. */
+  /** When the attempt began that got this response, by `performance.now()`. */
   readonly sentAtMs: number;
 
   constructor({ headers, status }: Response, body: Uint8Array, sentAtMs: number) {
@@ -21,7 +21,7 @@ export class BufferedResponse {
     return textOf(this.body);
   }
 
-  /** The revision of the store that the answer reflects. */
+  /** The revision of the store that the response reflects. */
   get revision(): number {
     return Number(this.headers.get('synod-revision') ?? Number.NaN);
   }

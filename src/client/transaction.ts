@@ -15,7 +15,7 @@ import { toBase64 } from './bytes.ts';
 import { apiDuration, deletedItemsIn, Item, itemOrUndefined, keyedOf } from './item.ts';
 import { type JsonObject, listIn, numberIn, objectOf, wrongResponse } from './json.ts';
 import type { Range, Selection } from './listing.ts';
-import { type Key, type Keyed, keyMember } from './names.ts';
+import { type Key, type Keyed, keyField } from './names.ts';
 import { ORDER } from './options.ts';
 
 interface KeyPart {
@@ -74,7 +74,7 @@ export type Action =
   /** Its guards are judged before anything is written. Without `else` it may do nothing. */
   | (Transaction & { readonly op: 'txn' });
 
-/** If all guards hold, `then` is carried out, else `else`: everything in it, or nothing. */
+/** If all guards hold, `then` is executed, else `else`: everything in it, or nothing. */
 export interface Transaction {
   readonly if?: readonly Guard[];
   readonly then: readonly Action[];
@@ -176,59 +176,59 @@ export function transactionJson(transaction: Transaction): string {
   return JSON.stringify(branchesJson(transaction, 'transaction: '));
 }
 
-/** `place` begins the message of a `TypeError`. */
-function branchesJson(transaction: Transaction, place: string): JsonObject {
-  check(`${place}then`, transaction.then, LIST);
+/** `where` begins the message of a `TypeError`. */
+function branchesJson(transaction: Transaction, where: string): JsonObject {
+  check(`${where}then`, transaction.then, LIST);
   const actions = (name: 'then' | 'else') =>
-    transaction[name]?.map((action, at) => actionJson(action, `${place}${name}[${at}]`));
+    transaction[name]?.map((action, at) => actionJson(action, `${where}${name}[${at}]`));
   const guards = transaction.if?.map((guard, at) => {
-    checkOptions(`${place}if[${at}]`, guard, GUARD, 'field');
+    checkOptions(`${where}if[${at}]`, guard, GUARD, 'field');
     return partJson(guard);
   });
   // oxlint-disable-next-line no-thenable -- the name is the API's
   return { if: guards, then: actions('then'), else: actions('else') };
 }
 
-function actionJson(action: Action, place: string): JsonObject {
-  check(`${place}.op`, action?.op, OP);
-  checkOptions(place, action, { op: OP, ...ACTIONS[action.op] }, 'field');
-  if (action.op === 'txn') return { op: 'txn', ...branchesJson(action, `${place}.`) };
+function actionJson(action: Action, where: string): JsonObject {
+  check(`${where}.op`, action?.op, OP);
+  checkOptions(where, action, { op: OP, ...ACTIONS[action.op] }, 'field');
+  if (action.op === 'txn') return { op: 'txn', ...branchesJson(action, `${where}.`) };
   if (action.op === 'put' && !('keepValue' in action))
-    check(`${place}: value`, action.value, VALUE);
+    check(`${where}: value`, action.value, VALUE);
   if (
     'ttl' in action &&
     action.ttl !== undefined &&
     'ttlMs' in action &&
     action.ttlMs !== undefined
   ) {
-    throw new TypeError(`${place}: give either ttlMs or ttl`);
+    throw new TypeError(`${where}: give either ttlMs or ttl`);
   }
   return partJson(action);
 }
 
-function partJson({ key, ttlMs, value, ...others }: PartMembers): JsonObject {
+function partJson({ key, ttlMs, value, ...others }: PartFields): JsonObject {
   return {
     ...others,
-    ...(key === undefined ? {} : keyMember(key)),
-    ...(value === undefined ? {} : valueMembers(value)),
+    ...(key === undefined ? {} : keyField(key)),
+    ...(value === undefined ? {} : valueFields(value)),
     ...(ttlMs === undefined ? {} : { ttl: apiDuration(ttlMs) }),
   };
 }
 
-interface PartMembers {
+interface PartFields {
   readonly op?: string;
   readonly key?: Key;
   readonly value?: string | Uint8Array;
   readonly ttlMs?: number;
 }
 
-function valueMembers(value: string | Uint8Array): JsonObject {
+function valueFields(value: string | Uint8Array): JsonObject {
   if (typeof value === 'string') return { value };
   return { value: toBase64(new Uint8Array(value)), encoding: 'base64' };
 }
 
-export function transactionDone(transaction: Transaction, answer: unknown): TransactionDone {
-  const json = objectOf(answer);
+export function transactionDone(transaction: Transaction, response: unknown): TransactionDone {
+  const json = objectOf(response);
   return { ...branchDone(transaction, json), revision: numberIn(json, 'revision') };
 }
 

@@ -1,8 +1,8 @@
 /**
- * A watch that goes on at another replica when its stream ends, behind the last event that it gave
+ * A watch that continues at another replica when its stream ends, behind the last event that it gave
  * out. Every change arrives once, in order, and none is missing.
  *
- * Only the last event of a revision has an id to go on from. If a stream breaks before it, the next
+ * Only the last event of a revision has an id to continue from. If a stream breaks before it, the next
  * one sends the whole revision again, and the events that were given out already are left out.
  */
 import { KEY, type Kinds, NUMBER } from './arguments.ts';
@@ -11,7 +11,7 @@ import { HistoryGone, SynodError, Unavailable } from './errors.ts';
 import { type ServerEvent, serverEventsIn } from './event-stream.ts';
 import { Item, itemOrUndefined } from './item.ts';
 import { type JsonObject, numberIn, objectOf } from './json.ts';
-import { type Key, Keyed, keyMember } from './names.ts';
+import { type Key, Keyed, keyField } from './names.ts';
 import { CALL, FLAG, RANGE } from './options.ts';
 import type { CallOptions, Request, Requests } from './requests.ts';
 import type { StreamedResponse } from './responses.ts';
@@ -85,7 +85,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   /**
-   * Everything up to this revision was given out. Give it as `since` to go on later. `undefined`
+   * Everything up to this revision was given out. Give it as `since` to continue later. `undefined`
    * until the watch has begun.
    */
   get revision(): number | undefined {
@@ -94,10 +94,10 @@ export class Watch implements AsyncIterable<WatchEvent> {
 
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void, undefined> {
     while (!this.#requests.isClosed) {
-      const answer = await this.#open();
-      if (answer === undefined) return;
+      const response = await this.#open();
+      if (response === undefined) return;
       try {
-        for await (const event of serverEventsIn(answer)) {
+        for await (const event of serverEventsIn(response)) {
           const found = this.#take(event);
           if (found !== undefined) yield found;
         }
@@ -105,7 +105,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
         if (!(error instanceof Unavailable)) throw error;
       }
       // A replica that shuts down ends each stream at once.
-      this.#requests.leave(answer.endpoint);
+      this.#requests.leave(response.endpoint);
       await pause(AGAIN_MS, this.#options.signal);
     }
   }
@@ -152,7 +152,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
 
 export function watchRequest(options: WatchOptions): Request {
   const { key, prev, since } = options;
-  const keys = key === undefined ? rangeQuery(options) : keyMember(key);
+  const keys = key === undefined ? rangeQuery(options) : keyField(key);
   return get('/v1/watch', options, { ...keys, prev, since });
 }
 

@@ -1,4 +1,4 @@
-/** What all writes have in common: a fence, and a key under which they can be repeated. */
+/** What all writes have in common: a fence, and a key under which they can be retried. */
 import { encodeName } from './names.ts';
 import type { CallOptions, Request } from './requests.ts';
 
@@ -9,12 +9,12 @@ export interface Fence {
 }
 
 export interface WriteOptions extends CallOptions {
-  /** The write is carried out only while this is the current fence of its lock. */
+  /** The write is executed only while this is the current fence of its lock. */
   readonly fence?: Fence | undefined;
   /**
-   * Each write gets a key of its own, so that it can be repeated without taking effect twice. Give
-   * one to repeat a write of an earlier call. With `false` there is none, and the write is not
-   * repeated once it may have happened.
+   * Each write gets a key of its own, so that it can be retried without taking effect twice. Give
+   * one to retry a write of an earlier call. With `false` there is none, and the write is not
+   * retried once it may have happened.
    */
   readonly idempotencyKey?: string | false | undefined;
 }
@@ -34,11 +34,11 @@ export function writeRequest(
 ): Request {
   const { fence, signal, timeoutMs, trace } = options;
   const idempotencyKey = options.idempotencyKey ?? true;
-  const isRepeatable = idempotencyKey !== false;
-  const isContinued = isRepeatable && idempotencyKey !== true;
+  const isRetryable = idempotencyKey !== false;
+  const isContinued = isRetryable && idempotencyKey !== true;
   const query = { ...parts.query, ...(trace !== undefined && { trace }) };
   const headers = { ...parts.headers, ...(fence !== undefined && fenceHeader(fence)) };
-  const retries = { idempotencyKey, isRepeatable, isContinued };
+  const retries = { idempotencyKey, isRetryable, isContinued };
   return { ...parts, method, path, query, headers, signal, timeoutMs, ...retries };
 }
 

@@ -1,4 +1,4 @@
-/** The labs, as the page and `npm run lab` present them. */
+/** The labs, as the web UI and `npm run lab` present them. */
 import type { Role } from '../paxos/single-decree/messages.ts';
 import type { Language } from './engine/words.ts';
 

@@ -1,4 +1,4 @@
-/** The page that every replica serves at `/ui/`. */
+/** The web UI that every replica serves at `/ui/`. */
 import { render } from 'preact';
 import { Footer } from './app/footer.tsx';
 import { Shell } from './app/shell.tsx';

@@ -1,4 +1,4 @@
-/** The page with access control on: tokens, streams, backups, and a visit by keyboard alone. */
+/** The web UI with access control on: tokens, streams, backups, and a visit by keyboard alone. */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -57,8 +57,8 @@ async function enter({ tab }: View, token: string): Promise<void> {
   await tab.keyboard.press('Enter');
 }
 
-async function openWith(token: string, place: string): Promise<View> {
-  const view = await page().open(place);
+async function openWith(token: string, route: string): Promise<View> {
+  const view = await page().open(route);
   await enter(view, token);
   await view.tab.locator('#token').waitFor({ state: 'detached' });
   return view;
@@ -68,7 +68,7 @@ function buttonsOf({ tab }: View): Promise<string[]> {
   return tab.locator('main :is(.buttons, .row-actions) button').allInnerTexts();
 }
 
-describe.skipIf(!hasBrowser)('with access control, the page', () => {
+describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
   test.each(LOOKS)('asks for a token: $language, $theme, $width px', async (look) => {
     const view = await page().open('', look);
     view.expectFailures(401);
@@ -103,12 +103,12 @@ describe.skipIf(!hasBrowser)('with access control, the page', () => {
     await view.go('keys?key=own/a');
     await view.sees('Content type');
     expect(await buttonsOf(view)).toEqual(['Edit', 'Delete', 'Watch']);
-    for (const [place, name] of [
+    for (const [route, name] of [
       ['backup', 'Backup'],
       ['locks', 'Locks'],
       ['keys?key=secret/a', 'secret/a'],
     ] as const) {
-      await view.go(place);
+      await view.go(route);
       await view.tab.getByRole('heading', { name, level: 1 }).waitFor();
       await view.sees('The token “web” does not allow this screen.');
     }

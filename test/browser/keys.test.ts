@@ -1,4 +1,4 @@
-/** Keys, locks and leases on the page, checked by another client of the same cluster. */
+/** Keys, locks and leases in the web UI, checked by another client of the same cluster. */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** `synod learn` without a cluster. Chromium opens what the command hands to the browser. */
+/** `synod learn` without a cluster. Chromium opens what the CLI hands to the browser. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';

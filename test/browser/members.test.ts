@@ -1,4 +1,4 @@
-/** Changes of a real cluster, made on the page. */
+/** Changes of a real cluster, made in the web UI. */
 import { describe, expect, test } from 'vitest';
 import { READY_LIMIT_MS } from '../harness/processes/replica-cluster.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';

@@ -49,7 +49,7 @@ describe.skipIf(!hasBrowser)('the overview', () => {
     await view.sees(HEALTHY);
     await own[fault]();
     await view.sees(
-      'Replica 1, which serves this page, does not answer. If it is down, no other may fail.',
+      'Replica 1, which serves this web UI, does not answer. If it is down, no other may fail.',
     );
     expect(await view.tab.getByText(HEALTHY).count()).toBe(0);
     await view.sees(page().cluster.replica(2).clientUrl);
@@ -83,12 +83,12 @@ describe.skipIf(!hasBrowser)('the log', () => {
     }
   });
 
-  test.each(['log', 'log?to=nonsense'])('shows new slots by itself at %s', async (place) => {
-    const view = await page().open(place);
+  test.each(['log', 'log?to=nonsense'])('shows new slots by itself at %s', async (route) => {
+    const view = await page().open(route);
     await view.tab.locator('.log-slots').waitFor();
-    await storeOf(page()).put(`${place}/new`, 'x');
+    await storeOf(page()).put(`${route}/new`, 'x');
     await view.tab
-      .getByRole('row', { name: `put ${place}/new` })
+      .getByRole('row', { name: `put ${route}/new` })
       .getByRole('link')
       .click();
     await view.sees('These are the votes that this replica knows of');
@@ -96,7 +96,7 @@ describe.skipIf(!hasBrowser)('the log', () => {
   });
 
   test.each([
-    ['en', 'Gives up the history before this revision.'],
+    ['en', 'Discards the history before this revision.'],
     ['zh-CN', '放弃该修订号之前的历史'],
   ] as const)('names a range and explains a compaction in %s', async (language, meaning) => {
     const store = storeOf(page());

@@ -104,7 +104,7 @@ describe.skipIf(!hasBrowser)('a trace of the simulator', () => {
     expect(await rows(view)).toEqual(found);
   });
 
-  test('can be dropped on the page that needs no cluster', async () => {
+  test('can be dropped on the course file, which needs no cluster', async () => {
     const view = await openView(
       page().browser,
       `${pathToFileURL('dist/ui/learn.html').href}#/runs`,

@@ -20,10 +20,10 @@ describe.skipIf(!hasBrowser)('the screens of the cluster', () => {
       await view.shoot(name);
       expect([name, ...(await view.faults())]).toEqual([name]);
     }
-    async function visit(place: string, shown: string): Promise<void> {
-      await view.go(place);
+    async function visit(route: string, shown: string): Promise<void> {
+      await view.go(route);
       await view.sees(/Replica 3 does not answer\.|副本 3 没有响应。/);
-      await inspect(place, shown);
+      await inspect(route, shown);
     }
     const submit = () => tab.locator('dialog [type=submit]').click();
 

@@ -1,4 +1,4 @@
-/** The frame of the page, and every view that it offers. */
+/** The frame of the web UI, and every view that it offers. */
 import { describe, expect, test } from 'vitest';
 import { hasBrowser, LOOKS, sharedPage } from './support/page.ts';
 
@@ -7,17 +7,17 @@ const page = sharedPage();
 /** The first entries of the menu. `screens.test.ts` looks at them. */
 const CLUSTER_VIEWS = 6;
 
-describe.skipIf(!hasBrowser)('the page', () => {
+describe.skipIf(!hasBrowser)('the web UI', () => {
   test.each(LOOKS)('shows every view for study: $language, $theme, $width px', async (look) => {
     const view = await page().open('', look);
     const links = await view.tab.locator('.frame nav a').evaluateAll((all) => all.map(String));
     expect(links.length).toBeGreaterThan(CLUSTER_VIEWS);
     for (const link of links.slice(CLUSTER_VIEWS)) {
-      const place = new URL(link).hash.slice('#/'.length);
-      await view.go(place);
+      const route = new URL(link).hash.slice('#/'.length);
+      await view.go(route);
       await view.tab.locator('main h1').waitFor();
-      await view.shoot(place);
-      expect([place, ...(await view.faults())]).toEqual([place]);
+      await view.shoot(route);
+      expect([route, ...(await view.faults())]).toEqual([route]);
     }
   });
 

@@ -27,7 +27,7 @@ const busy = () =>
   answer(429, { code: 'too_many_requests', outcome: 'not_applied' }, { 'retry-after': '3' });
 const cut = () => answer(200, { revision: 7, truncated: true });
 
-test('a replica that is down is passed over, and not asked again at once', async () => {
+test('a replica that is down is skipped, and not asked again at once', async () => {
   const { asked, store } = replicas({ [A]: down, [B]: written });
   await store.put('a', '1');
   await store.put('a', '2');
@@ -85,7 +85,7 @@ test('an error tells apart what did not happen and what may have', async () => {
   await expect(none).rejects.toBeInstanceOf(Unavailable);
   await expect(none).rejects.toMatchObject({ outcome: 'not_applied', retryable: true });
   expect(never.asked().length).toBeGreaterThan(2);
-  // The first attempt may have been carried out, whatever becomes of the others.
+  // The first attempt may have been executed, whatever becomes of the others.
   const once = replicas({ [A]: inTurn(broken, down), [B]: problem(503, 'no_leader') }, short);
   await expect(once.store.put('a', '1')).rejects.toBeInstanceOf(UnknownOutcome);
   // Somebody who gives a key may have used it before.
@@ -184,7 +184,7 @@ test('an answer that was too long to keep says that the write was done', async (
 
 test('another server is not mistaken for a replica', async () => {
   const { store } = replicas({ [A]: () => new Response('<html>') });
-  await expect(store.put('a', '1')).rejects.toThrow('the answer is not one of Synod');
+  await expect(store.put('a', '1')).rejects.toThrow('the response is not from Synod');
 });
 
 test.each([

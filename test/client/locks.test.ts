@@ -81,12 +81,12 @@ test('keys end with their lease', async () => {
 
 test('whoever is elected has its name in the store until it resigns', async () => {
   const { store } = await startStore();
-  const anna = await store.elect('office', 'anna');
-  const berta = store.elect('office', 'berta');
-  expect((await store.get('office'))?.text).toBe('anna');
+  const anna = await store.elect('leader', 'anna');
+  const berta = store.elect('leader', 'berta');
+  expect((await store.get('leader'))?.text).toBe('anna');
   await anna.release();
   const { fence } = await berta;
-  expect((await store.get('office'))?.text).toBe('berta');
+  expect((await store.get('leader'))?.text).toBe('berta');
   await store.put('task', 'done', { fence });
   await store.close();
   expect(anna.fence.number).toBeLessThan(fence.number);

@@ -28,9 +28,9 @@ async function listen(server: Server): Promise<{ host: string; sockets: Socket[]
 }
 
 async function identity(): Promise<{ ca: string; cert: string; key: string }> {
-  const authority = await TestCa.create();
-  const { certFile, keyFile } = await authority.certify();
-  return { ca: text(authority.caFile), cert: text(certFile), key: text(keyFile) };
+  const testCa = await TestCa.create();
+  const { certFile, keyFile } = await testCa.certify();
+  return { ca: text(testCa.caFile), cert: text(certFile), key: text(keyFile) };
 }
 
 test.each([

@@ -22,10 +22,10 @@ async function startTls(options: ServerOptions): Promise<string> {
 
 const text = (file: string): string => readFileSync(file, 'utf8');
 
-test('a server is trusted by its authority, and a client by its certificate', async () => {
-  const authority = await TestCa.create();
-  const [server, own] = await Promise.all([authority.certify(), authority.certify()]);
-  const ca = text(authority.caFile);
+test('a server is trusted by its CA, and a client by its certificate', async () => {
+  const testCa = await TestCa.create();
+  const [server, own] = await Promise.all([testCa.certify(), testCa.certify()]);
+  const ca = text(testCa.caFile);
   const identity = { cert: text(server.certFile), key: text(server.keyFile) };
   const url = await startTls({ ...identity, ca, requestCert: true, rejectUnauthorized: true });
   const store = connect(url, { ca, cert: text(own.certFile), key: text(own.keyFile) });
@@ -34,13 +34,13 @@ test('a server is trusted by its authority, and a client by its certificate', as
 });
 
 test('a certificate that is not trusted is explained at once', async () => {
-  const [authority, other] = await Promise.all([TestCa.create(), TestCa.create()]);
-  const { certFile, keyFile } = await authority.certify({ host: 'elsewhere.test' });
+  const [testCa, other] = await Promise.all([TestCa.create(), TestCa.create()]);
+  const { certFile, keyFile } = await testCa.certify({ host: 'elsewhere.test' });
   const url = await startTls({ cert: text(certFile), key: text(keyFile) });
   const unknown = connect(url, { ca: text(other.caFile) }).put('a', '1');
   await expect(unknown).rejects.toMatchObject({ code: 'certificate', outcome: 'not_applied' });
-  await expect(unknown).rejects.toThrow(`${url} has no certificate that is trusted here`);
-  const wrongName = connect(url, { ca: text(authority.caFile) }).count();
+  await expect(unknown).rejects.toThrow(`${url} does not have a certificate that is trusted here`);
+  const wrongName = connect(url, { ca: text(testCa.caFile) }).count();
   await expect(wrongName).rejects.toThrow("does not match certificate's altnames");
 });
 

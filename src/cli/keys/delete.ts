@@ -1,7 +1,7 @@
 /** `synod del`. */
 import { type Range, SynodError } from '../../client/client.ts';
 import { isObject, listIn, numberIn, objectOf } from '../../client/json.ts';
-import { keyMember } from '../../client/names.ts';
+import { keyField } from '../../client/names.ts';
 import type { Call } from '../command-tree.ts';
 import { CommandError, EXIT, usageError } from '../exit-status.ts';
 import { refuseBeside } from '../option-pairs.ts';
@@ -67,7 +67,7 @@ async function deleteSeveral({ args, options, session }: Call<DeleteOptions>): P
     headers: { 'content-type': 'application/json', ...fenceHeader(options.fence) },
     body: JSON.stringify({
       // oxlint-disable-next-line no-thenable -- the name is the API's
-      then: keys.map((key) => ({ op: 'delete', ...keyMember(key) })),
+      then: keys.map((key) => ({ op: 'delete', ...keyField(key) })),
     }),
     idempotencyKey: options.idempotencyKey,
     undone: 'not deleted',

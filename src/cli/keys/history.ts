@@ -1,6 +1,6 @@
 /** `synod history`. */
 import { isObject, listIn } from '../../client/json.ts';
-import { placeOf } from '../../client/names.ts';
+import { keyTarget } from '../../client/names.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import type { Output } from '../output.ts';
@@ -18,7 +18,7 @@ const PAGE_ITEMS = 100;
 export async function history({ args, options, session }: Call<HistoryOptions>): Promise<void> {
   const [key = ''] = args;
   const { out } = session;
-  const { path, query } = placeOf('/v1/history', keyArgument(key, options));
+  const { path, query } = keyTarget('/v1/history', keyArgument(key, options));
   let left = options.limit === undefined ? Infinity : parseWhole('--limit', options.limit, 1);
   const limit = Math.min(left, PAGE_ITEMS);
   let hasHead = true;

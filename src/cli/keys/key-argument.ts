@@ -1,7 +1,7 @@
 /** Keys on the command line, which are text, and those that are not. */
 import { isObject } from '../../client/json.ts';
 import { fromBase64 } from '../../client/bytes.ts';
-import { type Key, type KeyPlace, placeOf } from '../../client/names.ts';
+import { type Key, type KeyTarget, keyTarget } from '../../client/names.ts';
 import { usageError } from '../exit-status.ts';
 
 export interface KeyOptions {
@@ -20,8 +20,8 @@ export function keyArgument(text: string | undefined, { key64 = false }: KeyOpti
   return text;
 }
 
-export function keyPlace(text: string | undefined, options: KeyOptions): KeyPlace {
-  return placeOf('/v1/kv', keyArgument(text, options));
+export function keyPlace(text: string | undefined, options: KeyOptions): KeyTarget {
+  return keyTarget('/v1/kv', keyArgument(text, options));
 }
 
 /** As the user would type it: text, or `--key64 BASE64URL`. */

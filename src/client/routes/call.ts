@@ -98,7 +98,7 @@ export async function send<Result>(requests: Requests, call: Call<Result>): Prom
 /** A read of what one replica knows by itself. */
 export function get(path: string, options: CallOptions = {}, query: Query = {}): Request {
   const { signal, timeoutMs } = options;
-  return { method: 'GET', path, query, signal, timeoutMs, isRepeatable: true };
+  return { method: 'GET', path, query, signal, timeoutMs, isRetryable: true };
 }
 
 /** A read of the store, as fresh as the options say. */
@@ -120,7 +120,7 @@ export function change(
   path: string,
   { signal, timeoutMs }: CallOptions = {},
 ): Request {
-  return { method, path, signal, timeoutMs, isRepeatable: false, isPatient: true };
+  return { method, path, signal, timeoutMs, isRetryable: false, isPatient: true };
 }
 
 export function jsonBody(json: object | string): Pick<Request, 'body' | 'headers'> {

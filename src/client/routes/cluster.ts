@@ -154,9 +154,9 @@ function report(request: Request, options?: ChangeOptions, body?: object) {
   return returning<ChangeReport>('after', planned(request, options, body));
 }
 
-/** A dry run changes nothing, so it is repeated like a read. */
+/** A dry run changes nothing, so it is retried like a read. */
 function planned(request: Request, { dryRun }: ChangeOptions = {}, body?: object): Request {
-  const isRepeatable = String(dryRun) === 'true';
-  const retries = { isRepeatable, isPatient: !isRepeatable };
+  const isRetryable = String(dryRun) === 'true';
+  const retries = { isRetryable, isPatient: !isRetryable };
   return { ...request, ...retries, query: { dryRun }, ...(body && jsonBody(body)) };
 }

@@ -13,7 +13,7 @@ import {
 } from '../arguments.ts';
 import { toBase64Url } from '../bytes.ts';
 import type { Page, Selection } from '../listing.ts';
-import { type Key, placeOf } from '../names.ts';
+import { type Key, keyTarget } from '../names.ts';
 import {
   CONDITION,
   type ConditionOptions,
@@ -64,7 +64,7 @@ export interface RangePage<Entry> extends Page<Entry> {
 
 export type HistoryJson = ItemJson | { readonly revision: number; readonly deleted: true };
 
-/** Of a write that was repeated, if its first response was too long to be kept. */
+/** Of a write that was retried, if its first response was too long to be kept. */
 export interface Truncated {
   readonly revision: number;
   readonly truncated: true;
@@ -139,7 +139,7 @@ export const KV = {
   ),
   /** A page of what the key was, the newest first. */
   history: route([THE_KEY, options(PAGE)], (key: Key, options: PageOptions = {}) => {
-    const { path, query } = placeOf('/v1/history', key);
+    const { path, query } = keyTarget('/v1/history', key);
     const page = { ...query, limit: options.limit, cursor: options.cursor };
     return returning<Page<HistoryJson>>('items', read(path, options, page));
   }),
@@ -196,7 +196,7 @@ export const KV = {
 };
 
 function readKey(key: Key, options: RevisionOptions = {}, more: Query = {}): Request {
-  const { path, query } = placeOf(KEYS, key);
+  const { path, query } = keyTarget(KEYS, key);
   return read(path, options, { ...query, revision: options.revision, ...more });
 }
 
@@ -222,7 +222,7 @@ export function rangeQuery(range: KeyRange): Query {
 }
 
 function writeKey(method: string, key: Key, options: ConditionOptions, parts: WriteParts): Request {
-  const { path, query } = placeOf(KEYS, key);
+  const { path, query } = keyTarget(KEYS, key);
   const headers = { ...conditionHeaders(options), ...parts.headers };
   return writeRequest(method, path, options, {
     ...parts,

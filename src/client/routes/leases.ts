@@ -118,7 +118,7 @@ export const LOCKS = {
 
 /** Without an idempotency key, so that each attempt renews. */
 function keepAlive(path: string, { signal, timeoutMs }: CallOptions = {}): Request {
-  return { method: 'POST', path: `${path}/keepalive`, signal, timeoutMs, isRepeatable: true };
+  return { method: 'POST', path: `${path}/keepalive`, signal, timeoutMs, isRetryable: true };
 }
 
 function leasePath(id: string): string {

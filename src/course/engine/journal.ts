@@ -17,7 +17,7 @@ const STATE_AFTER: Readonly<Partial<Record<Reason['name'], Moment['becomes']>>> 
 
 export class Journal {
   readonly moments: Moment[] = [];
-  /** Index of the action that is being carried out. */
+  /** Index of the action that is being executed. */
   action = 0;
   readonly #language: Language;
 

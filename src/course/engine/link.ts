@@ -5,7 +5,7 @@
  *     1.AP1-P2-A1-A2-A3-L1.RP2-1.pP1-cat-A1-A2.d1-3.pP2-dog-A2-A3.d4-5-6.k3x0
  *
  * Each part is a letter and its words, with `-` between them. A letter keeps its meaning for ever,
- * because links do. What an older page could not read needs a new version.
+ * because links do. What an older web UI could not read needs a new version.
  */
 import { unreachable } from '../../paxos/assert.ts';
 import { type Action, type BackOff, RULES, type Run, type Setting } from './run.ts';
@@ -43,8 +43,8 @@ export function decodeRun(text: string): Decoded {
   const actions = decodeActions(parts.slice(0, -1));
   if (setting === undefined || actions === undefined || text.length > MAX_LENGTH) {
     return problem(
-      'This link describes no run that this page knows.',
-      '这个链接描述的不是本页面认识的演示。',
+      'This link does not describe a run that this web UI knows.',
+      '这个链接描述的不是 Web UI 认识的演示。',
     );
   }
   return { type: 'run', run: { setting, actions } };
@@ -216,7 +216,7 @@ function wordsIn(action: Action): readonly (string | number)[] {
   }
 }
 
-/** Skips the parts of the setting. `undefined` if a part is no action. */
+/** Skips the parts of the setting. `undefined` if a part is not an action. */
 function decodeActions(parts: readonly string[]): readonly Action[] | undefined {
   const actions: Action[] = [];
   for (const part of parts) {

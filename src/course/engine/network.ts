@@ -1,5 +1,5 @@
 /**
- * The network and the clock of a run. It holds the messages in flight, carries out one action after
+ * The network and the clock of a run. It holds the messages in flight, executes one action after
  * another, and writes down each moment. The processes decide what a message causes.
  */
 import { AssertionFailed, unreachable } from '../../paxos/assert.ts';

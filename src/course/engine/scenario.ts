@@ -33,7 +33,7 @@ export function readStory({ script, ...story }: Story): Scenario {
   const opened = networkAtStart(setting, 'en');
   const actions: Action[] = [];
   const notes: Note[] = [];
-  /** Ticks in which nothing happened. They are no steps of their own. */
+  /** Ticks in which nothing happened. They are not steps of their own. */
   let silentTicks = 0;
   for (const [index, line] of lines.entries()) {
     const text = textAt(lines, index);

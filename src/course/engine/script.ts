@@ -1,6 +1,6 @@
 /**
  * A story as a script, one step a line; `#` opens a comment. `test/scenarios` draws such scripts as
- * text, and the page plays them.
+ * text, and the web UI plays them.
  *
  *   processes P1 P2 A1 A2 A3 L1     proposers, acceptors and learners; or replicas R1 R2 R3
  *   round P2 1                      the highest round that P2 has heard of at the start
@@ -74,7 +74,7 @@ export function settingOf(lines: readonly string[]): Setting {
 }
 
 /**
- * The actions of one line. Which message it means depends on what is in flight, so carry out each action
+ * The actions of one line. Which message it means depends on what is in flight, so execute each action
  * before you ask for the next one.
  */
 export function* actionsOf(line: string, opened: Opened): Generator<Action> {

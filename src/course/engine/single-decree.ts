@@ -240,7 +240,7 @@ export class SingleDecree implements Processes<Message> {
     return this.#react(who, effects, whyLearner(this.#step(who, message, effects), learner));
   }
 
-  #step<Received>(who: string, message: Received, effects: readonly Effect[]) {
+  #step<Incoming>(who: string, message: Incoming, effects: readonly Effect[]) {
     const showBallot = this.#shown.ballot;
     return { who, message, effects, quorum: this.#quorum(), showBallot };
   }
@@ -260,7 +260,7 @@ export class SingleDecree implements Processes<Message> {
     const facts: string[] = [];
     const sends: { to: string; message: Message }[] = [];
     for (const effect of effects) {
-      if (effect.type === 'send') sends.push({ to: nameOf(effect.to), message: effect.message });
+      if (effect.type === 'send') sends.push({ to: partyName(effect.to), message: effect.message });
       const fact = this.#fact(name, effect);
       if (fact !== undefined && !facts.includes(fact)) facts.push(fact);
     }
@@ -317,7 +317,7 @@ export class SingleDecree implements Processes<Message> {
 
 const LETTERS = { proposer: 'P', acceptor: 'A', learner: 'L' } as const;
 
-function nameOf({ id, role }: Party): string {
+function partyName({ id, role }: Party): string {
   return `${LETTERS[role]}${id}`;
 }
 

@@ -1,5 +1,5 @@
 /**
- * The lines of the protocol that the page points to. A test finds each of them in the source, and
+ * The lines of the protocol that the web UI points to. A test finds each of them in the source, and
  * fails if one has moved: `SYNOD_GOLDEN=write npx vitest run --project unit test/course/engine`
  * writes the new numbers.
  */

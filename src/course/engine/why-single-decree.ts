@@ -196,9 +196,9 @@ type Reason = Partial<SentenceParts> & { readonly name: keyof typeof WHY_SINGLE 
 export type Effect = Write<object> | Send<Message> | Learned | Preempted;
 
 /** One step of the machine `who`. */
-export interface Step<Received> {
+export interface Step<Incoming> {
   readonly who: string;
-  readonly message: Received;
+  readonly message: Incoming;
   readonly effects: readonly Effect[];
   /** How many acceptors decide. */
   readonly quorum: number;

@@ -67,7 +67,7 @@ const WHY_FAULTS = {
   resumes: {
     paper: MODEL,
     source: SOURCE_LINES.anyLoss,
-    en: ({ who }) => `${who} goes on, and does not notice that time has passed.`,
+    en: ({ who }) => `${who} continues, and does not notice that time has passed.`,
     'zh-CN': ({ who }) => `${who} 继续运行，并没有察觉时间已经过去。`,
   },
   cut: {
@@ -86,7 +86,7 @@ const WHY_FAULTS = {
   stopsItself: {
     source: SOURCE_LINES.assertion,
     en: ({ value, who }) =>
-      `${who} has noticed something that cannot happen in Paxos ("${value}"). It stops, because going on could do more harm.`,
+      `${who} has noticed something that cannot happen in Paxos ("${value}"). It stops, because continuing could do more harm.`,
     'zh-CN': ({ value, who }) =>
       `${who} 发现了 Paxos 中不可能发生的事（“${value}”）。它停了下来，因为继续运行可能造成更大的损害。`,
   },

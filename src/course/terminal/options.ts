@@ -67,7 +67,7 @@ export function readOptions(args: readonly string[]): LearnRequest {
   if (help) return { type: 'help' };
   const name = nameIn(positionals);
   refuseIf(force && save === undefined, '--force needs --save');
-  refuseIf(lang !== undefined && !print, '--lang needs --print; the page has its own switch');
+  refuseIf(lang !== undefined && !print, '--lang needs --print; the web UI has its own switch');
   refuseIf(print && save !== undefined, '--print cannot be combined with --save');
   refuseIf(save === '', '--save needs the name of a file');
   if (name !== undefined && DEMOS.has(name)) {

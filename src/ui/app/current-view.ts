@@ -1,10 +1,10 @@
 /**
- * The view of the current place. A view is loaded when it is opened; if the reader has gone on by
+ * The view of the current route. A view is loaded when it is opened; if the reader has moved on by
  * then, it is dropped.
  */
 import { computed, type ReadonlySignal, signal } from '@preact/signals';
 import type { ComponentType } from 'preact';
-import { type Place, place } from './place.ts';
+import { type Route, route } from './route.ts';
 import type { View } from './view.ts';
 
 /** Where a link without a view leads, and one with a view that does not exist. */
@@ -15,7 +15,7 @@ export type Loading =
   | { readonly type: 'loaded'; readonly Component: ComponentType }
   | { readonly type: 'failed'; readonly error: unknown };
 
-export function viewAt({ path }: Place, views: readonly View[]): View | undefined {
+export function viewAt({ path }: Route, views: readonly View[]): View | undefined {
   const named = (wanted: string | undefined): View | undefined =>
     views.find(({ name }) => name === wanted);
   return named(path[0]) ?? named(FIRST) ?? views[0];
@@ -29,7 +29,7 @@ export interface CurrentView {
 }
 
 export function currentView(views: readonly View[]): CurrentView {
-  const view = computed(() => viewAt(place.value, views));
+  const view = computed(() => viewAt(route.value, views));
   const last = signal<{ readonly view: View | undefined; readonly loading: Loading }>();
   const loading = computed<Loading>(() =>
     last.value !== undefined && last.value.view === view.value

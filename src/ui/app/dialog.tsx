@@ -1,5 +1,5 @@
 /**
- * A dialog in front of the page. Draw it while it is open:
+ * A dialog in front of the web UI. Draw it while it is open:
  *
  *     {isOpen.value && (
  *       <Dialog title="Delete users/ada" onClose={() => { isOpen.value = false; }}>…</Dialog>

@@ -9,14 +9,14 @@ const TEXT = texts(
     loadHow: 'The replica does not answer, or it now runs another version. Reload the page.',
     draw: 'This view has failed',
     drawHow:
-      'That is a mistake in the page. The cluster is not affected. Reload, or open another view.',
+      'That is a bug in the web UI. The cluster is not affected. Reload, or open another view.',
     reload: 'Reload',
   },
   {
     load: '无法加载此视图',
     loadHow: '副本没有响应，或者已换成另一个版本。请重新加载页面。',
     draw: '此视图出错了',
-    drawHow: '这是页面自身的错误，集群不受影响。请重新加载，或打开其他视图。',
+    drawHow: '这是 Web UI 自身的错误，集群不受影响。请重新加载，或打开其他视图。',
     reload: '重新加载',
   },
 );

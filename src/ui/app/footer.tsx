@@ -1,4 +1,4 @@
-/** What else the replica offers besides the page. */
+/** What else the replica offers besides the web UI. */
 import type { JSX } from 'preact';
 import { texts } from './language.ts';
 

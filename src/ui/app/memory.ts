@@ -1,4 +1,4 @@
-/** What the page remembers about a reader. Some browsers allow that to no page, or to no file. */
+/** What the web UI remembers about a reader. Some browsers allow that to no page, or to no file. */
 
 /** `sessionStorage` ends with the tab. */
 type Store = 'localStorage' | 'sessionStorage';

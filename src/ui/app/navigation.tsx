@@ -3,7 +3,7 @@ import { useSignal, useSignalEffect } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useRef } from 'preact/hooks';
 import { language, texts } from './language.ts';
-import { linkTo, place } from './place.ts';
+import { linkTo, route } from './route.ts';
 import type { View } from './view.ts';
 
 const TEXT = texts({ menu: 'Menu', views: 'Views' }, { menu: '菜单', views: '视图' });
@@ -19,7 +19,7 @@ export function Navigation({ children, current, views }: NavigationProps): JSX.E
   const isOpen = useSignal(false);
   const button = useRef<HTMLButtonElement>(null);
   useSignalEffect(() => {
-    void place.value;
+    void route.value;
     isOpen.value = false;
   });
   const closeOnEscape = (event: KeyboardEvent): void => {

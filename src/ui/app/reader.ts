@@ -1,5 +1,5 @@
 /**
- * How this reader wants the page: its language and its theme. Without a choice, as the system has
+ * How this reader wants the web UI: its language and its theme. Without a choice, as the system has
  * them. This needs no other module, because it runs before the browser paints (`first-paint.ts`).
  */
 import { recall } from './memory.ts';

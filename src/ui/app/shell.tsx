@@ -5,9 +5,8 @@ import { useEffect, useErrorBoundary, useMemo, useRef } from 'preact/hooks';
 import { currentView, type Loading } from './current-view.ts';
 import { Failure } from './failure.tsx';
 import { language, texts } from './language.ts';
-import { Mark } from './mark.tsx';
 import { Navigation } from './navigation.tsx';
-import { linkTo } from './place.ts';
+import { linkTo } from './route.ts';
 import { Preferences } from './preferences.tsx';
 import type { View } from './view.ts';
 
@@ -31,7 +30,7 @@ export function Shell({ footer, views }: ShellProps): JSX.Element {
   });
   const main = useRef<HTMLElement>(null);
   const skip = (event: Event): void => {
-    // The fragment of the address is the place of the view.
+    // The fragment of the address is the route of the view.
     event.preventDefault();
     main.current?.focus();
   };
@@ -82,4 +81,16 @@ function useFocusAfterNavigation(
     }
     isFirst.current = false;
   }, [main, shown]);
+}
+
+/** Three replicas, two of which agree. */
+function Mark(): JSX.Element {
+  return (
+    <svg class="frame-mark" viewBox="0 0 24 24" aria-hidden="true">
+      <path d="M12 6 5.5 17.5" />
+      <circle cx="12" cy="6" r="4" />
+      <circle cx="5.5" cy="17.5" r="4" />
+      <circle class="frame-other" cx="18.5" cy="17.5" r="3.2" />
+    </svg>
+  );
 }

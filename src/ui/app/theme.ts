@@ -1,4 +1,4 @@
-/** Light, dark, or as the system wishes. */
+/** Light, dark, or as the system prefers. */
 import { signal } from '@preact/signals';
 import { remember } from './memory.ts';
 import { showTheme, type Theme, wantedTheme } from './reader.ts';

@@ -1,4 +1,4 @@
-/** The views of the page. Each is loaded when it is first opened. */
+/** The views of the web UI. Each is loaded when it is first opened. */
 import { STUDY_VIEWS } from './study-views.ts';
 import type { View } from './view.ts';
 

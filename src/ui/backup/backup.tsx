@@ -8,13 +8,13 @@ import { texts } from '../app/language.ts';
 import { Outcome } from '../app/outcome.tsx';
 import { useAction } from '../cluster/action.ts';
 import { Command } from '../cluster/command.tsx';
+import { client } from '../cluster/connection.ts';
 import { shellWord } from '../cluster/curl.ts';
-import { PageError } from '../cluster/explain.ts';
+import { UiError } from '../cluster/explain.ts';
 import { Failure } from '../cluster/failure.tsx';
 import { Screen, WRITE_CLUSTER } from '../cluster/screen.tsx';
 import { ShownRequest } from '../cluster/shown-request.tsx';
 import { sizeText } from '../cluster/size.ts';
-import { readBackup } from './backup-reader.ts';
 
 const TEXT = texts(
   {
@@ -29,7 +29,7 @@ const TEXT = texts(
     curl: 'The request. Use it for regular backups, and for stores of many gigabytes.',
     restore: 'Restore',
     how: 'A backup becomes a new cluster of one replica. Its configuration names itself as the only member, and an empty data directory.',
-    others: 'Then start that replica, and add the others on its page, under “Members”.',
+    others: 'Then start that replica, and add the others in its web UI, under “Members”.',
   },
   {
     title: '备份',
@@ -85,7 +85,7 @@ function Download({ onSaved }: { readonly onSaved: (name: string) => void }): JS
     saved.value = undefined;
     try {
       const file = await readBackup(signal, (count) => (bytes.value = count));
-      if (file === undefined) throw new PageError(text.broken);
+      if (file === undefined) throw new UiError(text.broken);
       download(file.name, [file.content]);
       saved.value = file.name;
       onSaved(file.name);
@@ -118,4 +118,37 @@ function Download({ onSaved }: { readonly onSaved: (name: string) => void }): JS
       )}
     </>
   );
+}
+
+interface BackupFile {
+  readonly name: string;
+  readonly content: Blob;
+}
+
+const SILENCE_MS = 30_000;
+
+/**
+ * With `fetch`, because a link cannot send a token. `undefined` if the stream broke off: the replica
+ * ends it normally only after a whole backup.
+ */
+async function readBackup(
+  signal: AbortSignal,
+  onProgress: (bytes: number) => void,
+): Promise<BackupFile | undefined> {
+  const response = await client.maintenance.snapshot({ signal });
+  const [, name = 'synod.backup'] =
+    /filename="(.+)"/.exec(response.headers.get('content-disposition') ?? '') ?? [];
+  // A browser can keep blobs on its disk, unlike arrays.
+  const parts: Blob[] = [];
+  let bytes = 0;
+  try {
+    for await (const piece of response.pieces(SILENCE_MS)) {
+      parts.push(new Blob([new Uint8Array(piece)]));
+      bytes += piece.length;
+      onProgress(bytes);
+    }
+  } catch {
+    return undefined;
+  }
+  return { name, content: new Blob(parts) };
 }

@@ -1,5 +1,5 @@
 /**
- * The token of this page, and what it may do. It is kept for this tab only. While access control is
+ * The token of this web UI, and what it may do. It is kept for this tab only. While access control is
  * off, there is none. `token-dialog.tsx` asks the reader for it when the replica wants one.
  */
 import { signal } from '@preact/signals';
@@ -22,21 +22,21 @@ const NO_RIGHTS: Rights = { isOn: true, name: undefined, rules: [] };
 /** Why the reader is asked for a token; `undefined` while the dialog is closed. */
 export const question = signal<'missing' | 'refused' | 'change' | undefined>(undefined);
 
-/** `undefined` until the replica has told. A component that reads it makes the page ask. */
+/** `undefined` until the replica has told. A component that reads it makes the web UI ask. */
 export const rights = signal<Rights | undefined>(undefined, {
   watched: () => void loadRights(),
 });
 
-/** Grows with each new token, because what the page has read depends on it. */
+/** Grows with each new token, because what the web UI has read depends on it. */
 export const tokenChanges = signal(0);
 
 let token = recall('token', 'sessionStorage') ?? '';
-/** The reader closed the dialog, so the page does not open it again by itself. */
+/** The reader closed the dialog, so the web UI does not open it again by itself. */
 let isDeclined = false;
 let waiting: (() => void)[] = [];
 
 /**
- * Whether the reader may do this, as far as the page knows. The replica decides; this only keeps
+ * Whether the reader may do this, as far as the web UI knows. The replica decides; this only keeps
  * buttons away that would fail.
  */
 export function may(right: Right): boolean {
@@ -63,7 +63,7 @@ export function askForToken(used: string): boolean {
   return true;
 }
 
-/** A screen needs a token, and the page has no valid one. */
+/** A screen needs a token, and the web UI has no valid one. */
 export function askForFirstToken(): void {
   askForToken(token);
 }
@@ -71,9 +71,9 @@ export function askForFirstToken(): void {
 /** Keeps the token if the replica knows it. Throws if the replica does not answer. */
 export async function offerToken(text: string): Promise<boolean> {
   // No token has other characters, and a header could not hold them.
-  const answer = /^[!-~]+$/.test(text) ? await askForRights(text) : undefined;
-  if (answer === undefined) return false;
-  keep(text, answer);
+  const granted = /^[!-~]+$/.test(text) ? await askForRights(text) : undefined;
+  if (granted === undefined) return false;
+  keep(text, granted);
   return true;
 }
 
@@ -88,7 +88,7 @@ function keep(text: string, allowed: Rights): void {
   tokenChanges.value += 1;
 }
 
-/** `hasDeclined`: the reader goes on without a token. */
+/** `hasDeclined`: the reader continues without a token. */
 export function closeQuestion(hasDeclined: boolean): void {
   isDeclined = hasDeclined;
   if (hasDeclined) forgetToken();
@@ -100,10 +100,10 @@ export function closeQuestion(hasDeclined: boolean): void {
 export async function loadRights(): Promise<void> {
   const used = token;
   try {
-    const answer = await askForRights(used);
-    if (used === token) rights.value = answer ?? NO_RIGHTS;
+    const granted = await askForRights(used);
+    if (used === token) rights.value = granted ?? NO_RIGHTS;
   } catch {
-    // The replica does not answer. What the page knew before is the best that it has.
+    // The replica does not answer. What the web UI knew before is the best that it has.
   }
 }
 

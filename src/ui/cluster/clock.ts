@@ -1,4 +1,4 @@
-/** The time, for texts such as "12 s ago", and how the page writes times. */
+/** The time, for texts such as "12 s ago", and how the web UI writes times. */
 import { signal } from '@preact/signals';
 import { language } from '../app/language.ts';
 

@@ -1,5 +1,5 @@
 /**
- * The connection of this page to the replica that served it. Every request of the page goes through
+ * The connection of this web UI to the replica that served it. Every request of the web UI goes through
  * `client`: reads, writes, watches. Requests wait while the reader is asked for a token.
  *
  *     connection.ts   the client
@@ -21,7 +21,7 @@ import { REPLICA_URL } from './replica-url.ts';
 export const lostAtMs = signal<number | undefined>(undefined);
 
 const AGAIN_MS = 1_000;
-/** Longer than the deadline of the server, so that its own answer arrives. */
+/** Longer than the deadline of the server, so that its own response arrives. */
 const CHANGE_MS = 10_000;
 
 const STATUS_URL = `${REPLICA_URL}${CLUSTER.status().path}`;

@@ -19,7 +19,7 @@ export function CursorPages({ cursors, next }: CursorPagesProps): JSX.Element | 
   const hasNext = typeof next === 'string' && next !== cursors.value.at(-1);
   // The last page is still on the screen for a moment after the reader has gone back from it.
   if (cursors.value === FIRST_PAGE && !hasNext) return null;
-  const goOn = (): void => {
+  const showNext = (): void => {
     if (hasNext) cursors.value = [...cursors.value, next];
   };
   return (
@@ -31,7 +31,7 @@ export function CursorPages({ cursors, next }: CursorPagesProps): JSX.Element | 
       >
         {TEXT.value.previous}
       </button>
-      <button type="button" aria-disabled={!hasNext} onClick={goOn}>
+      <button type="button" aria-disabled={!hasNext} onClick={showNext}>
         {TEXT.value.next}
       </button>
     </div>

@@ -9,13 +9,13 @@ import { replicaEvents } from './replica-events.ts';
 
 const SHOWN = 30;
 
-/** `of` gives a member of the event as text. */
+/** `of` gives a field of the event as text. */
 type Tell = (of: (name: string) => string) => string;
 
 const TEXT = texts(
   {
     title: 'Latest events',
-    nothing: 'Nothing has happened while this page was open.',
+    nothing: 'Nothing has happened while the web UI was open.',
     silent: (id: number) => `Replica ${id} does not answer`,
     back: (id: number) => `Replica ${id} answers again`,
     joined: (id: number) => `Replica ${id} is a member`,
@@ -41,7 +41,7 @@ const TEXT = texts(
   },
   {
     title: '最近事件',
-    nothing: '打开本页以来没有发生任何事件。',
+    nothing: '打开 Web UI 以来没有发生任何事件。',
     silent: (id: number) => `副本 ${id} 没有响应`,
     back: (id: number) => `副本 ${id} 恢复响应`,
     joined: (id: number) => `副本 ${id} 成为成员`,
@@ -89,7 +89,7 @@ export function EventList(): JSX.Element {
 }
 
 function OneHappening({ happening }: { readonly happening: Happening }): JSX.Element {
-  if (happening.source === 'page') return <>{changeText(happening.change)}</>;
+  if (happening.source === 'ui') return <>{changeText(happening.change)}</>;
   const { facts, type } = happening.event;
   const reason = factOf(facts, 'why') || factOf(facts, 'reason');
   return (

@@ -12,16 +12,16 @@ export interface Explanation {
 }
 
 /** Its message is a whole explanation, in the language of the reader. */
-export class PageError extends Error {}
+export class UiError extends Error {}
 
 export function explain(error: unknown): Explanation {
-  if (error instanceof PageError) return { what: error.message, advice: '', detail: undefined };
+  if (error instanceof UiError) return { what: error.message, advice: '', detail: undefined };
   const isChinese = language.value === 'zh-CN';
   const advice = adviceFor(error)?.[isChinese ? 1 : 0] ?? '';
   if (!(error instanceof SynodError)) {
     const detail = error instanceof Error ? error.message : String(error);
     return isChinese
-      ? { what: '本页遇到了一个错误。', advice, detail }
+      ? { what: 'Web UI 遇到了一个错误。', advice, detail }
       : { what: sentence(detail), advice, detail: undefined };
   }
   const translated = isChinese ? IN_CHINESE.get(error.code) : undefined;
@@ -32,7 +32,7 @@ export function explain(error: unknown): Explanation {
 
 function adviceFor(error: unknown): Advice | undefined {
   if (!(error instanceof SynodError)) return undefined;
-  // That a change may have been made matters more than why its answer is missing.
+  // That a change may have been made matters more than why its response is missing.
   const known = ADVICE.get(error.outcome === 'unknown' ? 'unknown' : error.code);
   if (known !== undefined) return known;
   return error.retryable ? ADVICE.get('retryable') : undefined;

@@ -1,16 +1,16 @@
-/** What happened in the cluster: as this replica tells it, and as the page saw it by itself. */
+/** What happened in the cluster: as this replica tells it, and as the web UI saw it by itself. */
 import { isObject } from '../../client/json.ts';
 import type { TimedChange } from './observations.ts';
 
 export interface ReplicaEvent {
   readonly atMs: number;
   readonly type: string;
-  /** The members of the event, as the API names them. */
+  /** The fields of the event, as the API names them. */
   readonly facts: Readonly<Record<string, unknown>>;
 }
 
 export type Happening =
-  | { readonly source: 'page'; readonly atMs: number; readonly change: TimedChange }
+  | { readonly source: 'ui'; readonly atMs: number; readonly change: TimedChange }
   | { readonly source: 'replica'; readonly atMs: number; readonly event: ReplicaEvent };
 
 /** The newest first, without changes of the leader that the replica told too. */
@@ -24,12 +24,12 @@ export function happeningsOf(
     return change.type !== 'leads' || !told.has(`${change.round}.${change.replica}`);
   });
   return [
-    ...news.map((change) => ({ source: 'page', atMs: change.atMs, change }) as const),
+    ...news.map((change) => ({ source: 'ui', atMs: change.atMs, change }) as const),
     ...events.map((event) => ({ source: 'replica', atMs: event.atMs, event }) as const),
   ].toSorted((a, b) => b.atMs - a.atMs);
 }
 
-/** A member of an event as text: a ballot as `4.1`, its round and its leader. Empty if it is missing. */
+/** A field of an event as text: a ballot as `4.1`, its round and its leader. Empty if it is missing. */
 export function factOf(facts: ReplicaEvent['facts'], name: string): string {
   const fact = facts[name];
   if (isObject(fact)) return `${factOf(fact, 'round')}.${factOf(fact, 'leader')}`;

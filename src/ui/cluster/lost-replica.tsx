@@ -1,18 +1,18 @@
-/** The replica that serves this page does not answer. The page can only point to the others. */
+/** The replica that serves this web UI does not answer. The web UI can only point to the others. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import { durationText, nowMs } from './clock.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { healthOf } from './health.ts';
 import { live } from './live.ts';
-import { pageAt } from './replica-url.ts';
+import { webUiAt } from './replica-url.ts';
 
 const TEXT = texts(
   {
     lost: (id: number | undefined) =>
       id === undefined
-        ? 'The replica that serves this page does not answer.'
-        : `Replica ${id}, which serves this page, does not answer.`,
+        ? 'The replica that serves this web UI does not answer.'
+        : `Replica ${id}, which serves this web UI, does not answer.`,
     spare: (count: number) =>
       `If it is down, ${count === 0 ? 'no other' : `${count} more`} may fail.`,
     tooFew: 'If it is down, too few replicas are left for a quorum.',
@@ -21,7 +21,7 @@ const TEXT = texts(
   },
   {
     lost: (id: number | undefined) =>
-      id === undefined ? '提供本页的副本没有响应。' : `提供本页的副本 ${id} 没有响应。`,
+      id === undefined ? '提供此 Web UI 的副本没有响应。' : `提供此 Web UI 的副本 ${id} 没有响应。`,
     spare: (count: number) =>
       `如果它已宕机，集群${count === 0 ? '不能再失去任何副本' : `还可以失去 ${count} 个副本`}。`,
     tooFew: '如果它已宕机，剩余的副本不足以构成多数派。',
@@ -53,7 +53,7 @@ export function LostReplica({
           <ul>
             {others.map(({ clientUrl, id }) => (
               <li key={id}>
-                <a href={`${pageAt(clientUrl)}${location.hash}`}>{clientUrl}</a>
+                <a href={`${webUiAt(clientUrl)}${location.hash}`}>{clientUrl}</a>
               </li>
             ))}
           </ul>

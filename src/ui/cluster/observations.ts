@@ -1,5 +1,5 @@
 /**
- * What this page has seen of the cluster, one status after the other. The server keeps
+ * What the web UI has seen of the cluster, one status after the other. The server keeps
  * no history of it.
  */
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
@@ -20,7 +20,7 @@ export interface Observations {
   readonly status: ClusterStatus | undefined;
   /** When the status was told, by `Date.now()`. */
   readonly toldAtMs: number;
-  /** Since when members do not answer. Without an entry, since before this page looked. */
+  /** Since when members do not answer. Without an entry, since before the web UI looked. */
   readonly silentSinceMs: ReadonlyMap<number, number>;
   /** The newest first. */
   readonly changes: readonly TimedChange[];

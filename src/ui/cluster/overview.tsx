@@ -1,4 +1,4 @@
-/** The first view of the page: which replica is down, and whether another may fail. */
+/** The first view of the web UI: which replica is down, and whether another may fail. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';

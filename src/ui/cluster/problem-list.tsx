@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { unreachable } from '../../paxos/assert.ts';
 import { texts } from '../app/language.ts';
-import { linkTo } from '../app/place.ts';
+import { linkTo } from '../app/route.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { Command } from './command.tsx';
 import { type Problem, problemsOf } from './problems.ts';

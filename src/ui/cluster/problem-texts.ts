@@ -4,7 +4,7 @@ export type Advice = readonly [english: string, chinese: string];
 
 /** Where the replica's own words do not say it. */
 export const ADVICE: ReadonlyMap<string, Advice> = new Map<string, Advice>([
-  ['unauthorized', ['Enter a token to go on.', '请输入令牌后继续。']],
+  ['unauthorized', ['Enter a token to continue.', '请输入令牌后继续。']],
   [
     'forbidden',
     [
@@ -15,22 +15,22 @@ export const ADVICE: ReadonlyMap<string, Advice> = new Map<string, Advice>([
   [
     'no_answer',
     [
-      'Check that the replica is running, or open this page at another replica.',
-      '请检查副本是否在运行，或在另一个副本上打开本页。',
+      'Check that the replica is running, or open the web UI at another replica.',
+      '请检查副本是否在运行，或在另一个副本上打开 Web UI。',
     ],
   ],
   [
     'connection_lost',
     [
-      'Check that the replica is running, or open this page at another replica.',
-      '请检查副本是否在运行，或在另一个副本上打开本页。',
+      'Check that the replica is running, or open the web UI at another replica.',
+      '请检查副本是否在运行，或在另一个副本上打开 Web UI。',
     ],
   ],
   [
     'route_not_found',
     [
-      'Open this page at a replica of a cluster, at /ui/.',
-      '请在集群某个副本的 /ui/ 地址打开本页。',
+      'Open the web UI at a replica of a cluster, at /ui/.',
+      '请在集群某个副本的 /ui/ 地址打开 Web UI。',
     ],
   ],
   [

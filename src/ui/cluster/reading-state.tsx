@@ -1,4 +1,4 @@
-/** Says that a read is under way, or why it failed. Shows nothing once there is an answer. */
+/** Says that a read is under way, or why it failed. Shows nothing once there is a response. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import { Failure } from './failure.tsx';

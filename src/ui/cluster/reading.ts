@@ -5,7 +5,7 @@ import { pause } from '../../client/cutoff.ts';
 import { tokenChanges } from './access.ts';
 
 interface Read<Value> {
-  /** The latest answer. It stays while the next one is read, so that nothing flickers. */
+  /** The latest response. It stays while the next one is read, so that nothing flickers. */
   readonly value: Value | undefined;
   readonly failure: unknown;
 }

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import { durationText, nowMs, timeText } from './clock.ts';
 import type { Member } from '../../client/routes/cluster.ts';
-import { pageAt } from './replica-url.ts';
+import { webUiAt } from './replica-url.ts';
 
 const TEXT = texts(
   {
@@ -14,11 +14,11 @@ const TEXT = texts(
     joining: 'is joining',
     suspect: 'may have lost votes',
     silent: 'does not answer',
-    lost: 'does not answer this page',
+    lost: 'does not answer the web UI',
     since: (time: string, duration: string) => `since ${time}, for ${duration}`,
-    sinceBefore: 'since before this page was opened',
-    own: 'serves this page',
-    open: 'Open its page',
+    sinceBefore: 'since before the web UI was opened',
+    own: 'serves this web UI',
+    open: 'Open its web UI',
     ballot: 'Ballot',
     applied: 'Applied',
     slot: (slot: string) => `slot ${slot}`,
@@ -40,11 +40,11 @@ const TEXT = texts(
     joining: '正在加入',
     suspect: '可能丢失了投票',
     silent: '没有响应',
-    lost: '没有响应本页',
+    lost: '没有响应 Web UI',
     since: (time: string, duration: string) => `自 ${time} 起，已 ${duration}`,
-    sinceBefore: '打开本页之前就没有响应',
-    own: '本页由它提供',
-    open: '打开它的页面',
+    sinceBefore: '打开 Web UI 之前就没有响应',
+    own: '此 Web UI 由它提供',
+    open: '打开它的 Web UI',
     ballot: '提案编号',
     applied: '已执行',
     slot: (slot: string) => `槽位 ${slot}`,
@@ -63,11 +63,11 @@ const TEXT = texts(
 interface CardProps {
   readonly member: Member;
   readonly isLeader: boolean;
-  /** Whether this page comes from it. */
+  /** Whether this web UI comes from it. */
   readonly isOwn: boolean;
-  /** It serves this page, and has stopped to answer. */
+  /** It serves this web UI, and has stopped responding. */
   readonly isLost: boolean;
-  /** `undefined` if it has not answered as long as this page has looked. */
+  /** `undefined` if it has not answered as long as the web UI has looked. */
   readonly silentSinceMs: number | undefined;
 }
 
@@ -83,7 +83,7 @@ export function ReplicaCard(props: CardProps): JSX.Element {
       </p>
       {!reachable && <Silence {...props} />}
       <Facts member={member} />
-      <p class="fine">{isOwn ? text.own : <a href={pageAt(clientUrl)}>{text.open}</a>}</p>
+      <p class="fine">{isOwn ? text.own : <a href={webUiAt(clientUrl)}>{text.open}</a>}</p>
     </li>
   );
 }

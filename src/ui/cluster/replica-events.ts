@@ -62,13 +62,13 @@ async function read(signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     try {
       for await (const facts of await client.maintenance.events(options)) {
-        // By the clock of the reader, like the changes that the page sees by itself.
+        // By the clock of the reader, like the changes that the web UI sees by itself.
         const happened = { atMs: Date.now(), type: facts.event, facts };
         replicaEvents.value = [happened, ...replicaEvents.value].slice(0, MAX_EVENTS);
         refresh();
       }
     } catch (error) {
-      // The token does not allow it, or the page ended the stream. What the page sees is enough.
+      // The token does not allow it, or the web UI ended the stream. What the web UI sees is enough.
       if (!(error instanceof Unavailable)) return;
     }
     await pause(AGAIN_MS, signal);

@@ -5,7 +5,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { texts } from '../app/language.ts';
-import { hasMoved } from '../app/place.ts';
+import { hasMoved } from '../app/route.ts';
 import { askForFirstToken, may, question, rights } from './access.ts';
 import { lostAtMs } from './connection.ts';
 import { healthOf } from './health.ts';

@@ -10,8 +10,8 @@ const TEXT = texts(
   {
     title: 'Access token',
     missing: 'This cluster asks for a token.',
-    refused: 'The token of this page has been removed or renewed: enter another one.',
-    change: 'Enter another token to do more on this page.',
+    refused: 'The token of this web UI has been removed or renewed: enter another one.',
+    change: 'Enter another token to do more in the web UI.',
     label: 'Token',
     hint: 'An administrator makes one with “synod access add”. This tab keeps it until you close it.',
     use: 'Use this token',
@@ -24,8 +24,8 @@ const TEXT = texts(
   {
     title: '访问令牌',
     missing: '访问该集群需要令牌。',
-    refused: '本页使用的令牌已被删除或更换，请输入新的令牌。',
-    change: '输入另一个令牌，即可在本页执行更多操作。',
+    refused: 'Web UI 使用的令牌已被删除或更换，请输入新的令牌。',
+    change: '输入另一个令牌，即可在 Web UI 执行更多操作。',
     label: '令牌',
     hint: '管理员可用 “synod access add” 创建令牌。令牌只保存在当前标签页，关闭标签页后即清除。',
     use: '使用该令牌',

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { language, texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
-import { type Place, place } from '../app/place.ts';
+import { type Route, route } from '../app/route.ts';
 import { openAddress } from './address.ts';
 import { Lesson } from './lesson.tsx';
 import { ScenarioList } from './scenario-list.tsx';
@@ -15,7 +15,7 @@ const TEXT = texts(
 );
 
 export function Course(): JSX.Element {
-  const here = place.value;
+  const here = route.value;
   const opening = useMemo(() => {
     const [, name] = here.path;
     return name === undefined ? undefined : openAddress(name, here.query);
@@ -36,7 +36,7 @@ export function Course(): JSX.Element {
 }
 
 /** After a link within the course, the reader continues at the heading that it leads to. */
-function useFocusAt(here: Place): void {
+function useFocusAt(here: Route): void {
   const first = useRef(here);
   useLayoutEffect(() => {
     const chapter = document.getElementById(`course-${here.query.get('at') ?? ''}`);

@@ -81,7 +81,7 @@ export const ENGLISH = {
     check: 'Answer in your own words, and then compare',
     questions: [
       [
-        'One vote is no majority. Why must a proposer still give up its value?',
+        'One vote is not a majority. Why must a proposer still give up its value?',
         'The acceptors that it did not hear may have cast the missing votes. The value may be chosen, and the proposer cannot wait to find out. Proposing the same value is safe in both cases.',
       ],
       [

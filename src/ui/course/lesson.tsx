@@ -1,7 +1,7 @@
 /** The ten-minute text: its chapters in order, each with its drawing. */
 import type { ComponentType, JSX } from 'preact';
 import { language, texts } from '../app/language.ts';
-import { linkTo } from '../app/place.ts';
+import { linkTo } from '../app/route.ts';
 import { BlackBox } from './figures/black-box.tsx';
 import { Dilemma } from './figures/dilemma.tsx';
 import { Overlap } from './figures/overlap.tsx';
@@ -100,12 +100,12 @@ function Chapter({ name }: { readonly name: ChapterName }): JSX.Element {
   const chapter = TEXT.value[name];
   const Middle = MIDDLES[name];
   // So that the browser's back button returns to this chapter.
-  const keepPlace = ({ target }: Event): void => {
+  const keepPosition = ({ target }: Event): void => {
     if (target instanceof HTMLAnchorElement)
       history.replaceState(null, '', linkTo(['learn'], { at: name }));
   };
   return (
-    <section class="course-chapter" onClick={keepPlace}>
+    <section class="course-chapter" onClick={keepPosition}>
       <h2 id={`course-${name}`} tabIndex={-1}>
         {chapter.title}
       </h2>

@@ -1,7 +1,7 @@
 /** Links to all scenarios. */
 import type { JSX } from 'preact';
 import { language } from '../app/language.ts';
-import { linkTo } from '../app/place.ts';
+import { linkTo } from '../app/route.ts';
 import { CATALOGUE } from '../../course/catalogue.ts';
 
 export function ScenarioList(): JSX.Element {

@@ -3,7 +3,7 @@ import { useComputed } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { language, texts } from '../app/language.ts';
-import { linkTo } from '../app/place.ts';
+import { linkTo } from '../app/route.ts';
 import { Lanes } from '../diagram/lanes.tsx';
 import type { Scenario } from '../../course/engine/scenario.ts';
 import { ActionPanel } from './actions/action-panel.tsx';
@@ -149,7 +149,7 @@ function Milestones({ player }: { readonly player: Player }): JSX.Element | null
   );
 }
 
-/** Keeps the story in the address. `place` is not told, because it would open the story anew. */
+/** Keeps the story in the address. `route` is not told, because it would open the story anew. */
 function useAddress({ scenario, timeline }: Player): void {
   const link = storyLink(scenario, timeline.value);
   const written = useRef({ link, hash: location.hash });

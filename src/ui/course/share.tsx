@@ -5,7 +5,6 @@ import { Dialog } from '../app/dialog.tsx';
 import { language, texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
 import { svgFile } from '../diagram/svg-file.tsx';
-import { htmlFile } from './html-file.ts';
 import type { Player } from './player.ts';
 import { drawingOf } from './scene-drawing.ts';
 import { storyLink } from './story-link.ts';
@@ -119,4 +118,28 @@ function download(name: string, type: string, text: string): void {
   link.download = name;
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), KEEP_DOWNLOAD_MS);
+}
+
+const FETCH_TIMEOUT_MS = 10_000;
+
+/** `link` comes from `linkTo`, which escapes everything that could end the script. */
+async function htmlFile(link: string): Promise<string> {
+  const start = `if (location.hash === '') history.replaceState(null, '', ${JSON.stringify(link)});`;
+  const isOneFile = document.querySelector('script[type="module"]:not([src])') !== null;
+  const html = isOneFile ? ownFile() : await servedFile();
+  return html.replace('<title>', () => `<script id="story">${start}</script><title>`);
+}
+
+/** A page at `file://` may not read its own file, but the document still holds all of it. */
+function ownFile(): string {
+  const copy = document.importNode(document.documentElement, true);
+  copy.querySelector('#page')?.replaceChildren();
+  copy.querySelector('#story')?.remove();
+  return `<!doctype html>\n${copy.outerHTML}`;
+}
+
+async function servedFile(): Promise<string> {
+  const response = await fetch('learn.html', { signal: AbortSignal.timeout(FETCH_TIMEOUT_MS) });
+  if (!response.ok) throw new Error(`learn.html: HTTP ${response.status}`);
+  return response.text();
 }

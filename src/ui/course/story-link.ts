@@ -1,4 +1,4 @@
-import { linkTo } from '../app/place.ts';
+import { linkTo } from '../app/route.ts';
 import type { Scenario } from '../../course/engine/scenario.ts';
 import { queryOf } from './address.ts';
 import type { Timeline } from './timeline.ts';

@@ -1,6 +1,6 @@
 /**
  * The events as text, each beside its row of the drawing. With `onSelect` each is a button that
- * covers the row; only the current one is reached with Tab, and the arrow keys go on from there.
+ * covers the row; only the current one is reached with Tab, and the arrow keys continue from there.
  */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';

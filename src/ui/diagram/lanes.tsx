@@ -73,7 +73,7 @@ export function DrawnEvents(props: {
     row,
     width,
     timesEnd,
-    place: placeOf(index, current),
+    tense: tenseOf(index, current),
   }));
   return (
     <svg class="lanes-drawing" width={width} height={height} aria-hidden="true">
@@ -90,7 +90,7 @@ export function DrawnEvents(props: {
   );
 }
 
-function placeOf(row: number, current: number | undefined): 'past' | 'current' | 'future' {
+function tenseOf(row: number, current: number | undefined): 'past' | 'current' | 'future' {
   if (current === undefined || row < current) return 'past';
   return row === current ? 'current' : 'future';
 }

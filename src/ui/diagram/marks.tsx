@@ -30,17 +30,17 @@ export interface DrawnRowProps {
   readonly row: PlacedRow;
   readonly width: number;
   readonly timesEnd: number;
-  readonly place: 'past' | 'current' | 'future';
+  readonly tense: 'past' | 'current' | 'future';
 }
 
 /**
  * What lies behind all texts: the row that stands out, and the messages while they are under way.
  * It is drawn for every row before the first text, so that no line crosses a text.
  */
-export function RowBehind({ place, row, width }: DrawnRowProps): JSX.Element {
+export function RowBehind({ tense, row, width }: DrawnRowProps): JSX.Element {
   return (
-    <g class={classesOf(row, place)}>
-      {place === 'current' && (
+    <g class={classesOf(row, tense)}>
+      {tense === 'current' && (
         <rect class="lanes-now" x={0} y={row.top} width={width} height={row.height} />
       )}
       {row.wire !== undefined && <path class="lanes-waits" d={row.wire.waits} />}
@@ -48,10 +48,10 @@ export function RowBehind({ place, row, width }: DrawnRowProps): JSX.Element {
   );
 }
 
-export function DrawnRow({ place, row, timesEnd, width }: DrawnRowProps): JSX.Element {
+export function DrawnRow({ tense, row, timesEnd, width }: DrawnRowProps): JSX.Element {
   const { banner, event, label, reason, wire, x, y } = row;
   return (
-    <g class={classesOf(row, place)}>
+    <g class={classesOf(row, tense)}>
       {event.time !== undefined && (
         <text class="lanes-time" x={timesEnd} y={y + 4} text-anchor="end">
           {event.time}
@@ -69,10 +69,10 @@ export function DrawnRow({ place, row, timesEnd, width }: DrawnRowProps): JSX.El
   );
 }
 
-function classesOf({ event }: PlacedRow, place: string): string {
+function classesOf({ event }: PlacedRow, tense: string): string {
   const phase = event.phase === undefined ? '' : ` lanes-phase${event.phase}`;
   const end = event.end === undefined ? '' : ` lanes-${event.end.replace(' ', '-')}`;
-  return `lanes-row lanes-${place}${phase}${end}`;
+  return `lanes-row lanes-${tense}${phase}${end}`;
 }
 
 function Arrow(props: {

@@ -1,5 +1,5 @@
 /**
- * How wide a text will be, without a browser to ask. The drawing uses a monospaced font for
+ * How wide a string will be, without a browser to ask. The drawing uses a monospaced font for
  * messages, whose characters are 0.6 em wide, and the estimate is a little too wide for others.
  */
 const NARROW_EM = 0.6;

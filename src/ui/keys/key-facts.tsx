@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import type { Item } from '../../client/item.ts';
 import { texts } from '../app/language.ts';
-import { linkTo } from '../app/place.ts';
+import { linkTo } from '../app/route.ts';
 import { durationText, nowMs } from '../cluster/clock.ts';
 
 const TEXT = texts(

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import type { Key } from '../../client/names.ts';
 import { texts } from '../app/language.ts';
-import { linkTo } from '../app/place.ts';
+import { linkTo } from '../app/route.ts';
 import { foldersOf, keyParameter, keyText } from './key-name.ts';
 
 const TEXT = texts({ label: 'Folders', all: 'All keys' }, { label: '目录', all: '所有键' });

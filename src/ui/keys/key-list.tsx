@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
-import { linkTo, replacePlace } from '../app/place.ts';
+import { linkTo, replaceRoute } from '../app/route.ts';
 import { may } from '../cluster/access.ts';
 import { client } from '../cluster/connection.ts';
 import { useReading } from '../cluster/reading.ts';
@@ -45,7 +45,7 @@ const TEXT = texts(
   },
 );
 
-/** The store lists only forwards, so the page remembers from which link it came to each page. */
+/** The store lists only forwards, so the web UI remembers from which link it came to each page. */
 const cameFrom = new Map<string, string>();
 
 export function KeyList({ search }: { readonly search: Search }): JSX.Element {
@@ -58,7 +58,7 @@ export function KeyList({ search }: { readonly search: Search }): JSX.Element {
   }));
   const state = useSignal<'creating' | Written | undefined>(undefined);
   const change = (next: Partial<Search>): void =>
-    replacePlace(['keys'], searchQuery({ ...search, start: '', ...next }));
+    replaceRoute(['keys'], searchQuery({ ...search, start: '', ...next }));
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
     page.again();
@@ -114,7 +114,7 @@ function Entries({ found, search }: PageProps): JSX.Element {
   const summary = useRef<HTMLParagraphElement>(null);
   const shown = useRef(search);
   useEffect(() => {
-    // A reader who followed a link goes on at the top of the new page. One who types stays.
+    // A reader who followed a link continues at the top of the new page. One who types stays.
     const isInForm = document.activeElement?.closest('form') instanceof Element;
     if (shown.current !== search && !isInForm) summary.current?.focus();
     shown.current = search;

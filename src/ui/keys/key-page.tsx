@@ -16,8 +16,7 @@ import { KeyEditor } from './key-editor.tsx';
 import { KeyFacts } from './key-facts.tsx';
 import { KeyHistory } from './key-history.tsx';
 import { Folders } from './key-links.tsx';
-import { readKey } from './key-reader.ts';
-import { useWatch } from './key-watch.ts';
+import { readKey, useWatch } from './key-reader.ts';
 import { ValueView } from './value-view.tsx';
 import { type Written, WrittenNotice } from './written-notice.tsx';
 

@@ -1,4 +1,6 @@
-/** Reads one key from this replica. */
+/** Reads one key from this replica, and watches it while the reader wants that. */
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
 import { SynodError } from '../../client/errors.ts';
 import { Item } from '../../client/item.ts';
 import type { Key } from '../../client/names.ts';
@@ -24,4 +26,32 @@ export async function readKey(key: Key, signal?: AbortSignal): Promise<KeyState>
     if (!(error instanceof SynodError) || error.code !== 'key_not_found') throw error;
     return { item: undefined, revision: error.revision, readAtMs: Date.now() };
   }
+}
+
+export interface KeyWatch {
+  readonly isOn: boolean;
+  /** Why it has ended by itself. */
+  readonly failure: unknown;
+  readonly toggle: () => void;
+}
+
+export function useWatch(key: Key, onChange: () => void): KeyWatch {
+  const state = useSignal<Omit<KeyWatch, 'toggle'>>({ isOn: false, failure: undefined });
+  const { isOn } = state.value;
+  useEffect(() => {
+    if (!isOn) return undefined;
+    const ending = new AbortController();
+    follow(key, onChange, ending.signal).catch((failure: unknown) => {
+      if (!ending.signal.aborted) state.value = { isOn: false, failure };
+    });
+    return () => ending.abort();
+  }, [isOn]);
+  return { ...state.value, toggle: () => (state.value = { isOn: !isOn, failure: undefined }) };
+}
+
+async function follow(key: Key, onChange: () => void, signal: AbortSignal): Promise<void> {
+  // The revision on the screen may be older than the history that the store keeps.
+  const { revision: since } = await readKey(key, signal);
+  onChange();
+  for await (const _ of client.watch({ key, since, signal })) onChange();
 }

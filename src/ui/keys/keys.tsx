@@ -1,7 +1,7 @@
 /** `#/keys?prefix=app/` lists keys, and `#/keys?key=app/colour` shows one. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
-import { place } from '../app/place.ts';
+import { route } from '../app/route.ts';
 import { Screen } from '../cluster/screen.tsx';
 import { KeyList } from './key-list.tsx';
 import { byteString, keyIn, keyText } from './key-name.ts';
@@ -11,7 +11,7 @@ import { searchIn } from './key-search.ts';
 const TEXT = texts({ title: 'Keys' }, { title: '键' });
 
 export function Keys(): JSX.Element {
-  const { query } = place.value;
+  const { query } = route.value;
   const name = keyIn(query, 'key');
   if (name.length === 0) {
     return (

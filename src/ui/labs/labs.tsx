@@ -1,7 +1,7 @@
 /** Presents the labs. They run in a checkout, with `npm run lab`. */
 import type { JSX } from 'preact';
 import { language, texts } from '../app/language.ts';
-import { linkTo } from '../app/place.ts';
+import { linkTo } from '../app/route.ts';
 import { Command } from '../cluster/command.tsx';
 import { type Lab, LABS, LABS_FOLDER } from '../../course/labs.ts';
 

@@ -30,7 +30,7 @@ const TEXT = texts(
     grant: (): Words => ({
       title: 'Create a lease',
       effect:
-        'The lease ends after this time unless it is renewed. This page does not renew it by itself.',
+        'The lease ends after this time unless it is renewed. The web UI does not renew it by itself.',
       done: (result) => `Lease ${result.id} was created.`,
     }),
     renew: ({ id, ttl }: LeaseJson): Words => ({
@@ -46,7 +46,7 @@ const TEXT = texts(
     acquire: (name: string): Words => ({
       title: `Acquire ${name}`,
       effect:
-        'No other client gets the lock until this time is over or the lock is released. This page does not renew it by itself.',
+        'No other client gets the lock until this time is over or the lock is released. The web UI does not renew it by itself.',
       done: (result) => `You hold “${name}” with fence ${result.fence}.`,
     }),
     release: ({ fence, name }: LockJson): Words => ({
@@ -58,7 +58,7 @@ const TEXT = texts(
   {
     grant: () => ({
       title: '创建租约',
-      effect: '如果不续期，租约将在这段时间后结束。本页不会自动续期。',
+      effect: '如果不续期，租约将在这段时间后结束。Web UI 不会自动续期。',
       done: (result) => `已创建租约 ${result.id}。`,
     }),
     renew: ({ id, ttl }) => ({
@@ -73,7 +73,7 @@ const TEXT = texts(
     }),
     acquire: (name) => ({
       title: `获取 ${name}`,
-      effect: '在锁到期或被释放之前，其他客户端无法获得它。本页不会自动续期。',
+      effect: '在锁到期或被释放之前，其他客户端无法获得它。Web UI 不会自动续期。',
       done: (result) => `已获取“${name}”，围栏号为 ${result.fence}。`,
     }),
     release: ({ fence, name }) => ({

@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 import { durationMs } from '../../client/item.ts';
 import type { LeaseJson } from '../../client/routes/leases.ts';
 import { texts } from '../app/language.ts';
-import { linkTo } from '../app/place.ts';
+import { linkTo } from '../app/route.ts';
 import { may } from '../cluster/access.ts';
 import { durationText } from '../cluster/clock.ts';
 import { client, ifPresent } from '../cluster/connection.ts';

@@ -5,7 +5,7 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { durationMs } from '../../client/item.ts';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
-import { linkTo } from '../app/place.ts';
+import { linkTo } from '../app/route.ts';
 import { may } from '../cluster/access.ts';
 import { durationText } from '../cluster/clock.ts';
 import { client, ifPresent } from '../cluster/connection.ts';

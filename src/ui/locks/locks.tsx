@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 import { Dialog } from '../app/dialog.tsx';
 import { texts } from '../app/language.ts';
 import { Outcome } from '../app/outcome.tsx';
-import { place } from '../app/place.ts';
+import { route } from '../app/route.ts';
 import { may } from '../cluster/access.ts';
 import { useAction } from '../cluster/action.ts';
 import { ChangeForm } from '../cluster/change-form.tsx';
@@ -27,7 +27,7 @@ interface Done {
 }
 
 export function Locks(): JSX.Element {
-  const { query } = place.value;
+  const { query } = route.value;
   const open = useSignal<LeaseChange | undefined>(undefined);
   const done = useSignal<Done | undefined>(undefined);
   const ask = (change?: LeaseChange): void => {

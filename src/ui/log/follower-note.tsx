@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import { live } from '../cluster/live.ts';
-import { pageAt } from '../cluster/replica-url.ts';
+import { webUiAt } from '../cluster/replica-url.ts';
 
 const TEXT = texts(
   {
@@ -19,7 +19,7 @@ export function FollowerNote(): JSX.Element | null {
   return (
     <div class="notice info">
       {TEXT.value.note}{' '}
-      <a href={`${pageAt(leader.clientUrl)}${location.hash}`}>{TEXT.value.link}</a>
+      <a href={`${webUiAt(leader.clientUrl)}${location.hash}`}>{TEXT.value.link}</a>
     </div>
   );
 }

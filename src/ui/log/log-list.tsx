@@ -3,7 +3,7 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { texts } from '../app/language.ts';
-import { linkTo } from '../app/place.ts';
+import { linkTo } from '../app/route.ts';
 import { client } from '../cluster/connection.ts';
 import { Failure } from '../cluster/failure.tsx';
 import { live } from '../cluster/live.ts';

@@ -1,7 +1,7 @@
 /** Slots of the log as a table, each with a link to its own page. */
 import type { JSX } from 'preact';
 import { commandText } from '../../client/command-text.ts';
-import { linkTo } from '../app/place.ts';
+import { linkTo } from '../app/route.ts';
 import type { LogSlot } from './log-slot.ts';
 import { TEXT } from './log-texts.ts';
 

@@ -14,7 +14,7 @@ export const TEXT = texts(
       ['applied', 'chosen and applied'],
     ]),
     noop: 'no-op',
-    stop: 'new members or quorums: the log goes on in the next epoch',
+    stop: 'new members or quorums: the log continues in the next epoch',
     more: (count: number) => ` and ${count} more`,
   },
   {

@@ -1,7 +1,7 @@
 /** `#/log` follows the log, and `#/log/120` shows one slot with the way of its write. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
-import { linkTo, place } from '../app/place.ts';
+import { linkTo, route } from '../app/route.ts';
 import { may } from '../cluster/access.ts';
 import { READ_CLUSTER, Screen } from '../cluster/screen.tsx';
 import { FollowerNote } from './follower-note.tsx';
@@ -27,9 +27,9 @@ const TEXT = texts(
 
 export function Log(): JSX.Element {
   const text = TEXT.value;
-  const [, slot] = place.value.path;
+  const [, slot] = route.value.path;
   if (slot !== undefined && isWhole(slot)) return <SlotPage key={slot} slot={Number(slot)} />;
-  const to = place.value.query.get('to');
+  const to = route.value.query.get('to');
   return (
     <Screen title={text.title} needs={[READ_CLUSTER]}>
       <p>{text.about}</p>

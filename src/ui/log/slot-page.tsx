@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 import { commandText } from '../../client/command-text.ts';
 import type { Trace } from '../../client/routes/call.ts';
 import { texts } from '../app/language.ts';
-import { linkTo, place } from '../app/place.ts';
+import { linkTo, route } from '../app/route.ts';
 import { client } from '../cluster/connection.ts';
 import { Failure } from '../cluster/failure.tsx';
 import { live } from '../cluster/live.ts';
@@ -28,7 +28,7 @@ const TEXT = texts(
     more: (count: number) => `${count} more commands share this slot.`,
     meanings: new Map([
       ['txn', 'All guards are judged first. Then one branch runs, in one revision.'],
-      ['compact', 'Gives up the history before this revision. It changes no key.'],
+      ['compact', 'Discards the history before this revision. It changes no key.'],
       ['firstRevision', 'Takes an empty store to revision 1, as clients of etcd expect.'],
     ]),
   },
@@ -63,7 +63,7 @@ export function SlotPage({ slot }: { readonly slot: number }): JSX.Element {
 function Slot({ slot }: { readonly slot: number }): JSX.Element {
   const text = TEXT.value;
   const { failure, found } = useSlot(slot);
-  const trace = traceInLink(place.value.query.get('trace'), slot);
+  const trace = traceInLink(route.value.query.get('trace'), slot);
   return (
     <div class="log">
       <nav class="row log-pages" aria-label={text.pages}>

@@ -8,7 +8,7 @@ import { rights } from '../cluster/access.ts';
 import { useAction } from '../cluster/action.ts';
 import { ChangeForm } from '../cluster/change-form.tsx';
 import { send } from '../cluster/connection.ts';
-import { PageError } from '../cluster/explain.ts';
+import { UiError } from '../cluster/explain.ts';
 import { type KeyWrite, putRequest } from '../keys/key-writes.ts';
 import { linkToTrace } from './trace-link.ts';
 import { Dialog } from '../app/dialog.tsx';
@@ -84,8 +84,8 @@ function writablePrefix(): string {
 
 async function write(request: KeyWrite): Promise<void> {
   const { trace } = await send(request).catch((error: unknown) => {
-    throw error instanceof ConditionFailed ? new PageError(TEXT.value.taken) : error;
+    throw error instanceof ConditionFailed ? new UiError(TEXT.value.taken) : error;
   });
-  if (!trace) throw new PageError(TEXT.value.untraced);
+  if (!trace) throw new UiError(TEXT.value.untraced);
   location.hash = linkToTrace(trace);
 }

@@ -19,13 +19,13 @@ export interface DrawingTexts {
   readonly quorum: string;
   readonly chosen: string;
   readonly applied: string;
-  readonly answer: string;
+  readonly response: string;
   readonly later: string;
 }
 
 const DIGITS = 2;
 
-/** `acceptedLater`: replicas whose votes came after the answer. */
+/** `acceptedLater`: replicas whose votes came after the response. */
 export function tracedDrawing(
   trace: Trace,
   acceptedLater: readonly number[],
@@ -64,7 +64,7 @@ export function tracedDrawing(
   for (const { atMs = 0, event } of steps.toSorted((a, b) => (a.atMs ?? 0) - (b.atMs ?? 0))) {
     add({ ...event, time: timeText(atMs) });
   }
-  add({ on: text.client, from: leader, sentAt: events.length - 1, text: text.answer });
+  add({ on: text.client, from: leader, sentAt: events.length - 1, text: text.response });
   for (const id of acceptedLater) {
     const vote = { on: leader, from: text.replica(id), text: text.accepted, phase: 2 } as const;
     add({ ...vote, sentAt: sentAt.get(id) ?? proposed, facts: [text.later] });

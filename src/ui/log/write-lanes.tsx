@@ -11,7 +11,7 @@ const TEXT = texts(
     title: 'How it was chosen',
     traced: 'The leader measured these times: they count from the moment when it had the command.',
     untraced:
-      'These are the votes that this replica knows of. Times come only with the answer to a write that asks for “trace”, as the writes of keys on this page do.',
+      'These are the votes that this replica knows of. Times come only with the response to a write that asks for “trace”, as the writes of keys in the web UI do.',
     times: 'Times of this write',
     step: 'Step',
     at: 'After',
@@ -35,15 +35,15 @@ const TEXT = texts(
       quorum: 'a quorum accepted',
       chosen: 'Chosen',
       applied: 'executes it',
-      answer: 'answer',
-      later: 'came after the answer',
+      response: 'response',
+      later: 'came after the response',
     },
   },
   {
     title: '这次写入的过程',
     traced: '时间由领导者测量，从它收到完整命令的时刻算起。',
     untraced:
-      '图中是本副本所知的投票。只有带 “trace” 的写入（例如在本页写入键）才会在响应中返回各步耗时。',
+      '图中是本副本所知的投票。只有带 “trace” 的写入（例如在 Web UI 写入键）才会在响应中返回各步耗时。',
     times: '这次写入的时间',
     step: '步骤',
     at: '经过',
@@ -67,7 +67,7 @@ const TEXT = texts(
       quorum: '多数派已接受',
       chosen: '被选定',
       applied: '执行',
-      answer: '响应',
+      response: '响应',
       later: '在响应之后到达',
     },
   },
@@ -104,7 +104,7 @@ export function WriteLanes({ found, trace }: WriteLanesProps): JSX.Element {
   );
 }
 
-/** The log knows more votes than the trace, which ends with the answer. */
+/** The log knows more votes than the trace, which ends with the response. */
 function votesAfter({ accepted }: Trace, found: LogSlot | undefined): readonly number[] {
   const counted = new Set(accepted.map(({ id }) => id));
   return found?.acceptedBy.filter((id) => !counted.has(id)) ?? [];

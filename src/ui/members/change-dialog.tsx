@@ -31,7 +31,7 @@ const TEXT = texts(
     isVoter: 'Let it vote once it has caught up',
     example: (url: string) => `For example ${url}`,
     whole: 'Enter a whole number above 0.',
-    own: 'This replica serves this page. Afterwards, open the page at another one.',
+    own: 'This replica serves this web UI. Afterwards, open the web UI at another one.',
   },
   {
     check: '检查变更',
@@ -43,7 +43,7 @@ const TEXT = texts(
     isVoter: '追上进度后参与投票',
     example: (url: string) => `例如 ${url}`,
     whole: '请输入正整数。',
-    own: '本页由该副本提供。操作完成后，请在其他副本上打开本页。',
+    own: '此 Web UI 由该副本提供。操作完成后，请在其他副本上打开 Web UI。',
   },
 );
 

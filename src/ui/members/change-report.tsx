@@ -1,4 +1,4 @@
-/** The answer to a dry run: the voters and quorums before and after a change. */
+/** The response to a dry run: the voters and quorums before and after a change. */
 import type { JSX } from 'preact';
 import type { ChangeReport, QuorumReport } from '../../client/routes/cluster.ts';
 import { texts } from '../app/language.ts';

@@ -3,7 +3,7 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import { Outcome } from '../app/outcome.tsx';
-import { place, replacePlace } from '../app/place.ts';
+import { route, replaceRoute } from '../app/route.ts';
 import { may } from '../cluster/access.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { refresh } from '../cluster/live.ts';
@@ -62,7 +62,7 @@ function Membership({ status }: { readonly status: ClusterStatus }): JSX.Element
   const text = TEXT.value;
   const { quorums, transfers } = status;
   const done = useSignal<Change | undefined>(undefined);
-  const change = changeIn(place.value.query);
+  const change = changeIn(route.value.query);
   const mayChange = may(WRITE_CLUSTER);
   const openedAt = location.hash;
   const finish = (): void => {
@@ -108,7 +108,7 @@ function Membership({ status }: { readonly status: ClusterStatus }): JSX.Element
 }
 
 function closeDialog(): void {
-  replacePlace(['members'], {});
+  replaceRoute(['members'], {});
 }
 
 function MemberTable({ status }: { readonly status: ClusterStatus }): JSX.Element {
@@ -171,7 +171,7 @@ function MemberTable({ status }: { readonly status: ClusterStatus }): JSX.Elemen
 function ChangeButton({ look, replica, type }: Change & { readonly look?: string }): JSX.Element {
   const isOfMember = replica > 0;
   const open = (): void =>
-    replacePlace(['members'], { do: type, ...(isOfMember && { replica: `${replica}` }) });
+    replaceRoute(['members'], { do: type, ...(isOfMember && { replica: `${replica}` }) });
   return (
     <button
       type="button"

@@ -34,7 +34,7 @@ export interface ReplicaState {
 export interface ClusterState {
   /** By lane. */
   readonly replicas: Readonly<Record<string, ReplicaState>>;
-  /** The faults that are going on, by id. Only torture records when a fault ends. */
+  /** The faults that are active, by id. Only torture records when a fault ends. */
   readonly faults: ReadonlyMap<number, string>;
 }
 

@@ -255,8 +255,8 @@ export class StepBuilder {
     this.#lanes.set(id, lane);
     if (this.#lanes.size <= MAX_REPLICAS) return lane;
     throw new TraceError(
-      `The page can draw at most ${MAX_REPLICAS} replicas.`,
-      `本页最多只能画出 ${MAX_REPLICAS} 个副本。`,
+      `The web UI can draw at most ${MAX_REPLICAS} replicas.`,
+      `Web UI 最多只能画出 ${MAX_REPLICAS} 个副本。`,
     );
   }
 }

@@ -12,7 +12,7 @@ const TEXT = texts(
     step: (number: number, time: string) => `Step ${number}, at ${time}`,
     sent: (time: string) => `Go to when it was sent, ${time}`,
     underWay: 'It had not arrived when the run ended.',
-    faults: { simulator: 'Latest faults', torture: 'Faults going on' },
+    faults: { simulator: 'Latest faults', torture: 'Active faults' },
   },
   {
     current: '当前步骤',

@@ -1,4 +1,4 @@
-/** The page's own words about steps. The texts in a trace are always in English. */
+/** The web UI's own words about steps. The texts in a trace are always in English. */
 import type { Language } from '../../course/engine/words.ts';
 
 const ENGLISH = {

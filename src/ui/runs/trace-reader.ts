@@ -1,4 +1,4 @@
-/** Reads a trace piece by piece, so that the page stays usable and a wrong file fails at once. */
+/** Reads a trace piece by piece, so that the web UI stays usable and a wrong file fails at once. */
 import { type Fields, fieldsIn, isFields, numberIn, TraceError } from './fields.ts';
 import type { Recording } from './recording.ts';
 import { StepBuilder } from './step-builder.ts';
@@ -72,15 +72,15 @@ function headerOf(line: string): Header {
   const version = numberIn(fields, 'version');
   if (version !== VERSION) {
     throw new TraceError(
-      `The trace has format version ${version}, and this page reads version ${VERSION}. Open it with the Synod that recorded it.`,
-      `这份记录的格式版本是 ${version}，本页只支持版本 ${VERSION}。请用生成它的那一版 Synod 打开。`,
+      `The trace has format version ${version}, and this web UI reads version ${VERSION}. Open it with the Synod that recorded it.`,
+      `这份记录的格式版本是 ${version}，Web UI 只支持版本 ${VERSION}。请用生成它的那一版 Synod 打开。`,
     );
   }
   const events = numberIn(fields, 'events');
   if (events > MAX_EVENTS) {
     throw new TraceError(
-      `The trace has ${events} events, and this page can hold ${MAX_EVENTS}. Record a shorter run.`,
-      `这份记录有 ${events} 个事件，超过了本页的上限 ${MAX_EVENTS}。请记录一次较短的运行。`,
+      `The trace has ${events} events, and the web UI can hold ${MAX_EVENTS}. Record a shorter run.`,
+      `这份记录有 ${events} 个事件，超过了 Web UI 的上限 ${MAX_EVENTS}。请记录一次较短的运行。`,
     );
   }
   if (format === 'synod-torture')

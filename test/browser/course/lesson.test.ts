@@ -95,10 +95,10 @@ describe.skipIf(!hasBrowser)('the course', () => {
   });
 
   test.each(LOOKS)('has no faults: $language, $theme, $width px', async (look) => {
-    for (const place of ['learn', 'learn/own-value?step=17', 'learn/gap?step=23']) {
-      const view = await page().open(place, look);
-      await view.shoot(place);
-      expect([place, ...(await view.faults())]).toEqual([place]);
+    for (const route of ['learn', 'learn/own-value?step=17', 'learn/gap?step=23']) {
+      const view = await page().open(route, look);
+      await view.shoot(route);
+      expect([route, ...(await view.faults())]).toEqual([route]);
     }
     const view = await page().open('learn/many?step=3', look);
     await view.tab.locator('.course-offer button').nth(1).click();

@@ -86,11 +86,11 @@ export class UiPage {
   }
 
   /**
-   * Opens a place, such as `keys?prefix=a`, in a browser that remembers nothing, and waits until its
+   * Opens a route, such as `keys?prefix=a`, in a browser that remembers nothing, and waits until its
    * view is there. The tab closes with the test.
    */
-  open(place = '', look: Look = {}): Promise<View> {
-    return openView(this.browser, `${this.url}/ui/#/${place}`, look);
+  open(route = '', look: Look = {}): Promise<View> {
+    return openView(this.browser, `${this.url}/ui/#/${route}`, look);
   }
 }
 
@@ -136,14 +136,14 @@ export class View {
     });
   }
 
-  /** Waits until the frame says that the view of this place is shown. */
+  /** Waits until the frame says that the view of this route is shown. */
   async settle(): Promise<void> {
     await this.tab.locator('main[aria-busy="false"]').waitFor();
   }
 
-  /** Goes to another place, as a link does. */
-  async go(place: string): Promise<void> {
-    const { href } = new URL(`#/${place}`, this.tab.url());
+  /** Goes to another route, as a link does. */
+  async go(route: string): Promise<void> {
+    const { href } = new URL(`#/${route}`, this.tab.url());
     await this.tab.goto(href);
     await this.settle();
   }

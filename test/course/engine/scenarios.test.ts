@@ -1,4 +1,4 @@
-/** The page plays each scenario as the transcripts tell it, message by message. */
+/** The web UI plays each scenario as the transcripts tell it, message by message. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { sceneAfter } from '../../../src/course/engine/scene.ts';
@@ -11,7 +11,7 @@ function eventsOf(text: string): ReadonlyMap<string, string> {
   return new Map(lines.map(([line, number = '']) => [number, line]));
 }
 
-describe('a scenario of the page', () => {
+describe('a scenario of the web UI', () => {
   it.each(SCENARIOS)('$name tells what its transcript tells', ({ actions, name, setting }) => {
     const scene = sceneAfter(setting, actions);
     expect(scene.ignored).toEqual([]);

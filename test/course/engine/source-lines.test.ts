@@ -1,5 +1,5 @@
 /**
- * The page points to lines of `src/paxos`. If you move one, write the new numbers with
+ * The web UI points to lines of `src/paxos`. If you move one, write the new numbers with
  * `SYNOD_GOLDEN=write npx vitest run --project unit test/course/engine`. If you change one, quote it
  * again in `src/course/engine/source-lines.ts`.
  */
@@ -10,7 +10,7 @@ import { SOURCE_LINES } from '../../../src/course/engine/source-lines.ts';
 const TABLE = 'src/course/engine/source-lines.ts';
 const isWriting = process.env['SYNOD_GOLDEN'] === 'write';
 
-function placesOf({ code, file }: { readonly code: string; readonly file: string }): number[] {
+function lineNumbersOf({ code, file }: { readonly code: string; readonly file: string }): number[] {
   const lines = readFileSync(file, 'utf8').split('\n');
   return lines.flatMap((line, index) => (line.trim() === code ? [index + 1] : []));
 }
@@ -21,9 +21,9 @@ function renumbered(table: string, code: string, line: number): string {
   return [before.replace(/\d+(,\s*['"])$/, `${line}$1`), ...after].join(code);
 }
 
-describe('a line of source that the page names', () => {
-  it.each(Object.entries(SOURCE_LINES))('%s is where the page says', (_, place) => {
-    const places = placesOf(place);
+describe('a line of source that the web UI names', () => {
+  it.each(Object.entries(SOURCE_LINES))('%s is where the web UI says', (_, place) => {
+    const places = lineNumbersOf(place);
     const [line] = places;
     if (isWriting && line !== undefined) {
       writeFileSync(TABLE, renumbered(readFileSync(TABLE, 'utf8'), place.code, line));

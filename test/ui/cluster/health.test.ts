@@ -36,7 +36,7 @@ test('a member without a vote is missed, but its failure costs nothing', () => {
   expect(health).toMatchObject({ members: 4, silent: [4], spare: 1, state: 'worse' });
 });
 
-test('the quorums of the cluster decide, where they are no majorities', () => {
+test('the quorums of the cluster decide, where they are not majorities', () => {
   const members = [1, 2, 3, 4, 5].map((id) => memberWith(id, { reachable: id <= 3 }));
   const health = healthOf(statusWith({ members }), { phase1: 4, phase2: 2 });
   // Two voters are enough to write, but no new leader can be elected.

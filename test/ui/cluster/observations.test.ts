@@ -26,7 +26,7 @@ test('tells since when a replica does not answer, until it is back', () => {
   expect(back.changes.map(({ type }) => type)).toEqual(['back', 'silent']);
 });
 
-test('does not invent a time for a replica that was away before the page looked', () => {
+test('does not invent a time for a replica that was away before the web UI looked', () => {
   const { changes, silentSinceMs } = seen(without3, without3);
   expect([changes.length, silentSinceMs.size]).toEqual([0, 0]);
 });
@@ -41,7 +41,7 @@ test('notices new members, new leaders, and those that left', () => {
   ]);
 });
 
-test('a replica that starts and knows no members yet is no news about the others', () => {
+test('a replica that starts and knows no members yet is not news about the others', () => {
   const starting = statusWith({ members: [], leader: null });
   expect(seen(starting, statusWith()).changes).toEqual([]);
 });

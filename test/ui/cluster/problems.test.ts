@@ -49,7 +49,7 @@ test('a slow disk and a slow processor are known, so that they can be told in bo
   ]);
 });
 
-test('a warning that the page does not know is shown as it is', () => {
+test('a warning that the web UI does not know is shown as it is', () => {
   const text = 'replica 3 at http://10.0.0.3:7601 has another secret';
   expect(problemsOf(statusWith({ reasons: ['no leader is known'], warnings: [text] }))).toEqual([
     { type: 'notReady', text: 'no leader is known' },

@@ -23,6 +23,6 @@ test('only what a text area can hold is edited as text', () => {
   ]);
 });
 
-test.each(['0', '0 0', 'fg', '0x00'])('“%s” is no value in hexadecimal', (text) => {
+test.each(['0', '0 0', 'fg', '0x00'])('“%s” is not a value in hexadecimal', (text) => {
   expect(bytesIn({ type: 'hex', text })).toBeUndefined();
 });

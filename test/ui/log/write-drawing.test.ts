@@ -20,7 +20,7 @@ const TEXT: DrawingTexts = {
   quorum: 'quorum',
   chosen: 'chosen',
   applied: 'applied',
-  answer: 'answer',
+  response: 'response',
   later: 'late',
 };
 
@@ -60,7 +60,7 @@ test('draws a write as the leader measured it', () => {
     'R3 > R1: accepted: 1.68 ms',
     'R1: quorum: 1.68 ms',
     'R1: applied: 1.74 ms',
-    'R1 > client: answer',
+    'R1 > client: response',
     'R2 > R1: accepted',
   ]);
 });

@@ -11,7 +11,7 @@ export const LEFT_BEHIND: Story = {
   processes P1 P2 A1 A2 A3 L1
   round P2 1
 
-  say P1's accept reaches only A1. Then P1 crashes. One vote is no majority, so nothing is chosen yet.
+  say P1's accept reaches only A1. Then P1 crashes. One vote is not a majority, so nothing is chosen yet.
   zh P1 的 accept 只到达 A1，随后 P1 崩溃。一票不是多数派，所以还没有选定任何值。
   lanes
   propose P1 cat to A1 A2

@@ -69,10 +69,10 @@ function Retries({ player }: PanelProps): JSX.Element {
     <label class="field">
       {TEXT.value.retry}
       <select
-        value={nameOf(backOff)}
+        value={backOffName(backOff)}
         onChange={({ currentTarget }) => choose(BACK_OFFS[currentTarget.selectedIndex])}
       >
-        {BACK_OFFS.map(nameOf).map((name) => (
+        {BACK_OFFS.map(backOffName).map((name) => (
           <option key={name} value={name}>
             {TEXT.value[name]}
           </option>
@@ -82,7 +82,7 @@ function Retries({ player }: PanelProps): JSX.Element {
   );
 }
 
-function nameOf(backOff: BackOff = { how: 'never' }): BackOff['how'] | 'fixed' {
+function backOffName(backOff: BackOff = { how: 'never' }): BackOff['how'] | 'fixed' {
   return backOff.how === 'random' && backOff.low === backOff.high ? 'fixed' : backOff.how;
 }
 

@@ -4,13 +4,13 @@
  */
 import { signal } from '@preact/signals';
 
-export interface Place {
+export interface Route {
   /** Between the slashes, decoded: `['learn', 'many']`. */
   readonly path: readonly string[];
   readonly query: URLSearchParams;
 }
 
-function currentPlace(): Place {
+function currentRoute(): Route {
   const [path = '', query = ''] = location.hash.replace(/^#\/?/, '').split('?', 2);
   const parts = path.split('/').filter((part) => part !== '');
   return { path: parts.map(decoded), query: new URLSearchParams(query) };
@@ -25,7 +25,7 @@ function decoded(part: string): string {
   }
 }
 
-export const place = signal<Place>(currentPlace());
+export const route = signal<Route>(currentRoute());
 
 let moves = 0;
 
@@ -36,10 +36,10 @@ export function hasMoved(): boolean {
 
 addEventListener('hashchange', () => {
   moves += 1;
-  place.value = currentPlace();
+  route.value = currentRoute();
 });
 
-/** The `href` of a link within the page. */
+/** The `href` of a link within the web UI. */
 export function linkTo(
   path: readonly string[],
   query: Readonly<Record<string, string>> = {},
@@ -49,10 +49,10 @@ export function linkTo(
 }
 
 /** Changes the address without a new entry in the browser's history. */
-export function replacePlace(
+export function replaceRoute(
   path: readonly string[],
   query: Readonly<Record<string, string>>,
 ): void {
   history.replaceState(null, '', linkTo(path, query));
-  place.value = currentPlace();
+  route.value = currentRoute();
 }
