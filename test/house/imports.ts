@@ -3,7 +3,7 @@ import path from 'node:path';
 import { importsOf, type SourceFile } from './source.ts';
 
 /** The folders in order. A folder may only import from those before it. */
-const ORDER = [
+export const ORDER = [
   'src/paxos',
   'src/kv',
   'src/config',

@@ -5,6 +5,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { ORDER } from './imports.ts';
 
 const PAGES = [
   ...readdirSync('.').filter((name) => /^(README.*|CONTRIBUTING)\.md$/.test(name)),
@@ -75,4 +76,10 @@ test('anchors are those of GitHub', () => {
   const text =
     '# Was `a_b`: so?\n## A [link](b.md)\n## 活锁，再来\n# Was `a_b`: so?\n```\n# no\n```\n';
   expect([...anchorsOf(text)]).toEqual(['was-a_b-so', 'a-link', '活锁再来', 'was-a_b-so-1']);
+});
+
+test('CONTRIBUTING lists the folders of src in the order in which they may import', () => {
+  const rows = readFileSync('CONTRIBUTING.md', 'utf8').matchAll(/^\| `(src\/\w+)` /gm);
+  const folders = ORDER.filter((folder) => folder.startsWith('src/'));
+  expect([...rows].map(([, folder]) => folder)).toEqual(folders);
 });
