@@ -198,11 +198,11 @@ function costOf({ replicasUs }: Sample, part: ThreadGroup | 'total'): readonly n
 
 function groupBy<T>(
   values: readonly T[],
-  nameOf: (value: T) => string,
+  groupOf: (value: T) => string,
 ): ReadonlyMap<string, readonly T[]> {
   const groups = new Map<string, T[]>();
   for (const value of values) {
-    const name = nameOf(value);
+    const name = groupOf(value);
     groups.set(name, [...(groups.get(name) ?? []), value]);
   }
   return groups;

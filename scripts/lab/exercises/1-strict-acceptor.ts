@@ -11,7 +11,7 @@ interface Vote {
   readonly value: string;
 }
 
-type Answer =
+type Reply =
   | { readonly type: 'promise'; readonly accepted: Vote | undefined }
   | { readonly type: 'accepted' }
   | { readonly type: 'rejected' };
@@ -24,7 +24,7 @@ export class Acceptor {
    * Phase 1b. Ballots are whole numbers from 1.
    * 阶段 1b。提案编号是从 1 开始的整数。
    */
-  onPrepare(ballot: number): Answer {
+  onPrepare(ballot: number): Reply {
     if (ballot < this.promised) return { type: 'rejected' };
     this.promised = ballot;
     return { type: 'promise', accepted: this.accepted };
@@ -34,7 +34,7 @@ export class Acceptor {
    * Phase 2b. Messages can be lost, repeated, or arrive in any order.
    * 阶段 2b。消息可能丢失、重复或乱序。
    */
-  onAccept(ballot: number, value: string): Answer {
+  onAccept(ballot: number, value: string): Reply {
     if (ballot !== this.promised) return { type: 'rejected' };
     this.accepted = { ballot, value };
     return { type: 'accepted' };

@@ -169,20 +169,17 @@ function coordinationChecks(ctl: Etcdctl) {
       await ctl.hasKeys('mutex/', 0);
     },
     async elect() {
-      const anna = ctl.start('elect office anna');
+      const anna = ctl.start('elect mayor anna');
       await anna.printed(/anna/);
-      const [observer, berta] = [
-        ctl.start('elect --listen office'),
-        ctl.start('elect office berta'),
-      ];
+      const [observer, berta] = [ctl.start('elect --listen mayor'), ctl.start('elect mayor berta')];
       await observer.printed(/anna/);
-      await ctl.hasKeys('office/', 2);
+      await ctl.hasKeys('mayor/', 2);
       assert.equal(berta.text(), '');
       anna.signal('SIGINT');
       await berta.printed(/berta/);
       await observer.printed(/anna[^]*berta/);
       berta.signal('SIGINT');
-      await ctl.hasKeys('office/', 0);
+      await ctl.hasKeys('mayor/', 0);
     },
   };
 }

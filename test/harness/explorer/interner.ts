@@ -3,13 +3,13 @@
  * values that occur in many states.
  */
 export class Interner<Value> {
-  readonly #nameOf: (value: Value) => string;
+  readonly #identityOf: (value: Value) => string;
   readonly #numbers = new Map<string, number>();
   readonly #values: Value[] = [];
 
   /** Two values must have the same name if and only if they are equal. */
-  constructor(nameOf: (value: Value) => string) {
-    this.#nameOf = nameOf;
+  constructor(identityOf: (value: Value) => string) {
+    this.#identityOf = identityOf;
   }
 
   get size(): number {
@@ -17,7 +17,7 @@ export class Interner<Value> {
   }
 
   numberOf(value: Value): number {
-    const name = this.#nameOf(value);
+    const name = this.#identityOf(value);
     const known = this.#numbers.get(name);
     if (known !== undefined) return known;
     const number = this.#values.length;

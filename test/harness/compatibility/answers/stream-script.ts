@@ -128,12 +128,12 @@ export async function locks(pair: Pair): Promise<void> {
 
 export async function elections(pair: Pair): Promise<void> {
   for (const ID of [0x41, 0x42]) await pair.send('lease/grant', { ID, TTL });
-  const name = 'office';
+  const name = 'mayor';
   await pair.send('election/leader', { name });
   const won = await pair.send('election/campaign', { name, lease: 0x41, value: 'anna' });
   const leader = {
     name,
-    key: 'office/41',
+    key: 'mayor/41',
     rev: Number(memberAt(won, 'leader', 'rev')),
     lease: 0x41,
   };
@@ -144,7 +144,7 @@ export async function elections(pair: Pair): Promise<void> {
     { name, lease: 0x42, value: 'berta' },
     { revision: 'wonAt' },
   );
-  await queued(pair, 'office/', 2);
+  await queued(pair, 'mayor/', 2);
   await pair.send('election/leader', { name });
   await pair.send('election/proclaim', { leader, value: 'anna again' });
   await observer.compare(1);
