@@ -42,7 +42,7 @@ export interface ServerOptions {
   readonly logger: Logger;
   readonly droppedLines: () => number;
   readonly version: string;
-  /** Where the page at `/ui/` is. */
+  /** Where the web UI is. */
   readonly pageFolder: string;
   /** The replica was suspect and has rejoined the cluster. It must be closed and opened again. */
   readonly onRejoined: () => void;

@@ -14,7 +14,7 @@ const WARN_BEFORE_MS = 14 * DAY_MS;
 /** Certificates that live for hours are renewed when less than this of their life is left. */
 const WARN_SHARE = 0.2;
 /** A `caFile` with more is a bundle such as that of the system, in which some CA always expires. */
-const MAX_WATCHED_AUTHORITIES = 16;
+const MAX_WATCHED_CAS = 16;
 
 export interface Complaint {
   readonly text: string;
@@ -62,7 +62,7 @@ export function firstToExpire(tls: PortTls): Validity {
 
 /** Once it has expired, no client has a valid certificate. */
 function lastForClients({ certificate, settings }: PortTls): X509Certificate | undefined {
-  return settings.requireCertificate ? lastToExpire(certificate.authorities) : undefined;
+  return settings.requireCertificate ? lastToExpire(certificate.caCertificates) : undefined;
 }
 
 function validityOf({ validFrom, validTo }: X509Certificate): Validity {
@@ -79,7 +79,7 @@ function isAboutDates(failure: HandshakeFailure | undefined): boolean {
 }
 
 function dateComplaints(tls: PortTls, { failure, nowMs, port }: Circumstances) {
-  const { authorities, chain, signers } = tls.certificate;
+  const { caCertificates, chain, signers } = tls.certificate;
   const { caFile, certFile } = tls.settings;
   const [leaf] = chain;
   const own = validityOf(leaf);
@@ -89,7 +89,7 @@ function dateComplaints(tls: PortTls, { failure, nowMs, port }: Circumstances) {
     const text = `${port}.certFile: the certificate in ${certFile} ${ofLeaf.text}`;
     found.push({ ...ofLeaf, text });
   }
-  for (const one of watchedAuthorities(tls)) {
+  for (const one of watchedCas(tls)) {
     const validity = validityOf(one);
     // A CA that ends before a certificate that it has signed is not one that is renewed daily.
     const isEarly = validity.validUntilMs <= own.validUntilMs;
@@ -99,7 +99,9 @@ function dateComplaints(tls: PortTls, { failure, nowMs, port }: Circumstances) {
       nowMs,
     );
     if (complaint === undefined) continue;
-    const [setting, file] = authorities.includes(one) ? ['caFile', caFile] : ['certFile', certFile];
+    const [setting, file] = caCertificates.includes(one)
+      ? ['caFile', caFile]
+      : ['certFile', certFile];
     const isNeeded =
       (signers.includes(one) && isAboutDates(failure)) || one === lastForClients(tls);
     const what = `${port}.${setting}: the certificate of the CA ${oneLine(one.subject)} in ${file}`;
@@ -109,10 +111,15 @@ function dateComplaints(tls: PortTls, { failure, nowMs, port }: Circumstances) {
 }
 
 /** Not those that were renewed: the files have them a second time, with a later end. */
-function watchedAuthorities(tls: PortTls): readonly X509Certificate[] {
-  const { authorities, chain, signers } = tls.certificate;
-  const isBundle = authorities.length > MAX_WATCHED_AUTHORITIES;
-  const all = [...signers, lastForClients(tls), ...(isBundle ? [] : authorities), ...chain.slice(1)]
+function watchedCas(tls: PortTls): readonly X509Certificate[] {
+  const { caCertificates, chain, signers } = tls.certificate;
+  const isBundle = caCertificates.length > MAX_WATCHED_CAS;
+  const all = [
+    ...signers,
+    lastForClients(tls),
+    ...(isBundle ? [] : caCertificates),
+    ...chain.slice(1),
+  ]
     .filter((one) => one !== undefined)
     .filter(({ fingerprint256 }) => fingerprint256 !== chain[0].fingerprint256);
   const latestOf = ({ publicKey, subject }: X509Certificate): X509Certificate | undefined =>
@@ -181,8 +188,8 @@ function handshakeComplaint(
   if (isUnknown && port === 'tls.peer') {
     const from = `has signed ${what}, which comes from ${oneLine(certificate.chain[0].issuer)}`;
     const advice = `put this CA into ${port}.caFile, or the certificates in between into certFile`;
-    if (caFile !== undefined) return broken(`no authority in ${caFile} ${from}: ${advice}`);
-    return isInUse ? broken(`no authority that this machine trusts ${from}: ${advice}`) : undefined;
+    if (caFile !== undefined) return broken(`no CA in ${caFile} ${from}: ${advice}`);
+    return isInUse ? broken(`no CA that this machine trusts ${from}: ${advice}`) : undefined;
   }
   if (failure.role === 'client' && failure.code === 'INVALID_PURPOSE') {
     return broken(

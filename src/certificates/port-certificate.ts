@@ -1,5 +1,5 @@
 /**
- * Reads the certificate of a port with its key and authorities. What makes them useless at all
+ * Reads the certificate of a port with its key and CAs. What makes them useless at all
  * times is a problem, and the port does not take them. What depends on the date or on the other
  * side of a connection is a complaint (complaints.ts).
  */
@@ -14,16 +14,16 @@ export interface CertificateFiles {
   readonly caFile?: string;
 }
 
-/** In the form that Node's TLS takes: texts in PEM format. */
+/** In the form that Node's TLS takes: strings in PEM format. */
 export interface PortCertificate {
   readonly cert: string;
   readonly key: string;
-  /** `undefined`: the authorities that this machine trusts. */
+  /** `undefined`: the CAs that this machine trusts. */
   readonly ca: string | undefined;
   /** What `cert` holds: the certificate of the port, and those that it sends along. */
   readonly chain: Certificates;
   /** What `ca` holds. */
-  readonly authorities: readonly X509Certificate[];
+  readonly caCertificates: readonly X509Certificate[];
   /** Who has signed the certificate of the port, who has signed that, and so on, in both files. */
   readonly signers: readonly X509Certificate[];
 }
@@ -66,20 +66,20 @@ export function readCertificate(port: string, files: CertificateFiles): Certific
       );
     }
     const ca = caFile === undefined ? undefined : textOf(`${port}.caFile`, caFile);
-    const authorities = ca === undefined ? [] : certificatesIn(`${port}.caFile: ${caFile}`, ca);
+    const caCertificates = ca === undefined ? [] : certificatesIn(`${port}.caFile: ${caFile}`, ca);
     const problem = opensslProblem({ cert, key, ca });
     if (problem !== undefined) {
       throw new Refusal(`${port}.certFile: OpenSSL does not take ${certFile}: ${problem}`);
     }
-    const signers = signersOf(leaf, [...authorities, ...chain.slice(1)]);
-    return { type: 'certificate', certificate: { cert, key, ca, chain, authorities, signers } };
+    const signers = signersOf(leaf, [...caCertificates, ...chain.slice(1)]);
+    return { type: 'certificate', certificate: { cert, key, ca, chain, caCertificates, signers } };
   } catch (error) {
     if (error instanceof Refusal) return { type: 'refused', problem: error.message };
     throw error;
   }
 }
 
-/** Of an authority that was renewed, the certificate that lasts longest counts. */
+/** Of a CA that was renewed, the certificate that lasts longest counts. */
 function signersOf(
   signed: X509Certificate,
   others: readonly X509Certificate[],

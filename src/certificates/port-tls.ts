@@ -6,7 +6,7 @@ import type { SecureContextOptions, Server, TlsOptions } from 'node:tls';
 import type { CertificateFiles, PortCertificate } from './port-certificate.ts';
 
 export interface PortTlsSettings extends CertificateFiles {
-  /** Whether a client needs a certificate that an authority in `caFile` has signed. */
+  /** Whether a client needs a certificate that a CA in `caFile` has signed. */
   readonly requireCertificate: boolean;
   /** Whether the port also takes connections without TLS. */
   readonly allowPlainText: boolean;

@@ -38,7 +38,7 @@ export function addressOf(socket: Duplex & Partial<Pick<Socket, 'remoteAddress'>
 }
 
 export const NO_CERTIFICATE = 'there is none';
-export const UNKNOWN_CA = 'no known authority has signed it';
+export const UNKNOWN_CA = 'no known CA has signed it';
 
 /** What OpenSSL's codes mean for the certificate of the other side. */
 const TROUBLES: Readonly<Record<string, string>> = {

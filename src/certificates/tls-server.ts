@@ -19,7 +19,7 @@ import {
 
 export interface TlsServerOptions {
   readonly tls: PortTls;
-  /** Returns a whole HTTP answer. `address` is that of the client. */
+  /** Returns a whole HTTP response. `address` is that of the client. */
   readonly refuse: (refusal: TlsRefusal, address: string) => string;
   /** Hears of each refusal, and of each handshake that fails. */
   readonly onFailure?: OnTlsFailure | undefined;
@@ -34,7 +34,7 @@ export interface TlsServerOptions {
 
 const HANDSHAKE_MS = 10_000;
 const MAX_HANDSHAKES = 1_024;
-/** Closing a connection with unread bytes at once could lose the answer. */
+/** Closing a connection with unread bytes at once could lose the response. */
 const LINGER_MS = 1_000;
 const BEGINNING_CHARS = 64;
 
@@ -53,7 +53,7 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
   };
   const refuseWith = (socket: Socket, refusal: TlsRefusal): void => {
     onFailure?.(refusal, addressOf(socket));
-    answer(socket, refuse(refusal, addressOf(socket)));
+    respond(socket, refuse(refusal, addressOf(socket)));
   };
   const opening = new Map<string, Socket>();
   const terminator = createTerminator(tls, {
@@ -65,12 +65,12 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
   /** Why a handshake has failed, by connection, until that has closed. */
   const errors = new WeakMap<Socket, string | undefined>();
   terminator.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
-    const connection = opening.get(nameOf(socket));
+    const connection = opening.get(remoteEndOf(socket));
     if (connection !== undefined) errors.set(connection, error.code);
     socket.destroy();
   });
   terminator.on('secureConnection', (socket) => {
-    opening.delete(nameOf(socket));
+    opening.delete(remoteEndOf(socket));
     // As every connection of an HTTP server.
     socket.allowHalfOpen = true;
     const why = requireCertificate ? certificateProblem(socket) : undefined;
@@ -79,7 +79,7 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
   });
 
   const shakeHands = (socket: Socket): void => {
-    const [name, address] = [nameOf(socket), addressOf(socket)];
+    const [name, address] = [remoteEndOf(socket), addressOf(socket)];
     socket.prependOnceListener('close', () => {
       if (opening.get(name) !== socket) return;
       onFailure?.({ type: 'handshake', code: errors.get(socket) ?? 'ECONNRESET' }, address);
@@ -92,7 +92,7 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
   const sort = (socket: Socket, first: Buffer): void => {
     socket.unshift(first);
     if (beginsTls(first)) return shakeHands(socket);
-    opening.delete(nameOf(socket));
+    opening.delete(remoteEndOf(socket));
     if (tls.settings.allowPlainText) return serve(socket);
     const beginning = first.toString('latin1', 0, BEGINNING_CHARS);
     refuseWith(socket, { type: 'plainText', beginning });
@@ -100,7 +100,7 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
 
   server.removeAllListeners('connection');
   server.on('connection', (socket: Socket) => {
-    const name = nameOf(socket);
+    const name = remoteEndOf(socket);
     opening.set(name, socket);
     const timer = setTimeout(() => socket.destroy(), HANDSHAKE_MS);
     const end = (): void => void socket.destroy();
@@ -132,7 +132,7 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
 }
 
 /** The same for a connection and for the TLS on top of it. */
-function nameOf({ remoteAddress, remotePort }: Socket): string {
+function remoteEndOf({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress} ${remotePort}`;
 }
 
@@ -147,7 +147,7 @@ function certificateProblem(socket: TLSSocket): string | undefined {
   return certificateTrouble(String(socket.authorizationError));
 }
 
-function answer(socket: Socket, text: string): void {
+function respond(socket: Socket, text: string): void {
   socket.on('error', () => socket.destroy());
   socket.resume();
   socket.end(text);

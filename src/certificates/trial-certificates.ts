@@ -1,6 +1,6 @@
 /**
  * Makes a certificate authority and certificates, to try TLS with or to secure a small cluster. The
- * folder keeps the authority, so that more certificates can be made later:
+ * folder keeps the CA, so that more certificates can be made later:
  *
  *     ca.crt          everybody who connects needs it        ca.key       signs certificates
  *     replica.crt     for both ports of a replica            replica.key
@@ -21,7 +21,7 @@ export interface CertificateRequest {
   readonly hosts: readonly string[];
   /** Of the replica's files, `NAME.crt` and `NAME.key`. Default: `replica`. */
   readonly name?: string | undefined;
-  /** How long the certificates are valid. Default: 365. That of the authority lasts ten years. */
+  /** How long the certificates are valid. Default: 365. That of the CA lasts ten years. */
   readonly days?: number | undefined;
   /** Whether the certificates and keys of replica and client may be replaced. The CA never is. */
   readonly mayReplace?: boolean | undefined;
@@ -64,14 +64,14 @@ export async function makeCertificates(
     return { type: 'exists', file: path.join(folder, existing) };
   }
   try {
-    const authority = isNew('ca.crt') && isNew('ca.key') ? await newCa() : await readCa(folder);
-    if (typeof authority === 'string') return { type: 'refused', problem: authority };
-    const validUntil = new Date(Math.min(Date.now() + days * DAY_MS, authority.untilMs));
-    const replica = await issue(authority, { name, hosts, validUntil });
+    const ca = isNew('ca.crt') && isNew('ca.key') ? await newCa() : await readCa(folder);
+    if (typeof ca === 'string') return { type: 'refused', problem: ca };
+    const validUntil = new Date(Math.min(Date.now() + days * DAY_MS, ca.untilMs));
+    const replica = await issue(ca, { name, hosts, validUntil });
     const needsClient = mayReplace || (isNew('client.crt') && isNew('client.key'));
-    const client = needsClient ? await issue(authority, { name: 'client', validUntil }) : undefined;
+    const client = needsClient ? await issue(ca, { name: 'client', validUntil }) : undefined;
     const files = [
-      ...(authority.isNew ? filesOf('ca', authority, 'the certificate authority') : []),
+      ...(ca.isNew ? filesOf('ca', ca, 'the certificate authority') : []),
       ...filesOf(name, replica, 'a replica'),
       ...(client === undefined ? [] : filesOf('client', client, 'a client')),
     ];
@@ -117,7 +117,7 @@ interface Made {
   readonly key: string;
 }
 
-interface Authority extends Made {
+interface Ca extends Made {
   readonly subject: string;
   readonly publicKey: webcrypto.CryptoKey;
   readonly signingKey: webcrypto.CryptoKey;
@@ -125,11 +125,11 @@ interface Authority extends Made {
   readonly isNew: boolean;
 }
 
-async function newCa(): Promise<Authority> {
+async function newCa(): Promise<Ca> {
   const x509 = await loadLibrary();
   const keys = await newKeys();
   const notAfter = new Date(Date.now() + CA_DAYS * DAY_MS);
-  // Two authorities with one name would be confused by some clients.
+  // Two CAs with one name would be confused by some clients.
   const subject = `CN=Synod CA ${randomBytes(4).toString('hex')}`;
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     name: subject,
@@ -157,9 +157,9 @@ async function newCa(): Promise<Authority> {
   };
 }
 
-/** Returns what is wrong with the authority in the folder, as text. */
-async function readCa(folder: string): Promise<Authority | string> {
-  const advice = 'use an empty folder, or put back the files of the authority';
+/** Returns what is wrong with the CA in the folder, as text. */
+async function readCa(folder: string): Promise<Ca | string> {
+  const advice = 'use an empty folder, or put back the files of the CA';
   const files = ['ca.crt', 'ca.key'].map((name) => path.join(folder, name));
   const missing = files.find((file) => !existsSync(file));
   if (missing !== undefined) return `${missing} is missing: ${advice}`;
@@ -181,7 +181,7 @@ async function readCa(folder: string): Promise<Authority | string> {
   }
   const untilMs = Date.parse(parsed.validTo);
   if (untilMs <= Date.now()) {
-    return `the certificate authority in ${folder} expired on ${parsed.validTo}: use an empty folder`;
+    return `the CA in ${folder} expired on ${parsed.validTo}: use an empty folder`;
   }
   const { subtle } = webcrypto;
   const signingKey = await subtle.importKey(
@@ -205,16 +205,16 @@ interface Wanted {
 }
 
 /** Replicas also are clients of each other. */
-async function issue(authority: Authority, { name, hosts, validUntil }: Wanted): Promise<Made> {
+async function issue(ca: Ca, { name, hosts, validUntil }: Wanted): Promise<Made> {
   const x509 = await loadLibrary();
   const keys = await newKeys();
   const { clientAuth, serverAuth } = x509.ExtendedKeyUsage;
   const names = hosts?.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }) as const);
   const certificate = await x509.X509CertificateGenerator.create({
     subject: `CN=${name}`,
-    issuer: authority.subject,
+    issuer: ca.subject,
     publicKey: keys.publicKey,
-    signingKey: authority.signingKey,
+    signingKey: ca.signingKey,
     notBefore: new Date(Date.now() - EARLIER_MS),
     notAfter: validUntil,
     signingAlgorithm: ALGORITHM,
@@ -226,7 +226,7 @@ async function issue(authority: Authority, { name, hosts, validUntil }: Wanted):
       ),
       ...(names === undefined ? [] : [new x509.SubjectAlternativeNameExtension(names)]),
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
-      await x509.AuthorityKeyIdentifierExtension.create(authority.publicKey),
+      await x509.AuthorityKeyIdentifierExtension.create(ca.publicKey),
     ],
   });
   return { certificate: `${certificate.toString('pem')}\n`, key: await keyText(keys.privateKey) };

@@ -21,10 +21,10 @@ export function tryAsPeers(tls: PortTls) {
 
 /** As a client does that trusts the last known signer of the certificate. Names are not checked. */
 export function tryAsClient(tls: PortTls) {
-  const { authorities, chain, signers } = tls.certificate;
+  const { caCertificates, chain, signers } = tls.certificate;
   const trusted = [
     signers.at(-1) ?? chain[0],
-    ...signers.filter((one) => authorities.includes(one)),
+    ...signers.filter((one) => caCertificates.includes(one)),
   ];
   return shakeHands(tls, { ca: trusted.map(String), allowPartialTrustChain: true }, false);
 }

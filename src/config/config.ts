@@ -6,6 +6,8 @@
  * The secret and the admin token are not settings: see `secret.ts`.
  */
 import type { z } from 'zod';
+import { isLoopback } from './loopback.ts';
+import { consistentConfigSchema } from './setting-conflicts.ts';
 import { type Config, configSchema } from './settings-schema.ts';
 import {
   collectSources,
@@ -40,7 +42,7 @@ export type LoadedConfig =
 export function loadConfig(sources: ConfigSources): LoadedConfig {
   const collected = collectSources(sources, configSchema);
   if (collected.type !== 'settings') return collected;
-  const parsed = configSchema.safeParse(collected.settings);
+  const parsed = consistentConfigSchema.safeParse(collected.settings);
   if (!parsed.success) {
     const problems = parsed.error.issues.flatMap((issue) =>
       describeIssue(issue, collected.originOf(issue.path)),
@@ -128,10 +130,6 @@ function settingNames(): readonly string[] {
   return [...paths.map((path) => path.join('.')), ...new Set(groups)].filter((name) => name !== '');
 }
 
-export function isLoopback(address: string): boolean {
-  return address === 'localhost' || address === '::1' || /^127(\.\d{1,3}){3}$/.test(address);
-}
-
 function openPeerPort(address: string): string {
   return (
     `listen.peer.host: other machines can reach ${address}, but there is no secret. ` +
@@ -139,7 +137,7 @@ function openPeerPort(address: string): string {
   );
 }
 
-/** Describes a flag that neither replicas nor the command have; `undefined` if the flag exists. */
+/** Describes a flag that neither replicas nor the CLI have; `undefined` if the flag exists. */
 export function unknownFlag(flag: string, ownFlags: readonly string[]): string | undefined {
   const known = [
     ...settingsOf(configSchema).map((setting) => setting.flag),

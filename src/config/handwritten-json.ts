@@ -123,7 +123,7 @@ class JsonReader {
     const begin = this.#at;
     this.#at += 1;
     const places = new Map<string, number>();
-    const members: [name: string, value: unknown][] = [];
+    const fields: [name: string, value: unknown][] = [];
     if (this.#takes('}')) return {};
     for (;;) {
       const at = this.#at;
@@ -135,9 +135,9 @@ class JsonReader {
       if (!this.#takes(':')) {
         this.#refuse(this.#found(MISPLACED) ?? 'a colon is missing after the name');
       }
-      members.push([name, this.#readValue(here)]);
-      // `Object.fromEntries` turns `__proto__` into an ordinary member.
-      if (this.#endsAfterItem('}', begin)) return Object.fromEntries(members);
+      fields.push([name, this.#readValue(here)]);
+      // `Object.fromEntries` turns `__proto__` into an ordinary field.
+      if (this.#endsAfterItem('}', begin)) return Object.fromEntries(fields);
     }
   }
 
@@ -160,7 +160,7 @@ class JsonReader {
   }
 
   /**
-   * After a member or an element: returns whether `close` follows. Otherwise the next one starts
+   * After a field or an element: returns whether `close` follows. Otherwise the next one starts
    * here.
    */
   #endsAfterItem(close: '}' | ']', begin: number): boolean {

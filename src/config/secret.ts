@@ -77,7 +77,7 @@ const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf];
 
 /**
  * Clients send the token in a header, so it must be text without spaces. The byte order mark that
- * some editors put in front of it is no part of it.
+ * some editors put in front of it is not a part of it.
  */
 export function readAdminToken(file: string | undefined, variable: string | undefined): TokenRead {
   const read = readSecret(file, variable, ADMIN_TOKEN);

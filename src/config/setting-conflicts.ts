@@ -1,12 +1,18 @@
 /** Checks settings that depend on each other. Each conflict names the setting to change. */
-import type { Config } from './settings-schema.ts';
+import { type Config, configSchema } from './settings-schema.ts';
 
 interface Contradiction {
   readonly path: readonly (string | number)[];
   readonly message: string;
 }
 
-export function contradictions(config: Config): readonly Contradiction[] {
+export const consistentConfigSchema = configSchema.superRefine((config, context) => {
+  for (const { path, message } of contradictions(config)) {
+    context.addIssue({ code: 'custom', path: [...path], message });
+  }
+});
+
+function contradictions(config: Config): readonly Contradiction[] {
   return [
     ...memberContradictions(config),
     ...quorumContradictions(config),

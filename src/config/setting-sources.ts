@@ -15,7 +15,7 @@ export interface ConfigSources {
   /** Without `node` and the script. */
   readonly argv: readonly string[];
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Other flags of the command, to suggest them for misspelled ones. */
+  /** Other flags of the CLI, to suggest them for misspelled ones. */
   readonly otherFlags?: readonly string[];
   /** The replica runs already. */
   readonly isReload?: boolean;
@@ -53,7 +53,7 @@ const OTHER_VARIABLES = [
   'SYNOD_ADMIN_TOKEN',
 ];
 /**
- * Variables of the command `synod`: its settings, which are often set for a whole machine, and what
+ * Variables of the CLI: its settings, which are often set for a whole machine, and what
  * it passes to the programs that it runs, such as a replica under a lock.
  */
 const CLIENT_VARIABLES = [
@@ -248,9 +248,9 @@ interface Written {
 }
 
 /**
- * Parses the text of a variable or a flag. Text that does not fit the setting stays text, and the
- * schema refuses it. Whitespace around a number is ignored, because files often end in a line
- * break.
+ * Parses the text of a variable or a flag. A value that does not fit the setting stays a string,
+ * and the schema refuses it. Whitespace around a number is ignored, because files often end in a
+ * line break.
  */
 function take({ setting, text, from }: Written, given: Given[], problems: string[]): void {
   if (setting.kind === 'text') return void given.push({ setting, value: text, from });

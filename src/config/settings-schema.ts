@@ -5,7 +5,6 @@
 import { isIP } from 'node:net';
 import { z } from 'zod';
 import { clientUrlProblem, peerUrlProblem } from './member-url.ts';
-import { contradictions } from './setting-conflicts.ts';
 
 /** Keeps campaigns and the table of members small. Paxos itself has no such limit. */
 const MAX_MEMBERS = 9;
@@ -91,7 +90,7 @@ function portTlsSchema(whom: string) {
       certFile: z
         .string()
         .min(1)
-        .describe(`file with the certificate for ${whom}, and those between it and its authority`),
+        .describe(`file with the certificate for ${whom}, and those between it and its CA`),
       keyFile: z
         .string()
         .min(1)
@@ -100,7 +99,7 @@ function portTlsSchema(whom: string) {
         .string()
         .min(1)
         .exactOptional()
-        .describe(`file with the authorities that sign the certificates of ${whom}`),
+        .describe(`file with the CAs that sign the certificates of ${whom}`),
       requireCertificate: z
         .boolean()
         .default(false)
@@ -341,70 +340,65 @@ const logSchema = z.strictObject({
     .describe('json, pretty, or auto: pretty on a terminal, otherwise JSON'),
 });
 
-export const configSchema = z
-  .strictObject({
-    replicaId: replicaId.describe('id of this replica among the members, from 1'),
-    dataDir: z
-      .string()
-      .min(1)
-      .describe('directory for the data of this replica; replicas cannot share one'),
-    listen: listenSchema.prefault({}),
-    members: z
-      .array(memberSchema)
-      .min(1)
-      .max(MAX_MEMBERS)
-      .describe(
-        'initial members of the cluster, the same list on every replica; once the cluster ' +
-          'exists, change them through the API',
-      ),
-    secretFile: z
-      .string()
-      .min(1)
-      .exactOptional()
-      .describe(
-        'file with the secret of the cluster, readable only by its owner; or set SYNOD_SECRET',
-      ),
-    previousSecretFile: z
-      .string()
-      .min(1)
-      .exactOptional()
-      .describe(
-        'file with a second secret that is accepted too, while the secret of the cluster is being ' +
-          'changed; or set SYNOD_PREVIOUS_SECRET',
-      ),
-    adminTokenFile: z
-      .string()
-      .min(1)
-      .exactOptional()
-      .describe(
-        'file with the admin token, which turns on access control, readable only by its owner; ' +
-          'or set SYNOD_ADMIN_TOKEN',
-      ),
-    allowedHosts: z
-      .array(allowedHost)
-      .exactOptional()
-      .describe(
-        'more names under which browsers may use this replica, such as that of a proxy, with ' +
-          'commas between them; *.example.com covers the names below it',
-      ),
-    tls: tlsSchema.prefault({}),
-    quorums: quorumsSchema.describe('majorities unless given'),
-    leaseReads: z
-      .boolean()
-      .default(false)
-      .describe(
-        'whether the leader may answer ?consistency=lease by its clock, without asking the ' +
-          'others; must be the same on every replica',
-      ),
-    timing: timingSchema.prefault({}),
-    limits: limitsSchema.prefault({}),
-    log: logSchema.prefault({}),
-  })
-  .superRefine((config, context) => {
-    for (const { path, message } of contradictions(config)) {
-      context.addIssue({ code: 'custom', path: [...path], message });
-    }
-  });
+/** Each setting by itself. setting-conflicts.ts checks them against each other. */
+export const configSchema = z.strictObject({
+  replicaId: replicaId.describe('id of this replica among the members, from 1'),
+  dataDir: z
+    .string()
+    .min(1)
+    .describe('directory for the data of this replica; replicas cannot share one'),
+  listen: listenSchema.prefault({}),
+  members: z
+    .array(memberSchema)
+    .min(1)
+    .max(MAX_MEMBERS)
+    .describe(
+      'initial members of the cluster, the same list on every replica; once the cluster ' +
+        'exists, change them through the API',
+    ),
+  secretFile: z
+    .string()
+    .min(1)
+    .exactOptional()
+    .describe(
+      'file with the secret of the cluster, readable only by its owner; or set SYNOD_SECRET',
+    ),
+  previousSecretFile: z
+    .string()
+    .min(1)
+    .exactOptional()
+    .describe(
+      'file with a second secret that is accepted too, while the secret of the cluster is being ' +
+        'changed; or set SYNOD_PREVIOUS_SECRET',
+    ),
+  adminTokenFile: z
+    .string()
+    .min(1)
+    .exactOptional()
+    .describe(
+      'file with the admin token, which turns on access control, readable only by its owner; ' +
+        'or set SYNOD_ADMIN_TOKEN',
+    ),
+  allowedHosts: z
+    .array(allowedHost)
+    .exactOptional()
+    .describe(
+      'more names under which browsers may use this replica, such as that of a proxy, with ' +
+        'commas between them; *.example.com covers the names below it',
+    ),
+  tls: tlsSchema.prefault({}),
+  quorums: quorumsSchema.describe('majorities unless given'),
+  leaseReads: z
+    .boolean()
+    .default(false)
+    .describe(
+      'whether the leader may answer ?consistency=lease by its clock, without asking the ' +
+        'others; must be the same on every replica',
+    ),
+  timing: timingSchema.prefault({}),
+  limits: limitsSchema.prefault({}),
+  log: logSchema.prefault({}),
+});
 
 export type Config = Readonly<z.output<typeof configSchema>>;
 

@@ -13,7 +13,7 @@ type OwnMemberLoaded =
   | OwnMember
   | { readonly type: 'refused'; readonly problems: readonly string[] };
 
-/** `ownFlags` are the flags of the command itself, which it has already removed from `argv`. */
+/** `ownFlags` are the flags of the CLI itself, which it has already removed from `argv`. */
 export function loadOwnMember(
   argv: readonly string[],
   ownFlags: readonly string[],

@@ -7,7 +7,7 @@
  */
 import { type Caller, mayPropose, type Right, type Subject } from '../api/caller.ts';
 import type { Share } from '../api/memory-budget.ts';
-import type { Answer } from '../kv/answer.ts';
+import type { CommandAnswer } from '../kv/answer.ts';
 import type { Operation } from '../kv/operation.ts';
 import type { ReadOptions, WriteOutcome } from '../replica/outcomes.ts';
 import { denied, Failure, FAILURES, notDone, refusalIn } from './failures.ts';
@@ -222,7 +222,7 @@ export class Call<Response = never> {
    * Calls `done` with the answer of the state machine, even if the call is over by then. If the write
    * fails or is refused (`refusalIn`), it fails the call instead.
    */
-  write(operation: Operation, done: (answer: Answer) => void): void {
+  write(operation: Operation, done: (answer: CommandAnswer) => void): void {
     this.tryWrite(operation, (result) => {
       if (result instanceof Failure) this.fail(result);
       else done(result);
@@ -232,7 +232,7 @@ export class Call<Response = never> {
   /** Like `write`, but leaves failures to `done`. It also works after the end of the call. */
   tryWrite(
     operation: Operation,
-    done: (result: Answer | Failure) => void,
+    done: (result: CommandAnswer | Failure) => void,
     deadlineMs = this.deadlineMs,
   ): void {
     const { caller } = this;
@@ -287,7 +287,7 @@ export class Call<Response = never> {
   }
 }
 
-function resultOf(outcome: WriteOutcome): Answer | Failure {
+function resultOf(outcome: WriteOutcome): CommandAnswer | Failure {
   if (outcome.type === 'applied') return refusalIn(outcome.answer) ?? outcome.answer;
   return outcome.type === 'unknown' ? FAILURES.unknownOutcome : notDone(outcome.reason);
 }

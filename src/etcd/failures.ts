@@ -1,6 +1,6 @@
 /** The errors of the etcd port. Clients go by the code, and some by the text, so both are etcd's. */
 import type { Denial } from '../api/caller.ts';
-import type { Answer } from '../kv/answer.ts';
+import type { CommandAnswer } from '../kv/answer.ts';
 import { MAX_KEY_BYTES } from '../kv/key.ts';
 import type { NotDoneReason } from '../replica/outcomes.ts';
 
@@ -133,7 +133,7 @@ export function denied({ type }: Denial): Failure {
   return DENIALS[type];
 }
 
-const REFUSALS: Readonly<Partial<Record<Answer['type'], Failure>>> = {
+const REFUSALS: Readonly<Partial<Record<CommandAnswer['type'], Failure>>> = {
   forbidden: FAILURES.permissionDenied,
   keyAbsent: FAILURES.keyNotFound,
   leaseGone: FAILURES.leaseNotFound,
@@ -147,6 +147,6 @@ const REFUSALS: Readonly<Partial<Record<Answer['type'], Failure>>> = {
 };
 
 /** The error for an answer of the state machine that refuses a command; else `undefined`. */
-export function refusalIn({ type }: Answer): Failure | undefined {
+export function refusalIn({ type }: CommandAnswer): Failure | undefined {
   return REFUSALS[type];
 }

@@ -1,5 +1,5 @@
 /**
- * What this replica knows about access control, for the door of its client port. It stays known
+ * What this replica knows about access control, for its client port. It stays known
  * while the state is being replaced.
  */
 import type { AccessState, IssuedToken } from '../kv/access/access-records.ts';

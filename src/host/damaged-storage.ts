@@ -147,7 +147,7 @@ export interface OfferedStateOptions extends HostOptions {
 /**
  * The state of a replica whose log is damaged. The log may have lost votes, but everything in the
  * state was chosen, and may exist nowhere else. So peers that need a state may fetch this one once
- * it has been read completely without finding damage. If it cannot be read, the replica goes on
+ * it has been read completely without finding damage. If it cannot be read, the replica continues
  * without offering it.
  */
 export class OfferedState {

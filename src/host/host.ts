@@ -76,7 +76,7 @@ const BOOTSTRAP_MS = 200;
 /** How long an operator waits for the chosen replica to become leader. */
 const TRANSFER_MS = 5_000;
 /** The same for a membership change. Must be less than a request between replicas may take. */
-const ORDER_MS = 8_000;
+const MEMBERSHIP_REQUEST_MS = 8_000;
 
 /** What clients read while no replica is running. */
 const EMPTY_STORE: StoreReader = {
@@ -266,7 +266,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
     dryRun: boolean,
     done: (outcome: MembershipOutcome) => void,
   ): void {
-    const request = { order, dryRun, remainingMs: ORDER_MS };
+    const request = { order, dryRun, remainingMs: MEMBERSHIP_REQUEST_MS };
     if (this.replica !== undefined) this.replica.membershipRequests.start(request, done);
     else done({ type: 'notApplied', reason: 'notReady' });
   }

@@ -72,7 +72,7 @@ export class Lifecycle {
     return this.#run.waitsFor;
   }
 
-  /** Prevents further runs. The current replica goes on until it is closed by itself. */
+  /** Prevents further runs. The current replica continues until it is closed by itself. */
   close(): void {
     this.#run.close();
     this.#damage.close();

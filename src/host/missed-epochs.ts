@@ -131,8 +131,8 @@ export class MissedEpochs {
   #isLeftBehind({ chosenUpTo, leaderlessMs }: RunningReplica): boolean {
     const nowMs = this.#options.clock.nowMs();
     const before = this.#shown;
-    const goesOn = before?.chosenUpTo === chosenUpTo && nowMs - before.lastMs < SHOWN_AGAIN_MS;
-    const sinceMs = goesOn ? before.sinceMs : nowMs;
+    const continues = before?.chosenUpTo === chosenUpTo && nowMs - before.lastMs < SHOWN_AGAIN_MS;
+    const sinceMs = continues ? before.sinceMs : nowMs;
     this.#shown = { sinceMs, lastMs: nowMs, chosenUpTo };
     return Math.min(leaderlessMs, nowMs - sinceMs) >= LOST_MS;
   }

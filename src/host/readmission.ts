@@ -39,9 +39,9 @@ export interface ReadmissionOptions {
   readonly onRejoined: () => void;
 }
 
-/** How often to ask the leader, and how long it may take to carry out the order. */
+/** How often to ask the leader, and how long it may take to execute the request. */
 export const ASK_MS = 1_000;
-const ORDER_MS = 5_000;
+const MEMBERSHIP_REQUEST_MS = 5_000;
 
 export class Readmission {
   readonly #options: ReadmissionOptions;
@@ -100,7 +100,7 @@ export class Readmission {
     const order = { type: 'readmit', id: self, from, to: directory.nextIncarnation() } as const;
     network.sendMembershipRequest(
       to,
-      { order, dryRun: false, remainingMs: ORDER_MS },
+      { order, dryRun: false, remainingMs: MEMBERSHIP_REQUEST_MS },
       (outcome) => {
         this.#isAsking = false;
         this.#noteOutcome(outcome);

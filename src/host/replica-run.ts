@@ -73,11 +73,11 @@ export class ReplicaRun {
     this.scrub?.close();
     this.#snapshots.stop();
     if (ended === undefined) return;
-    const goOn = (error?: Error): void => {
+    const resume = (error?: Error): void => {
       if (error !== undefined) this.#options.onFatal(error);
       else if (!this.#isClosed) runOrFail(this.#options, ended);
     };
-    if (replica === undefined) goOn();
-    else replica.flusher.whenIdle(goOn);
+    if (replica === undefined) resume();
+    else replica.flusher.whenIdle(resume);
   }
 }

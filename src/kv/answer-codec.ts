@@ -2,7 +2,7 @@
  * The bytes of an answer, as the store keeps them for requests that clients may repeat
  * (idempotency.ts):
  *
- *   format (1 byte)  type (1 byte)  revision  the other members of that type
+ *   format (1 byte)  type (1 byte)  revision  the other fields of that type
  *
  * Numbers and strings are written as in bytes.ts. An item is preceded by its length.
  */
@@ -51,7 +51,7 @@ const RESULTS = [
   'listed',
   'transaction',
 ] as const satisfies readonly ActionResult['type'][];
-/** Added to the number of a result if its optional member, `prev` or `count`, follows at its end. */
+/** Added to the number of a result if its optional field, `prev` or `count`, follows at its end. */
 const WITH_OPTIONAL = 16;
 
 /** How an optional item is written: it was not requested, it did not exist, or it follows. */

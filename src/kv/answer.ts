@@ -7,7 +7,7 @@ import type { CommandId } from './command-id.ts';
 import type { Key } from './key.ts';
 import type { LeaseId } from './lifetime.ts';
 
-export type Answer = KeptAnswer | Replayed | IdempotencyMismatch | IdempotencyFull;
+export type CommandAnswer = KeptAnswer | Replayed | IdempotencyMismatch | IdempotencyFull;
 
 /** The result of the operation itself, as it is kept for repeated requests. */
 export type KeptAnswer =
@@ -177,7 +177,7 @@ interface KeyAbsent extends OfRevision {
   readonly action: number;
 }
 
-/** Another lease has the id that the client wished for. */
+/** Another lease has the id that the client asked for. */
 interface LeaseExists extends OfRevision {
   readonly type: 'leaseExists';
 }

@@ -2,7 +2,7 @@
  * Applies a client's command to the store. Handles what surrounds the operation itself: idempotency
  * keys, the fence of a lock, and the lifetimes of keys.
  */
-import type { Answer } from './answer.ts';
+import type { CommandAnswer } from './answer.ts';
 import {
   type Applied,
   type ApplyContext,
@@ -36,7 +36,7 @@ interface CommandApplied {
   readonly writes: readonly Write[];
   /** Writes that need no revision of their own (deferred-writes.ts). `writes` is then empty. */
   readonly deferred?: readonly Write[];
-  readonly answer: Answer;
+  readonly answer: CommandAnswer;
 }
 
 type Command = Pick<ClientCommand, 'operation' | 'idempotency' | 'fence'>;
@@ -88,7 +88,7 @@ function knownAnswer(
   view: Items,
   { idempotency, operation }: Command,
   context: ApplyContext,
-): Answer | undefined {
+): CommandAnswer | undefined {
   const judged = idempotency === undefined ? undefined : findKeptAnswer(view, idempotency, context);
   if (judged?.type !== 'known') return undefined;
   const { answer } = judged;

@@ -274,7 +274,7 @@ function readOperation(reader: ByteReader, shape: number): Operation {
   return withCondition(lifetime === undefined ? put : { ...put, lifetime }, condition);
 }
 
-/** Members that are not asked for are left out. */
+/** Fields that are not asked for are left out. */
 function withCondition<T extends Put | Delete | Increment>(
   operation: T,
   condition: Condition | undefined,

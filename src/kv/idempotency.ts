@@ -11,13 +11,13 @@
  * the request is refused and nothing is done. Answers are never dropped early.
  */
 import { decodeAnswer, encodeAnswer } from './answer-codec.ts';
-import type { Answer, KeptAnswer } from './answer.ts';
+import type { CommandAnswer, KeptAnswer } from './answer.ts';
 import type { Applied, View, Write } from './apply-context.ts';
 import { ByteReader, ByteWriter, countLength } from './bytes.ts';
 import { MAX_DEFERRED_ANSWER_BYTES, MAX_DEFERRED_ANSWERS } from './deferred-writes.ts';
 import type { KeyRange } from './key-range.ts';
 import type { Key } from './key.ts';
-import { nameOf, systemItem, systemKey } from './system-records.ts';
+import { unprefixed, systemItem, systemKey } from './system-records.ts';
 
 export interface IdempotencyKey {
   /** The key: 1 to `MAX_IDEMPOTENCY_KEY_BYTES` bytes. */
@@ -74,7 +74,7 @@ interface IdempotentlyApplied {
   readonly writes: readonly Write[];
   /** Writes that need no revision of their own (deferred-writes.ts). `writes` is then empty. */
   readonly deferred?: readonly Write[];
-  readonly answer: Answer;
+  readonly answer: CommandAnswer;
 }
 
 const NO_COUNTERS: Counters = { entries: 0, bytes: 0, dueMs: 0 };
@@ -82,7 +82,7 @@ const NO_COUNTERS: Counters = { entries: 0, bytes: 0, dueMs: 0 };
 /** Whether a request is new or a repetition. */
 type KeptAnswerSearch =
   | { readonly type: 'new' }
-  | { readonly type: 'known'; readonly answer: Answer };
+  | { readonly type: 'known'; readonly answer: CommandAnswer };
 
 /** `timeMs` is the cluster time of the slot. */
 export function findKeptAnswer(
@@ -97,7 +97,7 @@ export function findKeptAnswer(
   return known({ type: 'replayed', revision, answer, isCut });
 }
 
-function known(answer: Answer): KeptAnswerSearch {
+function known(answer: CommandAnswer): KeptAnswerSearch {
   return { type: 'known', answer };
 }
 
@@ -187,7 +187,7 @@ function deleteExpired(
     if (!isOwn) write(recordKey(key), undefined);
   };
   for (const queued of queue.slice(0, MAX_DUE)) {
-    if (untilOf(queued) <= timeMs) forget(nameOf(queued).slice(1 + TIME_BYTES));
+    if (untilOf(queued) <= timeMs) forget(unprefixed(queued).slice(1 + TIME_BYTES));
   }
   forget(own.key);
   return { entries, bytes, dueMs };
@@ -264,7 +264,7 @@ function queueKey(untilMs: number, key: string): Key {
 
 function untilOf(queued: Key): number {
   let untilMs = 0;
-  const name = nameOf(queued);
+  const name = unprefixed(queued);
   for (let at = 1; at <= TIME_BYTES; at += 1) untilMs = untilMs * BYTE + name.charCodeAt(at);
   return untilMs;
 }

@@ -38,8 +38,9 @@ export function keyAfter(key: Key): Key {
 }
 
 /**
- * The same keys, with bounds that are no longer than a key, as a command needs them. Clients go on
- * after a key by adding a byte to it. `undefined` if the range starts after the last possible key.
+ * The same keys, with bounds that are no longer than a key, as a command needs them. Clients
+ * continue after a key by adding a byte to it. `undefined` if the range starts after the last
+ * possible key.
  */
 export function withShortBounds({ end, start }: KeyRange): KeyRange | undefined {
   const from = shortBound(start);

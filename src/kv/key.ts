@@ -29,8 +29,8 @@ export function compareKeys(a: Key, b: Key): number {
 }
 
 /**
- * The UTF-8 of a text of any length. Check the result with `isKey`. `undefined` if the text has a
- * lone surrogate, which UTF-8 cannot represent.
+ * The UTF-8 of a string of any length. Check the result with `isKey`. `undefined` if the string has
+ * a lone surrogate, which UTF-8 cannot represent.
  */
 export function keyFromText(text: string): Key | undefined {
   if (isWithinCodes(text, MAX_ASCII)) return text;

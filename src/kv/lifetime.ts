@@ -3,7 +3,7 @@ import type { ByteReader, ByteSink } from './bytes.ts';
 
 /**
  * The store numbers leases from 1 in the order in which it grants them, and uses no number twice. A
- * client may instead wish for any number that no lease has at that moment.
+ * client may instead ask for any number that no lease has at that moment.
  */
 export type LeaseId = number;
 

@@ -22,7 +22,7 @@ export function isSystemKey(key: Key): boolean {
 }
 
 /** The bytes of a client's key or of a system key, without the system prefix. */
-export function nameOf(key: Key): string {
+export function unprefixed(key: Key): string {
   return isSystemKey(key) ? key.slice(SYSTEM.length) : key;
 }
 

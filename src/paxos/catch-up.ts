@@ -217,7 +217,7 @@ export function isFetchingSnapshot({ learner }: CoreState): boolean {
  * Fetches a snapshot. A replica that needs one does not know what was chosen, so it stops leading,
  * and the peer that sends the snapshot can lead instead. The exception is a leader whose peer has
  * already failed to send one, because that peer may not be able to lead either. Such a leader stays
- * in office, so that other replicas can catch up with it and choose what it has proposed.
+ * the leader, so that other replicas can catch up with it and choose what it has proposed.
  */
 export function fetchSnapshot(turn: Turn, from: ReplicaId): void {
   const { core } = turn;

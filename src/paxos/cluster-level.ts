@@ -42,7 +42,7 @@ export const ETCD_OPERATIONS: Level = 3;
 export const CALM_CLUSTER: Level = 4;
 
 /**
- * Level 1 is not written to the record, because version 0.1.0 rejects members that it does not
+ * Level 1 is not written to the record, because version 0.1.0 rejects fields that it does not
  * know.
  */
 export function levelOf(membership: { readonly level?: Level }): Level {

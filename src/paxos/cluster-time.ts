@@ -17,13 +17,13 @@ export function noteStamp(core: CoreState, stampMs: number): void {
 
 /** Continues from the highest stamp that the new leader knows. */
 export function startClusterTime(turn: Turn): void {
-  turn.core.tookOffice = { stampMs: turn.core.stampMs, atMs: turn.nowMs };
+  turn.core.leadingSince = { stampMs: turn.core.stampMs, atMs: turn.nowMs };
 }
 
 /** The stamp that the leader would give to a command now. */
-export function peekClusterTimeMs({ stampMs, tookOffice }: CoreState, nowMs: number): number {
-  const sinceMs = Math.max(0, Math.floor(nowMs - tookOffice.atMs));
-  return Math.max(stampMs, tookOffice.stampMs + sinceMs);
+export function peekClusterTimeMs({ stampMs, leadingSince }: CoreState, nowMs: number): number {
+  const sinceMs = Math.max(0, Math.floor(nowMs - leadingSince.atMs));
+  return Math.max(stampMs, leadingSince.stampMs + sinceMs);
 }
 
 /** The leader's stamp for its next command, in whole milliseconds. It never decreases. */

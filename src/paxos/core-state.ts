@@ -265,7 +265,7 @@ export interface CoreState {
   /** Cluster time: the highest stamp seen. */
   stampMs: number;
   /** The cluster time and the monotonic time at which this replica last became leader. */
-  tookOffice: { readonly stampMs: number; readonly atMs: number };
+  leadingSince: { readonly stampMs: number; readonly atMs: number };
 }
 
 /** What a replica finds on its disk when it starts. */
@@ -385,6 +385,6 @@ export function createCoreState(options: CoreOptions): CoreState {
     firstNonce: options.firstNonce,
     nextNonce: options.firstNonce,
     stampMs,
-    tookOffice: { stampMs, atMs: options.nowMs },
+    leadingSince: { stampMs, atMs: options.nowMs },
   };
 }

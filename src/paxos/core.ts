@@ -64,7 +64,7 @@ export function startCore(options: CoreOptions): { core: CoreState; effects: Eff
 
 /**
  * Handles one input. Changes `core` in place and returns the effects in the order in which they
- * must be carried out. `nowMs` is the replica's monotonic clock. It stamps commands and times read
+ * must be executed. `nowMs` is the replica's monotonic clock. It stamps commands and times read
  * leases (read-lease.ts). Once the epoch has ended, this core only records what the store has
  * applied. All other input is for the core of the next epoch.
  */

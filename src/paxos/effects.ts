@@ -1,6 +1,6 @@
 /**
  * The inputs and effects of the core. The core does nothing itself. It returns effects, and its
- * driver carries them out.
+ * driver executes them.
  *
  * Writes are numbered from 1 in the order in which the core requests them. The driver makes them
  * durable in that order, often several at a time. A message with `after: w` must not leave before

@@ -1,6 +1,6 @@
 /**
  * Which leader a replica follows, when it may campaign, and how it steps down. None of this is
- * needed for safety. It keeps one leader in office.
+ * needed for safety. It keeps the leadership with one replica.
  */
 import { type Ballot, isAtLeast, isHigher, isSame, type ReplicaId } from './ballot.ts';
 import type { CoreState, Leader } from './core-state.ts';

@@ -6,7 +6,7 @@
  *
  * 1. The driver passes one input at a time to `step`: a message, a tick, a batch to propose. `step`
  *    changes the core and returns effects. It never waits for anything.
- * 2. The driver carries out the effects in order. It makes every `write` durable, also in order.
+ * 2. The driver executes the effects in order. It makes every `write` durable, also in order.
  * 3. A message may depend on a write. For example, a promise must not leave before it is durable,
  *    because an acceptor that forgot it in a crash could break it. So a `send` with `after: n` waits
  *    for the core's n-th write, and one with `after: 0` may leave at once. The network may lose or

@@ -105,7 +105,7 @@ export interface Heartbeat {
   readonly type: 'heartbeat';
   readonly epoch: Epoch;
   readonly ballot: Ballot;
-  /** Counts the heartbeats of this ballot from 1. Duplicates and late ones are no sign of life. */
+  /** Counts the heartbeats of this ballot from 1. Copies and late ones are not signs of life. */
   readonly beat: number;
   readonly chosenUpTo: Slot;
   /**

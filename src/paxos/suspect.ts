@@ -20,7 +20,7 @@ import { isVoter } from './membership.ts';
 import type { Accept, Heartbeat } from './messages.ts';
 import type { Turn } from './turn.ts';
 
-/** Whether this replica may vote: it is no suspect, and the membership names its incarnation. */
+/** Whether this replica may vote: it is not a suspect, and the membership names its incarnation. */
 export function mayVote(core: CoreState): boolean {
   return core.isNamed && !core.isSuspect;
 }

@@ -8,12 +8,19 @@ import { inspect } from 'node:util';
 import { pino } from 'pino';
 import type { Logger } from '../api/logger.ts';
 import type { Config } from '../config/config.ts';
-import { logFormat } from './log-format.ts';
 import { complain, LogOutput, openStandardOutput } from './log-output.ts';
 import { nameAllSources } from './stack-traces.ts';
+import { onTerminal, printable } from './terminal-text.ts';
 
 /** How long to wait for a slow reader when the process ends. */
 const FINISH_MS = 300;
+
+/** One line for each entry, without the fields that its text repeats. */
+const PRETTY = {
+  singleLine: true,
+  ignore: 'replica,role,ballot,leader,clients,peers,peer,direction,linked,from,chosenUpTo',
+  messageFormat: 'replica {replica}  {msg}',
+};
 
 export interface Log {
   readonly logger: Logger;
@@ -59,6 +66,24 @@ export async function openLog(config: Config['log'], replica: number): Promise<L
       );
     },
   };
+}
+
+/** The result takes a line of JSON. Keys and strings from clients cannot steer a terminal. */
+export async function logFormat(
+  format: Config['log']['format'],
+  isTerminal: boolean,
+): Promise<(line: string) => string> {
+  if (format === 'pretty' || (format === 'auto' && isTerminal)) {
+    const pretty = (await import('pino-pretty')).prettyFactory(PRETTY);
+    // Afterwards, the colours could not be told from what a name contains.
+    return (line) => pretty(JSON.parse(line, asText));
+  }
+  return isTerminal ? onTerminal : (line) => line;
+}
+
+function asText(name: string, value: unknown): unknown {
+  if (typeof value !== 'string') return value;
+  return name === 'stack' ? onTerminal(value) : printable(value);
 }
 
 /** Anything can be thrown. */

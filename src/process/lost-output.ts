@@ -2,7 +2,7 @@ import { toError } from '../config/unknown-values.ts';
 
 /**
  * What a command does when its standard output takes no more. A full disk is a failure. A reader
- * such as `head` that leaves early is none: the command finishes its work, so that nothing is left
+ * such as `head` that leaves early is not one: the CLI finishes its work, so that nothing is left
  * half done, and ends with the status of that work.
  */
 const { fstatSync, writeFileSync } = process.getBuiltinModule('fs');

@@ -1,5 +1,6 @@
 /** Warns about a port for clients that other machines can reach without TLS or without access control. */
-import { type Config, isLoopback } from '../config/config.ts';
+import type { Config } from '../config/config.ts';
+import { isLoopback } from '../config/loopback.ts';
 import { etcdAddressOf } from '../config/etcd-settings.ts';
 
 interface OpenPort {

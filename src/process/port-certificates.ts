@@ -35,7 +35,7 @@ export async function openTls(config: Config): Promise<TlsOpened> {
   return problems.length > 0 ? { type: 'refused', problems } : { type: 'tls', ports };
 }
 
-/** The authorities of the client port sign the certificates of clients, not its own. */
+/** The CAs of the client port sign the certificates of clients, not its own. */
 export async function tryTls(port: Port, tls: PortTls): Promise<TriedTls> {
   return { tls, failure: await (port === 'peer' ? tryAsPeers(tls) : tryAsClient(tls)) };
 }

@@ -11,7 +11,7 @@ import type { KeysQuery } from '../storage/state/state-reader.ts';
 import { isForbidden } from '../kv/access/access-check.ts';
 import { isAccessOperation } from '../kv/access/access-codec.ts';
 import { accessAfter, type AccessState } from '../kv/access/access-records.ts';
-import type { Answer } from '../kv/answer.ts';
+import type { CommandAnswer } from '../kv/answer.ts';
 import { type CommandLimits, commandSteps, plainOperation } from '../kv/apply-command.ts';
 import { applyToKey } from '../kv/apply.ts';
 import type { Applying, RangeRead, View, Write } from '../kv/apply-context.ts';
@@ -68,11 +68,11 @@ export interface ApplierOptions {
   };
   /** Runs `resume` in a later turn of the loop. */
   readonly defer: (resume: () => void) => void;
-  readonly onAnswer: (id: CommandId, slot: Slot, answer: Answer) => void;
+  readonly onAnswer: (id: CommandId, slot: Slot, answer: CommandAnswer) => void;
   /** `system`: the system keys that the slot wrote, without those that it deleted. */
   readonly onApplied: (slot: Slot, system: readonly Key[]) => void;
   readonly onFailed: (error: Error) => void;
-  /** Applying starts to wait for the disk. Call the returned function when it goes on. */
+  /** Applying starts to wait for the disk. Call the returned function when it continues. */
   readonly watchDisk: () => () => void;
 }
 
@@ -105,7 +105,7 @@ class SlotWork {
   /** `null` for a key that is deleted. */
   readonly changes = new Map<Key, Item | null>();
   readonly revisions: { revision: number; writes: readonly Write[] }[] = [];
-  readonly answers: { id: CommandId; answer: Answer }[] = [];
+  readonly answers: { id: CommandId; answer: CommandAnswer }[] = [];
   /** System keys that were written. */
   readonly system: Key[] = [];
   /** Writes noted since the last revision, in this slot and in earlier ones. */

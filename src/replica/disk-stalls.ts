@@ -46,7 +46,7 @@ export class DiskSpeed {
 
   /**
    * Whether this replica should not lead. `slowDiskMsOf` is `undefined` for a peer that is not
-   * heard. Such a peer may be part of a faster quorum, but is no evidence of one.
+   * heard. Such a peer may be part of a faster quorum, but is not evidence of one.
    */
   isStalled(
     { membership, self }: Pick<CoreState, 'membership' | 'self'>,

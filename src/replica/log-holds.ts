@@ -31,7 +31,7 @@ interface Hold {
 }
 
 /** How far this replica and its peers are. */
-interface Progress {
+interface LearnerProgress {
   readonly learner: Pick<CoreState['learner'], 'appliedUpTo' | 'peersChosenUpTo'>;
 }
 
@@ -44,7 +44,7 @@ export class LogHolds {
   }
 
   /** A chunk of the state at this slot is sent to the peer. */
-  sent(core: Progress, to: ReplicaId, stateSlot: Slot, nowMs: number): void {
+  sent(core: LearnerProgress, to: ReplicaId, stateSlot: Slot, nowMs: number): void {
     const hold = this.#holds.get(to);
     if (hold?.stateSlot === stateSlot) {
       hold.usedAtMs = nowMs;
@@ -56,7 +56,7 @@ export class LogHolds {
   }
 
   /** Looks above which slot the log must be kept; `undefined`: no peer needs it. */
-  lowest(core: Progress, nowMs: number): Slot | undefined {
+  lowest(core: LearnerProgress, nowMs: number): Slot | undefined {
     const { appliedUpTo, peersChosenUpTo } = core.learner;
     let lowest: Slot | undefined;
     for (const [peer, hold] of this.#holds) {

@@ -4,7 +4,7 @@
  * depend on the write leave when it is done. Events that arrive during a write form the next batch.
  * The loop awaits nothing: whatever takes time comes back as an event.
  *
- * The core's effects are carried out only here, in the order in which the core returned them.
+ * The core's effects are executed only here, in the order in which the core returned them.
  */
 import { toError } from '../config/unknown-values.ts';
 import type { Ballot, ReplicaId } from '../paxos/ballot.ts';
@@ -33,7 +33,7 @@ export interface LoopHandlers {
   readonly onRole: (change: RoleChange) => void;
   readonly onReadIndexed: (nonce: number, readIndex: Slot) => void;
   readonly onReadRefused: (nonce: number) => void;
-  /** The core already belongs to the next epoch, but its first effects are not carried out yet. */
+  /** The core already belongs to the next epoch, but its first effects are not executed yet. */
   readonly onEpochEnded: (slot: Slot, membership: Membership) => void;
   /** Called before a stop command that leads to this membership is written to the log. */
   readonly onStop: (membership: Membership) => void;
@@ -105,7 +105,7 @@ export class Loop {
   /** Schedules the core's start-up effects for the first turn. */
   begin(effects: readonly Effect[]): void {
     for (const watcher of this.#options.stepWatchers.all) watcher.started(this.core, effects);
-    this.post(() => this.carryOut(effects));
+    this.post(() => this.execute(effects));
   }
 
   /** Makes sure that another turn is scheduled. */
@@ -119,7 +119,7 @@ export class Loop {
     for (const watcher of stepWatchers.all) watcher.before(this.core, input);
     const effects = step(this.core, clock.nowMs(), input);
     for (const watcher of stepWatchers.all) watcher.after(this.core, input, effects);
-    this.carryOut(effects);
+    this.execute(effects);
   }
 
   /** Sends no more votes. Call it only within a turn. */
@@ -128,9 +128,9 @@ export class Loop {
     this.input({ type: 'suspect' });
   }
 
-  /** Carries out the effects in order. */
-  carryOut(effects: readonly Effect[]): void {
-    for (const effect of effects) this.#carryOutOne(effect);
+  /** Executes the effects in order. */
+  execute(effects: readonly Effect[]): void {
+    for (const effect of effects) this.#executeOne(effect);
   }
 
   #turn(): void {
@@ -177,7 +177,7 @@ export class Loop {
     });
   }
 
-  #carryOutOne(effect: Effect): void {
+  #executeOne(effect: Effect): void {
     const { handlers } = this.#options;
     switch (effect.type) {
       case 'write':
@@ -218,7 +218,7 @@ export class Loop {
     this.#core = core;
     handlers.onEpochEnded(slot, membership);
     for (const watcher of stepWatchers.all) watcher.started(core, effects);
-    this.carryOut(effects);
+    this.execute(effects);
   }
 
   /** Sends once write `after` is durable. A message to this replica itself becomes an event. */

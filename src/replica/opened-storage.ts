@@ -1,17 +1,9 @@
-/**
- * What a replica finds on its disk when it starts, and the Paxos core that continues from there.
- */
-import { assert } from '../paxos/assert.ts';
-import { ZERO_BALLOT } from '../paxos/ballot.ts';
+/** What a replica finds on its disk when it starts. */
 import type { Slot } from '../paxos/command.ts';
-import { startCore } from '../paxos/core.ts';
-import type { CoreState } from '../paxos/core-state.ts';
-import type { Effect } from '../paxos/effects.ts';
 import { type EpochHistory, resolveEpochs } from '../paxos/epoch-history.ts';
 import type { Membership } from '../paxos/membership.ts';
 import type { AcceptorLog, RecoveredLog } from '../storage/log/acceptor-log.ts';
 import type { StateStore } from '../storage/state/state-store.ts';
-import type { ReplicaOptions } from './replica-options.ts';
 
 export interface OpenedStorage {
   readonly log: AcceptorLog;
@@ -43,33 +35,4 @@ export function firstGap(
     if (!held.has(slot)) return slot;
   }
   return undefined;
-}
-
-export function startCoreFromStorage(options: ReplicaOptions): {
-  core: CoreState;
-  effects: Effect[];
-} {
-  const { clock, directory, limits, epoch, recovered, self, store } = options;
-  const { membership, epochFrom, proposals } = epoch;
-  assert(membership.epoch >= recovered.epoch, 'I20: a vote in an epoch comes after the stop');
-  return startCore({
-    self,
-    membership,
-    limits: limits.core,
-    recovered: {
-      promised: membership.epoch === recovered.epoch ? recovered.promised : ZERO_BALLOT,
-      highestRound: recovered.highestRound,
-      epochFrom,
-      chosenUpTo: Math.max(recovered.chosenUpTo, store.appliedUpTo),
-      appliedUpTo: store.appliedUpTo,
-      floor: Math.max(recovered.floor, store.base),
-      proposals,
-      timeMs: store.timeMs,
-    },
-    incarnation: directory.incarnation,
-    isSuspect: directory.suspicion !== undefined,
-    seed: options.seed,
-    firstNonce: options.firstNonce,
-    nowMs: clock.nowMs(),
-  });
 }

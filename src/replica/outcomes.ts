@@ -1,7 +1,7 @@
 /**
  * The requests that a replica accepts, and their outcomes. Every request gets exactly one outcome.
  */
-import type { Answer } from '../kv/answer.ts';
+import type { CommandAnswer } from '../kv/answer.ts';
 import type { Sender } from '../kv/access/access-operations.ts';
 import type { IdempotencyKey } from '../kv/idempotency.ts';
 import type { Fence } from '../kv/leases/lease-operations.ts';
@@ -24,7 +24,7 @@ export type NotDoneReason =
   | 'levelTooLow';
 
 export type WriteOutcome =
-  | { readonly type: 'applied'; readonly slot: Slot; readonly answer: Answer }
+  | { readonly type: 'applied'; readonly slot: Slot; readonly answer: CommandAnswer }
   | { readonly type: 'notApplied'; readonly reason: NotDoneReason }
   | { readonly type: 'unknown'; readonly reason: UnknownReason };
 
@@ -39,7 +39,7 @@ export type UnknownReason =
 
 export interface Granted {
   readonly type: 'granted';
-  /** The level that was reached: `lease` only if this replica holds a read lease. */
+  /** The consistency that was reached: `lease` only if this replica holds a read lease. */
   readonly consistency: ReadOptions['consistency'];
   readonly readIndex: Slot;
   readonly revision: number;
@@ -86,6 +86,6 @@ export interface ReadOptions {
 
 export type TransferOutcome =
   | { readonly type: 'transferred'; readonly leader: ReplicaId }
-  /** `reason` is text for the operator. */
+  /** `reason` is a message for the operator. */
   | { readonly type: 'refused'; readonly reason: string }
   | { readonly type: 'notApplied'; readonly reason: NotDoneReason };

@@ -3,7 +3,7 @@
  * asks for a timeout that would outlast it several times. The longest of these is in force, between
  * `leaderTimeoutTicks` and its bound. The core is told with each tick (paxos/timeouts.ts).
  *
- * - Silence alone is no delay, because the peer may be dead. A message that arrives after all is.
+ * - Silence alone is not a delay, as the peer may be dead. A message that arrives after all is.
  * - A delay beyond the bound was an outage. Waiting would not have helped, so it asks for nothing.
  * - A leader that was deposed and comes back may as well have been frozen or cut off, and the next
  *   such leader must be replaced as quickly. So that counts for little unless other things are slow.
@@ -112,7 +112,7 @@ export class Patience {
     }
   }
 
-  /** The peer has probably ended. If it is heard again, that is no late message. */
+  /** The peer has probably ended. If it is heard again, that is not a late message. */
   linkClosed(peer: ReplicaId): void {
     this.#heartbeats.delete(peer);
   }

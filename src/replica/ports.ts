@@ -1,6 +1,7 @@
 /**
  * What the loop gets from outside, so that a server and a simulation can run the same code: time, a
- * scheduler, disk space, and observers. The network and the database are ports of their own rooms.
+ * scheduler, disk space, and observers. The network and the database are ports of their own
+ * folders.
  */
 import type { Ballot, ReplicaId } from '../paxos/ballot.ts';
 import type { CoreState } from '../paxos/core-state.ts';
@@ -40,7 +41,7 @@ export interface StepWatcher {
   /** A core has started; `effects` are its first ones. */
   started(core: CoreState, effects: readonly Effect[]): void;
   before(core: CoreState, input: Input): void;
-  /** Called before the effects are carried out. */
+  /** Called before the effects are executed. */
   after(core: CoreState, input: Input, effects: readonly Effect[]): void;
   /** The network has accepted the message. */
   sent?(core: CoreState, to: ReplicaId, message: Message): void;

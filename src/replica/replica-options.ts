@@ -2,6 +2,11 @@
 import type { AccessState } from '../kv/access/access-records.ts';
 import type { Key } from '../kv/key.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
+import { assert } from '../paxos/assert.ts';
+import { ZERO_BALLOT } from '../paxos/ballot.ts';
+import { startCore } from '../paxos/core.ts';
+import type { CoreState } from '../paxos/core-state.ts';
+import type { Effect } from '../paxos/effects.ts';
 import type { EpochHistory } from '../paxos/epoch-history.ts';
 import type { Membership } from '../paxos/membership.ts';
 import type { Network } from '../transport/network.ts';
@@ -50,4 +55,34 @@ export interface ReplicaOptions extends OpenedStorage {
   readonly fetchSnapshot: FetchSnapshot;
   /** The state differs from that of a majority, and must not be served any more. Called once. */
   readonly onWrongState: (reason: string) => void;
+}
+
+/** The Paxos core that continues from what the replica has found on its disk. */
+export function startCoreFromStorage(options: ReplicaOptions): {
+  core: CoreState;
+  effects: Effect[];
+} {
+  const { clock, directory, limits, epoch, recovered, self, store } = options;
+  const { membership, epochFrom, proposals } = epoch;
+  assert(membership.epoch >= recovered.epoch, 'I20: a vote in an epoch comes after the stop');
+  return startCore({
+    self,
+    membership,
+    limits: limits.core,
+    recovered: {
+      promised: membership.epoch === recovered.epoch ? recovered.promised : ZERO_BALLOT,
+      highestRound: recovered.highestRound,
+      epochFrom,
+      chosenUpTo: Math.max(recovered.chosenUpTo, store.appliedUpTo),
+      appliedUpTo: store.appliedUpTo,
+      floor: Math.max(recovered.floor, store.base),
+      proposals,
+      timeMs: store.timeMs,
+    },
+    incarnation: directory.incarnation,
+    isSuspect: directory.suspicion !== undefined,
+    seed: options.seed,
+    firstNonce: options.firstNonce,
+    nowMs: clock.nowMs(),
+  });
 }

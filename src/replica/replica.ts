@@ -37,7 +37,6 @@ import { LogTrimmer } from './log-trimmer.ts';
 import { Loop, type RoleChange } from './loop.ts';
 import { type Sender, LostWriteDetector } from './lost-writes.ts';
 import { MembershipChange } from './membership/membership-change.ts';
-import { startCoreFromStorage } from './opened-storage.ts';
 import { MembershipRequests } from './membership/membership-requests.ts';
 import { Patience } from './patience.ts';
 import { Peers } from './peers.ts';
@@ -46,7 +45,7 @@ import { PendingWrites } from './writes/pending-writes.ts';
 import { Promotion } from './membership/promotion.ts';
 import { Proposer } from './writes/proposer.ts';
 import { ReadLease } from './reads/read-lease.ts';
-import type { ReplicaOptions } from './replica-options.ts';
+import { type ReplicaOptions, startCoreFromStorage } from './replica-options.ts';
 import { readableAt, serveChosen } from './serve-chosen.ts';
 import { StateFlusher } from './state-flusher.ts';
 

@@ -14,7 +14,7 @@ import type { PeerLink } from './peer-link.ts';
 const BYTES_PER_BEAT = 4 * 1024;
 /** Ends the copies a while after a burst, however large it was. */
 const MAX_BACKLOG_BYTES = 4 * 1024 * 1024;
-/** Less than this is no reason to open a stream. */
+/** Less than this is not a reason to open a stream. */
 const LEAST_BACKLOG_BYTES = 32 * 1024;
 /** Votes, statuses and the like back nothing up. */
 const SHORT_LINE_BYTES = 2 * 1024;

@@ -13,7 +13,7 @@ import { PeerDirectory, type Peer, type Self } from './peer-directory.ts';
 import { MessageSigner, type Received } from './message-signer.ts';
 import { DEFAULT_LIMITS, type TransportLimits } from './limits.ts';
 import type { RefusedSender, Sender } from './incoming-stream.ts';
-import { isLoopback } from './loopback.ts';
+import { isLoopback } from '../config/loopback.ts';
 import type { PeerMessage, StreamMessage } from './messages/messages.ts';
 import type {
   Addressed,
@@ -103,7 +103,7 @@ export class HttpNetwork implements Network {
   readonly #chosenClient: RequestClient<ChosenRequest, ChosenResponse>;
   readonly #snapshotClient: RequestClient<SnapshotRequest, SnapshotResponse>;
   readonly #probeClient: RequestClient<undefined, Probed>;
-  readonly #orderClient: RequestClient<MembershipRequest, MembershipOutcome>;
+  readonly #membershipClient: RequestClient<MembershipRequest, MembershipOutcome>;
   readonly #etcdUrlClient: RequestClient<undefined, EtcdUrl>;
   readonly #links = new Map<ReplicaId, PeerLink>();
   readonly #lanes = new Map<ReplicaId, HeartbeatLane>();
@@ -146,7 +146,7 @@ export class HttpNetwork implements Network {
     this.#snapshotClient = new RequestClient(SNAPSHOT, shared);
     const quick = { ...this.#limits, fetchMs: this.#limits.probeMs };
     this.#probeClient = new RequestClient(PROBE, { ...shared, limits: quick });
-    this.#orderClient = new RequestClient(MEMBERSHIP, shared);
+    this.#membershipClient = new RequestClient(MEMBERSHIP, shared);
     this.#etcdUrlClient = new RequestClient(ETCD_URL, { ...shared, limits: quick });
     this.#warnings = new PeerWarnings(timers, options.onPeerWarning);
     this.#server = new PeerServer({
@@ -189,12 +189,12 @@ export class HttpNetwork implements Network {
   /** For the operator: peers that cannot work with this replica, and what to do about it. */
   warnings(): readonly string[] {
     const behind = this.#keys.behind.filter((peer) => this.#otherMembers.includes(peer));
-    if (behind.length === 0) return this.#warnings.texts;
+    if (behind.length === 0) return this.#warnings.messages;
     const who = behind.length === 1 ? 'replica' : 'replicas';
     const text =
       `${who} ${behind.join(', ')} still ${behind.length === 1 ? 'uses' : 'use'} the previous ` +
       'secret of the cluster: set the new one there too';
-    return [text, ...this.#warnings.texts];
+    return [text, ...this.#warnings.messages];
   }
 
   /** Call it when the secret of the cluster changes. No link is interrupted. */
@@ -247,7 +247,7 @@ export class HttpNetwork implements Network {
   fetchChosen(
     to: ReplicaId,
     request: ChosenRequest,
-    done: (answer: ChosenResponse | undefined) => void,
+    done: (response: ChosenResponse | undefined) => void,
   ): void {
     const peer = this.#directory.peers.get(to);
     if (peer === undefined || this.#isClosed) return queueMicrotask(() => done(undefined));
@@ -257,14 +257,14 @@ export class HttpNetwork implements Network {
   fetchSnapshot(
     to: ReplicaId,
     request: SnapshotRequest,
-    done: (answer: SnapshotResponse | undefined) => void,
+    done: (response: SnapshotResponse | undefined) => void,
   ): void {
     const peer = this.#directory.peers.get(to);
     if (peer === undefined || this.#isClosed) return queueMicrotask(() => done(undefined));
     return this.#snapshotClient.fetch(peer, request, done);
   }
 
-  probe(to: Addressed, done: (answer: Probed | undefined) => void): void {
+  probe(to: Addressed, done: (response: Probed | undefined) => void): void {
     if (this.#isClosed || !isPeerUrl(to.peerUrl)) return queueMicrotask(() => done(undefined));
     return this.#probeClient.fetch(to, undefined, done);
   }
@@ -278,10 +278,10 @@ export class HttpNetwork implements Network {
     if (peer === undefined || this.#isClosed) {
       return queueMicrotask(() => done({ type: 'notApplied', reason: 'noLeader' }));
     }
-    return this.#orderClient.fetch(peer, request, done);
+    return this.#membershipClient.fetch(peer, request, done);
   }
 
-  fetchEtcdUrl(to: ReplicaId, done: (answer: EtcdUrl | undefined) => void): void {
+  fetchEtcdUrl(to: ReplicaId, done: (response: EtcdUrl | undefined) => void): void {
     const peer = this.#directory.peers.get(to);
     const isPossible = peer !== undefined && this.#directory.membership !== undefined;
     if (!isPossible || this.#isClosed) return queueMicrotask(() => done(undefined));
@@ -297,7 +297,7 @@ export class HttpNetwork implements Network {
     this.#chosenClient.close();
     this.#snapshotClient.close();
     this.#probeClient.close();
-    this.#orderClient.close();
+    this.#membershipClient.close();
     this.#etcdUrlClient.close();
     const links = [...this.#links.values(), ...this.#lanes.values()];
     this.#links.clear();

@@ -12,7 +12,7 @@ import type { MessageSigner, Received } from './message-signer.ts';
 import type { TransportLimits } from './limits.ts';
 import { LineSplitter } from './line-splitter.ts';
 import type { StreamMessage } from './messages/messages.ts';
-import { answerProblem, type RefusalCounters, type RefusalReason } from './refusal.ts';
+import { sendProblem, type RefusalCounters, type RefusalReason } from './refusal.ts';
 import { STREAM_TYPE } from './routes.ts';
 import type { Timers } from './timers.ts';
 
@@ -176,7 +176,7 @@ export class IncomingStream {
     this.#release();
     this.#cancelTimer();
     this.#options.counters.count(reason);
-    answerProblem(this.#options.response, reason);
+    sendProblem(this.#options.response, reason);
     this.#options.onEnd(this);
   }
 }

@@ -4,7 +4,7 @@
  */
 export interface TransportLimits {
   /**
-   * One line of a stream or of a catch-up answer. Has room for a command of `MAX_COMMAND_BYTES`.
+   * One line of a stream or of a catch-up response. Has room for a command of `MAX_COMMAND_BYTES`.
    */
   readonly lineBytes: number;
   /** The first line of a request, whose sender has not proved its identity yet. */
@@ -18,21 +18,21 @@ export interface TransportLimits {
   readonly keepAliveMs: number;
   /** A stream is dead after this many keep-alive periods without any data. */
   readonly silentPeriods: number;
-  /** For each step of opening a stream: the connection, TLS, and the answer to the hello. */
+  /** For each step of opening a stream: the connection, TLS, and the response to the hello. */
   readonly handshakeMs: number;
   readonly minBackOffMs: number;
   readonly maxBackOffMs: number;
   /** One catch-up request, from its start to its last byte, at both ends. */
   readonly fetchMs: number;
   /**
-   * Asking a replica who it is. It can answer at once, and the membership order that waits for the
-   * answer has a longer limit.
+   * Asking a replica who it is. It can answer at once, and the membership request that waits for
+   * the response has a longer limit.
    */
   readonly probeMs: number;
   /** Requests of one kind in progress with all peers together: sent and served. */
   readonly fetches: number;
   readonly fetchesServed: number;
-  /** Commands in one catch-up answer, before base64. A longer command is sent alone. */
+  /** Commands in one catch-up response, before base64. A longer command is sent alone. */
   readonly chosenBytes: number;
   /** Connections that have not sent a valid frame yet. A new one displaces the oldest. */
   readonly strangers: number;
@@ -74,12 +74,12 @@ export const MAX_VALUE_BYTES = 5 * MIB;
 export const MAX_REPLICA_ID = 65_535;
 /** Parts of one promise. */
 export const MAX_PARTS = 1_000_000;
-/** Proposals in one part of a promise, or in one catch-up answer. */
+/** Proposals in one part of a promise, or in one catch-up response. */
 export const MAX_PROPOSALS = 65_536;
 export const MAX_REASON_CHARS = 256;
 /** In the report about a change of membership. */
 export const MAX_WARNINGS = 16;
-/** How long an operator may wait for an order: an hour. */
+/** How long an operator may wait for a request: an hour. */
 export const MAX_MEMBERSHIP_REQUEST_MS = 3_600_000;
 export const MAX_VERSION_CHARS = 64;
 /** Records in one chunk of a snapshot. Has room for the longest record. */

@@ -1,5 +1,5 @@
 /**
- * The changes of membership that an operator can order, what a replica is asked first, and the
+ * The changes of membership that an operator can request, what a replica is asked first, and the
  * answers.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
@@ -69,7 +69,7 @@ export interface ChangeReport {
   readonly warnings: readonly string[];
 }
 
-/** Reasons why an order was not carried out. It may be given again. */
+/** Reasons why a request was not executed. It may be retried. */
 export const MEMBERSHIP_NOT_DONE = [
   'noLeader',
   'notReady',
@@ -81,6 +81,7 @@ export const MEMBERSHIP_NOT_DONE = [
 export type MembershipNotDone = (typeof MEMBERSHIP_NOT_DONE)[number];
 
 export interface MembershipRequest {
+  /** Named as on the wire. */
   readonly order: RequestedChange;
   /** Reports what would change, without changing anything. */
   readonly dryRun: boolean;
@@ -92,7 +93,7 @@ export type MembershipOutcome =
   /** The result of a dry run. Nothing was changed. */
   | { readonly type: 'planned'; readonly report: ChangeReport }
   | { readonly type: 'changed'; readonly report: ChangeReport }
-  /** `reason` is a text for the operator. */
+  /** `reason` is a message for the operator. */
   | { readonly type: 'refused'; readonly reason: string }
   | { readonly type: 'notApplied'; readonly reason: MembershipNotDone }
   /** The change may have happened, or may still happen. */

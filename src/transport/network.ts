@@ -89,17 +89,17 @@ export interface Network {
   fetchChosen(
     to: ReplicaId,
     request: ChosenRequest,
-    done: (answer: ChosenResponse | undefined) => void,
+    done: (response: ChosenResponse | undefined) => void,
   ): void;
   /** The same for a chunk of a snapshot. */
   fetchSnapshot(
     to: ReplicaId,
     request: SnapshotRequest,
-    done: (answer: SnapshotResponse | undefined) => void,
+    done: (response: SnapshotResponse | undefined) => void,
   ): void;
   /** Asks the replica at this address who it is. It need not be a peer. */
-  probe(to: Addressed, done: (answer: Probed | undefined) => void): void;
-  /** Passes an operator's order to the leader. `undefined` if the outcome is not known. */
+  probe(to: Addressed, done: (response: Probed | undefined) => void): void;
+  /** Passes an operator's request to the leader. `undefined` if the outcome is not known. */
   sendMembershipRequest(
     to: ReplicaId,
     request: MembershipRequest,
@@ -135,14 +135,14 @@ export interface NetworkHandlers {
   /** Answers `undefined` if it cannot be served now. `by`: the replica that asks. */
   serveChosen(
     request: ChosenRequest,
-    done: (answer: ChosenResponse | undefined) => void,
+    done: (response: ChosenResponse | undefined) => void,
     by: ReplicaId,
   ): void;
   /** The same for a chunk of a snapshot. Each peer has at most one snapshot at a time. */
   serveSnapshot(
     from: ReplicaId,
     request: SnapshotRequest,
-    done: (answer: SnapshotResponse | undefined) => void,
+    done: (response: SnapshotResponse | undefined) => void,
   ): void;
   /** Answers any replica that has the cluster's secret. `undefined` if it cannot answer yet. */
   serveProbe(): Probed | undefined;

@@ -138,7 +138,7 @@ export class PeerDirectory {
     return cluster === this.#membership.clusterId && this.#isLost();
   }
 
-  /** A probe may come from any replica. The answer says who this one is. */
+  /** A probe may come from any replica. The response says who this one is. */
   #judgeProbe({ toIncarnation }: Envelope): RefusalReason | undefined {
     const isExpected = toIncarnation === '' || toIncarnation === this.self.incarnation;
     return isExpected ? undefined : 'wrongIncarnation';

@@ -33,7 +33,7 @@ import type { NetworkHandlers } from './network.ts';
 import { MEMBERSHIP } from './messages/membership-messages.ts';
 import { ETCD_URL, type EtcdUrl, PROBE } from './messages/probe-messages.ts';
 import {
-  answerProblem,
+  sendProblem,
   problemText,
   REFUSAL_STATUS,
   type RefusalCounters,
@@ -209,7 +209,7 @@ export class PeerServer {
   #refuseTls(refusal: TlsRefusal): string {
     const reason = refusal.type === 'plainText' ? 'needsTls' : 'badCertificate';
     this.#options.counters.count(reason);
-    return answerText(reason);
+    return refusalText(reason);
   }
 
   #onTlsFailure(failure: TlsFailure, address: string): void {
@@ -258,15 +258,15 @@ export class PeerServer {
   /** Once the sender's first stream has ended, a late heartbeat must not make it seem alive. */
   #mayTakeLane({ body, frame }: Received<StreamMessage>): boolean {
     const sender = { id: frame.from, incarnation: frame.fromIncarnation };
-    return isBeat(body) && this.#current.has(nameOf(sender));
+    return isBeat(body) && this.#current.has(senderKey(sender));
   }
 
   #onSender(stream: IncomingStream, sender: Sender, request: IncomingMessage): void {
     this.#strangers.delete(request.socket);
     const isLane = request.url === HEARTBEATS_PATH;
     const newest = isLane ? this.#lanes : this.#current;
-    const older = newest.get(nameOf(sender));
-    newest.set(nameOf(sender), stream);
+    const older = newest.get(senderKey(sender));
+    newest.set(senderKey(sender), stream);
     older?.end();
     if (!this.#isClosed && !isLane) this.#options.onLink(sender);
   }
@@ -275,9 +275,9 @@ export class PeerServer {
     this.#streams.delete(stream);
     const { sender } = stream;
     if (sender === undefined) return;
-    if (this.#lanes.get(nameOf(sender)) === stream) this.#lanes.delete(nameOf(sender));
-    if (this.#current.get(nameOf(sender)) !== stream) return;
-    this.#current.delete(nameOf(sender));
+    if (this.#lanes.get(senderKey(sender)) === stream) this.#lanes.delete(senderKey(sender));
+    if (this.#current.get(senderKey(sender)) !== stream) return;
+    this.#current.delete(senderKey(sender));
     if (!this.#isClosed) this.#options.onLinkClosed(sender);
   }
 
@@ -292,7 +292,7 @@ export class PeerServer {
 
   #refuse(response: ServerResponse, reason: RefusalReason): void {
     this.#options.counters.count(reason);
-    answerProblem(response, reason);
+    sendProblem(response, reason);
   }
 
   /**
@@ -301,11 +301,11 @@ export class PeerServer {
    */
   #refuseRaw(socket: Duplex, reason: RefusalReason): void {
     this.#options.counters.count(reason);
-    socket.end(answerText(reason), () => socket.destroy());
+    socket.end(refusalText(reason), () => socket.destroy());
   }
 }
 
-function answerText(reason: RefusalReason): string {
+function refusalText(reason: RefusalReason): string {
   const status = REFUSAL_STATUS[reason];
   const body = problemText(reason);
   const head =
@@ -314,7 +314,7 @@ function answerText(reason: RefusalReason): string {
   return head + body;
 }
 
-function nameOf({ id, incarnation }: Pick<Sender, 'id' | 'incarnation'>): string {
+function senderKey({ id, incarnation }: Pick<Sender, 'id' | 'incarnation'>): string {
   return `${id} ${incarnation}`;
 }
 

@@ -30,7 +30,7 @@ export class PeerWarnings {
     this.#report = report;
   }
 
-  get texts(): readonly string[] {
+  get messages(): readonly string[] {
     return [...this.#lasting.keys()];
   }
 

@@ -52,7 +52,7 @@ export function problemText(reason: RefusalReason): string {
 }
 
 /** Also closes the connection: whatever else arrives on it is not worth reading. */
-export function answerProblem(response: ServerResponse, reason: RefusalReason): void {
+export function sendProblem(response: ServerResponse, reason: RefusalReason): void {
   if (response.headersSent) {
     response.destroy();
     return;

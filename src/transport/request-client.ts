@@ -21,19 +21,19 @@ export interface RequestClientOptions extends ConnectOptions {
   readonly timers: Timers;
 }
 
-export class RequestClient<Request, Answer> {
-  readonly #kind: RequestKind<Request, Answer>;
+export class RequestClient<Request, Response> {
+  readonly #kind: RequestKind<Request, Response>;
   readonly #options: RequestClientOptions;
   /** Stops each request in progress. */
   readonly #inProgress = new Set<() => void>();
 
-  constructor(kind: RequestKind<Request, Answer>, options: RequestClientOptions) {
+  constructor(kind: RequestKind<Request, Response>, options: RequestClientOptions) {
     this.#kind = kind;
     this.#options = options;
   }
 
   /** Never calls `done` before it returns, nor for a request that `close` stops. */
-  fetch(peer: Peer, wanted: Request, done: (answer: Answer | undefined) => void): void {
+  fetch(peer: Peer, wanted: Request, done: (response: Response | undefined) => void): void {
     const { limits, timers, signer, lookup, tls } = this.#options;
     const { path, type } = this.#kind;
     if (this.#inProgress.size >= limits.fetches) return queueMicrotask(() => done(undefined));
@@ -66,7 +66,7 @@ export class RequestClient<Request, Answer> {
     for (const stop of this.#inProgress) stop();
   }
 
-  #parse(body: Buffer, peer: ReplicaId, nonce: string, wanted: Request): Answer | undefined {
+  #parse(body: Buffer, peer: ReplicaId, nonce: string, wanted: Request): Response | undefined {
     const line = lineOf(body);
     if (line === undefined) return undefined;
     const { signer, counters } = this.#options;

@@ -6,12 +6,12 @@ import type { MessageSigner, Received } from './message-signer.ts';
 import { MAX_FRAMING_BYTES } from './signed-frame.ts';
 import type { TransportLimits } from './limits.ts';
 import { lineOf } from './line-splitter.ts';
-import { answerProblem, type RefusalCounters, type RefusalReason } from './refusal.ts';
+import { sendProblem, type RefusalCounters, type RefusalReason } from './refusal.ts';
 import type { RequestKind } from './messages/request-kind.ts';
 import { STREAM_TYPE } from './routes.ts';
 import type { Timers } from './timers.ts';
 
-export interface RequestServerOptions<Request, Answer> {
+export interface RequestServerOptions<Request, Response> {
   readonly signer: MessageSigner;
   readonly counters: RefusalCounters;
   readonly limits: TransportLimits;
@@ -19,18 +19,21 @@ export interface RequestServerOptions<Request, Answer> {
   readonly serve: (
     from: ReplicaId,
     request: Request,
-    done: (answer: Answer | undefined) => void,
+    done: (result: Response | undefined) => void,
   ) => void;
   /** The request contained a valid frame, so its connection no longer counts as a stranger. */
   readonly onKnown: (request: IncomingMessage) => void;
 }
 
-export class RequestServer<Request, Answer> {
-  readonly #kind: RequestKind<Request, Answer>;
-  readonly #options: RequestServerOptions<Request, Answer>;
+export class RequestServer<Request, Response> {
+  readonly #kind: RequestKind<Request, Response>;
+  readonly #options: RequestServerOptions<Request, Response>;
   #serving = 0;
 
-  constructor(kind: RequestKind<Request, Answer>, options: RequestServerOptions<Request, Answer>) {
+  constructor(
+    kind: RequestKind<Request, Response>,
+    options: RequestServerOptions<Request, Response>,
+  ) {
     this.#kind = kind;
     this.#options = options;
   }
@@ -59,10 +62,10 @@ export class RequestServer<Request, Answer> {
     const received = this.#options.signer.verifyAs(line, (value) => this.#kind.parseRequest(value));
     if (typeof received === 'string') return this.#refuse(response, received);
     this.#options.onKnown(request);
-    this.#answer(response, received);
+    this.#respond(response, received);
   }
 
-  #answer(
+  #respond(
     response: ServerResponse,
     { frame, body }: Received<{ readonly nonce: string; readonly request: Request }>,
   ): void {
@@ -72,19 +75,19 @@ export class RequestServer<Request, Answer> {
     response.on('close', () => {
       this.#serving -= 1;
     });
-    serve(frame.from, body.request, (answer) => {
+    serve(frame.from, body.request, (result) => {
       if (response.destroyed) return;
-      if (answer === undefined) return this.#refuse(response, 'unavailable');
-      const line = this.#seal(frame.from, body.nonce, answer);
+      if (result === undefined) return this.#refuse(response, 'unavailable');
+      const line = this.#seal(frame.from, body.nonce, result);
       if (line === undefined) return this.#refuse(response, 'lineTooLong');
       this.#send(response, line);
     });
   }
 
-  #seal(to: ReplicaId, nonce: string, answer: Answer): Buffer | undefined {
+  #seal(to: ReplicaId, nonce: string, result: Response): Buffer | undefined {
     const { signer, limits } = this.#options;
     const room = limits.lineBytes - 2 * MAX_FRAMING_BYTES;
-    const body = this.#kind.encodeResponse(nonce, answer, room);
+    const body = this.#kind.encodeResponse(nonce, result, room);
     return signer.signBodyIfFits(to, this.#kind.type, Buffer.from(body));
   }
 
@@ -101,6 +104,6 @@ export class RequestServer<Request, Answer> {
   #refuse(response: ServerResponse, reason: RefusalReason): void {
     if (response.headersSent) return;
     this.#options.counters.count(reason);
-    answerProblem(response, reason);
+    sendProblem(response, reason);
   }
 }

@@ -152,7 +152,7 @@ function parseEnvelope(frame: Buffer): Envelope | RefusalReason {
   }
 }
 
-/** Checked first, because a frame of another version may have other members. */
+/** Checked first, because a frame of another version may have other fields. */
 function hasOurVersion(value: unknown): boolean {
   if (typeof value !== 'object' || value === null || !('version' in value)) {
     return refuse('no version');

@@ -36,9 +36,9 @@ function only(text: RegExp): readonly unknown[] {
 
 describe.each(PORTS)('the %s port', (port) => {
   test('complains about the dates of its certificate', async () => {
-    const authority = await TestCa.create();
+    const ca = await TestCa.create();
     const about = async (from: number, until: number) =>
-      said(port, await authority.certify({ from, until }));
+      said(port, await ca.certify({ from, until }));
     expect(await about(-1, YEAR)).toEqual([]);
     expect(await about(-YEAR, 24 * 15)).toEqual([]);
     expect(await about(-YEAR, 24 * 13)).toEqual(
@@ -52,24 +52,24 @@ describe.each(PORTS)('the %s port', (port) => {
   });
 
   test('complains about the dates of its CA, unless that was renewed', async () => {
-    const authority = await TestCa.create('Root', { from: -1, until: 24 * 5 });
-    const files = await authority.certify();
+    const ca = await TestCa.create('Root', { from: -1, until: 24 * 5 });
+    const files = await ca.certify();
     expect(await said(port, files)).toEqual(only(/^warning .*caFile: .*CN=Root CA .* expires on/));
-    await authority.renew({ from: 1 });
+    await ca.renew({ from: 1 });
     expect(await said(port, files)).toEqual(
       only(/^broken .*caFile: .*CN=Root CA .* not valid before/),
     );
-    await authority.renew({ until: -1 });
+    await ca.renew({ until: -1 });
     expect(await said(port, files)).toEqual(only(/^broken .*caFile: .*CN=Root CA .* expired on/));
-    const expired = authority.pem;
-    await authority.renew();
-    writeFileSync(files.caFile, expired + authority.pem);
+    const expired = ca.pem;
+    await ca.renew();
+    writeFileSync(files.caFile, expired + ca.pem);
     expect(await said(port, files)).toEqual([]);
   });
 
   test('does not complain about a CA that lives for a day and outlasts its certificates', async () => {
-    const authority = await TestCa.create('Daily', { from: -4, until: 20 });
-    expect(await said(port, await authority.certify({ until: 1 }))).toEqual([]);
+    const ca = await TestCa.create('Daily', { from: -4, until: 20 });
+    expect(await said(port, await ca.certify({ until: 1 }))).toEqual([]);
   });
 
   test('only warns of an expired CA that it does not need', async () => {
@@ -81,8 +81,8 @@ describe.each(PORTS)('the %s port', (port) => {
   test('checks the CA between its certificate and the root', async () => {
     const signer = await TestCa.create('Root');
     const between = await TestCa.create('Between', { signer });
-    const about = async (wish: object) => {
-      await between.renew({ signer, ...wish });
+    const about = async (request: object) => {
+      await between.renew({ signer, ...request });
       return said(port, {
         ...(await between.certify({ chain: [between] })),
         caFile: signer.caFile,
@@ -145,13 +145,11 @@ test('a peer needs a CA that replicas trust, and the client port does not', asyn
   const { caFile: _, ...own } = await (await TestCa.create()).certify();
   const foreign = { ...own, caFile: (await TestCa.create('Other')).caFile };
   expect(await said('peer', foreign)).toEqual(
-    only(/^broken .*no authority in .* has signed .*, which comes from CN=Test CA/),
+    only(/^broken .*no CA in .* has signed .*, which comes from CN=Test CA/),
   );
   expect(await said('client', foreign)).toEqual([]);
   const alone = { ...own, requireCertificate: false };
-  expect(await said('peer', alone)).toEqual(
-    only(/^broken .*no authority that this machine trusts/),
-  );
+  expect(await said('peer', alone)).toEqual(only(/^broken .*no CA that this machine trusts/));
   expect(await said('peer', alone, { peerUrl: 'http://127.0.0.1:7601' })).toEqual([]);
   expect(await said('client', alone)).toEqual([]);
 });
@@ -163,13 +161,13 @@ test('the client port is broken once the last CA of its clients has expired', as
 });
 
 test('the client port warns of what only some clients refuse', async () => {
-  const authority = await TestCa.create();
-  const unnamed = await authority.certify({ name: 'kv.example', hasNoAltName: true });
+  const ca = await TestCa.create();
+  const unnamed = await ca.certify({ name: 'kv.example', hasNoAltName: true });
   expect(await said('client', unnamed, { clientUrl: 'https://kv.example' })).toEqual(
     only(/^warning .*only as its common name/),
   );
   const other = await TestCa.create('Other');
-  const stray = { ...(await authority.certify({ chain: [other] })), caFile: other.caFile };
+  const stray = { ...(await ca.certify({ chain: [other] })), caFile: other.caFile };
   expect(await said('client', stray)).toEqual(only(/^warning .*none of those after it has signed/));
 });
 

@@ -12,10 +12,10 @@ function problemOf(files: CertificateFiles): string {
 }
 
 test('a file that cannot be used is named with its setting and the reason', async () => {
-  const authority = await TestCa.create();
-  const files = await authority.certify({ purpose: 'serverAuth' });
+  const ca = await TestCa.create();
+  const files = await ca.certify({ purpose: 'serverAuth' });
   expect(problemOf(files)).toBe('none');
-  const other = await authority.certify({ purpose: 'clientAuth' });
+  const other = await ca.certify({ purpose: 'clientAuth' });
   const { certFile, keyFile } = files;
 
   expect(problemOf({ ...files, certFile: '/none.crt' })).toMatch(/^tls\.client\.certFile: ENOENT/);

@@ -59,8 +59,8 @@ function ask(scheme: 'http' | 'https', options: RequestOptions): Promise<string>
 }
 
 test('serves TLS and, if allowed, plain HTTP on the same port', async () => {
-  const authority = await TestCa.create();
-  const files = await authority.certify();
+  const issuer = await TestCa.create();
+  const files = await issuer.certify();
   const ca = readFileSync(files.caFile);
   const { port } = await open(portTls(files, { allowPlainText: true }));
   expect(await ask('https', { port, ca })).toBe('200 hello');
@@ -80,8 +80,8 @@ test('serves TLS and, if allowed, plain HTTP on the same port', async () => {
 });
 
 test('tells a client without TLS what is wrong', async () => {
-  const authority = await TestCa.create();
-  const { port, refusals } = await open(portTls(await authority.certify()));
+  const issuer = await TestCa.create();
+  const { port, refusals } = await open(portTls(await issuer.certify()));
   expect(await ask('http', { port, path: '/a' })).toBe('400 ');
   expect(refusals).toEqual([
     { type: 'plainText', beginning: expect.stringContaining('GET /a HTTP/1.1') },
@@ -89,9 +89,9 @@ test('tells a client without TLS what is wrong', async () => {
 });
 
 test('refuses clients whose certificate is missing, expired or of a stranger, with the reason', async () => {
-  const authority = await TestCa.create();
+  const issuer = await TestCa.create();
   const stranger = await TestCa.create('Other');
-  const files = await authority.certify();
+  const files = await issuer.certify();
   const ca = readFileSync(files.caFile);
   const { port, refusals } = await open(portTls(files, { requireCertificate: true }));
   const askWith = async (client?: CertificateFiles): Promise<string> =>
@@ -102,16 +102,16 @@ test('refuses clients whose certificate is missing, expired or of a stranger, wi
         ? {}
         : { cert: readFileSync(client.certFile), key: readFileSync(client.keyFile) }),
     });
-  expect(await askWith(await authority.certify({ purpose: 'clientAuth' }))).toBe('200 hello');
+  expect(await askWith(await issuer.certify({ purpose: 'clientAuth' }))).toBe('200 hello');
   expect(refusals).toEqual([]);
   expect(await askWith()).toBe('400 ');
-  expect(await askWith(await authority.certify({ from: -2, until: -1 }))).toBe('400 ');
+  expect(await askWith(await issuer.certify({ from: -2, until: -1 }))).toBe('400 ');
   expect(await askWith(await stranger.certify())).toBe('400 ');
-  expect(await askWith(await authority.certify({ purpose: 'serverAuth' }))).toBe('400 ');
+  expect(await askWith(await issuer.certify({ purpose: 'serverAuth' }))).toBe('400 ');
   expect(refusals.map((one) => one.type === 'badCertificate' && one.why)).toEqual([
     'there is none',
     'it has expired',
-    'no known authority has signed it',
+    'no known CA has signed it',
     'it is for another purpose',
   ]);
 });
@@ -137,8 +137,8 @@ test('trusts an intermediate CA without its root, also after a renewal, and none
 });
 
 test('a client without a certificate cannot get in by resuming its session', async () => {
-  const authority = await TestCa.create();
-  const files = await authority.certify();
+  const issuer = await TestCa.create();
+  const files = await issuer.certify();
   const ca = readFileSync(files.caFile);
   const { port, refusals } = await open(portTls(files, { requireCertificate: true }));
   const attempt = (session?: Buffer): Promise<Buffer | undefined> =>
@@ -162,11 +162,11 @@ test('a client without a certificate cannot get in by resuming its session', asy
   expect(refusals).toHaveLength(2);
 });
 
-test('a new certificate is used for new connections, and open ones go on', async () => {
-  const authority = await TestCa.create();
+test('a new certificate is used for new connections, and open ones continue', async () => {
+  const issuer = await TestCa.create();
   const [old, renewed] = [
-    await authority.certify({ name: 'old' }),
-    await authority.certify({ name: 'new' }),
+    await issuer.certify({ name: 'old' }),
+    await issuer.certify({ name: 'new' }),
   ];
   const ca = readFileSync(old.caFile);
   const tls = portTls(old);
@@ -186,8 +186,8 @@ test('a new certificate is used for new connections, and open ones go on', async
 });
 
 test('whether clients need a certificate stays as it was when the port opened', async () => {
-  const authority = await TestCa.create();
-  const files = await authority.certify();
+  const issuer = await TestCa.create();
+  const files = await issuer.certify();
   const ca = readFileSync(files.caFile);
   const tls = portTls(files);
   const { port } = await open(tls);
@@ -196,8 +196,8 @@ test('whether clients need a certificate stays as it was when the port opened', 
 });
 
 test('connections that say nothing keep nobody out', async () => {
-  const authority = await TestCa.create();
-  const { port, server } = await open(portTls(await authority.certify()), 1);
+  const issuer = await TestCa.create();
+  const { port, server } = await open(portTls(await issuer.certify()), 1);
   const silent = connectPlain(port, '127.0.0.1');
   silent.on('error', () => {});
   await new Promise((resolve) => server.once('connection', resolve));
@@ -210,8 +210,8 @@ test('connections that say nothing keep nobody out', async () => {
 });
 
 test('connections that say nothing end with the server', async () => {
-  const authority = await TestCa.create();
-  const { close, port, server } = await open(portTls(await authority.certify()));
+  const issuer = await TestCa.create();
+  const { close, port, server } = await open(portTls(await issuer.certify()));
   const socket = connectPlain(port, '127.0.0.1');
   await new Promise((resolve) => server.once('connection', resolve));
   const closed = new Promise((resolve) => socket.once('close', resolve));

@@ -58,7 +58,7 @@ async function meet(servername: string): Promise<string | undefined> {
   }
 }
 
-test('makes an authority and certificates with which a client and a replica trust each other', async () => {
+test('makes a CA and certificates with which a client and a replica trust each other', async () => {
   const made = await makeCertificates(folder, { hosts: ['kv.example', '10.0.0.1', '[FD00::1]'] });
   expect(made).toMatchObject({ type: 'made' });
   expect(readdirSync(folder).toSorted()).toEqual(FILES);
@@ -83,7 +83,7 @@ test('only the owner can read the keys', async () => {
   }
 });
 
-test('replaces nothing unless told to, and never the authority', async () => {
+test('replaces nothing unless told to, and never the CA', async () => {
   await makeCertificates(folder, { hosts: ['a'] });
   const before = FILES.map(read);
   expect(await makeCertificates(folder, { hosts: ['b'] })).toEqual({
@@ -99,7 +99,7 @@ test('replaces nothing unless told to, and never the authority', async () => {
   expect(await meet('a')).toBe('ERR_TLS_CERT_ALTNAME_INVALID');
 });
 
-test('the same authority signs a certificate for each replica', async () => {
+test('the same CA signs a certificate for each replica', async () => {
   await makeCertificates(folder, { hosts: ['a'], name: 'replica-1' });
   const client = read('client.crt');
   const made = await makeCertificates(folder, { hosts: ['b'], name: 'replica-2' });
@@ -117,7 +117,7 @@ test.each<[string, object, RegExp]>([
   ['a port', { hosts: ['a:7600'] }, /^a:7600 is not a host/],
   ['an empty host', { hosts: [''] }, /is not a host/],
   ['a path as the name', { hosts: [], name: '../a' }, /cannot be the name/],
-  ['the name of the authority', { hosts: [], name: 'ca' }, /cannot be the name/],
+  ['the name of the CA', { hosts: [], name: 'ca' }, /cannot be the name/],
   ['no days', { hosts: [], days: 0 }, /1 to 3650 days, not 0/],
 ])('refuses %s and writes nothing', async (_name, order, problem) => {
   const made = await makeCertificates(folder, { hosts: [], ...order });

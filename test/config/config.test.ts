@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { describeConfig, loadConfig, type LoadedConfig } from '../../src/config/config.ts';
+import { consistentConfigSchema } from '../../src/config/setting-conflicts.ts';
 import { configSchema } from '../../src/config/settings-schema.ts';
 import { settingsOf } from '../../src/config/setting-sources.ts';
 import { etcdAddressOf, etcdUrlOf } from '../../src/config/etcd-settings.ts';
@@ -184,7 +185,7 @@ describe('sources', () => {
     const page = readFileSync(file, 'utf8');
     const [, text = ''] = /^ *```json\n([^]*?)^ *```$/m.exec(page) ?? [];
     const settings = { ...JSON.parse(text), ...others };
-    expect(configSchema.safeParse(settings).error?.issues).toBeUndefined();
+    expect(consistentConfigSchema.safeParse(settings).error?.issues).toBeUndefined();
   });
 });
 

@@ -37,7 +37,7 @@ test.each(['SYNOD', 'SYNOD_CLIENT', 'SYNOD_LISTEN_CLIENT', 'SYNOD_0', 'SYNOD_POR
   },
 );
 
-test('the variables of the command are passed over', () => {
+test('the variables of the CLI are skipped', () => {
   const settings = { SYNOD_ENDPOINTS: 'http://a:1', SYNOD_TOKEN_FILE: '/x', SYNOD_TIMEOUT: '5s' };
   const event = { SYNOD_EVENT: 'put', SYNOD_KEY: 'a', SYNOD_REVISION: '7', SYNOD_VALUE: 'b' };
   const env = { ...settings, ...event, SYNOD_FENCE: 'migration=3' };

@@ -24,7 +24,7 @@ import type { MethodName, RequestOf, ResponseOf } from '../../src/etcd/protocol/
 import { watchService } from '../../src/etcd/watch/watch-service.ts';
 import type { Share } from '../../src/api/memory-budget.ts';
 import type { Rules } from '../../src/kv/access/rules.ts';
-import type { Answer } from '../../src/kv/answer.ts';
+import type { CommandAnswer } from '../../src/kv/answer.ts';
 import type { Item } from '../../src/kv/item.ts';
 import type { Operation } from '../../src/kv/operation.ts';
 import type { ReplicaLimits } from '../../src/replica/limits.ts';
@@ -92,7 +92,7 @@ export class ServiceWorld {
   }
 
   /** Writes at the leader, or at the given replica, as the admin. */
-  write(operation: Operation, at = this.cluster.leader): Answer {
+  write(operation: Operation, at = this.cluster.leader): CommandAnswer {
     const pending = new Pending<WriteOutcome>();
     const by = this.#options.isGuarded === true ? { name: 'admin' } : undefined;
     this.cluster.host(at).write(operation, { deadlineMs: 2_000, by }, (one) => pending.settle(one));

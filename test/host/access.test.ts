@@ -175,7 +175,7 @@ describe('before its state is open, a replica', () => {
     expect(access.knowsTokens).toBe(true);
   });
 
-  test('goes on asking until it has applied a decision', () => {
+  test('keeps asking until it has applied a decision', () => {
     const noted: boolean[] = [];
     const memory = { wasGuarded: true, noteGuarded: (isOn: boolean) => void noted.push(isOn) };
     const access = new KnownAccess({ hasAdminToken: false, memory });

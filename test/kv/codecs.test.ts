@@ -86,7 +86,7 @@ describe('a command', () => {
     );
   });
 
-  it('has no members that were not asked for', () => {
+  it('has no fields that were not asked for', () => {
     const command = { id, operation: put({}) };
     expect(decodeCommand(encodeCommand(command))).toStrictEqual(command);
   });

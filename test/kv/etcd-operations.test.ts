@@ -1,4 +1,4 @@
-/** Which operations need level 3, and those of them that are no transactions. */
+/** Which operations need level 3, and those of them that are not transactions. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { mayDo } from '../../src/kv/access/access-check.ts';
@@ -53,7 +53,7 @@ describe('an operation is extended', () => {
   });
 });
 
-describe('a lease with the id that its client wishes for', () => {
+describe('a lease with the id that its client asks for', () => {
   const ttlMs = MAX_LEASE_TTL_MS;
   const grant = (lease?: number): Operation =>
     lease === undefined ? { type: 'leaseGrant', ttlMs } : { type: 'leaseGrant', ttlMs, lease };
@@ -66,7 +66,7 @@ describe('a lease with the id that its client wishes for', () => {
     expect(store.do(grant(7))).toMatchObject({ type: 'leaseGranted', lease: 7 });
   });
 
-  it("is passed over by the store's own count, also for a lock, and does not move it", () => {
+  it("is skipped by the store's own count, also for a lock, and does not move it", () => {
     const store = new Store();
     for (const lease of [1, 2, 4, Number.MAX_SAFE_INTEGER]) store.do(grant(lease));
     expect(store.do(grant())).toMatchObject({ lease: 3 });

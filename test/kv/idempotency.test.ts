@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Answer } from '../../src/kv/answer.ts';
+import type { CommandAnswer } from '../../src/kv/answer.ts';
 import { MAX_KEPT_BYTES, type IdempotencyLimits } from '../../src/kv/idempotency.ts';
 import type { Item } from '../../src/kv/item.ts';
 import { isInRange, type KeyRange } from '../../src/kv/key-range.ts';
@@ -35,7 +35,7 @@ class Store {
     return [...this.items.keys()].filter((key) => isSystemKey(key)).length;
   }
 
-  do(operation: Operation, key?: string, request = 'a'): Answer {
+  do(operation: Operation, key?: string, request = 'a'): CommandAnswer {
     const idempotency = key === undefined ? {} : { idempotency: { key, hash: hashOf(request) } };
     const command = { operation, ...idempotency };
     const ballot = { round: 1, leader: 1 };
@@ -61,7 +61,10 @@ class Store {
 
 /** Kept answers in a plain map. */
 class Table {
-  readonly #answers = new Map<string, { request: string; untilMs: number; answer?: Answer }>();
+  readonly #answers = new Map<
+    string,
+    { request: string; untilMs: number; answer?: CommandAnswer }
+  >();
   readonly #entries: number;
   number = 0;
 
@@ -84,7 +87,7 @@ class Table {
     return { type: 'incremented', number: this.number, revision: revision + 1 };
   }
 
-  keep(key: string, answer: Answer): void {
+  keep(key: string, answer: CommandAnswer): void {
     const entry = this.#answers.get(key);
     if (entry !== undefined) entry.answer ??= answer;
   }

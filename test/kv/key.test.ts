@@ -21,7 +21,7 @@ describe('a key', () => {
     expect(texts.map(isPrefix)).toEqual([true, true, true, false, true, false]);
   });
 
-  it('is the UTF-8 of a text', () => {
+  it('is the UTF-8 of a string', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         const key = keyFromText(text);

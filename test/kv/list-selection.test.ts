@@ -16,19 +16,19 @@ const anyItem = fc.record({
 it('a selection chooses what the model does, and holds at most twice its limit', () => {
   const anyItems = fc.array(fc.tuple(anyKey, anyItem), { maxLength: 30, size: 'max' });
   const anyLimit = fc.constantFrom(0, 1, 2, 5, Number.POSITIVE_INFINITY);
-  const anyWishes = fc.record(anyListOptions(small), { requiredKeys: ['count'] });
+  const anyOptions = fc.record(anyListOptions(small), { requiredKeys: ['count'] });
   fc.assert(
-    fc.property(anyItems, anyLimit, anyWishes, (items, limit, wishes) => {
+    fc.property(anyItems, anyLimit, anyOptions, (items, limit, options) => {
       const all = entriesIn(new Map(items), '', undefined);
       const longest = Math.max(1, ...all.map(({ item, key }) => key.length + item.value.length));
-      const selection = new ListSelection(limit, wishes);
+      const selection = new ListSelection(limit, options);
       for (const entry of all) {
         selection.add(entry);
         expect(selection.heldBytes).toBeLessThanOrEqual(2 * limit * longest);
       }
       const { count, more } = selection;
       expect({ type: 'listed', items: selection.entries(), more, count }).toEqual(
-        listed(all, { type: 'list', start: '', limit, keysOnly: false, ...wishes }),
+        listed(all, { type: 'list', start: '', limit, keysOnly: false, ...options }),
       );
     }),
     { numRuns: 300 },

@@ -1,6 +1,6 @@
 /** A simple store for the examples in the tests of `apply`. */
 import assert from 'node:assert/strict';
-import type { Answer } from '../../src/kv/answer.ts';
+import type { CommandAnswer } from '../../src/kv/answer.ts';
 import type { ApplyContext, View } from '../../src/kv/apply-context.ts';
 import { apply } from '../../src/kv/apply.ts';
 import type { Item } from '../../src/kv/item.ts';
@@ -32,7 +32,7 @@ export class Store implements View {
     return keys.toSorted((a, b) => (a < b ? -1 : 1)).slice(0, limit);
   }
 
-  do(operation: Operation): Answer {
+  do(operation: Operation): CommandAnswer {
     const { writes, answer } = apply(this, operation, contextAt(this.revision), this.#limits);
     for (const { key, item } of writes) {
       if (item === undefined) this.items.delete(key);
@@ -44,13 +44,13 @@ export class Store implements View {
     return answer;
   }
 
-  put(key: string, text: string, condition?: Condition, prev = false): Answer {
+  put(key: string, text: string, condition?: Condition, prev = false): CommandAnswer {
     const value = new TextEncoder().encode(text);
     const guard = condition === undefined ? {} : { condition };
     return this.do({ type: 'put', key, value, contentType: 'text/plain', prev, ...guard });
   }
 
-  delete(key: string, condition?: Condition, prev = false): Answer {
+  delete(key: string, condition?: Condition, prev = false): CommandAnswer {
     const guard = condition === undefined ? {} : { condition };
     return this.do({ type: 'delete', key, prev, ...guard });
   }

@@ -22,7 +22,7 @@ export interface Envelope {
 }
 
 /** Everything around one core: its disk, its waiting messages and its store. */
-interface Place {
+interface HostedCore {
   core: CoreState;
   readonly disk: LogRecord[];
   /** Requested but not durable yet. */
@@ -51,7 +51,7 @@ export class Cores {
   readonly #applies: boolean;
   /** If false, requests for chosen slots get no answer. */
   answersFetches = true;
-  readonly #places = new Map<ReplicaId, Place>();
+  readonly #places = new Map<ReplicaId, HostedCore>();
   readonly #cut = new Set<string>();
   #lives = 0;
   nowMs = 0;
@@ -68,7 +68,7 @@ export class Cores {
   }
 
   core(id: ReplicaId): CoreState {
-    return this.#place(id).core;
+    return this.#hosted(id).core;
   }
 
   leaderRole(id: ReplicaId): Leader {
@@ -82,7 +82,7 @@ export class Cores {
   }
 
   chosen(id: ReplicaId): readonly EpochProposal[] {
-    return this.#place(id).chosen;
+    return this.#hosted(id).chosen;
   }
 
   /** The chosen commands as text: `NOOP`, `STOP`, or the bytes of the batch. */
@@ -96,7 +96,7 @@ export class Cores {
 
   /** All effects of one type that this replica's core returned, in order. */
   effects<T extends Effect['type']>(id: ReplicaId, type: T): Extract<Effect, { type: T }>[] {
-    return this.#place(id).effects.filter(
+    return this.#hosted(id).effects.filter(
       (effect): effect is Extract<Effect, { type: T }> => effect.type === type,
     );
   }
@@ -114,9 +114,9 @@ export class Cores {
   }
 
   input(id: ReplicaId, input: Input): Effect[] {
-    const place = this.#place(id);
-    const effects = step(place.core, this.nowMs, input);
-    this.#carryOut(id, place, effects);
+    const hosted = this.#hosted(id);
+    const effects = step(hosted.core, this.nowMs, input);
+    this.#execute(id, hosted, effects);
     return effects;
   }
 
@@ -200,14 +200,14 @@ export class Cores {
   }
 
   hangDisk(id: ReplicaId): void {
-    this.#place(id).isHung = true;
+    this.#hosted(id).isHung = true;
   }
 
   /** Completes pending writes and sends the messages that waited for them. */
   wakeDisk(id: ReplicaId): void {
-    const place = this.#place(id);
-    place.isHung = false;
-    this.#settle(place);
+    const hosted = this.#hosted(id);
+    hosted.isHung = false;
+    this.#settle(hosted);
   }
 
   /**
@@ -215,7 +215,7 @@ export class Cores {
    * way here.
    */
   restart(id: ReplicaId): void {
-    const { disk, chosen } = this.#place(id);
+    const { disk, chosen } = this.#hosted(id);
     this.waiting = this.waiting.filter(({ to }) => to !== id);
     this.#start(id, disk, chosen.length);
   }
@@ -241,7 +241,7 @@ export class Cores {
       firstNonce: this.#lives * 1_000_000,
       nowMs: this.nowMs,
     });
-    const place: Place = {
+    const hosted: HostedCore = {
       core,
       disk,
       pending: [],
@@ -251,56 +251,56 @@ export class Cores {
       chosen: old?.chosen ?? [],
       effects: [],
     };
-    this.#places.set(id, place);
-    this.#carryOut(id, place, effects);
+    this.#places.set(id, hosted);
+    this.#execute(id, hosted, effects);
   }
 
-  #place(id: ReplicaId): Place {
-    const place = this.#places.get(id);
-    if (place === undefined) throw new Error(`no replica ${id}`);
-    return place;
+  #hosted(id: ReplicaId): HostedCore {
+    const hosted = this.#places.get(id);
+    if (hosted === undefined) throw new Error(`no replica ${id}`);
+    return hosted;
   }
 
-  #carryOut(id: ReplicaId, place: Place, effects: readonly Effect[]): void {
-    place.effects.push(...effects);
+  #execute(id: ReplicaId, hosted: HostedCore, effects: readonly Effect[]): void {
+    hosted.effects.push(...effects);
     for (const effect of effects) {
-      if (effect.type === 'write') place.pending.push(effect.record);
+      if (effect.type === 'write') hosted.pending.push(effect.record);
       else if (effect.type === 'send') {
         const { to, message, after } = effect;
-        place.held.push({ after, envelope: { from: id, to, message } });
-      } else if (effect.type === 'chosen') this.#choose(id, place, effect.slot);
+        hosted.held.push({ after, envelope: { from: id, to, message } });
+      } else if (effect.type === 'chosen') this.#choose(id, hosted, effect.slot);
     }
-    this.#settle(place);
+    this.#settle(hosted);
     for (const effect of effects) if (effect.type === 'fetch') this.#serve(id, effect);
-    for (const effect of effects) if (effect.type === 'epochEnded') this.#goOn(id, place);
+    for (const effect of effects) if (effect.type === 'epochEnded') this.#resume(id, hosted);
   }
 
   /** Starts the next epoch after the step, as the replica's loop does. */
-  #goOn(id: ReplicaId, place: Place): void {
-    const { core, effects } = startNextEpoch(place.core, this.nowMs);
-    place.core = core;
-    this.#carryOut(id, place, effects);
+  #resume(id: ReplicaId, hosted: HostedCore): void {
+    const { core, effects } = startNextEpoch(hosted.core, this.nowMs);
+    hosted.core = core;
+    this.#execute(id, hosted, effects);
   }
 
   /** Completes writes unless the disk hangs, and sends the messages that waited for them. */
-  #settle(place: Place): void {
-    if (!place.isHung) {
-      place.disk.push(...place.pending);
-      place.durable += place.pending.length;
-      place.pending = [];
+  #settle(hosted: HostedCore): void {
+    if (!hosted.isHung) {
+      hosted.disk.push(...hosted.pending);
+      hosted.durable += hosted.pending.length;
+      hosted.pending = [];
     }
-    const leaving = place.held.filter(({ after }) => after <= place.durable);
-    place.held = place.held.filter(({ after }) => after > place.durable);
+    const leaving = hosted.held.filter(({ after }) => after <= hosted.durable);
+    hosted.held = hosted.held.filter(({ after }) => after > hosted.durable);
     for (const { envelope } of leaving) {
       this.waiting.push(envelope);
       this.sent.push(envelope);
     }
   }
 
-  #choose(id: ReplicaId, place: Place, slot: Slot): void {
-    const entry = place.core.acceptor.accepted.get(slot);
+  #choose(id: ReplicaId, hosted: HostedCore, slot: Slot): void {
+    const entry = hosted.core.acceptor.accepted.get(slot);
     if (entry === undefined) throw new Error(`slot ${slot} is chosen without a command`);
-    place.chosen.push({ slot, ...entry });
+    hosted.chosen.push({ slot, ...entry });
     if (this.#applies) this.input(id, { type: 'applied', upTo: slot });
   }
 

@@ -186,7 +186,7 @@ describe('a leader steps down', () => {
     expect(cores.core(1).role.name).toBe('follower');
   });
 
-  test('if it reaches one peer of four, because that is no phase 2 quorum', () => {
+  test('if it reaches one peer of four, because that is not a phase 2 quorum', () => {
     const cores = new Cores({ replicas: 5 });
     cores.elect(1);
     cores.cut('3>1', '4>1', '5>1');

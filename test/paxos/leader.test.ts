@@ -236,14 +236,14 @@ describe('when a leader hands over', () => {
   test('a late `handOver` that was meant for an earlier ballot changes nothing', () => {
     const cores = new Cores({ replicas: 3 });
     cores.elect(1);
-    const wish = { type: 'handOver', epoch: EPOCH, ballot: FIRST, to: 2 } as const;
-    cores.inject(3, 1, wish);
+    const request = { type: 'handOver', epoch: EPOCH, ballot: FIRST, to: 2 } as const;
+    cores.inject(3, 1, request);
     cores.run(2);
     cores.leaderRole(2);
     cores.input(2, { type: 'transfer', to: 1 });
     cores.run(2);
     cores.leaderRole(1);
-    cores.inject(3, 1, wish);
+    cores.inject(3, 1, request);
     expect(canPropose(cores.core(1))).toBe(true);
     cores.run(50);
     cores.leaderRole(1);

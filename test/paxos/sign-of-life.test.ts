@@ -37,7 +37,7 @@ function typesSaid(cores: Cores, from: readonly number[]): Set<Message['type']> 
   );
 }
 
-describe('duplicates are no sign of life', () => {
+describe('duplicates are not a sign of life', () => {
   test("followers that receive only a dead leader's old messages elect another leader", () => {
     const cores = busy();
     expect([...typesSaid(cores, [1])]).toEqual(

@@ -154,7 +154,7 @@ class Simulation {
     if (machine.role === 'proposer') {
       const value = this.#conditions.values[party.id - 1] ?? '';
       const input = { type: 'propose', value, to: this.#contacts() } as const;
-      this.#carryOut(player, this.#machines.stepProposer(machine.state, input));
+      this.#execute(player, this.#machines.stepProposer(machine.state, input));
     }
     this.#setTimer(player, this.#draw(1, TIMER));
   }
@@ -181,15 +181,15 @@ class Simulation {
     const { machine } = player;
     const input = { type: 'message', from } as const;
     if (machine.role === 'acceptor' && isToAcceptor(message)) {
-      this.#carryOut(player, this.#machines.stepAcceptor(machine.state, { ...input, message }));
+      this.#execute(player, this.#machines.stepAcceptor(machine.state, { ...input, message }));
     } else if (machine.role === 'proposer' && !isToAcceptor(message)) {
-      this.#carryOut(player, this.#machines.stepProposer(machine.state, { ...input, message }));
+      this.#execute(player, this.#machines.stepProposer(machine.state, { ...input, message }));
     } else if (machine.role === 'learner' && message.type === 'accepted') {
-      this.#carryOut(player, this.#machines.stepLearner(machine.state, { ...input, message }));
+      this.#execute(player, this.#machines.stepLearner(machine.state, { ...input, message }));
     }
   }
 
-  #carryOut(player: Player, effects: readonly Effect[]): void {
+  #execute(player: Player, effects: readonly Effect[]): void {
     for (const effect of effects) {
       if (effect.type === 'write') this.#write(player, effect);
       else if (effect.type === 'send') this.#hold(player, effect);
@@ -260,14 +260,14 @@ class Simulation {
   #onTimer(player: Player): void {
     const { machine } = player;
     if (machine.role === 'learner') {
-      this.#carryOut(player, this.#machines.stepLearner(machine.state, { type: 'ask' }));
+      this.#execute(player, this.#machines.stepLearner(machine.state, { type: 'ask' }));
     } else if (machine.role === 'proposer') {
       player.timers += 1;
       const isLost = player.timers > PATIENCE || machine.state.attempt.phase === 'preempted';
       if (isLost) player.timers = 0;
       const campaign = { type: 'campaign', to: this.#contacts() } as const;
       const input = isLost ? campaign : ({ type: 'retransmit' } as const);
-      this.#carryOut(player, this.#machines.stepProposer(machine.state, input));
+      this.#execute(player, this.#machines.stepProposer(machine.state, input));
     }
     this.#setTimer(player, TIMER + this.#draw(1, MAX_BACK_OFF));
   }

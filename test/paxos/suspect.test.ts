@@ -128,7 +128,7 @@ describe('a suspect never leads:', () => {
   });
 });
 
-describe('a suspect is no help to a leader:', () => {
+describe('a suspect does not help a leader:', () => {
   test('with it as the only peer, the leader chooses nothing, serves no read and steps down', () => {
     const cores = started();
     cores.cut('1>2', '2>1');

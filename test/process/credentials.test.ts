@@ -36,8 +36,8 @@ async function open(loaded: RunnableConfig) {
 }
 
 test('a certificate that expires soon, or lacks the name of the replica, causes one warning until it is replaced', async () => {
-  const authority = await TestCa.create();
-  const before = configOf({ tls: { peer: await authority.certify({ from: -2000, until: 24 }) } });
+  const ca = await TestCa.create();
+  const before = configOf({ tls: { peer: await ca.certify({ from: -2000, until: 24 }) } });
   const { credentials, log } = await open(before);
   expect(log).toEqual([expect.stringMatching(/^tls\.peer\.certFile: .* expires on .*replace it$/)]);
   expect(credentials.warnings).toEqual(log);
@@ -47,23 +47,23 @@ test('a certificate that expires soon, or lacks the name of the replica, causes 
   expect(log.slice(1)).toEqual([expect.stringMatching(/others connect to kv\.example/)]);
 
   const host = 'kv.example';
-  await credentials.reload(configOf({ tls: { peer: await authority.certify({ host }) } }));
+  await credentials.reload(configOf({ tls: { peer: await ca.certify({ host }) } }));
   expect(credentials.warnings).toEqual([]);
   expect(log.filter((line) => line.startsWith('resolved: '))).toHaveLength(2);
   expect(log).toContainEqual(expect.stringMatching(/^tls\.peer: using the new certificate/));
 });
 
 test('a certificate that works is not replaced by one that has expired', async () => {
-  const authority = await TestCa.create();
-  const { credentials } = await open(configOf({ tls: { peer: await authority.certify() } }));
+  const ca = await TestCa.create();
+  const { credentials } = await open(configOf({ tls: { peer: await ca.certify() } }));
   const before = credentials.certificates;
-  const expired = await authority.certify({ from: -2, until: -1 });
+  const expired = await ca.certify({ from: -2, until: -1 });
   await credentials.reload(configOf({ tls: { peer: expired } }));
   expect(credentials.certificates).toEqual(before);
   expect(credentials.warnings).toEqual([
     expect.stringMatching(/expired on .*the port keeps its certificate$/),
   ]);
-  await credentials.reload(configOf({ tls: { peer: await authority.certify({ until: 2000 }) } }));
+  await credentials.reload(configOf({ tls: { peer: await ca.certify({ until: 2000 }) } }));
   expect(credentials.certificates).not.toEqual(before);
   expect(credentials.warnings).toEqual([]);
 });
@@ -85,11 +85,11 @@ test('a running replica does not wait for a named pipe', async () => {
 });
 
 test('a peer certificate that works is not replaced by one without `clientAuth`', async () => {
-  const authority = await TestCa.create();
-  const peer = { ...(await authority.certify()), requireCertificate: true };
+  const ca = await TestCa.create();
+  const peer = { ...(await ca.certify()), requireCertificate: true };
   const { credentials } = await open(configOf({ tls: { peer } }));
   credentials.tls.peer?.onReplaced(() => expect.unreachable());
-  const renewed = await authority.certify({ purpose: 'serverAuth' });
+  const renewed = await ca.certify({ purpose: 'serverAuth' });
   // Until it restarts, the port asks for certificates whatever the setting says now.
   for (const requireCertificate of [true, false]) {
     await credentials.reload(configOf({ tls: { peer: { ...renewed, requireCertificate } } }));
@@ -109,9 +109,9 @@ test('a port that asks for certificates never falls back to the CAs of the machi
 });
 
 test('the metrics have the end of the CA if that comes first', async () => {
-  const authority = await TestCa.create('Old', { until: 48 });
-  const { credentials } = await open(configOf({ tls: { peer: await authority.certify() } }));
-  const { validTo } = new X509Certificate(authority.pem);
+  const ca = await TestCa.create('Old', { until: 48 });
+  const { credentials } = await open(configOf({ tls: { peer: await ca.certify() } }));
+  const { validTo } = new X509Certificate(ca.pem);
   expect(credentials.certificates['peer']?.validUntilMs).toBe(Date.parse(validTo));
 });
 
@@ -138,10 +138,10 @@ test('the secret before a change is accepted until every replica uses the new on
 });
 
 test('a certificate that OpenSSL does not take leaves the port as it is', async () => {
-  const authority = await TestCa.create();
-  const { credentials } = await open(configOf({ tls: { peer: await authority.certify() } }));
+  const ca = await TestCa.create();
+  const { credentials } = await open(configOf({ tls: { peer: await ca.certify() } }));
   credentials.tls.peer?.onReplaced(() => expect.unreachable());
-  await credentials.reload(configOf({ tls: { peer: await authority.certify({ isWeak: true }) } }));
+  await credentials.reload(configOf({ tls: { peer: await ca.certify({ isWeak: true }) } }));
   expect(credentials.warnings).toEqual([
     expect.stringMatching(/OpenSSL .*: ee key too small; the/),
   ]);
@@ -178,8 +178,8 @@ test.each<[string, object, boolean, RegExp]>([
 
 test('a client port with TLS, its own or that of a proxy, only lacks access control', async () => {
   const listen = { client: { host: '0.0.0.0' } };
-  const authority = await TestCa.create();
-  const own = configOf({ listen, tls: { client: await authority.certify() } });
+  const ca = await TestCa.create();
+  const own = configOf({ listen, tls: { client: await ca.certify() } });
   const members = [{ ...MEMBERS[0], clientUrl: 'https://kv.example' }];
   for (const { config } of [own, configOf({ listen, members })]) {
     expect(openPortWarning(config, true)).toBeUndefined();

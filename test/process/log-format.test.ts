@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
-import { logFormat } from '../../src/process/log-format.ts';
+import { logFormat } from '../../src/process/log.ts';
 
 const NAME = 'a\u001B[2J\u009B\u202E\nb';
 const SHOWN = String.raw`a\u001b[2J\u009b\u202e\nb`;

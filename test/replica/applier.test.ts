@@ -5,7 +5,7 @@ import type { KeysQuery } from '../../src/storage/state/state-reader.ts';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { NO_ACCESS_CONTROL } from '../../src/kv/access/access-records.ts';
-import type { Answer } from '../../src/kv/answer.ts';
+import type { CommandAnswer } from '../../src/kv/answer.ts';
 import { applyCommand } from '../../src/kv/apply-command.ts';
 import type { Write } from '../../src/kv/apply-context.ts';
 import { encodeBatch } from '../../src/kv/batch-codec.ts';
@@ -84,7 +84,7 @@ class MapStore implements AppliedStore {
 class Bench {
   readonly store = new MapStore();
   readonly deferred: (() => void)[] = [];
-  readonly answers: { id: string; slot: number; answer: Answer }[] = [];
+  readonly answers: { id: string; slot: number; answer: CommandAnswer }[] = [];
   readonly applied: number[] = [];
   /** How many waits for the disk are in progress. */
   waits = 0;
@@ -232,7 +232,7 @@ describe('a command on one key', () => {
 /** Applies the operations of each slot with `applyCommand`, as commands without anything else. */
 function appliedInSteps(slots: readonly (readonly Operation[])[]) {
   const items = new Map<Key, Item>();
-  const answers: Answer[] = [];
+  const answers: CommandAnswer[] = [];
   const revisions: { revision: number; writes: readonly Write[] }[] = [];
   const view = { item: (key: Key) => items.get(key), scan: () => [] };
   for (const [at, operations] of slots.entries()) {

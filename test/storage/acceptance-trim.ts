@@ -117,9 +117,9 @@ export function testTrimming(makeDisk: () => Disk): void {
 
     it('stays below what a peer needs, up to a limit', async () => {
       const log = await filled(database, 10, 1000);
-      const wish = { margins: MARGINS, heldFrom: 4, upTo: 9, base: 0 };
-      expect((await floorOf(log, wish))?.slot).toBe(6);
-      const holds = (heldBytes: number) => ({ ...wish, margins: { ...MARGINS, heldBytes } });
+      const request = { margins: MARGINS, heldFrom: 4, upTo: 9, base: 0 };
+      expect((await floorOf(log, request))?.slot).toBe(6);
+      const holds = (heldBytes: number) => ({ ...request, margins: { ...MARGINS, heldBytes } });
       expect((await floorOf(log, holds(MANY)))?.slot).toBe(4);
       expect((await floorOf(log, holds(5500)))?.slot).toBe(5);
       expect(await floorOf(log, { ...holds(MANY), heldFrom: 0 })).toBeUndefined();

@@ -75,10 +75,10 @@ export function append(log: AcceptorLog, batch: LogBatch): Promise<void> {
 /** By default no peer needs any slot. */
 export function floorOf(
   log: AcceptorLog,
-  wish: Omit<TrimRequest, 'heldFrom'> & Partial<TrimRequest>,
+  request: Omit<TrimRequest, 'heldFrom'> & Partial<TrimRequest>,
 ): Promise<TrimFloor | undefined> {
   return new Promise((resolve, reject) => {
-    log.findFloor({ heldFrom: Number.POSITIVE_INFINITY, ...wish }, (error, floor) =>
+    log.findFloor({ heldFrom: Number.POSITIVE_INFINITY, ...request }, (error, floor) =>
       settle(error, () => resolve(floor), reject),
     );
   });

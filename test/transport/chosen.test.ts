@@ -84,7 +84,7 @@ describe('catch-up', () => {
     expect(await fetch(asker, 3)).toBe(undefined);
   });
 
-  it('is limited to what fits into one answer, without a gap', async () => {
+  it('is limited to what fits into one response, without a gap', async () => {
     const cluster = await linkedCluster(2);
     const bytes = Buffer.alloc(1024 * 1024);
     cluster.station(2).serveChosen = (_request, done) =>
@@ -191,7 +191,7 @@ async function withForger(respond: (nonce: string, one: Station) => Buffer): Pro
   return one;
 }
 
-describe('an answer', () => {
+describe('a response', () => {
   const answer: ChosenResponse = { type: 'chosenSlots', chosenUpTo: 7, proposals: proposals(5, 3) };
   const wire = (nonce = NONCE, given: ChosenResponse = answer) =>
     JSON.parse(encodeChosen(nonce, given, 1e6));
@@ -209,7 +209,7 @@ describe('an answer', () => {
       () => wire(NONCE, { ...answer, proposals: [...proposals(5, 1), ...proposals(7, 1)] }),
     ],
     ['beyond what is chosen', () => wire(NONCE, { ...answer, chosenUpTo: 6 })],
-    ['with an additional member', () => ({ ...wire(), extra: 1 })],
+    ['with an additional field', () => ({ ...wire(), extra: 1 })],
     ['of another type', () => ({ ...wire(), type: 'fetchChosen' })],
   ])('%s is refused', (_name, value) => {
     expect(() => parseChosen(value(), NONCE, 5)).toThrow(Malformed);
@@ -283,7 +283,7 @@ describe('a request for chosen slots', () => {
   const CHUNKED = `${head}Transfer-Encoding: chunked\r\n\r\n`;
 
   it.each<[string, (signer: ReturnType<typeof signerOf>) => Buffer | string, number, string]>([
-    ['that is no frame', () => 'give me\n', 400, 'badFrame'],
+    ['that is not a frame', () => 'give me\n', 400, 'badFrame'],
     ['without a line end', (signer) => request(signer).subarray(0, -1), 400, 'badFrame'],
     [
       'of two frames',

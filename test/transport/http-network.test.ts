@@ -2,7 +2,7 @@
 import { Buffer } from 'node:buffer';
 import { connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { isLoopback } from '../../src/transport/loopback.ts';
+import { isLoopback } from '../../src/config/loopback.ts';
 import type { PeerMessage } from '../../src/transport/messages/messages.ts';
 import { SYSTEM_TIMERS, type Timers } from '../../src/transport/timers.ts';
 import {

@@ -1,5 +1,5 @@
 /**
- * Probes and membership orders over HTTP: who may send them, what is answered, and what is refused.
+ * Probes and membership requests over HTTP: who may send them, what is answered, and what is refused.
  */
 import { afterEach, describe, expect, it } from 'vitest';
 import { MEMBERSHIP } from '../../src/transport/messages/membership-messages.ts';
@@ -30,7 +30,7 @@ const SOME = {
   tolerates: 0,
 };
 const REPORT = { epoch: 7, before: SOME, after: { ...SOME, voters: [1] }, warnings: ['careful'] };
-const ORDERS: readonly RequestedChange[] = [
+const CHANGES: readonly RequestedChange[] = [
   { type: 'add', id: 4, address: ADDRESS, role: 'nonVoting' },
   { type: 'remove', id: 65_535 },
   { type: 'promote', id: 1 },
@@ -66,8 +66,8 @@ function probe(station: Station, id: number, peerUrl: string) {
   return new Promise((resolve) => station.network.probe({ id, peerUrl }, resolve));
 }
 
-describe('an order to change the membership', () => {
-  it.each(ORDERS)('arrives as it was sent: %j', async (order) => {
+describe('a request to change the membership', () => {
+  it.each(CHANGES)('arrives as it was sent: %j', async (order) => {
     const cluster = await linked();
     const request = { order, dryRun: true, remainingMs: 5_000 };
     const asked: MembershipRequest[] = [];
@@ -149,16 +149,16 @@ describe('the bodies', () => {
   it.each([
     ['of an unknown type', { order: { type: 'dance' } }],
     ['for replica 0', { order: { type: 'remove', id: 0 } }],
-    ['with an additional member', { order: { type: 'remove', id: 3, force: true } }],
-    ['with an unknown role', { order: { ...ORDERS[0], role: 'voter' } }],
+    ['with an additional field', { order: { type: 'remove', id: 3, force: true } }],
+    ['with an unknown role', { order: { ...CHANGES[0], role: 'voter' } }],
     [
       'with a path in a URL',
-      { order: { ...ORDERS[4], address: { ...ADDRESS, peerUrl: 'http://a/b' } } },
+      { order: { ...CHANGES[4], address: { ...ADDRESS, peerUrl: 'http://a/b' } } },
     ],
     ['with an endless time limit', { remainingMs: 2 ** 40 }],
     ['with a string instead of a boolean', { dryRun: 'yes' }],
     ['without a nonce', { nonce: '' }],
-  ])('an order %s', (_, change) => {
+  ])('a request %s', (_, change) => {
     expect(() => MEMBERSHIP.parseRequest(requestWith({}))).not.toThrow();
     expect(() => MEMBERSHIP.parseRequest(requestWith(change))).toThrow(Malformed);
   });
@@ -184,8 +184,8 @@ describe('the bodies', () => {
     ['with half an incarnation', { incarnation: 'e' }],
     ['with a disk of no level', { disk: 'soft' }],
     ['with a clock before 1970', { wallMs: -1 }],
-    ['with an additional member', { extra: 1 }],
-  ])('the answer to a probe %s', (_, change) => {
+    ['with an additional field', { extra: 1 }],
+  ])('the response to a probe %s', (_, change) => {
     const answer = { type: 'probe', nonce: NONCE, ...PROBED };
     expect(PROBE.parseResponse(answer, NONCE, undefined)).toEqual(PROBED);
     expect(() => PROBE.parseResponse({ ...answer, ...change }, NONCE, undefined)).toThrow(

@@ -106,7 +106,7 @@ describe('the first frame of a stream', () => {
       'badFrame',
     ],
     ['without a MAC', () => '{"frame":{"version":1}}\n', 400, 'badFrame'],
-    ['that is no JSON', () => 'hello\n', 400, 'badFrame'],
+    ['that is not JSON', () => 'hello\n', 400, 'badFrame'],
     ['that is zeros', () => `${'\0'.repeat(200)}\n`, 400, 'badFrame'],
     [
       'of version 0',
@@ -120,7 +120,7 @@ describe('the first frame of a stream', () => {
       400,
       'badVersion',
     ],
-    ['with an additional member', () => forged((f) => f.replace('{', '{"x":1,')), 400, 'badFrame'],
+    ['with an additional field', () => forged((f) => f.replace('{', '{"x":1,')), 400, 'badFrame'],
     [
       'with __proto__',
       () => forged((f) => f.replace('{', '{"__proto__":{"x":1},')),

@@ -122,10 +122,10 @@ describe('a warning', () => {
       pass();
     }
     expect(news.map(({ isOver }) => isOver)).toEqual([false, false]);
-    expect(troubles.texts).toHaveLength(1);
+    expect(troubles.messages).toHaveLength(1);
     pass();
     expect(news.map(({ isOver }) => isOver)).toEqual([false, false, true]);
-    expect(troubles.texts).toEqual([]);
+    expect(troubles.messages).toEqual([]);
     expect(plans.size).toBe(0);
   });
 

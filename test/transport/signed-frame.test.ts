@@ -162,7 +162,7 @@ describe('a frame with a valid MAC', () => {
     ['no valid JSON', '{', 'badFrame'],
     ['no object', '[1]', 'badFrame'],
     ['null', 'null', 'badFrame'],
-    ['an additional member', frameText.replace('{', '{"x":1,'), 'badFrame'],
+    ['an additional field', frameText.replace('{', '{"x":1,'), 'badFrame'],
     ['__proto__', frameText.replace('{', '{"__proto__":{},'), 'badFrame'],
     ['sender 0', frameText.replace('"from":1', '"from":0'), 'badFrame'],
     ['a sender of 2^53', frameText.replace('"from":1', '"from":9007199254740993'), 'badFrame'],

@@ -109,7 +109,7 @@ describe('the format of requests and answers', () => {
     ['with a long key', { after: Buffer.alloc(5_000).toString('base64') }],
     ['of no bytes', { maxBytes: 0 }],
     ['of too many bytes', { maxBytes: 2 ** 40 }],
-    ['with an additional member', { extra: 1 }],
+    ['with an additional field', { extra: 1 }],
   ])('refuses a request %s', (_, change) => {
     expect(() => SNAPSHOT.parseRequest(request(change))).toThrow(Malformed);
   });
@@ -124,12 +124,12 @@ describe('the format of requests and answers', () => {
     ['with records that are not base64', { records: '?' }],
     ['with too many records', { records: Buffer.alloc(6_000_003).toString('base64') }],
     ['with totals of nothing', { totals: { records: 0, bytes: 0 } }],
-    ['with an additional member', { extra: 1 }],
-  ])('refuses an answer %s', (_, change) => {
+    ['with an additional field', { extra: 1 }],
+  ])('refuses a response %s', (_, change) => {
     expect(() => SNAPSHOT.parseResponse(answer(change), NONCE, REQUEST)).toThrow(Malformed);
   });
 
-  it('refuses an answer that claims to be behind but is not', () => {
+  it('refuses a response that claims to be behind but is not', () => {
     const behind = { type: 'snapshotBehind', nonce: NONCE, appliedUpTo: 41 };
     expect(() => SNAPSHOT.parseResponse(behind, NONCE, REQUEST)).toThrow(Malformed);
   });

@@ -42,11 +42,11 @@ function textsOf({ troubles }: Station): string {
 
 describe('two replicas with TLS', () => {
   it('exchange messages and requests, and show each other their certificates', async () => {
-    const authority = await TestCa.create();
+    const ca = await TestCa.create();
     const settings = { requireCertificate: true };
     const [one, two] = await pair([
-      portTls(await authority.certify(), settings),
-      portTls(await authority.certify(), settings),
+      portTls(await ca.certify(), settings),
+      portTls(await ca.certify(), settings),
     ]);
     await until(() => one.network.isLinked(2) && two.network.isLinked(1));
     for (let beat = 1; beat <= 100; beat += 1) one.network.send(2, heartbeat(beat));
@@ -60,8 +60,8 @@ describe('two replicas with TLS', () => {
   });
 
   it('work together if only one of them has moved to TLS yet', async () => {
-    const authority = await TestCa.create();
-    const files = await authority.certify();
+    const ca = await TestCa.create();
+    const files = await ca.certify();
     const both = portTls(files, { allowPlainText: true });
     const [one, two] = await pair([both, both], ['https', 'http']);
     await until(() => one.network.isLinked(2) && two.network.isLinked(1));
@@ -70,13 +70,13 @@ describe('two replicas with TLS', () => {
 });
 
 describe('a replica whose peer cannot connect says why', () => {
-  it('if the certificate has another name, an unknown authority or a date in the past', async () => {
-    const authority = await TestCa.create();
-    const good = portTls(await authority.certify());
+  it('if the certificate has another name, an unknown CA or a date in the past', async () => {
+    const ca = await TestCa.create();
+    const good = portTls(await ca.certify());
     const cases = [
-      [await authority.certify({ host: 'kv.example' }), /it has another name \(.*127\.0\.0\.1/],
-      [await authority.certify({ from: -2, until: -1 }), /it has expired/],
-      [await (await TestCa.create('Other')).certify(), /no known authority has signed it/],
+      [await ca.certify({ host: 'kv.example' }), /it has another name \(.*127\.0\.0\.1/],
+      [await ca.certify({ from: -2, until: -1 }), /it has expired/],
+      [await (await TestCa.create('Other')).certify(), /no known CA has signed it/],
     ] as const;
     for (const [files, why] of cases) {
       const [one] = await pair([good, portTls(files)]);
@@ -88,8 +88,8 @@ describe('a replica whose peer cannot connect says why', () => {
   });
 
   it('if one of them speaks TLS and the other does not', async () => {
-    const authority = await TestCa.create();
-    const tls = portTls(await authority.certify());
+    const ca = await TestCa.create();
+    const tls = portTls(await ca.certify());
     const [one, two] = await pair([tls, undefined], ['http', 'https']);
     await until(() => one.troubles.length > 1 && two.troubles.length > 0);
     expect(textsOf(two)).toMatch(/^replica 1 at http:\S+ only accepts TLS: change its peerUrl/);
@@ -98,13 +98,13 @@ describe('a replica whose peer cannot connect says why', () => {
   });
 
   it('if the peer has no certificate of its own, at both ends', async () => {
-    const authority = await TestCa.create();
+    const ca = await TestCa.create();
     const stranger = await TestCa.create('Other');
-    const strict = portTls(await authority.certify(), { requireCertificate: true });
-    const files = { ...(await stranger.certify()), caFile: authority.caFile };
+    const strict = portTls(await ca.certify(), { requireCertificate: true });
+    const files = { ...(await stranger.certify()), caFile: ca.caFile };
     const [one, two] = await pair([strict, portTls(files)]);
     await until(() => two.troubles.length > 0);
-    expect(textsOf(one)).toMatch(/a peer at 127\.0\.0\.1 has no valid certificate: no known auth/);
+    expect(textsOf(one)).toMatch(/a peer at 127\.0\.0\.1 has no valid certificate: no known CA/);
     expect(textsOf(two)).toMatch(/^replica 1 at \S+ refuses the certificate of this replica/);
   });
 });

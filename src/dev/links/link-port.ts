@@ -3,7 +3,7 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { isFromBrowser } from '../../transport/browser-requests.ts';
-import { answerProblem } from '../../transport/refusal.ts';
+import { sendProblem } from '../../transport/refusal.ts';
 import { CHOSEN_PATH, MEMBERSHIP_PATH, PROBE_PATH, SNAPSHOT_PATH } from '../../transport/routes.ts';
 import { ExchangeRelay } from './exchange-relay.ts';
 import type { LinkTarget } from './links.ts';
@@ -69,7 +69,7 @@ export class LinkPort {
   }
 
   #onRequest(request: IncomingMessage, response: ServerResponse): void {
-    if (isFromBrowser(request.headers)) return answerProblem(response, 'fromBrowser');
+    if (isFromBrowser(request.headers)) return sendProblem(response, 'fromBrowser');
     const options: RelayOptions = {
       request,
       response,

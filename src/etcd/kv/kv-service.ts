@@ -10,7 +10,7 @@ import {
   MAX_TRANSACTION_PARTS,
   MAX_TRANSACTION_RANGES,
 } from '../../kv/transactions/transaction.ts';
-import type { Answer } from '../../kv/answer.ts';
+import type { CommandAnswer } from '../../kv/answer.ts';
 import type { Operation } from '../../kv/operation.ts';
 import { assert } from '../../paxos/assert.ts';
 import type { Call } from '../call.ts';
@@ -147,7 +147,11 @@ function writeAlone(
   });
 }
 
-function write(call: Call<unknown>, operation: Operation, done: (answer: Answer) => void): void {
+function write(
+  call: Call<unknown>,
+  operation: Operation,
+  done: (answer: CommandAnswer) => void,
+): void {
   if (!returnsValues(operation) || call.share.take(RESULT_BYTES))
     return call.write(operation, done);
   call.share.takeLater(RESULT_BYTES, deadlineOf(call), (hasRoom) => {

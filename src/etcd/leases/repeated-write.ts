@@ -1,5 +1,5 @@
 /** Writes that do no harm if they are applied twice, so that a change of leader need not fail them. */
-import type { Answer } from '../../kv/answer.ts';
+import type { CommandAnswer } from '../../kv/answer.ts';
 import type { Operation } from '../../kv/operation.ts';
 import type { Call } from '../call.ts';
 import { Failure, FAILURES } from '../failures.ts';
@@ -29,12 +29,12 @@ export function writeUntilKnown(
   call: Call<unknown>,
   operation: Operation,
   { forMs, isWanted }: Repeats,
-  done: (result: Answer | Failure) => void,
+  done: (result: CommandAnswer | Failure) => void,
 ): void {
   const { port } = call;
   const untilMs = port.clock.nowMs() + forMs - REPEAT_PAUSE_MS;
   const attempt = (): void => call.tryWrite(operation, settle, port.limits.requestMs);
-  const settle = (result: Answer | Failure): void => {
+  const settle = (result: CommandAnswer | Failure): void => {
     const mayRepeat = port.clock.nowMs() < untilMs && !port.isClosing && isWanted();
     const hasFailed = result instanceof Failure && isPassing(result);
     if (hasFailed && mayRepeat) setTimeout(attempt, REPEAT_PAUSE_MS);

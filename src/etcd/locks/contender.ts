@@ -9,7 +9,7 @@
  */
 import { nameOf } from '../../api/access/audited-names.ts';
 import { mayUseLeases, mayWriteKey, type Rules } from '../../kv/access/rules.ts';
-import type { Answer } from '../../kv/answer.ts';
+import type { CommandAnswer } from '../../kv/answer.ts';
 import { prefixEnd } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import type { LeaseId } from '../../kv/lifetime.ts';
@@ -151,7 +151,7 @@ function joining(key: Key, lease: LeaseId, value: Uint8Array | undefined): Trans
   return { type: 'transaction', guards: [createdAt(key, 0)], whenMet: [put], otherwise: [again] };
 }
 
-function createRevisionIn(answer: Answer): number {
+function createRevisionIn(answer: CommandAnswer): number {
   const result = answer.type === 'transaction' ? answer.results[0] : undefined;
   if (result?.type !== 'put') throw new Error(`unexpected answer: ${answer.type}`);
   return result.prev?.createRevision ?? answer.revision;

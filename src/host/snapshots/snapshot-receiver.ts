@@ -16,7 +16,7 @@ import { unreachable } from '../../paxos/assert.ts';
 import type { Network, SnapshotResponse, SnapshotPart } from '../../transport/network.ts';
 import type { SnapshotLimits } from '../../replica/limits.ts';
 
-/** Give up on an answer after this if the link was interrupted since the request. */
+/** Give up on a response after this if the link was interrupted since the request. */
 const SILENT_MS = 2_000;
 
 /** Holds a state that is not complete yet, and replaces the state of the replica by it. */
@@ -66,7 +66,7 @@ export class SnapshotReceiver {
   readonly #options: SnapshotReceiverOptions;
   #staging: Staging | undefined;
   #from: ReplicaId;
-  /** Requests without an answer, in a row. */
+  /** Requests without a response, in a row. */
   #failures = 0;
   /** How often the transfer has started from the beginning. */
   #beginnings = 0;

@@ -229,7 +229,7 @@ export class SnapshotSender {
         answer(undefined);
         return onFatal(error);
       }
-      // Keep the chunk even if its receiver has given up: if it asks again, the answer is ready.
+      // Keep the chunk even if its receiver has given up: if it asks again, the response is ready.
       sending.chunk = this.#chunk(sending, position, part);
       answer(sending.chunk);
       this.#readNext(clock.nowMs());

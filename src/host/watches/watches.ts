@@ -105,7 +105,9 @@ export class Watches {
     return this.#refused(options);
   }
 
-  /** The result for a watch that cannot go on. `deletedUpTo`: the last change that is deleted. */
+  /**
+   * The result for a watch that cannot continue. `deletedUpTo`: the last change that is deleted.
+   */
   compacted(deletedUpTo: number): WatchResult {
     const { compactedRevision } = this.#options.store();
     return { type: 'compacted', oldestRevision: Math.max(deletedUpTo, compactedRevision - 1) };
@@ -138,7 +140,7 @@ export class Watches {
     this.#options.scheduler.defer(() => {
       this.#isDeferred = false;
       this.#readForWaiting();
-      for (const watch of this.#ahead.splice(0)) watch.goOn();
+      for (const watch of this.#ahead.splice(0)) watch.resume();
     });
   }
 
@@ -230,9 +232,9 @@ export class Watches {
   /** Each step reports to one watch, and yields the number of bytes that were reported. */
   *#reports(error: Error | undefined, changes: Changes): Generator<number> {
     if (error !== undefined || changes.type === 'compacted') {
-      // Each watch reads for itself, because some have seen more than others, and may go on. Move
-      // the common revision to the end first: a watch that has seen everything can then wait again
-      // at once for new changes, instead of for the ones that are gone.
+      // Each watch reads for itself, because some have seen more than others, and may continue.
+      // Move the common revision to the end first: a watch that has seen everything can then wait
+      // again at once for new changes, instead of for the ones that are gone.
       const upTo = this.#upTo;
       this.#upTo = this.#options.store().revision;
       for (const watch of this.#waiting.takeAll()) {
@@ -298,7 +300,7 @@ class OpenWatch implements Watch {
   pull(done: PullDone): void {
     if (this.#done !== undefined) throw new Error('a watch is pulled twice');
     this.#done = done;
-    this.#watches.defer(() => this.goOn());
+    this.#watches.defer(() => this.resume());
   }
 
   close(): void {
@@ -323,7 +325,7 @@ class OpenWatch implements Watch {
     const first = changes.findIndex(({ revision }) => revision > this.#upTo);
     if (first === -1) {
       this.hasSeen(upTo);
-      return this.goOn();
+      return this.resume();
     }
     const news = first === 0 ? changes : changes.slice(first);
     this.#report(undefined, { type: 'changes', changes: news }, upTo);
@@ -334,7 +336,7 @@ class OpenWatch implements Watch {
   }
 
   /** Waits with the other watches, or reads the history until it has caught up with them. */
-  goOn(): void {
+  resume(): void {
     if (this.#isClosed || this.#watches.wait(this)) return;
     this.#watches.catchUp(this);
   }
@@ -348,7 +350,7 @@ class OpenWatch implements Watch {
     }
     if (changes.changes.length > 0) return this.#report(undefined, changes, changes.upTo);
     this.#upTo = changes.upTo;
-    if (changes.upTo > after) this.#watches.defer(() => this.goOn());
+    if (changes.upTo > after) this.#watches.defer(() => this.resume());
     else this.#watches.waitForMore(this);
   }
 }

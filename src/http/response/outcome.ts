@@ -4,7 +4,7 @@ import { Problem, tooLarge, type ProblemCode } from '../problem.ts';
 import type { NotDoneReason, UnknownReason, WriteOutcome } from '../../replica/outcomes.ts';
 import type {
   AccessAnswer,
-  Answer,
+  CommandAnswer,
   Deleted,
   Incremented,
   LeaseAnswer,
@@ -140,7 +140,7 @@ function notApplied(reason: NotDoneReason, operation: Operation | undefined): Pr
   return new Problem('access_refused', needsLevel(ACCESS_CONTROL));
 }
 
-function replyOfAnswer(answer: Answer): WriteReply {
+function replyOfAnswer(answer: CommandAnswer): WriteReply {
   const { revision } = answer;
   switch (answer.type) {
     case 'replayed': {

@@ -1,5 +1,5 @@
 /**
- * Whether a command may take effect. The door of a replica has checked its sender already, but the
+ * Whether a command may take effect. The port of a replica has checked its sender already, but the
  * token may have been revoked since, and the command may come from a replica that did not know of
  * it. So this is decided again when the command is applied, in the order of the log: a write that
  * comes after the revocation of its token has no effect.

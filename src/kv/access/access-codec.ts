@@ -2,7 +2,7 @@
  * The bytes of operations on access control within a command (command-codec.ts), of a command's
  * sender, and of the rules in the record of a token (access-records.ts):
  *
- *   operation: type (1 byte)  the members of that type, in the order in which they are declared
+ *   operation: type (1 byte)  the fields of that type, in the order in which they are declared
  *   sender: name  revision, or 0 for the admin
  *   rules: number  then for each rule: kind (1 byte)  [prefix]
  *
@@ -32,7 +32,7 @@ const TYPES = [
 
 const OPERATION_TYPES: ReadonlySet<string> = new Set(TYPES);
 
-/** The index is the number on disk, so add new types at the end. None has members of its own. */
+/** The index is the number on disk, so add new types at the end. None has fields of its own. */
 export const ACCESS_ANSWERS = [
   'accessChanged',
   'tokenExists',

@@ -14,11 +14,11 @@
  */
 import type { Rules } from './rules.ts';
 
-/** Who sends a command, as the door of a replica has found out. */
+/** Who sends a command, as the port of a replica has found out. */
 export interface Sender {
   readonly name: string;
   /**
-   * The revision in which the text of the token was issued, so that nobody can go on writing with a
+   * The revision in which the text of the token was issued, so that nobody can keep writing with a
    * text that was replaced. Absent for the admin.
    */
   readonly issuedRevision?: number;

@@ -10,7 +10,7 @@
 import type { View, Write } from '../apply-context.ts';
 import { ByteCounter, ByteReader, type ByteSink, ByteWriter } from '../bytes.ts';
 import type { Key } from '../key.ts';
-import { nameOf, systemKey } from '../system-records.ts';
+import { unprefixed, systemKey } from '../system-records.ts';
 import {
   readRate,
   readRules,
@@ -74,7 +74,7 @@ export function accessAfter(before: AccessState, writes: readonly Write[]): Acce
   let { isOn } = before;
   const tokens = new Map(before.tokens);
   for (const { item, key } of writes) {
-    const name = nameOf(key).slice(1);
+    const name = unprefixed(key).slice(1);
     if (key === ACCESS_KEY && item !== undefined) ({ isOn } = decodeAccess(item.value));
     else if (!key.startsWith(TOKENS)) continue;
     else if (item === undefined) tokens.delete(name);

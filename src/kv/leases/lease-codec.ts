@@ -2,7 +2,7 @@
  * The bytes of lease and lock operations within a command (command-codec.ts), and of their answers
  * within an answer (answer-codec.ts):
  *
- *   type (1 byte)  the members of that type, in the order in which they are declared
+ *   type (1 byte)  the fields of that type, in the order in which they are declared
  *
  * Numbers and strings are written as in bytes.ts. Lists are preceded by their length.
  */
@@ -194,7 +194,7 @@ export function isLeaseAnswer(answer: KeptAnswer): answer is LeaseAnswer {
   return ANSWER_TYPES.has(answer.type);
 }
 
-/** Writes the members other than type and revision. */
+/** Writes the fields other than type and revision. */
 export function writeLeaseAnswer(sink: ByteSink, answer: LeaseAnswer): void {
   switch (answer.type) {
     case 'leaseGranted':

@@ -111,15 +111,15 @@ export class LeaseDraft {
   }
 
   /**
-   * Grants a new lease without keys. `wished` must be free. Without it, the lease gets the next id
-   * that no client has taken.
+   * Grants a new lease without keys. `requestedId` must be free. Without it, the lease gets the
+   * next id that no client has taken.
    */
-  *grant(ttlMs: number, lock: Key | undefined, wished?: LeaseId): Pausable<LeaseId> {
+  *grant(ttlMs: number, lock: Key | undefined, requestedId?: LeaseId): Pausable<LeaseId> {
     const { last, leases } = this.counters;
-    let id = wished ?? last + 1;
+    let id = requestedId ?? last + 1;
     for (; this.bytes(leaseKey(id)) !== undefined; id += 1) yield 0;
     const untilMs = this.after(ttlMs);
-    const counters = { leases: leases + 1, last: wished === undefined ? id : last };
+    const counters = { leases: leases + 1, last: requestedId === undefined ? id : last };
     this.set(LEASE_COUNTERS, encodeLeaseCounters(counters));
     this.setLease(id, { ttlMs, untilMs, renewals: 0, keys: 0, lock, ending: undefined });
     this.set(leaseDueKey(untilMs, id), NOTHING);

@@ -16,7 +16,7 @@ import type { LeaseId } from '../lifetime.ts';
 export interface LeaseGrant {
   readonly type: 'leaseGrant';
   readonly ttlMs: number;
-  /** The id that the client wishes for. If absent, the store chooses one. */
+  /** The id that the client asks for. If absent, the store chooses one. */
   readonly lease?: LeaseId;
 }
 

@@ -16,7 +16,7 @@ import { type CommandId, readCommandId, writeCommandId } from '../command-id.ts'
 import { type KeyRange, prefixEnd } from '../key-range.ts';
 import { type Key, MAX_KEY_BYTES } from '../key.ts';
 import type { LeaseId } from '../lifetime.ts';
-import { nameOf, systemKey } from '../system-records.ts';
+import { unprefixed, systemKey } from '../system-records.ts';
 
 /** Why a lease has ended although some of its keys still have to be deleted. */
 export type Ending = 'expired' | 'revoked';
@@ -73,7 +73,7 @@ export function leaseKey(lease: LeaseId): Key {
 }
 
 export function leaseOfKey(key: Key): LeaseId {
-  return numberIn(nameOf(key), 1);
+  return numberIn(unprefixed(key), 1);
 }
 
 /** All leases from this id on. */
@@ -87,7 +87,7 @@ export function heldKey(lease: LeaseId, key: Key): Key {
 
 /** The client's key in a record of the lease's keys. */
 export function keyOfHeld(held: Key): Key {
-  return nameOf(held).slice(1 + NUMBER_BYTES);
+  return unprefixed(held).slice(1 + NUMBER_BYTES);
 }
 
 export function heldRange(lease: LeaseId): KeyRange {
@@ -113,7 +113,7 @@ export function isDueKey(key: Key): boolean {
 }
 
 export function dueOf(key: Key): Due {
-  const name = nameOf(key);
+  const name = unprefixed(key);
   const untilMs = numberIn(name, 1);
   const rest = name.slice(1 + NUMBER_BYTES);
   if (rest.startsWith(OF_KEY)) return { type: 'key', untilMs, key: rest.slice(1) };

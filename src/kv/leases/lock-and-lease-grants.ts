@@ -80,12 +80,13 @@ function changeFor(operation: LeaseOperation): LeaseChange {
 
 function* grant(
   draft: LeaseDraft,
-  { lease: wished, ttlMs }: LeaseGrant,
+  { lease: requestedId, ttlMs }: LeaseGrant,
   { leases }: EndLimits,
 ): Applying<Unrevised> {
-  if (wished !== undefined && draft.lease(wished) !== undefined) return { type: 'leaseExists' };
+  if (requestedId !== undefined && draft.lease(requestedId) !== undefined)
+    return { type: 'leaseExists' };
   if (draft.counters.leases >= leases.leases) return { type: 'tooManyLeases' };
-  return { type: 'leaseGranted', lease: yield* draft.grant(ttlMs, undefined, wished), ttlMs };
+  return { type: 'leaseGranted', lease: yield* draft.grant(ttlMs, undefined, requestedId), ttlMs };
 }
 
 function renew(draft: LeaseDraft, id: LeaseId | undefined): Unrevised {

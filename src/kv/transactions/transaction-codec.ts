@@ -5,7 +5,7 @@
  *
  *   guard    shape (1 byte)  key  [end]  operand
  *            shape: bits 0-1 and 4 the type, bits 2-3 the comparison, bit 5 whether there is an end
- *   action   shape (1 byte)  key, prefix or start  the other members of that type
+ *   action   shape (1 byte)  key, prefix or start  the other fields of that type
  *            shape: bits 0-3 the type, bits 4-7 its options, in the order of `optionsOf`
  *
  * Numbers and strings are written as in bytes.ts. Byte arrays are preceded by their length.
@@ -252,7 +252,7 @@ function writePut(sink: ByteSink, { contentType, key, lifetime, value }: PutActi
   writeBytes(sink, value);
 }
 
-/** Spreading the optional members would take several times as long, for up to 10,000 puts. */
+/** Spreading the optional fields would take several times as long, for up to 10,000 puts. */
 function readPut(reader: ByteReader, options: number): PutAction {
   const key = readKey(reader, MIN_KEY_BYTES);
   const contentType = reader.readString(MAX_CONTENT_TYPE_BYTES, USUAL_CONTENT_TYPES);

@@ -1,5 +1,5 @@
 /**
- * The effects of the single-decree machines. Carry them out in order. An effect with `after` waits
+ * The effects of the single-decree machines. Execute them in order. An effect with `after` waits
  * until the write of that number is durable. If the process ends before that, the effect is lost.
  */
 import type { Ballot } from '../ballot.ts';

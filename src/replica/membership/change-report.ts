@@ -30,7 +30,7 @@ export interface CheckedChange {
   readonly wallMs: number;
 }
 
-/** Returns a text if the change is refused: the reason, for the operator. */
+/** Returns a string if the change is refused: the reason, for the operator. */
 export function checkChange(change: CheckedChange): ChangeReport | string {
   const { core, members, next, order, probed } = change;
   const refusal =

@@ -8,7 +8,7 @@ import type { Loop, RoleChange } from '../loop.ts';
 export type ChangeOutcome =
   /** The stop command is chosen. */
   | { readonly type: 'changed' }
-  /** `reason` is text for the operator. */
+  /** `reason` is a message for the operator. */
   | { readonly type: 'refused'; readonly reason: string }
   | { readonly type: 'notApplied'; readonly reason: MembershipNotDone }
   /** The stop command may have been chosen, or may still be. */
@@ -25,7 +25,7 @@ interface PendingChange extends ChangeRequest {
 }
 
 /**
- * Carries out one change at a time. Later ones wait, and are most likely refused in the end,
+ * Executes one change at a time. Later ones wait, and are most likely refused in the end,
  * because they were planned for the old membership.
  */
 export class MembershipChange {

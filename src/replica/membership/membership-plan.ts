@@ -1,6 +1,6 @@
 /**
- * Plans the next membership from the current one and an operator's order, or says why the order is
- * not possible. At most one voter changes at a time. Majority quorums stay majorities; otherwise
+ * Plans the next membership from the current one and an operator's request, or says why the request
+ * is not possible. At most one voter changes at a time. Majority quorums stay majorities; otherwise
  * the phase 2 quorum keeps its size.
  */
 import { unreachable } from '../../paxos/assert.ts';

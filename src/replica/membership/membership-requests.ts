@@ -1,8 +1,8 @@
 /**
- * An operator's orders that change the membership. Any replica accepts them and passes them to the
- * leader. The leader asks a replica that is to join for its identity, plans the next membership,
- * reports the quorums before and after, and refuses a change that would leave the cluster without a
- * reachable quorum of voters. Then it ends the epoch.
+ * An operator's requests that change the membership. Any replica accepts them and passes them to
+ * the leader. The leader asks a replica that is to join for its identity, plans the next
+ * membership, reports the quorums before and after, and refuses a change that would leave the
+ * cluster without a reachable quorum of voters. Then it ends the epoch.
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { leaderOf } from '../../paxos/core-state.ts';
@@ -23,7 +23,7 @@ import { planChange } from './membership-plan.ts';
 import type { Peers } from '../peers.ts';
 import type { Clock } from '../ports.ts';
 
-/** A relayed order gets this much less time, so that its answer can travel back. */
+/** A relayed request gets this much less time, so that its answer can travel back. */
 const RELAY_MS = 250;
 
 type Done = (outcome: MembershipOutcome) => void;
@@ -34,7 +34,7 @@ const LOST: MembershipOutcome = { type: 'unknown', reason: 'leaderLost' };
 /** Stands for a replica that has not answered yet. No replica has this incarnation. */
 const UNKNOWN: Incarnation = '0'.repeat(32);
 
-/** The answer of the replica that an order names, or why there is none. */
+/** The answer of the replica that a request names, or why there is none. */
 interface ProbeResult {
   readonly probed?: Probed;
   readonly missing?: string;
@@ -54,14 +54,14 @@ export interface MembershipRequestsOptions {
 
 export class MembershipRequests {
   readonly #options: MembershipRequestsOptions;
-  /** Orders that wait for another replica, with their outcome in case this one stops first. */
+  /** Requests that wait for another replica, with their outcome in case this one stops first. */
   readonly #waiting = new Map<Done, MembershipOutcome>();
 
   constructor(options: MembershipRequestsOptions) {
     this.#options = options;
   }
 
-  /** Takes an order from a client of this replica. `done` is called once. */
+  /** Takes a request from a client of this replica. `done` is called once. */
   start(request: MembershipRequest, done: Done): void {
     const { loop, network, self } = this.#options;
     const leader = leaderOf(loop.core);
@@ -69,7 +69,7 @@ export class MembershipRequests {
     if (leader === undefined) {
       return done({ type: 'notApplied', reason: loop.core.isNamed ? 'noLeader' : 'removed' });
     }
-    // Check here too, because a leader that runs an old version would not understand the order.
+    // Check here too, because a leader that runs an old version would not understand the request.
     const problem = this.#levelProblem(request.order);
     if (problem !== undefined) return done({ type: 'refused', reason: problem });
     const remainingMs = Math.max(0, request.remainingMs - RELAY_MS);
@@ -79,7 +79,7 @@ export class MembershipRequests {
     });
   }
 
-  /** Carries out an order at the leader. Any other replica refuses. `done` is called once. */
+  /** Executes a request at the leader. Any other replica refuses. `done` is called once. */
   execute(request: MembershipRequest, done: Done): void {
     const { clock, loop, network } = this.#options;
     if (loop.isStopped) return done(CLOSING);
@@ -106,7 +106,7 @@ export class MembershipRequests {
     });
   }
 
-  /** Answers all waiting orders, since a stopped loop drops their events. */
+  /** Answers all waiting requests, since a stopped loop drops their events. */
   close(): void {
     const waiting = [...this.#waiting];
     this.#waiting.clear();
@@ -152,7 +152,9 @@ export class MembershipRequests {
     return levelProblem(peers.members(loop.core), order.level);
   }
 
-  /** The report for a cluster that is already at the level: an operator may repeat a lost order. */
+  /**
+   * The report for a cluster that is already at the level: an operator may repeat a lost request.
+   */
   #unchanged(): ChangeReport {
     const { loop, peers } = this.#options;
     const { core } = loop;

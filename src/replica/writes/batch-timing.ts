@@ -4,7 +4,7 @@
  * Each slot costs every replica a synced write and several wake-ups, whatever it carries. Most
  * clients send their next request as soon as they have an answer. If a batch were always cut as soon
  * as the log is free, it would hold the commands of only half of these clients: the other half would
- * still be in the previous slot, and the two halves would go on taking turns. So the leader waits
+ * still be in the previous slot, and the two halves would keep taking turns. So the leader waits
  * for as many commands as there usually are, but only for a short time. With few clients, or with
  * large values, there is nothing to gain, and it does not wait at all.
  */
@@ -27,7 +27,8 @@ export class BatchTiming {
 
   /**
    * How long to wait for more commands, in whole ms. 0: cut the batch now. A timer may fire slightly
-   * early. Waiting again for the tiny rest could go on forever if the clock does not advance by it.
+   * early. Waiting again for the tiny rest could continue forever if the clock does not advance by
+   * it.
    */
   waitMs(queued: number, nowMs: number): number {
     if (this.#usual < MIN_OPEN || queued >= Math.min(ENOUGH_COMMANDS, SHARE * this.#usual))

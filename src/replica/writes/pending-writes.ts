@@ -7,7 +7,7 @@
  * be applied (stamp.ts). Every request ends exactly once: as `applied`; as `notApplied`, but only if
  * no attempt is under way; or as `unknown`.
  */
-import type { Answer } from '../../kv/answer.ts';
+import type { CommandAnswer } from '../../kv/answer.ts';
 import type { CommandId } from '../../kv/command-id.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
@@ -135,7 +135,7 @@ export class PendingWrites {
     this.#advance();
   }
 
-  applied(id: CommandId, slot: Slot, answer: Answer): void {
+  applied(id: CommandId, slot: Slot, answer: CommandAnswer): void {
     const request = this.#byId.get(id);
     if (request === undefined) return;
     this.settle(request, { type: 'applied', slot, answer });

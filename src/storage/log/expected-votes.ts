@@ -24,12 +24,12 @@ export class ExpectedVotes {
   }
 
   has(epoch: Epoch, slot: Slot): boolean {
-    return this.#listed.has(placeOf(epoch, slot));
+    return this.#listed.has(voteKey(epoch, slot));
   }
 
   /** Only the latest vote for a slot counts. Slot 0 stands for the promise of the epoch. */
   expect(epoch: Epoch, slot: Slot, ballot: Ballot): void {
-    const place = placeOf(epoch, slot);
+    const place = voteKey(epoch, slot);
     if (!this.#found.has(place) && !this.#listed.has(place)) {
       this.#listed.set(place, { slot, ballot });
     }
@@ -40,7 +40,7 @@ export class ExpectedVotes {
    * another ballot.
    */
   found(epoch: Epoch, slot: Slot, found: Ballot | undefined): void {
-    const place = placeOf(epoch, slot);
+    const place = voteKey(epoch, slot);
     const listed = this.#listed.get(place);
     if (listed !== undefined) check(listed, found);
     this.#listed.delete(place);
@@ -49,7 +49,7 @@ export class ExpectedVotes {
 
   /** There is a record, but nobody read its ballot. Returns the one that the chain lists, if any. */
   foundUnread(epoch: Epoch, slot: Slot): Ballot | undefined {
-    const place = placeOf(epoch, slot);
+    const place = voteKey(epoch, slot);
     const listed = this.#listed.get(place);
     this.#listed.delete(place);
     this.#found.add(place);
@@ -62,7 +62,7 @@ export class ExpectedVotes {
   }
 }
 
-function placeOf(epoch: Epoch, slot: Slot): string {
+function voteKey(epoch: Epoch, slot: Slot): string {
   return `${epoch} ${slot}`;
 }
 

@@ -198,12 +198,12 @@ function wider(margin: number, slack: number): number {
 const PIECE_SLOTS = 256;
 
 /** Stands for all keys up to and including this slot. */
-interface Place {
+interface LogPosition {
   readonly epoch: Epoch;
   readonly slot: Slot;
 }
 
-const NOTHING: Place = { epoch: 0, slot: -1 };
+const NOTHING: LogPosition = { epoch: 0, slot: -1 };
 
 export interface SweeperOptions {
   readonly database: Database;
@@ -231,7 +231,7 @@ export class LogSweeper {
    * Starts deleting and returns at once. Nobody reads or writes below the floor any more. Slot 0
    * means that there is no floor.
    */
-  sweep(floor: Place): void {
+  sweep(floor: LogPosition): void {
     if (floor.slot === 0) return;
     if (isBefore(this.#floor, floor)) this.#floor = floor;
     if (!this.#isSweeping) this.#next();
@@ -264,7 +264,7 @@ export class LogSweeper {
     });
   }
 
-  #clearFrom(key: Uint8Array, upTo: Place): void {
+  #clearFrom(key: Uint8Array, upTo: LogPosition): void {
     const { database, onFailed } = this.#options;
     const epoch = epochOfKey(key);
     const slot = slotOfKey(key);
@@ -278,10 +278,10 @@ export class LogSweeper {
   }
 }
 
-function keyAfter({ epoch, slot }: Place): Buffer {
+function keyAfter({ epoch, slot }: LogPosition): Buffer {
   return slotKey(epoch, slot + 1);
 }
 
-function isBefore(a: Place, b: Place): boolean {
+function isBefore(a: LogPosition, b: LogPosition): boolean {
   return a.epoch < b.epoch || (a.epoch === b.epoch && a.slot < b.slot);
 }

@@ -14,7 +14,7 @@
  *   bit 3 it expired, bit 4 the superseded item is a long one (long-items.ts), so its revision follows
  */
 import type { Key } from '../../kv/key.ts';
-import { isSystemKey, nameOf, systemKey } from '../../kv/system-records.ts';
+import { isSystemKey, unprefixed, systemKey } from '../../kv/system-records.ts';
 import {
   readUint64,
   UINT32_BYTES,
@@ -92,7 +92,7 @@ export function* changeListWrites(
 }
 
 function bytesOf({ key, longItem }: Change): number {
-  return CHANGE_BYTES + nameOf(key).length + (longItem === undefined ? 0 : UINT64_BYTES);
+  return CHANGE_BYTES + unprefixed(key).length + (longItem === undefined ? 0 : UINT64_BYTES);
 }
 
 /** `length`: total size of the changes. */
@@ -102,7 +102,7 @@ function encode(changes: readonly Change[], timeMs: number, length: number): Buf
   for (const { isDeleted, isExpired, key, longItem, revision, superseded } of changes) {
     at = writeUint64(bytes, revision, at);
     at = bytes.writeUInt32BE(superseded ?? 0, at);
-    const name = nameOf(key);
+    const name = unprefixed(key);
     const shape = (superseded === undefined ? 0 : SUPERSEDES) + (isDeleted ? DELETES : 0);
     const kind = (isSystemKey(key) ? SYSTEM : 0) + (isExpired ? EXPIRES : 0);
     at = bytes.writeUInt8(shape + kind + (longItem === undefined ? 0 : LONG), at);

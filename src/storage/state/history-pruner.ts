@@ -27,7 +27,7 @@ export interface HistoryNow {
   readonly revision: number;
   /** Total size of the superseded items that are kept. */
   readonly historyBytes: number;
-  /** Clients have given up the history below this revision. */
+  /** Clients have discarded the history below this revision. */
   readonly compactedRevision: number;
 }
 

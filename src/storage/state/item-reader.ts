@@ -18,7 +18,7 @@ import {
   currentKey,
   decodeValue,
   isSupersededBy,
-  placeOf,
+  itemPlaceOf,
   scanKey,
 } from './state-records.ts';
 import { StorageError } from '../database/storage-error.ts';
@@ -142,7 +142,7 @@ class ItemReader {
   #candidates(entries: readonly Entry[]): Map<Key, Candidate> {
     const found = new Map<Key, Candidate>();
     for (const [recordKey, value] of entries) {
-      const { key, supersededAt } = placeOf(recordKey);
+      const { key, supersededAt } = itemPlaceOf(recordKey);
       if (supersededAt <= this.#range.revision || found.has(key)) continue;
       found.set(key, { value, isCurrent: supersededAt === CURRENT });
     }
@@ -156,7 +156,7 @@ class ItemReader {
   #next(entries: readonly Entry[], found: ReadonlyMap<Key, Candidate>): Next | undefined {
     const last = entries.at(-1);
     if (last === undefined) return undefined;
-    const { key } = placeOf(last[0]);
+    const { key } = itemPlaceOf(last[0]);
     return this.#nextFrom(found.has(key) ? keyAfter(key) : key);
   }
 

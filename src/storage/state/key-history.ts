@@ -15,7 +15,7 @@ import {
   currentKey,
   decodeValue,
   hasHead,
-  placeOf,
+  itemPlaceOf,
   scanKey,
 } from './state-records.ts';
 import { caught, StorageError } from '../database/storage-error.ts';
@@ -109,7 +109,7 @@ function versionsIn(
 ): readonly Version[] {
   const versions: Version[] = [];
   for (const [recordKey, value] of entries) {
-    const { supersededAt } = placeOf(recordKey);
+    const { supersededAt } = itemPlaceOf(recordKey);
     if (supersededAt <= oldestRevision) break;
     // Perhaps the item was superseded after this record was read, and its history deleted. If the
     // record is still there, its value is missing because of damage.

@@ -5,7 +5,7 @@ import type { Entry } from '../database/database.ts';
 import { caught } from '../database/storage-error.ts';
 import type { Change } from './change-list.ts';
 import type { StateSource } from './state-layer.ts';
-import { CURRENT, currentKey, END_OF_ITEMS, placeOf, scanKey } from './state-records.ts';
+import { CURRENT, currentKey, END_OF_ITEMS, itemPlaceOf, scanKey } from './state-records.ts';
 
 /** The keys from the start of a range up to `next`, or up to its end if that is `undefined`. */
 export interface FirstKeys {
@@ -53,12 +53,14 @@ export function readFirstKeys(
   });
 }
 
-/** A scan that ends within the history of a key goes on at its current record, which is its last. */
+/**
+ * A scan that ends within the history of a key continues at its current record, which is its last.
+ */
 function keysIn(entries: readonly Entry[], more: boolean): Omit<FirstKeys, 'revision'> {
   const keys = new Set<Key>();
   let last: Key | undefined;
   for (const [recordKey] of entries) {
-    const { key, supersededAt } = placeOf(recordKey);
+    const { key, supersededAt } = itemPlaceOf(recordKey);
     if (supersededAt === CURRENT) keys.add(key);
     last = key;
   }

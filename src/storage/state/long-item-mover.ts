@@ -18,7 +18,7 @@ import {
   FIRST_ITEM_KEY,
   MOVED_KEY,
   openRecord,
-  placeOf,
+  itemPlaceOf,
   sealRecord,
 } from './state-records.ts';
 
@@ -89,7 +89,7 @@ function longItemsIn(entries: readonly Entry[], longBytes: number): readonly Fou
   const found: FoundItem[] = [];
   for (const [recordKey, whole] of entries) {
     if (whole.length < longBytes || isHead(whole)) continue;
-    const { key, supersededAt } = placeOf(recordKey);
+    const { key, supersededAt } = itemPlaceOf(recordKey);
     if (supersededAt !== CURRENT) continue;
     checkItem(currentKey(key), key, whole);
     found.push({ key, whole });

@@ -269,7 +269,7 @@ function lengthOf(key: Key, value: Uint8Array | undefined): number {
   return Math.ceil(bytes / RECORD_UNIT_BYTES) * (RECORD_UNIT_BYTES / WORD_BYTES);
 }
 
-/** The first character of a system key is no byte, so it is noted here. */
+/** The first character of a system key is not a byte, so it is noted here. */
 function keyWordOf(key: Key): number {
   return key.length | (isSystemKey(key) ? SYSTEM : 0);
 }

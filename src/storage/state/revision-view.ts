@@ -21,7 +21,7 @@ import {
   END_OF_SYSTEM,
   FIRST_OF_STATE,
   META_KEY,
-  placeOf,
+  itemPlaceOf,
   revisionOfList,
 } from './state-records.ts';
 import type { PartDone, StateView } from './state-view.ts';
@@ -121,7 +121,7 @@ export class RevisionView implements StateView {
       const isOfView = listed > oldestRevision && listed <= this.revision;
       return !isOfView || add(part, recordKey, value);
     }
-    const { key, supersededAt } = placeOf(recordKey);
+    const { key, supersededAt } = itemPlaceOf(recordKey);
     if (supersededAt <= oldestRevision || part.found === key) return true;
     checkStateRecord([recordKey, value]);
     if (supersededAt <= this.revision) return add(part, recordKey, value);
@@ -161,7 +161,7 @@ function add(part: Part, recordKey: Uint8Array, value: Uint8Array): boolean {
 /** Where the next step starts. Skips records that are newer than this view. */
 function nextAfter(last: Uint8Array, { found }: Part): Uint8Array {
   if (found === undefined || revisionOfList(last) !== undefined) return bytesAfter(last);
-  const { key, supersededAt } = placeOf(last);
+  const { key, supersededAt } = itemPlaceOf(last);
   const isYounger = key === found && supersededAt !== CURRENT;
   return bytesAfter(isYounger ? currentKey(key) : last);
 }

@@ -48,18 +48,18 @@ type AddDone = (error: Error | undefined, added: Added) => void;
 export class Staging {
   readonly database: Database;
   readonly #identity: StateIdentity;
-  #progress: Progress;
+  #progress: SnapshotProgress;
   /** The meta record, once the last chunk has arrived. */
   #meta: StateMeta | undefined;
 
-  constructor(database: Database, identity: StateIdentity, progress: Progress) {
+  constructor(database: Database, identity: StateIdentity, progress: SnapshotProgress) {
     this.database = database;
     this.#identity = identity;
     this.#progress = progress;
   }
 
   /** The durable part of the transfer. */
-  get progress(): Progress {
+  get progress(): SnapshotProgress {
     return this.#progress;
   }
 
@@ -164,7 +164,7 @@ export class Staging {
     }
   }
 
-  #after({ digest }: SnapshotChunk, entries: readonly Entry[]): Progress {
+  #after({ digest }: SnapshotChunk, entries: readonly Entry[]): SnapshotProgress {
     const { bytes, chunks, records } = this.#progress;
     const [key, value] = entries.at(-1) ?? [];
     const isMeta = key !== undefined && META_KEY.equals(key);
@@ -194,7 +194,7 @@ function writeOf([key, value]: Entry): DatabaseWrite {
 }
 
 /** How far a transfer has got. Stored as one record of the staging database with each chunk. */
-export interface Progress {
+export interface SnapshotProgress {
   /** The sender, its name for the snapshot, and the snapshot's slot. */
   readonly from: ReplicaId;
   readonly id: string;
@@ -209,7 +209,7 @@ export interface Progress {
   readonly after: Uint8Array;
 }
 
-const NO_PROGRESS: Progress = {
+const NO_PROGRESS: SnapshotProgress = {
   from: 0,
   id: '',
   slot: 0,
@@ -237,7 +237,7 @@ const schema = z.strictObject({
   after: z.string(),
 });
 
-function progressWrite(identity: StateIdentity, progress: Progress): DatabaseWrite {
+function progressWrite(identity: StateIdentity, progress: SnapshotProgress): DatabaseWrite {
   const { clusterId, replicaId, incarnation } = identity;
   const after = Buffer.from(progress.after).toString('hex');
   const json = JSON.stringify({ clusterId, replicaId, incarnation, ...progress, after });
@@ -245,7 +245,7 @@ function progressWrite(identity: StateIdentity, progress: Progress): DatabaseWri
 }
 
 /** `undefined` if there is none, or if it is damaged or belongs to another replica. */
-function readProgress(database: Database, identity: StateIdentity): Progress | undefined {
+function readProgress(database: Database, identity: StateIdentity): SnapshotProgress | undefined {
   try {
     const stored = database.get(PROGRESS_KEY);
     if (stored === undefined) return undefined;

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import type { DeferredWrites } from '../../kv/deferred-writes.ts';
 import { decodeItem, encodeItem, type Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
-import { nameOf, systemKey } from '../../kv/system-records.ts';
+import { unprefixed, systemKey } from '../../kv/system-records.ts';
 import { type Ballot, ZERO_BALLOT } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Membership } from '../../paxos/membership.ts';
@@ -115,7 +115,7 @@ export function writeMeta(identity: StateIdentity, meta: StateMeta): DatabaseWri
 
 function waitingJson({ answers, sum, writes }: WaitingWrites): z.infer<typeof schema>['waiting'] {
   const all = Array.from(writes, ([key, item]): [string, string | null] => [
-    Buffer.from(nameOf(key), 'latin1').toString('base64'),
+    Buffer.from(unprefixed(key), 'latin1').toString('base64'),
     item === undefined ? null : Buffer.from(encodeItem(item)).toString('base64'),
   ]);
   return { answers, sum, writes: all };

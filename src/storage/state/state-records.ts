@@ -22,7 +22,7 @@
 import { crc32 } from 'node:zlib';
 import { decodeItem, encodeItem, type Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
-import { isSystemKey, nameOf, systemKey } from '../../kv/system-records.ts';
+import { isSystemKey, unprefixed, systemKey } from '../../kv/system-records.ts';
 import {
   asBuffer,
   copyBytes,
@@ -150,7 +150,7 @@ export function scanKey(key: Key, revision: number): Buffer {
 }
 
 /** Throws a `DamagedStateError`. */
-export function placeOf(recordKey: Uint8Array): ItemPlace {
+export function itemPlaceOf(recordKey: Uint8Array): ItemPlace {
   const bytes = asBuffer(recordKey);
   const end = bytes.indexOf(END_OF_KEY, 1);
   const text = bytes.toString('latin1', 1, Math.max(1, end));
@@ -211,7 +211,7 @@ function nameOfItem(key: Key): string {
 export function hasHead([recordKey, value]: Entry): boolean {
   if (!isItemTag(recordKey[0]) || !isHead(value)) return false;
   const damage = caught(() => {
-    const { key } = placeOf(recordKey);
+    const { key } = itemPlaceOf(recordKey);
     checkStored(currentKey(key), key, value);
   });
   return damage === undefined;
@@ -243,7 +243,7 @@ export function checkStateRecord([recordKey, value]: Entry): void {
   if (recordKey[0] === HISTORY_TAG) {
     openRecord(recordKey, value, 'a list of changes');
   } else if (isItemTag(recordKey[0])) {
-    const { key } = placeOf(recordKey);
+    const { key } = itemPlaceOf(recordKey);
     checkItem(currentKey(key), key, value);
   } else {
     throw new DamagedStateError('a record of the state', 'its key is that of no record');
@@ -252,7 +252,7 @@ export function checkStateRecord([recordKey, value]: Entry): void {
 
 /** Only for a record that was verified before. */
 export function isCurrentItem(recordKey: Uint8Array): boolean {
-  return isItemTag(recordKey[0]) && placeOf(recordKey).supersededAt === CURRENT;
+  return isItemTag(recordKey[0]) && itemPlaceOf(recordKey).supersededAt === CURRENT;
 }
 
 function isItemTag(tag: number | undefined): boolean {
@@ -260,7 +260,7 @@ function isItemTag(tag: number | undefined): boolean {
 }
 
 function escaped(key: Key): string {
-  const name = nameOf(key);
+  const name = unprefixed(key);
   return name.includes('\0') ? name.replaceAll('\0', '\0\xff') : name;
 }
 

@@ -3,7 +3,7 @@
  * once, while the first scrub reads the state anyway, and then follow each change.
  */
 import { isSystemKey } from '../../kv/system-records.ts';
-import { placeOf } from './state-records.ts';
+import { itemPlaceOf } from './state-records.ts';
 
 /** `bytes`: of the keys and the records of their current items. Negative for a state that shrank. */
 export interface Size {
@@ -42,7 +42,7 @@ export class StateSize {
     const size = { keys: -this.#flushed.keys, bytes: -this.#flushed.bytes };
     return {
       add(recordKey, value) {
-        const { key } = placeOf(recordKey);
+        const { key } = itemPlaceOf(recordKey);
         if (isSystemKey(key)) return;
         size.keys += 1;
         size.bytes += key.length + value.length;

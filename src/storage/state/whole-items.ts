@@ -11,7 +11,7 @@ import type { Database, Entry, ScanDone, ScanRange } from '../database/database.
 import type { ReadableDatabase } from '../database/scans.ts';
 import { isWholeOf, longItemKey, revisionInHead, wholeLength } from './long-items.ts';
 import type { ItemRecord } from './state-layer.ts';
-import { checkItem, currentKey, hasHead, placeOf } from './state-records.ts';
+import { checkItem, currentKey, hasHead, itemPlaceOf } from './state-records.ts';
 
 /** How many bytes of whole items one scan returns at most, unless a single one is longer. */
 const MAX_SCAN_BYTES = 1024 * 1024;
@@ -74,7 +74,7 @@ function firstOf(
 }
 
 function keyOfWhole([recordKey, head]: Entry): Uint8Array {
-  return longItemKey(currentKey(placeOf(recordKey).key), revisionInHead(head));
+  return longItemKey(currentKey(itemPlaceOf(recordKey).key), revisionInHead(head));
 }
 
 /**

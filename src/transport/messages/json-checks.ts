@@ -19,8 +19,8 @@ export function refuse(problem: string): never {
 export type Fields = Readonly<Record<string, unknown>>;
 
 /**
- * Returns the object if it has all members in `required`, any of `optional`, and no others. An own
- * `__proto__`, which `JSON.parse` can create, is refused like any other unknown member.
+ * Returns the object if it has all fields in `required`, any of `optional`, and no others. An own
+ * `__proto__`, which `JSON.parse` can create, is refused like any other unknown field.
  */
 export function exactFields(
   value: unknown,
@@ -34,11 +34,11 @@ export function exactFields(
     known += 1;
   }
   for (const name of optional) if (Object.hasOwn(value, name)) known += 1;
-  if (Object.keys(value).length !== known) refuse('an unknown member');
+  if (Object.keys(value).length !== known) refuse('an unknown field');
   return value;
 }
 
-/** The member that distinguishes the variants of a union. */
+/** The field that distinguishes the variants of a union. */
 export function typeOf(value: unknown): string {
   if (!isObject(value) || !Object.hasOwn(value, 'type')) return refuse('no type');
   return typeof value.type === 'string' ? value.type : refuse('a type that is not a string');

@@ -1,19 +1,19 @@
 /**
  * Encodes a message as the JSON text of a frame's body. `JSON.stringify` leaves out undefined
- * members.
+ * fields.
  */
 import { Buffer } from 'node:buffer';
 import { unreachable } from '../../paxos/assert.ts';
 import type { Accept, PromiseMessage } from '../../paxos/messages.ts';
 import type { Forward, Forwarded, StreamMessage } from './messages.ts';
 import { outcomeText } from './outcome-json.ts';
-import { ballotText, commandTexts, proposalText } from './proposal-json.ts';
+import { ballotText, commandPieces, proposalText } from './proposal-json.ts';
 import { base64 } from './json-checks.ts';
 
 export function encodeMessage(message: StreamMessage): string {
   switch (message.type) {
     case 'accept':
-      return acceptTexts(message).join('');
+      return acceptPieces(message).join('');
     case 'promise':
       return promiseText(message);
     case 'forward':
@@ -51,22 +51,22 @@ export function encodeMessage(message: StreamMessage): string {
 /** The same text in UTF-8. */
 export function encodeBody(message: StreamMessage): Buffer {
   const isBatch = message.type === 'accept' && message.command.type === 'batch';
-  return isBatch ? asciiOf(acceptTexts(message)) : Buffer.from(encodeMessage(message));
+  return isBatch ? asciiOf(acceptPieces(message)) : Buffer.from(encodeMessage(message));
 }
 
 /** To join long strings first would copy them twice more. */
-function asciiOf(texts: readonly string[]): Buffer {
-  const bytes = Buffer.allocUnsafe(texts.reduce((length, text) => length + text.length, 0));
+function asciiOf(pieces: readonly string[]): Buffer {
+  const bytes = Buffer.allocUnsafe(pieces.reduce((length, text) => length + text.length, 0));
   let at = 0;
-  for (const text of texts) at += bytes.write(text, at, 'latin1');
+  for (const text of pieces) at += bytes.write(text, at, 'latin1');
   return bytes;
 }
 
-function acceptTexts(message: Accept): readonly string[] {
+function acceptPieces(message: Accept): readonly string[] {
   const { epoch, ballot, slot, command, chosenUpTo } = message;
   return [
     `{"type":"accept","epoch":${epoch},"ballot":${ballotText(ballot)},"slot":${slot},"command":`,
-    ...commandTexts(command),
+    ...commandPieces(command),
     `,"chosenUpTo":${chosenUpTo}}`,
   ];
 }

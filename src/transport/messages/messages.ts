@@ -17,7 +17,7 @@
  * Only bootstrap messages are allowed while the sender or the receiver has no genesis, or between
  * replicas with different ones.
  */
-import type { Answer } from '../../kv/answer.ts';
+import type { CommandAnswer } from '../../kv/answer.ts';
 import type { CommandId } from '../../kv/command-id.ts';
 import type { Ballot } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
@@ -44,7 +44,7 @@ export interface Forward {
 }
 
 export type ForwardedOutcome =
-  | { readonly type: 'applied'; readonly slot: Slot; readonly answer: Answer }
+  | { readonly type: 'applied'; readonly slot: Slot; readonly answer: CommandAnswer }
   | { readonly type: 'notApplied'; readonly reason: string }
   | { readonly type: 'unknown'; readonly reason: string };
 
@@ -129,8 +129,8 @@ export function isBootstrap(message: PeerMessage): message is BootstrapMessage {
 }
 
 /**
- * Includes orders, because a suspect may only know an old membership whose members have rejoined in
- * other incarnations since.
+ * Includes membership requests, because a suspect may only know an old membership whose members
+ * have rejoined in other incarnations since.
  */
 const FOR_ANY_INCARNATION: ReadonlySet<string> = new Set(['hello', 'introduce', 'probe', 'order']);
 

@@ -1,6 +1,6 @@
 /** The outcome of a forwarded command, as JSON. */
 import { ACCESS_ANSWERS } from '../../kv/access/access-codec.ts';
-import type { Answer, KeptAnswer } from '../../kv/answer.ts';
+import type { CommandAnswer, KeptAnswer } from '../../kv/answer.ts';
 import { MAX_TRANSACTION_PARTS } from '../../kv/transactions/transaction.ts';
 import { unreachable } from '../../paxos/assert.ts';
 import { keyJson, parseKey } from './item-json.ts';
@@ -25,7 +25,7 @@ export function outcomeText(outcome: ForwardedOutcome): string {
   return JSON.stringify({ ...outcome, answer: answerJson(outcome.answer) });
 }
 
-function answerJson(answer: Answer): object {
+function answerJson(answer: CommandAnswer): object {
   switch (answer.type) {
     case 'put':
       return { ...answer, key: keyJson(answer.key), ...prevJson(answer) };
@@ -87,7 +87,7 @@ export function parseOutcome(value: unknown): ForwardedOutcome {
   return { type, reason: text(fields.reason, MAX_REASON_CHARS) };
 }
 
-function parseAnswer(value: unknown): Answer {
+function parseAnswer(value: unknown): CommandAnswer {
   const type = typeOf(value);
   switch (type) {
     case 'onceMismatch':

@@ -17,11 +17,11 @@ export function ballotText(ballot: Ballot): string {
 }
 
 function commandText(command: Command): string {
-  return commandTexts(command).join('');
+  return commandPieces(command).join('');
 }
 
 /** The text in pieces. The bytes of a batch, which may be long, are a piece of their own. */
-export function commandTexts(command: Command): readonly string[] {
+export function commandPieces(command: Command): readonly string[] {
   assert(Number.isSafeInteger(command.timeMs), 'cluster time is in whole milliseconds');
   switch (command.type) {
     case 'noop':

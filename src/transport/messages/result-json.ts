@@ -92,7 +92,7 @@ function parseListed(value: unknown): ListedItem {
   return fields.item === undefined ? { key } : { key, item: parseItem(fields.item) };
 }
 
-/** The members of an increment's result, besides its type. */
+/** The fields of an increment's result, besides its type. */
 export const INCREMENTED: readonly string[] = ['key', 'number', 'version', 'created'];
 
 export function parseIncremented(fields: Fields) {

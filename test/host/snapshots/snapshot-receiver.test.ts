@@ -58,7 +58,7 @@ test('a disk failure during a new transfer ends the process', () => {
   expect(told).toEqual([`fatal: ${UNREADABLE.message}`]);
 });
 
-test('an answer is given up if the link was interrupted since the request, even if it works again', () => {
+test('a response is given up if the link was interrupted since the request, even if it works again', () => {
   const { receiver, told, world } = receiverOf((_fresh, done) =>
     done(undefined, new MemoryDatabase()),
   );

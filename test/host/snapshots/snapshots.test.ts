@@ -240,7 +240,7 @@ describe('a sender', () => {
     world.host(leader).serveSnapshot(from, { ...request, ...change }, (answer) => {
       answers.push(answer);
     });
-    world.until(() => answers.length > 0, 'an answer');
+    world.until(() => answers.length > 0, 'a response');
     return answers[0];
   }
 

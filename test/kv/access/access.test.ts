@@ -16,7 +16,7 @@ import {
 } from '../../../src/kv/access/access-records.ts';
 import { applyAccess } from '../../../src/kv/access/apply-access.ts';
 import { ADMIN_RULES, type Rule, type Rules } from '../../../src/kv/access/rules.ts';
-import type { Answer } from '../../../src/kv/answer.ts';
+import type { CommandAnswer } from '../../../src/kv/answer.ts';
 import type { Operation, Put } from '../../../src/kv/operation.ts';
 import { systemItem, systemKey } from '../../../src/kv/system-records.ts';
 import type { Transaction } from '../../../src/kv/transactions/transaction.ts';
@@ -30,7 +30,7 @@ const WEB: Rules = [{ allow: 'write', keys: 'web/' }];
 class GuardedStore extends Store {
   access: AccessState = NO_ACCESS_CONTROL;
 
-  change(operation: AccessOperation): Answer {
+  change(operation: AccessOperation): CommandAnswer {
     const { writes } = applyAccess(this, operation, contextAt(this.revision));
     const answer = this.do(operation);
     this.access = accessAfter(this.access, writes);
@@ -38,7 +38,7 @@ class GuardedStore extends Store {
     return answer;
   }
 
-  create(name: string, rules = WEB): Answer {
+  create(name: string, rules = WEB): CommandAnswer {
     return this.change({ type: 'tokenCreate', name, rules, hash: HASH });
   }
 

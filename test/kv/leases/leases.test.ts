@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Answer } from '../../../src/kv/answer.ts';
+import type { CommandAnswer } from '../../../src/kv/answer.ts';
 import type { Write } from '../../../src/kv/apply-context.ts';
 import { DEFAULT_IDEMPOTENCY_LIMITS } from '../../../src/kv/idempotency.ts';
 import type { Item } from '../../../src/kv/item.ts';
@@ -45,7 +45,7 @@ class Store {
     return this.#commands.toString(16).padStart(32, '0');
   }
 
-  do(operation: Operation, fence?: Fence): Answer {
+  do(operation: Operation, fence?: Fence): CommandAnswer {
     this.#commands += 1;
     const command: ClientCommand = { id: this.id, operation, fence };
     const { ballot, revision, timeMs } = this;
@@ -323,7 +323,7 @@ type Step =
 const key = fc.constantFrom('a', 'ab', 'b', 'c', 'd');
 const lease = fc.integer({ min: 1, max: 6 });
 const ttlMs = fc.constantFrom(5, 20, 60);
-const wish = fc.oneof(
+const request = fc.oneof(
   fc.record({ type: fc.constant('lease' as const), lease }),
   fc.record({ type: fc.constant('ttl' as const), ttlMs }),
 );
@@ -333,7 +333,7 @@ const put = {
   key,
   value: fc.constantFrom(Uint8Array.of(0x31), Uint8Array.of(0x78)),
   contentType: fc.constant(''),
-  lifetime: fc.option(wish, { nil: undefined }),
+  lifetime: fc.option(request, { nil: undefined }),
 };
 const anyOperation: fc.Arbitrary<Operation> = fc.oneof(
   { arbitrary: fc.record({ ...put, prev: fc.constant(false) }), weight: 5 },

@@ -170,9 +170,9 @@ describe('a list', () => {
       { more: false, count: 3 },
     ],
     [{ filter: { ...none, maxCreateRevision: 2 } }, 'ab', { more: false }],
-  ])('with %j has the keys "%s"', (wishes, keys, rest) => {
+  ])('with %j has the keys "%s"', (options, keys, rest) => {
     const items = keys.split('').map((key) => ({ key }));
-    expect(filled(2).do(when([], { ...all, ...wishes }))).toHaveProperty('results', [
+    expect(filled(2).do(when([], { ...all, ...options }))).toHaveProperty('results', [
       { type: 'listed', items, ...rest },
     ]);
   });

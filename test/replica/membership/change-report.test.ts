@@ -12,7 +12,7 @@ const ADDRESS = { peerUrl: 'http://elsewhere:1', clientUrl: 'http://elsewhere:2'
 const cores = new Cores({ replicas: 3 });
 const { membership } = cores;
 
-/** Checks an order that moves replica 3. */
+/** Checks a request that moves replica 3. */
 function checked(
   heard: readonly number[],
   probed: Probed | undefined,

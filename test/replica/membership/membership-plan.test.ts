@@ -1,4 +1,4 @@
-/** Planning the next membership from an operator's order, and the reasons for a refusal. */
+/** Planning the next membership from an operator's request, and the reasons for a refusal. */
 import { describe, expect, test } from 'vitest';
 import { majorities, type Member, type Membership } from '../../../src/paxos/membership.ts';
 import { planChange } from '../../../src/replica/membership/membership-plan.ts';
@@ -113,7 +113,7 @@ describe('the next membership', () => {
   });
 });
 
-describe('an order is refused if', () => {
+describe('a request is refused if', () => {
   test.each<[string, Membership, RequestedChange, RegExp]>([
     [
       'the id is taken',

@@ -1,4 +1,4 @@
-/** An operator's membership orders in a simulated cluster, and the reasons for refusals. */
+/** An operator's membership requests in a simulated cluster, and the reasons for refusals. */
 import { describe, expect, test } from 'vitest';
 import type { ReplicaId } from '../../../src/paxos/ballot.ts';
 import type {
@@ -233,7 +233,7 @@ describe('a replica that is replaced', () => {
   });
 });
 
-describe('orders', () => {
+describe('requests', () => {
   test('are accepted by any replica', () => {
     const world = new CalmWorld().start();
     const [at = 0, out = 0] = world.followers;

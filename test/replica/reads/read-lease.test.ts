@@ -20,7 +20,7 @@ function isHeld(world: CalmWorld, id: ReplicaId): boolean {
   return world.host(id).replica?.readLease.isHeld ?? false;
 }
 
-/** The level of an answer that comes at once; `none` if the read has to wait. */
+/** The consistency of an answer that comes at once; `none` if the read has to wait. */
 function levelNow(world: CalmWorld, id: ReplicaId, minRevision = 0): string {
   const [grant] = world.read(id, { consistency: 'lease', minRevision }).answers;
   return grant?.type === 'granted' ? grant.consistency : 'none';

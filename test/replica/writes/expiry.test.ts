@@ -3,7 +3,7 @@
  * changes.
  */
 import { describe, expect, test } from 'vitest';
-import type { Answer } from '../../../src/kv/answer.ts';
+import type { CommandAnswer } from '../../../src/kv/answer.ts';
 import type { Operation } from '../../../src/kv/operation.ts';
 import { CalmWorld, put } from '../calm-world.ts';
 import type { Item } from '../../../src/kv/item.ts';
@@ -13,7 +13,7 @@ import { isInRange } from '../../../src/kv/key-range.ts';
 import { Expiry } from '../../../src/replica/writes/expiry.ts';
 import { Cores } from '../../paxos/cores.ts';
 
-function answer(world: CalmWorld, at: number, operation: Operation): Answer {
+function answer(world: CalmWorld, at: number, operation: Operation): CommandAnswer {
   const [outcome] = world.answered(world.write(at, operation));
   if (outcome?.type !== 'applied') throw new Error(`${operation.type}: ${outcome?.type}`);
   return outcome.answer;

@@ -1,6 +1,6 @@
 /** Pending client writes: found by command id, and each one ends exactly once. */
 import { describe, expect, test } from 'vitest';
-import type { Answer } from '../../../src/kv/answer.ts';
+import type { CommandAnswer } from '../../../src/kv/answer.ts';
 import type { ReplicaId } from '../../../src/paxos/ballot.ts';
 import type { WriteOutcome } from '../../../src/replica/outcomes.ts';
 import {
@@ -10,7 +10,7 @@ import {
 } from '../../../src/replica/writes/pending-writes.ts';
 
 const LIMITS = { pendingRequests: 100, pendingBytes: 1_000 };
-const ANSWER: Answer = { type: 'absent', revision: 7 };
+const ANSWER: CommandAnswer = { type: 'absent', revision: 7 };
 
 function attempt(to: Attempt['to'], stamp?: Attempt['stamp']): Attempt {
   return { to, stamp, sentAtMs: 0, repeats: 0 };

@@ -1,6 +1,6 @@
 /** A repeatable write that changes no key makes no revision, but its answer is still remembered. */
 import { describe, expect, test } from 'vitest';
-import type { Answer } from '../../../src/kv/answer.ts';
+import type { CommandAnswer } from '../../../src/kv/answer.ts';
 import type { Operation } from '../../../src/kv/operation.ts';
 import { MAX_DEFERRED_ANSWERS } from '../../../src/kv/deferred-writes.ts';
 import type { WriteOutcome } from '../../../src/replica/outcomes.ts';
@@ -16,7 +16,7 @@ function ask(world: CalmWorld, key: string, operation: Operation): Pending<Write
   return pending;
 }
 
-function answer(world: CalmWorld, key: string, operation: Operation): Answer {
+function answer(world: CalmWorld, key: string, operation: Operation): CommandAnswer {
   const [outcome] = world.answered(ask(world, key, operation));
   if (outcome?.type !== 'applied') throw new Error(`${key}: ${outcome?.type}`);
   return outcome.answer;

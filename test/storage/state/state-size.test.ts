@@ -4,7 +4,7 @@ import { DEFAULT_REPLICA_LIMITS } from '../../../src/replica/limits.ts';
 import { CalmWorld, put } from '../../replica/calm-world.ts';
 
 const logMargins = { slots: 3, bytes: 1e9, ageMs: 1e9, chainBytes: 0, heldBytes: 0 };
-/** One record in each tick, so that writes and flushes go on during a count. */
+/** One record in each tick, so that writes and flushes continue during a count. */
 const scrub = { ...DEFAULT_REPLICA_LIMITS.scrub, waitMs: 0, pieceBytes: 1 };
 
 const remove = (key: string) => ({ type: 'delete', key, prev: false }) as const;

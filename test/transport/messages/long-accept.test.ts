@@ -97,7 +97,7 @@ describe('a long accept', () => {
     ['two commands', '"command":', '"command":{"type":"batch","timeMs":1,"bytes":""},"command":'],
     ['bytes that come twice', '"bytes":', '"bytes":"AAAA","bytes":'],
     ['bytes after the bytes', '"},"chosenUpTo"', '","bytes":"AAAA"},"chosenUpTo"'],
-    ['an unknown member', '"timeMs":', '"other":1,"timeMs":'],
+    ['an unknown field', '"timeMs":', '"other":1,"timeMs":'],
     ['another type', '"type":"accept"', '"type":"accepted"'],
   ])('is treated like any other message with %s', (_, part, changed) => {
     const text = frameOf(bytesOf(LONG));

@@ -18,7 +18,7 @@ function placesOf(value: unknown, path: readonly string[] = []): (readonly strin
   return [path, ...inner];
 }
 
-/** A copy with another value in one place. `undefined` removes the member. */
+/** A copy with another value in one place. `undefined` removes the field. */
 function replaced(json: string, path: readonly string[], value: unknown): unknown {
   if (path.length === 0) return value;
   const copy = JSON.parse(json);
@@ -31,7 +31,7 @@ function replaced(json: string, path: readonly string[], value: unknown): unknow
   return copy;
 }
 
-/** Copies with one additional member, in each of the objects in turn. */
+/** Copies with one additional field, in each of the objects in turn. */
 function withOneMore(json: string, name: string): unknown[] {
   return placesOf(JSON.parse(json)).flatMap((path) => {
     const copy = JSON.parse(json);
@@ -69,7 +69,7 @@ describe('every message', () => {
   );
 
   it.each(ALL_SAMPLES.map((message) => [message.type, message] as const))(
-    '%s with an additional member at any depth is refused',
+    '%s with an additional field at any depth is refused',
     (_type, message) => {
       const json = wire(message);
       for (const name of ['extra', 'constructor']) {
@@ -183,7 +183,7 @@ describe('refused:', () => {
     ['base64 with spare bits', acceptOf(batch('AB=='))],
     ['base64 of the URL alphabet', acceptOf(batch('-_-_'))],
     ['base64 with a newline', acceptOf(batch('AAAA\nAAAA'))],
-    ['base64 that goes on after its end', acceptOf(batch('AA==AAAA'))],
+    ['base64 that continues after its end', acceptOf(batch('AA==AAAA'))],
     ['more bytes than a command may have', acceptOf(batch('A'.repeat(7 * 1024 * 1024)))],
     ['bytes as a list', acceptOf(batch([1, 2, 3]))],
     ['a command of another type', acceptOf({ type: '__proto__', timeMs: 1, bytes: '' })],

@@ -80,7 +80,7 @@ const CORE: Treatments<CoreState> = {
   firstNonce: 'constant',
   nextNonce: 'constant',
   stampMs: 'constant',
-  tookOffice: 'constant',
+  leadingSince: 'constant',
 };
 const ACCEPTOR: Treatments<AcceptorState> = {
   promised: 'named',

@@ -200,7 +200,7 @@ export const COMPACTION: readonly Mutant[] = [
     expected: ['I11', 'I19', 'L1', 'L5'],
     mutations: [
       {
-        file: 'replica/opened-storage.ts',
+        file: 'replica/replica-options.ts',
         find: 'floor: Math.max(recovered.floor, store.base),',
         replace: 'floor: recovered.floor,',
       },

@@ -1,5 +1,5 @@
 /** One client. It pauses, sends one request to one replica, and handles the answer. */
-import type { Answer } from '../../../../src/kv/answer.ts';
+import type { CommandAnswer } from '../../../../src/kv/answer.ts';
 import { HASH_BYTES, type IdempotencyKey } from '../../../../src/kv/idempotency.ts';
 import type { Condition, Operation } from '../../../../src/kv/operation.ts';
 import type { WriteOutcome } from '../../../../src/replica/outcomes.ts';
@@ -208,7 +208,7 @@ export class Client {
     if (outcome.type === 'applied') this.#learnAnswer(outcome.answer);
   }
 
-  #learnAnswer(answer: Answer): void {
+  #learnAnswer(answer: CommandAnswer): void {
     this.#revision = Math.max(this.#revision, answer.revision);
     if (answer.type === 'put' || answer.type === 'incremented') {
       this.#lastSeen.set(answer.key, answer.revision);

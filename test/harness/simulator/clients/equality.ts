@@ -1,10 +1,10 @@
 /** Whether two answers, items or operations are equal in every field and byte. */
-import type { Answer } from '../../../../src/kv/answer.ts';
+import type { CommandAnswer } from '../../../../src/kv/answer.ts';
 import type { Item } from '../../../../src/kv/item.ts';
 import type { Operation } from '../../../../src/kv/operation.ts';
 import { isSameBytes } from '../ghost/proposals.ts';
 
-export function isSameAnswer(a: Answer, b: Answer): boolean {
+export function isSameAnswer(a: CommandAnswer, b: CommandAnswer): boolean {
   return isSame(a, b);
 }
 

@@ -2,7 +2,7 @@
  * A client that uses the operations of level 3, as etcd's clients do: whole transactions, leases
  * with ids of its choice, and compactions. It also reads pages on both sides of its last compaction.
  */
-import type { Answer } from '../../../../src/kv/answer.ts';
+import type { CommandAnswer } from '../../../../src/kv/answer.ts';
 import { HASH_BYTES, type IdempotencyKey } from '../../../../src/kv/idempotency.ts';
 import { MAX_LEASE_TTL_MS } from '../../../../src/kv/lifetime.ts';
 import type { Operation } from '../../../../src/kv/operation.ts';
@@ -122,7 +122,7 @@ export class ExtendedClient {
     return random.pick([...this.#leases, ...soon, Number.MAX_SAFE_INTEGER]);
   }
 
-  #learn(kind: Kind, answer: Answer): void {
+  #learn(kind: Kind, answer: CommandAnswer): void {
     this.#revision = Math.max(this.#revision, answer.revision);
     if (answer.type === 'compacted' || answer.type === 'alreadyCompacted') {
       this.#compacted = answer.compacted;

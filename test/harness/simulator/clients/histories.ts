@@ -10,7 +10,7 @@
  * explanation at all.
  */
 import { isAccessOperation } from '../../../../src/kv/access/access-codec.ts';
-import type { ActionResult, Answer, TransactionDone } from '../../../../src/kv/answer.ts';
+import type { ActionResult, CommandAnswer, TransactionDone } from '../../../../src/kv/answer.ts';
 import type { Item } from '../../../../src/kv/item.ts';
 import { isLeaseOperation } from '../../../../src/kv/leases/lease-codec.ts';
 import type { Delete, Increment, Put } from '../../../../src/kv/operation.ts';
@@ -97,8 +97,8 @@ export class Histories {
   }
 
   /** The answers that the log gives, by the numbers of the writes. */
-  #happened(): ReadonlyMap<number, Answer> {
-    const happened = new Map<number, Answer>();
+  #happened(): ReadonlyMap<number, CommandAnswer> {
+    const happened = new Map<number, CommandAnswer>();
     for (const { commands } of this.#ghost.log.results()) {
       for (const { answer, command } of commands) {
         const number = numberOf(command.operation);
@@ -108,7 +108,7 @@ export class Histories {
     return happened;
   }
 
-  #callsOf(write: Write, happened: ReadonlyMap<number, Answer>): readonly RegisterCall[] {
+  #callsOf(write: Write, happened: ReadonlyMap<number, CommandAnswer>): readonly RegisterCall[] {
     const { operation, outcome, returned } = write;
     if (outcome?.type === 'notApplied') return [];
     const answer = outcome?.type === 'applied' ? outcome.answer : undefined;
@@ -133,7 +133,7 @@ export class Histories {
   }
 
   /** The effect on the key that an answer proves. */
-  #effect(operation: Put | Delete | Increment, answer: Answer): Effect | undefined {
+  #effect(operation: Put | Delete | Increment, answer: CommandAnswer): Effect | undefined {
     const next = operation.type === 'put' ? contentName(operation) : null;
     switch (answer.type) {
       case 'put':
@@ -186,7 +186,7 @@ export class Histories {
  * Whether the answer shows no effect. A replay repeats the answer of the first attempt, which is in
  * the history.
  */
-function isNothing({ type }: Answer): boolean {
+function isNothing({ type }: CommandAnswer): boolean {
   return [
     'tooManyKeys',
     'leaseGone',

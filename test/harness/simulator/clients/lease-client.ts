@@ -2,7 +2,7 @@
  * A client that uses leases, locks and keys with a time to live. It renews what it was granted,
  * gives it back, or forgets it. Sometimes it writes with an old fence of a lock.
  */
-import type { Answer } from '../../../../src/kv/answer.ts';
+import type { CommandAnswer } from '../../../../src/kv/answer.ts';
 import type { CommandId } from '../../../../src/kv/command-id.ts';
 import type { Fence } from '../../../../src/kv/leases/lease-operations.ts';
 import type { RequestedLifetime } from '../../../../src/kv/lifetime.ts';
@@ -192,7 +192,7 @@ export class LeaseClient {
   #queue(
     { bytes, name, waitMs }: LeaseRequest,
     at: SimulatedReplica,
-    { waiter }: Extract<Answer, { type: 'lockQueued' }>,
+    { waiter }: Extract<CommandAnswer, { type: 'lockQueued' }>,
   ): void {
     const { calls, deadlineMs, number, probes, time } = this.#options;
     let hasIt = false;

@@ -8,7 +8,7 @@
  * revisions, leases, locks and tokens cannot be told apart, so they are counted.
  */
 import { isAccessOperation } from '../../../../src/kv/access/access-codec.ts';
-import type { Answer } from '../../../../src/kv/answer.ts';
+import type { CommandAnswer } from '../../../../src/kv/answer.ts';
 import type { Operation } from '../../../../src/kv/operation.ts';
 import type { Guard, Transaction } from '../../../../src/kv/transactions/transaction.ts';
 import { isLeaseOperation } from '../../../../src/kv/leases/lease-codec.ts';
@@ -98,7 +98,11 @@ export class Writes {
   }
 
   /** If several commands in the slot cannot be told apart, this takes one with the same answer. */
-  #find({ number, operation }: Write, slot: Slot, answer: Answer): CommandOfSlot | undefined {
+  #find(
+    { number, operation }: Write,
+    slot: Slot,
+    answer: CommandAnswer,
+  ): CommandOfSlot | undefined {
     const commands = this.#ghost.log.resultOf(slot)?.commands ?? [];
     if (!isAlike(operation)) {
       return commands.find(({ command }) => numberOf(command.operation) === number);

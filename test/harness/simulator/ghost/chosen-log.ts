@@ -3,7 +3,7 @@
  * slot changes, the state of the store after it, and the answer to every command (I12, I14).
  */
 import { encodeAnswer } from '../../../../src/kv/answer-codec.ts';
-import type { Answer, KeptAnswer } from '../../../../src/kv/answer.ts';
+import type { CommandAnswer, KeptAnswer } from '../../../../src/kv/answer.ts';
 import { ballotOfBatch, decodeBatch } from '../../../../src/kv/batch-codec.ts';
 import { decodeCommand } from '../../../../src/kv/command-codec.ts';
 import {
@@ -35,7 +35,7 @@ export interface RevisionOfSlot {
 
 export interface CommandOfSlot {
   readonly command: ClientCommand;
-  readonly answer: Answer;
+  readonly answer: CommandAnswer;
   /** The revision that the command made. Undefined: it changed nothing. */
   readonly made: number | undefined;
 }
@@ -225,7 +225,7 @@ export class ChosenLog {
   #apply(
     command: ClientCommand,
     timeMs: number,
-  ): Pick<CommandResult, 'writes'> & { readonly answer: Answer } {
+  ): Pick<CommandResult, 'writes'> & { readonly answer: CommandAnswer } {
     const { idempotency } = command;
     const { access, revision } = this.model;
     if (access.forbids(command)) {

@@ -15,7 +15,7 @@ import {
   END_OF_SYSTEM,
   FIRST_ITEM_KEY,
   hasHead,
-  placeOf,
+  itemPlaceOf,
 } from '../../../../src/storage/state/state-records.ts';
 
 /** What is wrong with the content of a state's database, or `undefined`. It must not be damaged. */
@@ -24,7 +24,7 @@ export function problemInLongItems(content: SortedByteMap): string | undefined {
   for (const entry of content.range(FIRST_ITEM_KEY, END_OF_SYSTEM, false)) {
     if (!hasHead(entry)) continue;
     const [recordKey, head] = entry;
-    const { key } = placeOf(recordKey);
+    const { key } = itemPlaceOf(recordKey);
     const revision = revisionInHead(head);
     const wholeKey = longItemKey(currentKey(key), revision);
     const whole = content.get(wholeKey);

@@ -1,5 +1,5 @@
 /** Probes for the answers that clients get. */
-import type { Answer } from '../../../../src/kv/answer.ts';
+import type { CommandAnswer } from '../../../../src/kv/answer.ts';
 import type { Operation } from '../../../../src/kv/operation.ts';
 import { unreachable } from '../../../../src/paxos/assert.ts';
 import type {
@@ -77,7 +77,7 @@ export function pageAnswered(probes: Probes, page: Page, isOld: boolean): void {
   if (page.next !== undefined) probes.reached('pageCutShort');
 }
 
-const ANSWERED: ReadonlyMap<Answer['type'], ProbeName> = new Map([
+const ANSWERED: ReadonlyMap<CommandAnswer['type'], ProbeName> = new Map([
   ['leaseGranted', 'leaseGranted'],
   ['leaseRenewed', 'leaseRenewed'],
   ['leaseRevoked', 'leaseRevoked'],
@@ -90,7 +90,7 @@ const ANSWERED: ReadonlyMap<Answer['type'], ProbeName> = new Map([
 ]);
 
 /** Probes for leases and locks, by the answers of the model. */
-export function leaseAnswered(probes: Probes, operation: Operation, answer: Answer): void {
+export function leaseAnswered(probes: Probes, operation: Operation, answer: CommandAnswer): void {
   const name = ANSWERED.get(answer.type);
   if (name !== undefined) probes.reached(name);
   if (answer.type !== 'expired' || operation.type !== 'expire') return;

@@ -1,6 +1,6 @@
 /** I24: each rule is broken once and kept once. */
 import { describe, expect, test } from 'vitest';
-import type { Answer } from '../../../../../src/kv/answer.ts';
+import type { CommandAnswer } from '../../../../../src/kv/answer.ts';
 import type { Operation } from '../../../../../src/kv/operation.ts';
 import { ClusterTimes } from '../../ghost/cluster-times.ts';
 import { StoreModel } from '../../ghost/model/store-model.ts';
@@ -11,7 +11,7 @@ class Story {
   timeMs = 0;
   #commands = 0;
 
-  do(operation: Operation): Answer {
+  do(operation: Operation): CommandAnswer {
     this.#commands += 1;
     const id = this.#commands.toString(16).padStart(32, '0');
     return this.#model.apply(operation, { id, timeMs: this.timeMs, ballot: FIRST }).answer;
