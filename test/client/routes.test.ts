@@ -11,6 +11,8 @@ const ADMIN_TOKEN = 'an-admin-token-that-is-long-enough-for-this';
 const RULES = [{ allow: 'read', keys: 'app/' }] as const;
 const REPORT = { dryRun: false, after: {} };
 
+const done = () => answer(200, { ...REPORT, id: '1', remaining: '1s', members: [] });
+
 /** For browsers and load balancers. `HEAD` and `OPTIONS` say nothing that `GET` does not. */
 const NOT_FOR_PROGRAMS = /^(HEAD|OPTIONS) |^GET \/(docs|ui)\b/;
 
@@ -162,8 +164,6 @@ test('events that break off throw, so that nobody takes them for complete', asyn
 });
 
 describe('when the connection breaks after the request', () => {
-  const done = () => answer(200, { ...REPORT, id: '1', remaining: '1s', members: [] });
-
   test.each<[string, (store: Client) => Promise<unknown>, isKeyed: boolean]>([
     ['a read', (store) => store.cluster.status(), false],
     ['a dry run', (store) => store.cluster.memberRemove(3, { dryRun: true }), false],
@@ -173,7 +173,7 @@ describe('when the connection breaks after the request', () => {
     const { asked, keys, store } = replicas({ [A]: broken, [B]: done });
     await call(store);
     expect(asked()).toEqual([A, B]);
-    expect(keys()).toEqual([isKeyed ? expect.any(String) : null]);
+    expect(keys().map((key) => key !== null)).toEqual([isKeyed]);
   });
 
   test.each<[string, (store: Client) => Promise<unknown>]>([
