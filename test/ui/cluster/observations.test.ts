@@ -63,7 +63,7 @@ test('an election that the replica told is not told twice', () => {
   const events = [{ type: 'leader', atMs: 20, facts: { ballot } }];
   const types = happeningsOf(changes, events).map(({ atMs, source }) => [atMs, source]);
   expect(types).toEqual([
-    [30, 'page'],
+    [30, 'ui'],
     [20, 'replica'],
   ]);
 });
