@@ -254,7 +254,7 @@ function copyNativePart() {
 
 /**
  * One file, which a page can load as it is, and its types. The compiler leaves `./errors.ts` in
- * declarations, and not every tool finds `errors.d.ts` then. Those of sources that are gone stay
+ * declarations, and not every tool finds `errors.d.cts` then. Those of sources that are gone stay
  * behind in `dist`.
  */
 async function bundleClient() {
@@ -272,14 +272,10 @@ async function bundleClient() {
       names.add(path.join(path.dirname(name), imported.replace(/^.*['"]|\.ts$/g, '')));
     }
     mkdirSync(path.dirname(path.join(target, name)), { recursive: true });
-    for (const [kind, extension] of [
-      ['ts', 'js'],
-      ['cts', 'cjs'],
-    ]) {
-      const text = types.replaceAll(IMPORTED_SOURCE, `$1.${extension}`);
-      writeFileSync(path.join(target, `${name}.d.${kind}`), text);
-    }
+    writeFileSync(path.join(target, `${name}.d.cts`), types.replaceAll(IMPORTED_SOURCE, '$1.cjs'));
   }
+  // A module can import the types of CommonJS, so one set of them serves both.
+  writeFileSync(path.join(target, 'client.d.ts'), "export * from './client.cjs';\n");
 }
 
 function licenseOf(folder) {
