@@ -1,5 +1,5 @@
 /** Tests the reader's file, and explains the result. */
-import { LaneRows } from '../../src/cli/lane-rows.ts';
+import { LaneRows } from '../../src/course/terminal/lane-rows.ts';
 import type { Lab } from '../../src/course/labs.ts';
 import type { Language } from '../../src/course/engine/words.ts';
 import { wrap } from '../../src/course/terminal/transcript.ts';

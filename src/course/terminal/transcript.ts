@@ -1,5 +1,5 @@
 /** A run as text: one lane for each process, one line for each event, an arrow for each message. */
-import { LaneRows } from '../../cli/lane-rows.ts';
+import { LaneRows } from './lane-rows.ts';
 import type { Moment } from '../engine/run.ts';
 import type { Opened } from '../engine/script.ts';
 import type { Language } from '../engine/words.ts';

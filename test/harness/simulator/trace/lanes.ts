@@ -6,7 +6,7 @@
  *     o----->|   a message arrives          *   an event at one replica or client
  *     o-----x|   a message is lost          !   a fault;  #  it is down;  +  it is up again
  */
-import { type ArrowEnd, LaneRows } from '../../../../src/cli/lane-rows.ts';
+import { type ArrowEnd, LaneRows } from '../../../../src/course/terminal/lane-rows.ts';
 import { unreachable } from '../../../../src/paxos/assert.ts';
 import { bodyText, replicaEventText, isQuiet, markOf } from './event-text.ts';
 import type {
