@@ -87,8 +87,9 @@ export class Listener {
   }
 
   /**
-   * Call it about once a second. Node may never finish a stream that its client has reset while it was
-   * saying goodbye. That would keep the connection too, because Node no longer reads from it.
+   * Call it about once a second. Node does not finish a stream that its client has reset while a part
+   * of its request is unread. After a goodbye that would keep the connection too, because Node no
+   * longer reads from it.
    */
   sweep(nowMs: number): void {
     for (const stream of this.#streams) if (stream.closed) destroySoon(stream);

@@ -138,30 +138,34 @@ test('a client that does not read loses its call, and one that has gone leaves n
   await port.untilMetric('connections', 1);
 });
 
-test('clients that reset their streams as they say goodbye leave no connection behind', async () => {
+test('clients that cancel their calls as they say goodbye leave no connection behind', async () => {
   const port = await servePort();
-  for (const path of [
-    grpcPathOf('Put'),
-    grpcPathOf('Watch'),
-    grpcPathOf('UserAdd'),
-    '/v3/kv/put',
-    '/v3/watch',
-    '/version',
-  ]) {
+  // The watches now wait for the first revision, so the port leaves their requests unread. Node ends
+  // such a stream only when it has been read, and after a goodbye it no longer reads the connection.
+  port.time.runs = false;
+  for (const [path, waiting] of [
+    [grpcPathOf('Put'), 0],
+    [grpcPathOf('Watch'), 2],
+    [grpcPathOf('UserAdd'), 0],
+    ['/v3/kv/put', 0],
+    ['/v3/watch', 2],
+    ['/version', 0],
+  ] as const) {
     const session = sessionTo(port.url);
     await once(session, 'remoteSettings');
     const type = { 'content-type': path.includes('.') ? 'application/grpc' : 'application/json' };
     const streams = [open(session, path, type), open(session, path, type)];
     for (const stream of streams) stream.write(PUT.subarray(0, 3));
     await new Promise((answered) => session.ping(answered));
+    await port.untilMetric('streams', waiting);
     destroySoon(streams[0]);
     setImmediate(() => session.goaway());
     destroySoon(streams[1]);
     await new Promise((sent) => setImmediate(sent));
     destroySoon(session);
+    await port.untilMetric('connections', 0);
+    expect([await port.metric('requests'), await port.metric('streams')]).toEqual([0, 0]);
   }
-  await port.untilMetric('connections', 0);
-  expect([await port.metric('requests'), await port.metric('streams')]).toEqual([0, 0]);
 });
 
 test('a stream ends at its deadline, and without a leader only if it needs one', async () => {
