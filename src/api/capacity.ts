@@ -1,4 +1,4 @@
-/** What the answers of both ports compete for: the event loop, memory, and the disk. */
+/** What the responses of both ports compete for: the event loop, memory, and the disk. */
 import type { Clock } from './deadline.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import { Turns } from './turns.ts';

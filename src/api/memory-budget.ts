@@ -1,29 +1,29 @@
 /**
- * The memory for answers, from their first key until the client has read them: `unsentBytes` for both
+ * The memory for responses, from their first key until the client has read them: `unsentBytes` for both
  * ports together.
  *
- * - A large answer waits until there is room. A small one never waits.
- * - A connection whose large answers hold a quarter of the budget gets no further one until it reads.
- * - One answer at a time may overdraw the budget. Otherwise answers that are half collected could wait
+ * - A large response waits until there is room. A small one never waits.
+ * - A connection whose large responses hold a quarter of the budget gets no further one until it reads.
+ * - One response at a time may overdraw the budget. Otherwise responses that are half collected could wait
  *   for each other, and one that is larger than the budget would wait for ever.
- * - While others wait for room, a connection that reads nothing for a second loses its answers.
- * - What cannot wait, such as the answer to a write, takes room from the oldest unread answers if it
+ * - While others wait for room, a connection that reads nothing for a second loses its responses.
+ * - What cannot wait, such as the response to a write, takes room from the oldest unread responses if it
  *   would exceed the budget by a quarter.
  */
 import type { Clock, Deadline } from './deadline.ts';
 import type { Turns } from './turns.ts';
 
-/** An answer up to this size never waits. */
+/** A response up to this size never waits. */
 export const SMALL_BYTES = 16 * 1024;
-/** The memory of one key of an answer, beside its bytes and those of its value. */
+/** The memory of one key of a response, beside its bytes and those of its value. */
 export const ENTRY_BYTES = 512;
 
 const STALLED_MS = 1000;
 const SWEEP_MS = 250;
-/** Answers above this size leave a quarter of the budget to the others. */
+/** Responses above this size leave a quarter of the budget to the others. */
 const HUGE_BYTES = 8 * 1024 * 1024;
-/** A connection may always have so many large answers, so that one long list does not block it. */
-const ANSWERS_OF_CONNECTION = 8;
+/** A connection may always have so many large responses, so that one long list does not block it. */
+const RESPONSES_OF_CONNECTION = 8;
 
 interface Waiter {
   readonly share: Share;
@@ -37,7 +37,7 @@ interface Waiter {
 class Reader {
   bytes = 0;
   unsentBytes = 0;
-  largeAnswers = 0;
+  largeResponses = 0;
   readAtMs = 0;
   readonly waiters = new Set<Waiter>();
 }
@@ -105,7 +105,7 @@ export class MemoryBudget {
     const { reader } = share;
     this.#bytes += bytes;
     reader.bytes += bytes;
-    reader.largeAnswers +=
+    reader.largeResponses +=
       Number(share.bytes > SMALL_BYTES) - Number(share.bytes - bytes > SMALL_BYTES);
     if (unsentBytes !== 0) this.#countUnsent(share, unsentBytes);
     if (bytes >= 0) return;
@@ -125,9 +125,9 @@ export class MemoryBudget {
     return this.fits(bytes + (keptBytes > HUGE_BYTES ? this.#limitBytes / 4 : 0));
   }
 
-  /** An answer that has begun goes on, because its memory is freed only when it is complete. */
+  /** A response that has begun continues, because its memory is freed only when it is complete. */
   #isBehind({ bytes, reader }: Share): boolean {
-    if (bytes > SMALL_BYTES || reader.largeAnswers < ANSWERS_OF_CONNECTION) return false;
+    if (bytes > SMALL_BYTES || reader.largeResponses < RESPONSES_OF_CONNECTION) return false;
     return reader.bytes > this.#limitBytes / 4;
   }
 
@@ -196,7 +196,7 @@ export class MemoryBudget {
 /** What one request or stream holds of the budget. After `close`, nothing is counted any more. */
 export class Share {
   readonly reader: Reader;
-  /** Collected or reserved for an answer that is not made yet. */
+  /** Collected or reserved for a response that is not made yet. */
   keptBytes = 0;
   /** Made, and not read by the client yet. */
   unsentBytes = 0;
@@ -237,7 +237,7 @@ export class Share {
     this.#change(bytes, 0);
   }
 
-  /** An answer is made. It replaces what was kept for it. */
+  /** A response is made. It replaces what was kept for it. */
   send(bytes: number): void {
     this.#change(-Math.min(bytes, this.keptBytes), bytes);
   }

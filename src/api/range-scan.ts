@@ -6,10 +6,11 @@ import type { ItemPage, StoreReader } from '../host/api.ts';
 import { readableParts, type Rules } from '../kv/access/rules.ts';
 import type { KeyRange } from '../kv/key-range.ts';
 import type { Key } from '../kv/key.ts';
-import type { Page, PageDone, PageEntry, PageQuery } from '../storage/state/state-reader.ts';
+import type { Page, PageDone, PageQuery } from '../storage/state/state-reader.ts';
 import type { Capacity } from './capacity.ts';
 import type { Deadline } from './deadline.ts';
-import { ENTRY_BYTES, type Share, SMALL_BYTES } from './memory-budget.ts';
+import { type Share, SMALL_BYTES } from './memory-budget.ts';
+import { memoryOf } from './memory-estimates.ts';
 
 export interface ScanOptions {
   readonly capacity: Capacity;
@@ -46,14 +47,6 @@ export type ScanStop =
 /** A page has twice as many keys if that saves a second one: Kubernetes lists 500 at a time. */
 const PAGE_KEYS = 256;
 const PAGE_BYTES = 1024 * 1024;
-
-/** What these entries take of the memory budget. */
-export function memoryOf(entries: readonly PageEntry[], keysOnly = false): number {
-  let bytes = 0;
-  for (const { item, key } of entries)
-    bytes += ENTRY_BYTES + key.length + (keysOnly ? 0 : item.value.length);
-  return bytes;
-}
 
 export class RangeScan {
   readonly #options: ScanOptions;

@@ -1,6 +1,6 @@
 /**
  * Divides long work over turns of the event loop. All requests share one allowance a turn, so that a
- * thousand large answers delay a heartbeat no more than one does.
+ * thousand large responses delay a heartbeat no more than one does.
  */
 
 /** Work that yields wherever it may be interrupted, which should be every millisecond or sooner. */
@@ -9,6 +9,7 @@ export type Steps<Result> = Generator<unknown, Result, void>;
 const TURN_MS = 5;
 /** Of large values that are read without waiting for a turn. */
 const TURN_BYTES = 4 * 1024 * 1024;
+const STEP_ITEMS = 256;
 
 export class Turns {
   readonly #making = new Set<() => void>();
@@ -43,7 +44,7 @@ export class Turns {
     this.#schedule();
   }
 
-  /** Like `later`, in a queue of its own: an answer that is made need not wait behind new ones. */
+  /** Like `later`, in a queue of its own: a response that is made need not wait behind new ones. */
   sendLater(step: () => void): void {
     this.#sending.add(() => step());
     this.#schedule();
@@ -89,4 +90,20 @@ export class Turns {
       step();
     }
   }
+}
+
+/** Leaves out what `convert` makes `undefined`. */
+export function* mapInSteps<From, To>(
+  list: readonly From[],
+  convert: (one: From) => To | undefined,
+): Steps<To[]> {
+  const converted: To[] = [];
+  let count = 0;
+  for (const one of list) {
+    const result = convert(one);
+    if (result !== undefined) converted.push(result);
+    count += 1;
+    if (count % STEP_ITEMS === 0) yield;
+  }
+  return converted;
 }

@@ -9,7 +9,7 @@ import type { RequestOf } from './protocol/methods.ts';
 
 export const AUTH_SERVICE: Handlers = {
   AuthStatus(_request, call) {
-    call.answer({ header: headerFor(call), enabled: call.port.api.access.isOn, authRevision: 1 });
+    call.respond({ header: headerFor(call), enabled: call.port.api.access.isOn, authRevision: 1 });
   },
   // This replica may not have applied yet that the token was created.
   Authenticate: (request, call) =>
@@ -23,7 +23,7 @@ function authenticate(
   const { access } = call.port.api;
   if (!access.isOn) return call.fail(FAILURES.authNotEnabled);
   if (access.tokenWith(password)?.name === name)
-    return call.answer({ header: call.header(), token: password });
+    return call.respond({ header: call.header(), token: password });
   call.caller.recordRefusal([], FAILURES.authFailed.httpStatus);
   call.fail(FAILURES.authFailed);
 }

@@ -1,8 +1,8 @@
 /**
  * One call of a client, as a service sees it, whether it came as gRPC or as JSON.
  *
- * A call ends once: with its answer, with a failure, or because the client has gone or its deadline
- * has passed. Whatever a service sends after that is dropped. The port also ends lasting calls: when
+ * A call ends once: with its response, with a failure, or because the client has gone or its deadline
+ * has passed. Whatever a service sends after that is dropped. The port also ends long-lived calls: when
  * it closes, when their token changes, and when they need a leader and there has long been none.
  */
 import { type Caller, mayPropose, type Right, type Subject } from '../api/caller.ts';
@@ -12,7 +12,7 @@ import type { Operation } from '../kv/operation.ts';
 import type { ReadOptions, WriteOutcome } from '../replica/outcomes.ts';
 import { denied, Failure, FAILURES, notDone, refusalIn } from './failures.ts';
 import type { EtcdReplica, PortContext } from './port-context.ts';
-import type { Sent } from './protocol/messages.ts';
+import type { Outgoing } from './protocol/messages.ts';
 import type { MethodName } from './protocol/methods.ts';
 
 /** What carries a call. */
@@ -21,13 +21,13 @@ export interface Wire<Response> {
   /** Returns false if the client is behind with reading. The wire then calls `drained` later. */
   send(response: Response): boolean;
   /** Sends the only response, and ends. */
-  answer(response: Response): void;
+  respond(response: Response): void;
   end(failure?: Failure): void;
   /** No request and no half-close is delivered between these two. */
   pause(): void;
   resume(): void;
-  /** The call has become a lasting one. */
-  last?(): void;
+  /** The call has become a long-lived one. */
+  makeLongLived?(): void;
 }
 
 /** What the client has said in its headers. */
@@ -51,7 +51,7 @@ export class Call<Response = never> {
   #onDrain: (() => void) | undefined;
   #subject: (() => Subject) | undefined;
   #isOver = false;
-  #isLasting = false;
+  #isLongLived = false;
 
   constructor(port: PortContext, wire: Wire<Response>, head: CallHead) {
     this.port = port;
@@ -86,7 +86,7 @@ export class Call<Response = never> {
     return this.#untilMs - this.port.clock.nowMs();
   }
 
-  /** What the call holds of the memory for answers. */
+  /** What the call holds of the memory for responses. */
   get share(): Share {
     return this.#wire.share;
   }
@@ -95,15 +95,15 @@ export class Call<Response = never> {
     return this.port.clock.nowMs() > this.#untilMs;
   }
 
-  header(revision?: number): Sent<'ResponseHeader'> {
+  header(revision?: number): Outgoing<'ResponseHeader'> {
     return this.port.header(revision);
   }
 
   /** Ends a unary call. */
-  answer(response: Response): void {
+  respond(response: Response): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#wire.answer(response);
+    this.#wire.respond(response);
     this.#release();
   }
 
@@ -149,29 +149,29 @@ export class Call<Response = never> {
     return () => this.#onEnd?.delete(listener);
   }
 
-  get isLasting(): boolean {
-    return this.#isLasting;
+  get isLongLived(): boolean {
+    return this.#isLongLived;
   }
 
   /**
-   * Makes this a lasting call, as every stream is from its start. A unary call needs this before it
+   * Makes this a long-lived call, as every stream is from its start. A unary call needs this before it
    * waits for other clients. Returns false if the call is over instead.
    */
-  last(): boolean {
+  makeLongLived(): boolean {
     const { port } = this;
-    if (this.#isOver || this.#isLasting) return !this.#isOver;
+    if (this.#isOver || this.#isLongLived) return !this.#isOver;
     // Callers without a token must leave room for the others.
     const streams = port.limits.streams / (this.#isPublicStream ? 2 : 1);
     if (port.isClosing) this.fail(FAILURES.stopped);
     else if (this.hasLostAccess()) this.fail(FAILURES.invalidToken);
-    else if (port.lasting.size >= streams) this.fail(FAILURES.tooManyRequests);
+    else if (port.longLived.size >= streams) this.fail(FAILURES.tooManyRequests);
     else {
-      this.#isLasting = true;
+      this.#isLongLived = true;
       port.requests -= 1;
-      port.lasting.add(this);
-      this.#wire.last?.();
+      port.longLived.add(this);
+      this.#wire.makeLongLived?.();
     }
-    return this.#isLasting;
+    return this.#isLongLived;
   }
 
   /** Names for the audit what the call asks for, in case it is refused. */
@@ -211,7 +211,7 @@ export class Call<Response = never> {
       try {
         if (!this.#isOver && this.allows(right)) done(grant.revision);
       } catch (error) {
-        // An item is damaged. The client gets its answer, and the replica replaces its state.
+        // An item is damaged. The client gets its response, and the replica replaces its state.
         this.fail(FAILURES.unreadable);
         throw error;
       }
@@ -280,7 +280,7 @@ export class Call<Response = never> {
   }
 
   #release(): void {
-    if (this.#isLasting) this.port.lasting.delete(this);
+    if (this.#isLongLived) this.port.longLived.delete(this);
     else this.port.requests -= 1;
     if (this.#onEnd !== undefined) for (const listener of this.#onEnd) listener();
     this.#onEnd = undefined;

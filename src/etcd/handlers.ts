@@ -9,7 +9,7 @@ import type { METHODS, MethodName, RequestOf, ResponseOf } from './protocol/meth
 export type CallOf<Name extends MethodName> = Call<ResponseOf<Name>>;
 
 /**
- * Gets the only request. It ends the call with `answer` or `fail`; or, if the responses are a stream,
+ * Gets the only request. It ends the call with `respond` or `fail`; or, if the responses are a stream,
  * uses `send` and `end`.
  */
 export type UnaryHandler<Name extends MethodName> = (

@@ -2,7 +2,7 @@
  * Ends streams and sessions of Node's HTTP/2. Use these instead of `destroy` and `close`.
  *
  * Node runs listeners, and the promises and ticks that follow from them, while nghttp2 is still
- * reading a frame. Resetting a stream or ending a session there frees memory that nghttp2 goes on
+ * reading a frame. Resetting a stream or ending a session there frees memory that nghttp2 continues
  * to use (CVE-2026-56848, not fixed in Node 20). Code cannot tell whether it runs there, but an
  * immediate never does.
  *

@@ -3,7 +3,7 @@ import type { Item } from '../kv/item.ts';
 import { keyAfter, type KeyRange, withShortBounds } from '../kv/key-range.ts';
 import { type Key, MAX_KEY_BYTES } from '../kv/key.ts';
 import { type Failure, FAILURES } from './failures.ts';
-import type { Sent } from './protocol/messages.ts';
+import type { Outgoing } from './protocol/messages.ts';
 
 /** The content type of every value that is written through this port. */
 export const CONTENT_TYPE = 'application/octet-stream';
@@ -45,7 +45,7 @@ export function leaseOf({ lifetime }: Item): number {
   return lifetime?.type === 'lease' ? lifetime.lease : 0;
 }
 
-export function keyValueOf(key: Key, item: Item): Sent<'KeyValue'> {
+export function keyValueOf(key: Key, item: Item): Outgoing<'KeyValue'> {
   return {
     key: bytesOf(key),
     create_revision: item.createRevision,

@@ -6,7 +6,7 @@ export interface EtcdLimits extends ApiLimits {
   readonly requestBytes: number;
   /** The same for a call that needs no token, and for a token without a right to any key. */
   readonly smallRequestBytes: number;
-  /** The keys and values of one answer. */
+  /** The keys and values of one response. */
   readonly rangeBytes: number;
   /** Comparisons of a transaction, and operations in each of its branches. */
   readonly transactionOperations: number;

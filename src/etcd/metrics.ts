@@ -10,14 +10,14 @@ export function metricsOf(port: PortContext, load: Load, listener: Listener): Me
     synod_etcd_requests: gauge('Calls in flight on the etcd port.', () => port.requests),
     synod_etcd_streams: gauge(
       'Open streams on the etcd port, and calls that wait for a lock or an election.',
-      () => port.lasting.size,
+      () => port.longLived.size,
     ),
     synod_etcd_request_bytes: gauge(
       'Bytes of requests to the etcd port held in memory.',
       () => load.heldBytes,
     ),
     synod_etcd_unsent_bytes: gauge(
-      'Bytes of answers on the etcd port that clients have not read yet.',
+      'Bytes of responses on the etcd port that clients have not read yet.',
       () => load.unsentBytes,
     ),
     synod_etcd_calls_total: {

@@ -6,7 +6,7 @@ import type { Clock } from '../api/deadline.ts';
 import type { KeySource } from '../storage/state/key-reader.ts';
 import type { Failure } from './failures.ts';
 import { type EtcdLimits, LEADERLESS_TIMEOUTS } from './limits.ts';
-import type { Sent } from './protocol/messages.ts';
+import type { Outgoing } from './protocol/messages.ts';
 
 export interface EtcdReplica extends ReplicaApi {
   briefStatus(): BriefStatus | undefined;
@@ -22,7 +22,7 @@ export interface PortOptions {
 }
 
 /** A stream, or a call that waits for other clients. */
-export interface LastingCall {
+export interface LongLivedCall {
   readonly needsLeader: boolean;
   readonly isOverdue: boolean;
   hasLostAccess(): boolean;
@@ -37,8 +37,8 @@ export class PortContext {
   readonly limits: EtcdLimits;
   readonly clock: Clock;
   readonly api: ApiContext;
-  readonly lasting = new Set<LastingCall>();
-  /** Calls in flight that are not lasting. */
+  readonly longLived = new Set<LongLivedCall>();
+  /** Calls in flight that are not long-lived. */
   requests = 0;
   isClosing = false;
   /** Or when the port was opened. */
@@ -69,8 +69,8 @@ export class PortContext {
     return this.#term;
   }
 
-  /** The header of an answer. To etcd's clients, an empty store has revision 1. */
-  header(revision: number = this.replica.store.revision): Sent<'ResponseHeader'> {
+  /** The header of a response. To etcd's clients, an empty store has revision 1. */
+  header(revision: number = this.replica.store.revision): Outgoing<'ResponseHeader'> {
     this.#follow();
     return {
       cluster_id: this.#clusterNumber,

@@ -5,7 +5,7 @@
  *     listener/listener.ts        tells HTTP/2 from HTTP/1.1, and gRPC from JSON
  *     listener/admission.ts       checks the token, the load and the cluster's level
  *     listener/exchange.ts        reads requests and sends responses, within the limits
- *     services.ts                 the handler of the method, which sees only a `Call` (call.ts)
+ *     kv/, watch/, leases/, ...   the handler of the method, which sees only a `Call` (call.ts)
  */
 import type { ApiLimits } from '../api/limits.ts';
 import type { PortTls } from '../certificates/port-tls.ts';
@@ -20,8 +20,17 @@ import { Listener } from './listener/listener.ts';
 import { Load } from './listener/load.ts';
 import { routesOf } from './listener/routes.ts';
 import { metricsOf } from './metrics.ts';
-import { type LastingCall, PortContext, type PortOptions } from './port-context.ts';
-import { handlersOf } from './services.ts';
+import { type LongLivedCall, PortContext, type PortOptions } from './port-context.ts';
+import { AUTH_SERVICE } from './auth-service.ts';
+import { clusterService } from './cluster/cluster-service.ts';
+import { HEALTH_SERVICE } from './cluster/health-service.ts';
+import { maintenanceService } from './cluster/maintenance-service.ts';
+import type { Handlers } from './handlers.ts';
+import { kvService } from './kv/kv-service.ts';
+import { leaseService } from './leases/lease-service.ts';
+import { electionService } from './locks/election-service.ts';
+import { lockService } from './locks/lock-service.ts';
+import { watchService } from './watch/watch-stream.ts';
 
 export interface EtcdPortOptions extends Omit<PortOptions, 'limits'>, Omit<UrlOptions, 'replica'> {
   /** Those of both ports, and any of its own that differ from the defaults. */
@@ -51,19 +60,15 @@ export class EtcdPort {
     this.#port = port;
     this.#counter = new RangeCounter(replica);
     this.#urls = new MemberUrls(options);
-    const parts = {
-      counter: this.#counter,
-      urls: this.#urls,
-      stateBytes: stateSizeIn(dataDir, clock),
-    };
+    const handlers = handlersOf(this.#counter, this.#urls, stateSizeIn(dataDir, clock));
     this.#listener = new Listener(
-      { port, load, routes: routesOf(handlersOf(parts)) },
+      { port, load, routes: routesOf(handlers) },
       tls,
       options.onTlsFailure,
     );
     api.metrics.add(metricsOf(port, load, this.#listener));
     api.access.onChange(() =>
-      this.#endLasting(FAILURES.invalidToken, (call) => call.hasLostAccess()),
+      this.#endLongLived(FAILURES.invalidToken, (call) => call.hasLostAccess()),
     );
   }
 
@@ -82,7 +87,7 @@ export class EtcdPort {
   /** Ends all streams, lets other calls finish for at most `drainMs`, and closes the connections. */
   async close(): Promise<void> {
     this.#port.isClosing = true;
-    this.#endLasting(FAILURES.stopped, () => true);
+    this.#endLongLived(FAILURES.stopped, () => true);
     await this.#listener.close();
     clearInterval(this.#timer);
     this.#counter.close();
@@ -97,18 +102,37 @@ export class EtcdPort {
       this.#port.hasSeenLeader = true;
     }
     if (this.#port.isLongLeaderless) {
-      this.#endLasting(FAILURES.noLeader, (call) => call.needsLeader);
+      this.#endLongLived(FAILURES.noLeader, (call) => call.needsLeader);
     }
     this.#ticks += 1;
     if (this.#ticks % TICKS_PER_SWEEP !== 0) return;
     // A replica that was removed will never see what these calls are waiting for.
-    if (replica.isRemoved()) this.#endLasting(FAILURES.removed, () => true);
-    this.#endLasting(FAILURES.deadlineExceeded, (call) => call.isOverdue);
+    if (replica.isRemoved()) this.#endLongLived(FAILURES.removed, () => true);
+    this.#endLongLived(FAILURES.deadlineExceeded, (call) => call.isOverdue);
     this.#listener.sweep(nowMs);
     void this.#urls.refresh();
   }
 
-  #endLasting(failure: Failure, isMeant: (call: LastingCall) => boolean): void {
-    for (const call of this.#port.lasting) if (isMeant(call)) call.fail(failure);
+  #endLongLived(failure: Failure, isMeant: (call: LongLivedCall) => boolean): void {
+    for (const call of this.#port.longLived) if (isMeant(call)) call.fail(failure);
   }
+}
+
+/** The services, one a line. Each is made once, and may keep state for all its calls. */
+function handlersOf(
+  counter: RangeCounter,
+  urls: MemberUrls,
+  stateBytes: () => Promise<number>,
+): Handlers {
+  return {
+    ...watchService(),
+    ...leaseService(),
+    ...lockService(),
+    ...electionService(),
+    ...kvService(counter),
+    ...clusterService(urls),
+    ...maintenanceService(stateBytes),
+    ...AUTH_SERVICE,
+    ...HEALTH_SERVICE,
+  };
 }

@@ -9,7 +9,7 @@ function budgetOf(limitMib: number) {
   onTestFinished(() => void vi.useRealTimers());
   const clock = { nowMs: () => Date.now() };
   const { memory } = new Capacity({ unsentBytes: limitMib * MIB }, clock);
-  /** A request that makes its answer as soon as it may. */
+  /** A request that makes its response as soon as it may. */
   const ask = (mib: number, connection: object = {}, deadline?: Deadline) => {
     const request = {
       state: 'waits',
@@ -30,7 +30,7 @@ function statesOf(requests: readonly { readonly state: string }[]): string {
   return requests.map(({ state }) => state).join(' ');
 }
 
-test('large answers wait for room, except one at a time, and small ones never', () => {
+test('large responses wait for room, except one at a time, and small ones never', () => {
   const { ask, memory } = budgetOf(2);
   const requests = [1, 1, 5, 1, 1 / 128].map((mib) => ask(mib));
   expect(statesOf(requests)).toBe('made made made waits made');
@@ -84,7 +84,7 @@ test('a wait ends at its deadline, or when the client has gone', () => {
   expect(statesOf(requests)).toBe('made refused refused');
 });
 
-test('answers that are half collected do not wait for each other', () => {
+test('responses that are half collected do not wait for each other', () => {
   const { memory } = budgetOf(4);
   let answered = 0;
   for (let count = 0; count < 10; count += 1) {

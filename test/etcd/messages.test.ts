@@ -22,10 +22,10 @@ test('the fields are those of the definitions that come with the client etcd3', 
   for (const type of known) {
     for (const { id, name, partOf, repeated, type: theirs } of type.fieldsArray) {
       const [number, ours = '', rule] = OURS[type.name]?.[name] ?? [];
-      const place = `${type.name}.${name}`;
+      const fullName = `${type.name}.${name}`;
       const theirRule = repeated ? 'repeated' : partOf === null ? undefined : 'oneof';
       const theirType = ours === 'Empty' ? ours : theirs.replace(/.*\./, '');
-      expect([place, number, ours, rule]).toEqual([place, id, theirType, theirRule]);
+      expect([fullName, number, ours, rule]).toEqual([fullName, id, theirType, theirRule]);
     }
     for (const one of type.nestedArray.filter((nested) => nested instanceof protobuf.Enum)) {
       // That client spells the names in its own way, such as `NotEqual`.

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { binaryCodecOf } from '../../src/etcd/protocol/binary.ts';
 import { toJson } from '../../src/etcd/protocol/json.ts';
-import type { MessageName, Sent } from '../../src/etcd/protocol/messages.ts';
+import type { MessageName, Outgoing } from '../../src/etcd/protocol/messages.ts';
 import { binaryPieces, jsonPieces, type Pieces } from '../../src/etcd/protocol/pieces.ts';
 
 const header = { cluster_id: 2 ** 50, revision: 7 };
@@ -11,14 +11,14 @@ function many<One>(count: number, one: (at: number) => One): One[] {
   return Array.from({ length: count }, (_, at) => one(at));
 }
 
-function kvOf(at: number, bytes = at % 700): Sent<'KeyValue'> {
+function kvOf(at: number, bytes = at % 700): Outgoing<'KeyValue'> {
   return { key: Buffer.from(`k${at}`), mod_revision: at, value: Buffer.alloc(bytes, at), lease: 0 };
 }
 
 const kvs = many(2000, (at) => kvOf(at, at % 900 === 0 ? LONGEST_BYTES : undefined));
 const range = { header, kvs, more: false, count: 2000 };
 
-function caseOf<Name extends MessageName>(name: Name, message: Sent<Name>) {
+function caseOf<Name extends MessageName>(name: Name, message: Outgoing<Name>) {
   const whole = { binary: binaryCodecOf(name).frame(message), json: toJson(name, message) };
   return { name, message, whole };
 }

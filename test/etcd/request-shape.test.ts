@@ -3,13 +3,13 @@ import { expect, test } from 'vitest';
 import { binaryCodecOf, countBinary } from '../../src/etcd/protocol/binary.ts';
 import { fromJson } from '../../src/etcd/protocol/json-reader.ts';
 import { toJson } from '../../src/etcd/protocol/json.ts';
-import type { MessageName, Received, Sent } from '../../src/etcd/protocol/messages.ts';
+import type { MessageName, Incoming, Outgoing } from '../../src/etcd/protocol/messages.ts';
 import { MAX_FIELDS, MAX_MESSAGES, PartCount } from '../../src/etcd/protocol/part-count.ts';
 
 const TXN = binaryCodecOf('TxnRequest');
 const key = Buffer.from('k');
 
-function read<Name extends MessageName>(name: Name, text: string): Received<Name> {
+function read<Name extends MessageName>(name: Name, text: string): Incoming<Name> {
   return fromJson(name, Buffer.from(text), new PartCount());
 }
 
@@ -28,7 +28,7 @@ function isTaken(work: () => unknown): boolean {
   }
 }
 
-function nested(levels: number): Sent<'TxnRequest'> {
+function nested(levels: number): Outgoing<'TxnRequest'> {
   return levels === 0 ? {} : { success: [{ request_txn: nested(levels - 1) }] };
 }
 
@@ -65,7 +65,7 @@ test.each<readonly [string, MessageName, Uint8Array, RegExp]>([
 
 test.each<readonly [string, string, RegExp]>([
   ['messages', `{"compare":[${'{},'.repeat(MAX_MESSAGES)}{}]}`, /too many operations/],
-  ['unknown members', `{${'"a":1,'.repeat(MAX_FIELDS)}"a":1}`, /fields/],
+  ['unknown fields', `{${'"a":1,'.repeat(MAX_FIELDS)}"a":1}`, /fields/],
   ['unknown elements', `{"a":[${'[],'.repeat(MAX_FIELDS)}[]]}`, /fields/],
   ['brackets', '['.repeat(100_000), /nested too deeply/],
   ['unknown brackets', '{"a":'.repeat(100_000), /nested too deeply/],
@@ -103,7 +103,7 @@ test('whatever the bytes, no more messages are built than were counted', () => {
   expect(built).toBeGreaterThan(0);
 });
 
-test('the reader takes exactly the texts that JSON.parse takes, and reads strings alike', () => {
+test('the reader takes exactly the strings that JSON.parse takes, and reads strings alike', () => {
   const edit = fc.constantFrom('', ...Array.from('"\\,:[]{} \n0-.eu\x01é'));
   const check = (value: string, at: number, put: string, removed: number): void => {
     const from = at % value.length;

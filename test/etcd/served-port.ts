@@ -13,9 +13,9 @@ import { closeSoon } from '../../src/etcd/http2-teardown.ts';
 import type { EtcdLimits } from '../../src/etcd/limits.ts';
 import { EtcdPort } from '../../src/etcd/port.ts';
 import { binaryCodecOf } from '../../src/etcd/protocol/binary.ts';
-import type { Received, Sent } from '../../src/etcd/protocol/messages.ts';
+import type { Incoming, Outgoing } from '../../src/etcd/protocol/messages.ts';
 import { grpcPathOf, type MethodName, METHODS } from '../../src/etcd/protocol/methods.ts';
-import type { AuditEntry } from '../../src/api/access/audit-entry.ts';
+import type { AuditEntry } from '../../src/api/access/audit.ts';
 import type { Token } from '../../src/kv/access/rules.ts';
 import type { Operation } from '../../src/kv/operation.ts';
 import { ALL_HISTORY } from '../harness/simulator/plan/replica-limits.ts';
@@ -24,8 +24,8 @@ import { CalmWorld } from '../replica/calm-world.ts';
 
 export const ADMIN_TOKEN = 'the-secret-of-the-admin';
 
-export type Request<Name extends MethodName> = Sent<(typeof METHODS)[Name]['request']>;
-type Response<Name extends MethodName> = Received<(typeof METHODS)[Name]['response']>;
+export type Request<Name extends MethodName> = Outgoing<(typeof METHODS)[Name]['request']>;
+type Response<Name extends MethodName> = Incoming<(typeof METHODS)[Name]['response']>;
 
 interface Options {
   readonly limits?: Partial<EtcdLimits>;

@@ -21,7 +21,7 @@ import { electionService } from '../../src/etcd/locks/election-service.ts';
 import { lockService } from '../../src/etcd/locks/lock-service.ts';
 import { PortContext } from '../../src/etcd/port-context.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../src/etcd/protocol/methods.ts';
-import { watchService } from '../../src/etcd/watch/watch-service.ts';
+import { watchService } from '../../src/etcd/watch/watch-stream.ts';
 import type { Share } from '../../src/api/memory-budget.ts';
 import type { Rules } from '../../src/kv/access/rules.ts';
 import type { CommandAnswer } from '../../src/kv/answer.ts';
@@ -165,7 +165,7 @@ export class ServiceWorld {
     return client;
   }
 
-  /** The answer, or the text of the error. */
+  /** The response, or the text of the error. */
   ask<Name extends UnaryName>(
     name: Name,
     request: RequestOf<Name>,
@@ -176,7 +176,7 @@ export class ServiceWorld {
 
   resultOf<Name extends MethodName>(client: Client<Name>): ResponseOf<Name> | string {
     this.until(() => client.call.isOver);
-    return client.failure?.text ?? client.responses[0] ?? 'no answer';
+    return client.failure?.text ?? client.responses[0] ?? 'no response';
   }
 
   #connect<Name extends MethodName>(method: Name, options: CallOptions) {
@@ -246,7 +246,7 @@ export class Client<Name extends MethodName> implements Wire<ResponseOf<Name>> {
     return this.isReading;
   }
 
-  answer(response: ResponseOf<Name>): void {
+  respond(response: ResponseOf<Name>): void {
     this.responses.push(response);
   }
 

@@ -1,7 +1,7 @@
 /** Reads, writes and watches of keys. */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { DEFAULT_HTTP_LIMITS } from '../../../src/http/limits.ts';
-import type { Sent } from '../../../src/etcd/protocol/messages.ts';
+import type { Outgoing } from '../../../src/etcd/protocol/messages.ts';
 import {
   DELETED_KEYS,
   LARGE_KEYS,
@@ -24,8 +24,8 @@ const OPERATIONS = 61;
 const BY_VALUE = { sort_order: 2, sort_target: 4 };
 
 /** As many parts as etcd's rule for inner transactions and the limit of 10,000 allow. */
-function largestTxn(operation: (key: string) => Sent<'RequestOp'>): Sent<'TxnRequest'> {
-  const inner = (n: number, compared: number): Sent<'RequestOp'> => ({
+function largestTxn(operation: (key: string) => Outgoing<'RequestOp'>): Outgoing<'TxnRequest'> {
+  const inner = (n: number, compared: number): Outgoing<'RequestOp'> => ({
     request_txn: {
       compare: times(compared, (m) => ({ key: Buffer.from(`ruled/0/absent/${m}`), version: 0 })),
       success: times(OPERATIONS, (m) => operation(`ruled/198/${n}/${m}`)),
@@ -35,7 +35,7 @@ function largestTxn(operation: (key: string) => Sent<'RequestOp'>): Sent<'TxnReq
   return { success: times(INNER, (n) => inner(n, 26)) };
 }
 
-function putOf(key: string): Sent<'RequestOp'> {
+function putOf(key: string): Outgoing<'RequestOp'> {
   return { request_put: { key: Buffer.from(key), value: Buffer.from(textOf(140)), prev_kv: true } };
 }
 

@@ -6,7 +6,7 @@ import type { Readable } from 'node:stream';
 import { destroySoon } from '../../../src/etcd/http2-teardown.ts';
 import { binaryCodecOf, PREFIX_BYTES } from '../../../src/etcd/protocol/binary.ts';
 import { toJson } from '../../../src/etcd/protocol/json.ts';
-import type { MessageName, Sent } from '../../../src/etcd/protocol/messages.ts';
+import type { MessageName, Outgoing } from '../../../src/etcd/protocol/messages.ts';
 import { grpcPathOf, type MethodName, METHODS } from '../../../src/etcd/protocol/methods.ts';
 
 export function expectThat(found: unknown, wanted: unknown, what: string): void {
@@ -83,7 +83,7 @@ export async function* linesOf(stream: Readable): AsyncGenerator<string> {
   if (rest !== '') yield rest;
 }
 
-export type Request<Name extends MethodName> = Sent<(typeof METHODS)[Name]['request']>;
+export type Request<Name extends MethodName> = Outgoing<(typeof METHODS)[Name]['request']>;
 
 export abstract class EtcdClient {
   abstract encode<Name extends MethodName>(name: Name, request: Request<Name>): Uint8Array;

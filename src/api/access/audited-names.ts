@@ -13,9 +13,9 @@ export function namesIn(operation: Operation): readonly string[] {
     case 'put':
     case 'delete':
     case 'increment':
-      return [nameOf(operation.key)];
+      return [auditedName(operation.key)];
     case 'deleteRange':
-      return [`${nameOf(operation.prefix)}*`];
+      return [`${auditedName(operation.prefix)}*`];
     case 'transaction':
       return shortened([...new Set(changedBy(operation))]);
     case 'compact':
@@ -29,7 +29,7 @@ export function namesIn(operation: Operation): readonly string[] {
     case 'lockLeave':
     case 'lockRenew':
     case 'lockRelease':
-      return [nameOf(operation.name)];
+      return [auditedName(operation.name)];
     case 'tokenCreate':
     case 'tokenChange':
     case 'tokenRenew':
@@ -53,11 +53,11 @@ export function namesInRefused(operation: Operation): readonly string[] {
 }
 
 function readBy(action: Action): readonly string[] {
-  if (action.type === 'get') return [nameOf(action.key)];
-  if (action.type === 'list') return [nameOfRange(action)];
+  if (action.type === 'get') return [auditedName(action.key)];
+  if (action.type === 'list') return [auditedRange(action)];
   if (action.type !== 'transaction') return [];
   const guarded = action.guards.map(({ end, key }) =>
-    end === undefined ? nameOf(key) : nameOfRange({ start: key, end }),
+    end === undefined ? auditedName(key) : auditedRange({ start: key, end }),
   );
   return [...guarded, ...[...action.whenMet, ...(action.otherwise ?? [])].flatMap(readBy)];
 }
@@ -67,11 +67,11 @@ function changedBy(action: Action): readonly string[] {
     case 'put':
     case 'delete':
     case 'increment':
-      return [nameOf(action.key)];
+      return [auditedName(action.key)];
     case 'deletePrefix':
-      return [`${nameOf(action.prefix)}*`];
+      return [`${auditedName(action.prefix)}*`];
     case 'deleteKeys':
-      return [nameOfRange(action)];
+      return [auditedRange(action)];
     case 'transaction':
       return [...action.whenMet, ...(action.otherwise ?? [])].flatMap(changedBy);
     case 'get':
@@ -82,13 +82,15 @@ function changedBy(action: Action): readonly string[] {
   }
 }
 
-export function nameOfRange({ end, start }: Pick<KeyRange, 'start'> & Partial<KeyRange>): string {
-  if (end === keyAfter(start)) return nameOf(start);
-  return end === prefixEnd(start) ? `${nameOf(start)}*` : `${nameOf(start)}..${nameOf(end ?? '')}`;
+export function auditedRange({ end, start }: Pick<KeyRange, 'start'> & Partial<KeyRange>): string {
+  if (end === keyAfter(start)) return auditedName(start);
+  return end === prefixEnd(start)
+    ? `${auditedName(start)}*`
+    : `${auditedName(start)}..${auditedName(end ?? '')}`;
 }
 
-/** Bytes that are no text are written in base64url. */
-export function nameOf(bytes: string): string {
+/** Bytes that are not UTF-8 are written in base64url. */
+export function auditedName(bytes: string): string {
   const buffer = Buffer.from(bytes, 'latin1');
   return isUtf8(buffer) ? buffer.toString('utf8') : `base64url:${buffer.toString('base64url')}`;
 }

@@ -32,7 +32,7 @@ export class Metrics {
   readonly #onRequest: ((request: TimedRequest) => void) | undefined;
   readonly #requests = this.histogram(
     'synod_request_duration_seconds',
-    'Time from the last byte of a request to its answer, by port and kind. ' +
+    'Time from the last byte of a request to its response, by port and kind. ' +
       'Streams, and requests that wait for a change or a lock, are left out.',
     ['port', 'kind'],
   );

@@ -43,7 +43,7 @@ export class Monitor implements Meter {
   );
   readonly #roundTrips = this.metrics.histogram(
     'synod_peer_round_trip_seconds',
-    'Time from a heartbeat to the answer of a member. Only the leader measures it.',
+    'Time from a heartbeat to the response of a member. Only the leader measures it.',
     ['member'],
   );
   readonly #delays = this.metrics.histogram(

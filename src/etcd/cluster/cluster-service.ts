@@ -34,7 +34,7 @@ function listMembers(call: CallOf<'MemberList'>, urls: MemberUrls): void {
     clientURLs: urls.urlsOf(member.id),
     isLearner: isLearner(call, member),
   }));
-  call.answer({ header: { ...call.header(), revision: 0 }, members });
+  call.respond({ header: { ...call.header(), revision: 0 }, members });
 }
 
 export function isLearner(

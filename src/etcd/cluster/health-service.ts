@@ -17,7 +17,7 @@ export const HEALTH_SERVICE: Handlers = {
   Check({ service }, call) {
     const status = statusOf(call.port, service);
     if (status === STATUS.serviceUnknown) call.fail(UNKNOWN_SERVICE);
-    else call.answer({ status });
+    else call.respond({ status });
   },
   HealthWatch: ({ service }, call) => watch(service, call),
 };

@@ -4,7 +4,7 @@ import type { Walk } from '../../api/range-scan.ts';
 import { mayReadCluster, mayWriteCluster } from '../../kv/access/rules.ts';
 import { Failure, FAILURES, notDone, ofServer } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';
-import { answerByReading, type Reading, type Work } from '../kv/reading.ts';
+import { respondByReading, type Reading, type Work } from '../kv/reading.ts';
 import { bytesOf } from '../keys.ts';
 import type { RequestOf, ResponseOf } from '../protocol/methods.ts';
 import type { TransferOutcome } from '../../replica/outcomes.ts';
@@ -23,13 +23,13 @@ const NO_SNAPSHOT = ofServer(
 export function maintenanceService(stateBytes: () => Promise<number>): Handlers {
   return {
     Status: (_request, call) =>
-      void stateBytes().then((bytes) => call.answer(statusOf(call, bytes))),
+      void stateBytes().then((bytes) => call.respond(statusOf(call, bytes))),
     Alarm: alarm,
     Defragment(_request, call) {
-      if (call.allows(mayWriteCluster)) call.answer({ header: call.header() });
+      if (call.allows(mayWriteCluster)) call.respond({ header: call.header() });
     },
     HashKV({ revision }, call) {
-      answerByReading(call, {
+      respondByReading(call, {
         consistency: 'local',
         right: mayReadCluster,
         work: (reading) => hash(call, reading, revision),
@@ -64,7 +64,7 @@ function alarm(request: RequestOf<'Alarm'>, call: CallOf<'Alarm'>): void {
   const alarms = isWanted
     ? fullMembers(call).map((memberID) => ({ memberID, alarm: NO_SPACE }))
     : [];
-  call.answer({ header: call.header(), alarms });
+  call.respond({ header: call.header(), alarms });
 }
 
 function fullMembers({ replica }: Pick<CallOf<'Alarm'>, 'replica'>): readonly number[] {
@@ -99,7 +99,7 @@ function* hash(
   };
 }
 
-/** A transfer is no command, so its rights are not checked again. Hence this replica catches up first. */
+/** A transfer is not a command, so its rights are not checked again. Hence this replica catches up first. */
 function moveLeader({ targetID }: RequestOf<'MoveLeader'>, call: CallOf<'MoveLeader'>): void {
   call.read('linearizable', mayWriteCluster, () => {
     if (call.replica.deciders()?.voters.includes(targetID) !== true)
@@ -107,7 +107,7 @@ function moveLeader({ targetID }: RequestOf<'MoveLeader'>, call: CallOf<'MoveLea
     call.replica.transferLeadership(targetID, (outcome) => {
       const failure = failureOf(outcome);
       call.record([`${targetID}`], failure ?? {});
-      if (failure === undefined) call.answer({ header: call.header() });
+      if (failure === undefined) call.respond({ header: call.header() });
       else call.fail(failure);
     });
   });

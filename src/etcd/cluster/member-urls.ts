@@ -1,5 +1,5 @@
 /**
- * The URL of each member's etcd port. It is a setting of that member and no part of the membership, so
+ * The URL of each member's etcd port. It is a setting of that member and not a part of the membership, so
  * this replica asks for it on the peer port, and again whenever that member connects anew.
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
@@ -11,7 +11,7 @@ export interface UrlOptions {
   readonly replica: Pick<EtcdReplica, 'replicaId' | 'status'>;
   readonly ownUrl: () => string;
   /** `undefined` if the peer does not answer. */
-  readonly askPeer: (peer: ReplicaId, done: (answer: EtcdUrl | undefined) => void) => void;
+  readonly askPeer: (peer: ReplicaId, done: (response: EtcdUrl | undefined) => void) => void;
 }
 
 /** How long a client waits for a peer that does not answer. */
@@ -19,7 +19,7 @@ const WAIT_MS = 500;
 
 export class MemberUrls {
   readonly #options: UrlOptions;
-  /** The last answer of each peer. It stays while the peer is down. */
+  /** The last response of each peer. It stays while the peer is down. */
   readonly #urls = new Map<ReplicaId, string | null>();
   /** Peers that have answered since they last connected. */
   readonly #current = new Set<ReplicaId>();
@@ -47,28 +47,28 @@ export class MemberUrls {
     const { level, members, replicaId } = this.#options.replica.status();
     // Below this level a peer may have a version that does not know the request.
     if (level < ETCD_OPERATIONS) return;
-    const answers = members
+    const responses = members
       .filter(({ id, reachable }) => reachable && id !== replicaId && !this.#current.has(id))
       .map(({ id }) => this.#asked.get(id) ?? this.#ask(id));
-    if (answers.length === 0) return;
+    if (responses.length === 0) return;
     const waited = new Promise((resolve) => setTimeout(resolve, WAIT_MS).unref());
-    await Promise.race([Promise.all(answers), waited]);
+    await Promise.race([Promise.all(responses), waited]);
   }
 
   #ask(peer: ReplicaId): Promise<void> {
     const answered = new Promise<EtcdUrl | undefined>((resolve) =>
       this.#options.askPeer(peer, resolve),
     );
-    const asked: Promise<void> = answered.then((answer) => this.#note(peer, asked, answer));
+    const asked: Promise<void> = answered.then((response) => this.#note(peer, asked, response));
     this.#asked.set(peer, asked);
     return asked;
   }
 
-  #note(peer: ReplicaId, asked: Promise<void>, answer: EtcdUrl | undefined): void {
+  #note(peer: ReplicaId, asked: Promise<void>, response: EtcdUrl | undefined): void {
     if (this.#asked.get(peer) !== asked) return;
     this.#asked.delete(peer);
-    if (answer === undefined) return;
-    this.#urls.set(peer, answer.url);
+    if (response === undefined) return;
+    this.#urls.set(peer, response.url);
     this.#current.add(peer);
   }
 }

@@ -80,7 +80,7 @@ export class KeyCounts {
     });
   }
 
-  /** Call it now and then. It returns at once, and goes on in steps. */
+  /** Call it now and then. It returns at once, and continues in steps. */
   tidy(): void {
     if (!this.#isUneven || this.#isTidying) return;
     this.#isUneven = false;

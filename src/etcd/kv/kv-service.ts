@@ -1,6 +1,6 @@
 /** etcd's KV service. */
-import { nameOfRange } from '../../api/access/audited-names.ts';
-import { RESULT_BYTES, returnsValues } from '../../api/write-results.ts';
+import { auditedRange } from '../../api/access/audited-names.ts';
+import { RESULT_BYTES, returnsValues } from '../../api/memory-estimates.ts';
 import type { Steps } from '../../api/turns.ts';
 import { mayDo } from '../../kv/access/access-check.ts';
 import { mayReadRange, type Rules } from '../../kv/access/rules.ts';
@@ -17,14 +17,14 @@ import type { Call } from '../call.ts';
 import { Failure, FAILURES, ofServer } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';
 import { keyValueOf } from '../keys.ts';
-import type { Sent } from '../protocol/messages.ts';
+import type { Outgoing } from '../protocol/messages.ts';
 import type { RequestOf } from '../protocol/methods.ts';
 import { hasDuplicates } from './duplicates.ts';
 import type { RangeCounter } from './range-counter.ts';
 import { queryOf } from './range-query.ts';
 import { readRange } from './range.ts';
 import { readTxn } from './read-only-txn.ts';
-import { answerByReading, deadlineOf } from './reading.ts';
+import { respondByReading, deadlineOf } from './reading.ts';
 import { leavesOf, type Plan, planOf, type Step, transactionOf } from './txn-plan.ts';
 import { responsesOf } from './txn-responses.ts';
 import { deleteOf, putOf } from './writes.ts';
@@ -51,8 +51,8 @@ export function kvService(counter: RangeCounter): Handlers {
 function range(request: RequestOf<'Range'>, call: CallOf<'Range'>, counter: RangeCounter): void {
   const query = queryOf(request);
   if (query instanceof Failure) return call.fail(query);
-  call.asksFor(() => [nameOfRange(query.range)]);
-  answerByReading(call, {
+  call.asksFor(() => [auditedRange(query.range)]);
+  respondByReading(call, {
     consistency: request.serializable ? 'local' : 'linearizable',
     right: (rules) => mayReadRange(rules, query.range) === 'all',
     work: (reading) =>
@@ -65,13 +65,13 @@ function put(request: RequestOf<'Put'>, call: CallOf<'Put'>): void {
   if (action instanceof Failure) return call.fail(action);
   if (request.ignore_value || request.ignore_lease) {
     return writeAlone(call, action, (header, { response_put }) =>
-      call.answer({ ...response_put, header }),
+      call.respond({ ...response_put, header }),
     );
   }
   write(call, action, (answer) => {
     assert(answer.type === 'put', 'a put without a condition is done');
     const { key, prev, revision } = answer;
-    call.answer({
+    call.respond({
       header: call.header(revision),
       prev_kv: prev ? keyValueOf(key, prev) : undefined,
     });
@@ -83,15 +83,15 @@ function deleteRange(request: RequestOf<'DeleteRange'>, call: CallOf<'DeleteRang
   if (action instanceof Failure) return call.fail(action);
   if (action.type === 'deleteKeys') {
     return writeAlone(call, action, (header, { response_delete_range }) =>
-      call.answer({ ...response_delete_range, header }),
+      call.respond({ ...response_delete_range, header }),
     );
   }
   write(call, action, (answer) => {
     const header = call.header(answer.revision);
-    if (answer.type === 'absent') return call.answer({ header });
+    if (answer.type === 'absent') return call.respond({ header });
     assert(answer.type === 'deleted', 'a delete without a condition is done');
     const { deleted, prev } = answer;
-    call.answer({ header, deleted, prev_kvs: prev ? [keyValueOf(action.key, prev)] : undefined });
+    call.respond({ header, deleted, prev_kvs: prev ? [keyValueOf(action.key, prev)] : undefined });
   });
 }
 
@@ -109,7 +109,7 @@ function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>, counter: RangeCoun
   if (ranges.length === leaves.length) {
     const isLocal = ranges.length > 0 && ranges.every(({ isSerializable }) => isSerializable);
     call.asksFor(() => operation);
-    return answerByReading(call, {
+    return respondByReading(call, {
       consistency: isLocal ? 'local' : 'linearizable',
       right: (rules: Rules) => mayDo(rules, { operation }),
       work(reading) {
@@ -127,7 +127,7 @@ function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>, counter: RangeCoun
     assert(answer.type === 'transaction', 'a transaction with both branches is done');
     const { revision, succeeded } = answer;
     call.port.api.capacity.turns.run(responsesOf(plan, answer), (responses) =>
-      call.answer({ header: call.header(revision), succeeded, responses }),
+      call.respond({ header: call.header(revision), succeeded, responses }),
     );
   });
 }
@@ -136,7 +136,7 @@ function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>, counter: RangeCoun
 function writeAlone(
   call: Call<unknown>,
   step: Step,
-  done: (header: Sent<'ResponseHeader'>, response: Sent<'ResponseOp'>) => void,
+  done: (header: Outgoing<'ResponseHeader'>, response: Outgoing<'ResponseOp'>) => void,
 ): void {
   const plan: Plan = { type: 'plan', guards: [], success: [step], failure: [] };
   write(call, transactionOf(plan), (answer) => {
@@ -164,6 +164,6 @@ function compact({ revision }: RequestOf<'Compact'>, call: CallOf<'Compact'>): v
   if (revision < 0) return call.fail(FAILURES.compacted);
   if (!Number.isSafeInteger(revision)) return call.fail(FAILURES.futureRevision);
   call.write({ type: 'compact', revision }, (answer) =>
-    call.answer({ header: call.header(answer.revision) }),
+    call.respond({ header: call.header(answer.revision) }),
   );
 }

@@ -23,7 +23,7 @@ export class RangeCounter {
   }
 
   remember(range: KeyRange, revision: number, count: number): void {
-    this.#remembered.set(nameOf(range, revision), count);
+    this.#remembered.set(countIdOf(range, revision), count);
     if (this.#remembered.size <= REMEMBERED) return;
     const [oldest = ''] = this.#remembered.keys();
     this.#remembered.delete(oldest);
@@ -31,9 +31,9 @@ export class RangeCounter {
 
   /** Forgets the count, because a list asks for each page once. */
   recall(range: KeyRange, revision: number): number | undefined {
-    const name = nameOf(range, revision);
-    const count = this.#remembered.get(name);
-    this.#remembered.delete(name);
+    const id = countIdOf(range, revision);
+    const count = this.#remembered.get(id);
+    this.#remembered.delete(id);
     return count;
   }
 
@@ -56,6 +56,6 @@ export class RangeCounter {
 }
 
 /** No key has the character between the parts. */
-function nameOf({ end = '', start }: KeyRange, revision: number): string {
+function countIdOf({ end = '', start }: KeyRange, revision: number): string {
   return `${revision}\u0100${start}\u0100${end}`;
 }

@@ -4,7 +4,7 @@ import { type Key, MAX_KEY_BYTES } from '../../kv/key.ts';
 import type { ListOrder, ListOptions, RevisionFilter } from '../../kv/list-selection.ts';
 import { type Failure, FAILURES } from '../failures.ts';
 import { rangeOf } from '../keys.ts';
-import type { Received } from '../protocol/messages.ts';
+import type { Incoming } from '../protocol/messages.ts';
 
 export interface RangeQuery {
   readonly range: KeyRange;
@@ -14,7 +14,7 @@ export interface RangeQuery {
   readonly limit: number;
   readonly revision: number;
   readonly keysOnly: boolean;
-  readonly wishes: Omit<ListOptions, 'count'>;
+  readonly options: Omit<ListOptions, 'count'>;
 }
 
 /** By the numbers of `SortTarget`. */
@@ -26,7 +26,7 @@ const TARGETS: readonly ListOrder['by'][] = [
   'value',
 ];
 const DESCEND = 2;
-const NO_WISHES = {};
+const NO_OPTIONS = {};
 /** No key has been written at this revision. */
 const NEVER = Number.MAX_SAFE_INTEGER;
 
@@ -34,12 +34,12 @@ const NEVER = Number.MAX_SAFE_INTEGER;
 export function refusalOfKeys({
   key,
   range_end,
-}: Pick<Received<'RangeRequest'>, 'key' | 'range_end'>): Failure | undefined {
+}: Pick<Incoming<'RangeRequest'>, 'key' | 'range_end'>): Failure | undefined {
   if (key.length === 0) return FAILURES.emptyKey;
   return range_end.length === 0 && key.length > MAX_KEY_BYTES ? FAILURES.longKey : undefined;
 }
 
-export function queryOf(request: Received<'RangeRequest'>): RangeQuery | Failure {
+export function queryOf(request: Incoming<'RangeRequest'>): RangeQuery | Failure {
   const { count_only, key, limit, range_end, revision, sort_order, sort_target } = request;
   const by = TARGETS[sort_target];
   const refusal = refusalOfKeys(request);
@@ -53,16 +53,19 @@ export function queryOf(request: Received<'RangeRequest'>): RangeQuery | Failure
     limit: count_only ? 0 : limit > 0 ? limit : Infinity,
     revision,
     keysOnly: request.keys_only,
-    wishes: count_only ? NO_WISHES : wishesOf(order, filterOf(request)),
+    options: count_only ? NO_OPTIONS : listOptionsOf(order, filterOf(request)),
   };
 }
 
-function wishesOf(order: ListOrder, filter: RevisionFilter | undefined): RangeQuery['wishes'] {
-  const filtered = filter === undefined ? NO_WISHES : { filter };
+function listOptionsOf(
+  order: ListOrder,
+  filter: RevisionFilter | undefined,
+): RangeQuery['options'] {
+  const filtered = filter === undefined ? NO_OPTIONS : { filter };
   return order.by === 'key' && !order.descending ? filtered : { ...filtered, order };
 }
 
-function filterOf(request: Received<'RangeRequest'>): RevisionFilter | undefined {
+function filterOf(request: Incoming<'RangeRequest'>): RevisionFilter | undefined {
   const { max_create_revision, max_mod_revision, min_create_revision, min_mod_revision } = request;
   const isImpossible = max_mod_revision < 0 || max_create_revision < 0;
   const isNone =

@@ -1,12 +1,12 @@
 /** Reads a range without a slot in the log. */
 import type { Walk } from '../../api/range-scan.ts';
-import { mapInSteps } from '../../api/list-steps.ts';
+import { mapInSteps } from '../../api/turns.ts';
 import { withoutValue } from '../../kv/item.ts';
 import { keyAfter, type KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import { ListSelection, passes, type Selected, sortInSteps } from '../../kv/list-selection.ts';
 import { EMPTY_RANGE, keyValueOf } from '../keys.ts';
-import type { Sent } from '../protocol/messages.ts';
+import type { Outgoing } from '../protocol/messages.ts';
 import type { RangeCounter } from './range-counter.ts';
 import type { RangeQuery } from './range-query.ts';
 import { type Reading, waitFor, type Work } from './reading.ts';
@@ -14,32 +14,32 @@ import { type Reading, waitFor, type Work } from './reading.ts';
 export interface RangeTools {
   readonly reading: Reading;
   readonly counter: RangeCounter;
-  readonly header: Sent<'ResponseHeader'>;
+  readonly header: Outgoing<'ResponseHeader'>;
 }
 
 interface Found {
-  readonly kvs: readonly Sent<'KeyValue'>[];
+  readonly kvs: readonly Outgoing<'KeyValue'>[];
   readonly count: number;
   readonly more: boolean;
 }
 
 const NOTHING: Found = { kvs: [], count: 0, more: false };
 
-export function* readRange(query: RangeQuery, tools: RangeTools): Work<Sent<'RangeResponse'>> {
+export function* readRange(query: RangeQuery, tools: RangeTools): Work<Outgoing<'RangeResponse'>> {
   const revision = yield* tools.reading.revisionFor(query.revision);
   const { count, kvs, more } = yield* find(query, revision, tools);
   return { header: tools.header, kvs, more: more && query.limit > 0, count };
 }
 
-function sentOf({ item, key }: Selected, keysOnly: boolean): Sent<'KeyValue'> {
+function sentOf({ item, key }: Selected, keysOnly: boolean): Outgoing<'KeyValue'> {
   return keyValueOf(key, keysOnly ? withoutValue(item) : item);
 }
 
 function* find(query: RangeQuery, revision: number, tools: RangeTools): Work<Found> {
-  const { key, limit, range, wishes } = query;
+  const { key, limit, range, options } = query;
   if (range === EMPTY_RANGE) return NOTHING;
   if (key === undefined) {
-    const isPlain = wishes.order === undefined && wishes.filter === undefined;
+    const isPlain = options.order === undefined && options.filter === undefined;
     return yield* isPlain
       ? readFirst(query, revision, tools)
       : select(query, revision, tools.reading);
@@ -47,7 +47,7 @@ function* find(query: RangeQuery, revision: number, tools: RangeTools): Work<Fou
   const keeps = query.keysOnly || limit === 0 ? 'keys' : 'items';
   const item = yield* tools.reading.item(key, revision, keeps);
   if (item === undefined) return NOTHING;
-  const selection = new ListSelection(limit, wishes);
+  const selection = new ListSelection(limit, options);
   selection.add({ key, item });
   const kvs = selection.entries().map((entry) => sentOf(entry, query.keysOnly));
   return { kvs, count: 1, more: false };
@@ -62,7 +62,7 @@ function* readFirst(
   const { counter, reading } = tools;
   const { end } = range;
   const keeps = keysOnly ? 'keys' : 'items';
-  const kvs: Sent<'KeyValue'>[] = [];
+  const kvs: Outgoing<'KeyValue'>[] = [];
   let last: Selected | undefined;
   let start: Key | undefined = range.start;
   const take: Walk['take'] = ({ entries, next }) => {
@@ -105,11 +105,11 @@ function* countKeys(
 
 /** Sorting and filters need every key of the range. */
 function* select(
-  { keysOnly, limit, range, wishes }: RangeQuery,
+  { keysOnly, limit, range, options }: RangeQuery,
   revision: number,
   reading: Reading,
 ): Work<Found> {
-  const { filter, order } = wishes;
+  const { filter, order } = options;
   const keeps = !keysOnly || order?.by === 'value' ? 'items' : 'keys';
   let entries: Selected[] = [];
   let count = 0;

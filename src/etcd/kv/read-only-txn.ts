@@ -3,7 +3,7 @@ import { END_OF_KEYS } from '../../kv/system-records.ts';
 import { holds } from '../../kv/transactions/guards.ts';
 import type { Guard } from '../../kv/transactions/transaction.ts';
 import { assert } from '../../paxos/assert.ts';
-import type { Sent } from '../protocol/messages.ts';
+import type { Outgoing } from '../protocol/messages.ts';
 import { type RangeTools, readRange } from './range.ts';
 import type { Reading, Work } from './reading.ts';
 import type { Plan } from './txn-plan.ts';
@@ -11,12 +11,12 @@ import type { Plan } from './txn-plan.ts';
 /** `header` is that of the transaction itself; the one in `tools` is for its ranges. */
 export function* readTxn(
   plan: Plan,
-  header: Sent<'ResponseHeader'>,
+  header: Outgoing<'ResponseHeader'>,
   tools: RangeTools,
-): Work<Sent<'TxnResponse'>> {
+): Work<Outgoing<'TxnResponse'>> {
   let succeeded = true;
   for (const guard of plan.guards) succeeded &&= yield* isMet(guard, tools.reading);
-  const responses: Sent<'ResponseOp'>[] = [];
+  const responses: Outgoing<'ResponseOp'>[] = [];
   for (const step of succeeded ? plan.success : plan.failure) {
     assert(step.type === 'range' || step.type === 'plan', 'the transaction only reads');
     if (step.type === 'plan') responses.push({ response_txn: yield* readTxn(step, {}, tools) });

@@ -6,7 +6,8 @@
 import type { Right } from '../../api/caller.ts';
 import { Deadline } from '../../api/deadline.ts';
 import { ENTRY_BYTES, SMALL_BYTES } from '../../api/memory-budget.ts';
-import { memoryOf, RangeScan, type ScanStop, type Walk } from '../../api/range-scan.ts';
+import { memoryOf } from '../../api/memory-estimates.ts';
+import { RangeScan, type ScanStop, type Walk } from '../../api/range-scan.ts';
 import type { Steps } from '../../api/turns.ts';
 import type { Item } from '../../kv/item.ts';
 import { keyAfter } from '../../kv/key-range.ts';
@@ -41,8 +42,8 @@ interface ReadingWalk extends Omit<Walk, 'keptIn' | 'keysOnly' | 'afterPage'> {
  * only reads whose clients have allowed them more time.
  */
 const KEYS_PER_MS = 1000;
-/** What an entry of an answer counts against `rangeBytes`, beside its key and value. */
-const ANSWER_ENTRY_BYTES = 128;
+/** What an entry of a response counts against `rangeBytes`, beside its key and value. */
+const RESPONSE_ENTRY_BYTES = 128;
 /** How often a read of the latest revision begins, if that revision is compacted while it is read. */
 const ATTEMPTS = 3;
 /** Stands for that case. */
@@ -50,7 +51,7 @@ const OVERTAKEN = new Failure(FAILURES.timedOut.code, FAILURES.timedOut.text);
 
 const TOO_LONG = ofServer(
   'resourceExhausted',
-  'the answer is too large: read the range in pages, with a limit',
+  'the response is too large: read the range in pages, with a limit',
 );
 
 const TOO_MANY_KEYS = ofServer(
@@ -68,7 +69,7 @@ export function deadlineOf({ port, timeLeftMs }: Pick<Call, 'port' | 'timeLeftMs
 export function scanOf(call: Call<unknown>, deadline: Deadline = deadlineOf(call)): RangeScan {
   const { api, limits, replica } = call.port;
   const maxKeys = KEYS_PER_MS * limits.requestMs;
-  // On a busy machine, a range that fits into an answer may well take longer than `requestMs`.
+  // On a busy machine, a range that fits into a response may well take longer than `requestMs`.
   const modestBytes = 2 * limits.rangeBytes;
   return new RangeScan({
     capacity: api.capacity,
@@ -87,21 +88,21 @@ export function failureOf({ type }: ScanStop): Failure {
 }
 
 /** Answers the call with the result of the work. */
-export function answerByReading<Response>(
+export function respondByReading<Response>(
   call: Call<Response>,
-  wish: ReadRequest<Response>,
+  request: ReadRequest<Response>,
   attempt = 1,
   deadline = deadlineOf(call),
 ): void {
-  call.read(wish.consistency, wish.right, (revision) => {
+  call.read(request.consistency, request.right, (revision) => {
     const reading = new Reading(call, revision, deadline);
-    reading.run(wish.work(reading), (result) => {
+    reading.run(request.work(reading), (result) => {
       const hasFailed = result instanceof Failure;
       // The token may have been changed while the work waited.
-      if (!hasFailed && (reading.isAtGrant || call.allows(wish.right))) call.answer(result);
+      if (!hasFailed && (reading.isAtGrant || call.allows(request.right))) call.respond(result);
       call.share.release();
       if (result === OVERTAKEN && attempt < ATTEMPTS)
-        answerByReading(call, wish, attempt + 1, deadline);
+        respondByReading(call, request, attempt + 1, deadline);
       else if (hasFailed) call.fail(result);
     });
   });
@@ -110,7 +111,7 @@ export function answerByReading<Response>(
 /** Ends the work. */
 function* failWith(failure: Failure): Work<never> {
   yield (done) => done(failure);
-  throw new Error('work went on after a failure');
+  throw new Error('work continued after a failure');
 }
 
 /** Waits until `start` calls back. */
@@ -125,7 +126,7 @@ export function* waitFor<Result>(
       done();
     });
   for (const result of results) return result;
-  throw new Error('work went on without a result');
+  throw new Error('work continued without a result');
 }
 
 export class Reading {
@@ -136,7 +137,7 @@ export class Reading {
   readonly #call: Call<unknown>;
   readonly #deadline: Deadline;
   #scan: RangeScan | undefined;
-  #answerBytes = 0;
+  #responseBytes = 0;
 
   constructor(call: Call<unknown>, revision: number, deadline: Deadline) {
     this.#call = call;
@@ -174,7 +175,7 @@ export class Reading {
       if (item.value.length > SMALL_BYTES) turns.noteRead(item.value.length);
       if (keeps === 'nothing') return item;
       if (share.take(memoryOf([{ key, item }], keeps === 'keys'))) {
-        this.#answerBytes += answerBytesOf([{ key, item }], keeps);
+        this.#responseBytes += responseBytesOf([{ key, item }], keeps);
         yield* this.#checkSize();
         return item;
       }
@@ -202,7 +203,7 @@ export class Reading {
           keptIn: keeps === 'nothing' ? undefined : this.#call.share,
           keysOnly: keeps === 'keys',
           take: (page) => {
-            if (keeps !== 'nothing') this.#answerBytes += answerBytesOf(page.entries, keeps);
+            if (keeps !== 'nothing') this.#responseBytes += responseBytesOf(page.entries, keeps);
             return walk.take(page);
           },
           afterPage: (resume) =>
@@ -214,9 +215,9 @@ export class Reading {
       );
   }
 
-  /** These entries were kept, but will not be in the answer. */
+  /** These entries were kept, but will not be in the response. */
   drop(entries: readonly PageEntry[], keeps: Keeping): void {
-    this.#answerBytes -= answerBytesOf(entries, keeps);
+    this.#responseBytes -= responseBytesOf(entries, keeps);
     this.#call.share.keep(-memoryOf(entries, keeps === 'keys'));
   }
 
@@ -241,10 +242,12 @@ export class Reading {
   /** `trim` may drop entries first. */
   *#checkSize(trim?: Work<void>): Work<void> {
     if (trim !== undefined) yield* trim;
-    if (this.#answerBytes > this.#call.port.limits.rangeBytes) yield* failWith(TOO_LONG);
+    if (this.#responseBytes > this.#call.port.limits.rangeBytes) yield* failWith(TOO_LONG);
   }
 }
 
-function answerBytesOf(entries: readonly PageEntry[], keeps: Keeping): number {
-  return memoryOf(entries, keeps === 'keys') - (ENTRY_BYTES - ANSWER_ENTRY_BYTES) * entries.length;
+function responseBytesOf(entries: readonly PageEntry[], keeps: Keeping): number {
+  return (
+    memoryOf(entries, keeps === 'keys') - (ENTRY_BYTES - RESPONSE_ENTRY_BYTES) * entries.length
+  );
 }

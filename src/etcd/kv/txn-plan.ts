@@ -1,19 +1,21 @@
 /** A `Txn` request, checked as far as the request itself allows. */
-import type {
-  Action,
-  DeleteAction,
-  DeleteKeys,
-  Guard,
-  PutAction,
-  Transaction,
+import {
+  type Action,
+  ALL_ITEMS,
+  type Comparison,
+  type DeleteAction,
+  type DeleteKeys,
+  type Guard,
+  type PutAction,
+  type Transaction,
 } from '../../kv/transactions/transaction.ts';
-import { ALL_ITEMS } from '../../kv/transactions/transaction.ts';
-import { Failure, FAILURES } from '../failures.ts';
+import { Failure, FAILURES, ofServer } from '../failures.ts';
 import type { EtcdLimits } from '../limits.ts';
-import type { Received } from '../protocol/messages.ts';
-import { guardsOf } from './comparisons.ts';
-import { queryOf, type RangeQuery } from './range-query.ts';
+import type { Incoming } from '../protocol/messages.ts';
+import { queryOf, type RangeQuery, refusalOfKeys } from './range-query.ts';
 import { deleteOf, putOf } from './writes.ts';
+import { END_OF_KEYS } from '../../kv/system-records.ts';
+import { rangeOf } from '../keys.ts';
 
 export interface Plan {
   readonly type: 'plan';
@@ -32,7 +34,7 @@ export type Step = RangeStep | PutAction | DeleteAction | DeleteKeys | Plan;
 
 /** An inner transaction may have as many operations as the outer one leaves of `room`. */
 export function planOf(
-  request: Received<'TxnRequest'>,
+  request: Incoming<'TxnRequest'>,
   limits: EtcdLimits,
   room: number = limits.transactionOperations,
 ): Plan | Failure {
@@ -49,7 +51,7 @@ export function planOf(
 }
 
 function stepOf(
-  operation: Received<'RequestOp'>,
+  operation: Incoming<'RequestOp'>,
   limits: EtcdLimits,
   room: number,
 ): Step | Failure {
@@ -98,7 +100,7 @@ export function transactionOf({ failure, guards, success }: Plan): Transaction {
 function actionOf(step: Step): Action {
   if (step.type === 'plan') return transactionOf(step);
   if (step.type !== 'range') return step;
-  const { key, keysOnly, limit, range, wishes } = step.query;
+  const { key, keysOnly, limit, range, options } = step.query;
   // A list would scan the disk while all later commands wait.
   if (key !== undefined) return { type: 'get', key };
   return {
@@ -108,8 +110,45 @@ function actionOf(step: Step): Action {
     limit: Math.min(limit, ALL_ITEMS),
     keysOnly: false,
     withoutValues: keysOnly,
-    ...wishes,
+    ...options,
     // A complete list is its own count.
-    count: limit !== Infinity || wishes.filter !== undefined,
+    count: limit !== Infinity || options.filter !== undefined,
   };
+}
+
+/** By the numbers of `CompareResult`. */
+const COMPARISONS: readonly Comparison[] = ['=', '>', '<', '!='];
+/** By the numbers of `CompareTarget`: the guard, and the field with its operand. */
+const TARGETS = [
+  ['version', 'version'],
+  ['createRevision', 'create_revision'],
+  ['revision', 'mod_revision'],
+  ['value', 'value'],
+  ['lease', 'lease'],
+] as const;
+
+const UNKNOWN = ofServer('invalidArgument', 'a comparison has an unknown target or result');
+const NO_BYTES = new Uint8Array();
+
+/** The comparison holds if all of these guards do. */
+function guardsOf(compare: Incoming<'Compare'>): readonly Guard[] | Failure {
+  const comparison = COMPARISONS[compare.result];
+  const target = TARGETS[compare.target];
+  const refusal = refusalOfKeys(compare);
+  if (refusal !== undefined) return refusal;
+  if (comparison === undefined || target === undefined) return UNKNOWN;
+  const { end = END_OF_KEYS, start: key } = rangeOf(compare.key, compare.range_end);
+  const keys = compare.range_end.length === 0 ? { key } : { key, end };
+  if (target[0] === 'value') {
+    const guard: Guard = { type: 'value', ...keys, comparison, operand: compare.value ?? NO_BYTES };
+    // To etcd, an absent key has no value that could differ.
+    return comparison === '!=' ? [guard, { type: 'exists', ...keys, operand: true }] : [guard];
+  }
+  const [type, field] = target;
+  const operand = compare[field] ?? 0;
+  if (operand >= 0 && Number.isSafeInteger(operand))
+    return [{ type, ...keys, comparison, operand }];
+  // No key has such a number, so the result is known.
+  const never: Guard = { type, ...keys, comparison: '<', operand: 0 };
+  return comparison === '!=' || comparison === (operand < 0 ? '>' : '<') ? [] : [never];
 }

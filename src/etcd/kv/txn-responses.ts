@@ -1,30 +1,29 @@
 /** The results of a transaction of the state machine, as etcd's responses. */
-import { mapInSteps } from '../../api/list-steps.ts';
-import type { Steps } from '../../api/turns.ts';
+import { mapInSteps, type Steps } from '../../api/turns.ts';
 import type { ActionResult, ListedItem, TransactionDone } from '../../kv/answer.ts';
 import { withoutValue } from '../../kv/item.ts';
 import { ListSelection } from '../../kv/list-selection.ts';
 import { assert } from '../../paxos/assert.ts';
 import { keyValueOf } from '../keys.ts';
-import type { Sent } from '../protocol/messages.ts';
+import type { Outgoing } from '../protocol/messages.ts';
 import type { RangeQuery } from './range-query.ts';
 import type { Plan, Step } from './txn-plan.ts';
 
 type Results = Pick<TransactionDone, 'succeeded' | 'results'>;
-type Header = Sent<'ResponseHeader'>;
+type Header = Outgoing<'ResponseHeader'>;
 
 /** Each response has the revision of the store after its operation: the new one from the first change on. */
 export function responsesOf(
   plan: Plan,
   done: TransactionDone,
-): Steps<readonly Sent<'ResponseOp'>[]> {
+): Steps<readonly Outgoing<'ResponseOp'>[]> {
   const after = { revision: done.revision };
   let header = done.results.some(isChange) ? { revision: done.revision - 1 } : after;
   function* respond(
     { failure, success }: Plan,
     { results, succeeded }: Results,
-  ): Steps<readonly Sent<'ResponseOp'>[]> {
-    const responses: Sent<'ResponseOp'>[] = [];
+  ): Steps<readonly Outgoing<'ResponseOp'>[]> {
+    const responses: Outgoing<'ResponseOp'>[] = [];
     for (const step of succeeded ? success : failure) {
       const result = results[responses.length];
       assert(result !== undefined, 'each action has a result');
@@ -49,7 +48,11 @@ function isChange(result: ActionResult): boolean {
   return result.type === 'put' || (result.type === 'deleted' && result.deleted > 0);
 }
 
-function* responseOf(step: Step, result: ActionResult, header: Header): Steps<Sent<'ResponseOp'>> {
+function* responseOf(
+  step: Step,
+  result: ActionResult,
+  header: Header,
+): Steps<Outgoing<'ResponseOp'>> {
   if (result.type === 'put') {
     const { key, prev } = result;
     return { response_put: { header, prev_kv: prev ? keyValueOf(key, prev) : undefined } };
@@ -78,16 +81,16 @@ function* responseOf(step: Step, result: ActionResult, header: Header): Steps<Se
 }
 
 function gotResponse(
-  { keysOnly, limit, wishes }: RangeQuery,
+  { keysOnly, limit, options }: RangeQuery,
   { item, key }: Extract<ActionResult, { readonly type: 'got' }>,
   header: Header,
-): Sent<'RangeResponse'> {
-  const selection = new ListSelection(limit, wishes);
+): Outgoing<'RangeResponse'> {
+  const selection = new ListSelection(limit, options);
   if (item !== null) selection.add({ key, item: keysOnly ? withoutValue(item) : item });
   const kvs = selection.entries().map((entry) => keyValueOf(key, entry.item));
   return { header, kvs, count: selection.count };
 }
 
-function keyValuesOf(items: readonly ListedItem[]): Steps<readonly Sent<'KeyValue'>[]> {
+function keyValuesOf(items: readonly ListedItem[]): Steps<readonly Outgoing<'KeyValue'>[]> {
   return mapInSteps(items, ({ item, key }) => item && keyValueOf(key, item));
 }

@@ -3,11 +3,11 @@ import type { DeleteAction, DeleteKeys, PutAction } from '../../kv/transactions/
 import { Failure, FAILURES } from '../failures.ts';
 import { checkedKeyOf, CONTENT_TYPE, keyOf, rangeOf } from '../keys.ts';
 import type { EtcdLimits } from '../limits.ts';
-import type { Received } from '../protocol/messages.ts';
+import type { Incoming } from '../protocol/messages.ts';
 import { refusalOfKeys } from './range-query.ts';
 
 export function putOf(
-  request: Received<'PutRequest'>,
+  request: Incoming<'PutRequest'>,
   { valueBytes }: EtcdLimits,
 ): (PutAction & { readonly prev: boolean }) | Failure {
   const { ignore_lease, ignore_value, lease, prev_kv: prev, value } = request;
@@ -25,7 +25,7 @@ export function putOf(
 }
 
 export function deleteOf(
-  request: Received<'DeleteRangeRequest'>,
+  request: Incoming<'DeleteRangeRequest'>,
 ): ((DeleteAction | DeleteKeys) & { readonly prev: boolean }) | Failure {
   const { key, prev_kv: prev, range_end } = request;
   const refusal = refusalOfKeys(request);

@@ -1,11 +1,11 @@
-/** A stream of renewals. Several are on their way at once, and their answers keep their order. */
+/** A stream of renewals. Several are on their way at once, and their responses keep their order. */
 import { mayUseLeases } from '../../kv/access/rules.ts';
 import type { LeaseId } from '../../kv/lifetime.ts';
 import { Failure, FAILURES } from '../failures.ts';
 import type { CallOf, StreamListener } from '../handlers.ts';
-import type { Received } from '../protocol/messages.ts';
+import type { Incoming } from '../protocol/messages.ts';
 import { findLease, INVALID_LEASE_ID, isLeaseIdOrZero, ttlSecondsOf } from './client-leases.ts';
-import { writeUntilKnown } from './repeated-write.ts';
+import { writeUntilKnown } from './retried-write.ts';
 
 interface Renewal {
   readonly id: LeaseId;
@@ -18,7 +18,7 @@ interface Renewal {
 /** With so many renewals unanswered, the stream takes no more. */
 const OPEN_RENEWALS = 128;
 
-export class KeepAliveStream implements StreamListener<Received<'LeaseKeepAliveRequest'>> {
+export class KeepAliveStream implements StreamListener<Incoming<'LeaseKeepAliveRequest'>> {
   readonly #call: CallOf<'LeaseKeepAlive'>;
   readonly #open: Renewal[] = [];
   #revision = 0;
@@ -30,11 +30,11 @@ export class KeepAliveStream implements StreamListener<Received<'LeaseKeepAliveR
     this.#call = call;
     call.onDrain(() => {
       this.#isFull = false;
-      this.#answer();
+      this.#respond();
     });
   }
 
-  onRequest({ ID: id }: Received<'LeaseKeepAliveRequest'>): void {
+  onRequest({ ID: id }: Incoming<'LeaseKeepAliveRequest'>): void {
     const call = this.#call;
     this.#revision = Math.max(this.#revision, call.replica.store.revision);
     const renewal: Renewal = { id, revision: this.#revision, result: undefined };
@@ -45,13 +45,13 @@ export class KeepAliveStream implements StreamListener<Received<'LeaseKeepAliveR
     }
     this.#renew(id, (result) => {
       renewal.result = result;
-      this.#answer();
+      this.#respond();
     });
   }
 
   onHalfClose(): void {
     this.#isHalfClosed = true;
-    this.#answer();
+    this.#respond();
   }
 
   #renew(id: LeaseId, done: (result: number | Failure) => void): void {
@@ -59,8 +59,8 @@ export class KeepAliveStream implements StreamListener<Received<'LeaseKeepAliveR
     if (!isLeaseIdOrZero(id)) return done(INVALID_LEASE_ID);
     findLease(call, { id, right: mayUseLeases }, (isFound) => {
       if (!isFound) return done(0);
-      const repeats = { forMs: call.deadlineMs, isWanted: () => !call.isOver };
-      writeUntilKnown(call, { type: 'leaseRenew', lease: id }, repeats, (result) => {
+      const retries = { forMs: call.deadlineMs, isWanted: () => !call.isOver };
+      writeUntilKnown(call, { type: 'leaseRenew', lease: id }, retries, (result) => {
         if (result instanceof Failure) done(result === FAILURES.leaseNotFound ? 0 : result);
         else if (result.type === 'leaseRenewed') done(ttlSecondsOf(result.ttlMs));
         else throw new Error(`unexpected answer: ${result.type}`);
@@ -68,7 +68,7 @@ export class KeepAliveStream implements StreamListener<Received<'LeaseKeepAliveR
     });
   }
 
-  #answer(): void {
+  #respond(): void {
     const call = this.#call;
     for (let next = this.#open[0]; next?.result !== undefined; next = this.#open[0]) {
       if (this.#isFull) return;

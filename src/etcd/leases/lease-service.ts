@@ -1,6 +1,6 @@
 /** etcd's Lease service. Its leases are those of `/v1/leases`. */
 import type { Walk } from '../../api/range-scan.ts';
-import { mapInSteps } from '../../api/list-steps.ts';
+import { mapInSteps } from '../../api/turns.ts';
 import { mayReadKey, mayReadLeases, mayUseLeases } from '../../kv/access/rules.ts';
 import type { Key } from '../../kv/key.ts';
 import {
@@ -14,8 +14,8 @@ import { MAX_LEASE_TTL_MS } from '../../kv/lifetime.ts';
 import { FAILURES } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';
 import { bytesOf } from '../keys.ts';
-import { answerByReading, type Reading, type Work } from '../kv/reading.ts';
-import type { Sent } from '../protocol/messages.ts';
+import { respondByReading, type Reading, type Work } from '../kv/reading.ts';
+import type { Outgoing } from '../protocol/messages.ts';
 import type { RequestOf } from '../protocol/methods.ts';
 import {
   findLease,
@@ -50,7 +50,7 @@ function grant({ ID: id, TTL: ttl }: RequestOf<'LeaseGrant'>, call: CallOf<'Leas
   call.write({ type: 'leaseGrant', ttlMs, ...(id === 0 ? {} : { lease: id }) }, (answer) => {
     if (answer.type !== 'leaseGranted') throw new Error(`unexpected answer: ${answer.type}`);
     const header = call.header(answer.revision);
-    call.answer({ header, ID: answer.lease, TTL: ttlSecondsOf(answer.ttlMs) });
+    call.respond({ header, ID: answer.lease, TTL: ttlSecondsOf(answer.ttlMs) });
   });
 }
 
@@ -59,7 +59,7 @@ function revoke({ ID: id }: RequestOf<'LeaseRevoke'>, call: CallOf<'LeaseRevoke'
   findLease(call, { id, right: mayUseLeases }, (isFound) => {
     if (!isFound) return call.fail(FAILURES.leaseNotFound);
     call.write({ type: 'leaseRevoke', lease: id }, ({ revision }) => {
-      call.answer({ header: call.header(revision) });
+      call.respond({ header: call.header(revision) });
     });
   });
 }
@@ -67,7 +67,7 @@ function revoke({ ID: id }: RequestOf<'LeaseRevoke'>, call: CallOf<'LeaseRevoke'
 function timeToLive(request: RequestOf<'LeaseTimeToLive'>, call: CallOf<'LeaseTimeToLive'>): void {
   const { ID: id, keys: wantsKeys } = request;
   if (!isLeaseIdOrZero(id)) return call.fail(INVALID_LEASE_ID);
-  function* work(reading: Reading): Work<Sent<'LeaseTimeToLiveResponse'>> {
+  function* work(reading: Reading): Work<Outgoing<'LeaseTimeToLiveResponse'>> {
     const { replica } = call;
     const header = call.header(reading.revision);
     const lease = shownLease(replica.store, id);
@@ -77,7 +77,7 @@ function timeToLive(request: RequestOf<'LeaseTimeToLive'>, call: CallOf<'LeaseTi
     if (!wantsKeys || lease.keys === 0) return { header, ID: id, ...times };
     return { header, ID: id, ...times, keys: yield* keysOfLease(call, reading, id) };
   }
-  answerByReading(call, { consistency: 'linearizable', right: mayReadLeases, work });
+  respondByReading(call, { consistency: 'linearizable', right: mayReadLeases, work });
 }
 
 /** Leaves out the keys that the caller may not read by the time they have all been found. */
@@ -101,8 +101,8 @@ function* keysOfLease(
 }
 
 function list(call: CallOf<'LeaseLeases'>): void {
-  function* work(reading: Reading): Work<Sent<'LeaseLeasesResponse'>> {
-    const leases: Sent<'LeaseStatus'>[] = [];
+  function* work(reading: Reading): Work<Outgoing<'LeaseLeasesResponse'>> {
+    const leases: Outgoing<'LeaseStatus'>[] = [];
     const take: Walk['take'] = ({ entries, next }) => {
       for (const { item, key } of entries)
         if (isShown(decodeLease(item.value))) leases.push({ ID: leaseOfKey(key) });
@@ -111,5 +111,5 @@ function list(call: CallOf<'LeaseLeases'>): void {
     yield* reading.walk({ ...leasesRange(1), revision: reading.revision, keeps: 'keys', take });
     return { header: call.header(reading.revision), leases };
   }
-  answerByReading(call, { consistency: 'linearizable', right: mayReadLeases, work });
+  respondByReading(call, { consistency: 'linearizable', right: mayReadLeases, work });
 }

@@ -50,7 +50,7 @@ const NEEDS: Readonly<Partial<Record<MethodName, Right>>> = {
   Resign: hasKeys,
 };
 
-/** Their clients take the revision of an answer for that of the store. */
+/** Their clients take the revision of a response for that of the store. */
 const ON_STORE: ReadonlySet<MethodName> = new Set(
   METHOD_NAMES.filter(
     (name) =>

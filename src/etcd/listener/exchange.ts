@@ -19,10 +19,10 @@ import {
 import { ArrivedBytes } from './arrived-bytes.ts';
 import type { Load } from './load.ts';
 import { Outbox } from './outbox.ts';
-import { toldFailure } from './passing-failures.ts';
+import { toldFailure } from './transient-failures.ts';
 import type { Message, Route } from './routes.ts';
 
-export interface Surroundings {
+export interface ExchangeContext {
   readonly port: PortContext;
   readonly load: Load;
 }
@@ -37,7 +37,7 @@ interface Body {
 
 /** A stream is full when its client has this much to read. */
 const FULL_BYTES = 256 * 1024;
-/** How long a client may go on sending after the end. An earlier reset could lose the answer. */
+/** How long a client may keep sending after the end. An earlier reset could lose the response. */
 const LINGER_MS = 1000;
 
 const CUT_OFF = ofServer('invalidArgument', 'the request is incomplete');
@@ -86,7 +86,7 @@ export abstract class Exchange implements Wire<Message> {
   /** When the last byte of the request arrived. */
   #arrivedAtMs: number | undefined;
 
-  constructor({ load, port }: Surroundings, route: Route, body: Body, connection: object) {
+  constructor({ load, port }: ExchangeContext, route: Route, body: Body, connection: object) {
     this.port = port;
     this.route = route;
     this.#load = load;
@@ -100,10 +100,10 @@ export abstract class Exchange implements Wire<Message> {
   /** Takes the next request from `arrived`, if it is complete, or gives `Unfinished`. `isLast`: no more bytes will come. */
   protected abstract nextRequest(maxBytes: number, isLast: boolean): Message | Failure | undefined;
   /** Writes the only response and ends, or writes one message of a stream. */
-  protected abstract writeAnswer(response: Message): void;
+  protected abstract writeResponse(response: Message): void;
   protected abstract writeMessage(response: Message): void;
-  /** The same bytes as these two write, for `writePiece`. `writeEnd` follows an answer. */
-  protected abstract piecesOf(response: Message, isAnswer: boolean): Pieces;
+  /** The same bytes as these two write, for `writePiece`. `writeEnd` follows a response. */
+  protected abstract piecesOf(response: Message, isOnlyResponse: boolean): Pieces;
   protected abstract writePiece(piece: Uint8Array | string, done: () => void): void;
   protected abstract writeEnd(failure: Failure | undefined): void;
   /** Ends the exchange at once, and causes `closed`. */
@@ -135,14 +135,14 @@ export abstract class Exchange implements Wire<Message> {
     });
   }
 
-  answer(response: Message): void {
+  respond(response: Message): void {
     this.#noteEnd(undefined);
     const bytes = memoryOfMessage(response);
     if (bytes > PIECE_BYTES) {
       const pieces = this.piecesOf(response, true);
       this.#post(Math.max(bytes, this.share.keptBytes), pieces, () => this.writeEnd(undefined));
-    } else if (this.#mayWrite(bytes)) this.writeAnswer(response);
-    else this.#post(bytes, undefined, () => this.writeAnswer(response));
+    } else if (this.#mayWrite(bytes)) this.writeResponse(response);
+    else this.#post(bytes, undefined, () => this.writeResponse(response));
     this.share.release();
   }
 
@@ -176,8 +176,8 @@ export abstract class Exchange implements Wire<Message> {
     this.#deliver();
   }
 
-  last(): void {
-    const remove = this.#load.allowances.get(this.#connection)?.addLasting();
+  makeLongLived(): void {
+    const remove = this.#load.allowances.get(this.#connection)?.addLongLived();
     if (remove !== undefined) this.#call?.onEnd(remove);
   }
 
@@ -195,7 +195,7 @@ export abstract class Exchange implements Wire<Message> {
     return () => this.#onSent(bytes);
   }
 
-  /** Calls `serve` when no earlier answer of the connection must be sent before this one. */
+  /** Calls `serve` when no earlier response of the connection must be sent before this one. */
   protected whenFirst(serve: () => void): void {
     serve();
   }
@@ -336,7 +336,7 @@ export abstract class Exchange implements Wire<Message> {
   }
 
   #whenReady(call: Call<Message>, start: () => void): void {
-    if (this.route.method.streams !== undefined && !call.last()) return;
+    if (this.route.method.streams !== undefined && !call.makeLongLived()) return;
     if (!needsFirstRevision(call)) return start();
     makeFirstRevision(call, () => {
       if (!call.isOver) start();
@@ -360,7 +360,7 @@ export abstract class Exchange implements Wire<Message> {
     const kind = this.route.name;
     const fromMs = this.#arrivedAtMs;
     this.#load.count(kind, code);
-    if (fromMs === undefined || this.#call?.isLasting !== false) return;
+    if (fromMs === undefined || this.#call?.isLongLived !== false) return;
     api.metrics.timeRequest({ port: 'etcd', kind, fromMs, toMs: clock.nowMs() });
   }
 

@@ -16,7 +16,7 @@ import { resetSoon } from '../http2-teardown.ts';
 import { countBinary, PREFIX_BYTES } from '../protocol/binary.ts';
 import { BadRequest, PartCount } from '../protocol/part-count.ts';
 import { binaryPieces, type Pieces } from '../protocol/pieces.ts';
-import { Exchange, type Surroundings, Unfinished } from './exchange.ts';
+import { Exchange, type ExchangeContext, Unfinished } from './exchange.ts';
 import { sliced } from './outbox.ts';
 import type { Message, Route } from './routes.ts';
 
@@ -45,15 +45,15 @@ export class GrpcExchange extends Exchange {
   #remoteAddress: string | undefined;
 
   constructor(
-    around: Surroundings,
+    context: ExchangeContext,
     route: Route,
     stream: ServerHttp2Stream,
     headers: IncomingHttpHeaders,
   ) {
-    super(around, route, stream, stream.session ?? stream);
+    super(context, route, stream, stream.session ?? stream);
     this.#stream = stream;
     this.#isGzip = headers['grpc-encoding'] === 'gzip';
-    if (around.port.api.access.isOn) this.#remoteAddress = this.remoteAddress;
+    if (context.port.api.access.isOn) this.#remoteAddress = this.remoteAddress;
     stream.on('close', () => this.closed());
   }
 
@@ -93,7 +93,7 @@ export class GrpcExchange extends Exchange {
     }
   }
 
-  protected override writeAnswer(response: Message): void {
+  protected override writeResponse(response: Message): void {
     if (!this.#respond()) return;
     const bytes = this.route.frame(response);
     this.#stream.end(bytes, this.sending(bytes.length));
@@ -121,7 +121,7 @@ export class GrpcExchange extends Exchange {
   }
 
   /**
-   * After `CANCEL` or `REFUSED_STREAM`, etcd's Go client repeats even a write. After `CANCEL` or
+   * After `CANCEL` or `REFUSED_STREAM`, etcd's Go client retries even a write. After `CANCEL` or
    * `ENHANCE_YOUR_CALM` it gives up a watch.
    */
   protected override cut(): void {

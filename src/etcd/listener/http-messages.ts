@@ -1,4 +1,4 @@
-/** What requests and responses of HTTP/1.1 and of HTTP/2 have in common, and whole answers to them. */
+/** What requests and responses of HTTP/1.1 and of HTTP/2 have in common, and whole responses to them. */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
 import type { Readable } from 'node:stream';
 import type { Failure } from '../failures.ts';
@@ -14,7 +14,7 @@ export interface HttpRequest extends Readable {
 
 export interface HttpResponse {
   readonly headersSent: boolean;
-  /** `null` while the answer to an earlier request of the connection is not sent. */
+  /** `null` while the response to an earlier request of the connection is not sent. */
   readonly socket: object | null;
   writeHead(status: number, headers: OutgoingHttpHeaders): unknown;
   write(piece: Uint8Array | string, done: () => void): unknown;

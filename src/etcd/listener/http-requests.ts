@@ -8,23 +8,23 @@ import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from '../cluster/version.ts';
 import { CODE, denied, Failure, FAILURES } from '../failures.ts';
 import type { PortContext } from '../port-context.ts';
 import { tokenIn } from './admission.ts';
-import type { Surroundings } from './exchange.ts';
+import type { ExchangeContext } from './exchange.ts';
 import { errorJson, type HttpRequest, type HttpResponse, writeHead } from './http-messages.ts';
 import { JsonExchange } from './json-exchange.ts';
 import type { Routes } from './routes.ts';
 
-export interface HttpSurroundings extends Surroundings {
+export interface ListenerContext extends ExchangeContext {
   readonly routes: Routes;
 }
 
-interface Page {
+interface WholeResponse {
   readonly status: number;
   readonly body: string;
   readonly headers?: OutgoingHttpHeaders;
 }
 
 const VERSION = JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: ETCD_CLUSTER_VERSION });
-const PAGES = new Set(['/version', '/health', '/metrics']);
+const OTHER_PATHS = new Set(['/version', '/health', '/metrics']);
 const NOT_FOUND = new Failure(CODE.notFound, 'Not Found');
 const WRONG_METHOD = new Failure(CODE.unimplemented, 'Method Not Allowed');
 const CROSS_SITE = new Failure(
@@ -34,28 +34,28 @@ const CROSS_SITE = new Failure(
 const NO_METRICS = new Failure(CODE.internal, 'the metrics could not be read');
 
 export function serveHttp(
-  around: HttpSurroundings,
+  context: ListenerContext,
   request: HttpRequest,
   response: HttpResponse,
 ): void {
   const { headers, method, url = '' } = request;
   const [path = ''] = url.split('?', 1);
-  const route = around.routes.json.get(path);
-  const answer = (page: Page): void => {
-    writeHead(response, page.status, page.body, page.headers);
-    response.end(page.body);
+  const route = context.routes.json.get(path);
+  const respond = (whole: WholeResponse): void => {
+    writeHead(response, whole.status, whole.body, whole.headers);
+    response.end(whole.body);
   };
-  const foreign = foreignHostOf(around.port, request);
-  if (foreign !== undefined) answer(pageOf(foreign));
+  const foreign = foreignHostOf(context.port, request);
+  if (foreign !== undefined) respond(errorResponse(foreign));
   else if (route !== undefined) {
-    if (method !== 'POST') answer(wrongMethod('POST'));
-    else if (isCrossSite(headers)) answer(pageOf(CROSS_SITE));
-    else new JsonExchange(around, route, request, response).begin(headers);
-  } else if (!PAGES.has(path)) answer(pageOf(NOT_FOUND));
-  else if (method !== 'GET' && method !== 'HEAD') answer(wrongMethod('GET, HEAD'));
-  else if (path === '/version') answer({ status: 200, body: VERSION });
-  else if (path === '/health') answer(healthOf(around.port));
-  else serveMetrics(around.port, request, answer);
+    if (method !== 'POST') respond(wrongMethod('POST'));
+    else if (isCrossSite(headers)) respond(errorResponse(CROSS_SITE));
+    else new JsonExchange(context, route, request, response).begin(headers);
+  } else if (!OTHER_PATHS.has(path)) respond(errorResponse(NOT_FOUND));
+  else if (method !== 'GET' && method !== 'HEAD') respond(wrongMethod('GET, HEAD'));
+  else if (path === '/version') respond({ status: 200, body: VERSION });
+  else if (path === '/health') respond(healthOf(context.port));
+  else serveMetrics(context.port, request, respond);
 }
 
 export function foreignHostOf(
@@ -66,11 +66,11 @@ export function foreignHostOf(
   return refusal === undefined ? undefined : new Failure(CODE.permissionDenied, refusal);
 }
 
-function pageOf(failure: Failure): Page {
+function errorResponse(failure: Failure): WholeResponse {
   return { status: failure.httpStatus, body: errorJson(failure) };
 }
 
-function wrongMethod(allow: string): Page {
+function wrongMethod(allow: string): WholeResponse {
   return { status: 405, body: errorJson(WRONG_METHOD), headers: { allow } };
 }
 
@@ -84,7 +84,7 @@ function isCrossSite(headers: IncomingHttpHeaders): boolean {
   );
 }
 
-function healthOf(port: PortContext): Page {
+function healthOf(port: PortContext): WholeResponse {
   const reason = illnessOf(port);
   return {
     status: reason === '' ? 200 : 503,
@@ -95,7 +95,7 @@ function healthOf(port: PortContext): Page {
 function serveMetrics(
   { api }: PortContext,
   { headers, socket }: HttpRequest,
-  answer: (page: Page) => void,
+  respond: (whole: WholeResponse) => void,
 ): void {
   const caller = new Caller(api, { secret: tokenIn(headers), socket, operation: 'etcd.metrics' });
   const denial = caller.admit(mayReadCluster);
@@ -103,11 +103,11 @@ function serveMetrics(
     // A scraper expects 401 if it has no valid token, whatever the reason.
     const failure = caller.isStranger ? FAILURES.invalidToken : denied(denial);
     caller.recordRefusal([], failure.httpStatus);
-    return answer(pageOf(failure));
+    return respond(errorResponse(failure));
   }
   const { metrics } = api;
   metrics.text().then(
-    (body) => answer({ status: 200, body, headers: { 'content-type': metrics.contentType } }),
-    () => answer(pageOf(NO_METRICS)),
+    (body) => respond({ status: 200, body, headers: { 'content-type': metrics.contentType } }),
+    () => respond(errorResponse(NO_METRICS)),
   );
 }

@@ -1,4 +1,4 @@
-/** A call in JSON, as etcd's gateway has it: a POST, whose answer is one object or one a line. */
+/** A call in JSON, as etcd's gateway has it: a POST, whose response is one object or one a line. */
 import { STATUS_CODES } from 'node:http';
 import { CODE, Failure, FAILURES } from '../failures.ts';
 import { destroySoon } from '../http2-teardown.ts';
@@ -7,7 +7,7 @@ import { fromJson } from '../protocol/json-reader.ts';
 import { toJson } from '../protocol/json.ts';
 import { BadRequest, PartCount } from '../protocol/part-count.ts';
 import { jsonPieces, type Pieces } from '../protocol/pieces.ts';
-import { Exchange, type Surroundings, Unfinished } from './exchange.ts';
+import { Exchange, type ExchangeContext, Unfinished } from './exchange.ts';
 import {
   errorJson,
   type HttpRequest,
@@ -31,8 +31,13 @@ export class JsonExchange extends Exchange {
   readonly #remoteAddress: string | undefined;
   #hasRequest = false;
 
-  constructor(around: Surroundings, route: Route, request: HttpRequest, response: HttpResponse) {
-    super(around, route, request, request.stream?.session ?? request.socket);
+  constructor(
+    context: ExchangeContext,
+    route: Route,
+    request: HttpRequest,
+    response: HttpResponse,
+  ) {
+    super(context, route, request, request.stream?.session ?? request.socket);
     this.#remoteAddress = request.socket.remoteAddress;
     this.#response = response;
     if (route.method.streams === 'both') this.#series = new JsonSeries();
@@ -53,7 +58,7 @@ export class JsonExchange extends Exchange {
     return this.#parse(arrived.take(arrived.length), maxBytes);
   }
 
-  protected override writeAnswer(response: Message): void {
+  protected override writeResponse(response: Message): void {
     this.#writeWhole(200, toJson(this.route.method.response, response));
   }
 
@@ -62,9 +67,9 @@ export class JsonExchange extends Exchange {
     this.writePiece(line, this.sending(line.length));
   }
 
-  protected override piecesOf(response: Message, isAnswer: boolean): Pieces {
+  protected override piecesOf(response: Message, isOnlyResponse: boolean): Pieces {
     const pieces = jsonPieces(this.route.method.response, response);
-    return isAnswer ? sliced(pieces) : lineOf(pieces);
+    return isOnlyResponse ? sliced(pieces) : lineOf(pieces);
   }
 
   protected override writePiece(piece: Uint8Array | string, done: () => void): void {
@@ -72,7 +77,7 @@ export class JsonExchange extends Exchange {
     this.#response.write(piece, done);
   }
 
-  /** Otherwise later answers could fill the memory that the first one waits for. */
+  /** Otherwise later responses could fill the memory that the first one waits for. */
   protected override whenFirst(serve: () => void): void {
     if (this.#response.socket === null) this.#response.on('socket', () => setImmediate(serve));
     else serve();

@@ -1,6 +1,6 @@
 /**
  * Serves HTTP/2 and HTTP/1.1 on one port. Without TLS, the first bytes of a connection tell which it
- * is: HTTP/2 begins with `PRI`, which is no method of HTTP/1.1. With TLS, the handshake tells.
+ * is: HTTP/2 begins with `PRI`, which is not a method of HTTP/1.1. With TLS, the handshake tells.
  */
 import { once } from 'node:events';
 import { createServer, type Server, type ServerResponse } from 'node:http';
@@ -27,7 +27,7 @@ import { CODE, Failure } from '../failures.ts';
 import { destroySoon } from '../http2-teardown.ts';
 import { GrpcExchange, isGrpc, refuseGrpc } from './grpc-exchange.ts';
 import { errorJson, JSON_TYPE } from './http-messages.ts';
-import { foreignHostOf, type HttpSurroundings, serveHttp } from './http-requests.ts';
+import { foreignHostOf, type ListenerContext, serveHttp } from './http-requests.ts';
 import { FIRST_STREAMS, StreamAllowance } from './stream-allowance.ts';
 
 const PREFACE = 'PRI';
@@ -44,7 +44,7 @@ const CLOSE_CHECK_MS = 20;
 const UNKNOWN_METHOD = new Failure(CODE.unimplemented, 'unknown service or method');
 
 export class Listener {
-  readonly #around: HttpSurroundings;
+  readonly #context: ListenerContext;
   /** Accepts all connections, and serves those of HTTP/1.1. */
   readonly #server: Server;
   readonly #http2: Http2Server;
@@ -54,9 +54,9 @@ export class Listener {
   readonly #closeTls: (() => void) | undefined;
   readonly #onTlsFailure: OnTlsFailure | undefined;
 
-  constructor(around: HttpSurroundings, tls: PortTls | undefined, onFailure?: OnTlsFailure) {
+  constructor(context: ListenerContext, tls: PortTls | undefined, onFailure?: OnTlsFailure) {
     this.#onTlsFailure = onFailure;
-    this.#around = around;
+    this.#context = context;
     this.#http2 = this.#buildHttp2();
     const server = this.#buildHttp1();
     this.#server = server;
@@ -93,12 +93,12 @@ export class Listener {
    */
   sweep(nowMs: number): void {
     for (const stream of this.#streams) if (stream.closed) destroySoon(stream);
-    for (const exchange of this.#around.load.open) exchange.sweep(nowMs);
+    for (const exchange of this.#context.load.open) exchange.sweep(nowMs);
   }
 
   /** Lets calls in flight finish, for at most `drainMs`. Then it closes all connections. */
   async close(): Promise<void> {
-    const { load, port } = this.#around;
+    const { load, port } = this.#context;
     const untilMs = port.clock.nowMs() + port.limits.drainMs;
     const closed = new Promise((resolve) => this.#server.close(resolve));
     this.#closeTls?.();
@@ -120,7 +120,7 @@ export class Listener {
     if ('alpnProtocol' in socket) {
       return socket.alpnProtocol === 'h2' ? this.#serveHttp2(socket) : serveHttp1(socket);
     }
-    const timer = setTimeout(end, this.#around.port.limits.headersMs);
+    const timer = setTimeout(end, this.#context.port.limits.headersMs);
     socket.once('close', () => clearTimeout(timer));
     socket.once('end', end);
     const look = (): void => {
@@ -144,7 +144,7 @@ export class Listener {
   }
 
   #buildHttp1(): Server {
-    const { api, limits } = this.#around.port;
+    const { api, limits } = this.#context.port;
     const options = {
       headersTimeout: limits.headersMs,
       // The body of a stream may never end. Each request in it has `receiveMs` (exchange.ts).
@@ -159,14 +159,14 @@ export class Listener {
     const pipelined = new WeakMap<Socket, Set<ServerResponse>>();
     const server = createServer(options, (request, response): void => {
       const { socket } = request;
-      if (response.socket !== null) return serveHttp(this.#around, request, response);
+      if (response.socket !== null) return serveHttp(this.#context, request, response);
       const waiting = pipelined.get(socket) ?? waitingOn(socket);
       pipelined.set(socket, waiting);
       if (waiting.size >= limits.pipelinedRequests) return void socket.destroy();
       waiting.add(response);
       response.once('socket', () => waiting.delete(response));
       api.intake.run(socket, () => {
-        if (!socket.destroyed) serveHttp(this.#around, request, response);
+        if (!socket.destroyed) serveHttp(this.#context, request, response);
       });
     });
     server.maxConnections = limits.connections;
@@ -175,9 +175,9 @@ export class Listener {
 
   /** Node answers the pings of clients, however often they come. */
   #buildHttp2(): Http2Server {
-    const { limits } = this.#around.port;
+    const { limits } = this.#context.port;
     const server = createHttp2Server({
-      // Node would refuse new streams while a long answer is being sent. The port has its own limits.
+      // Node would refuse new streams while a long response is being sent. The port has its own limits.
       maxSessionMemory: Math.ceil((limits.unsentBytes + 2 * limits.rangeBytes) / MIB),
       settings: {
         initialWindowSize: STREAM_WINDOW_BYTES,
@@ -187,7 +187,7 @@ export class Listener {
     });
     server.on('session', (session) => {
       this.#sessions.add(session);
-      this.#around.load.allowances.set(session, new StreamAllowance(session));
+      this.#context.load.allowances.set(session, new StreamAllowance(session));
       session.once('close', () => this.#sessions.delete(session));
       session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
     });
@@ -200,22 +200,22 @@ export class Listener {
     stream.on('close', () => this.#streams.delete(stream));
     // A stream that fails also closes.
     stream.on('error', ignore);
-    this.#around.port.api.intake.run(stream.session ?? stream, () => {
+    this.#context.port.api.intake.run(stream.session ?? stream, () => {
       if (!stream.destroyed && !stream.closed) this.#serveStream(stream, headers);
     });
   }
 
   #serveStream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
-    const around = this.#around;
+    const context = this.#context;
     if (!isGrpc(headers)) {
       const request = new Http2ServerRequest(stream, headers, {}, []);
-      return serveHttp(around, request, new Http2ServerResponse(stream));
+      return serveHttp(context, request, new Http2ServerResponse(stream));
     }
-    const foreign = foreignHostOf(around.port, { headers, socket: stream.session?.socket ?? {} });
+    const foreign = foreignHostOf(context.port, { headers, socket: stream.session?.socket ?? {} });
     if (foreign !== undefined) return refuseGrpc(stream, foreign);
-    const route = around.routes.grpc.get(headers[':path'] ?? '');
+    const route = context.routes.grpc.get(headers[':path'] ?? '');
     if (route === undefined || headers[':method'] !== 'POST') refuseGrpc(stream, UNKNOWN_METHOD);
-    else new GrpcExchange(around, route, stream, headers).begin(headers);
+    else new GrpcExchange(context, route, stream, headers).begin(headers);
   }
 }
 

@@ -17,7 +17,7 @@ export class Load {
   readonly allowances = new WeakMap<object, StreamAllowance>();
   /** How many calls have ended, by method and status. */
   readonly ended = new Map<MethodName, Map<Code, number>>();
-  /** Of requests that are arriving, or wait for their handler or their answer. */
+  /** Of requests that are arriving, or wait for their handler or their response. */
   heldBytes = 0;
 
   /** Of responses that clients have not read yet. */

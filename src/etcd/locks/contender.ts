@@ -7,7 +7,7 @@
  * keeps its place. The first call must not delete the key then, or two clients would hold the lock. So
  * every call writes the key, and deletes it only if nobody has written it since.
  */
-import { nameOf } from '../../api/access/audited-names.ts';
+import { auditedName } from '../../api/access/audited-names.ts';
 import { mayUseLeases, mayWriteKey, type Rules } from '../../kv/access/rules.ts';
 import type { CommandAnswer } from '../../kv/answer.ts';
 import { prefixEnd } from '../../kv/key-range.ts';
@@ -20,11 +20,11 @@ import type { Call } from '../call.ts';
 import { CODE, Failure, FAILURES } from '../failures.ts';
 import { CONTENT_TYPE } from '../keys.ts';
 import { findLease, INVALID_LEASE_ID, isLeaseIdOrZero } from '../leases/client-leases.ts';
-import { writeUntilKnown } from '../leases/repeated-write.ts';
+import { writeUntilKnown } from '../leases/retried-write.ts';
 import { contenderKey, createdAt, mayReadQueue, prefixOf } from './queue-keys.ts';
-import { awaitChange, type Place, readQueueWhenReady } from './queue-reader.ts';
+import { awaitChange, type Position, readQueueWhenReady } from './queue-reader.ts';
 
-interface Wish {
+interface ContendRequest {
   readonly name: Uint8Array;
   /** 0 asks for a lease of its own. */
   readonly lease: LeaseId;
@@ -33,12 +33,12 @@ interface Wish {
 }
 
 /** The key held at `revision`. */
-export interface Victory extends Place {
+export interface Victory extends Position {
   readonly lease: LeaseId;
   readonly revision: number;
 }
 
-interface Joined extends Place {
+interface Joined extends Position {
   readonly lease: LeaseId;
   /** The revision at which this call wrote the key. */
   readonly written: number;
@@ -52,21 +52,26 @@ const LEAVE_MS = 60_000;
 const SESSION_EXPIRED = new Failure(CODE.unknown, 'mutex: session is expired');
 
 /** Calls `onWon`, which must answer the call, or ends the call. */
-export function contend(call: Call<unknown>, wish: Wish, onWon: (victory: Victory) => void): void {
-  const prefix = prefixOf(wish.name);
+export function contend(
+  call: Call<unknown>,
+  request: ContendRequest,
+  onWon: (victory: Victory) => void,
+): void {
+  const prefix = prefixOf(request.name);
   if (prefix instanceof Failure) return call.fail(prefix);
-  if (!isLeaseIdOrZero(wish.lease)) return call.fail(INVALID_LEASE_ID);
-  if ((wish.value?.length ?? 0) > call.port.limits.valueBytes) return call.fail(FAILURES.tooLarge);
+  if (!isLeaseIdOrZero(request.lease)) return call.fail(INVALID_LEASE_ID);
+  if ((request.value?.length ?? 0) > call.port.limits.valueBytes)
+    return call.fail(FAILURES.tooLarge);
   const right = (rules: Rules): boolean =>
     mayUseLeases(rules) &&
     mayReadQueue(prefix)(rules) &&
-    mayWriteKey(rules, contenderKey(prefix, wish.lease));
-  call.asksFor(() => [`${nameOf(prefix)}*`]);
-  if (!call.allows(right) || !call.last()) return;
+    mayWriteKey(rules, contenderKey(prefix, request.lease));
+  call.asksFor(() => [`${auditedName(prefix)}*`]);
+  if (!call.allows(right) || !call.makeLongLived()) return;
   const contender = new Contender(call, prefix, onWon);
-  if (wish.lease === 0) return contender.joinWithOwnLease(wish.value);
-  findLease(call, { id: wish.lease, right }, (isFound) => {
-    if (isFound) contender.join(wish.lease, wish.value);
+  if (request.lease === 0) return contender.joinWithOwnLease(request.value);
+  findLease(call, { id: request.lease, right }, (isFound) => {
+    if (isFound) contender.join(request.lease, request.value);
     else call.fail(FAILURES.leaseNotFound);
   });
 }
@@ -98,8 +103,8 @@ class Contender {
     const call = this.#call;
     const key = contenderKey(this.#prefix, lease);
     // Even if the client has gone: only the answer tells whether there is a key to delete.
-    const repeats = { forMs: call.port.limits.requestMs, isWanted: () => true };
-    writeUntilKnown(call, joining(key, lease, value), repeats, (answer) => {
+    const retries = { forMs: call.port.limits.requestMs, isWanted: () => true };
+    writeUntilKnown(call, joining(key, lease, value), retries, (answer) => {
       if (answer instanceof Failure) return call.fail(answer);
       const joined = {
         key,
@@ -116,7 +121,7 @@ class Contender {
     const call = this.#call;
     readQueueWhenReady(
       call,
-      { prefix: this.#prefix, place: joined },
+      { prefix: this.#prefix, position: joined },
       ({ ahead, own, revision }) => {
         if (own === undefined) return call.fail(SESSION_EXPIRED);
         if (ahead === undefined) {
@@ -133,8 +138,8 @@ class Contender {
   #unlessWon(operation: Operation): void {
     const call = this.#call;
     call.onEnd(() => {
-      const repeats = { forMs: LEAVE_MS, isWanted: () => true };
-      if (!this.#hasWon) writeUntilKnown(call, operation, repeats, () => undefined);
+      const retries = { forMs: LEAVE_MS, isWanted: () => true };
+      if (!this.#hasWon) writeUntilKnown(call, operation, retries, () => undefined);
     });
   }
 }

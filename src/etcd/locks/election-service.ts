@@ -4,7 +4,7 @@ import type { Action, Guard, Transaction } from '../../kv/transactions/transacti
 import { CODE, Failure, FAILURES } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';
 import { bytesOf, checkedKeyOf, CONTENT_TYPE, keyValueOf } from '../keys.ts';
-import type { Received } from '../protocol/messages.ts';
+import type { Incoming } from '../protocol/messages.ts';
 import type { RequestOf } from '../protocol/methods.ts';
 import { contend } from './contender.ts';
 import { Observer } from './observer.ts';
@@ -28,7 +28,7 @@ export function electionService(): Handlers {
 function campaign(request: RequestOf<'Campaign'>, call: CallOf<'Campaign'>): void {
   contend(call, request, ({ createRevision, key, lease, revision }) => {
     const won = { name: request.name, key: bytesOf(key), rev: createRevision, lease };
-    call.answer({ header: call.header(revision), leader: won });
+    call.respond({ header: call.header(revision), leader: won });
   });
 }
 
@@ -41,17 +41,17 @@ function proclaim(request: RequestOf<'Proclaim'>, call: CallOf<'Proclaim'>): voi
   const put = { type: 'put', key, value, contentType: CONTENT_TYPE, keepLifetime: true } as const;
   call.write(whileClaimed(claim, put), (answer) => {
     if (answer.type !== 'transaction') throw new Error(`unexpected answer: ${answer.type}`);
-    if (answer.succeeded) call.answer({ header: call.header(answer.revision) });
+    if (answer.succeeded) call.respond({ header: call.header(answer.revision) });
     else call.fail(NOT_LEADER);
   });
 }
 
-/** It is no error if the caller does not lead any more. */
+/** It is not an error if the caller does not lead any more. */
 function resign(request: RequestOf<'Resign'>, call: CallOf<'Resign'>): void {
   const claim = claimOf(request.leader);
   if (claim instanceof Failure) return call.fail(claim);
   call.write(whileClaimed(claim, { type: 'delete', key: claim.key }), ({ revision }) => {
-    call.answer({ header: call.header(revision) });
+    call.respond({ header: call.header(revision) });
   });
 }
 
@@ -62,7 +62,7 @@ function leader({ name }: RequestOf<'Leader'>, call: CallOf<'Leader'>): void {
     if (view instanceof Failure) return call.fail(view);
     const { first, revision } = view;
     if (first === undefined) return call.fail(NO_LEADER);
-    call.answer({ header: call.header(revision), kv: keyValueOf(first.key, first.item) });
+    call.respond({ header: call.header(revision), kv: keyValueOf(first.key, first.item) });
   });
 }
 
@@ -78,7 +78,7 @@ interface Claim {
   readonly revision: number;
 }
 
-function claimOf(given: Received<'LeaderKey'> | null): Claim | Failure {
+function claimOf(given: Incoming<'LeaderKey'> | null): Claim | Failure {
   if (given === null) return NO_LEADER_KEY;
   const key = checkedKeyOf(given.key);
   if (key instanceof Failure) return key;

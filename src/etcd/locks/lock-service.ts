@@ -11,7 +11,7 @@ export function lockService(): Handlers {
 
 function lock(request: RequestOf<'Lock'>, call: CallOf<'Lock'>): void {
   contend(call, request, ({ key, revision }) => {
-    call.answer({ header: call.header(revision), key: bytesOf(key) });
+    call.respond({ header: call.header(revision), key: bytesOf(key) });
   });
 }
 
@@ -19,6 +19,6 @@ function unlock(request: RequestOf<'Unlock'>, call: CallOf<'Unlock'>): void {
   const key = checkedKeyOf(request.key);
   if (key instanceof Failure) return call.fail(key);
   call.write({ type: 'delete', key, prev: false }, ({ revision }) => {
-    call.answer({ header: call.header(revision) });
+    call.respond({ header: call.header(revision) });
   });
 }

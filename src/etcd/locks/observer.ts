@@ -20,10 +20,10 @@ export class Observer {
     this.#call = call;
     this.#prefix = prefix;
     call.onDrain(() => {
-      const goOn = this.#onRoom;
+      const resume = this.#onRoom;
       this.#isFull = false;
       this.#onRoom = undefined;
-      goOn?.();
+      resume?.();
     });
   }
 
@@ -65,8 +65,8 @@ export class Observer {
       this.#isFull = true;
   }
 
-  #whenRoom(goOn: () => void): void {
-    if (this.#isFull) this.#onRoom = goOn;
-    else goOn();
+  #whenRoom(resume: () => void): void {
+    if (this.#isFull) this.#onRoom = resume;
+    else resume();
   }
 }

@@ -1,6 +1,6 @@
 /** Reads and watches the queue of a lock or an election (queue-keys.ts) for a call that waits. */
 import type { Walk } from '../../api/range-scan.ts';
-import { nameOf } from '../../api/access/audited-names.ts';
+import { auditedName } from '../../api/access/audited-names.ts';
 import type { Watched } from '../../host/watches/watch-index.ts';
 import type { WatchResult } from '../../host/watches/watches.ts';
 import { rangeOfPrefix } from '../../kv/key-range.ts';
@@ -9,7 +9,7 @@ import type { PageEntry } from '../../storage/state/state-reader.ts';
 import type { Call } from '../call.ts';
 import { type Failure, FAILURES, notDone } from '../failures.ts';
 import { failureOf, scanOf } from '../kv/reading.ts';
-import { isPassing, REPEAT_PAUSE_MS } from '../leases/repeated-write.ts';
+import { isTransient, RETRY_PAUSE_MS } from '../leases/retried-write.ts';
 import { mayReadQueue } from './queue-keys.ts';
 
 /** The queue at one revision. */
@@ -23,14 +23,14 @@ export interface QueueView {
   readonly ahead: Key | undefined;
 }
 
-export interface Place {
+export interface Position {
   readonly key: Key;
   readonly createRevision: number;
 }
 
 interface QueueQuery {
   readonly prefix: Key;
-  readonly place?: Place;
+  readonly position?: Position;
 }
 
 /** A linearizable read. `done` is not called if the call is over. */
@@ -40,7 +40,7 @@ export function readQueue(
   done: (view: QueueView | Failure) => void,
 ): void {
   const right = mayReadQueue(query.prefix);
-  call.asksFor(() => [`${nameOf(query.prefix)}*`]);
+  call.asksFor(() => [`${auditedName(query.prefix)}*`]);
   if (call.isOver || !call.allows(right)) return;
   call.replica.read({ consistency: 'linearizable', deadlineMs: call.deadlineMs }, (grant) => {
     if (call.isOver || !call.allows(right)) return;
@@ -51,19 +51,19 @@ export function readQueue(
 
 function viewAt(
   call: Call<unknown>,
-  { place, prefix, revision }: QueueQuery & { readonly revision: number },
+  { position, prefix, revision }: QueueQuery & { readonly revision: number },
   done: (view: QueueView | Failure) => void,
 ): void {
   let first: PageEntry | undefined;
   let own: PageEntry | undefined;
-  let ahead: Place | undefined;
+  let ahead: Position | undefined;
   const visit = (entry: PageEntry): void => {
     const { key } = entry;
     const { createRevision } = entry.item;
     if (first === undefined || createRevision < first.item.createRevision) first = entry;
-    if (place === undefined) return;
-    if (key === place.key && createRevision === place.createRevision) own = entry;
-    const isAhead = createRevision < place.createRevision;
+    if (position === undefined) return;
+    if (key === position.key && createRevision === position.createRevision) own = entry;
+    const isAhead = createRevision < position.createRevision;
     if (isAhead && createRevision > (ahead?.createRevision ?? 0)) ahead = { key, createRevision };
   };
   const take: Walk['take'] = ({ entries, next }) => {
@@ -84,8 +84,8 @@ export function readQueueWhenReady(
 ): void {
   readQueue(call, query, (view) => {
     if ('revision' in view) done(view);
-    else if (!isPassing(view)) call.fail(view);
-    else setTimeout(() => readQueueWhenReady(call, query, done), REPEAT_PAUSE_MS);
+    else if (!isTransient(view)) call.fail(view);
+    else setTimeout(() => readQueueWhenReady(call, query, done), RETRY_PAUSE_MS);
   });
 }
 

@@ -6,17 +6,17 @@ import {
   MAX_DEPTH,
   MESSAGES,
   type MessageName,
-  type Received,
-  type Sent,
+  type Incoming,
+  type Outgoing,
 } from './messages.ts';
 import type { PartCount } from './part-count.ts';
 
 export interface BinaryCodec<Name extends MessageName> {
   /** Throws if the bytes are malformed, or nested too deeply. */
-  readonly decode: (bytes: Uint8Array) => Received<Name>;
-  readonly encode: (message: Sent<Name>) => Uint8Array;
+  readonly decode: (bytes: Uint8Array) => Incoming<Name>;
+  readonly encode: (message: Outgoing<Name>) => Uint8Array;
   /** With the prefix that it has in gRPC: one byte for "not compressed", and four for the length. */
-  readonly frame: (message: Sent<Name>) => Uint8Array;
+  readonly frame: (message: Outgoing<Name>) => Uint8Array;
 }
 
 export const PREFIX_BYTES = 5;

@@ -1,22 +1,17 @@
 /**
  * Reads a request in JSON, as etcd's gateway does. It follows the table of messages, counts the
- * parts as it goes, and builds nothing of unknown members. `JSON.parse` would build them all, and
+ * parts as it goes, and builds nothing of unknown fields. `JSON.parse` would build them all, and
  * takes half a second for as many names as a valid transaction can have, if they all differ.
  */
 import { JsonTokens } from './json-tokens.ts';
-import { ENUMS, type Field, MESSAGES, type MessageName, type Received } from './messages.ts';
+import { ENUM_NAMES, type NamedField, namedFieldsOf } from './json.ts';
+import { type Field, MESSAGES, type MessageName, type Incoming } from './messages.ts';
 import { BadRequest, type PartCount } from './part-count.ts';
-
-interface Member {
-  readonly name: string;
-  readonly type: string;
-  readonly rule?: Field[2];
-}
 
 interface Layout {
   /** By their names in both spellings: `range_end` and `rangeEnd`. */
-  readonly members: ReadonlyMap<string, Member>;
-  /** The message with all members left out. */
+  readonly fields: ReadonlyMap<string, NamedField>;
+  /** The message with all fields left out. */
   readonly empty: Readonly<Record<string, unknown>>;
 }
 
@@ -25,22 +20,21 @@ const BASE64 = /^[\w+/-]*={0,2}$/;
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
 
-const NAMES: ReadonlyMap<string, readonly string[]> = new Map(Object.entries(ENUMS));
 const LAYOUTS: ReadonlyMap<string, Layout> = new Map(
   Object.entries(MESSAGES).map(([type, fields]) => [type, layoutOf(fields)]),
 );
 
 function layoutOf(fields: Readonly<Record<string, Field>>): Layout {
-  const all = Object.entries(fields).map(([name, [, type, rule]]) => ({ name, type, rule }));
-  const spellings = all.flatMap((member) => {
-    const camelName = member.name.replaceAll(/_(.)/g, (_, letter: string) => letter.toUpperCase());
-    return [member.name, camelName].map((name) => [name, member] as const);
+  const all = namedFieldsOf(fields);
+  const spellings = all.flatMap((field) => {
+    const camelName = field.name.replaceAll(/_(.)/g, (_, letter: string) => letter.toUpperCase());
+    return [field.name, camelName].map((name) => [name, field] as const);
   });
-  const empty = Object.fromEntries(all.map((member) => [member.name, absentOf(member)]));
-  return { members: new Map(spellings), empty };
+  const empty = Object.fromEntries(all.map((field) => [field.name, absentOf(field)]));
+  return { fields: new Map(spellings), empty };
 }
 
-function absentOf({ rule, type }: Member): unknown {
+function absentOf({ rule, type }: NamedField): unknown {
   if (rule === 'repeated') return [];
   if (rule === 'oneof' || type in MESSAGES) return null;
   if (type === 'bytes') return NO_BYTES;
@@ -48,12 +42,12 @@ function absentOf({ rule, type }: Member): unknown {
   return type === 'bool' ? false : 0;
 }
 
-/** No text at all is an empty message. Throws `BadRequest`, which names a member that is wrong. */
+/** An empty body is an empty message. Throws `BadRequest`, which names a field that is wrong. */
 export function fromJson<Name extends MessageName>(
   name: Name,
   bytes: Buffer,
   count: PartCount,
-): Received<Name>;
+): Incoming<Name>;
 export function fromJson(name: MessageName, bytes: Buffer, count: PartCount): unknown {
   const json = new JsonTokens(bytes, count);
   if (json.isAtEnd) return { ...LAYOUTS.get(name)?.empty };
@@ -62,7 +56,7 @@ export function fromJson(name: MessageName, bytes: Buffer, count: PartCount): un
   return request;
 }
 
-function readValue(json: JsonTokens, { name, type }: Member, depth: number): unknown {
+function readValue(json: JsonTokens, { name, type }: NamedField, depth: number): unknown {
   const layout = LAYOUTS.get(type);
   if (layout !== undefined && json.takes('{')) return readMessage(json, layout, depth);
   const value = json.scalar(depth);
@@ -70,22 +64,22 @@ function readValue(json: JsonTokens, { name, type }: Member, depth: number): unk
   if (type === 'bytes') return bytesOf(value) ?? refuse(name, 'a string in base64');
   if (type === 'string') return typeof value === 'string' ? value : refuse(name, 'a string');
   if (type === 'bool') return typeof value === 'boolean' ? value : refuse(name, 'true or false');
-  const names = NAMES.get(type);
+  const names = ENUM_NAMES.get(type);
   if (names === undefined) return integerOf(value) ?? refuse(name, 'a whole number');
   const named = typeof value === 'string' ? names.indexOf(value) : -1;
   return named >= 0 ? named : (integerOf(value) ?? refuse(name, `one of ${names.join(', ')}`));
 }
 
-function readMessage(json: JsonTokens, { empty, members }: Layout, depth: number): unknown {
+function readMessage(json: JsonTokens, { empty, fields }: Layout, depth: number): unknown {
   json.count.addMessage(depth);
   const message = { ...empty };
   let alternative: string | undefined;
   for (let isMore = !json.takes('}'); isMore; isMore = json.goesOn('}')) {
-    const member = members.get(json.name());
-    if (member === undefined) json.scalar(depth + 1);
-    if (member === undefined || json.takes('null')) continue;
-    const { name, rule } = member;
-    message[name] = (rule === 'repeated' ? readList : readValue)(json, member, depth + 1);
+    const field = fields.get(json.name());
+    if (field === undefined) json.scalar(depth + 1);
+    if (field === undefined || json.takes('null')) continue;
+    const { name, rule } = field;
+    message[name] = (rule === 'repeated' ? readList : readValue)(json, field, depth + 1);
     if (rule !== 'oneof' || alternative === name) continue;
     if (alternative !== undefined) {
       throw new BadRequest(`only one of ${alternative} and ${name} may be given`);
@@ -95,11 +89,11 @@ function readMessage(json: JsonTokens, { empty, members }: Layout, depth: number
   return message;
 }
 
-function readList(json: JsonTokens, member: Member, depth: number): readonly unknown[] {
-  if (!json.takes('[')) return refuse(member.name, 'a list');
+function readList(json: JsonTokens, field: NamedField, depth: number): readonly unknown[] {
+  if (!json.takes('[')) return refuse(field.name, 'a list');
   const list: unknown[] = [];
   for (let isMore = !json.takes(']'); isMore; isMore = json.goesOn(']')) {
-    list.push(readValue(json, member, depth));
+    list.push(readValue(json, field, depth));
   }
   return list;
 }

@@ -13,7 +13,7 @@ const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 const FIELDS_OF_ESCAPED = 4;
 
 export class JsonTokens {
-  /** Counts each member and element. */
+  /** Counts each field and element. */
   readonly count: PartCount;
   readonly #bytes: Buffer;
   /** One character a byte. */
@@ -44,14 +44,14 @@ export class JsonTokens {
     return true;
   }
 
-  /** After a member or an element: takes the comma, or else the bracket. */
+  /** After a field or an element: takes the comma, or else the bracket. */
   goesOn(bracket: '}' | ']'): boolean {
     this.count.addFields(1);
     if (this.takes(',')) return true;
     return this.takes(bracket) ? false : refuse();
   }
 
-  /** The name of a member. Takes its colon too. */
+  /** The name of a field. Takes its colon too. */
   name(): string {
     const name = this.takes('"') ? this.#restOfString() : refuse();
     return this.takes(':') ? name : refuse();

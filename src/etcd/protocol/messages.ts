@@ -30,7 +30,7 @@ const header = [1, 'ResponseHeader'] as const;
 export const MESSAGES = {
   /** Stands for every message without fields, and for those whose fields this port never reads. */
   Empty: {},
-  /** Stands for every answer that has only a header. */
+  /** Stands for every response that has only a header. */
   HeaderResponse: { header },
   ResponseHeader: {
     cluster_id: [1, 'uint64'],
@@ -218,31 +218,31 @@ export type MessageName = keyof Messages;
  * `Number.isSafeInteger`. An enum is a number, and may be one that has no name. Bytes are views of the
  * request: copy what you keep for long.
  */
-export type Received<Name extends MessageName> = {
-  readonly [Key in keyof Messages[Name]]: ReceivedField<Messages[Name][Key]>;
+export type Incoming<Name extends MessageName> = {
+  readonly [Key in keyof Messages[Name]]: IncomingField<Messages[Name][Key]>;
 };
 
 /** A message to send. What is absent, 0, false or empty is left out. */
-export type Sent<Name extends MessageName> = {
-  readonly [Key in keyof Messages[Name]]?: SentField<Messages[Name][Key]> | undefined;
+export type Outgoing<Name extends MessageName> = {
+  readonly [Key in keyof Messages[Name]]?: OutgoingField<Messages[Name][Key]> | undefined;
 };
 
-type ReceivedField<Of> = Of extends readonly [number, infer Type, 'repeated']
-  ? readonly ReceivedValue<Type>[]
+type IncomingField<Of> = Of extends readonly [number, infer Type, 'repeated']
+  ? readonly IncomingValue<Type>[]
   : Of extends readonly [number, infer Type, 'oneof']
-    ? ReceivedValue<Type> | null
+    ? IncomingValue<Type> | null
     : Of extends readonly [number, infer Type]
-      ? ReceivedValue<Type> | (Type extends MessageName ? null : never)
+      ? IncomingValue<Type> | (Type extends MessageName ? null : never)
       : never;
 
-type SentField<Of> = Of extends readonly [number, infer Type, 'repeated']
-  ? readonly SentValue<Type>[]
+type OutgoingField<Of> = Of extends readonly [number, infer Type, 'repeated']
+  ? readonly OutgoingValue<Type>[]
   : Of extends readonly [number, infer Type, ...unknown[]]
-    ? SentValue<Type>
+    ? OutgoingValue<Type>
     : never;
 
-type ReceivedValue<Type> = Type extends MessageName ? Received<Type> : Scalar<Type>;
-type SentValue<Type> = Type extends MessageName ? Sent<Type> : Scalar<Type>;
+type IncomingValue<Type> = Type extends MessageName ? Incoming<Type> : Scalar<Type>;
+type OutgoingValue<Type> = Type extends MessageName ? Outgoing<Type> : Scalar<Type>;
 
 type Scalar<Type> = Type extends 'bytes'
   ? Uint8Array

@@ -1,5 +1,5 @@
 /** The methods of etcd's v3 API, with their paths in gRPC and in JSON. */
-import type { MessageName, Received, Sent } from './messages.ts';
+import type { MessageName, Incoming, Outgoing } from './messages.ts';
 
 export interface Method {
   /** With its package, as in the path of a gRPC call. */
@@ -123,8 +123,8 @@ export const METHODS = {
 } as const satisfies Record<string, Method>;
 
 export type MethodName = keyof typeof METHODS;
-export type RequestOf<Name extends MethodName> = Received<(typeof METHODS)[Name]['request']>;
-export type ResponseOf<Name extends MethodName> = Sent<(typeof METHODS)[Name]['response']>;
+export type RequestOf<Name extends MethodName> = Incoming<(typeof METHODS)[Name]['request']>;
+export type ResponseOf<Name extends MethodName> = Outgoing<(typeof METHODS)[Name]['response']>;
 
 export const METHOD_NAMES = Object.keys(METHODS).filter(
   (name): name is MethodName => name in METHODS,

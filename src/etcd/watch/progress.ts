@@ -1,19 +1,19 @@
 /**
- * Answers without events. The revision in their header promises that every event up to it has been
- * sent, and clients go on from there. So such an answer waits until the promise is true for a revision
+ * Responses without events. The revision in their header promises that every event up to it has been
+ * sent, and clients continue from there. So such a response waits until the promise is true for a revision
  * that is not below the last header of the stream.
  */
 import type { StreamWatch } from './stream-watch.ts';
 import type { WatchOutput } from './watch-output.ts';
-import { NO_WATCH_ID } from './watch-wish.ts';
+import { NO_WATCH_ID } from './watch-request.ts';
 
 /** A watch advances silently over changes of other keys, so it has to be looked at again. */
 const FIRST_PAUSE_MS = 1;
 const LONGEST_PAUSE_MS = 100;
-/** Further requests that wait at the same time share these answers. */
-const OWED_ANSWERS = 16;
+/** Further requests that wait at the same time share these responses. */
+const OWED_RESPONSES = 16;
 
-export class Progress {
+export class WatchProgress {
   readonly #output: WatchOutput;
   readonly #watches: ReadonlyMap<number, StreamWatch>;
   /** Watches that owe their client a notification. */
@@ -32,7 +32,7 @@ export class Progress {
 
   /** The client asks for the progress of all watches, up to this revision at least. */
   request(revision: number): void {
-    if (this.#requests.length === OWED_ANSWERS) this.#requests.pop();
+    if (this.#requests.length === OWED_RESPONSES) this.#requests.pop();
     this.#requests.push(revision);
     this.#pauseMs = FIRST_PAUSE_MS;
     this.#enqueue();
@@ -62,13 +62,13 @@ export class Progress {
     this.#isQueued = true;
     this.#output.queue.add(() => {
       this.#isQueued = false;
-      this.#answerRequests();
+      this.#respondToRequests();
       this.#notifySilent();
       if (this.#requests.length > 0 || this.#silent.size > 0) this.#enqueueLater();
     });
   }
 
-  #answerRequests(): void {
+  #respondToRequests(): void {
     if (this.#requests.length === 0) return;
     const revision = this.#promiseFor([...this.#watches.values()]);
     if (revision === undefined) return;
@@ -90,7 +90,7 @@ export class Progress {
 
   /**
    * The highest revision that can be promised for these watches now. There is none while one of them
-   * starts in the future: its client would go on from the promise, and get events from before its start.
+   * starts in the future: its client would continue from the promise, and get events from before its start.
    */
   #promiseFor(watches: readonly StreamWatch[]): number | undefined {
     let revision = this.#output.currentRevision;

@@ -2,23 +2,23 @@
  * One watch of a stream. It asks for further changes only when it has sent the last ones. If its client
  * is so far behind that they cannot be held, it forgets them and reads them again when its turn comes.
  */
-import { mapInSteps } from '../../api/list-steps.ts';
+import { mapInSteps } from '../../api/turns.ts';
 import { SMALL_BYTES } from '../../api/memory-budget.ts';
 import type { Resumable } from '../../api/resume-points.ts';
-import { memoryOfChanges } from '../../api/watched-changes.ts';
+import { memoryOfChanges } from '../../api/memory-estimates.ts';
 import type { Watch, WatchResult } from '../../host/watches/watches.ts';
 import type { ChangedItem } from '../../storage/state/change-reader.ts';
 import { FAILURES } from '../failures.ts';
-import type { Sent } from '../protocol/messages.ts';
+import type { Outgoing } from '../protocol/messages.ts';
 import { eventOf, fragmentsOf } from './events.ts';
 import { KeyWatch, needsNoHistory } from './key-watch.ts';
 import type { WatchOutput } from './watch-output.ts';
-import type { WatchRequest } from './watch-wish.ts';
+import type { WatchRequest } from './watch-request.ts';
 
 interface StreamWatchOptions {
   readonly id: number;
   readonly after: number;
-  readonly wish: WatchRequest;
+  readonly request: WatchRequest;
   readonly output: WatchOutput;
   /** Its client has asked for progress and heard nothing for `progressMs`, or needs a newer revision to resume from. */
   readonly onSilent: (watch: StreamWatch) => void;
@@ -26,7 +26,7 @@ interface StreamWatchOptions {
   readonly onCompacted: (watch: StreamWatch) => void;
 }
 
-type Events = readonly Sent<'Event'>[];
+type Events = readonly Outgoing<'Event'>[];
 
 export class StreamWatch implements Resumable {
   readonly id: number;
@@ -48,20 +48,20 @@ export class StreamWatch implements Resumable {
   #isClosed = false;
 
   constructor(options: StreamWatchOptions) {
-    const { after, id, onSilent, output, wish } = options;
+    const { after, id, onSilent, output, request } = options;
     const { port, replica } = output.call;
     this.id = id;
     this.after = after;
     this.#known = after;
-    this.#resumesAfter = wish.after ?? after - 1;
+    this.#resumesAfter = request.after ?? after - 1;
     port.api.resumePoints.add(this);
     this.#options = options;
     this.#compactedRevision = replica.store.compactedRevision;
-    if (wish.wantsProgress) {
+    if (request.wantsProgress) {
       this.#silence = setTimeout(() => onSilent(this), port.limits.progressMs);
     }
     this.#source = this.#open(after);
-    this.#goOn();
+    this.#continue();
   }
 
   /** Every event up to this revision has been sent. */
@@ -94,11 +94,11 @@ export class StreamWatch implements Resumable {
 
   /** etcdctl prints a notification that it has not asked for, so none is sent without need. */
   renewResumePoint(): void {
-    const { onSilent, output, wish } = this.#options;
+    const { onSilent, output, request } = this.#options;
     const { store } = output.call.replica;
     const { toldUpTo } = this;
     if (toldUpTo <= this.#known || this.#stoppedAt !== undefined) return;
-    const { wantsPrev: withBefore, watched } = wish;
+    const { wantsPrev: withBefore, watched } = request;
     const item = watched.type === 'key' && !this.#isCompacted ? store.item(watched.key) : undefined;
     if (needsNoHistory(item, { after: this.#resumesAfter, withBefore }))
       this.#unchangedUpTo = toldUpTo;
@@ -113,22 +113,22 @@ export class StreamWatch implements Resumable {
   }
 
   #open(after: number): Watch {
-    const { output, wish } = this.#options;
+    const { output, request } = this.#options;
     const { port, replica } = output.call;
-    const { wantsPrev: withBefore, watched } = wish;
+    const { wantsPrev: withBefore, watched } = request;
     if (watched.type === 'key') return new KeyWatch(port, watched.key, { after, withBefore });
     return replica.watch({ watched, after, withBefore });
   }
 
   #pull(done: (result: WatchResult) => void): void {
     this.#source.pull((error, result) => {
-      // The client goes on at another member.
+      // The client continues at another member.
       if (error !== undefined) this.#options.output.call.fail(FAILURES.unreadable);
       else done(result);
     });
   }
 
-  #goOn(): void {
+  #continue(): void {
     this.#stoppedAt = undefined;
     if (this.#isClosed) return;
     this.#pull((result) => {
@@ -140,7 +140,7 @@ export class StreamWatch implements Resumable {
   #enqueue(changes: readonly ChangedItem[]): void {
     const { output } = this.#options;
     const first = changes.find((change) => this.#wants(change));
-    if (first === undefined) return this.#goOn();
+    if (first === undefined) return this.#continue();
     const after = first.revision - 1;
     this.#stoppedAt = after;
     const { isBlocked } = output.queue;
@@ -185,14 +185,14 @@ export class StreamWatch implements Resumable {
 
   /** Only for the running step of the queue, which lasts until all events are made. */
   #send(changes: readonly ChangedItem[], after: number): void {
-    const { output, wish } = this.#options;
+    const { output, request } = this.#options;
     const { port, share } = output.call;
     const { turns } = port.api.capacity;
     const missingBytes = memoryOfChanges(changes) - share.keptBytes;
     if (missingBytes > 0 && !share.take(missingBytes)) return this.#readAgain(after, missingBytes);
     const release = output.queue.hold();
     const steps = mapInSteps(changes, (change) => {
-      const withPrev = wish.wantsPrev && change.revision > this.#compactedRevision;
+      const withPrev = request.wantsPrev && change.revision > this.#compactedRevision;
       return this.#wants(change) ? eventOf(change, withPrev) : undefined;
     });
     const make = (): void =>
@@ -206,25 +206,25 @@ export class StreamWatch implements Resumable {
   }
 
   #wants({ item }: ChangedItem): boolean {
-    const { wantsDeletes, wantsPuts } = this.#options.wish;
+    const { wantsDeletes, wantsPuts } = this.#options.request;
     return item === undefined ? wantsDeletes : wantsPuts;
   }
 
   #tell(events: Events): void {
     if (this.#isClosed) return;
-    const { output, wish } = this.#options;
+    const { output, request } = this.#options;
     const maxBytes = output.call.port.limits.requestBytes;
-    const parts = wish.wantsFragments ? fragmentsOf(events, maxBytes) : [events];
+    const parts = request.wantsFragments ? fragmentsOf(events, maxBytes) : [events];
     const { upTo } = this.#source;
     this.#silence?.refresh();
     this.#known = events.at(-1)?.kv?.mod_revision ?? this.#known;
     this.#resumesAfter = this.#known;
     for (const [at, part] of parts.entries()) {
-      // An answer without events would be a promise of progress.
+      // A response without events would be a promise of progress.
       if (part.length === 0) continue;
       output.send(upTo, { watch_id: this.id, events: part, fragment: at < parts.length - 1 });
     }
-    this.#goOn();
+    this.#continue();
   }
 
   /** Tells the lowest revision at which a new watch can start. */

@@ -1,8 +1,8 @@
 /** The sending side of a stream of watches, which all of its watches share. */
 import type { Share } from '../../api/memory-budget.ts';
 import type { CallOf } from '../handlers.ts';
-import type { Sent } from '../protocol/messages.ts';
-import { SendQueue } from './send-queue.ts';
+import type { Outgoing } from '../protocol/messages.ts';
+import type { Call } from '../call.ts';
 
 /** What all streams of the port use together. */
 export interface WatchTotals {
@@ -14,7 +14,7 @@ const HELD_BYTES = 4 * 1024 * 1024;
 
 export class WatchOutput {
   readonly call: CallOf<'Watch'>;
-  readonly queue: SendQueue<Sent<'WatchResponse'>>;
+  readonly queue: SendQueue<Outgoing<'WatchResponse'>>;
   /** Events that wait until their client reads. */
   readonly #held: Share;
   #revision = 1;
@@ -38,7 +38,7 @@ export class WatchOutput {
   }
 
   /** Only for the running step of the queue. */
-  send(revision: number, response: Omit<Sent<'WatchResponse'>, 'header'>): void {
+  send(revision: number, response: Omit<Outgoing<'WatchResponse'>, 'header'>): void {
     this.#revision = Math.max(this.#revision, revision);
     this.queue.send({ header: this.call.header(this.#revision), ...response });
   }
@@ -53,5 +53,63 @@ export class WatchOutput {
 
   release(bytes: number): void {
     if (bytes !== 0) this.#held.keep(-bytes);
+  }
+}
+
+/** A step may send several messages. Nothing comes between them. */
+type Step = () => void;
+
+/** Decides when a stream may send: one step after the other, and only while the client reads. */
+class SendQueue<Response> {
+  readonly #call: Call<Response>;
+  readonly #steps = new Set<{ readonly run: Step }>();
+  #isFull = false;
+  #holds = 0;
+  #isRunning = false;
+
+  constructor(call: Call<Response>) {
+    this.#call = call;
+    call.onDrain(() => {
+      this.#isFull = false;
+      this.#run();
+    });
+    call.onEnd(() => this.#steps.clear());
+  }
+
+  /** Whether a step that is added now must wait for the client or for the disk. */
+  get isBlocked(): boolean {
+    return this.#isFull || this.#holds > 0;
+  }
+
+  /** May run the step before it returns. */
+  add(run: Step): void {
+    if (this.#call.isOver) return;
+    this.#steps.add({ run });
+    this.#run();
+  }
+
+  /** Only for the step that is running. */
+  send(response: Response): void {
+    if (!this.#call.send(response)) this.#isFull = true;
+  }
+
+  /** Makes the running step last until the returned function is called. */
+  hold(): () => void {
+    this.#holds += 1;
+    return () => {
+      this.#holds -= 1;
+      this.#run();
+    };
+  }
+
+  #run(): void {
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    for (const step of this.#steps) {
+      if (this.isBlocked) break;
+      this.#steps.delete(step);
+      step.run();
+    }
+    this.#isRunning = false;
   }
 }

@@ -2,23 +2,23 @@
  * A stream of watches: takes the client's requests, and carries them out in their order.
  *
  * Before it creates a watch or tells progress, the replica catches up with the leader. So the watch
- * knows of every write and compaction that any member has acknowledged. Without a leader it goes on
+ * knows of every write and compaction that any member has acknowledged. Without a leader it continues
  * from what the replica has, as etcd does; a client that does not want this sends `hasleader`.
  */
-import { nameOfRange } from '../../api/access/audited-names.ts';
+import { auditedRange } from '../../api/access/audited-names.ts';
 import { rangeOfWatched } from '../../host/watches/watch-index.ts';
 import { mayReadRange } from '../../kv/access/rules.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import { CODE, Failure, FAILURES, notDone } from '../failures.ts';
-import type { CallOf, StreamListener } from '../handlers.ts';
-import type { Received } from '../protocol/messages.ts';
-import { Progress } from './progress.ts';
+import type { CallOf, Handlers, StreamListener } from '../handlers.ts';
+import type { Incoming } from '../protocol/messages.ts';
+import { WatchProgress } from './progress.ts';
 import { StreamWatch } from './stream-watch.ts';
 import { WatchOutput, type WatchTotals } from './watch-output.ts';
-import { NO_WATCH_ID, type WatchRequest, watchRequestOf } from './watch-wish.ts';
+import { NO_WATCH_ID, type WatchRequest, watchRequestOf } from './watch-request.ts';
 
 type Request =
-  | { readonly type: 'create'; readonly wish: WatchRequest }
+  | { readonly type: 'create'; readonly watch: WatchRequest }
   | { readonly type: 'refuse'; readonly reason: string }
   | { readonly type: 'cancel'; readonly id: number }
   | { readonly type: 'progress' };
@@ -30,12 +30,17 @@ const DUPLICATE_ID = 'mvcc: duplicate watch ID provided on the WatchStream';
 /** Clients compare the whole text. */
 const DENIED = `rpc error: code = PermissionDenied desc = ${FAILURES.permissionDenied.text}`;
 
-export class WatchStream implements StreamListener<Received<'WatchRequest'>> {
+export function watchService(): Handlers {
+  const totals: WatchTotals = { watches: 0 };
+  return { Watch: (call) => new WatchStream(call, totals) };
+}
+
+class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
   readonly #call: CallOf<'Watch'>;
   readonly #totals: WatchTotals;
   readonly #output: WatchOutput;
   readonly #watches = new Map<number, StreamWatch>();
-  readonly #progress: Progress;
+  readonly #progress: WatchProgress;
   #arrived: Request[] = [];
   #isBusy = false;
   #nextId = 0;
@@ -44,13 +49,13 @@ export class WatchStream implements StreamListener<Received<'WatchRequest'>> {
     this.#call = call;
     this.#totals = totals;
     this.#output = new WatchOutput(call);
-    this.#progress = new Progress(this.#output, this.#watches);
+    this.#progress = new WatchProgress(this.#output, this.#watches);
     call.onEnd(() => {
       for (const watch of this.#watches.values()) this.#remove(watch);
     });
   }
 
-  onRequest(message: Received<'WatchRequest'>): void {
+  onRequest(message: Incoming<'WatchRequest'>): void {
     const request = requestOf(message);
     if (request === undefined) return;
     this.#arrived.push(request);
@@ -58,7 +63,7 @@ export class WatchStream implements StreamListener<Received<'WatchRequest'>> {
     this.#takeArrived();
   }
 
-  /** The watches go on: a client of the JSON API has no other way to send its request. */
+  /** The watches continue: a client of the JSON API has no other way to send its request. */
   onHalfClose(): void {}
 
   /** All requests that have arrived share one round to the leader. */
@@ -99,7 +104,7 @@ export class WatchStream implements StreamListener<Received<'WatchRequest'>> {
     const revision = Math.max(known, this.#output.currentRevision);
     switch (request.type) {
       case 'create':
-        return this.#create(request.wish, revision);
+        return this.#create(request.watch, revision);
       case 'refuse':
         return this.#refuse(request.reason, revision);
       case 'cancel':
@@ -111,8 +116,8 @@ export class WatchStream implements StreamListener<Received<'WatchRequest'>> {
     }
   }
 
-  #create(wish: WatchRequest, revision: number): void {
-    const reason = this.#reasonAgainst(wish);
+  #create(request: WatchRequest, revision: number): void {
+    const reason = this.#reasonAgainst(request);
     if (reason !== undefined) return this.#refuse(reason, revision);
     const { watches } = this.#call.port.limits;
     if (this.#totals.watches >= watches) {
@@ -121,11 +126,11 @@ export class WatchStream implements StreamListener<Received<'WatchRequest'>> {
       if (this.#watches.size > 0) return this.#refuse(full, revision);
       return this.#call.fail(new Failure(CODE.unavailable, full));
     }
-    const id = wish.id ?? this.#freeId();
+    const id = request.id ?? this.#freeId();
     const watch = new StreamWatch({
       id,
-      after: wish.after ?? revision,
-      wish,
+      after: request.after ?? revision,
+      request,
       output: this.#output,
       onSilent: (silent) => this.#progress.notify(silent),
       onCompacted: (ended) => this.#remove(ended),
@@ -138,7 +143,7 @@ export class WatchStream implements StreamListener<Received<'WatchRequest'>> {
   /** The rights are checked only here, because the port ends the stream when they change. */
   #reasonAgainst({ id, watched }: WatchRequest): string | undefined {
     const range = rangeOfWatched(watched);
-    this.#call.asksFor(() => [nameOfRange(range)]);
+    this.#call.asksFor(() => [auditedRange(range)]);
     const refusal = this.#call.refusalOf((rules) => mayReadRange(rules, range) === 'all');
     if (refusal !== undefined) return DENIED;
     return id !== undefined && this.#watches.has(id) ? DUPLICATE_ID : undefined;
@@ -171,11 +176,13 @@ export class WatchStream implements StreamListener<Received<'WatchRequest'>> {
 }
 
 /** `undefined` for a kind of request that this version does not know, which etcd ignores too. */
-function requestOf(message: Received<'WatchRequest'>): Request | undefined {
+function requestOf(message: Incoming<'WatchRequest'>): Request | undefined {
   const { cancel_request: cancel, create_request: create, progress_request: progress } = message;
   if (create !== null) {
-    const wish = watchRequestOf(create);
-    return typeof wish === 'string' ? { type: 'refuse', reason: wish } : { type: 'create', wish };
+    const watch = watchRequestOf(create);
+    return typeof watch === 'string'
+      ? { type: 'refuse', reason: watch }
+      : { type: 'create', watch };
   }
   if (cancel !== null) return { type: 'cancel', id: cancel.watch_id };
   return progress === null ? undefined : { type: 'progress' };

@@ -3,7 +3,7 @@
  * read. Routes about several keys check the rest themselves: reads leave out what the token may not
  * read (further-rights.ts), and writes are checked as a whole (request/write.ts).
  */
-import { nameOf, nameOfRange } from '../../api/access/audited-names.ts';
+import { auditedName, auditedRange } from '../../api/access/audited-names.ts';
 import { hasKeys } from '../../api/caller.ts';
 import {
   mayReadAccess,
@@ -99,7 +99,7 @@ export function namesInTarget(target: Target): readonly string[] {
   const { query, rest, route } = target;
   if (rest === '') return route === '/v1/kv' || route === '/v1/watch' ? [keysIn(query)] : [];
   const bytes = bytesIn(target);
-  return bytes === undefined ? [] : [nameOf(bytes)];
+  return bytes === undefined ? [] : [auditedName(bytes)];
 }
 
 /** Nobody has checked the query yet. What is not valid in it is left out. */
@@ -109,7 +109,7 @@ function keysIn(query = ''): string {
     if (text === '') return undefined;
     return is64 === undefined ? percentDecode(text, true) : parseKey64(text);
   });
-  return key === undefined ? nameOfRange(rangeWithin({ prefix, start, end })) : nameOf(key);
+  return key === undefined ? auditedRange(rangeWithin({ prefix, start, end })) : auditedName(key);
 }
 
 /** `undefined` if the path has no valid name, which the route will explain. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Received, Sent } from '../../../src/etcd/protocol/messages.ts';
+import type { Incoming, Outgoing } from '../../../src/etcd/protocol/messages.ts';
 import { bytes, type Request, type ServedPort, servePort, text } from '../served-port.ts';
 
 const ALL = { key: bytes('\0'), range_end: bytes('\0') };
@@ -16,7 +16,7 @@ const remove = (key: string, end = '') => ({
   request_delete_range: { key: bytes(key), range_end: bytes(end) },
 });
 
-function shown({ count, kvs, more }: Received<'RangeResponse'>): string {
+function shown({ count, kvs, more }: Incoming<'RangeResponse'>): string {
   const pairs = kvs.map(({ key, value }) => `${text(key)}=${text(value)}`);
   return [...pairs, `count ${count}`, ...(more ? ['more'] : [])].join(' ');
 }
@@ -111,7 +111,7 @@ describe('Range', () => {
     expect([whole.kvs.length, ...counts]).toEqual([1200, 1200, 700, 200]);
   });
 
-  test('refuses an answer that is too large, and frees its memory', async () => {
+  test('refuses a response that is too large, and frees its memory', async () => {
     const { ask, put: write } = await servePort({ limits: { rangeBytes: 1000 } });
     for (const key of 'ab') await write(key, 'x'.repeat(600));
     await expect(ask('Range', ALL)).rejects.toThrow(/^8 .*in pages/);
@@ -193,7 +193,7 @@ describe('Txn', () => {
     const { ask } = await withKeys();
     const [b, absent] = [{ key: bytes('b') }, { key: bytes('x') }];
     const empty = { key: bytes('x'), range_end: bytes('a') };
-    const cases: readonly (readonly [Sent<'Compare'>, boolean])[] = [
+    const cases: readonly (readonly [Outgoing<'Compare'>, boolean])[] = [
       [{ ...b, target: VERSION, result: EQUAL, version: 2 }, true],
       [{ ...b, target: CREATE, result: LESS, create_revision: 3 }, true],
       [{ ...b, target: MOD, result: GREATER, mod_revision: 5 }, false],
@@ -276,7 +276,7 @@ describe('Txn', () => {
   test('has etcd’s limits', async () => {
     const { ask } = await servePort();
     const gets = (count: number) => Array.from({ length: count }, () => get('a'));
-    const nested = (depth: number): Sent<'TxnRequest'> => ({
+    const nested = (depth: number): Outgoing<'TxnRequest'> => ({
       success: [depth === 1 ? put('a') : { request_txn: nested(depth - 1) }],
     });
     const tooMany = '3 etcdserver: too many operations in txn request';

@@ -13,8 +13,8 @@ describe('a lease', () => {
   test('lives from 2 to 9,000,000,000 seconds', () => {
     const world = new ServiceWorld();
     const granted = [-5, 0, 1, 3, 9e9, 9e9 + 1, 2 ** 63].map((TTL) => {
-      const answer = world.ask('LeaseGrant', { ID: 0, TTL });
-      return typeof answer === 'string' ? answer : answer.TTL;
+      const response = world.ask('LeaseGrant', { ID: 0, TTL });
+      return typeof response === 'string' ? response : response.TTL;
     });
     const tooLarge = 'etcdserver: too large lease TTL';
     expect(granted).toEqual([2, 2, 2, 3, 9e9, tooLarge, tooLarge]);
@@ -114,7 +114,7 @@ describe('a lease', () => {
 });
 
 describe('a stream of renewals', () => {
-  test('answers in order, goes on after a lease that is gone, and ends with the client', () => {
+  test('answers in order, continues after a lease that is gone, and ends with the client', () => {
     const world = new ServiceWorld();
     world.grant(1, 5_000);
     world.grant(2, 900);

@@ -27,14 +27,18 @@ const CODE_OF_RESET: Readonly<Record<number, number>> = {
 const REFUSED = `reset ${constants.NGHTTP2_REFUSED_STREAM}`;
 
 /** retry_interceptor.go and retry.go, and grpc-go's own retry of a stream that was refused. */
-function repeatsWrite({ code, text }: Status): boolean {
-  const texts = /user name is empty|invalid auth token|revision of auth store is old|there is no/;
+function retriesWrite({ code, text }: Status): boolean {
+  const messages =
+    /user name is empty|invalid auth token|revision of auth store is old|there is no/;
   return (
-    code === CODE.canceled || code === CODE.deadlineExceeded || text === REFUSED || texts.test(text)
+    code === CODE.canceled ||
+    code === CODE.deadlineExceeded ||
+    text === REFUSED ||
+    messages.test(text)
   );
 }
 
-/** watch.go. The client goes by a text that it knows, whatever code comes with it. */
+/** watch.go. The client goes by a message that it knows, whatever code comes with it. */
 function reopensStream({ code, text }: Status): boolean {
   const isKnown = text === FAILURES.noLeader.text || text === FAILURES.tooManyRequests.text;
   return (code === CODE.unavailable || code === CODE.internal) && !isKnown;
@@ -78,7 +82,7 @@ function open({ url }: ServedPort, name: MethodName, headers: OutgoingHttpHeader
 async function cutSlowReaders(port: ServedPort): Promise<void> {
   await eventually(
     async () => (await port.metric('unsent_bytes')) >= LARGE.length,
-    'an unread answer',
+    'an unread response',
   );
   await eventually(async () => {
     port.time.ms += 60_001;
@@ -87,22 +91,22 @@ async function cutSlowReaders(port: ServedPort): Promise<void> {
 }
 
 describe('a write', () => {
-  test('is repeated only after a failure of its token, or of a call that waits', () => {
-    const repeated = Object.entries(FAILURES).filter(([, failure]) => repeatsWrite(failure));
-    expect(repeated.map(([name]) => name)).toEqual(['deadlineExceeded', 'noToken', 'invalidToken']);
+  test('is retried only after a failure of its token, or of a call that waits', () => {
+    const retried = Object.entries(FAILURES).filter(([, failure]) => retriesWrite(failure));
+    expect(retried.map(([name]) => name)).toEqual(['deadlineExceeded', 'noToken', 'invalidToken']);
   });
 
-  test('is not repeated if its answer is cut off', async () => {
+  test('is not retried if its response is cut off', async () => {
     const port = await servePort();
     await port.put('a', LARGE);
     const { ended, stream } = open(port, 'Put');
     stream.end(PUT);
     await cutSlowReaders(port);
     const status = await ended();
-    expect([status.code, repeatsWrite(status)]).toEqual([CODE.internal, false]);
+    expect([status.code, retriesWrite(status)]).toEqual([CODE.internal, false]);
   });
 
-  test('is not repeated if its deadline passes at the replica first', async () => {
+  test('is not retried if its deadline passes at the replica first', async () => {
     const port = await servePort();
     await port.put('a');
     port.time.runs = false;
@@ -113,7 +117,7 @@ describe('a write', () => {
     port.isolate();
     port.time.runs = true;
     const status = await ended();
-    expect([status.code, repeatsWrite(status)]).toEqual([CODE.unavailable, false]);
+    expect([status.code, retriesWrite(status)]).toEqual([CODE.unavailable, false]);
   });
 
   test('is neither reset nor disowned by a GOAWAY if the port closes over it', async () => {
@@ -204,7 +208,7 @@ describe.each(['Watch', 'LeaseKeepAlive'] as const)('a %s stream is opened again
   });
 });
 
-test('the call that gets the token for a stream is repeated under overload', async () => {
+test('the call that gets the token for a stream is retried under overload', async () => {
   const port = await servePort({ isGuarded: true, limits: { inFlightRequests: 0 } });
   await expect(port.ask('Authenticate', {})).rejects.toThrow(`14 ${FAILURES.busy.text}`);
 });
@@ -226,7 +230,7 @@ async function relayTo({ number }: ServedPort, onChunk: (chunk: Buffer, from: So
   return { address: `127.0.0.1:${(server.address() as AddressInfo).port}` };
 }
 
-/** Runs etcdctl over a line that stalls in the first large answer, until `goOn`. */
+/** Runs etcdctl over a line that stalls in the first large response, until `resume`. */
 async function stalledEtcdctl(port: ServedPort, args: readonly string[], input = '') {
   let stalled: Socket | undefined;
   const { address } = await relayTo(port, (chunk, from) => {
@@ -234,7 +238,7 @@ async function stalledEtcdctl(port: ServedPort, args: readonly string[], input =
   });
   const child = spawn('etcdctl', ['--endpoints', address, '--command-timeout', '60s', ...args]);
   onTestFinished(() => void child.kill());
-  const run = { output: '', closed: once(child, 'close'), goOn: () => stalled?.resume() };
+  const run = { output: '', closed: once(child, 'close'), resume: () => stalled?.resume() };
   for (const pipe of [child.stdout, child.stderr])
     pipe.on('data', (chunk: Buffer) => (run.output += chunk.toString()));
   child.stdin.end(input);
@@ -247,18 +251,18 @@ describe.skipIf(spawnSync('etcdctl', ['version']).status !== 0)('etcdctl on a sl
     await port.put('large', LARGE);
     const run = await stalledEtcdctl(port, ['txn'], '\nput once v\nget large\n\n\n');
     await cutSlowReaders(port);
-    run.goOn();
+    run.resume();
     await run.closed;
     expect((await port.ask('Range', { key: bytes('once') })).kvs[0]?.version).toBe(1);
     expect(run.output).toContain('INTERNAL_ERROR');
   });
 
-  test('goes on watching, and misses nothing', async () => {
+  test('continues watching, and misses nothing', async () => {
     const port = await servePort();
     await port.put('a', LARGE);
     const run = await stalledEtcdctl(port, ['watch', 'a', '--rev', '1']);
     await cutSlowReaders(port);
-    run.goOn();
+    run.resume();
     await port.put('a', 'later');
     await eventually(() => /later\n|Error/.test(run.output), 'the end');
     expect(run.output.replace(LARGE, 'large')).toBe('PUT\na\nlarge\nPUT\na\nlater\n');

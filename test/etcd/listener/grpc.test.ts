@@ -52,7 +52,7 @@ function prefixed(flag: number, body: Uint8Array, length = body.length): Buffer 
   return Buffer.concat([prefix, body]);
 }
 
-test('a bad request gets an error, and the connection goes on', async () => {
+test('a bad request gets an error, and the connection continues', async () => {
   const { url, untilMetric } = await servePort();
   const session = sessionTo(url);
   const gzip = { 'grpc-encoding': 'gzip' };

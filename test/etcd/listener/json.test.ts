@@ -5,8 +5,8 @@ import { createInterface } from 'node:readline';
 import { expect, test } from 'vitest';
 import { servePort } from '../served-port.ts';
 
-async function shown(answer: Promise<Response>): Promise<string> {
-  const response = await answer;
+async function shown(pending: Promise<Response>): Promise<string> {
+  const response = await pending;
   const body = await response.text();
   return `${response.status} ${body.replaceAll(/"(cluster_id|member_id)":"\d+",|,"raft_term":"\d+"/g, '')}`;
 }
@@ -70,7 +70,8 @@ test('a bad request gets an error that names the cause', async () => {
     ],
     ['/v3/kv/nothing', '{}', /^404 /],
   ];
-  for (const [path, body, answer] of cases) expect(await shown(post(path, body))).toMatch(answer);
+  for (const [path, body, expected] of cases)
+    expect(await shown(post(path, body))).toMatch(expected);
   expect(await shown(fetch(`${url}/v3/kv/range`))).toMatch(/^405 /);
 });
 

@@ -24,12 +24,10 @@ function partsOf(files: CertificateFiles): ConstructorParameters<typeof PortTls>
 const same = (bytes: Buffer): Buffer => bytes;
 
 test('with TLS, gRPC and JSON share the port, clients need a certificate, and its own can be replaced', async () => {
-  const authority = await TestCa.create();
-  const tls = new PortTls(
-    ...partsOf(await authority.certify({ name: 'first', host: 'localhost' })),
-  );
+  const testCa = await TestCa.create();
+  const tls = new PortTls(...partsOf(await testCa.certify({ name: 'first', host: 'localhost' })));
   const { number, url } = await servePort({ tls });
-  const files = await authority.certify({ purpose: 'clientAuth' });
+  const files = await testCa.certify({ purpose: 'clientAuth' });
   const ca = readFileSync(files.caFile);
   const own = {
     ca,
@@ -50,8 +48,8 @@ test('with TLS, gRPC and JSON share the port, clients need a certificate, and it
   });
   onTestFinished(() => closeSoon(client));
   const health = await new Promise((resolve) => {
-    client.makeUnaryRequest(grpcPathOf('Check'), same, same, Buffer.of(), (error, answer) =>
-      resolve(error ?? answer),
+    client.makeUnaryRequest(grpcPathOf('Check'), same, same, Buffer.of(), (error, response) =>
+      resolve(error ?? response),
     );
   });
   expect(health).toEqual(Buffer.of(8, 1));
@@ -66,7 +64,7 @@ test('with TLS, gRPC and JSON share the port, clients need a certificate, and it
   expect(await overHttp1(own)).toMatch(/^CN=first HTTP\/1.1 200 /);
   expect(await overHttp1({ ca, servername: 'localhost' })).toMatch(/ 400 [^]*needs a certificate/);
   expect(await (await fetch(`${url}/version`)).text()).toContain('use https://');
-  tls.replace(...partsOf(await authority.certify({ name: 'second', host: 'localhost' })));
+  tls.replace(...partsOf(await testCa.certify({ name: 'second', host: 'localhost' })));
   expect(await overHttp1({ ...own, ALPNProtocols: ['http/1.1'] })).toMatch(
     /^CN=second HTTP\/1.1 200 /,
   );

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { Received } from '../../../src/etcd/protocol/messages.ts';
+import type { Incoming } from '../../../src/etcd/protocol/messages.ts';
 import { bytes, type CallOptions, type Client, ServiceWorld, text } from '../service-world.ts';
 
-type Request = Received<'WatchRequest'>;
+type Request = Incoming<'WatchRequest'>;
 type Stream = Client<'Watch'>;
 
 const NOTHING: Request = { create_request: null, cancel_request: null, progress_request: null };
@@ -11,7 +11,7 @@ const PROGRESS: Request = { ...NOTHING, progress_request: {} };
 function create(
   key: string,
   end = '',
-  more: Partial<Received<'WatchCreateRequest'>> = {},
+  more: Partial<Incoming<'WatchCreateRequest'>> = {},
 ): Request {
   const flags = { progress_notify: false, prev_kv: false, fragment: false };
   const rest = { start_revision: 0, watch_id: 0, filters: [], ...flags, ...more };
@@ -81,7 +81,7 @@ describe('a stream of watches', () => {
     ]);
   });
 
-  test('refuses a watch that cannot be, and goes on', () => {
+  test('refuses a watch that cannot be, and continues', () => {
     const world = new ServiceWorld();
     const stream = watch(world, [
       create('a', '', { watch_id: 5 }),
@@ -181,7 +181,7 @@ describe('the events of a watch', () => {
     expect(rest).toEqual([]);
   });
 
-  test('of an expired lease come in one answer, in the order of the keys', () => {
+  test('of an expired lease come in one response, in the order of the keys', () => {
     const world = new ServiceWorld();
     const lease = world.grant(1, 2_000);
     for (const key of ['c', 'a', 'b']) world.put(key, 'v', lease);
@@ -278,7 +278,7 @@ describe('a watch on a replica that is behind', () => {
     expect(eventsOf(stream)).toEqual(['a@2']);
   });
 
-  test('goes on when a snapshot replaces the state', () => {
+  test('continues when a snapshot replaces the state', () => {
     const logMargins = { slots: 3, bytes: 1e9, ageMs: 1e9, chainBytes: 0, heldBytes: 0 };
     const world = new ServiceWorld({ replicaLimits: { trimMs: 10, flushMs: 10, logMargins } });
     const stream = watch(world, [create('a', '', { progress_notify: true })]);
@@ -352,7 +352,7 @@ describe('progress', () => {
     expectHonest(stream);
   });
 
-  test('on request is answered while writes go on', () => {
+  test('on request is answered while writes continue', () => {
     const world = new ServiceWorld({ replicaLimits: { watchesPerTurn: 2 } });
     const keys = 'abcdef'.split('');
     const stream = watch(world, [...keys.map((key) => create(key)), create('a', 'z')]);

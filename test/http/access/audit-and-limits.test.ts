@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import type { AuditEntry } from '../../../src/api/access/audit-entry.ts';
+import type { AuditEntry } from '../../../src/api/access/audit.ts';
 import { ADMIN_RULES } from '../../../src/kv/access/rules.ts';
 import { type HttpFixture, startHttp } from '../http-fixture.ts';
 import { until } from '../../support/until.ts';

@@ -1,4 +1,4 @@
-/** Answers that are sent in pieces, the memory that they take, and the limits of a read. */
+/** Responses that are sent in pieces, the memory that they take, and the limits of a read. */
 import { once } from 'node:events';
 import { type ClientHttp2Stream, connect } from 'node:http2';
 import { connect as connectTcp } from 'node:net';
@@ -115,7 +115,7 @@ test.each([
   ['Range', ALL],
   ['Txn', { success: [{ request_put: { key: bytes('x') } }, { request_range: BIG }] }],
 ] as const)(
-  'unread answers of %s stay within the budget, and all arrive when they are read',
+  'unread responses of %s stay within the budget, and all arrive when they are read',
   async (name, request) => {
     const port = await servePort({ limits: { unsentBytes: 4 * BUDGET_BYTES } });
     await port.put('k', 'v'.repeat(BIG_BYTES));
@@ -130,9 +130,10 @@ test.each([
       { what: 'all requests', ...WAIT },
     );
     expect((await port.ask('Range', BIG)).kvs[0]?.value).toHaveLength(BIG_BYTES);
-    const answers = await Promise.all(streams.map((stream) => buffer(stream)));
-    for (const answer of answers) expect(answer.length).toBe(PREFIX_BYTES + answer.readUInt32BE(1));
-    expect(Math.min(...answers.map(({ length }) => length))).toBeGreaterThan(BIG_BYTES);
+    const responses = await Promise.all(streams.map((stream) => buffer(stream)));
+    for (const response of responses)
+      expect(response.length).toBe(PREFIX_BYTES + response.readUInt32BE(1));
+    expect(Math.min(...responses.map(({ length }) => length))).toBeGreaterThan(BIG_BYTES);
     expect(peak()).toBeLessThan(1.5 * BUDGET_BYTES);
     await untilFree(port);
   },
@@ -144,10 +145,10 @@ test('many connections that do not read make room for one that does', async () =
   const peak = peakOf(port);
   const streams = Array.from({ length: 10 }, () => clientOf(port)('Range', BIG));
   await Promise.all(streams.map((stream) => once(stream, 'response')));
-  const answer = port.ask('Range', BIG);
+  const response = port.ask('Range', BIG);
   await port.untilMetric('requests', 1);
   port.time.ms += 1001;
-  expect((await answer).kvs[0]?.value).toHaveLength(BIG_BYTES);
+  expect((await response).kvs[0]?.value).toHaveLength(BIG_BYTES);
   expect(peak()).toBeLessThan(BUDGET_BYTES + 1.1 * BIG_BYTES);
   await untilFree(port);
 });
@@ -156,7 +157,7 @@ function post(more: string): string {
   return `POST /v3/kv/range HTTP/1.1\r\nHost: 127.0.0.1\r\n${more}Content-Length: 14\r\n\r\n{"key":"aw=="}`;
 }
 
-test('pipelined requests hold one answer at a time', async () => {
+test('pipelined requests hold one response at a time', async () => {
   const port = await servePort();
   await port.put('k', 'v'.repeat(BIG_BYTES));
   const peak = peakOf(port);

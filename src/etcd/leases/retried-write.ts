@@ -4,15 +4,15 @@ import type { Operation } from '../../kv/operation.ts';
 import type { Call } from '../call.ts';
 import { Failure, FAILURES } from '../failures.ts';
 
-interface Repeats {
+interface Retries {
   /** No attempt starts later than this. */
   readonly forMs: number;
   readonly isWanted: () => boolean;
 }
 
-export const REPEAT_PAUSE_MS = 50;
+export const RETRY_PAUSE_MS = 50;
 
-const PASSING: ReadonlySet<Failure> = new Set([
+const TRANSIENT: ReadonlySet<Failure> = new Set([
   FAILURES.noLeader,
   FAILURES.timedOut,
   FAILURES.unknownOutcome,
@@ -20,24 +20,24 @@ const PASSING: ReadonlySet<Failure> = new Set([
 ]);
 
 /** Whether the same request may succeed on this replica in a moment. */
-export function isPassing(failure: Failure): boolean {
-  return PASSING.has(failure);
+export function isTransient(failure: Failure): boolean {
+  return TRANSIENT.has(failure);
 }
 
 /** Calls `done` once, with the result of the last attempt, even after the client's deadline. */
 export function writeUntilKnown(
   call: Call<unknown>,
   operation: Operation,
-  { forMs, isWanted }: Repeats,
+  { forMs, isWanted }: Retries,
   done: (result: CommandAnswer | Failure) => void,
 ): void {
   const { port } = call;
-  const untilMs = port.clock.nowMs() + forMs - REPEAT_PAUSE_MS;
+  const untilMs = port.clock.nowMs() + forMs - RETRY_PAUSE_MS;
   const attempt = (): void => call.tryWrite(operation, settle, port.limits.requestMs);
   const settle = (result: CommandAnswer | Failure): void => {
-    const mayRepeat = port.clock.nowMs() < untilMs && !port.isClosing && isWanted();
-    const hasFailed = result instanceof Failure && isPassing(result);
-    if (hasFailed && mayRepeat) setTimeout(attempt, REPEAT_PAUSE_MS);
+    const mayRetry = port.clock.nowMs() < untilMs && !port.isClosing && isWanted();
+    const hasFailed = result instanceof Failure && isTransient(result);
+    if (hasFailed && mayRetry) setTimeout(attempt, RETRY_PAUSE_MS);
     else done(result);
   };
   attempt();

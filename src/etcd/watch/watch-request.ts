@@ -3,9 +3,9 @@ import type { Watched } from '../../host/watches/watch-index.ts';
 import { prefixEnd } from '../../kv/key-range.ts';
 import { MAX_KEY_BYTES } from '../../kv/key.ts';
 import { rangeOf } from '../keys.ts';
-import { FILTER_TYPE, type Received } from '../protocol/messages.ts';
+import { FILTER_TYPE, type Incoming } from '../protocol/messages.ts';
 
-/** In an answer, it stands for no watch or for all of them. */
+/** In a response, it stands for no watch or for all of them. */
 export const NO_WATCH_ID = -1;
 
 export interface WatchRequest {
@@ -21,7 +21,7 @@ export interface WatchRequest {
   readonly wantsFragments: boolean;
 }
 
-type CreateRequest = Received<'WatchCreateRequest'>;
+type CreateRequest = Incoming<'WatchCreateRequest'>;
 
 const ZERO_BYTE = Uint8Array.of(0);
 

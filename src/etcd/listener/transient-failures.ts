@@ -1,6 +1,6 @@
 /**
  * etcd's Go client opens a watch again only after `Unavailable` or `Internal`, and never after the text
- * "no leader" (watch.go). So what will pass must not reach it under another code.
+ * "no leader" (watch.go). So a transient failure must not reach it under another code.
  */
 import type { CallHead } from '../call.ts';
 import { type Failure, FAILURES } from '../failures.ts';
