@@ -1,5 +1,8 @@
 import { applyLoad, type LoadResult } from './load.ts';
-import { type ClusterOptions, ReplicaCluster } from '../../test/harness/processes/replica-cluster.ts';
+import {
+  type ClusterOptions,
+  ReplicaCluster,
+} from '../../test/harness/processes/replica-cluster.ts';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { STOP_LIMIT_MS, type System, type SystemReplica } from './system.ts';
 

@@ -11,8 +11,6 @@ import type { Duplex } from 'node:stream';
 import { keepAddress } from '../api/access/audit.ts';
 import type { HttpExchange } from './exchange.ts';
 import type { HttpLimits } from './limits.ts';
-import type { Problem } from './problem.ts';
-import type { Target } from './request/target.ts';
 
 export type RequestListener = (request: IncomingMessage, response: ServerResponse) => void;
 
@@ -21,11 +19,9 @@ interface WaitingRequest {
   readonly response: ServerResponse;
 }
 
-/** One client connection. `response`, `target` and `exchange` are those of its latest request. */
+/** One client connection. `response` and `exchange` are those of its latest request. */
 export class Connection {
   response: ServerResponse | undefined;
-  /** `undefined` if no route has the path. */
-  target: Target | Problem | undefined;
   /** `undefined` if the request was refused before it reached its route. */
   exchange: HttpExchange | undefined;
   /** The client sent something that is not HTTP. Whatever follows on the connection is ignored. */

@@ -1,4 +1,6 @@
 /** What all requests on the client port share. */
+import type { ServerResponse } from 'node:http';
+import type { Caller } from '../api/caller.ts';
 import type { ApiContext } from '../api/api-context.ts';
 import type { Metrics } from '../api/metrics/metrics.ts';
 import type { AccessControl } from '../api/access/access-control.ts';
@@ -9,10 +11,8 @@ import type { Intake } from '../api/intake.ts';
 import type { WriteLine } from '../api/logger.ts';
 import type { Audit } from '../api/access/audit.ts';
 import type { ResumePoints } from '../api/resume-points.ts';
-import type { HttpExchange } from './exchange.ts';
-import { ttlOf, type TtlOf } from './request/lifetime.ts';
-import { Load, UnsentAnswers } from './load.ts';
-import { AnswerCounts, metricsOf } from './status/metrics.ts';
+import { ttlOf, type TtlOf } from './leases/time-left.ts';
+import { AnswerCounts, Load, UnsentAnswers } from './load.ts';
 import type { HttpLimits, OtherLimits } from './limits.ts';
 import type { ReplicaApi } from '../host/api.ts';
 import { PageFiles } from './web-ui/files.ts';
@@ -64,6 +64,12 @@ export interface ApiPages {
   readonly docsPolicy: string;
 }
 
+/** A request that stays open, until it ends or its caller loses access. */
+interface OpenExchange {
+  readonly caller: Caller;
+  readonly response: ServerResponse;
+}
+
 export class HttpContext implements ApiContext {
   readonly replica: ReplicaApi;
   readonly limits: HttpLimits;
@@ -96,9 +102,9 @@ export class HttpContext implements ApiContext {
   readonly watchEventTexts: WatchEventTexts;
   readonly resumePoints: ResumePoints;
   /** Requests that are waiting. Each one stops waiting when the server closes. */
-  readonly waits = new Set<{ readonly exchange: HttpExchange; end(): void }>();
+  readonly waits = new Set<{ readonly exchange: OpenExchange; end(): void }>();
   /** All answers that are streams, until they end. */
-  readonly streams = new Set<HttpExchange>();
+  readonly streams = new Set<OpenExchange>();
   /** The `Keep-Alive` header: how long a connection stays open without a request. */
   readonly keepAlive: string;
   readonly #replicaId: string;
@@ -127,7 +133,6 @@ export class HttpContext implements ApiContext {
     this.resumePoints = api.resumePoints;
     this.unsent = new UnsentAnswers(options.limits, options.clock, this.capacity.memory);
     this.traffic = new Traffic(options.clock.nowMs());
-    this.metrics.add(metricsOf(this));
     this.access.onChange(() => this.#endLostRequests());
     this.keepAlive = `timeout=${Math.floor(options.limits.keepAliveMs / MS_PER_S)}`;
     this.#replicaId = `${options.replica.replicaId}`;

@@ -14,11 +14,17 @@ import { type RequestHeaders, SAFE_METHODS } from './request/headers.ts';
 import { isAscii } from './request/key-encoding.ts';
 import type { Target } from './request/target.ts';
 import { serverTiming, traceObject } from './response/trace-json.ts';
-import { isAboutKeys } from './status/traffic.ts';
+import type { Route } from './route-spec.ts';
 
 const NO_FIELDS: readonly string[] = [];
 const NO_PIECES: readonly Uint8Array[] = [];
 const REPLAYED = ['Idempotency-Replayed', 'true'];
+
+/** What admission.ts has found out about a request. */
+export type Admitted = Pick<
+  HttpExchange,
+  'context' | 'request' | 'response' | 'headers' | 'route' | 'target' | 'caller'
+>;
 
 export class HttpExchange {
   readonly context: HttpContext;
@@ -26,10 +32,9 @@ export class HttpExchange {
   readonly response: ServerResponse;
   readonly requestId: string;
   readonly headers: RequestHeaders;
+  readonly route: Route;
   readonly target: Target;
   readonly caller: Caller;
-  /** The name of its operation, for the metrics. */
-  kind = 'unknown';
   /** Bytes of the body that count against `heldBodyBytes` until the request is answered. */
   #heldBytes = 0;
   /** `undefined` if the request does not count as traffic. */
@@ -44,18 +49,12 @@ export class HttpExchange {
   #trace: WriteTrace | null | undefined;
   #caching: Caching = 'no-store';
 
-  constructor(
-    context: HttpContext,
-    request: IncomingMessage,
-    response: ServerResponse,
-    headers: RequestHeaders,
-    target: Target,
-    caller: Caller,
-  ) {
+  constructor({ caller, context, headers, request, response, route, target }: Admitted) {
     this.context = context;
     this.request = request;
     this.response = response;
     this.headers = headers;
+    this.route = route;
     this.target = target;
     this.caller = caller;
     this.requestId = context.nextRequestId();
@@ -276,12 +275,12 @@ export class HttpExchange {
     this.#heldBytes = 0;
     if (this.#startMs === undefined) return;
     const { clock, metrics, traffic } = this.context;
+    const { spec } = this.route;
     const toMs = clock.nowMs();
-    if (isAboutKeys(this.target.route))
-      traffic.add(this.isRead ? 'reads' : 'writes', this.#startMs, toMs);
+    if (spec.isTraffic === true) traffic.add(this.isRead ? 'reads' : 'writes', this.#startMs, toMs);
     // The time of a body that never arrived in full is the client's.
     if (this.#awaitsBody) return;
-    metrics.timeRequest({ port: 'client', kind: this.kind, fromMs: this.#arrivedAtMs, toMs });
+    metrics.timeRequest({ port: 'client', kind: spec.id, fromMs: this.#arrivedAtMs, toMs });
   }
 }
 

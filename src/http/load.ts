@@ -126,3 +126,18 @@ export class UnsentAnswers {
 function isWithKernel(response: ServerResponse): boolean {
   return response.socket !== null && response.socket.writableLength === 0;
 }
+
+const STATUSES = 600;
+
+/** Counts answers by status. It runs for every answer, so it must be cheap. */
+export class AnswerCounts {
+  readonly #counts = new Float64Array(STATUSES);
+
+  add(status: number): void {
+    this.#counts[status] = (this.#counts[status] ?? 0) + 1;
+  }
+
+  get all(): readonly (readonly [status: number, count: number])[] {
+    return [...this.#counts.entries()].filter(([, count]) => count > 0);
+  }
+}

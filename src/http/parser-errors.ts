@@ -10,7 +10,7 @@ import type { Connection } from './connections.ts';
 import type { HttpContext } from './context.ts';
 import type { HttpLimits } from './limits.ts';
 import { Problem, PROBLEM_TYPE, renderProblem, tooLarge } from './problem.ts';
-import { ALL_METHODS } from './routes.ts';
+import { METHODS } from './route-spec.ts';
 
 /** Node's error code for a request that takes too long to arrive. */
 const REQUEST_TIMEOUT = 'ERR_HTTP_REQUEST_TIMEOUT';
@@ -107,7 +107,7 @@ function writeAndClose(
 
 /** CONNECT has no path, so `Allow` lists the methods of all paths. */
 export function refuseConnect(context: HttpContext, socket: Duplex): void {
-  const fields = ['Allow', ALL_METHODS.join(', ')];
+  const fields = ['Allow', METHODS.join(', ')];
   const detail = 'CONNECT is not supported: this server is not a proxy';
   writeAndClose(context, socket, new Problem('method_not_allowed', detail, { fields }));
 }

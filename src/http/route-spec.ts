@@ -1,13 +1,12 @@
 /**
- * What a request may contain and how it is answered, as data. Each route defines its operation next
- * to its handler. The handler checks requests against it, and `/openapi.json` is generated from it,
- * so that the documentation cannot differ from what the server does.
+ * What a route takes and how it responds, as data. Each route has its spec next to its handler.
+ * Requests are checked against it, and `/openapi.json` is generated from it, so that the
+ * documentation cannot differ from what the server does.
  */
 import type { z } from 'zod';
 import type { HttpLimits } from './limits.ts';
 import type { AnswerField, RequestField } from './openapi/header-fields.ts';
 import type { ProblemCode } from './problem.ts';
-import type { Parameters } from './request/query.ts';
 
 export type Tag =
   | 'Keys'
@@ -21,6 +20,68 @@ export type Tag =
   | 'Log'
   | 'Server';
 
+export type Method = (typeof METHODS)[number];
+
+/** The methods that at least one path supports. */
+export const METHODS = ['GET', 'HEAD', 'PUT', 'DELETE', 'POST', 'OPTIONS'] as const;
+
+/** The right that a request needs while access control is on (access/route-rule.ts). */
+export type RouteRule =
+  /** Needs no token. */
+  | 'anyone'
+  /** Needs no token, but with `verbose` the right to read the cluster. */
+  | 'status'
+  | 'anyToken'
+  /** The key or the lock in the path. */
+  | 'readKey'
+  | 'writeKey'
+  | 'readLock'
+  | 'useLock'
+  /** At least one key. */
+  | 'readKeys'
+  | 'transact'
+  | 'writeKeys'
+  | 'readLeases'
+  | 'useLeases'
+  | 'readCluster'
+  | 'writeCluster'
+  | 'readAccess'
+  | 'writeAccess';
+
+/** The `*` or `:name` in the pattern of a route. A pattern has at most one. */
+export interface PathParameter {
+  readonly name: string;
+  readonly about: string;
+  readonly schema: Readonly<Record<string, unknown>>;
+  /** This `:name` may span several segments of the path, as a `*` does. */
+  readonly hasSlashes?: true;
+  /** `?key64=BASE64URL` may stand for this `*` and the slash before it. */
+  readonly hasKey64?: true;
+}
+
+interface Described {
+  /** The description for `/openapi.json`. */
+  readonly about: string;
+  /** A request without the parameter is refused. */
+  readonly required?: true;
+}
+
+export type Parameter = Described &
+  (
+    | { readonly type: 'flag' }
+    /** `max` may be the name of a limit. */
+    | { readonly type: 'whole'; readonly min: number; readonly max: number | keyof HttpLimits }
+    | { readonly type: 'duration' }
+    /** A key or a part of one. */
+    | { readonly type: 'bytes' }
+    | { readonly type: 'choice'; readonly values: readonly string[] }
+    /** One or more of the values, separated by commas. */
+    | { readonly type: 'choices'; readonly values: readonly string[] }
+    | { readonly type: 'text' }
+  );
+
+export type Parameters = Readonly<Record<string, Parameter>>;
+
 export type RequestBody =
   | { readonly type: 'bytes'; readonly about: string; readonly limit: keyof HttpLimits }
   | { readonly type: 'json'; readonly schema: z.ZodType; readonly limit: keyof HttpLimits };
@@ -31,7 +92,7 @@ export type Content =
   | { readonly type: 'text'; readonly about: string }
   | { readonly type: 'bytes'; readonly about: string };
 
-export interface Answer {
+export interface ResponseSpec {
   readonly about: string;
   readonly fields?: readonly AnswerField[];
   /** Headers that only some answers with this status have. */
@@ -51,22 +112,37 @@ export interface Example {
   readonly endless?: true;
 }
 
-export interface Operation {
+export interface RouteSpec {
   readonly id: string;
   readonly tag: Tag;
   readonly summary: string;
   readonly about: string;
+  readonly access: RouteRule;
+  /** A health check: it is served also under overload, and in HTTP/1.0. */
+  readonly isProbe?: true;
+  readonly isServedUnderOverload?: true;
+  /** Counts as a read or a write in `GET /v1/traffic`. */
+  readonly isTraffic?: true;
+  readonly pathParameter?: PathParameter;
   readonly query: Parameters;
-  /** The request headers that the operation supports. */
+  /** The request headers that the route supports. */
   readonly fields: readonly RequestField[];
   readonly body?: RequestBody;
   /** Successful answers by status. */
-  readonly answers: Readonly<Record<number, Answer>>;
+  readonly answers: Readonly<Record<number, ResponseSpec>>;
   /** The codes of the problems that can occur. */
   readonly problems: readonly ProblemCode[];
   /** Headers that a problem with this status may have. */
   readonly problemFields?: Readonly<Record<number, readonly AnswerField[]>>;
   readonly example: Example;
+}
+
+/** A route as a plugin has registered it. */
+export interface Route {
+  readonly method: Method;
+  /** As OpenAPI writes it: `/v1/kv/{key}`. */
+  readonly path: string;
+  readonly spec: RouteSpec;
 }
 
 type Codes = readonly ProblemCode[];

@@ -1,24 +1,20 @@
 /**
  * The client port. A request takes this way:
  *
- *     Node's HTTP parser    refuses what is not HTTP/1.1               parser-errors.ts
- *     connections.ts        one request of a connection at a time
- *     fastify               finds the route for path and method
- *       hook `admit`        checks the headers, and refuses overload   admission.ts
- *       hook of the route   parses the request and answers it          routes/
+ *     Node's HTTP parser      refuses what is not HTTP/1.1                 parser-errors.ts
+ *     the connection          has one request served at a time             connections.ts
+ *     fastify's router        finds the route of a resource's plugin       router.ts, resources.ts
+ *       its `onRequest` hook  checks the token, the headers and the load   admission.ts
+ *       its handler           parses the request and responds              keys/, lists/, ...
  *
- * Fastify does not parse paths, queries or bodies here. A key may contain any byte, even an encoded
- * or a double slash, which fastify's router would decode or split, so `parseTarget` separates the
- * key from the path first. Values are raw bytes of any content type, whose size is checked while
- * they arrive, so routes run in hooks, before fastify would parse the body. They write their
- * answers themselves, because a problem may have to be sent before the rest of the request has
- * arrived.
+ * Fastify does not parse queries or bodies here. Values are raw bytes of any content type, whose
+ * size is checked while they arrive. Handlers respond through their exchange (exchange.ts), because
+ * a problem may have to be sent before the rest of the request has arrived.
  */
 import { randomUUID } from 'node:crypto';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import fastify, { type FastifyInstance } from 'fastify';
-import type { Steps } from '../api/turns.ts';
+import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import type { PortTls } from '../certificates/port-tls.ts';
 import {
   addressOf,
@@ -28,17 +24,16 @@ import {
   type TlsRefusal,
 } from '../certificates/tls-failures.ts';
 import { speakTls } from '../certificates/tls-server.ts';
-import { admit } from './admission.ts';
+import { admit, type Routing } from './admission.ts';
 import { Connections, type RequestListener } from './connections.ts';
-import { type ApiPages, HttpContext, type HttpOptions } from './context.ts';
-import { refuseRequest } from './exchange.ts';
+import { HttpContext, type HttpOptions } from './context.ts';
 import type { HttpLimits } from './limits.ts';
-import { DOCS_POLICY, renderDocs } from './openapi/docs-page.ts';
-import { describeApi, describeApiInSteps } from './openapi/document.ts';
 import { endIdle, refuseBrokenStream, refuseConnect } from './parser-errors.ts';
 import { Problem, PROBLEM_TYPE, renderProblem } from './problem.ts';
-import { parseTarget } from './request/target.ts';
-import { type Route, ROUTES, serveRoute } from './routes.ts';
+import { pagesOf } from './openapi/pages.ts';
+import { RESOURCES } from './resources.ts';
+import { crash, RouteTable, targetOf, whyUnrouted } from './router.ts';
+import { metricsOf } from './status/metrics.ts';
 
 export interface HttpServer {
   /** Resolves to the port that it listens on; port 0 picks a free one. */
@@ -62,8 +57,6 @@ interface HttpLoad {
 const SWEEP_MS = 1000;
 const CONNECTIONS_CHECK_MS = 500;
 const ANSWER_MARGIN_MS = 1000;
-/** What fastify looks up if no route has the path: it matches no route either. */
-const NO_ROUTE = '/-';
 
 interface ServerOptions extends HttpOptions {
   readonly tls?: PortTls | undefined;
@@ -71,7 +64,9 @@ interface ServerOptions extends HttpOptions {
 }
 
 export function buildHttpServer({ onTlsFailure, tls, ...options }: ServerOptions): HttpServer {
-  const context = new HttpContext(options, options.pages ?? pagesOf(options));
+  const table = new RouteTable();
+  const context = new HttpContext(options, options.pages ?? pagesOf(table.routes, options));
+  context.metrics.add(metricsOf(context));
   let closeTls: (() => void) | undefined;
   const connections = new Connections(context.limits);
   const app = fastify({
@@ -93,13 +88,12 @@ export function buildHttpServer({ onTlsFailure, tls, ...options }: ServerOptions
         onTlsFailure?.({ type: 'noTls' }, addressOf(socket));
       refuseBrokenStream(context, connections.of(socket), socket, error.code);
     },
-    rewriteUrl: ({ socket, url = '' }) => {
-      const target = parseTarget(url);
-      connections.of(socket).target = target;
-      return target === undefined || target instanceof Problem ? NO_ROUTE : target.route;
-    },
+    rewriteUrl: ({ url = '' }) => table.pathForRouter(url),
+    // The routes have limits of their own for keys and names.
+    routerOptions: { maxParamLength: context.limits.headerBytes },
+    // No plugin waits for anything, so a slow start is no reason to fail.
+    pluginTimeout: 0,
     logger: false,
-    exposeHeadRoutes: false,
     schemaController: {
       compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas },
     },
@@ -107,8 +101,11 @@ export function buildHttpServer({ onTlsFailure, tls, ...options }: ServerOptions
     forceCloseConnections: 'idle',
     genReqId: () => '',
   });
-  addAdmission(app, context, connections);
-  for (const route of ROUTES) addRoute(app, connections, route);
+  // The handlers read the bodies.
+  for (const method of app.supportedMethods)
+    app.addHttpMethod(method, { hasBody: false, overrideExisting: true });
+  addAdmission(app, { connections, context, table });
+  for (const resource of RESOURCES) app.register(resource);
   app.addHook('preClose', (done) => {
     context.isClosing = true;
     closeTls?.();
@@ -131,76 +128,36 @@ function noSchemas(): never {
   throw new Error('a route has a schema of fastify');
 }
 
-/**
- * Each page is made when it is first asked for, which few replicas ever are. Together they take a
- * tenth of the time of a start.
- */
-export function pagesOf({ limits, version }: Pick<HttpOptions, 'limits' | 'version'>): ApiPages {
-  let document: ReturnType<typeof describeApi> | undefined;
-  let openApi: string | undefined;
-  let docs: string | undefined;
-  const describing = (function* (): Steps<void> {
-    document = yield* describeApiInSteps(ROUTES, limits, version);
-  })();
-  const describe = (): ReturnType<typeof describeApi> =>
-    (document ??= describeApi(ROUTES, limits, version));
-  return {
-    preparation: describing,
-    get openApi() {
-      return (openApi ??= JSON.stringify(describe()));
-    },
-    get docs() {
-      return (docs ??= renderDocs(describe()));
-    },
-    docsPolicy: DOCS_POLICY,
-  };
-}
-
-/** Runs for every request, even if no route matches its path and method. */
-function addAdmission(app: FastifyInstance, context: HttpContext, connections: Connections): void {
-  app.addHook('onRequest', ({ raw: request }, { raw: response }, done) => {
+/** Puts `admit` before the handler of every route, and before the response that there is none. */
+function addAdmission(
+  app: FastifyInstance,
+  {
+    connections,
+    context,
+    table,
+  }: { connections: Connections; context: HttpContext; table: RouteTable },
+): void {
+  const isAdmitted = (request: FastifyRequest, reply: FastifyReply, routing: Routing): boolean => {
     try {
-      const connection = connections.of(request.socket);
-      const admitted = admit(context, request, response, connection.target);
-      if (admitted instanceof Problem) {
-        const requestId = context.nextRequestId();
-        const { revision } = context.replica.store;
-        const hasBody = request.complete;
-        refuseRequest(context, request, response, admitted, { requestId, revision, hasBody });
-        return;
-      }
-      connection.exchange = admitted;
+      const exchange = admit(context, request.raw, reply.raw, routing);
+      if (exchange === undefined) return false;
+      request.exchange = exchange;
+      connections.of(request.raw.socket).exchange = exchange;
+      return true;
     } catch (error) {
-      return crash(error);
+      crash(error);
+      return false;
     }
-    done();
+  };
+  app.decorateRequest('exchange');
+  app.addHook('onRoute', (options) => {
+    const route = table.add(options);
+    options.onRequest = (request, reply, done) => {
+      if (isAdmitted(request, reply, { route, target: targetOf(request, route) })) done();
+    };
   });
-}
-
-function addRoute(app: FastifyInstance, connections: Connections, route: Route): void {
-  app.route({
-    method: route.method,
-    url: route.path,
-    // Never calls `done`: the route answers the request by itself, now or later.
-    onRequest: ({ raw }, _reply, _done) => {
-      try {
-        const { exchange } = connections.of(raw.socket);
-        if (exchange === undefined) throw new Error('a request was not admitted');
-        serveRoute(route, exchange);
-      } catch (error) {
-        crash(error);
-      }
-    },
-    handler: () => {
-      throw new Error('a route did not answer');
-    },
-  });
-}
-
-/** An error here is a bug and must end the process. Fastify would drop it once an answer was sent. */
-function crash(error: unknown): void {
-  queueMicrotask(() => {
-    throw error;
+  app.setNotFoundHandler((request, reply) => {
+    isAdmitted(request, reply, { route: undefined, problem: whyUnrouted(app, request) });
   });
 }
 

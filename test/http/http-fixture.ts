@@ -5,11 +5,13 @@
 import { type ApiContext, type ApiOptions, createApiContext } from '../../src/api/api-context.ts';
 import type { HttpOptions } from '../../src/http/context.ts';
 import { DEFAULT_HTTP_LIMITS, type HttpLimits } from '../../src/http/limits.ts';
-import { buildHttpServer, type HttpServer, pagesOf } from '../../src/http/server.ts';
+import { buildHttpServer, type HttpServer } from '../../src/http/server.ts';
+import { pagesOf } from '../../src/http/openapi/pages.ts';
+import { ROUTES } from './all-routes.ts';
 import { MemoryReplica } from './memory-replica.ts';
 
 const VERSION = '0.1.0';
-const PAGES = pagesOf({ limits: DEFAULT_HTTP_LIMITS, version: VERSION });
+const PAGES = pagesOf(ROUTES, { limits: DEFAULT_HTTP_LIMITS, version: VERSION });
 
 export interface HttpFixture {
   readonly server: HttpServer;

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { DEFAULT_HTTP_LIMITS } from '../../src/http/limits.ts';
 import { describeApi } from '../../src/http/openapi/document.ts';
-import { ROUTES } from '../../src/http/routes.ts';
+import { ROUTES } from '../http/all-routes.ts';
 import { narrowings } from './narrowings.ts';
 
 /** The routes that need no token, and the statuses of their answers. */

@@ -5,27 +5,22 @@
  */
 import type { Subject } from '../../api/caller.ts';
 import type { Caching } from '../context.ts';
-import { HttpExchange } from '../exchange.ts';
+import { type Admitted, HttpExchange } from '../exchange.ts';
 import type { Problem } from '../problem.ts';
 import type { Replay } from '../response/outcome.ts';
-import type { Route } from '../routes.ts';
 import { denied, isRefusedAccess } from './refusals.ts';
 import { isAllowed, isPublic, namesInTarget } from './route-rule.ts';
 
-export type Admitted = ConstructorParameters<typeof HttpExchange>;
-
 export class GuardedExchange extends HttpExchange {
   override readonly requestId: string;
-  readonly #route: Route;
   #subject: Subject | undefined;
   #isReplayed = false;
 
-  constructor(admitted: Admitted, route: Route) {
-    super(...admitted);
+  constructor(admitted: Admitted) {
+    super(admitted);
     this.requestId = this.caller.requestId;
-    this.#route = route;
     // A backup changes nothing, but it hands out the whole store.
-    if (this.isRead && route.access === 'writeCluster') this.#subject = [];
+    if (this.isRead && this.route.spec.access === 'writeCluster') this.#subject = [];
   }
 
   override willChange(subject: Subject): void {
@@ -51,8 +46,9 @@ export class GuardedExchange extends HttpExchange {
   override refuse(problem: Problem, revision?: number): void {
     const told = this.lostRight() ?? problem;
     super.refuse(this.caller.isStranger ? told.privately(this.requestId) : told, revision);
-    if (!isRefusedAccess(told)) this.#record(told.status);
-    else this.caller.recordRefusal(this.#subject ?? namesInTarget(this.target), told.status);
+    if (!isRefusedAccess(told)) return this.#record(told.status);
+    const subject = this.#subject ?? namesInTarget(this.route.spec.access, this.target);
+    this.caller.recordRefusal(subject, told.status);
   }
 
   protected override headOf(revision: number, caching: Caching): string[] {
@@ -62,7 +58,7 @@ export class GuardedExchange extends HttpExchange {
 
   protected override lostRight(): Problem | undefined {
     const { caller, target } = this;
-    const { access } = this.#route;
+    const { access } = this.route.spec;
     if (!caller.hasLostAccess() || !this.isRead || isPublic(access)) return undefined;
     const rules = caller.currentToken?.rules;
     return rules !== undefined && isAllowed(access, rules, target)

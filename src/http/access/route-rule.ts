@@ -20,38 +20,10 @@ import {
 } from '../../kv/access/rules.ts';
 import { isKey } from '../../kv/key.ts';
 import { unreachable } from '../../kv/unreachable.ts';
-import { isUtf8Bytes, percentDecode } from '../request/key-encoding.ts';
+import { isUtf8Bytes, parseKey64, percentDecode } from '../request/key-encoding.ts';
 import { rangeWithin } from '../request/range.ts';
-import { bytesIn, parseKey64, type Target } from '../request/target.ts';
-import type { Route } from '../routes.ts';
-
-export type RouteRule =
-  /** Needs no token. */
-  | 'anyone'
-  /** Needs no token, but with `verbose` the right to read the cluster. */
-  | 'status'
-  | 'anyToken'
-  /** The key or the lock in the path. */
-  | 'readKey'
-  | 'writeKey'
-  | 'readLock'
-  | 'useLock'
-  /** At least one key. */
-  | 'readKeys'
-  | 'transact'
-  | 'writeKeys'
-  | 'readLeases'
-  | 'useLeases'
-  | 'readCluster'
-  | 'writeCluster'
-  | 'readAccess'
-  | 'writeAccess';
-
-/** What a request asks for. */
-export interface Place {
-  readonly route: Route;
-  readonly target: Target;
-}
+import { bytesIn, type Target } from '../request/target.ts';
+import type { RouteRule } from '../route-spec.ts';
 
 /** Whether a request without a token gets an answer. */
 export function isPublic(rule: RouteRule): boolean {
@@ -95,11 +67,10 @@ export function isAllowed(rule: RouteRule, rules: Rules, target: Target): boolea
 }
 
 /** The key, range, lock, lease, member or slot that a refused request names, for the audit. */
-export function namesInTarget(target: Target): readonly string[] {
-  const { query, rest, route } = target;
-  if (rest === '') return route === '/v1/kv' || route === '/v1/watch' ? [keysIn(query)] : [];
+export function namesInTarget(rule: RouteRule, target: Target): readonly string[] {
+  if (rule === 'readKeys' || rule === 'writeKeys') return [keysIn(target.query)];
   const bytes = bytesIn(target);
-  return bytes === undefined ? [] : [auditedName(bytes)];
+  return bytes === undefined || bytes === '' ? [] : [auditedName(bytes)];
 }
 
 /** Nobody has checked the query yet. What is not valid in it is left out. */

@@ -6,6 +6,7 @@
  * answer to the creation of a token is lost, its name is taken: renewing it gives a new text.
  */
 import { createHash, randomBytes } from 'node:crypto';
+import type { FastifyInstance } from 'fastify';
 import {
   ADMIN_RULES,
   isTokenName,
@@ -22,11 +23,10 @@ import { invalidJson } from '../request/strict-json.ts';
 import { expectNoBody, expectNoInput, readJson } from '../request/body.ts';
 import { consistencyHeaders, parseReadOptions, readWith } from '../request/consistency.ts';
 import { digestOf, formatCursor, parseCursor } from '../request/cursor.ts';
-import { jsonBytesMember } from '../request/key-encoding.ts';
+import { jsonBytesMember, parseKey64 } from '../request/key-encoding.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { CURSOR, parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
 import { quoteBytes } from '../request/quoting.ts';
-import { parseKey64 } from '../request/target.ts';
 import { parseWriteOptions, write, type WriteOptions } from '../request/write.ts';
 import {
   accessSchema,
@@ -40,8 +40,7 @@ import {
   selfSchema,
   switchAccessSchema,
 } from './schemas.ts';
-import { whenRoom } from '../response/room.ts';
-import { answerTexts } from '../response/json-pieces.ts';
+import { answerTexts, whenRoom } from '../response/room.ts';
 import {
   CONSISTENCY_FIELDS,
   JSON_TYPE,
@@ -52,16 +51,39 @@ import {
   OF_NO_BODY,
   OF_READ,
   OF_UNSUPPORTED_CONDITION,
-  type Operation,
   OUTCOME_UNKNOWN,
+  type PathParameter,
   READ_FIELDS,
+  type RouteSpec,
 } from '../route-spec.ts';
+import { route } from '../router.ts';
+
+export async function accessRoutes(app: FastifyInstance): Promise<void> {
+  app.get('/v1/access', route(ACCESS, serveAccess));
+  app.put('/v1/access', route(SWITCH, serveSwitch));
+  app.get('/v1/access/self', route(SELF, serveSelf));
+  app.post('/v1/access/tokens', route(CREATE_TOKEN, serveCreateToken));
+  app.post('/v1/access/tokens/:name(.+)/renew', route(RENEW_TOKEN, serveRenewToken));
+  app.put('/v1/access/tokens/:name(.+)', route(CHANGE_TOKEN, serveChangeToken));
+  app.delete('/v1/access/tokens/:name(.+)', route(DELETE_TOKEN, serveDeleteToken));
+}
+
+const TOKEN_IN_PATH: PathParameter = {
+  name: 'name',
+  about: 'The name of a token.',
+  schema: { type: 'string', pattern: '^[a-z0-9-]{1,64}$' },
+};
 
 const SECRET_BYTES = 32;
 const RULES = '"rules":[{"allow":"write","keys":"web/"},{"allow":"read","cluster":true}]';
 
 /** What all changes have in common. */
-const change = { tag: 'Access', query: WRITE_PARAMETERS, fields: ['Prefer'] } as const;
+const change = {
+  tag: 'Access',
+  access: 'writeAccess',
+  query: WRITE_PARAMETERS,
+  fields: ['Prefer'],
+} as const;
 
 const CHANGE_PROBLEMS = [
   ...OF_ANY,
@@ -71,13 +93,14 @@ const CHANGE_PROBLEMS = [
   'access_refused',
 ] as const;
 
-export const ACCESS = {
+const ACCESS = {
   id: 'getAccess',
   tag: 'Access',
   summary: 'List the tokens',
   about:
     'Whether clients need a token, and what each token may do. The texts are not kept. ' +
     'A page ends at `listBytes`, and shows its tokens as they are when it is read.',
+  access: 'readAccess',
   query: { cursor: CURSOR, ...READ_PARAMETERS },
   fields: READ_FIELDS,
   answers: {
@@ -91,13 +114,14 @@ export const ACCESS = {
   problems: [...OF_READ, 'invalid_cursor'],
   problemFields: { 404: CONSISTENCY_FIELDS },
   example: {},
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const SELF = {
+const SELF = {
   id: 'getOwnAccess',
   tag: 'Access',
   summary: 'Show what the caller may do',
   about: 'The rules of the token that the request was sent with, as this replica knows them.',
+  access: 'anyToken',
   query: {},
   fields: [],
   answers: {
@@ -108,9 +132,9 @@ export const SELF = {
   },
   problems: OF_LOCAL_READ,
   example: {},
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const SWITCH = {
+const SWITCH = {
   ...change,
   id: 'switchAccess',
   summary: 'Turn access control on or off',
@@ -126,9 +150,9 @@ export const SWITCH = {
   },
   problems: [...CHANGE_PROBLEMS, ...OF_JSON],
   example: { fields: JSON_TYPE, body: '{"enabled":false}' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const CREATE_TOKEN = {
+const CREATE_TOKEN = {
   ...change,
   id: 'createToken',
   summary: 'Create a token',
@@ -142,15 +166,16 @@ export const CREATE_TOKEN = {
   },
   problems: [...CHANGE_PROBLEMS, ...OF_JSON, 'token_exists', 'too_many_tokens'],
   example: { fields: JSON_TYPE, body: `{"name":"web",${RULES}}` },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const CHANGE_TOKEN = {
+const CHANGE_TOKEN = {
   ...change,
   id: 'changeToken',
   summary: 'Change what a token may do',
   about:
     'Replaces all rules and the rate. It holds at once: also for open watches, and for writes that ' +
     'are under way.',
+  pathParameter: TOKEN_IN_PATH,
   body: { type: 'json', schema: changeTokenSchema, limit: 'jsonBytes' },
   answers: {
     200: {
@@ -160,13 +185,14 @@ export const CHANGE_TOKEN = {
   },
   problems: [...CHANGE_PROBLEMS, ...OF_JSON, 'token_not_found'],
   example: { rest: 'ci', fields: JSON_TYPE, body: `{${RULES}}` },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const RENEW_TOKEN = {
+const RENEW_TOKEN = {
   ...change,
   id: 'renewToken',
   summary: 'Give a token a new text',
   about: 'The earlier text ends at once. The answer is the only one that contains the new one.',
+  pathParameter: TOKEN_IN_PATH,
   answers: {
     200: {
       about: 'The token with its new text.',
@@ -175,13 +201,14 @@ export const RENEW_TOKEN = {
   },
   problems: [...CHANGE_PROBLEMS, ...OF_NO_BODY, 'token_not_found'],
   example: { rest: 'ci' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const DELETE_TOKEN = {
+const DELETE_TOKEN = {
   ...change,
   id: 'deleteToken',
   summary: 'Revoke a token',
   about: 'Ends its open watches and streams too. A write that is under way has no effect any more.',
+  pathParameter: TOKEN_IN_PATH,
   answers: {
     200: {
       about: 'The token is revoked.',
@@ -190,9 +217,9 @@ export const DELETE_TOKEN = {
   },
   problems: [...CHANGE_PROBLEMS, ...OF_NO_BODY, 'token_not_found'],
   example: { rest: 'ci' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export function serveAccess(exchange: HttpExchange): void {
+function serveAccess(exchange: HttpExchange): void {
   const { context } = exchange;
   const query = parseQuery(exchange, ACCESS.query);
   const options = parseReadOptions(exchange, query);
@@ -236,7 +263,7 @@ function* jsonTokens(
 }
 
 /** While clients need no token, everybody may do everything. */
-export function serveSelf(exchange: HttpExchange): void {
+function serveSelf(exchange: HttpExchange): void {
   const { caller, context } = exchange;
   expectNoInput(exchange);
   const { name = null, ...grant } = caller.currentToken ?? { rules: ADMIN_RULES };
@@ -244,7 +271,7 @@ export function serveSelf(exchange: HttpExchange): void {
   exchange.answerJson(200, context.replica.store.revision, json);
 }
 
-export function serveSwitch(exchange: HttpExchange): void {
+function serveSwitch(exchange: HttpExchange): void {
   const options = parseChange(exchange);
   if (redirectsToLeader(exchange)) return;
   readJson(exchange, SWITCH.body.schema, ({ enabled }) => {
@@ -254,7 +281,7 @@ export function serveSwitch(exchange: HttpExchange): void {
   });
 }
 
-export function serveCreateToken(exchange: HttpExchange): void {
+function serveCreateToken(exchange: HttpExchange): void {
   const options = parseChange(exchange);
   if (redirectsToLeader(exchange)) return;
   readJson(exchange, CREATE_TOKEN.body.schema, ({ name, ratePerSecond, rules: given }) => {
@@ -267,7 +294,7 @@ export function serveCreateToken(exchange: HttpExchange): void {
   });
 }
 
-export function serveChangeToken(exchange: HttpExchange): void {
+function serveChangeToken(exchange: HttpExchange): void {
   const name = parseTokenName(exchange);
   const options = parseChange(exchange);
   if (redirectsToLeader(exchange)) return;
@@ -281,7 +308,7 @@ export function serveChangeToken(exchange: HttpExchange): void {
   });
 }
 
-export function serveRenewToken(exchange: HttpExchange): void {
+function serveRenewToken(exchange: HttpExchange): void {
   const name = parseTokenName(exchange);
   const options = parseChange(exchange);
   if (redirectsToLeader(exchange)) return;
@@ -292,7 +319,7 @@ export function serveRenewToken(exchange: HttpExchange): void {
   });
 }
 
-export function serveDeleteToken(exchange: HttpExchange): void {
+function serveDeleteToken(exchange: HttpExchange): void {
   const name = parseTokenName(exchange);
   const options = parseChange(exchange);
   if (redirectsToLeader(exchange)) return;

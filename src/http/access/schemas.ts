@@ -2,8 +2,14 @@
 import { z } from 'zod';
 import { MAX_RATE_PER_SECOND, MAX_RULES } from '../../kv/access/access-operations.ts';
 import { isTokenName } from '../../kv/access/rules.ts';
-import { parseKey64 } from '../request/target.ts';
-import { closedObject, exactlyOne, revision, withRules } from '../openapi/building-blocks.ts';
+import { parseKey64 } from '../request/key-encoding.ts';
+import {
+  closedObject,
+  COMPONENTS,
+  exactlyOne,
+  revision,
+  withRules,
+} from '../openapi/building-blocks.ts';
 import { BASE64URL } from '../keys/schemas.ts';
 import { TRACE_MEMBER } from '../response/trace-schema.ts';
 
@@ -41,9 +47,9 @@ const ruleShape = {
 };
 const oneThing = exactlyOne('keys', 'keys64', 'locks', 'locks64', 'leases', 'cluster', 'access');
 
-export const ruleSchema = withRules(closedObject(ruleShape), [oneThing]).describe(
-  'Something that the token may do. Everything else is forbidden.',
-);
+export const ruleSchema = withRules(closedObject(ruleShape), [oneThing])
+  .describe('Something that the token may do. Everything else is forbidden.')
+  .register(COMPONENTS, { id: 'Rule' });
 const toldRules = z.array(withRules(z.object(ruleShape), [oneThing]));
 
 export type RuleJson = z.infer<typeof ruleSchema>;
@@ -56,17 +62,19 @@ const ratePerSecond = z
   .optional()
   .describe('how many requests a second the token may send to each replica; absent: any number');
 
-export const createTokenSchema = closedObject({ name, rules, ratePerSecond }).describe(
-  'The token to create.',
-);
+export const createTokenSchema = closedObject({ name, rules, ratePerSecond })
+  .describe('The token to create.')
+  .register(COMPONENTS, { id: 'CreateToken' });
 
-export const changeTokenSchema = closedObject({ rules, ratePerSecond }).describe(
-  'All rules that the token has from now on, and its rate.',
-);
+export const changeTokenSchema = closedObject({ rules, ratePerSecond })
+  .describe('All rules that the token has from now on, and its rate.')
+  .register(COMPONENTS, { id: 'ChangeToken' });
 
 export const switchAccessSchema = closedObject({
   enabled: z.boolean().describe('whether clients need a token'),
-}).describe('Turns access control on or off.');
+})
+  .describe('Turns access control on or off.')
+  .register(COMPONENTS, { id: 'SwitchAccess' });
 
 const tokenShape = { name, rules: toldRules, ratePerSecond };
 
@@ -81,11 +89,13 @@ export const accessSchema = z
     ),
     next: z.string().optional().describe('the `cursor` of the next page; absent on the last one'),
   })
-  .describe('Access control, with the tokens sorted by name. Their texts are not kept.');
+  .describe('Access control, with the tokens sorted by name. Their texts are not kept.')
+  .register(COMPONENTS, { id: 'Access' });
 
 export const accessSwitchedSchema = z
   .object({ enabled: z.boolean(), revision, ...TRACE_MEMBER })
-  .describe('Access control as it is now.');
+  .describe('Access control as it is now.')
+  .register(COMPONENTS, { id: 'AccessSwitched' });
 
 export const issuedTokenSchema = z
   .object({
@@ -94,15 +104,18 @@ export const issuedTokenSchema = z
     revision,
     ...TRACE_MEMBER,
   })
-  .describe('A token with its text. This is the only answer that ever contains it.');
+  .describe('A token with its text. This is the only answer that ever contains it.')
+  .register(COMPONENTS, { id: 'IssuedToken' });
 
 export const changedTokenSchema = z
   .object({ ...tokenShape, revision, ...TRACE_MEMBER })
-  .describe('The token as it is now.');
+  .describe('The token as it is now.')
+  .register(COMPONENTS, { id: 'TokenChanged' });
 
 export const deletedTokenSchema = z
   .object({ name, revision, ...TRACE_MEMBER })
-  .describe('A token that no longer exists.');
+  .describe('A token that no longer exists.')
+  .register(COMPONENTS, { id: 'TokenDeleted' });
 
 export const selfSchema = z
   .object({
@@ -113,4 +126,5 @@ export const selfSchema = z
     rules: toldRules,
     ratePerSecond,
   })
-  .describe('What the caller may do.');
+  .describe('What the caller may do.')
+  .register(COMPONENTS, { id: 'OwnAccess' });

@@ -8,7 +8,7 @@ import type { Backup } from '../../host/api.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
-import { NOT_DONE, OF_ANY, OF_NO_BODY, type Operation } from '../route-spec.ts';
+import { NOT_DONE, OF_ANY, OF_NO_BODY, type RouteSpec } from '../route-spec.ts';
 import { expectNoInput } from '../request/body.ts';
 
 export const BACKUP = {
@@ -19,6 +19,7 @@ export const BACKUP = {
     'Everything that was acknowledged before the request, with a checksum in the trailer ' +
     '`Repr-Digest`. If the backup fails, the connection is cut off: a response that ends ' +
     'normally is complete.',
+  access: 'writeCluster',
   query: {},
   fields: [],
   answers: {
@@ -32,7 +33,7 @@ export const BACKUP = {
   },
   problems: [...OF_ANY, ...OF_NO_BODY, ...NOT_DONE],
   example: {},
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
 const TYPE = 'application/vnd.synod.backup';
 

@@ -3,6 +3,7 @@
  * leader checks the change and carries it out. With `?dryRun`, the answer only shows the voters and
  * quorums before and after.
  */
+import type { FastifyInstance } from 'fastify';
 import type { z } from 'zod';
 import { unreachable } from '../../kv/unreachable.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
@@ -16,7 +17,7 @@ import { whileAllowed } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone, unknownOutcome } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
-import { readJson, expectNoBody } from '../request/body.ts';
+import { expectNoBody, readJson } from '../request/body.ts';
 import { parseWhole } from '../request/numbers-and-durations.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { DRY_RUN, parseQuery } from '../request/query.ts';
@@ -25,6 +26,7 @@ import {
   addMemberSchema,
   changeReportSchema,
   levelReportSchema,
+  MAX_ID,
   moveMemberSchema,
   replaceMemberSchema,
   setQuorumsSchema,
@@ -36,17 +38,36 @@ import {
   OF_JSON,
   OF_NO_BODY,
   OF_UNSUPPORTED_CONDITION,
-  type Operation,
   OUTCOME_UNKNOWN,
+  type PathParameter,
+  type RouteSpec,
 } from '../route-spec.ts';
+import { route } from '../router.ts';
+
+export async function memberRoutes(app: FastifyInstance): Promise<void> {
+  app.put('/v1/cluster/quorums', route(QUORUMS, serveQuorums));
+  app.post('/v1/cluster/level', route(LEVEL, serveLevel));
+  app.post('/v1/cluster/members', route(ADD, serveAdd));
+  app.put('/v1/cluster/members/:id(.+)', route(MOVE, serveMove));
+  app.delete('/v1/cluster/members/:id(.+)', route(REMOVE, serveRemove));
+  app.post('/v1/cluster/members/:id(.+)/promote', route(PROMOTE, servePromote));
+  app.post('/v1/cluster/members/:id(.+)/replace', route(REPLACE, serveReplace));
+}
+
+const MEMBER_IN_PATH: PathParameter = {
+  name: 'id',
+  about: 'The id of a replica.',
+  schema: { type: 'integer', minimum: 1, maximum: MAX_ID },
+};
 
 const ADDRESS = '"peerUrl":"http://127.0.0.1:7631","clientUrl":"http://127.0.0.1:7630"';
 
 const reportContent = { 'application/json': { type: 'json', schema: changeReportSchema } } as const;
 
 /** What all changes have in common. */
-const changeOperation = {
+const change = {
   tag: 'Cluster',
+  access: 'writeCluster',
   query: { dryRun: DRY_RUN },
   fields: ['Prefer'],
 } as const;
@@ -70,8 +91,8 @@ const CHANGE_PROBLEMS = [
   'membership_refused',
 ] as const;
 
-export const QUORUMS = {
-  ...changeOperation,
+const QUORUMS = {
+  ...change,
   id: 'setQuorums',
   summary: 'Set the quorum sizes',
   about: 'Sets how many voters each phase of Paxos needs.',
@@ -79,10 +100,10 @@ export const QUORUMS = {
   answers: CHANGED,
   problems: [...CHANGE_PROBLEMS, ...OF_JSON],
   example: { query: '?dryRun', fields: JSON_TYPE, body: '{"phase1":2,"phase2":2}' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const LEVEL = {
-  ...changeOperation,
+const LEVEL = {
+  ...change,
   id: 'raiseLevel',
   summary: 'Finish an upgrade',
   about:
@@ -96,10 +117,10 @@ export const LEVEL = {
   },
   problems: [...CHANGE_PROBLEMS, ...OF_NO_BODY],
   example: { query: '?dryRun' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const ADD = {
-  ...changeOperation,
+const ADD = {
+  ...change,
   id: 'addMember',
   summary: 'Add a member',
   about: 'The new member first follows without a vote. It becomes a voter once it has caught up.',
@@ -107,54 +128,56 @@ export const ADD = {
   answers: STARTED,
   problems: [...CHANGE_PROBLEMS, ...OF_JSON],
   example: { query: '?dryRun', fields: JSON_TYPE, body: `{"id":4,${ADDRESS}}` },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const MOVE = {
-  ...changeOperation,
+const MOVE = {
+  ...change,
   id: 'moveMember',
   summary: 'Change the address of a member',
   about: 'Tells the cluster where a member can be reached from now on.',
+  pathParameter: MEMBER_IN_PATH,
   body: { type: 'json', schema: moveMemberSchema, limit: 'jsonBytes' },
   answers: CHANGED,
   problems: [...CHANGE_PROBLEMS, ...OF_JSON],
   example: { rest: '3', query: '?dryRun', fields: JSON_TYPE, body: `{${ADDRESS}}` },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const REMOVE = {
-  ...changeOperation,
+const REMOVE = {
+  ...change,
   id: 'removeMember',
   summary: 'Remove a member',
   about: 'By the time of the answer, the member has lost its vote.',
+  pathParameter: MEMBER_IN_PATH,
   answers: CHANGED,
   problems: [...CHANGE_PROBLEMS, ...OF_NO_BODY],
   example: { rest: '3', query: '?dryRun' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const PROMOTE = {
-  ...changeOperation,
+const PROMOTE = {
+  ...change,
   id: 'promoteMember',
   summary: 'Make a member a voter',
   about: 'For a member that was added as `nonVoting`.',
+  pathParameter: MEMBER_IN_PATH,
   answers: CHANGED,
   problems: [...CHANGE_PROBLEMS, ...OF_NO_BODY],
   example: { rest: '4', query: '?dryRun' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const REPLACE = {
-  ...changeOperation,
+const REPLACE = {
+  ...change,
   id: 'replaceMember',
   summary: 'Replace a member',
   about: 'The new member takes over the vote of the old one, once it has caught up.',
+  pathParameter: MEMBER_IN_PATH,
   body: { type: 'json', schema: replaceMemberSchema, limit: 'jsonBytes' },
   answers: STARTED,
   problems: [...CHANGE_PROBLEMS, ...OF_JSON],
   example: { rest: '3', query: '?dryRun', fields: JSON_TYPE, body: `{"id":4,${ADDRESS}}` },
-} as const satisfies Operation;
-
-const MAX_ID = 65_535;
+} as const satisfies RouteSpec;
 
 /** A new voter first joins without a vote, until it has caught up. */
-export function serveAdd(exchange: HttpExchange): void {
+function serveAdd(exchange: HttpExchange): void {
   withBody(exchange, ADD, ({ id, role = 'voter', ...address }) => ({
     type: 'add',
     id,
@@ -163,31 +186,31 @@ export function serveAdd(exchange: HttpExchange): void {
   }));
 }
 
-export function serveMove(exchange: HttpExchange): void {
+function serveMove(exchange: HttpExchange): void {
   const id = parseMemberId(exchange);
   withBody(exchange, MOVE, (address) => ({ type: 'move', id, address }));
 }
 
-export function serveRemove(exchange: HttpExchange): void {
+function serveRemove(exchange: HttpExchange): void {
   withoutBody(exchange, { type: 'remove', id: parseMemberId(exchange) });
 }
 
-export function servePromote(exchange: HttpExchange): void {
+function servePromote(exchange: HttpExchange): void {
   withoutBody(exchange, { type: 'promote', id: parseMemberId(exchange) });
 }
 
 /** The body names the new member. */
-export function serveReplace(exchange: HttpExchange): void {
+function serveReplace(exchange: HttpExchange): void {
   const id = parseMemberId(exchange);
   withBody(exchange, REPLACE, ({ id: by, ...address }) => ({ type: 'replace', id, by, address }));
 }
 
-export function serveQuorums(exchange: HttpExchange): void {
+function serveQuorums(exchange: HttpExchange): void {
   withBody(exchange, QUORUMS, (quorums) => ({ type: 'quorums', quorums }));
 }
 
 /** Finishes an upgrade, so that the cluster uses the features of this version. */
-export function serveLevel(exchange: HttpExchange): void {
+function serveLevel(exchange: HttpExchange): void {
   withoutBody(exchange, { type: 'level', level: NEWEST_LEVEL });
 }
 
@@ -200,7 +223,7 @@ function parseMemberId(exchange: HttpExchange): ReplicaId {
 }
 
 function withoutBody(exchange: HttpExchange, order: RequestedChange): void {
-  const dryRun = parseQuery(exchange, changeOperation.query).flag('dryRun');
+  const dryRun = parseQuery(exchange, change.query).flag('dryRun');
   expectNoBody(exchange);
   if (redirectsToLeader(exchange)) return;
   sendOrder(exchange, order, dryRun);
@@ -211,7 +234,7 @@ function withBody<Schema extends z.ZodType>(
   { body }: { readonly body: { readonly schema: Schema } },
   orderOf: (json: z.infer<Schema>) => RequestedChange,
 ): void {
-  const dryRun = parseQuery(exchange, changeOperation.query).flag('dryRun');
+  const dryRun = parseQuery(exchange, change.query).flag('dryRun');
   if (redirectsToLeader(exchange)) return;
   readJson(exchange, body.schema, (json) => sendOrder(exchange, orderOf(json), dryRun));
 }

@@ -1,4 +1,5 @@
-/** `GET /v1/cluster` and `/v1/traffic`, and `POST /v1/cluster/leader`, which transfers leadership. */
+/** The cluster as a whole: its state, its leader, its history, its backups and its members. */
+import type { FastifyInstance } from 'fastify';
 import type { ReplicaStatus } from '../../host/api.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
@@ -10,9 +11,14 @@ import { notDone } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
 import { expectNoInput, readJson } from '../request/body.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
-import { DRY_RUN, parseQuery } from '../request/query.ts';
-import { clusterSchema, transferAnswerSchema, transferLeadershipSchema } from './schemas.ts';
-import { trafficSchema } from '../status/schemas.ts';
+import { DRY_RUN, parseQuery, WRITE_PARAMETERS } from '../request/query.ts';
+import {
+  clusterSchema,
+  compactDoneSchema,
+  compactSchema,
+  transferAnswerSchema,
+  transferLeadershipSchema,
+} from './schemas.ts';
 import {
   JSON_TYPE,
   NOT_DONE,
@@ -20,14 +26,29 @@ import {
   OF_JSON,
   OF_LOCAL_READ,
   OF_UNSUPPORTED_CONDITION,
-  type Operation,
+  OF_WRITE,
+  type RouteSpec,
+  WRITE_FIELDS,
 } from '../route-spec.ts';
+import { parseWriteOptions, write } from '../request/write.ts';
+import { BACKUP, serveBackup } from './backup-route.ts';
+import { memberRoutes } from './member-routes.ts';
+import { route } from '../router.ts';
 
-export const CLUSTER = {
+export async function clusterRoutes(app: FastifyInstance): Promise<void> {
+  app.get('/v1/cluster', route(CLUSTER, serveCluster));
+  app.post('/v1/cluster/leader', route(TRANSFER, serveLeaderTransfer));
+  app.post('/v1/compact', route(COMPACT, serveCompact));
+  app.get('/v1/snapshot', { ...route(BACKUP, serveBackup), exposeHeadRoute: false });
+  app.register(memberRoutes);
+}
+
+const CLUSTER = {
   id: 'cluster',
   tag: 'Cluster',
   summary: 'The cluster',
   about: 'The cluster as this replica sees it, without asking the others.',
+  access: 'readCluster',
   query: {},
   fields: [],
   answers: {
@@ -38,33 +59,14 @@ export const CLUSTER = {
   },
   problems: OF_LOCAL_READ,
   example: {},
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const TRAFFIC = {
-  id: 'traffic',
-  tag: 'Server',
-  summary: 'Recent reads and writes',
-  about:
-    'How many reads and writes of keys this replica answered in the last 15 minutes, and how ' +
-    'long they took. A transaction counts as one write. Streams and reads that wait for a ' +
-    'change are left out.',
-  query: {},
-  fields: [],
-  answers: {
-    200: {
-      about: 'The traffic of this replica.',
-      content: { 'application/json': { type: 'json', schema: trafficSchema } },
-    },
-  },
-  problems: OF_LOCAL_READ,
-  example: {},
-} as const satisfies Operation;
-
-export const TRANSFER = {
+const TRANSFER = {
   id: 'transferLeadership',
   tag: 'Cluster',
   summary: 'Transfer leadership',
   about: 'Makes another voter the leader, once it has caught up.',
+  access: 'writeCluster',
   query: { dryRun: DRY_RUN },
   fields: ['Prefer'],
   body: { type: 'json', schema: transferLeadershipSchema, limit: 'jsonBytes' },
@@ -76,9 +78,31 @@ export const TRANSFER = {
   },
   problems: [...OF_ANY, ...OF_UNSUPPORTED_CONDITION, ...OF_JSON, ...NOT_DONE, 'transfer_refused'],
   example: { fields: JSON_TYPE, body: '{"to":2}' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export function serveCluster(exchange: HttpExchange): void {
+const COMPACT = {
+  id: 'compact',
+  tag: 'Cluster',
+  summary: 'Compact the history',
+  about:
+    'From now on, no replica serves a read below this revision, or a new watch that begins with ' +
+    'a change below it. Changes no key and creates no revision. Works even when the disks are ' +
+    'nearly full.',
+  access: 'writeCluster',
+  query: WRITE_PARAMETERS,
+  fields: WRITE_FIELDS,
+  body: { type: 'json', schema: compactSchema, limit: 'jsonBytes' },
+  answers: {
+    200: {
+      about: 'The history was compacted.',
+      content: { 'application/json': { type: 'json', schema: compactDoneSchema } },
+    },
+  },
+  problems: [...OF_WRITE, ...OF_JSON, 'future_revision', 'compacted', 'level_too_low'],
+  example: { fields: JSON_TYPE, body: '{"revision":1}' },
+} as const satisfies RouteSpec;
+
+function serveCluster(exchange: HttpExchange): void {
   expectNoInput(exchange);
   const { context } = exchange;
   const status = context.replica.status();
@@ -109,13 +133,7 @@ function jsonStatus(status: ReplicaStatus, { leaderUrl, replica }: HttpContext):
   });
 }
 
-export function serveTraffic(exchange: HttpExchange): void {
-  expectNoInput(exchange);
-  const { clock, replica, traffic } = exchange.context;
-  exchange.answerJson(200, replica.store.revision, JSON.stringify(traffic.report(clock.nowMs())));
-}
-
-export function serveLeaderTransfer(exchange: HttpExchange): void {
+function serveLeaderTransfer(exchange: HttpExchange): void {
   const { replica } = exchange.context;
   const dryRun = parseQuery(exchange, TRANSFER.query).flag('dryRun');
   if (redirectsToLeader(exchange)) return;
@@ -176,4 +194,16 @@ function answerTransfer(exchange: HttpExchange, outcome: TransferOutcome): void 
     default:
       unreachable(outcome);
   }
+}
+
+function serveCompact(exchange: HttpExchange): void {
+  const writeOptions = parseWriteOptions(parseQuery(exchange, COMPACT.query));
+  if (redirectsToLeader(exchange)) return;
+  readJson(exchange, COMPACT.body.schema, ({ revision: upTo }, body) => {
+    write(exchange, { type: 'compact', revision: upTo }, { ...writeOptions, body }, (answer) => {
+      if (answer.type !== 'compacted') throw new Error(`unexpected answer: ${answer.type}`);
+      const { revision } = answer;
+      exchange.answerJson(200, revision, `{"compacted":${upTo},"revision":${revision}}`);
+    });
+  });
 }

@@ -4,6 +4,7 @@ import { clientUrlProblem, peerUrlProblem } from '../../config/member-url.ts';
 import {
   ballot,
   closedObject,
+  COMPONENTS,
   epoch,
   replicaId,
   revision,
@@ -60,9 +61,13 @@ export const clusterSchema = z
     transfers: z.array(Transfer).describe('snapshots that are being sent or received'),
     members: z.array(Member),
   })
-  .describe('The cluster as this replica sees it.');
+  .describe('The cluster as this replica sees it.')
+  .register(COMPONENTS, { id: 'Cluster' });
 
-export const leaderTransferredSchema = z.object({ leader: replicaId }).describe('The new leader.');
+export const leaderTransferredSchema = z
+  .object({ leader: replicaId })
+  .describe('The new leader.')
+  .register(COMPONENTS, { id: 'LeaderTransferred' });
 
 const QuorumReport = z.object({
   voters: z.array(replicaId),
@@ -80,13 +85,15 @@ export const changeReportSchema = z
     after: QuorumReport,
     warnings: z.array(z.string()),
   })
-  .describe('The voters and quorums before and after a change.');
+  .describe('The voters and quorums before and after a change.')
+  .register(COMPONENTS, { id: 'ChangeReport' });
 
 export const levelReportSchema = changeReportSchema
   .extend({
     level: z.int().min(1).describe('the level after the change'),
   })
-  .describe('The result of finishing an upgrade.');
+  .describe('The result of finishing an upgrade.')
+  .register(COMPONENTS, { id: 'LevelReport' });
 
 export const transferReportSchema = z
   .object({
@@ -98,13 +105,15 @@ export const transferReportSchema = z
     after: QuorumReport.describe('the same as before: a transfer changes no quorum'),
     warnings: z.array(z.string()),
   })
-  .describe('What a transfer of leadership would do.');
+  .describe('What a transfer of leadership would do.')
+  .register(COMPONENTS, { id: 'TransferReport' });
 
 export const transferAnswerSchema = z
   .union([leaderTransferredSchema, transferReportSchema])
-  .describe('The new leader or, with `dryRun`, what the transfer would do.');
+  .describe('The new leader or, with `dryRun`, what the transfer would do.')
+  .register(COMPONENTS, { id: 'TransferAnswer' });
 
-const MAX_ID = 65_535;
+export const MAX_ID = 65_535;
 const MAX_QUORUM = 64;
 
 const id = z.int().min(1).max(MAX_ID).describe('the id of a replica');
@@ -139,25 +148,35 @@ export const addMemberSchema = closedObject({
       '`voter` (the default): it votes once it has caught up; `nonVoting`: only after you ' +
         'promote it',
     ),
-}).describe('The member to add.');
+})
+  .describe('The member to add.')
+  .register(COMPONENTS, { id: 'AddMember' });
 
-export const moveMemberSchema = closedObject(address).describe('The new address of a member.');
+export const moveMemberSchema = closedObject(address)
+  .describe('The new address of a member.')
+  .register(COMPONENTS, { id: 'MoveMember' });
 
-export const replaceMemberSchema = closedObject({ id, ...address }).describe(
-  'The member that replaces another one. Use the same id if only its data directory is new.',
-);
+export const replaceMemberSchema = closedObject({ id, ...address })
+  .describe(
+    'The member that replaces another one. Use the same id if only its data directory is new.',
+  )
+  .register(COMPONENTS, { id: 'ReplaceMember' });
 
-export const setQuorumsSchema = closedObject({ phase1: quorum, phase2: quorum }).describe(
-  'How many voters each phase of Paxos needs. The sum must be greater than the number of voters.',
-);
+export const setQuorumsSchema = closedObject({ phase1: quorum, phase2: quorum })
+  .describe(
+    'How many voters each phase of Paxos needs. The sum must be greater than the number of voters.',
+  )
+  .register(COMPONENTS, { id: 'SetQuorums' });
 
-export const transferLeadershipSchema = closedObject({ to: z.int().min(1) }).describe(
-  'The id of the voter that should lead.',
-);
+export const transferLeadershipSchema = closedObject({ to: z.int().min(1) })
+  .describe('The id of the voter that should lead.')
+  .register(COMPONENTS, { id: 'TransferLeadership' });
 
 export const compactSchema = closedObject({
   revision: z.int().min(1).describe('the oldest revision that stays readable'),
-}).describe('How much history to give up.');
+})
+  .describe('How much history to give up.')
+  .register(COMPONENTS, { id: 'Compact' });
 
 export const compactDoneSchema = z
   .object({
@@ -165,4 +184,5 @@ export const compactDoneSchema = z
     revision,
     ...TRACE_MEMBER,
   })
-  .describe('What a compaction did.');
+  .describe('What a compaction did.')
+  .register(COMPONENTS, { id: 'CompactDone' });

@@ -8,9 +8,15 @@ import type { Key } from '../../kv/key.ts';
 import type { Condition } from '../../kv/operation.ts';
 import type { Granted } from '../../replica/outcomes.ts';
 import type { HttpExchange } from '../exchange.ts';
-import { conditionFailed, futureRevision, keyNotFound, notDone } from '../response/outcome.ts';
+import {
+  conditionFailed,
+  entityTag,
+  futureRevision,
+  keyNotFound,
+  notDone,
+} from '../response/outcome.ts';
 import { expectNoBody, skipBody } from '../request/body.ts';
-import { entityTag, parseCondition } from '../request/conditions.ts';
+import { parseCondition } from '../request/conditions.ts';
 import {
   consistencyHeaders,
   type ConsistencyOptions,
@@ -21,20 +27,19 @@ import {
 import { formatDuration } from '../request/numbers-and-durations.ts';
 import { parseWaitMs, redirectsToLeader } from '../request/prefer-header.ts';
 import { parseQuery, READ_PARAMETERS, REVISION } from '../request/query.ts';
-import { parseKey } from '../request/target.ts';
+import { KEY_IN_PATH, parseKey } from './key-in-path.ts';
 import { waitForChange } from '../request/waiting.ts';
 import { itemSchema } from './schemas.ts';
 import { itemTexts } from './item-json.ts';
-import { answerTexts } from '../response/json-pieces.ts';
+import { answerTexts, whenRoom } from '../response/room.ts';
 import {
   CONSISTENCY_FIELDS,
   OF_CONDITION,
   OF_KEY,
   OF_READ,
-  type Operation,
   READ_FIELDS,
+  type RouteSpec,
 } from '../route-spec.ts';
-import { whenRoom } from '../response/room.ts';
 import { readRange } from '../lists/range-reads.ts';
 
 const ITEM_FIELDS = [
@@ -53,6 +58,9 @@ export const GET = {
   about:
     'Returns the value with its content type or, with `meta`, everything about the key as JSON. ' +
     '`If-None-Match` checks whether the key has changed, and `Prefer: wait=30` waits for a change.',
+  access: 'readKey',
+  pathParameter: KEY_IN_PATH,
+  isTraffic: true,
   query: {
     meta: { type: 'flag', about: 'Returns everything about the key, as JSON.' },
     revision: REVISION,
@@ -86,7 +94,7 @@ export const GET = {
   ],
   problemFields: { 404: CONSISTENCY_FIELDS, 412: ['ETag', ...CONSISTENCY_FIELDS] },
   example: { rest: 'greeting', query: '?meta' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
 /** Up to this size, the value is sent in one piece with the headers, which is faster. */
 const JOINED_VALUE_BYTES = 16_384;

@@ -17,16 +17,16 @@ import {
   readWith,
 } from '../request/consistency.ts';
 import { digestOf, formatCursor, parseCursor, restoredSinceCursor } from '../request/cursor.ts';
-import type { TtlOf } from '../request/lifetime.ts';
+import type { TtlOf } from '../leases/time-left.ts';
 import { parseWhole } from '../request/numbers-and-durations.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { CURSOR, LIMIT, parseQuery, READ_PARAMETERS } from '../request/query.ts';
-import { parseKey } from '../request/target.ts';
+import { KEY_IN_PATH, parseKey } from './key-in-path.ts';
 import { historyPageSchema } from './schemas.ts';
-import { readPageWhenRoom } from '../response/room.ts';
+import { answerTexts, readPageWhenRoom } from '../response/room.ts';
 import { itemTexts } from './item-json.ts';
-import { answerTexts, type Texts, withCommas } from '../response/json-pieces.ts';
-import { CONSISTENCY_FIELDS, OF_KEY, OF_READ, type Operation, READ_FIELDS } from '../route-spec.ts';
+import { type Texts, withCommas } from '../response/json-pieces.ts';
+import { CONSISTENCY_FIELDS, OF_KEY, OF_READ, READ_FIELDS, type RouteSpec } from '../route-spec.ts';
 
 export const HISTORY = {
   id: 'keyHistory',
@@ -35,6 +35,8 @@ export const HISTORY = {
   about:
     'The revisions of the key that are still kept, newest first. All pages show the same ' +
     'revision of the store.',
+  access: 'readKey',
+  pathParameter: KEY_IN_PATH,
   query: { limit: LIMIT, cursor: CURSOR, ...READ_PARAMETERS },
   fields: READ_FIELDS,
   answers: {
@@ -48,7 +50,7 @@ export const HISTORY = {
   problems: [...OF_READ, ...OF_KEY, 'invalid_cursor', 'compacted', 'key_not_found', 'internal'],
   problemFields: { 404: CONSISTENCY_FIELDS },
   example: { rest: 'greeting', query: '?limit=10' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
 interface HistoryRequest {
   readonly key: Key;

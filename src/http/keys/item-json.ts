@@ -5,7 +5,7 @@ import type { ListedItem } from '../../kv/answer.ts';
 import type { Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import { jsonKey, jsonKeyMember } from '../request/key-encoding.ts';
-import { jsonLifetimeMembers, type TtlOf } from '../request/lifetime.ts';
+import { jsonLifetimeMembers, type TtlOf } from '../leases/time-left.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
 
 /** A longer value is turned into JSON slice by slice. */

@@ -2,29 +2,28 @@
  * `PUT /v1/kv/{key}`: puts a value, creates a key, or compares and sets. This is the busiest route.
  */
 import type { HttpExchange } from '../exchange.ts';
-import type { Done } from '../response/outcome.ts';
+import { type Done, entityTag } from '../response/outcome.ts';
 import { Problem, tooLarge } from '../problem.ts';
 import { readBody } from '../request/body.ts';
-import { entityTag, parseCondition } from '../request/conditions.ts';
+import { parseCondition } from '../request/conditions.ts';
 import { DEFAULT_CONTENT_TYPE, isMediaType } from '../request/headers.ts';
 import { jsonKeyMember } from '../request/key-encoding.ts';
 import { parseLifetime } from '../request/lifetime.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { LIFETIME_PARAMETERS, parseQuery, PREV, WRITE_PARAMETERS } from '../request/query.ts';
 import { wrongHeader } from '../request/quoting.ts';
-import { parseKey } from '../request/target.ts';
+import { KEY_IN_PATH, parseKey } from './key-in-path.ts';
 import { parseWriteOptions } from '../request/write.ts';
 import { putAnswerSchema } from './schemas.ts';
-import { writeWhenRoom } from '../response/room.ts';
+import { answerTexts, writeWhenRoom } from '../response/room.ts';
 import { jsonPrevMember } from './item-json.ts';
-import { answerTexts } from '../response/json-pieces.ts';
 import {
   KEY_WRITE_FIELDS,
   OF_BODY,
   OF_CONDITION,
   OF_KEY,
   OF_WRITE,
-  type Operation,
+  type RouteSpec,
 } from '../route-spec.ts';
 
 export const PUT = {
@@ -35,6 +34,9 @@ export const PUT = {
     'The body is the value, byte for byte. Use `If-None-Match: *` to only create a key, and ' +
     '`If-Match` with an ETag for a compare-and-set. Without `ttl` or `lease`, the key ' +
     'stays until it is deleted, even if it had a time to live before.',
+  access: 'writeKey',
+  pathParameter: KEY_IN_PATH,
+  isTraffic: true,
   query: { prev: PREV, ...LIFETIME_PARAMETERS, ...WRITE_PARAMETERS },
   fields: ['Content-Type', ...KEY_WRITE_FIELDS],
   body: { type: 'bytes', about: 'The value; it may be empty.', limit: 'valueBytes' },
@@ -53,7 +55,7 @@ export const PUT = {
   problems: [...OF_WRITE, ...OF_KEY, ...OF_CONDITION, ...OF_BODY, 'lease_expired', 'disk_full'],
   problemFields: { 412: ['ETag'] },
   example: { rest: 'greeting', fields: { 'Content-Type': 'text/plain' }, body: 'hello' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
 export function servePut(exchange: HttpExchange): void {
   const { limits } = exchange.context;

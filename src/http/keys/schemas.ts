@@ -1,8 +1,9 @@
 /** The JSON about keys and items, and the answers to reads and writes of keys. */
 import { z } from 'zod';
 import {
-  exactlyOne,
+  COMPONENTS,
   durationText,
+  exactlyOne,
   LEASE_ID,
   revision,
   withRules,
@@ -27,7 +28,8 @@ export function keyed<Shape extends z.ZodRawShape>(shape: Shape) {
 /** A key alone. */
 export const keyNameSchema = z
   .union([z.string(), z.object({ key64: z.string().meta({ pattern: BASE64URL }) })])
-  .describe('A key: a string or, if it is not UTF-8, its bytes in base64url.');
+  .describe('A key: a string or, if it is not UTF-8, its bytes in base64url.')
+  .register(COMPONENTS, { id: 'KeyName' });
 
 export const ITEM_SHAPE = {
   value: z.string().describe('the value, encoded as `encoding` says'),
@@ -43,7 +45,9 @@ export const ITEM_SHAPE = {
     .meta({ pattern: LEASE_ID, description: 'the id of its lease, if it has one' }),
 };
 
-export const itemSchema = keyed(ITEM_SHAPE).describe('A key with its value and metadata.');
+export const itemSchema = keyed(ITEM_SHAPE)
+  .describe('A key with its value and metadata.')
+  .register(COMPONENTS, { id: 'Item' });
 
 export const prevSchema = z
   .union([itemSchema, z.null()])
@@ -57,7 +61,8 @@ export const cutSchema = z
   .object({ revision, truncated: z.literal(true) })
   .describe(
     'The stored first answer to an `Idempotency-Key`, cut short because it was too long to keep.',
-  );
+  )
+  .register(COMPONENTS, { id: 'Cut' });
 
 export const putShape = { revision, version: z.int().min(1), created: z.boolean() };
 
@@ -65,17 +70,24 @@ export const putDoneSchema = keyed({
   ...putShape,
   prev: prevSchema.optional(),
   ...TRACE_MEMBER,
-}).describe('What a put did.');
+})
+  .describe('What a put did.')
+  .register(COMPONENTS, { id: 'PutDone' });
 
 export const deleteDoneSchema = z
   .object({ deleted: z.int().min(0), revision, prev: prevSchema.optional(), ...TRACE_MEMBER })
-  .describe('What a delete did.');
+  .describe('What a delete did.')
+  .register(COMPONENTS, { id: 'DeleteDone' });
 
-export const putAnswerSchema = z.union([putDoneSchema, cutSchema]).describe('The answer to a put.');
+export const putAnswerSchema = z
+  .union([putDoneSchema, cutSchema])
+  .describe('The answer to a put.')
+  .register(COMPONENTS, { id: 'PutAnswer' });
 
 export const deleteAnswerSchema = z
   .union([deleteDoneSchema, cutSchema])
-  .describe('The answer to a delete.');
+  .describe('The answer to a delete.')
+  .register(COMPONENTS, { id: 'DeleteAnswer' });
 
 export const historyPageSchema = z
   .object({
@@ -83,4 +95,5 @@ export const historyPageSchema = z
     items: z.array(z.union([itemSchema, z.object({ revision, deleted: z.literal(true) })])),
     next,
   })
-  .describe('One page of the revisions of a key, newest first.');
+  .describe('One page of the revisions of a key, newest first.')
+  .register(COMPONENTS, { id: 'HistoryPage' });

@@ -2,6 +2,7 @@
  * `/v1/leases`: leases of clients. Keys that were put with `?lease=ID` are deleted when the lease
  * ends.
  */
+import type { FastifyInstance } from 'fastify';
 import { Deadline } from '../../api/deadline.ts';
 import { mayReadKey, mayReadLock } from '../../kv/access/rules.ts';
 import type { LeaseOperation } from '../../kv/leases/lease-operations.ts';
@@ -18,7 +19,7 @@ import type { Granted } from '../../replica/outcomes.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { type Done, leaseGone } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
-import { readJson, expectNoBody } from '../request/body.ts';
+import { expectNoBody, readJson } from '../request/body.ts';
 import {
   consistencyHeaders,
   type ConsistencyOptions,
@@ -28,16 +29,23 @@ import {
 } from '../request/consistency.ts';
 import { digestOf, formatCursor, parseCursor, restoredSinceCursor } from '../request/cursor.ts';
 import { jsonBytesMember, jsonKey } from '../request/key-encoding.ts';
-import { leaseIn, parseLeaseId, remainingMs } from '../request/lifetime.ts';
-import { formatDuration, parseWhole } from '../request/numbers-and-durations.ts';
+import { leaseIn, remainingMs } from './time-left.ts';
+import { formatDuration, parseLeaseId, parseWhole } from '../request/numbers-and-durations.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
+import { CURSOR, parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
 import {
-  CURSOR,
+  CONSISTENCY_FIELDS,
+  JSON_TYPE,
+  OF_JSON,
+  OF_NO_BODY,
+  OF_READ,
+  OF_WRITE,
   type Parameter,
-  parseQuery,
-  READ_PARAMETERS,
-  WRITE_PARAMETERS,
-} from '../request/query.ts';
+  type PathParameter,
+  READ_FIELDS,
+  type RouteSpec,
+  WRITE_FIELDS,
+} from '../route-spec.ts';
 import { parseWriteOptions, write } from '../request/write.ts';
 import {
   grantLeaseSchema,
@@ -46,19 +54,25 @@ import {
   leaseRevokedSchema,
   leaseSchema,
 } from './schemas.ts';
-import { answerTexts, withCommas } from '../response/json-pieces.ts';
-import {
-  CONSISTENCY_FIELDS,
-  JSON_TYPE,
-  OF_JSON,
-  OF_NO_BODY,
-  OF_READ,
-  OF_WRITE,
-  type Operation,
-  READ_FIELDS,
-  WRITE_FIELDS,
-} from '../route-spec.ts';
+import { answerTexts } from '../response/room.ts';
+import { withCommas } from '../response/json-pieces.ts';
 import { readRange } from '../lists/range-reads.ts';
+import { route } from '../router.ts';
+import { LEASE_ID } from '../openapi/building-blocks.ts';
+
+export async function leaseRoutes(app: FastifyInstance): Promise<void> {
+  app.post('/v1/leases', route(GRANT, serveGrant));
+  app.get('/v1/leases', route(LEASES, serveLeases));
+  app.get('/v1/leases/:id(.+)', route(LEASE, serveLease));
+  app.delete('/v1/leases/:id(.+)', route(REVOKE, serveRevoke));
+  app.post('/v1/leases/:id(.+)/keepalive', route(RENEW, serveRenew));
+}
+
+const LEASE_IN_PATH: PathParameter = {
+  name: 'id',
+  about: 'The id of a lease.',
+  schema: { type: 'string', pattern: LEASE_ID },
+};
 
 const LIMIT = {
   type: 'whole',
@@ -67,13 +81,14 @@ const LIMIT = {
   about: 'The most leases in one answer; `leaseItems` unless given.',
 } as const satisfies Parameter;
 
-export const GRANT = {
+const GRANT = {
   id: 'grantLease',
   tag: 'Leases',
   summary: 'Create a lease',
   about:
     'The lease ends unless you renew it within its `ttl`. Keys that were put with ' +
     '`?lease=ID` are deleted when it ends. Works even when the disks are nearly full.',
+  access: 'useLeases',
   query: WRITE_PARAMETERS,
   fields: WRITE_FIELDS,
   body: { type: 'json', schema: grantLeaseSchema, limit: 'jsonBytes' },
@@ -86,14 +101,15 @@ export const GRANT = {
   },
   problems: [...OF_WRITE, ...OF_JSON, 'too_many_leases', 'lease_exists', 'level_too_low'],
   example: { fields: JSON_TYPE, body: '{"ttl":"10s"}' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const LEASES = {
+const LEASES = {
   id: 'listLeases',
   tag: 'Leases',
   summary: 'List leases',
   about:
     'Leases with their keys. A page ends early at `listBytes`. All pages show the same revision of the store.',
+  access: 'readLeases',
   query: { limit: LIMIT, cursor: CURSOR, ...READ_PARAMETERS },
   fields: READ_FIELDS,
   answers: {
@@ -106,13 +122,15 @@ export const LEASES = {
   },
   problems: [...OF_READ, 'invalid_cursor', 'compacted', 'internal'],
   example: { query: '?limit=100' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const LEASE = {
+const LEASE = {
   id: 'getLease',
   tag: 'Leases',
   summary: 'Get a lease by its id',
   about: 'The remaining time of the lease, and its keys.',
+  access: 'readLeases',
+  pathParameter: LEASE_IN_PATH,
   query: READ_PARAMETERS,
   fields: READ_FIELDS,
   answers: {
@@ -126,13 +144,15 @@ export const LEASE = {
   problems: [...OF_READ, 'lease_expired', 'compacted', 'internal'],
   problemFields: { 404: CONSISTENCY_FIELDS },
   example: { rest: '1' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const RENEW = {
+const RENEW = {
   id: 'renewLease',
   tag: 'Leases',
   summary: 'Renew a lease',
   about: 'Gives the lease its full `ttl` again. To see its keys, use GET.',
+  access: 'useLeases',
+  pathParameter: LEASE_IN_PATH,
   query: WRITE_PARAMETERS,
   fields: WRITE_FIELDS,
   answers: {
@@ -143,13 +163,15 @@ export const RENEW = {
   },
   problems: [...OF_WRITE, ...OF_NO_BODY, 'lease_expired'],
   example: { rest: '1' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const REVOKE = {
+const REVOKE = {
   id: 'revokeLease',
   tag: 'Leases',
   summary: 'End a lease',
   about: 'Deletes the keys of the lease, and releases the lock that it holds.',
+  access: 'useLeases',
+  pathParameter: LEASE_IN_PATH,
   query: WRITE_PARAMETERS,
   fields: WRITE_FIELDS,
   answers: {
@@ -160,9 +182,9 @@ export const REVOKE = {
   },
   problems: [...OF_WRITE, ...OF_NO_BODY, 'lease_expired'],
   example: { rest: '1' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export function serveGrant(exchange: HttpExchange): void {
+function serveGrant(exchange: HttpExchange): void {
   const writeOptions = parseWriteOptions(parseQuery(exchange, GRANT.query));
   if (redirectsToLeader(exchange)) return;
   readJson(exchange, GRANT.body.schema, ({ id, ttl: ttlMs }, body) => {
@@ -183,7 +205,7 @@ export function serveGrant(exchange: HttpExchange): void {
   });
 }
 
-export function serveRenew(exchange: HttpExchange): void {
+function serveRenew(exchange: HttpExchange): void {
   onLease(exchange, 'leaseRenew', (answer) => {
     if (answer.type !== 'leaseRenewed') throw new Error(`unexpected answer: ${answer.type}`);
     const { lease, revision, ttlMs } = answer;
@@ -192,7 +214,7 @@ export function serveRenew(exchange: HttpExchange): void {
   });
 }
 
-export function serveRevoke(exchange: HttpExchange): void {
+function serveRevoke(exchange: HttpExchange): void {
   onLease(exchange, 'leaseRevoke', (answer, lease) => {
     if (answer.type !== 'leaseRevoked') throw new Error(`unexpected answer: ${answer.type}`);
     const { deleted, revision } = answer;
@@ -204,7 +226,7 @@ export function serveRevoke(exchange: HttpExchange): void {
   });
 }
 
-export function serveLease(exchange: HttpExchange): void {
+function serveLease(exchange: HttpExchange): void {
   const { context } = exchange;
   const options = parseReadOptions(exchange, parseQuery(exchange, LEASE.query));
   const lease = leaseOf(exchange);
@@ -223,7 +245,7 @@ export function serveLease(exchange: HttpExchange): void {
   });
 }
 
-export function serveLeases(exchange: HttpExchange): void {
+function serveLeases(exchange: HttpExchange): void {
   const list = parseList(exchange);
   expectNoBody(exchange);
   if (redirectsToLeader(exchange)) return;

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import {
   closedObject,
+  COMPONENTS,
   durationText,
   LEASE_ID,
   leaseId,
@@ -17,9 +18,9 @@ export const remaining = durationText.describe('how much of that time is left');
 export const name = z.string().min(1).describe('the name of a lock');
 export const deleted = z.int().min(0).describe('how many keys were deleted with the lease');
 
-export const grantLeaseSchema = closedObject({ ttl: ttlMs, id: leaseId.optional() }).describe(
-  'The lease to create. Without `id`, the store chooses one.',
-);
+export const grantLeaseSchema = closedObject({ ttl: ttlMs, id: leaseId.optional() })
+  .describe('The lease to create. Without `id`, the store chooses one.')
+  .register(COMPONENTS, { id: 'GrantLease' });
 
 const leaseShape = {
   id,
@@ -32,7 +33,10 @@ const leaseShape = {
   lock: name.optional().describe('the lock that it holds'),
 };
 
-export const leaseSchema = z.object({ ...leaseShape, ...TRACE_MEMBER }).describe('A lease.');
+export const leaseSchema = z
+  .object({ ...leaseShape, ...TRACE_MEMBER })
+  .describe('A lease.')
+  .register(COMPONENTS, { id: 'Lease' });
 
 export const leasePageSchema = z
   .object({
@@ -42,12 +46,15 @@ export const leasePageSchema = z
       .union([z.string(), z.null()])
       .describe('the cursor of the next page, or null on the last page'),
   })
-  .describe('One page of leases, sorted by id.');
+  .describe('One page of leases, sorted by id.')
+  .register(COMPONENTS, { id: 'LeasePage' });
 
 export const leaseRenewedSchema = z
   .object({ id, ttl, remaining, ...TRACE_MEMBER })
-  .describe('A lease that was renewed.');
+  .describe('A lease that was renewed.')
+  .register(COMPONENTS, { id: 'LeaseRenewed' });
 
 export const leaseRevokedSchema = z
   .object({ id, deleted, revision, ...TRACE_MEMBER })
-  .describe('A lease that has ended.');
+  .describe('A lease that has ended.')
+  .register(COMPONENTS, { id: 'LeaseRevoked' });

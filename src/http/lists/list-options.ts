@@ -1,6 +1,7 @@
 /** The order and the filter of a list, in a query and in a transaction. */
 import { type ListOrder, type ListOptions, ORDERS } from '../../kv/list-selection.ts';
-import { invalid, MAX_WHOLE, type Parameters, type Query } from '../request/query.ts';
+import { invalid, MAX_WHOLE, type Query } from '../request/query.ts';
+import type { Parameters } from '../route-spec.ts';
 import { quoteBytes } from '../request/quoting.ts';
 
 /** No key has revision 0, and to the state machine 0 means that there is no bound. */

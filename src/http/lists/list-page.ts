@@ -17,9 +17,10 @@ import { Problem } from '../problem.ts';
 import type { ConsistencyOptions } from '../request/consistency.ts';
 import { type Cursor, formatCursor } from '../request/cursor.ts';
 import { jsonKey } from '../request/key-encoding.ts';
-import type { TtlOf } from '../request/lifetime.ts';
+import type { TtlOf } from '../leases/time-left.ts';
 import { jsonItem } from '../keys/item-json.ts';
-import { answerTexts, type Texts, withCommas } from '../response/json-pieces.ts';
+import { answerTexts } from '../response/room.ts';
+import { type Texts, withCommas } from '../response/json-pieces.ts';
 import { SortedPage } from './sorted-page.ts';
 import { type RangeRead, readRange } from './range-reads.ts';
 

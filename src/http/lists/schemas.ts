@@ -1,7 +1,7 @@
 /** The JSON about ranges of keys. */
 import { z } from 'zod';
 import { cutSchema, deleteDoneSchema, itemSchema, keyNameSchema, next } from '../keys/schemas.ts';
-import { revision } from '../openapi/building-blocks.ts';
+import { COMPONENTS, revision } from '../openapi/building-blocks.ts';
 import { TRACE_MEMBER } from '../response/trace-schema.ts';
 
 export const deletedItems = z
@@ -14,7 +14,8 @@ export const deleteRangeAnswerSchema = z
     z.object({ deleted: z.int().min(0), revision, prev: deletedItems, ...TRACE_MEMBER }),
     cutSchema,
   ])
-  .describe('The answer to the deletion of a range. If it has `prev`, that is a list.');
+  .describe('The answer to the deletion of a range. If it has `prev`, that is a list.')
+  .register(COMPONENTS, { id: 'DeleteRangeAnswer' });
 
 export const count = z
   .int()
@@ -23,7 +24,8 @@ export const count = z
 
 export const listLineSchema = z
   .union([itemSchema, keyNameSchema])
-  .describe('An item or, with `keys`, only its key.');
+  .describe('An item or, with `keys`, only its key.')
+  .register(COMPONENTS, { id: 'ListLine' });
 
 export const listPageSchema = z
   .object({
@@ -35,12 +37,15 @@ export const listPageSchema = z
     next,
     count: count.optional(),
   })
-  .describe('One page of a list.');
+  .describe('One page of a list.')
+  .register(COMPONENTS, { id: 'ListPage' });
 
 export const countSchema = z
   .object({ revision, count: z.int().min(0) })
-  .describe('How many keys there are.');
+  .describe('How many keys there are.')
+  .register(COMPONENTS, { id: 'Count' });
 
 export const listAnswerSchema = z
   .union([listPageSchema, countSchema])
-  .describe('One page or, with `count`, the number of keys.');
+  .describe('One page or, with `count`, the number of keys.')
+  .register(COMPONENTS, { id: 'ListAnswer' });

@@ -3,6 +3,7 @@
  * and a write with `Fence: NAME=N` is done only while that fence is current. A lock is held through
  * a lease. When the lease ends, the next client gets the lock.
  */
+import type { FastifyInstance } from 'fastify';
 import type { HeldLock } from '../../host/watches/lock-waits.ts';
 import { ADMIN } from '../../kv/access/rules.ts';
 import type { CommandId } from '../../kv/command-id.ts';
@@ -16,11 +17,11 @@ import { Problem } from '../problem.ts';
 import { expectNoBody, readJson } from '../request/body.ts';
 import { consistencyHeaders, parseReadOptions, readWith } from '../request/consistency.ts';
 import { jsonBytesMember } from '../request/key-encoding.ts';
-import { leaseIn, remainingMs } from '../request/lifetime.ts';
+import { leaseIn, remainingMs } from '../leases/time-left.ts';
 import { formatDuration } from '../request/numbers-and-durations.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
-import { parseKey } from '../request/target.ts';
+import { parseKey } from '../keys/key-in-path.ts';
 import { waitFor } from '../request/waiting.ts';
 import { parseWriteOptions, write } from '../request/write.ts';
 import {
@@ -38,12 +39,29 @@ import {
   OF_NO_BODY,
   OF_READ,
   OF_WRITE,
-  type Operation,
+  type PathParameter,
   READ_FIELDS,
+  type RouteSpec,
   WRITE_FIELDS,
 } from '../route-spec.ts';
+import { route } from '../router.ts';
 
-export const ACQUIRE = {
+export async function lockRoutes(app: FastifyInstance): Promise<void> {
+  app.post('/v1/locks/:name', route(ACQUIRE, serveAcquire));
+  app.get('/v1/locks/:name', route(LOCK, serveLock));
+  app.delete('/v1/locks/:name', route(RELEASE, serveRelease));
+  app.post('/v1/locks/:name/keepalive', route(LOCK_RENEW, serveLockRenew));
+}
+
+/** If a name ends in `/keepalive`, the client must percent-encode that slash. */
+const LOCK_IN_PATH: PathParameter = {
+  name: 'name',
+  about: 'The name of a lock: UTF-8, 1 to `keyBytes` bytes, percent-encoded.',
+  schema: { type: 'string', minLength: 1 },
+  hasSlashes: true,
+};
+
+const ACQUIRE = {
   id: 'acquireLock',
   tag: 'Locks',
   summary: 'Acquire a lock',
@@ -51,6 +69,8 @@ export const ACQUIRE = {
     'The answer has a fence: a number that grows with each holder. A write with `Fence: ' +
     'NAME=N` is done only while that fence is current. With `wait`, clients get the lock ' +
     'in the order in which they asked for it.',
+  access: 'useLock',
+  pathParameter: LOCK_IN_PATH,
   query: WRITE_PARAMETERS,
   fields: WRITE_FIELDS,
   body: { type: 'json', schema: acquireLockSchema, limit: 'jsonBytes' },
@@ -69,13 +89,15 @@ export const ACQUIRE = {
     fields: JSON_TYPE,
     body: '{"ttl":"10s","wait":"30s"}',
   },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const LOCK = {
+const LOCK = {
   id: 'getLock',
   tag: 'Locks',
   summary: 'See who holds a lock',
   about: 'The fence of the lock, and the remaining time of its lease.',
+  access: 'readLock',
+  pathParameter: LOCK_IN_PATH,
   query: READ_PARAMETERS,
   fields: READ_FIELDS,
   answers: {
@@ -89,13 +111,15 @@ export const LOCK = {
   problems: [...OF_READ, ...OF_KEY, 'lock_free'],
   problemFields: { 404: CONSISTENCY_FIELDS },
   example: { rest: 'jobs' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const LOCK_RENEW = {
+const LOCK_RENEW = {
   id: 'renewLock',
   tag: 'Locks',
   summary: 'Renew a lock',
   about: 'Needs the fence of the lock, and gives its lease the full `ttl` again.',
+  access: 'useLock',
+  pathParameter: LOCK_IN_PATH,
   query: WRITE_PARAMETERS,
   fields: WRITE_FIELDS,
   answers: {
@@ -106,13 +130,15 @@ export const LOCK_RENEW = {
   },
   problems: [...OF_WRITE, ...OF_KEY, ...OF_NO_BODY],
   example: { rest: 'jobs', fields: { Fence: 'jobs=1' } },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const RELEASE = {
+const RELEASE = {
   id: 'releaseLock',
   tag: 'Locks',
   summary: 'Release a lock',
   about: 'Needs the fence of the lock. The client that has waited longest gets the lock next.',
+  access: 'useLock',
+  pathParameter: LOCK_IN_PATH,
   query: WRITE_PARAMETERS,
   fields: WRITE_FIELDS,
   answers: {
@@ -123,7 +149,7 @@ export const RELEASE = {
   },
   problems: [...OF_WRITE, ...OF_KEY, ...OF_NO_BODY],
   example: { rest: 'jobs', fields: { Fence: 'jobs=1' } },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
 /** A place in the queue of a lock. */
 interface Place {
@@ -134,7 +160,7 @@ interface Place {
   readonly idempotency: IdempotencyKey | undefined;
 }
 
-export function serveAcquire(exchange: HttpExchange): void {
+function serveAcquire(exchange: HttpExchange): void {
   const name = parseKey(exchange);
   const writeOptions = parseWriteOptions(parseQuery(exchange, ACQUIRE.query));
   if (redirectsToLeader(exchange)) return;
@@ -204,7 +230,7 @@ function leave(
   context.replica.write(operation, { deadlineMs, idempotency, by }, (outcome) => done(outcome));
 }
 
-export function serveLockRenew(exchange: HttpExchange): void {
+function serveLockRenew(exchange: HttpExchange): void {
   onHeld(exchange, 'lockRenew', (name, fence, answer) => {
     if (answer.type !== 'leaseRenewed') throw new Error(`unexpected answer: ${answer.type}`);
     answerFields(exchange, answer.revision, { name, fence, lease: answer.lease }, answer.ttlMs);
@@ -224,7 +250,7 @@ function answerFields(
   exchange.answerJson(200, revision, json);
 }
 
-export function serveRelease(exchange: HttpExchange): void {
+function serveRelease(exchange: HttpExchange): void {
   onHeld(exchange, 'lockRelease', (name, fence, answer) => {
     if (answer.type !== 'leaseRevoked') throw new Error(`unexpected answer: ${answer.type}`);
     const { deleted, revision } = answer;
@@ -235,7 +261,7 @@ export function serveRelease(exchange: HttpExchange): void {
   });
 }
 
-export function serveLock(exchange: HttpExchange): void {
+function serveLock(exchange: HttpExchange): void {
   const { context } = exchange;
   const name = parseKey(exchange);
   const options = parseReadOptions(exchange, parseQuery(exchange, LOCK.query));

@@ -1,27 +1,35 @@
 /** The JSON in requests and responses about locks. */
 import { z } from 'zod';
 import { deleted, id, name, remaining, ttl } from '../leases/schemas.ts';
-import { closedObject, revision, ttlMs, waitMs } from '../openapi/building-blocks.ts';
+import { closedObject, COMPONENTS, revision, ttlMs, waitMs } from '../openapi/building-blocks.ts';
 import { TRACE_MEMBER } from '../response/trace-schema.ts';
 
 const fence = z.int().min(1).describe('a number that grows with each holder of the lock');
-export const acquireLockSchema = closedObject({ ttl: ttlMs, wait: waitMs.optional() }).describe(
-  'How long to hold the lock after each renewal (`ttl`), and how long to wait for it ' +
-    '(`wait`): not at all unless given, and never longer than the limit `waitMs`.',
-);
+export const acquireLockSchema = closedObject({ ttl: ttlMs, wait: waitMs.optional() })
+  .describe(
+    'How long to hold the lock after each renewal (`ttl`), and how long to wait for it ' +
+      '(`wait`): not at all unless given, and never longer than the limit `waitMs`.',
+  )
+  .register(COMPONENTS, { id: 'AcquireLock' });
 
 const heldShape = { name, fence, lease: id, ttl };
 
 export const lockAcquiredSchema = z
   .object({ ...heldShape, ...TRACE_MEMBER })
-  .describe('A lock that was acquired.');
+  .describe('A lock that was acquired.')
+  .register(COMPONENTS, { id: 'LockAcquired' });
 
-export const lockSchema = z.object({ ...heldShape, remaining }).describe('A lock that is held.');
+export const lockSchema = z
+  .object({ ...heldShape, remaining })
+  .describe('A lock that is held.')
+  .register(COMPONENTS, { id: 'Lock' });
 
 export const lockRenewedSchema = z
   .object({ ...heldShape, remaining, ...TRACE_MEMBER })
-  .describe('A lock that was renewed.');
+  .describe('A lock that was renewed.')
+  .register(COMPONENTS, { id: 'LockRenewed' });
 
 export const lockReleasedSchema = z
   .object({ name, fence, deleted, revision, ...TRACE_MEMBER })
-  .describe('A lock that was released.');
+  .describe('A lock that was released.')
+  .register(COMPONENTS, { id: 'LockReleased' });

@@ -1,4 +1,5 @@
 /** `GET /v1/log?from=&to=` and `GET /v1/log/{slot}`: the log as this replica has it. */
+import type { FastifyInstance } from 'fastify';
 import type { LogEntry, LogRange, LogResult } from '../../host/api.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import type { Slot } from '../../paxos/command.ts';
@@ -9,20 +10,33 @@ import { parseWhole } from '../request/numbers-and-durations.ts';
 import { invalid, MAX_WHOLE, parseQuery } from '../request/query.ts';
 import { quoteBytes } from '../request/quoting.ts';
 import { logEntrySchema, logPageSchema } from './schemas.ts';
-import { readPageWhenRoom } from '../response/room.ts';
-import { answerTexts, withCommas } from '../response/json-pieces.ts';
+import { answerTexts, readPageWhenRoom } from '../response/room.ts';
+import { withCommas } from '../response/json-pieces.ts';
 import { jsonLogEntry } from './log-json.ts';
-import { OF_LOCAL_READ, type Operation } from '../route-spec.ts';
+import { OF_LOCAL_READ, type PathParameter, type RouteSpec } from '../route-spec.ts';
+import { route } from '../router.ts';
+
+export async function logRoutes(app: FastifyInstance): Promise<void> {
+  app.get('/v1/log', route(LOG, serveLog));
+  app.get('/v1/log/*', route(SLOT, serveSlot));
+}
+
+const SLOT_IN_PATH: PathParameter = {
+  name: 'slot',
+  about: 'A position in the log.',
+  schema: { type: 'integer', minimum: 1, maximum: MAX_WHOLE },
+};
 
 const problems = [...OF_LOCAL_READ, 'compacted', 'internal'] as const;
 
-export const LOG = {
+const LOG = {
   id: 'readLog',
   tag: 'Log',
   summary: 'Read the log',
   about:
     'Slots of the log as this replica has them: at most `logItems` in one answer. `from` ' +
     'and `to` are inclusive.',
+  access: 'readCluster',
   query: {
     from: {
       type: 'whole',
@@ -46,13 +60,15 @@ export const LOG = {
   },
   problems,
   example: { query: '?from=1&to=3' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const SLOT = {
+const SLOT = {
   id: 'readSlot',
   tag: 'Log',
   summary: 'Read one slot of the log',
   about: 'The slot as this replica has it.',
+  access: 'readCluster',
+  pathParameter: SLOT_IN_PATH,
   query: {},
   fields: [],
   answers: {
@@ -63,10 +79,10 @@ export const SLOT = {
   },
   problems: [...problems, 'slot_not_found'],
   example: { rest: '1' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
 /** `from` and `to` are inclusive. `next` is the slot to continue at, if there is more. */
-export function serveLog(exchange: HttpExchange): void {
+function serveLog(exchange: HttpExchange): void {
   const range = parseRange(exchange);
   expectNoBody(exchange);
   const { logItems } = exchange.context.limits;
@@ -84,7 +100,7 @@ export function serveLog(exchange: HttpExchange): void {
   });
 }
 
-export function serveSlot(exchange: HttpExchange): void {
+function serveSlot(exchange: HttpExchange): void {
   const { caller, target, context } = exchange;
   parseQuery(exchange, SLOT.query);
   const slot = parseSlot(target.rest);

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { quorums } from '../cluster/schemas.ts';
 import { KEY_SHAPE } from '../keys/schemas.ts';
-import { ballot, epoch, replicaId, slot } from '../openapi/building-blocks.ts';
+import { ballot, COMPONENTS, epoch, replicaId, slot } from '../openapi/building-blocks.ts';
 
 const membership = z.object({
   clusterId: z.string(),
@@ -54,7 +54,8 @@ export const logEntrySchema = z
     ]),
     acceptedBy: z.array(replicaId).describe('the replicas that are known to have accepted it'),
   })
-  .describe('One slot of the log.');
+  .describe('One slot of the log.')
+  .register(COMPONENTS, { id: 'LogEntry' });
 
 export const logPageSchema = z
   .object({
@@ -63,4 +64,5 @@ export const logPageSchema = z
       .union([slot, z.null()])
       .describe('the slot to continue at, or null if there is nothing more'),
   })
-  .describe('Consecutive slots of the log.');
+  .describe('Consecutive slots of the log.')
+  .register(COMPONENTS, { id: 'LogPage' });

@@ -3,8 +3,13 @@
  * once, both as a check and as JSON Schema.
  */
 import { z } from 'zod';
-import { parseLeaseId, parseTtlMs, TTL_RULE } from '../request/lifetime.ts';
-import { DURATION_PATTERN, parseDuration } from '../request/numbers-and-durations.ts';
+import {
+  DURATION_PATTERN,
+  parseDuration,
+  parseLeaseId,
+  parseTtlMs,
+  TTL_RULE,
+} from '../request/numbers-and-durations.ts';
 import { describeValue } from '../request/quoting.ts';
 
 type Json = Readonly<Record<string, unknown>>;
@@ -14,6 +19,9 @@ export interface Rule {
   breach(value: Json): string | undefined;
   readonly schema: Json;
 }
+
+/** The schemas that have a name in `/openapi.json`. Each body needs one. */
+export const COMPONENTS = z.registry<{ id: string }>();
 
 export const revision = z.int().min(0).describe('a revision of the store');
 export const slot = z.int().min(0).describe('a position in the log');

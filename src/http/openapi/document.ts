@@ -2,19 +2,25 @@
 import type { Steps } from '../../api/turns.ts';
 import { runToEnd } from '../../kv/pausable.ts';
 import { unreachable } from '../../kv/unreachable.ts';
-import { isPublic, type RouteRule } from '../access/route-rule.ts';
+import { isPublic } from '../access/route-rule.ts';
+import type {
+  Content,
+  Example,
+  Method,
+  Parameter,
+  RequestBody,
+  ResponseSpec,
+  Route,
+  RouteRule,
+  RouteSpec,
+  Tag,
+} from '../route-spec.ts';
 import type { HttpLimits } from '../limits.ts';
 import { kindOf, PROBLEM_TYPE, type ProblemCode } from '../problem.ts';
 import { DURATION_PATTERN } from '../request/numbers-and-durations.ts';
-import { MAX_WHOLE, type Parameter } from '../request/query.ts';
-import type { RoutePath } from '../request/target.ts';
-import type { Answer, Content, Example, Operation, RequestBody, Tag } from '../route-spec.ts';
-import type { Method, Route } from '../routes.ts';
-import { LEASE_ID } from './building-blocks.ts';
-import { problemSchema } from '../status/schemas.ts';
+import { problemSchema } from './problem-schema.ts';
 import { headerRef, makeComponents, refOf } from './components.ts';
 import { type AnswerField, COMMON_FIELDS, LEADER_FIELD, PRIVATE_FIELDS } from './header-fields.ts';
-import { EXAMPLE_SERVER } from './example-server.ts';
 import type {
   BodyJson,
   ContentJson,
@@ -26,6 +32,9 @@ import type {
   RefJson,
   ResponseJson,
 } from './openapi-types.ts';
+
+/** The server in the curl examples: the first replica of a local cluster. */
+export const EXAMPLE_SERVER = 'http://127.0.0.1:7600';
 
 const TAGS: Readonly<Record<Tag, string>> = {
   Keys: 'One key: its value, its revisions and its history.',
@@ -85,7 +94,7 @@ export function* describeApiInSteps(
     },
     servers: [{ url: '/', description: 'The replica that served this document.' }],
     tags: Object.entries(TAGS)
-      .filter(([name]) => routes.some(({ operation }) => operation.tag === name))
+      .filter(([name]) => routes.some(({ spec }) => spec.tag === name))
       .map(([name, description]) => ({ name, description })),
     paths,
     components: {
@@ -127,10 +136,10 @@ const RIGHTS: Readonly<Record<RouteRule, string>> = {
 };
 
 /** How a request can be refused because of its token. */
-function accessProblems({ access, operation }: Route): readonly ProblemCode[] {
+function accessProblems({ spec: { access, query } }: Route): readonly ProblemCode[] {
   if (access === 'anyone') return [];
   if (access === 'status') {
-    return 'verbose' in operation.query ? ['unauthorized', 'forbidden'] : [];
+    return 'verbose' in query ? ['unauthorized', 'forbidden'] : [];
   }
   if (access === 'anyToken') return ['unauthorized', 'too_many_requests'];
   return ['unauthorized', 'forbidden', 'too_many_requests'];
@@ -143,69 +152,31 @@ const VARIANTS: Readonly<Partial<Record<Method, readonly [suffix: string, about:
 };
 
 function operationOf(route: Route, limits: HttpLimits): OperationJson {
-  const { method, operation, path } = route;
+  const { method, spec, path } = route;
   // The root has no GET.
   const [suffix = '', about = ''] = path === '/' ? [] : (VARIANTS[method] ?? []);
   return {
-    operationId: `${operation.id}${suffix}`,
-    tags: [operation.tag],
-    summary: `${operation.summary}${about}`,
-    description: `${operation.about}\n\n${RIGHTS[route.access]}`,
-    security: isPublic(route.access) ? [] : TOKEN_NEEDED,
+    operationId: `${spec.id}${suffix}`,
+    tags: [spec.tag],
+    summary: `${spec.summary}${about}`,
+    description: `${spec.about}\n\n${RIGHTS[spec.access]}`,
+    security: isPublic(spec.access) ? [] : TOKEN_NEEDED,
     parameters: parametersOf(route, limits),
-    ...(operation.body === undefined ? {} : { requestBody: bodyOf(operation.body, limits) }),
+    ...(spec.body === undefined ? {} : { requestBody: bodyOf(spec.body, limits) }),
     responses: responsesOf(route),
-    'x-codeSamples': [{ lang: 'Shell', label: 'curl', source: curlOf(method, path, operation) }],
+    'x-codeSamples': [{ lang: 'Shell', label: 'curl', source: curlOf(method, path, spec) }],
   };
 }
 
-const KEY = {
-  description:
-    'The key: UTF-8, 1 to `keyBytes` bytes, percent-encoded, slashes allowed. For a key ' +
-    'that is not UTF-8, leave it out of the path and add `?key64=BASE64URL`.',
-  schema: { type: 'string', minLength: 1 },
-};
-
-/** By the parameter and the path segment before it, because `{id}` has several meanings. */
-const PATH_PARAMETERS: Readonly<Record<string, Pick<ParameterJson, 'description' | 'schema'>>> = {
-  'kv/{key}': KEY,
-  'history/{key}': KEY,
-  'leases/{id}': {
-    description: 'The id of a lease.',
-    schema: { type: 'string', pattern: LEASE_ID },
-  },
-  'locks/{name}': {
-    description: 'The name of a lock: UTF-8, 1 to `keyBytes` bytes, percent-encoded.',
-    schema: { type: 'string', minLength: 1 },
-  },
-  'tokens/{name}': {
-    description: 'The name of a token.',
-    schema: { type: 'string', pattern: '^[a-z0-9-]{1,64}$' },
-  },
-  'members/{id}': {
-    description: 'The id of a replica.',
-    schema: { type: 'integer', minimum: 1, maximum: 65_535 },
-  },
-  'ui/{file}': {
-    description: 'The name of a file; nothing for the page itself.',
-    schema: { type: 'string' },
-  },
-  'log/{slot}': {
-    description: 'A position in the log.',
-    schema: { type: 'integer', minimum: 1, maximum: MAX_WHOLE },
-  },
-};
-
 export function parametersOf(
-  { path, operation }: Route,
+  { spec }: Route,
   limits: HttpLimits,
 ): readonly (ParameterJson | RefJson)[] {
-  const inPath = [...path.matchAll(/\w+\/\{(\w+)\}/g)].map(([place, name = '']) => {
-    const parameter = PATH_PARAMETERS[place];
-    if (parameter === undefined) throw new Error(`${place} of ${path} is not described`);
-    return { name, in: 'path', required: true, ...parameter } as const;
-  });
-  const inQuery = Object.entries(operation.query).map(([name, parameter]) => ({
+  const inPath = (spec.pathParameter === undefined ? [] : [spec.pathParameter]).map(
+    ({ about, name, schema }) =>
+      ({ name, in: 'path', required: true, description: about, schema }) as const,
+  );
+  const inQuery = Object.entries(spec.query).map(([name, parameter]) => ({
     name,
     in: 'query' as const,
     required: parameter.required === true,
@@ -215,7 +186,7 @@ export function parametersOf(
     schema: schemaOf(parameter, limits),
   }));
   // OpenAPI does not allow Accept and Content-Type as parameters.
-  const inHeader = operation.fields
+  const inHeader = spec.fields
     .filter((name) => name !== 'Accept' && name !== 'Content-Type')
     .map((name) => ({ $ref: `#/components/parameters/${name}` }));
   return [...inPath, ...inQuery, ...inHeader];
@@ -258,7 +229,7 @@ export function bodyOf(body: RequestBody, limits: HttpLimits): BodyJson {
 }
 
 /** The example as a line for a shell. */
-function curlOf(method: Method, path: RoutePath, { example }: Operation): string {
+function curlOf(method: Method, path: string, { example }: RouteSpec): string {
   const parts = ['curl --fail', ...verbOf(method, example)];
   for (const [name, value] of Object.entries(example.fields ?? {})) {
     parts.push(`-H '${name}: ${value}'`);
@@ -274,11 +245,11 @@ function verbOf(method: Method, { body, endless }: Example): readonly string[] {
 }
 
 /** The path and the query of the example. */
-export function exampleTarget(path: RoutePath, { query = '', rest = '' }: Example): string {
+export function exampleTarget(path: string, { query = '', rest = '' }: Example): string {
   return path.replace(/\{\w+\}/, rest) + query;
 }
 
-const REDIRECT: Answer = {
+const REDIRECT: ResponseSpec = {
   about: 'With `Prefer: redirect`, a follower redirects to the leader.',
   fields: ['Location', 'Preference-Applied', 'Vary'],
 };
@@ -327,15 +298,15 @@ const ACCESS_STATUSES: ReadonlySet<number> = new Set([401, 403, 421, 429]);
 type Responses = Readonly<Record<string, ResponseJson>>;
 
 function responsesOf(route: Route): Responses {
-  const { access, method, operation } = route;
-  const isRedirected = operation.fields.includes('Prefer');
-  const isWrite = operation.fields.includes('Idempotency-Key');
+  const { method, spec } = route;
+  const isRedirected = spec.fields.includes('Prefer');
+  const isWrite = spec.fields.includes('Idempotency-Key');
   const more: readonly AnswerField[] = isWrite ? ['Idempotency-Replayed', 'Server-Timing'] : [];
-  const answers: Readonly<Record<number, Answer>> = {
-    ...operation.answers,
+  const answers: Readonly<Record<number, ResponseSpec>> = {
+    ...spec.answers,
     ...(isRedirected ? { 307: REDIRECT } : {}),
   };
-  const shared = isPublic(access) ? OF_PUBLIC : OF_ALL;
+  const shared = isPublic(spec.access) ? OF_PUBLIC : OF_ALL;
   const responses: Record<string, ResponseJson> = {};
   for (const [status, answer] of Object.entries(answers)) {
     const optional = [...more, ...(answer.optionalFields ?? [])];
@@ -348,10 +319,10 @@ function responsesOf(route: Route): Responses {
       ...(hasBody ? contentOf(answer.content) : {}),
     };
   }
-  const problems = [...operation.problems, ...accessProblems(route)];
+  const problems = [...spec.problems, ...accessProblems(route)];
   for (const [status, codes] of byStatus(problems)) {
     const isPrivate = ACCESS_STATUSES.has(status);
-    const optional = isPrivate ? [] : [...more, ...(operation.problemFields?.[status] ?? [])];
+    const optional = isPrivate ? [] : [...more, ...(spec.problemFields?.[status] ?? [])];
     const kind = { method, optional, shared: isPrivate ? OF_REFUSED : shared };
     responses[status] = problemResponse(status, codes, kind);
   }
@@ -400,7 +371,7 @@ function headersOf(
   return Object.fromEntries(names.map((name) => [name, headerRef(name, always.includes(name))]));
 }
 
-function contentOf(content: Answer['content']): { content?: ContentJson } {
+function contentOf(content: ResponseSpec['content']): { content?: ContentJson } {
   if (content === undefined) return {};
   const types = Object.entries(content).map(([type, one]) => [type, mediaOf(one)]);
   return { content: Object.fromEntries(types) };

@@ -6,13 +6,10 @@ import type { Condition, Revisions } from '../../kv/operation.ts';
 import { Problem } from '../problem.ts';
 import { parseWhole } from './numbers-and-durations.ts';
 import type { HttpExchange } from '../exchange.ts';
+import { notSupported, SAFE_METHODS } from './headers.ts';
 
 /** One tag, and the comma or the end after it. Lists may have empty elements (RFC 9110, 5.6.1). */
 const TAG = /[ \t]*(?:(W\/)?"([\x21\x23-\x7e\x80-\xff]*)"[ \t]*)?(?:,|$)/y;
-
-export function entityTag(revision: number): string {
-  return `"${revision}"`;
-}
 
 /**
  * `weakMatches` selects the weak comparison, which `If-None-Match` uses. In the strong one, a weak
@@ -64,4 +61,24 @@ function tooManyTags(max: number): Problem {
       extra: { limit: 'conditionTags', max },
     },
   );
+}
+
+/** A write is refused if it has a condition that its route would ignore. */
+export function checkConditionsSupported({ headers, route: { method, spec } }: HttpExchange): void {
+  if (SAFE_METHODS.has(method)) return;
+  const { fence, idempotencyKey, ifMatch, ifNoneMatch } = headers;
+  const known = spec.fields;
+  if (ifMatch !== undefined && !known.includes('If-Match')) throw notAboutOneKey('If-Match');
+  if (ifNoneMatch !== undefined && !known.includes('If-None-Match'))
+    throw notAboutOneKey('If-None-Match');
+  if (fence !== undefined && !known.includes('Fence')) throw notSupported('Fence');
+  if (idempotencyKey !== undefined && !known.includes('Idempotency-Key'))
+    throw notSupported('Idempotency-Key');
+}
+
+function notAboutOneKey(header: string): Problem {
+  const detail =
+    `\`${header}\` is a condition on a single key, and this request is not about a single key: ` +
+    'nothing was done (in a transaction, use guards under "if")';
+  return new Problem('invalid_condition', detail, { extra: { header } });
 }

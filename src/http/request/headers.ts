@@ -38,7 +38,7 @@ export interface RequestHeaders {
 
 const IDEMPOTENCY_KEY = new RegExp(`^[\\x21-\\x7e]{1,${MAX_IDEMPOTENCY_KEY_BYTES}}$`);
 
-type Rule = (headers: RequestHeaders, value: string, isWrite: boolean) => Problem | undefined;
+type Rule = (headers: RequestHeaders, value: string, isWrite: boolean) => void;
 
 const HOST = /^[A-Za-z0-9._~!$&'()*+,;=:[\]%-]+$/;
 
@@ -49,24 +49,18 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ['content-type', takeContentType],
   ['content-encoding', refuseContentEncoding],
   ['expect', takeExpect],
-  ['if-match', (headers, value) => void (headers.ifMatch = joined(headers.ifMatch, value))],
-  [
-    'if-none-match',
-    (headers, value) => void (headers.ifNoneMatch = joined(headers.ifNoneMatch, value)),
-  ],
+  ['if-match', (headers, value) => (headers.ifMatch = joined(headers.ifMatch, value))],
+  ['if-none-match', (headers, value) => (headers.ifNoneMatch = joined(headers.ifNoneMatch, value))],
   ['min-revision', takeMinRevision],
-  ['prefer', (headers, value) => void (headers.prefer = joined(headers.prefer, value))],
-  ['accept', (headers, value) => void (headers.accept = joined(headers.accept, value))],
+  ['prefer', (headers, value) => (headers.prefer = joined(headers.prefer, value))],
+  ['accept', (headers, value) => (headers.accept = joined(headers.accept, value))],
   ['last-event-id', takeLastEventId],
   ['idempotency-key', takeIdempotencyKey],
   ['fence', takeFence],
   ['max-staleness', takeMaxStaleness],
   ['upgrade', refuseUpgrade],
-  ['origin', (headers, value) => void (headers.origin = joined(headers.origin, value))],
-  [
-    'sec-fetch-site',
-    (headers, value) => void (headers.fetchSite = joined(headers.fetchSite, value)),
-  ],
+  ['origin', (headers, value) => (headers.origin = joined(headers.origin, value))],
+  ['sec-fetch-site', (headers, value) => (headers.fetchSite = joined(headers.fetchSite, value))],
   ['content-range', (_, __, isWrite) => refuseOnWrite(isWrite, 'Content-Range')],
   ['if-unmodified-since', (_, __, isWrite) => refuseOnWrite(isWrite, 'If-Unmodified-Since')],
   ['if-range', (_, __, isWrite) => refuseOnWrite(isWrite, 'If-Range')],
@@ -92,37 +86,35 @@ type RequestHead = Pick<IncomingMessage, 'httpVersion' | 'method' | 'rawHeaders'
 export function scanHeaders(
   { httpVersion, method, rawHeaders: raw }: RequestHead,
   maxFields: number,
-): RequestHeaders | Problem {
+): RequestHeaders {
   if (raw.length > 2 * maxFields) {
-    return tooLarge('headers_too_large', 'headerFields', maxFields, raw.length / 2);
+    throw tooLarge('headers_too_large', 'headerFields', maxFields, raw.length / 2);
   }
   const isWrite = method !== undefined && !SAFE_METHODS.has(method);
   const headers = noHeaders();
   for (let i = 0; i < raw.length; i += 2) {
     const name = raw[i] ?? '';
     const rule = USUAL_SPELLINGS.get(name) ?? RULES.get(name.toLowerCase());
-    if (rule === undefined) continue;
-    const problem = rule(headers, raw[i + 1] ?? '', isWrite);
-    if (problem !== undefined) return problem;
+    rule?.(headers, raw[i + 1] ?? '', isWrite);
   }
   // HTTP/1.0 has no `Host`.
   if (headers.host === undefined && httpVersion !== '1.0') {
-    return new Problem('invalid_host', 'the header `Host` is missing');
+    throw new Problem('invalid_host', 'the header `Host` is missing');
   }
-  return (isWrite ? crossSiteProblem(headers) : undefined) ?? headers;
+  if (isWrite) refuseCrossSite(headers);
+  return headers;
 }
 
 /**
  * A web page can make a browser send simple requests to another site without asking it (CSRF), so a
  * write from a page of another site is refused. Clients other than browsers send neither header.
  */
-function crossSiteProblem({ fetchSite, host, origin }: RequestHeaders): Problem | undefined {
+function refuseCrossSite({ fetchSite, host, origin }: RequestHeaders): void {
   if (fetchSite !== undefined) {
-    const isOwn = fetchSite === 'same-origin' || fetchSite === 'none';
-    return isOwn ? undefined : crossSite('Sec-Fetch-Site');
+    if (fetchSite !== 'same-origin' && fetchSite !== 'none') throw crossSite('Sec-Fetch-Site');
+  } else if (origin !== undefined && origin.replace(/^https?:\/\//, '') !== host) {
+    throw crossSite('Origin');
   }
-  if (origin === undefined || origin.replace(/^https?:\/\//, '') === host) return undefined;
-  return crossSite('Origin');
 }
 
 function noHeaders(): RequestHeaders {
@@ -150,129 +142,104 @@ function joined(before: string | undefined, value: string): string {
   return before === undefined ? value : `${before}, ${value}`;
 }
 
-function takeHost(headers: RequestHeaders, value: string): Problem | undefined {
+function takeHost(headers: RequestHeaders, value: string): void {
   if (headers.host !== undefined) {
-    return new Problem('invalid_host', 'the header `Host` appears more than once');
+    throw new Problem('invalid_host', 'the header `Host` appears more than once');
   }
   if (!HOST.test(value))
-    return new Problem(
+    throw new Problem(
       'invalid_host',
       'the header `Host` must be a host and port, such as 10.0.0.4:7600',
     );
   headers.host = value;
-  return undefined;
 }
 
-function takeContentLength(headers: RequestHeaders, value: string): Problem | undefined {
+function takeContentLength(headers: RequestHeaders, value: string): void {
   headers.contentLength = Number(value);
-  return undefined;
 }
 
 /** A proxy in front of the server may interpret anything but a single `chunked` differently. */
-function takeTransferEncoding(headers: RequestHeaders, value: string): Problem | undefined {
+function takeTransferEncoding(headers: RequestHeaders, value: string): void {
   if (headers.chunked || value.toLowerCase() !== 'chunked') {
-    return new Problem(
+    throw new Problem(
       'malformed_request',
       'the only supported `Transfer-Encoding` is chunked, given once',
     );
   }
   headers.chunked = true;
-  return undefined;
 }
 
-function takeContentType(headers: RequestHeaders, value: string): Problem | undefined {
-  if (headers.contentType !== undefined) return repeated('Content-Type');
+function takeContentType(headers: RequestHeaders, value: string): void {
+  if (headers.contentType !== undefined) throw repeated('Content-Type');
   headers.contentType = value;
-  return undefined;
 }
 
-function refuseContentEncoding(): Problem {
-  return new Problem(
+function refuseContentEncoding(): void {
+  throw new Problem(
     'content_encoding',
     'encoded bodies are not supported: send the body without `Content-Encoding`',
   );
 }
 
-function takeExpect(headers: RequestHeaders, value: string): Problem | undefined {
+function takeExpect(headers: RequestHeaders, value: string): void {
   if (headers.expectContinue || value.toLowerCase() !== '100-continue') {
-    return new Problem('expectation_failed', 'the only supported `Expect` is 100-continue');
+    throw new Problem('expectation_failed', 'the only supported `Expect` is 100-continue');
   }
   headers.expectContinue = true;
-  return undefined;
 }
 
 /**
  * Some clients offer HTTP/2 with each request, and continue with HTTP/1.1 if the server ignores it
  * (RFC 9110, 7.8). Other protocols are refused.
  */
-function refuseUpgrade(_headers: RequestHeaders, value: string): Problem | undefined {
-  return value.toLowerCase() === 'h2c' ? undefined : notSupported('Upgrade');
+function refuseUpgrade(_headers: RequestHeaders, value: string): void {
+  if (value.toLowerCase() !== 'h2c') throw notSupported('Upgrade');
 }
 
-function takeMinRevision(
-  headers: RequestHeaders,
-  value: string,
-  isWrite: boolean,
-): Problem | undefined {
-  if (isWrite) return notSupported('Min-Revision');
-  if (headers.minRevision !== undefined) return repeated('Min-Revision');
+function takeMinRevision(headers: RequestHeaders, value: string, isWrite: boolean): void {
+  if (isWrite) throw notSupported('Min-Revision');
+  if (headers.minRevision !== undefined) throw repeated('Min-Revision');
   headers.minRevision = value;
-  return undefined;
 }
 
 /** The key is used as it is: with quotes, it is a different key. */
-function takeIdempotencyKey(
-  headers: RequestHeaders,
-  value: string,
-  isWrite: boolean,
-): Problem | undefined {
+function takeIdempotencyKey(headers: RequestHeaders, value: string, isWrite: boolean): void {
   if (!isWrite)
-    return new Problem(
+    throw new Problem(
       'invalid_header',
       '`Idempotency-Key` works only with writes: remove it from this read',
     );
-  if (headers.idempotencyKey !== undefined) return repeated('Idempotency-Key');
+  if (headers.idempotencyKey !== undefined) throw repeated('Idempotency-Key');
   if (!IDEMPOTENCY_KEY.test(value)) {
     const detail = `\`Idempotency-Key\` must have 1 to ${MAX_IDEMPOTENCY_KEY_BYTES} visible ASCII characters`;
-    return new Problem('invalid_header', detail);
+    throw new Problem('invalid_header', detail);
   }
   headers.idempotencyKey = value;
-  return undefined;
 }
 
-function takeFence(headers: RequestHeaders, value: string, isWrite: boolean): Problem | undefined {
+function takeFence(headers: RequestHeaders, value: string, isWrite: boolean): void {
   if (!isWrite)
-    return new Problem(
-      'invalid_header',
-      '`Fence` works only with writes: remove it from this read',
-    );
-  if (headers.fence !== undefined) return repeated('Fence');
+    throw new Problem('invalid_header', '`Fence` works only with writes: remove it from this read');
+  if (headers.fence !== undefined) throw repeated('Fence');
   const fence = parseFence(value);
   if (fence === undefined) {
-    return new Problem(
+    throw new Problem(
       'invalid_header',
       '`Fence` must be NAME=N: the percent-encoded name of a lock, and its fence',
     );
   }
   headers.fence = fence;
-  return undefined;
 }
 
-function takeMaxStaleness(
-  headers: RequestHeaders,
-  value: string,
-  isWrite: boolean,
-): Problem | undefined {
-  if (isWrite) return notSupported('Max-Staleness');
-  if (headers.maxStaleness !== undefined) return repeated('Max-Staleness');
+function takeMaxStaleness(headers: RequestHeaders, value: string, isWrite: boolean): void {
+  if (isWrite) throw notSupported('Max-Staleness');
+  if (headers.maxStaleness !== undefined) throw repeated('Max-Staleness');
   headers.maxStaleness = value;
-  return undefined;
 }
 
-function takeLastEventId(headers: RequestHeaders, value: string): Problem | undefined {
-  if (headers.lastEventId !== undefined) return repeated('Last-Event-ID');
+function takeLastEventId(headers: RequestHeaders, value: string): void {
+  if (headers.lastEventId !== undefined) throw repeated('Last-Event-ID');
   headers.lastEventId = value;
-  return undefined;
 }
 
 function repeated(name: string): Problem {
@@ -298,8 +265,8 @@ export function notSupported(name: string): Problem {
   );
 }
 
-function refuseOnWrite(isWrite: boolean, name: string): Problem | undefined {
-  return isWrite ? notSupported(name) : undefined;
+function refuseOnWrite(isWrite: boolean, name: string): void {
+  if (isWrite) throw notSupported(name);
 }
 
 /** Must be percent-encoded within a name. */

@@ -73,3 +73,12 @@ export function isAscii(text: string): boolean {
 export function jsonKey(key: string): string {
   return isUtf8Bytes(key) ? jsonOfUtf8(key) : `{${jsonKeyMember(key)}}`;
 }
+
+const BASE64URL = /^[A-Za-z0-9_-]+$/;
+
+/** Decodes base64url without padding; `undefined` if the text is not valid. */
+export function parseKey64(text: string): string | undefined {
+  if (!BASE64URL.test(text)) return undefined;
+  const bytes = Buffer.from(text, 'base64url');
+  return bytes.toString('base64url') === text ? bytes.toString('latin1') : undefined;
+}

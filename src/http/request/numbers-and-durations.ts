@@ -2,6 +2,7 @@
  * Numbers and durations as text. A duration is a whole number and a unit: `250ms`, `30s`, `5m`,
  * `1h`.
  */
+import { type LeaseId, MAX_TTL_MS } from '../../kv/lifetime.ts';
 
 const DURATION = /^(\d{1,9})(ms|s|m|h)$/;
 const MS_PER_S = 1000;
@@ -44,4 +45,16 @@ export function parseInteger(text: string): number | undefined {
   const value = Number(text);
   if (!Number.isSafeInteger(value)) return undefined;
   return value === 0 ? 0 : value;
+}
+
+export const TTL_RULE = 'a duration such as 30s, above zero and at most ten years';
+
+export function parseTtlMs(text: string): number | undefined {
+  const ms = parseDuration(text);
+  return ms !== undefined && ms >= 1 && ms <= MAX_TTL_MS ? ms : undefined;
+}
+
+export function parseLeaseId(text: string): LeaseId | undefined {
+  const id = parseWhole(text);
+  return id !== undefined && id > 0 ? id : undefined;
 }

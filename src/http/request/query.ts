@@ -8,29 +8,7 @@ import { isUtf8Bytes, percentDecode } from './key-encoding.ts';
 import { parseDuration, parseInteger, parseWhole } from './numbers-and-durations.ts';
 import { quoteName, quoteBytes } from './quoting.ts';
 import type { HttpExchange } from '../exchange.ts';
-
-interface Described {
-  /** The description for `/openapi.json`. */
-  readonly about: string;
-  /** A request without the parameter is refused. */
-  readonly required?: true;
-}
-
-export type Parameter = Described &
-  (
-    | { readonly type: 'flag' }
-    /** `max` may be the name of a limit. */
-    | { readonly type: 'whole'; readonly min: number; readonly max: number | keyof HttpLimits }
-    | { readonly type: 'duration' }
-    /** A key or a part of one. */
-    | { readonly type: 'bytes' }
-    | { readonly type: 'choice'; readonly values: readonly string[] }
-    /** One or more of the values, separated by commas. */
-    | { readonly type: 'choices'; readonly values: readonly string[] }
-    | { readonly type: 'text' }
-  );
-
-export type Parameters = Readonly<Record<string, Parameter>>;
+import type { Parameter, Parameters } from '../route-spec.ts';
 
 export const MAX_WHOLE = Number.MAX_SAFE_INTEGER;
 

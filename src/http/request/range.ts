@@ -2,8 +2,9 @@
 import { type KeyRange, prefixEnd } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import { tooLarge } from '../problem.ts';
-import { invalid, type Parameters, PREFIX, type Query } from './query.ts';
-import { parseKey64 } from './target.ts';
+import { invalid, PREFIX, type Query } from './query.ts';
+import type { Parameters } from '../route-spec.ts';
+import { parseKey64 } from './key-encoding.ts';
 
 export const RANGE_PARAMETERS = {
   prefix: PREFIX,

@@ -6,8 +6,7 @@
  */
 import type { HttpExchange } from '../exchange.ts';
 import { NDJSON } from '../route-spec.ts';
-
-export type StreamFormat = 'events' | 'lines';
+import type { StreamFormat } from './event-format.ts';
 
 export interface StreamSource {
   /** The client has read everything. The source calls `send` when it has more. */
@@ -139,11 +138,4 @@ export class EventStream {
     this.#options.among.delete(this);
     this.#exchange.context.unsent.release(this.#exchange.response);
   }
-}
-
-/** The text of one event. `json` is its data; in the format of lines, the data is all there is. */
-export function eventText(format: StreamFormat, event: string, json: string, id?: number): string {
-  if (format === 'lines') return `${json}\n`;
-  const last = id === undefined ? '' : `id: ${id}\n`;
-  return `event: ${event}\ndata: ${json}\n${last}\n`;
 }

@@ -1,6 +1,5 @@
-/** JSON that may be long. It is made piece by piece, in turns and within the memory budget. */
+/** JSON that may be long. It is made piece by piece (room.ts sends it). */
 import type { Steps } from '../../api/turns.ts';
-import type { HttpExchange } from '../exchange.ts';
 
 /** Texts to be joined. A generator among them makes its texts only when they are needed. */
 export type Texts = string | Iterable<Texts>;
@@ -18,35 +17,8 @@ export function* withCommas<One>(
   }
 }
 
-/** Answers with the JSON object in `texts`; before it returns, if that is short. */
-export function answerTexts(
-  exchange: HttpExchange,
-  revision: number,
-  texts: Texts,
-  fields: readonly string[] = [],
-  status = 200,
-): void {
-  const { capacity, unsent } = exchange.context;
-  const pieces: Uint8Array[] = [];
-  const steps = encode(texts, pieces);
-  let bytes = 0;
-  const goOn = (): void => {
-    const step = steps.next();
-    if (step.done === true)
-      return exchange.answerJson(status, revision, step.value, fields, pieces);
-    const share = unsent.shareOf(exchange.response);
-    // The client has gone, but the request must still end, and a write be audited.
-    if (share.isClosed) return exchange.answerJson(status, revision, '{}');
-    bytes += pieces.at(-1)?.length ?? 0;
-    const missingBytes = bytes - share.keptBytes;
-    if (missingBytes <= 0 || share.take(missingBytes)) capacity.turns.later(goOn);
-    else share.takeLater(missingBytes, undefined, goOn);
-  };
-  goOn();
-}
-
 /** Adds one piece a step, and returns the rest, which is never empty. */
-function* encode(texts: Texts, pieces: Uint8Array[]): Steps<string> {
+export function* encodePieces(texts: Texts, pieces: Uint8Array[]): Steps<string> {
   const open: Iterator<Texts, unknown>[] = [[texts].values()];
   let text = '';
   for (let inner = open.at(-1); inner !== undefined; inner = open.at(-1)) {

@@ -1,6 +1,5 @@
 /** Turns the outcome of a read or a write into an answer or a problem. */
-import { entityTag } from '../request/conditions.ts';
-import { Problem, tooLarge, type ProblemCode } from '../problem.ts';
+import { Problem, type ProblemCode, tooLarge } from '../problem.ts';
 import type { NotDoneReason, UnknownReason, WriteOutcome } from '../../replica/outcomes.ts';
 import type {
   AccessAnswer,
@@ -345,4 +344,8 @@ export function futureRevision(revision: number): Problem {
 export function compacted(oldestRevision: number): Problem {
   const detail = `this revision is no longer kept: the oldest that can be read is ${oldestRevision}`;
   return new Problem('compacted', detail, { extra: { oldestRevision } });
+}
+
+export function entityTag(revision: number): string {
+  return `"${revision}"`;
 }

@@ -4,6 +4,7 @@ import { RESULT_BYTES, returnsValues } from '../../api/memory-estimates.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';
 import { write } from '../request/write.ts';
+import { encodePieces, type Texts } from './json-pieces.ts';
 
 /** Calls `done` when the request has so many bytes; not at all if it is refused. */
 export function whenRoom(
@@ -53,4 +54,31 @@ function noRoom(): Problem {
     'clients have not read their answers, which fill the memory for them (`unsentBytes`): try ' +
       'again later',
   );
+}
+
+/** Answers with the JSON object in `texts`; before it returns, if that is short. */
+export function answerTexts(
+  exchange: HttpExchange,
+  revision: number,
+  texts: Texts,
+  fields: readonly string[] = [],
+  status = 200,
+): void {
+  const { capacity, unsent } = exchange.context;
+  const pieces: Uint8Array[] = [];
+  const steps = encodePieces(texts, pieces);
+  let bytes = 0;
+  const goOn = (): void => {
+    const step = steps.next();
+    if (step.done === true)
+      return exchange.answerJson(status, revision, step.value, fields, pieces);
+    const share = unsent.shareOf(exchange.response);
+    // The client has gone, but the request must still end, and a write be audited.
+    if (share.isClosed) return exchange.answerJson(status, revision, '{}');
+    bytes += pieces.at(-1)?.length ?? 0;
+    const missingBytes = bytes - share.keptBytes;
+    if (missingBytes <= 0 || share.take(missingBytes)) capacity.turns.later(goOn);
+    else share.takeLater(missingBytes, undefined, goOn);
+  };
+  goOn();
 }

@@ -1,6 +1,6 @@
 /** The JSON of a trace (trace-json.ts). Times are in ms, with three decimals. */
 import { z } from 'zod';
-import { ballot, epoch, replicaId, slot } from '../openapi/building-blocks.ts';
+import { ballot, COMPONENTS, epoch, replicaId, slot } from '../openapi/building-blocks.ts';
 
 const ms = z.number().min(0);
 
@@ -31,7 +31,8 @@ export const traceSchema = z
       .optional()
       .describe('the extra time at the replica that forwarded the write to the leader'),
   })
-  .describe('The steps of a write, in ms since it reached the leader.');
+  .describe('The steps of a write, in ms since it reached the leader.')
+  .register(COMPONENTS, { id: 'Trace' });
 
 /** A member of the answer to any write. */
 export const TRACE_MEMBER = {

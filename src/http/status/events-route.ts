@@ -8,15 +8,10 @@ import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';
 import { expectNoBody } from '../request/body.ts';
 import { parseQuery } from '../request/query.ts';
-import { happeningSchema, EVENT_KINDS } from './events.ts';
-import {
-  EventStream,
-  eventText,
-  formatOf,
-  type StreamFormat,
-  type StreamSource,
-} from '../response/event-stream.ts';
-import { OF_LOCAL_READ, type Operation } from '../route-spec.ts';
+import { EVENT_KINDS, happeningSchema } from './events.ts';
+import { EventStream, formatOf, type StreamSource } from '../response/event-stream.ts';
+import { eventText, type StreamFormat } from '../response/event-format.ts';
+import { OF_LOCAL_READ, type RouteSpec } from '../route-spec.ts';
 
 export const EVENTS = {
   id: 'events',
@@ -26,6 +21,7 @@ export const EVENTS = {
     'Elections, ballots, a sample of the messages, membership changes and snapshots, as ' +
     'server-sent events or as lines of JSON. They never contain a key or a value. Past events ' +
     'are not kept: each stream begins with `standing`, the current state of the replica.',
+  access: 'readCluster',
   query: {
     kinds: {
       type: 'choices',
@@ -45,7 +41,7 @@ export const EVENTS = {
   },
   problems: OF_LOCAL_READ,
   example: { endless: true },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
 const NO_FIELDS: readonly string[] = [];
 

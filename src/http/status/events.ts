@@ -1,6 +1,6 @@
 /** The events of `GET /v1/events`: those of host/replica-events.ts, with a time. */
 import { z } from 'zod';
-import { ballot, epoch, replicaId, slot } from '../openapi/building-blocks.ts';
+import { ballot, COMPONENTS, epoch, replicaId, slot } from '../openapi/building-blocks.ts';
 
 const why = z.string().describe('the reason, as text');
 
@@ -69,4 +69,5 @@ export const happeningSchema = z
       .object({ event: z.literal('heartbeat') })
       .describe('sent while nothing else happens, in lines of JSON only'),
   ])
-  .describe('An event of a replica. The first one of a stream is `standing`: its current state.');
+  .describe('An event of a replica. The first one of a stream is `standing`: its current state.')
+  .register(COMPONENTS, { id: 'Happening' });

@@ -2,21 +2,6 @@
 import { counter, gauge, labelled, type MetricTable } from '../../api/metrics/metrics.ts';
 import type { HttpContext } from '../context.ts';
 
-const STATUSES = 600;
-
-/** Counts answers by status. It runs for every answer, so it must be cheap. */
-export class AnswerCounts {
-  readonly #counts = new Float64Array(STATUSES);
-
-  add(status: number): void {
-    this.#counts[status] = (this.#counts[status] ?? 0) + 1;
-  }
-
-  get all(): readonly (readonly [status: number, count: number])[] {
-    return [...this.#counts.entries()].filter(([, count]) => count > 0);
-  }
-}
-
 export function metricsOf(context: HttpContext): MetricTable {
   return {
     synod_http_requests: gauge('Client requests in flight.', () => context.load.requests),

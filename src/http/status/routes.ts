@@ -1,19 +1,43 @@
-/**
- * What a replica says about itself: `/livez`, `/readyz`, `/metrics`, `/v1/limits`, and the
- * documentation of the API.
- */
+/** What a replica says about itself: health, figures, limits, events, and its API. */
+import type { FastifyInstance } from 'fastify';
 import { mayReadCluster } from '../../kv/access/rules.ts';
 import { lacksRight } from '../access/refusals.ts';
 import type { HttpExchange } from '../exchange.ts';
-import { forReader } from '../openapi/example-server.ts';
+import { forReader } from '../openapi/pages.ts';
 import { Problem } from '../problem.ts';
 import { expectNoBody, expectNoInput } from '../request/body.ts';
-import { type Parameter, parseQuery } from '../request/query.ts';
-import { limitsSchema, liveSchema, openApiSchema, readySchema } from './schemas.ts';
-import { OF_ANY, OF_LOCAL_READ, OF_NO_BODY, type Operation } from '../route-spec.ts';
+import {
+  OF_ANY,
+  OF_LOCAL_READ,
+  OF_NO_BODY,
+  type Parameter,
+  type RouteSpec,
+} from '../route-spec.ts';
+import { parseQuery } from '../request/query.ts';
+import { limitsSchema, liveSchema, openApiSchema, readySchema, trafficSchema } from './schemas.ts';
+import { EVENTS, serveEvents } from './events-route.ts';
+import { route } from '../router.ts';
+
+export async function statusRoutes(app: FastifyInstance): Promise<void> {
+  app.get('/v1/limits', route(LIMITS, serveLimits));
+  app.get('/v1/traffic', route(TRAFFIC, serveTraffic));
+  app.get('/v1/events', { ...route(EVENTS, serveEvents), exposeHeadRoute: false });
+  // Load balancers use GET, HEAD or OPTIONS.
+  app.get('/livez', route(LIVEZ, serveLivez));
+  app.options('/livez', route(LIVEZ, serveLivez));
+  app.get('/readyz', route(READYZ, serveReadyz));
+  app.options('/readyz', route(READYZ, serveReadyz));
+  app.get('/metrics', route(METRICS, serveMetrics));
+  app.options('/metrics', route({ ...METRICS, access: 'status' }, serveMetrics));
+  app.options('/', route(CHECK, serveReadyz));
+  app.get('/openapi.json', route(OPENAPI, serveOpenApi));
+  app.get('/docs', route(DOCS, serveDocs));
+}
 
 const probe = {
   tag: 'Server',
+  access: 'status',
+  isProbe: true,
   query: {
     verbose: { type: 'flag', about: 'Returns JSON, with the reasons.' } satisfies Parameter,
   },
@@ -21,7 +45,7 @@ const probe = {
   example: { query: '?verbose' },
 } as const;
 
-export const LIVEZ = {
+const LIVEZ = {
   ...probe,
   id: 'livez',
   summary: 'Is the replica alive?',
@@ -36,9 +60,9 @@ export const LIVEZ = {
     },
   },
   problems: [...OF_ANY, ...OF_NO_BODY],
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const READYZ = {
+const READYZ = {
   ...probe,
   id: 'readyz',
   summary: 'Is the replica ready?',
@@ -53,23 +77,25 @@ export const READYZ = {
     },
   },
   problems: [...OF_ANY, ...OF_NO_BODY, 'not_ready'],
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const CHECK = {
+const CHECK = {
   ...READYZ,
   id: 'check',
   summary: 'Is the replica ready? (HAProxy)',
   about:
     'The request that `option httpchk` of HAProxy sends by default. The status is that of ' +
     '`/readyz`.',
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const METRICS = {
+const METRICS = {
   id: 'metrics',
   tag: 'Server',
   summary: 'Metrics for Prometheus',
   about:
     'The metrics of this replica, in the text format of Prometheus. Answers even under overload.',
+  access: 'readCluster',
+  isProbe: true,
   query: {},
   fields: [],
   answers: {
@@ -80,13 +106,14 @@ export const METRICS = {
   },
   problems: [...OF_ANY, ...OF_NO_BODY],
   example: {},
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const LIMITS = {
+const LIMITS = {
   id: 'limits',
   tag: 'Server',
   summary: 'List all limits',
   about: 'Every limit by its name, which ends in its unit.',
+  access: 'readCluster',
   query: {},
   fields: [],
   answers: {
@@ -97,13 +124,14 @@ export const LIMITS = {
   },
   problems: OF_LOCAL_READ,
   example: {},
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const OPENAPI = {
+const OPENAPI = {
   id: 'openapi',
   tag: 'Server',
   summary: 'This document',
   about: 'OpenAPI 3.1, generated from the schemas that the server checks requests with.',
+  access: 'anyToken',
   query: {},
   fields: [],
   answers: {
@@ -114,13 +142,14 @@ export const OPENAPI = {
   },
   problems: OF_LOCAL_READ,
   example: {},
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export const DOCS = {
+const DOCS = {
   id: 'docs',
   tag: 'Server',
   summary: 'This document as a web page',
   about: 'A single HTML page without scripts, which loads nothing else.',
+  access: 'anyone',
   query: {},
   fields: [],
   answers: {
@@ -132,15 +161,36 @@ export const DOCS = {
   },
   problems: OF_LOCAL_READ,
   example: {},
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
+
+const TRAFFIC = {
+  id: 'traffic',
+  tag: 'Server',
+  summary: 'Recent reads and writes',
+  about:
+    'How many reads and writes of keys this replica answered in the last 15 minutes, and how ' +
+    'long they took. A transaction counts as one write. Streams and reads that wait for a ' +
+    'change are left out.',
+  access: 'readCluster',
+  query: {},
+  fields: [],
+  answers: {
+    200: {
+      about: 'The traffic of this replica.',
+      content: { 'application/json': { type: 'json', schema: trafficSchema } },
+    },
+  },
+  problems: OF_LOCAL_READ,
+  example: {},
+} as const satisfies RouteSpec;
 
 /** The answer itself shows that the process runs and that its event loop is not blocked. */
-export function serveLivez(exchange: HttpExchange): void {
+function serveLivez(exchange: HttpExchange): void {
   const verbose = parseVerbose(exchange);
   answerProbe(exchange, verbose, '{"live":true,"reasons":[]}', 'live\n');
 }
 
-export function serveReadyz(exchange: HttpExchange): void {
+function serveReadyz(exchange: HttpExchange): void {
   const verbose = parseVerbose(exchange);
   const status = exchange.context.replica.status();
   if (status.ready && !exchange.context.isClosing) {
@@ -159,7 +209,7 @@ export function serveReadyz(exchange: HttpExchange): void {
   );
 }
 
-export function serveLimits(exchange: HttpExchange): void {
+function serveLimits(exchange: HttpExchange): void {
   const { context } = exchange;
   expectNoInput(exchange);
   const limits = { ...context.otherLimits, ...context.limits };
@@ -184,12 +234,15 @@ function answerProbe(exchange: HttpExchange, verbose: boolean, json: string, tex
 
 /** Load balancers that send OPTIONS to a probe only look at the status. */
 function answerOptions(exchange: HttpExchange): void {
-  const { context, target } = exchange;
-  const methods = target.route === '/' ? 'OPTIONS' : 'GET, HEAD, OPTIONS';
+  const {
+    context,
+    route: { path },
+  } = exchange;
+  const methods = path === '/' ? 'OPTIONS' : 'GET, HEAD, OPTIONS';
   exchange.answer(200, context.replica.store.revision, ['Allow', methods], '');
 }
 
-export function serveMetrics(exchange: HttpExchange): void {
+function serveMetrics(exchange: HttpExchange): void {
   const { context } = exchange;
   expectNoInput(exchange);
   if (exchange.request.method === 'OPTIONS') return answerOptions(exchange);
@@ -204,7 +257,7 @@ export function serveMetrics(exchange: HttpExchange): void {
   });
 }
 
-export function serveOpenApi(exchange: HttpExchange): void {
+function serveOpenApi(exchange: HttpExchange): void {
   expectNoInput(exchange);
   exchange.allowCaching();
   const { pages, replica } = exchange.context;
@@ -213,7 +266,7 @@ export function serveOpenApi(exchange: HttpExchange): void {
   );
 }
 
-export function serveDocs(exchange: HttpExchange): void {
+function serveDocs(exchange: HttpExchange): void {
   expectNoInput(exchange);
   exchange.allowCaching();
   const { pages, replica } = exchange.context;
@@ -233,4 +286,10 @@ export function serveDocs(exchange: HttpExchange): void {
 function withPages({ context: { capacity, pages } }: HttpExchange, answer: () => void): void {
   if (pages.preparation === undefined) answer();
   else capacity.turns.run(pages.preparation, answer);
+}
+
+function serveTraffic(exchange: HttpExchange): void {
+  expectNoInput(exchange);
+  const { clock, replica, traffic } = exchange.context;
+  exchange.answerJson(200, replica.store.revision, JSON.stringify(traffic.report(clock.nowMs())));
 }

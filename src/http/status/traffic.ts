@@ -2,7 +2,6 @@
  * How many reads and writes this replica answered in the last 15 minutes, and how long they took.
  * Each span of ten seconds has a histogram, so the memory does not grow with the traffic.
  */
-import type { RoutePath } from '../request/target.ts';
 import type { TrafficReport } from './schemas.ts';
 
 type Kind = 'reads' | 'writes';
@@ -19,10 +18,6 @@ const SHORTEST_MS = 0.01;
 const BUCKETS_PER_DOUBLING = 8;
 const BUCKETS = 184;
 const DIGITS = 3;
-
-export function isAboutKeys(route: RoutePath): boolean {
-  return route === '/v1/kv/{key}' || route === '/v1/kv' || route === '/v1/txn';
-}
 
 export class Traffic {
   readonly #startMs: number;

@@ -1,22 +1,28 @@
 /** `POST /v1/txn`: guards, and the actions to do if they hold or if they do not. */
+import type { FastifyInstance } from 'fastify';
 import type { ActionResult, ListedItem, TransactionDone } from '../../kv/answer.ts';
 import type { Action, Transaction } from '../../kv/transactions/transaction.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { readJson } from '../request/body.ts';
 import { jsonKeyMember } from '../request/key-encoding.ts';
-import type { TtlOf } from '../request/lifetime.ts';
+import type { TtlOf } from '../leases/time-left.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { parseQuery, WRITE_PARAMETERS } from '../request/query.ts';
 import { parseTransaction } from './transaction-body.ts';
 import { parseWriteOptions } from '../request/write.ts';
 import { transactionAnswerSchema, type TransactionJson, transactionSchema } from './schemas.ts';
-import { writeWhenRoom } from '../response/room.ts';
+import { answerTexts, writeWhenRoom } from '../response/room.ts';
 import { itemTexts, jsonListed, jsonPrevMember } from '../keys/item-json.ts';
-import { answerTexts, type Texts, withCommas } from '../response/json-pieces.ts';
-import { JSON_TYPE, OF_JSON, OF_WRITE, type Operation, WRITE_FIELDS } from '../route-spec.ts';
+import { type Texts, withCommas } from '../response/json-pieces.ts';
+import { JSON_TYPE, OF_JSON, OF_WRITE, type RouteSpec, WRITE_FIELDS } from '../route-spec.ts';
+import { route } from '../router.ts';
 
-export const TRANSACT = {
+export async function transactionRoutes(app: FastifyInstance): Promise<void> {
+  app.post('/v1/txn', route(TRANSACT, serveTransaction));
+}
+
+const TRANSACT = {
   id: 'transact',
   tag: 'Transactions',
   summary: 'Run a transaction',
@@ -24,6 +30,8 @@ export const TRANSACT = {
     'If all guards under `if` hold, the actions under `then` are done, otherwise those ' +
     'under `else`: in order, all or none, in one revision. Two writes to the same key are ' +
     'refused. An action can be a transaction too; all guards are judged before the first write.',
+  access: 'transact',
+  isTraffic: true,
   query: WRITE_PARAMETERS,
   fields: WRITE_FIELDS,
   body: { type: 'json', schema: transactionSchema, limit: 'transactionBytes' },
@@ -54,12 +62,12 @@ export const TRANSACT = {
       '{"if":[{"key":"paid","exists":false}],' +
       '"then":[{"op":"put","key":"paid","value":"yes"},{"op":"incr","key":"visits","incr":1}]}',
   },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
 /** The most JSON members and elements that one guard or action needs. */
 const MEMBERS_OF_PART = 16;
 
-export function serveTransaction(exchange: HttpExchange): void {
+function serveTransaction(exchange: HttpExchange): void {
   const { context } = exchange;
   const { limits } = context;
   const writeOptions = parseWriteOptions(parseQuery(exchange, TRANSACT.query));

@@ -7,19 +7,20 @@ import { ORDERS } from '../../kv/list-selection.ts';
 import { DEFAULT_CONTENT_TYPE, isMediaType, MEDIA_TYPE_PATTERN } from '../request/headers.ts';
 import { WISH_PARAMETERS } from '../lists/list-options.ts';
 import { MAX_WHOLE } from '../request/query.ts';
-import { parseKey64 } from '../request/target.ts';
+import { parseKey64 } from '../request/key-encoding.ts';
 import {
   atLeastOne,
   atMostOne,
   closedObject,
+  COMPONENTS,
   exactlyOne,
   leaseId,
   notWith,
   onlyWith,
   revision,
   type Rule,
-  withRules,
   ttlMs,
+  withRules,
 } from '../openapi/building-blocks.ts';
 import { BASE64URL, cutSchema, itemSchema, keyed, prevSchema, putShape } from '../keys/schemas.ts';
 import { count, deletedItems, listLineSchema } from '../lists/schemas.ts';
@@ -114,9 +115,11 @@ export const guardSchema = withRules(guardShape, [
   onlyWith('encoding', 'value'),
   valueInBase64,
   existsCompared,
-]).describe(
-  'A condition on one key, or on every key of a range. A range without keys counts as an absent key.',
-);
+])
+  .describe(
+    'A condition on one key, or on every key of a range. A range without keys counts as an absent key.',
+  )
+  .register(COMPONENTS, { id: 'Guard' });
 
 const prev = z.boolean().optional().describe('adds `prev` to the result: what was there before');
 
@@ -260,7 +263,8 @@ export const actionSchema: z.ZodType<ActionJson> = z
   .discriminatedUnion('op', [...SIMPLE_ACTIONS, txn], {
     error: (issue) => (issue.code === 'invalid_union' ? OPS : undefined),
   })
-  .describe('A read or write of one key or of a range, or an inner transaction.');
+  .describe('A read or write of one key or of a range, or an inner transaction.')
+  .register(COMPONENTS, { id: 'Action' });
 
 export const transactionSchema = closedObject({
   // oxlint-disable-next-line no-thenable -- the name is the API's
@@ -270,9 +274,11 @@ export const transactionSchema = closedObject({
     .array(actionSchema)
     .optional()
     .describe('the actions if a guard does not hold; without it, the answer is then a 412'),
-}).describe(
-  'Guards, and the actions to do if they hold or if they do not. All actions are done, or none.',
-);
+})
+  .describe(
+    'Guards, and the actions to do if they hold or if they do not. All actions are done, or none.',
+  )
+  .register(COMPONENTS, { id: 'Transaction' });
 
 export type GuardJson = z.infer<typeof guardSchema>;
 export type SimpleActionJson = z.infer<(typeof SIMPLE_ACTIONS)[number]>;
@@ -302,7 +308,8 @@ export const actionResultSchema: z.ZodType = z
     listed,
     z.object({ succeeded: z.boolean(), results: z.array(z.lazy(() => actionResultSchema)) }),
   ])
-  .describe('What one action of a transaction did or found.');
+  .describe('What one action of a transaction did or found.')
+  .register(COMPONENTS, { id: 'ActionResult' });
 
 export const transactionDoneSchema = z
   .object({
@@ -311,8 +318,10 @@ export const transactionDoneSchema = z
     results: z.array(actionResultSchema).describe('one for each action, in the same order'),
     ...TRACE_MEMBER,
   })
-  .describe('What a transaction did.');
+  .describe('What a transaction did.')
+  .register(COMPONENTS, { id: 'TransactionDone' });
 
 export const transactionAnswerSchema = z
   .union([transactionDoneSchema, cutSchema])
-  .describe('The answer to a transaction.');
+  .describe('The answer to a transaction.')
+  .register(COMPONENTS, { id: 'TransactionAnswer' });

@@ -30,7 +30,7 @@ import {
   rangeOfAction,
   rangeWithin,
 } from '../request/range.ts';
-import { parseKey64 } from '../request/target.ts';
+import { parseKey64 } from '../request/key-encoding.ts';
 import { BranchWrites } from './transaction-writes.ts';
 
 interface TransactionLimits extends ReadLimits {

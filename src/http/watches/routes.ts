@@ -2,6 +2,7 @@
  * `GET /v1/watch`: the changes of a key, a prefix or a range, as server-sent events or as
  * lines of JSON. A client can continue at any replica after the last `id` that it received.
  */
+import type { FastifyInstance } from 'fastify';
 import type { StoreReader } from '../../host/api.ts';
 import { rangeOfWatched, type Watched } from '../../host/watches/watch-index.ts';
 import { isInRange } from '../../kv/key-range.ts';
@@ -31,14 +32,20 @@ import {
 } from '../request/query.ts';
 import { wrongHeader } from '../request/quoting.ts';
 import { hasEnds, parseBounds, RANGE_PARAMETERS, rangeWithin } from '../request/range.ts';
-import { parseKey64 } from '../request/target.ts';
+import { parseKey64 } from '../request/key-encoding.ts';
 import { isTemporary, readWhenReady, waitFor } from '../request/waiting.ts';
 import { watchEventSchema } from './schemas.ts';
-import { formatOf, type StreamFormat } from '../response/event-stream.ts';
-import { NDJSON, OF_READ, type Operation, READ_FIELDS } from '../route-spec.ts';
+import { formatOf } from '../response/event-stream.ts';
+import type { StreamFormat } from '../response/event-format.ts';
+import { NDJSON, OF_READ, READ_FIELDS, type RouteSpec } from '../route-spec.ts';
 import { streamWatch, streamWatchOnceReady } from './watch-stream.ts';
+import { route } from '../router.ts';
 
-export const WATCH = {
+export async function watchRoutes(app: FastifyInstance): Promise<void> {
+  app.get('/v1/watch', { ...route(WATCH, serveWatch), exposeHeadRoute: false });
+}
+
+const WATCH = {
   id: 'watch',
   tag: 'Watches',
   summary: 'Watch a key, a prefix or a range',
@@ -47,6 +54,9 @@ export const WATCH = {
     'To continue at any replica, send the last `id` that you received; only the last event ' +
     'of a revision has one. If the replica is not ready, the watch waits for it, unless you ' +
     'set `timeout`, `Min-Revision` or `Max-Staleness`.',
+  access: 'readKeys',
+  // A browser that gets a 503 for a watch does not try again. Watches have a limit of their own.
+  isServedUnderOverload: true,
   query: {
     ...RANGE_PARAMETERS,
     key: { type: 'bytes', about: 'A single key, instead of a prefix or a range.' },
@@ -74,7 +84,7 @@ export const WATCH = {
   },
   problems: [...OF_READ, 'key_too_long', 'invalid_key', 'future_revision', 'compacted'],
   example: { query: '?prefix=user/&since=0', endless: true },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
 /** Makes a browser connect again after a second. */
 const ASK_AGAIN = 'retry: 1000\n: this replica is not ready yet\n\n';
@@ -95,7 +105,7 @@ interface WatchRequest {
   readonly waitsUntilReady: boolean;
 }
 
-export function serveWatch(exchange: HttpExchange): void {
+function serveWatch(exchange: HttpExchange): void {
   const { context } = exchange;
   const watch = parseWatch(exchange);
   expectNoBody(exchange);

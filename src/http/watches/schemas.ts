@@ -1,7 +1,7 @@
 /** The JSON of a watch. */
 import { z } from 'zod';
 import { ITEM_SHAPE, keyed, prevSchema } from '../keys/schemas.ts';
-import { revision } from '../openapi/building-blocks.ts';
+import { COMPONENTS, revision } from '../openapi/building-blocks.ts';
 
 export const watchEventSchema = z
   .union([
@@ -13,4 +13,5 @@ export const watchEventSchema = z
   .describe(
     'An event of a watch. `bookmark`: there are no further events up to this revision. ' +
       '`reset`: the history that the watch needs is no longer kept, and the stream ends.',
-  );
+  )
+  .register(COMPONENTS, { id: 'WatchEvent' });

@@ -4,8 +4,8 @@
  */
 import type { WatchResult } from '../../host/watches/watches.ts';
 import { jsonKeyMember } from '../request/key-encoding.ts';
-import type { TtlOf } from '../request/lifetime.ts';
-import { eventText, type StreamFormat } from '../response/event-stream.ts';
+import type { TtlOf } from '../leases/time-left.ts';
+import { eventText, type StreamFormat } from '../response/event-format.ts';
 import { jsonItem } from '../keys/item-json.ts';
 
 export type Change = Extract<WatchResult, { type: 'changes' }>['changes'][number];

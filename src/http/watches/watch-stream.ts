@@ -15,12 +15,8 @@ import type { Watch } from '../../host/watches/watches.ts';
 import type { ReadOptions } from '../../replica/outcomes.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { readWhenReady } from '../request/waiting.ts';
-import {
-  EventStream,
-  eventText,
-  type StreamFormat,
-  type StreamSource,
-} from '../response/event-stream.ts';
+import { EventStream, type StreamSource } from '../response/event-stream.ts';
+import { eventText, type StreamFormat } from '../response/event-format.ts';
 import type { Change } from './watch-events.ts';
 
 interface WatchStreamOptions {

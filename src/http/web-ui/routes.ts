@@ -1,25 +1,39 @@
 /** The page at `/ui/`: the cluster to look at, and Paxos to learn. */
+import type { FastifyInstance } from 'fastify';
 import type { HttpExchange } from '../exchange.ts';
 import { codingFor, type PageFile } from './files.ts';
 import { Problem } from '../problem.ts';
-import { OF_LOCAL_READ, type Operation } from '../route-spec.ts';
+import { OF_LOCAL_READ, type PathParameter, type RouteSpec } from '../route-spec.ts';
 import { expectNoInput } from '../request/body.ts';
+import { route } from '../router.ts';
 
-export const PAGE_START = {
+export async function webUiRoutes(app: FastifyInstance): Promise<void> {
+  app.get('/ui', route(PAGE_START, servePageStart));
+  app.get('/ui/*', route(PAGE, servePage));
+}
+
+const FILE_IN_PATH: PathParameter = {
+  name: 'file',
+  about: 'The name of a file; nothing for the web UI itself.',
+  schema: { type: 'string' },
+};
+
+const PAGE_START = {
   id: 'pageStart',
   tag: 'Server',
   summary: 'Go to the page',
   about: 'Redirects to `/ui/`.',
+  access: 'anyone',
   query: {},
   fields: [],
   answers: { 308: { about: 'The page is at `/ui/`.', fields: ['Location'] } },
   problems: OF_LOCAL_READ,
   example: {},
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
 const FILE_FIELDS = ['ETag', 'Vary'] as const;
 
-export const PAGE = {
+const PAGE = {
   id: 'page',
   tag: 'Server',
   summary: 'See the cluster, and learn Paxos',
@@ -27,6 +41,8 @@ export const PAGE = {
     'A web page, and the files that it loads, all from this replica. The page needs no token; ' +
     'what it shows of the cluster does. Answers are compressed if the client takes that, and ' +
     '`If-None-Match` with the `ETag` of a file gets a 304 while it is the same.',
+  access: 'anyone',
+  pathParameter: FILE_IN_PATH,
   query: {},
   fields: [],
   answers: {
@@ -51,7 +67,7 @@ export const PAGE = {
   },
   problems: [...OF_LOCAL_READ, 'route_not_found'],
   example: {},
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
 /** Scripts, styles and connections from this replica only; `data:` for small pictures. */
 const POLICY =
@@ -69,12 +85,12 @@ const SECURITY = [
 const TO_SAVE = 'learn.html';
 
 /** The way is relative, so that it also works behind a proxy that adds a path of its own. */
-export function servePageStart(exchange: HttpExchange): void {
+function servePageStart(exchange: HttpExchange): void {
   expectNoInput(exchange);
   exchange.answer(308, exchange.context.replica.store.revision, ['Location', 'ui/'], '');
 }
 
-export function servePage(exchange: HttpExchange): void {
+function servePage(exchange: HttpExchange): void {
   expectNoInput(exchange);
   const { context, target } = exchange;
   const answer = (file: PageFile | undefined): void => {

@@ -1,5 +1,11 @@
 /** The options of `npm run torture`. */
-import { oneOf, readCommandLine, refuseUnused, UsageError, wholeNumber } from '../../../src/dev/command-line.ts';
+import {
+  oneOf,
+  readCommandLine,
+  refuseUnused,
+  UsageError,
+  wholeNumber,
+} from '../../../src/dev/command-line.ts';
 import { ETCD_SHARES, type EtcdShare } from './etcd/share.ts';
 import type { NetworkChoice } from './network.ts';
 

@@ -3,7 +3,7 @@
  * a 403, and these are the same, byte for byte, whatever the store contains.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { ROUTES } from '../../../src/http/routes.ts';
+import { ROUTES } from '../all-routes.ts';
 import { type HttpFixture, startHttp } from '../http-fixture.ts';
 import { call, sendRaw } from '../raw-client.ts';
 import {

@@ -10,7 +10,7 @@ import type {
   OperationJson,
   ResponseJson,
 } from '../../../src/http/openapi/openapi-types.ts';
-import { ROUTES } from '../../../src/http/routes.ts';
+import { ROUTES } from '../all-routes.ts';
 
 export const API = describeApi(ROUTES, DEFAULT_HTTP_LIMITS, '0.1.0');
 

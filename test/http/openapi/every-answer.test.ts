@@ -1,6 +1,7 @@
 /** Every route gives every documented answer, and no others. */
 import { describe, expect, test } from 'vitest';
-import { ROUTES, type Route } from '../../../src/http/routes.ts';
+import type { Route } from '../../../src/http/route-spec.ts';
+import { ROUTES } from '../all-routes.ts';
 import { startHttp } from '../http-fixture.ts';
 import { sendRaw } from '../raw-client.ts';
 import { API, faultsOf, pathOf, type Seen } from './api-document.ts';

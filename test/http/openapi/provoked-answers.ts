@@ -8,7 +8,7 @@ import { ADMIN_RULES } from '../../../src/kv/access/rules.ts';
 import { digestOf, formatCursor } from '../../../src/http/request/cursor.ts';
 import type { HttpLimits } from '../../../src/http/limits.ts';
 import { exampleTarget } from '../../../src/http/openapi/document.ts';
-import type { Route } from '../../../src/http/routes.ts';
+import type { Route } from '../../../src/http/route-spec.ts';
 import type { RequestedLifetime } from '../../../src/kv/lifetime.ts';
 import type { ChangeReport } from '../../../src/transport/membership-request.ts';
 import type { Backup } from '../../../src/host/api.ts';
@@ -320,25 +320,21 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, AnswerSetup>
 };
 
 /** Throws if there is no way to provoke the status. */
-export function setupOf({ operation }: Route, status: number): AnswerSetup {
-  const setup = OF_OPERATION[operation.id]?.[status] ?? OF_ANY[status];
-  if (setup === undefined) throw new Error(`how is ${operation.id} brought to answer ${status}?`);
+export function setupOf({ spec }: Route, status: number): AnswerSetup {
+  const setup = OF_OPERATION[spec.id]?.[status] ?? OF_ANY[status];
+  if (setup === undefined) throw new Error(`how is ${spec.id} brought to answer ${status}?`);
   return setup;
 }
 
 /** The bytes of the request: the example of the operation with the changes of the setup. */
-export function requestOf(
-  { access, method, operation, path }: Route,
-  setup: AnswerSetup,
-  isFirst = false,
-) {
-  const { example } = operation;
+export function requestOf({ method, path, spec }: Route, setup: AnswerSetup, isFirst = false) {
+  const { example } = spec;
   const { rest = example.rest ?? '', body = example.body ?? '' } = setup;
   const query = setup.query ?? example.query ?? '';
   const target = exampleTarget(path, { rest, query });
   const length = setup.length ?? Buffer.byteLength(body);
   const other = isFirst ? { 'Content-Type': 'application/json;charset=utf-8' } : {};
-  const token = access === 'writeAccess' && setup.isAnonymous !== true ? BY_ADMIN : {};
+  const token = spec.access === 'writeAccess' && setup.isAnonymous !== true ? BY_ADMIN : {};
   const fields = { Host: 'a', ...token, ...example.fields, ...setup.fields, ...other };
   const lines = Object.entries(fields).map(([name, value]) => `${name}: ${value}\r\n`);
   const framed = length === 0 ? '' : `Content-Length: ${length}\r\n`;

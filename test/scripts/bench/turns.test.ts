@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { turnsText } from '../../../scripts/bench/long-turns.ts';
 import { ALL_KINDS } from '../../../scripts/bench/turns/kinds.ts';
 import { METHOD_NAMES } from '../../../src/etcd/protocol/methods.ts';
-import { ROUTES } from '../../../src/http/routes.ts';
+import { ROUTES } from '../../http/all-routes.ts';
 
 function covered(api: string): ReadonlySet<string> {
   return new Set(ALL_KINDS.filter((kind) => kind.api === api).flatMap(({ covers }) => covers));
@@ -10,9 +10,9 @@ function covered(api: string): ReadonlySet<string> {
 
 test('every route has a row; HEAD and OPTIONS run the handler of GET', () => {
   const own = ROUTES.filter(
-    ({ method, path, serve }) =>
+    ({ method, path, spec }) =>
       method === 'GET' ||
-      !ROUTES.some((get) => get.method === 'GET' && get.path === path && get.serve === serve),
+      !ROUTES.some((get) => get.method === 'GET' && get.path === path && get.spec.id === spec.id),
   );
   expect(covered('/v1')).toEqual(new Set(own.map(({ method, path }) => `${method} ${path}`)));
 });

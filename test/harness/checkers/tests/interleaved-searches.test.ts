@@ -2,14 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { attemptsOf } from '../attempt.ts';
 import type { HistoryEvent } from '../history.ts';
-import {
-  checkHistory,
-  DEFAULT_SEARCH_LIMITS,
-} from '../linearizability/check.ts';
-import {
-  type Resumable,
-  searchInTurns,
-} from '../linearizability/interleaved-searches.ts';
+import { checkHistory, DEFAULT_SEARCH_LIMITS } from '../linearizability/check.ts';
+import { type Resumable, searchInTurns } from '../linearizability/interleaved-searches.ts';
 import { mapModel } from '../linearizability/map.ts';
 import { callsOf } from '../linearizability/model.ts';
 import { Search } from '../linearizability/search.ts';

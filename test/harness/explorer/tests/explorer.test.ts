@@ -1,11 +1,7 @@
 /** Tests the search with systems whose states can be counted by hand or by a simple search. */
 import { describe, expect, test } from 'vitest';
 import { Decoder, Encoder, fingerprint } from '../encoding.ts';
-import {
-  type ExplorationReport,
-  explore,
-  isClean,
-} from '../explorer.ts';
+import { type ExplorationReport, explore, isClean } from '../explorer.ts';
 import { type System, Violation } from '../system.ts';
 
 type Point = readonly [number, number];

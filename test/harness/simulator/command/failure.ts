@@ -1,12 +1,7 @@
 /** Prints a failing seed with the command that replays it, and looks for a smaller version. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import {
-  type Case,
-  type Failure,
-  type Outcome,
-  runCase,
-} from '../case.ts';
+import { type Case, type Failure, type Outcome, runCase } from '../case.ts';
 import { CHOICE_KINDS } from '../choices.ts';
 import { shrink, type Shrunk } from '../shrinking/shrink.ts';
 import { formatTrace, traceFileOf } from '../trace/trace-file.ts';

@@ -1,10 +1,6 @@
 /** Checks for each shape of a partition which replicas still hear each other. */
 import { describe, expect, test } from 'vitest';
-import {
-  CUT_SHAPES,
-  type CutShape,
-  cutsOf,
-} from '../../faults/partition-shapes.ts';
+import { CUT_SHAPES, type CutShape, cutsOf } from '../../faults/partition-shapes.ts';
 
 /**
  * For each shape, and for 3, 4 and 5 replicas in the order 1, 2, ...: the replicas that each one

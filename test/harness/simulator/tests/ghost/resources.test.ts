@@ -9,11 +9,7 @@ import { NOTHING_RECOVERED } from '../../../../../src/paxos/core-state.ts';
 import { DEFAULT_CORE_LIMITS } from '../../../../../src/paxos/core-limits.ts';
 import { DEFAULT_REPLICA_LIMITS } from '../../../../../src/replica/limits.ts';
 import { Ghost } from '../../ghost/ghost.ts';
-import {
-  InvariantViolation,
-  Unfinished,
-  violationOf,
-} from '../../ghost/invariant.ts';
+import { InvariantViolation, Unfinished, violationOf } from '../../ghost/invariant.ts';
 import { Resources } from '../../ghost/resources.ts';
 import { membershipOf, violated } from './forbidden.ts';
 

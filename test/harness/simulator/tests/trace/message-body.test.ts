@@ -3,11 +3,7 @@ import { encodeBatch } from '../../../../../src/kv/batch-codec.ts';
 import { encodeCommand } from '../../../../../src/kv/command-codec.ts';
 import type { Operation } from '../../../../../src/kv/operation.ts';
 import { bodyText } from '../../trace/event-text.ts';
-import {
-  commandText,
-  fetchedBody,
-  messageBody,
-} from '../../trace/message-body.ts';
+import { commandText, fetchedBody, messageBody } from '../../trace/message-body.ts';
 import { eventProblem } from '../../trace/trace-schema.ts';
 import type { PeerMessage } from '../../../../../src/transport/messages/messages.ts';
 import { SAMPLES } from '../../../../transport/samples.ts';

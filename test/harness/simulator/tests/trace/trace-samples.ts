@@ -1,8 +1,5 @@
 /** A short trace: a leader's proposal is lost on one link, and a replica crashes. */
-import type {
-  TracedEvent,
-  TraceEvent,
-} from '../../trace/trace-event.ts';
+import type { TracedEvent, TraceEvent } from '../../trace/trace-event.ts';
 
 const COMMAND = "put k1='a'";
 

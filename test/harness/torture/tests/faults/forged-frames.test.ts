@@ -1,11 +1,6 @@
 /** Forged frames have valid signatures, so a replica must reject them because of their content. */
 import { describe, expect, test } from 'vitest';
-import {
-  epochOf,
-  readFrame,
-  signChanged,
-  strangeIncarnation,
-} from '../../faults/forged-frames.ts';
+import { epochOf, readFrame, signChanged, strangeIncarnation } from '../../faults/forged-frames.ts';
 import { macKey, verifyFrame, signFrame } from '../../../../../src/transport/signed-frame.ts';
 
 const KEY = macKey(Buffer.from('an example of a secret'));

@@ -1,10 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import {
-  namesOf,
-  pickTarget,
-  type Target,
-  TARGETS,
-} from '../../faults/targets.ts';
+import { namesOf, pickTarget, type Target, TARGETS } from '../../faults/targets.ts';
 import { Random } from '../../../simulator/random.ts';
 
 const SEEDS = 40;

@@ -2,12 +2,14 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { isStoredTwice, readStoredSlots, type StoredSlots } from '../../faults/three-damaged.ts';
 import {
-  isStoredTwice,
-  readStoredSlots,
-  type StoredSlots,
-} from '../../faults/three-damaged.ts';
-import { accepted, contentOf, folder, put, writeDirectory } from '../../../../recovery/directories.ts';
+  accepted,
+  contentOf,
+  folder,
+  put,
+  writeDirectory,
+} from '../../../../recovery/directories.ts';
 
 const LEVEL: StoredSlots = { appliedUpTo: 90, chosenUpTo: 95, trimmedUpTo: 80 };
 const BEHIND: StoredSlots = { appliedUpTo: 50, chosenUpTo: 55, trimmedUpTo: 40 };

@@ -6,7 +6,7 @@
 import { expect, test } from 'vitest';
 import { locksWorkload } from '../../workloads/locks.ts';
 import { USUAL_PACE } from '../../workloads/pace.ts';
-import { leaseIn } from '../../../../../src/http/request/lifetime.ts';
+import { leaseIn } from '../../../../../src/http/leases/time-left.ts';
 import { memoryRun, type MemoryRun } from './memory-run.ts';
 
 const EVENTS = 1_500;

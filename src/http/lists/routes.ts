@@ -1,4 +1,5 @@
-/** `GET /v1/kv`: lists or counts keys. All pages of a list show the same revision. */
+/** Ranges of keys: lists, counts and deletions. All pages of a list show the same revision. */
+import type { FastifyInstance } from 'fastify';
 import { Deadline } from '../../api/deadline.ts';
 import type { ListOptions } from '../../kv/list-selection.ts';
 import { refusesRange } from '../access/further-rights.ts';
@@ -27,9 +28,16 @@ import { parseBounds, RANGE_PARAMETERS, rangeWithin } from '../request/range.ts'
 import { listAnswerSchema, listLineSchema } from './schemas.ts';
 import { answerList, type ListRequest } from './list-page.ts';
 import { streamList } from './list-stream.ts';
-import { NDJSON, OF_READ, type Operation, READ_FIELDS } from '../route-spec.ts';
+import { NDJSON, OF_READ, type RouteSpec, READ_FIELDS } from '../route-spec.ts';
+import { DELETE_RANGE, serveDeleteRange } from './delete-range-route.ts';
+import { route } from '../router.ts';
 
-export const LIST = {
+export async function listRoutes(app: FastifyInstance): Promise<void> {
+  app.get('/v1/kv', route(LIST, serveList));
+  app.delete('/v1/kv', route(DELETE_RANGE, serveDeleteRange));
+}
+
+const LIST = {
   id: 'listKeys',
   tag: 'Lists',
   summary: 'List keys',
@@ -39,6 +47,8 @@ export const LIST = {
     '`Accept: application/x-ndjson`, one response has everything, one item a line. If that ' +
     'fails, the connection is cut off: a response that ends normally is complete. With ' +
     '`key64` instead of these parameters, the request reads a single key.',
+  access: 'readKeys',
+  isTraffic: true,
   query: {
     ...RANGE_PARAMETERS,
     limit: LIMIT,
@@ -80,9 +90,9 @@ export const LIST = {
     'internal',
   ],
   example: { query: '?prefix=user/&limit=100' },
-} as const satisfies Operation;
+} as const satisfies RouteSpec;
 
-export function serveList(exchange: HttpExchange): void {
+function serveList(exchange: HttpExchange): void {
   const list = parseList(exchange);
   expectNoBody(exchange);
   if (refusesRange(exchange, list)) return;

@@ -1,10 +1,9 @@
-/** `DELETE /v1/kv/{key}`, and `DELETE /v1/kv` for a range. */
+/** Deletes a range of keys in one revision. */
 import type { TransactionDone } from '../../kv/answer.ts';
 import type { DeleteRange } from '../../kv/operation.ts';
 import type { Transaction } from '../../kv/transactions/transaction.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { expectNoBody } from '../request/body.ts';
-import { parseCondition } from '../request/conditions.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { invalid, parseQuery, PREV, WRITE_PARAMETERS } from '../request/query.ts';
 import {
@@ -14,40 +13,11 @@ import {
   RANGE_PARAMETERS,
   rangeOfAction,
 } from '../request/range.ts';
-import { parseKey } from '../request/target.ts';
 import { parseWriteOptions } from '../request/write.ts';
-import { deleteAnswerSchema } from './schemas.ts';
-import { deleteRangeAnswerSchema } from '../lists/schemas.ts';
-import { writeWhenRoom } from '../response/room.ts';
-import { jsonListed, jsonPrevMember } from './item-json.ts';
-import { answerTexts } from '../response/json-pieces.ts';
-import {
-  KEY_WRITE_FIELDS,
-  OF_CONDITION,
-  OF_KEY,
-  OF_NO_BODY,
-  OF_WRITE,
-  type Operation,
-  WRITE_FIELDS,
-} from '../route-spec.ts';
-
-export const DELETE = {
-  id: 'deleteKey',
-  tag: 'Keys',
-  summary: 'Delete a key',
-  about: 'Works even when the disks are nearly full.',
-  query: { prev: PREV, ...WRITE_PARAMETERS },
-  fields: KEY_WRITE_FIELDS,
-  answers: {
-    200: {
-      about: 'The key was deleted.',
-      content: { 'application/json': { type: 'json', schema: deleteAnswerSchema } },
-    },
-  },
-  problems: [...OF_WRITE, ...OF_KEY, ...OF_CONDITION, ...OF_NO_BODY, 'key_not_found'],
-  problemFields: { 412: ['ETag'] },
-  example: { rest: 'greeting', query: '?prev' },
-} as const satisfies Operation;
+import { deleteRangeAnswerSchema } from './schemas.ts';
+import { answerTexts, writeWhenRoom } from '../response/room.ts';
+import { jsonListed } from '../keys/item-json.ts';
+import { OF_NO_BODY, OF_WRITE, type RouteSpec, WRITE_FIELDS } from '../route-spec.ts';
 
 export const DELETE_RANGE = {
   id: 'deleteRange',
@@ -56,6 +26,8 @@ export const DELETE_RANGE = {
   about:
     'Deletes all keys that have the `prefix` and lie between `start` and `end`, in one revision. ' +
     'At least one of the three is required. If there are no such keys, the revision stays the same.',
+  access: 'writeKeys',
+  isTraffic: true,
   query: {
     ...RANGE_PARAMETERS,
     all: {
@@ -82,24 +54,7 @@ export const DELETE_RANGE = {
     'level_too_low',
   ],
   example: { query: '?prefix=user/' },
-} as const satisfies Operation;
-
-export function serveDelete(exchange: HttpExchange): void {
-  const key = parseKey(exchange);
-  const query = parseQuery(exchange, DELETE.query);
-  const prev = query.flag('prev');
-  const writeOptions = parseWriteOptions(query);
-  const condition = parseCondition(exchange);
-  expectNoBody(exchange);
-  if (redirectsToLeader(exchange)) return;
-  const operation = { type: 'delete', key, prev, ...(condition && { condition }) } as const;
-  writeWhenRoom(exchange, operation, writeOptions, (answer) => {
-    if (answer.type !== 'deleted') throw new Error(`unexpected answer: ${answer.type}`);
-    const { deleted, revision } = answer;
-    const before = jsonPrevMember(key, answer.prev, exchange.context.ttlOf);
-    answerTexts(exchange, revision, [`{"deleted":${deleted},"revision":${revision}`, before, '}']);
-  });
-}
+} as const satisfies RouteSpec;
 
 export function serveDeleteRange(exchange: HttpExchange): void {
   const query = parseQuery(exchange, DELETE_RANGE.query);

@@ -1,0 +1,37 @@
+/** How long a key or a lease has left to live. */
+import { type Lease, decodeLease, leaseKey } from '../../kv/leases/lease-records.ts';
+import type { LeaseId } from '../../kv/lifetime.ts';
+import type { Item } from '../../kv/item.ts';
+import type { ReplicaApi } from '../../host/api.ts';
+import { formatDuration } from '../request/numbers-and-durations.ts';
+
+/** In ms; `undefined` if the item stays until it is deleted. */
+export type TtlOf = (item: Item) => number | undefined;
+
+/** The time is an estimate, because the leader advances cluster time. */
+export function ttlOf(replica: ReplicaApi): TtlOf {
+  return ({ lifetime }) => {
+    if (lifetime === undefined) return undefined;
+    if (lifetime.type === 'until') return remainingMs(replica, lifetime.untilMs);
+    const lease = leaseIn(replica, lifetime.lease);
+    return lease === undefined ? 0 : remainingMs(replica, lease.untilMs);
+  };
+}
+
+export function leaseIn({ store }: ReplicaApi, id: LeaseId): Lease | undefined {
+  const item = store.item(leaseKey(id));
+  return item === undefined ? undefined : decodeLease(item.value);
+}
+
+export function remainingMs(replica: ReplicaApi, untilMs: number): number {
+  return Math.max(0, Math.floor(untilMs - replica.clusterTimeMs()));
+}
+
+/** `,"ttl":...` and the lease if there is one, or an empty string. */
+export function jsonLifetimeMembers(item: Item, ttl: TtlOf): string {
+  const { lifetime } = item;
+  const ms = lifetime === undefined ? undefined : ttl(item);
+  if (lifetime === undefined || ms === undefined) return '';
+  const lease = lifetime.type === 'lease' ? `,"lease":"${lifetime.lease}"` : '';
+  return `,"ttl":"${formatDuration(ms)}"${lease}`;
+}

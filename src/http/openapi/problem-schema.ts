@@ -1,0 +1,51 @@
+/** The JSON of a problem (problem.ts). */
+import { z } from 'zod';
+import { COMPONENTS, revision, slot } from './building-blocks.ts';
+import { TRACE_MEMBER } from '../response/trace-schema.ts';
+
+const whole = z.int().min(0);
+
+/** Includes the members that only some problems have. */
+export const problemSchema = z
+  .object({
+    type: z.string().meta({ pattern: '^urn:synod:problem:' }),
+    title: z.string(),
+    status: z.int().min(400).max(599),
+    detail: z.string(),
+    code: z.string(),
+    outcome: z
+      .enum(['not_applied', 'applied', 'unknown'])
+      .describe('whether the write was applied; `unknown`: it may have been, or may still be'),
+    attempt: z
+      .literal('not_applied')
+      .optional()
+      .describe(
+        'for a write with an `Idempotency-Key`: this attempt did nothing, but an earlier ' +
+          'one may have been applied',
+      ),
+    retryable: z.boolean().describe('whether the same request may succeed if it is sent again'),
+    requestId: z.string(),
+    leader: z.union([z.string(), z.null()]).describe('the client URL of the leader, if known'),
+    limit: z.string().optional().describe('the name of the limit that was exceeded'),
+    max: whole.optional().describe('the value of that limit'),
+    actual: whole.optional().describe('the actual size or number'),
+    parameter: z.string().optional().describe('the query parameter that is wrong'),
+    header: z.string().optional().describe('the header that is wrong'),
+    current: revision
+      .optional()
+      .describe('the current revision of the key, or the current fence of the lock'),
+    failed: z
+      .array(whole)
+      .optional()
+      .describe('the indexes of the guards that do not hold, from 0'),
+    action: whole.optional().describe('the index of the action that failed, from 0'),
+    oldestRevision: revision.optional().describe('the oldest revision that can be read'),
+    oldestSlot: slot.optional().describe('the oldest slot that is kept'),
+    reasons: z.array(z.string()).optional().describe('why the replica is not ready'),
+    warnings: z.array(z.string()).optional(),
+    ...TRACE_MEMBER,
+  })
+  .describe(
+    'Why a request failed (RFC 9457), and whether the write may have been applied all the same.',
+  )
+  .register(COMPONENTS, { id: 'Problem' });

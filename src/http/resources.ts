@@ -1,0 +1,27 @@
+/** The API: one fastify plugin for each folder. */
+import { accessRoutes } from './access/routes.ts';
+import { clusterRoutes } from './cluster/routes.ts';
+import { keyRoutes } from './keys/routes.ts';
+import { leaseRoutes } from './leases/routes.ts';
+import { listRoutes } from './lists/routes.ts';
+import { lockRoutes } from './locks/routes.ts';
+import { logRoutes } from './log/routes.ts';
+import { statusRoutes } from './status/routes.ts';
+import { transactionRoutes } from './transactions/routes.ts';
+import { watchRoutes } from './watches/routes.ts';
+import { webUiRoutes } from './web-ui/routes.ts';
+
+/** In the order of `/openapi.json`. */
+export const RESOURCES = [
+  keyRoutes,
+  listRoutes,
+  transactionRoutes,
+  watchRoutes,
+  leaseRoutes,
+  lockRoutes,
+  accessRoutes,
+  clusterRoutes,
+  logRoutes,
+  statusRoutes,
+  webUiRoutes,
+];

@@ -1,0 +1,137 @@
+/**
+ * How our routes stand on fastify's. A plugin registers one like this:
+ *
+ *     app.put('/v1/kv/*', route(PUT, servePut));
+ *
+ * Fastify's router finds it, with one difference from the usual: the variable part of a path stays
+ * as it was sent. The router would decode it as UTF-8, but a key is bytes, and a mistake in its
+ * encoding is for the route to explain.
+ */
+import type {
+  FastifyInstance,
+  FastifyRequest,
+  RouteOptions,
+  RouteShorthandOptionsWithHandler,
+} from 'fastify';
+import { isObject } from '../config/unknown-values.ts';
+import { assert } from '../paxos/assert.ts';
+import type { HttpExchange } from './exchange.ts';
+import { Problem } from './problem.ts';
+import { checkConditionsSupported } from './request/conditions.ts';
+import { key64Target, splitUrl, type Target } from './request/target.ts';
+import { METHODS, type Route, type RouteSpec } from './route-spec.ts';
+
+declare module 'fastify' {
+  interface FastifyContextConfig {
+    readonly spec?: RouteSpec;
+  }
+  interface FastifyRequest {
+    /** Set by the route's `onRequest` hook, once the request is admitted. */
+    exchange: HttpExchange;
+  }
+}
+
+/** `serve` responds through the exchange, now or later, or throws a problem. */
+export function route(
+  spec: RouteSpec,
+  serve: (exchange: HttpExchange) => void,
+): RouteShorthandOptionsWithHandler {
+  const checkAndServe = (exchange: HttpExchange): void => {
+    checkConditionsSupported(exchange);
+    serve(exchange);
+  };
+  return {
+    config: { spec },
+    handler(request, reply) {
+      reply.hijack();
+      try {
+        request.exchange.attempt(checkAndServe);
+      } catch (error) {
+        crash(error);
+      }
+    },
+  };
+}
+
+/** An error in a handler or a hook is a bug and must end the process. Fastify would swallow it. */
+export function crash(error: unknown): void {
+  queueMicrotask(() => {
+    throw error;
+  });
+}
+
+/** `*`, `:name`, or `:name(.+)` for one that must not be empty. */
+const PARAMETER = /\*|:\w+(?:\(\.\+\))?/;
+/** Matches no route. */
+const NOWHERE = '/-';
+
+/** What the plugins have registered. Fastify's hook `onRoute` fills it. */
+export class RouteTable {
+  readonly routes: Route[] = [];
+  /** Paths that mean a key if the query has `key64`. */
+  readonly #key64Paths = new Set<string>();
+  /** What stands around each parameter that has slashes; the longest `after` first. */
+  readonly #spans: { readonly before: string; readonly after: string }[] = [];
+
+  add({ config, method: given, url }: RouteOptions): Route {
+    const method = METHODS.find((one) => one === given);
+    const spec = config?.spec;
+    assert(method !== undefined && spec !== undefined, `${url} needs one method and a spec`);
+    const { pathParameter: parameter } = spec;
+    const [before = '', after] = url.split(PARAMETER);
+    assert((parameter === undefined) === (after === undefined), `${url} does not fit its spec`);
+    if (parameter?.hasKey64 === true) this.#key64Paths.add(before.slice(0, -1));
+    if (parameter?.hasSlashes === true) this.#addSpan(before, after ?? '');
+    const added = { method, path: url.replace(PARAMETER, `{${parameter?.name}}`), spec };
+    this.routes.push(added);
+    return added;
+  }
+
+  #addSpan(before: string, after: string): void {
+    if (this.#spans.some((span) => span.before === before && span.after === after)) return;
+    this.#spans.push({ before, after });
+    this.#spans.sort((a, b) => b.after.length - a.after.length);
+  }
+
+  /**
+   * What the router gets to see of a URL: its path, encoded once more, so that decoding it gives
+   * what the client sent.
+   */
+  pathForRouter(raw: string): string {
+    const url = splitUrl(raw);
+    if (!url.path.startsWith('/') || raw.includes('#')) return NOWHERE;
+    if (this.#key64Paths.has(url.path) && key64Target(url) !== undefined) return `${url.path}/`;
+    const path = url.path.includes('%') ? url.path.replaceAll('%', '%25') : url.path;
+    for (const { after, before } of this.#spans) {
+      if (!path.startsWith(before) || !path.slice(before.length).endsWith(after)) continue;
+      const value = path.slice(before.length, path.length - after.length);
+      return before + value.replaceAll('/', '%2F') + after;
+    }
+    return path;
+  }
+}
+
+/** What the request asks of the route that the router has found for it. */
+export function targetOf({ originalUrl, params }: FastifyRequest, { spec }: Route): Target {
+  const url = splitUrl(originalUrl);
+  const { pathParameter: parameter } = spec;
+  const value = parameter && isObject(params) ? (params['*'] ?? params[parameter.name]) : '';
+  const rest = typeof value === 'string' ? value : '';
+  const mayBeKey64 = rest === '' && parameter?.hasKey64 === true && !url.path.endsWith('/');
+  const byKey64 = mayBeKey64 ? key64Target(url) : undefined;
+  return byKey64 ?? { rest, isKey64: false, query: url.query, origin: url.origin };
+}
+
+/** Why the router has found no route for the request. */
+export function whyUnrouted(app: FastifyInstance, request: FastifyRequest): Problem {
+  const { method, originalUrl, url } = request;
+  if (originalUrl.includes('#'))
+    return new Problem('invalid_target', 'the URL must not contain #: write it as %23');
+  const allowed = METHODS.filter((one) => app.findRoute({ method: one, url }) !== null).join(', ');
+  // OPTIONS alone is a health check of the server, and does not make the path a resource.
+  if (allowed === '' || allowed === 'OPTIONS')
+    return new Problem('route_not_found', 'there is no such path: /docs lists all paths');
+  return new Problem('method_not_allowed', `this path supports ${allowed}, not ${method}`, {
+    fields: ['Allow', allowed],
+  });
+}
