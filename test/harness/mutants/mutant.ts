@@ -2,7 +2,7 @@
  * A planted bug: a small mistake in a copy of the source, and the invariants that should reveal it.
  */
 
-/** Replaces one text, which must occur exactly once in the file. */
+/** Replaces one string, which must occur exactly once in the file. */
 export interface Mutation {
   /** Relative to `src/`, for example `paxos/acceptor.ts`. */
   readonly file: string;

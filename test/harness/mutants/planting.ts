@@ -18,7 +18,7 @@ export async function plantMutations(
     const parts = (await readEither(path, join(PROJECT, 'src', file))).split(find);
     if (parts.length !== 2) {
       const times = parts.length - 1;
-      throw new PlantingError(`the text to replace occurs ${times} times in ${file}: ${find}`);
+      throw new PlantingError(`the string to replace occurs ${times} times in ${file}: ${find}`);
     }
     await mkdir(dirname(path), { recursive: true });
     await writeFile(path, parts.join(replace));

@@ -142,7 +142,7 @@ async function configure(
     extends: relative(directory, join(PROJECT, 'tsconfig.json')),
     compilerOptions: { noEmit: false, noCheck: true, rootDir: '.', outDir: 'dist', ...alone },
     include: [],
-    // The page has a configuration of its own, and no simulation.
+    // The web UI has a configuration of its own, and no simulation.
     exclude: ['src/ui'],
     ...what,
   };
@@ -155,7 +155,7 @@ async function compile(directory: string): Promise<void> {
 }
 
 /**
- * Returns the type errors of a copy as the compiler prints them, or an empty text. If this copy or
+ * Returns the type errors of a copy as the compiler prints them, or an empty string. If this copy or
  * the one in `like` was checked before, only changed files and their dependents are checked.
  */
 export async function typeErrors(directory: string, like?: string): Promise<string> {

@@ -1,3 +1,4 @@
+import { deepStrictEqual, ok } from 'node:assert';
 import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -104,8 +105,9 @@ describe('the cache of items', () => {
           const found = cache.get(name);
           if (found !== undefined) seen.kept += 1;
           else if (model.has(name)) seen.dropped += 1;
-          expect([undefined, contentOf(model.get(name))]).toContainEqual(contentOf(found));
-          expect(cache.bytes).toBeLessThanOrEqual(maxBytes);
+          // In a loop of this length, `expect` would take most of the time.
+          if (found !== undefined) deepStrictEqual(contentOf(found), contentOf(model.get(name)));
+          ok(cache.bytes <= maxBytes, `${cache.bytes} bytes in a cache of ${maxBytes}`);
         }
         const left = [...model].filter(([name]) => cache.get(name) !== undefined);
         for (const [name, held] of left) {

@@ -1,4 +1,5 @@
 /** Long `accept` messages are read in a quicker way, which must not make a difference. */
+import { deepStrictEqual } from 'node:assert';
 import { Buffer } from 'node:buffer';
 import { describe, expect, it } from 'vitest';
 import { Malformed } from '../../../src/transport/messages/json-checks.ts';
@@ -43,7 +44,8 @@ function readTwice(text: string): { readonly message: unknown; readonly isQuick:
     isQuick = quick !== undefined;
     return quick ?? JSON.parse(frame.toString());
   });
-  expect(same).toEqual(message);
+  // `toEqual` takes many times as long for these bytes.
+  deepStrictEqual(same, message);
   return { message, isQuick };
 }
 

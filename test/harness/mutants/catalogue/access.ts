@@ -39,7 +39,7 @@ export const ACCESS: readonly Mutant[] = [
   {
     id: 'O135',
     priority: 'P1',
-    title: 'the earlier text of a renewed token can still write',
+    title: 'the earlier secret of a renewed token can still write',
     expected: ['I12', 'I14'],
     mutations: [
       {

@@ -83,7 +83,7 @@ ${APPENDED}
   {
     id: 'M103b',
     priority: 'P1',
-    title: 'values are converted to text, which destroys invalid UTF-8',
+    title: 'values are converted to strings, which destroys invalid UTF-8',
     expected: ['I12', 'I14', 'I15', 'I16'],
     mutations: [
       {

@@ -5,7 +5,7 @@ export const DISKS: readonly Mutant[] = [
   {
     id: 'O90',
     priority: 'P1',
-    title: 'a leader with a nearly full disk stays in office although others have room',
+    title: 'a leader with a nearly full disk keeps its leadership although others have room',
     expected: ['L1'],
     mutations: [
       {

@@ -1,4 +1,4 @@
-/** Becoming leader, staying in office, and stepping down. */
+/** Becoming leader, keeping the leadership, and stepping down. */
 import type { Mutant } from '../mutant.ts';
 
 const CHECK_FIRST = `  askPeers(turn, role);
@@ -118,7 +118,7 @@ export const LEADERSHIP: readonly Mutant[] = [
   {
     id: 'M46',
     priority: 'P1',
-    title: 'a leader with a hung disk stays in office',
+    title: 'a leader with a hung disk keeps its leadership',
     expected: ['L1'],
     mutations: [
       {
@@ -132,7 +132,7 @@ export const LEADERSHIP: readonly Mutant[] = [
   {
     id: 'M47',
     priority: 'P1',
-    title: 'a leader without a quorum stays in office',
+    title: 'a leader without a quorum keeps its leadership',
     expected: ['L1', 'L2'],
     mutations: [
       {
@@ -194,7 +194,7 @@ export const LEADERSHIP: readonly Mutant[] = [
   {
     id: 'O14',
     priority: 'P1',
-    title: 'a duplicate of an old answer keeps a leader in office',
+    title: 'a duplicate of an old answer keeps a leader from stepping down',
     expected: ['L1', 'L3', 'L5'],
     mutations: [
       {

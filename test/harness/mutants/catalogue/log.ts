@@ -40,7 +40,7 @@ export const LOG: readonly Mutant[] = [
   {
     id: 'M30a',
     priority: 'P0',
-    title: 'a candidate fills slots that it has not caught up with with NOOPs',
+    title: 'a candidate fills slots that it has not fetched yet with NOOPs',
     expected: ['I1', 'I8', 'I10'],
     mutations: [
       {

@@ -212,7 +212,8 @@ export const REPLICA: readonly Mutant[] = [
   {
     id: 'O93',
     priority: 'P0',
-    title: 'an order that waits for another replica gets no answer when its own shuts down',
+    title:
+      'a membership request that waits for another replica is never answered if its own shuts down',
     expected: ['L2'],
     mutations: [
       { file: 'replica/replica.ts', find: '    this.membershipRequests.close();\n', replace: '' },

@@ -238,7 +238,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
   {
     id: 'O108',
     priority: 'P0',
-    title: 'incrementing a value that is no number starts from 0',
+    title: 'incrementing a value that is not a number starts from 0',
     expected: ['I12', 'I14'],
     mutations: [
       {
