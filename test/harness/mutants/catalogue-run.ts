@@ -10,7 +10,7 @@ import { plantMutations } from './planting.ts';
 import { seedRange, seedsFor } from './seeds.ts';
 
 import { type SourceCopies, withCopies } from './source-copy.ts';
-import { formatMarkdown, formatTable, type Row, rowOf } from './table.ts';
+import { formatMarkdown, formatStaleHints, formatTable, type Row, rowOf } from './table.ts';
 import { StatusLine } from '../simulator/command/status-line.ts';
 
 /** Returns the exit status of the command. */
@@ -33,6 +33,7 @@ async function judge(
   const after = await baselineProblem([...new Set(killing)], options, copies);
   if (after !== undefined) return refuse(after);
   await writeFiles(rows, options);
+  if (options.isQuick) process.stdout.write(formatStaleHints(mutants, rows));
   return conclude(rows);
 }
 

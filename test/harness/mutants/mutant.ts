@@ -28,7 +28,10 @@ export interface Mutant {
    */
   readonly expected: readonly string[];
   readonly mutations: readonly Mutation[];
-  /** Seeds that have found the bug. They can stop doing so when the simulator changes. */
+  /**
+   * Seeds that find the bug. They go stale when the simulator or the code that it runs behaves
+   * differently; `--quick` then searches on, and prints the new ones.
+   */
   readonly hints: readonly number[];
 }
 

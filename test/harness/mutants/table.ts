@@ -64,6 +64,21 @@ export function formatTable(rows: readonly Row[]): string {
   return [head, ...lines].map(format).join('\n');
 }
 
+/** A line for each bug that was found, but by none of its hints. */
+export function formatStaleHints(
+  mutants: readonly Pick<Mutant, 'id' | 'hints'>[],
+  rows: readonly Pick<Row, 'id' | 'seed' | 'verdict'>[],
+): string {
+  const lines = rows.map(({ id, seed, verdict }) => {
+    if (verdict !== 'killed' || seed === undefined) return '';
+    const isHint = mutants.some((mutant) => mutant.id === id && mutant.hints.includes(seed));
+    return isHint
+      ? ''
+      : `${id}: its hints are stale; write \`hints: [${seed}]\` in the catalogue\n`;
+  });
+  return lines.join('');
+}
+
 function remarkOf(row: Row): string {
   const before = row.before === undefined ? '' : `; before by ${row.before}`;
   return `${row.title}: ${cut(row.detail)}${before}`;

@@ -58,7 +58,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     this.#proposer.add(operation, options, done);`,
       },
     ],
-    hints: [3],
+    hints: [135],
   },
   {
     id: 'O109',
@@ -77,7 +77,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: 'yield { id, lease };',
       },
     ],
-    hints: [62],
+    hints: [25],
   },
   {
     id: 'O110',
@@ -120,7 +120,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
           'for (const ticket of (yield* scanned(draft.view, waitersRange(name), leases.waiters)).toReversed()) {',
       },
     ],
-    hints: [61],
+    hints: [110],
   },
   {
     id: 'O113',
@@ -134,7 +134,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [9],
+    hints: [4],
   },
   {
     id: 'O114',
@@ -181,6 +181,6 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: 'exactFields(value, NAMES)',
       },
     ],
-    hints: [318],
+    hints: [1023],
   },
 ];

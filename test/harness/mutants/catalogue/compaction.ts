@@ -183,7 +183,7 @@ export const COMPACTION: readonly Mutant[] = [
     id: 'O66',
     priority: 'P0',
     title: 'a replica starts although its state ends before its log begins',
-    expected: ['I11', 'I18', 'I19'],
+    expected: ['I11', 'I18', 'I19', 'L1'],
     mutations: [
       {
         file: 'host/missing-state.ts',
@@ -191,7 +191,7 @@ export const COMPACTION: readonly Mutant[] = [
         replace: 'if (floor < 0) {',
       },
     ],
-    hints: [56],
+    hints: [142],
   },
   {
     id: 'O67',

@@ -59,7 +59,7 @@ export const CONSENSUS: readonly Mutant[] = [
     chosenUpTo: core.learner.chosenUpTo,`,
       },
     ],
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'O05',
@@ -73,7 +73,7 @@ export const CONSENSUS: readonly Mutant[] = [
         replace: '    command: entry.command,\n    chosenUpTo: role.nextSlot - 2,',
       },
     ],
-    hints: [1],
+    hints: [3],
   },
   {
     id: 'O06',
@@ -153,7 +153,7 @@ export const CONSENSUS: readonly Mutant[] = [
         replace: '  return known !== undefined && message.part >= 0;',
       },
     ],
-    hints: [2250],
+    hints: [38002],
   },
   {
     id: 'O11',
@@ -168,7 +168,7 @@ export const CONSENSUS: readonly Mutant[] = [
           '  if (own !== undefined && own.ballot.round === proposal.ballot.round && own.ballot.leader === proposal.ballot.leader) {',
       },
     ],
-    hints: [42],
+    hints: [429],
   },
   {
     id: 'O12',
@@ -182,7 +182,7 @@ export const CONSENSUS: readonly Mutant[] = [
         replace: 'inherited.get(role.nextSlot - 1)?.command ?? noop(turn, ballot)',
       },
     ],
-    hints: [26],
+    hints: [7],
   },
   {
     id: 'O129',

@@ -113,7 +113,7 @@ ${APPENDED}
         replace: '      if (this.#isStopped) throw error;',
       },
     ],
-    hints: [2],
+    hints: [46],
   },
   {
     id: 'M106a',

@@ -82,7 +82,7 @@ export const EPOCHS: readonly Mutant[] = [
     : { membership: genesis, epochFrom: 1, proposals };`,
       },
     ],
-    hints: [32],
+    hints: [13],
   },
   {
     id: 'M97',
@@ -116,7 +116,7 @@ export const EPOCHS: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [8],
+    hints: [11],
   },
   {
     id: 'O81',
@@ -130,7 +130,7 @@ export const EPOCHS: readonly Mutant[] = [
         replace: 'this.#starts.find(({ from }) => from <= slot)',
       },
     ],
-    hints: [50],
+    hints: [574],
   },
   {
     id: 'O82',
@@ -144,7 +144,7 @@ export const EPOCHS: readonly Mutant[] = [
         replace: 'if (epoch >= 1) return undefined;',
       },
     ],
-    hints: [126],
+    hints: [667],
   },
   {
     id: 'O83',
@@ -169,6 +169,6 @@ export const EPOCHS: readonly Mutant[] = [
           "  return membership.members.some((member) => member.id === id && member.role !== 'nonVoting');",
       },
     ],
-    hints: [400],
+    hints: [1635],
   },
 ];

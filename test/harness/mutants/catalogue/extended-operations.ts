@@ -43,7 +43,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
         replace: 'if (isMet !== undefined) return 0;',
       },
     ],
-    hints: [34],
+    hints: [10],
   },
   {
     id: 'O152a',
@@ -63,7 +63,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
   get appliedUpTo`,
       },
     ],
-    hints: [3],
+    hints: [33],
   },
   {
     id: 'O152b',
@@ -91,7 +91,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
         replace: 'else if (revision < 0)',
       },
     ],
-    hints: [3],
+    hints: [4],
   },
   {
     id: 'O152d',

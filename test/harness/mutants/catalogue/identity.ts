@@ -56,7 +56,7 @@ export const IDENTITY: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [32],
+    hints: [574],
   },
   {
     id: 'O132',

@@ -99,7 +99,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '  return false;',
       },
     ],
-    hints: [1],
+    hints: [3],
   },
   {
     id: 'M45b',
@@ -127,7 +127,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '  if (core.writes < 0) {',
       },
     ],
-    hints: [104],
+    hints: [24],
   },
   {
     id: 'M47',
@@ -175,7 +175,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: 'let left = ticks + Math.min(500, lateTicks);',
       },
     ],
-    hints: [33],
+    hints: [92],
   },
   {
     id: 'O13',

@@ -63,7 +63,7 @@ export const LOG: readonly Mutant[] = [
         replace: '    entry.ticks = 0;\n    entry.command = noop(turn, role.ballot);\n',
       },
     ],
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'M31a',
@@ -94,7 +94,7 @@ export const LOG: readonly Mutant[] = [
         replace: 'nextSlot: Math.min(lastInherited + 1, ...inherited.keys()),',
       },
     ],
-    hints: [166],
+    hints: [69],
   },
   {
     id: 'M33',

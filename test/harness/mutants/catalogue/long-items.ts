@@ -57,7 +57,7 @@ export const LONG_ITEMS: readonly Mutant[] = [
         replace: 'layer.move(key, whole);',
       },
     ],
-    hints: [620],
+    hints: [1432],
   },
   {
     id: 'O144',

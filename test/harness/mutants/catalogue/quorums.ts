@@ -150,6 +150,6 @@ export const QUORUMS: readonly Mutant[] = [
         replace: 'return isVoter(core.membership, core.self);',
       },
     ],
-    hints: [126],
+    hints: [603],
   },
 ];

@@ -49,7 +49,7 @@ export const READ_LEASES: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [2463],
+    hints: [16159],
   },
   {
     id: 'M57b',
@@ -64,7 +64,7 @@ export const READ_LEASES: readonly Mutant[] = [
   core.grants.last = undefined;\n`,
       },
     ],
-    hints: [222],
+    hints: [4642],
   },
   {
     id: 'M57c',
@@ -78,13 +78,13 @@ export const READ_LEASES: readonly Mutant[] = [
         replace: '!mayCampaign(core)) loseLeader',
       },
     ],
-    hints: [1064],
+    hints: [10073],
   },
   {
     id: 'M59',
     priority: 'P1',
     title: 'a leader keeps its lease while it transfers its leadership',
-    expected: ['I15'],
+    expected: ['I15', 'I17'],
     mutations: [
       {
         file: 'paxos/leader.ts',
@@ -92,7 +92,7 @@ export const READ_LEASES: readonly Mutant[] = [
         replace: '  role.transfer = { to, ticks: 0 };\n',
       },
     ],
-    hints: [1020],
+    hints: [80334],
   },
   {
     id: 'O120',

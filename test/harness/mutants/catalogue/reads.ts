@@ -54,7 +54,7 @@ export const READS: readonly Mutant[] = [
         replace: '  if (round === undefined) return;',
       },
     ],
-    hints: [7],
+    hints: [84],
   },
   {
     id: 'O126a',
@@ -148,7 +148,7 @@ export const READS: readonly Mutant[] = [
         replace: '  const atMs = nowMs;',
       },
     ],
-    hints: [5],
+    hints: [538],
   },
   {
     id: 'O17',

@@ -136,7 +136,7 @@ export const REPLICA: readonly Mutant[] = [
         replace: 'firstNonce: 0,',
       },
     ],
-    hints: [13],
+    hints: [55],
   },
   {
     id: 'O29',
@@ -151,7 +151,7 @@ export const REPLICA: readonly Mutant[] = [
     else this.#round = { ...this.#round, requests: [...this.#round.requests, request] };`,
       },
     ],
-    hints: [36],
+    hints: [5],
   },
   {
     id: 'O30',
@@ -263,7 +263,7 @@ export const REPLICA: readonly Mutant[] = [
       const sender = this.lostWrites.senderOf(from);`,
       },
     ],
-    hints: [1474],
+    hints: [1141],
   },
   {
     id: 'O98',
@@ -277,7 +277,7 @@ export const REPLICA: readonly Mutant[] = [
         replace: '    if (this.#isAsking || this.#asked > 0 || nowMs < ASK_MS) return;',
       },
     ],
-    hints: [588],
+    hints: [1141],
   },
   {
     id: 'O123',

@@ -28,7 +28,7 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: 'command.ballot',
       },
     ],
-    hints: [10],
+    hints: [648],
   },
   {
     id: 'O202',
@@ -141,6 +141,6 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: 'return false;',
       },
     ],
-    hints: [10],
+    hints: [13],
   },
 ];

@@ -45,7 +45,7 @@ ${FLUSH.replace('writes,', 'items,')}
     });`,
       },
     ],
-    hints: [24],
+    hints: [13],
   },
   {
     id: 'M71',

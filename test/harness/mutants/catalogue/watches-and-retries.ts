@@ -78,7 +78,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
 `,
       },
     ],
-    hints: [3],
+    hints: [28],
   },
   {
     id: 'M82',
@@ -163,7 +163,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: 'return !isOfView || recordKey.length > 0;',
       },
     ],
-    hints: [20],
+    hints: [381],
   },
   {
     id: 'O103',
