@@ -3,9 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-import { messageOf } from '../src/config/unknown-values.ts';
-import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
-import { reportEarlyEnd } from '../src/dev/early-end.ts';
+import { runProgram } from '../src/process/command-line/program-run.ts';
 import { measureCalm } from './bench/calm.ts';
 import { compareBuilds } from './bench/compare-builds.ts';
 import { measureRewrites, measureSnapshot } from './bench/compaction.ts';
@@ -15,7 +13,7 @@ import { measurePorts } from './bench/etcd-port.ts';
 import { type Fault, timeFailovers } from './bench/failover.ts';
 import { measureIdle } from './bench/idle.ts';
 import { KEY_DIGITS, KEY_PREFIX } from './bench/load.ts';
-import { type BenchOptions, parseOptions, USAGE } from './bench/options.ts';
+import { type BenchOptions, parseOptions } from './bench/options.ts';
 import { hasFailed, measureTurns } from './bench/long-turns.ts';
 import { measureManyKeys } from './bench/many-keys.ts';
 import { measurePaging } from './bench/paging.ts';
@@ -26,9 +24,6 @@ import { fillSynod, startSynod, throughEtcdPort } from './bench/synod.ts';
 import type { System } from './bench/system.ts';
 import { measureStream, measureWatchers } from './bench/watchers.ts';
 import { atExit } from '../src/dev/processes/at-exit.ts';
-
-keepDebuggerClosed();
-reportEarlyEnd();
 
 const REPLICAS = 3;
 const MORE_REPLICAS = 5;
@@ -354,25 +349,7 @@ function writeReport(report: Report): void {
   console.log(`\n${reportText(report)}\n\nThe full report is in ${file}`);
 }
 
-/** Returns `undefined` after printing what is wrong with the options. */
-function optionsOf(args: readonly string[]): BenchOptions | undefined {
-  try {
-    return parseOptions(args);
-  } catch (error) {
-    const problem = messageOf(error);
-    console.error(`bench: ${problem} (see --help)`);
-    process.exitCode = 2;
-    return undefined;
-  }
-}
-
-async function main(args: readonly string[]): Promise<void> {
-  if (args.includes('--help') || args.includes('-h')) {
-    console.log(USAGE);
-    return;
-  }
-  const options = optionsOf(args);
-  if (options === undefined) return;
+async function main(options: BenchOptions): Promise<void> {
   const directory = options.directory ?? mkdtempSync(join(tmpdir(), 'synod-bench-'));
   mkdirSync(directory, { recursive: true });
   if (options.directory === undefined) atExit(() => remove(directory));
@@ -384,5 +361,5 @@ function remove(directory: string): void {
   rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
 }
 
-await main(process.argv.slice(2));
+await runProgram('bench', () => main(parseOptions(process.argv.slice(2))), { showsBugs: true });
 process.exit();

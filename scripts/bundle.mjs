@@ -35,12 +35,10 @@ const COMMAND = 'src/cli/main.js';
 /** The path of each program in `dist`, which users rely on, and its source. */
 const PROGRAMS = {
   'src/cli/main': 'src/cli/main.ts',
-  'src/restore': 'src/recovery/restore.ts',
-  'src/recover': 'src/recovery/recover.ts',
-  'scripts/cluster': 'src/dev/cluster.ts',
-  'scripts/fault': 'src/dev/fault.ts',
-  'scripts/demo': 'src/dev/demo.ts',
-  'scripts/learn': 'src/cli/learn.ts',
+  'src/restore': 'src/cli/aliases/restore.ts',
+  'src/recover': 'src/cli/aliases/recover.ts',
+  'scripts/cluster': 'src/cli/aliases/cluster.ts',
+  'scripts/fault': 'src/cli/aliases/fault.ts',
   'scripts/links': 'src/dev/links.ts',
   'scripts/draw-secret': 'src/dev/draw-secret.ts',
   'scripts/damage-data': 'src/dev/damage-data.ts',
@@ -53,8 +51,9 @@ const GROUPS = {
   basics: [
     /^kv\/(?:key|key-range|lifetime|system-records|unreachable)\.ts$/,
     /^config\/nearest-name\.ts$/,
-    /^process\/(?:debugger-signal|lost-output|terminal-text)\.ts$/,
-    /^cli\/(?:durations|exit-status|input|option-pairs|progress|shell-words|undecoded-words)\.ts$/,
+    /^process\/(?:debugger-signal|exit-status|lost-output|server-loader|terminal-text)\.ts$/,
+    /^dev\/called-as\.ts$/,
+    /^cli\/(?:durations|input|option-pairs|progress|shell-words|start|undecoded-words)\.ts$/,
     /^cli\/keys\/copy\/source(?:-failure)?\.ts$/,
   ],
   requests: [

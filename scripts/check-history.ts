@@ -5,9 +5,13 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../src/config/unknown-values.ts';
-import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { guardOutput } from '../src/process/lost-output.ts';
-import { readCommandLine, wholeNumber } from '../src/dev/command-line.ts';
+import { oneOf, wholeNumber } from '../src/process/command-line/option-values.ts';
+import {
+  parseCommandLine,
+  runProgram,
+  scriptCommand,
+} from '../src/process/command-line/program-run.ts';
 import { checkBank } from '../test/harness/checkers/bank/bank.ts';
 import { checkCounter } from '../test/harness/checkers/counter.ts';
 import { type HistoryEvent, parseHistory } from '../test/harness/checkers/history.ts';
@@ -28,7 +32,6 @@ import { checkSet } from '../test/harness/checkers/set.ts';
 import { checkStaleness } from '../test/harness/checkers/staleness/staleness.ts';
 import { checkWatch } from '../test/harness/checkers/watch/watch.ts';
 
-keepDebuggerClosed();
 guardOutput();
 
 /** The result for one file. */
@@ -65,67 +68,65 @@ const PROMISED = { passed: 'good', failed: 'bad', undecided: 'undecided' } as co
 const BYTES_PER_MIB = 1024 * 1024;
 const DEFAULT_MEMORY_MIB = DEFAULT_SEARCH_LIMITS.maxMemoryBytes / BYTES_PER_MIB;
 
-const HELP = `usage: npm run check-history -- --model MODEL [--explain] FILE...
+const ABOUT =
+  'Checks recorded histories and prints one line per file: FILE linearizable, FILE not linearizable, ' +
+  'or FILE undecided: WHY if a limit was reached. For the models from "set" on it prints FILE passed ' +
+  'or FILE failed, and what was counted. docs/histories.md describes the formats.';
+const EPILOGUE = `Models:
+  etcd-register  one register, in a Jepsen log
+  kv             strings with put, append and get, in EDN
+  register       registers with read, write and cas, in JSON lines
+  map            a map with transactions, in JSON lines
+  set            sets that only grow, in JSON lines like all that follow
+  counter        counters to which every add must be applied exactly once
+  bank           accounts with a constant total
+  lock           locks with fences, and leases
+  watch          watch streams, and the writes that they report
+  staleness      reads that may be stale but name their revision
 
-Checks recorded histories and prints one line per file: FILE linearizable, FILE not linearizable,
-or FILE undecided: WHY if a limit was reached. For the models from "set" on it prints FILE passed or
-FILE failed, and what was counted. Exit status: 0 if all files are correct, 1 if one is not, 2 if an
-option or a file is invalid, 3 if one is undecided.
+Exit status: 0 if all files are correct, 1 if one is not, 2 if an option or a file is invalid, 3 if
+one is undecided.`;
 
-  --model MODEL    etcd-register  one register, in a Jepsen log
-                   kv             texts with put, append and get, in EDN
-                   register       registers with read, write and cas, in JSON lines
-                   map            a map with transactions, in JSON lines
-                   set            sets that only grow, in JSON lines like all that follow
-                   counter        counters to which every add must be applied exactly once
-                   bank           accounts with a constant total
-                   lock           locks with fences, and leases
-                   watch          watch streams, and the writes that they report
-                   staleness      reads that may be stale but name their revision
-  --explain        also print the fewest calls that have no valid order, or what else is wrong
-  --steps N        maximum number of search steps for one file; ${DEFAULT_SEARCH_LIMITS.maxSteps}
-  --memory MIB     maximum memory of the search for one file; ${DEFAULT_MEMORY_MIB}
-docs/internals/histories.md describes the formats.
-`;
-
-function main(): void {
-  const { values, positionals } = optionsOf(process.argv.slice(2));
-  if (values.help) {
-    process.stdout.write(HELP);
-    return;
-  }
-  const check = CHECKS.get(values.model ?? '');
-  if (check === undefined) {
-    return refuse(
-      `--model: must be one of ${[...CHECKS.keys()].join(', ')}, not "${values.model ?? ''}"`,
-    );
-  }
-  if (positionals.length === 0) return refuse('no FILE given');
-  const limits = {
-    maxSteps: count('--steps', values.steps),
-    maxMemoryBytes: count('--memory', values.memory) * BYTES_PER_MIB,
-  };
-  const results = positionals.map((file) => checkFile(file, check, { limits, ...values }));
-  const gravest = Math.max(...results.map((result) => GRAVITY.indexOf(result)));
-  process.exitCode = STATUS[GRAVITY[gravest] ?? 'wrong'];
+interface Flags {
+  readonly model: Check;
+  readonly explain?: boolean;
+  readonly steps: number;
+  readonly memory: number;
 }
 
-function optionsOf(args: string[]) {
-  try {
-    return readCommandLine({
-      args,
-      allowPositionals: true,
-      options: {
-        model: { type: 'string' },
-        explain: { type: 'boolean', default: false },
-        steps: { type: 'string', default: String(DEFAULT_SEARCH_LIMITS.maxSteps) },
-        memory: { type: 'string', default: String(DEFAULT_MEMORY_MIB) },
-        help: { type: 'boolean', short: 'h', default: false },
-      },
-    });
-  } catch (error) {
-    return refuse(messageOf(error));
-  }
+const command = scriptCommand('npm run check-history --', ABOUT, EPILOGUE)
+  .argument('<file...>')
+  .requiredOption('--model <model>', 'one of those below', (name) =>
+    CHECKS.get(oneOf([...CHECKS.keys()])(name)),
+  )
+  .option(
+    '--explain',
+    'also print the fewest calls that have no valid order, or what else is wrong',
+  )
+  .option(
+    '--steps <N>',
+    'maximum number of search steps for one file',
+    wholeNumber(),
+    DEFAULT_SEARCH_LIMITS.maxSteps,
+  )
+  .option(
+    '--memory <MiB>',
+    'maximum memory of the search for one file',
+    wholeNumber(),
+    DEFAULT_MEMORY_MIB,
+  );
+
+function main(): number {
+  const {
+    explain = false,
+    memory,
+    model,
+    steps,
+  } = parseCommandLine(command, process.argv.slice(2)).opts<Flags>();
+  const limits = { maxSteps: steps, maxMemoryBytes: memory * BYTES_PER_MIB };
+  const results = command.args.map((file) => checkFile(file, model, { limits, explain }));
+  const gravest = Math.max(...results.map((result) => GRAVITY.indexOf(result)));
+  return STATUS[GRAVITY[gravest] ?? 'wrong'];
 }
 
 function checkFile(
@@ -188,17 +189,4 @@ function placeOf(file: string): string {
   return existsSync(other) ? other : file;
 }
 
-function count(name: string, text: string): number {
-  try {
-    return wholeNumber(name, text);
-  } catch (error) {
-    return refuse(messageOf(error));
-  }
-}
-
-function refuse(problem: string): never {
-  process.stderr.write(`${problem}\n\n${HELP}`);
-  return process.exit(STATUS.wrong);
-}
-
-main();
+await runProgram('check-history', main, { showsBugs: true });

@@ -2,14 +2,13 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
+import { Argument } from 'commander';
+import { wholeNumber } from '../src/process/command-line/option-values.ts';
 import {
-  oneOf,
-  readCommandLine,
-  refuseUnused,
-  UsageError,
-  wholeNumber,
-} from '../src/dev/command-line.ts';
+  parseCommandLine,
+  runProgram,
+  scriptCommand,
+} from '../src/process/command-line/program-run.ts';
 import { Checks } from '../test/harness/compatibility/checks.ts';
 import { ETCDCTL } from '../test/harness/compatibility/etcdctl.ts';
 import { ANSWERS } from '../test/harness/compatibility/answers/answers.ts';
@@ -18,10 +17,6 @@ import { MOVE } from '../test/harness/compatibility/move.ts';
 import { PATRONI } from '../test/harness/compatibility/patroni.ts';
 import { Sandbox, type SandboxOptions } from '../test/harness/compatibility/sandbox.ts';
 import { TRAEFIK } from '../test/harness/compatibility/traefik.ts';
-import { reportEarlyEnd } from '../src/dev/early-end.ts';
-
-keepDebuggerClosed();
-reportEarlyEnd();
 
 const NAMES = ['etcdctl', 'answers', 'patroni', 'move', 'traefik', 'kubernetes'] as const;
 const PARTS = {
@@ -33,11 +28,7 @@ const PARTS = {
   kubernetes: KUBERNETES,
 } as const;
 
-const HELP = `usage: npm run compatibility -- [PART...] [OPTIONS]
-
-Runs clients of etcd against three replicas with the etcd port. A part is skipped
-if its programs are not in PATH. Without a PART, all of them run.
-
+const EPILOGUE = `Parts:
   etcdctl      its commands, also with a user
   answers      JSON requests to Synod and to etcd; the answers are compared
   patroni      three PostgreSQL servers; Synod's leader is killed, then the primary
@@ -45,11 +36,17 @@ if its programs are not in PATH. Without a PART, all of them run.
   traefik      routes from the etcd provider
   kubernetes   kube-apiserver
 
-  --seed N       of the random requests (default 1)
-  --requests N   how many random requests (default 2000)
-  -h, --help
-
 Exit status: 0 if no check failed, 1 if one did, 2 for wrong usage.`;
+
+const command = scriptCommand(
+  'npm run compatibility --',
+  'Runs clients of etcd against three replicas with the etcd port. A part is skipped if its programs ' +
+    'are not in PATH. Without a part, all of them run.',
+  EPILOGUE,
+)
+  .addArgument(new Argument('[part...]').choices(NAMES))
+  .option('--seed <N>', 'of the random requests', wholeNumber(), 1)
+  .option('--requests <N>', 'how many random requests', wholeNumber(), 2000);
 
 async function runPart(name: (typeof NAMES)[number], options: SandboxOptions): Promise<void> {
   const { checks } = options;
@@ -67,24 +64,13 @@ async function runPart(name: (typeof NAMES)[number], options: SandboxOptions): P
 }
 
 async function run(): Promise<number> {
-  const { given, positionals, values } = readCommandLine({
-    allowPositionals: true,
-    options: {
-      seed: { type: 'string', default: '1' },
-      requests: { type: 'string', default: '2000' },
-      help: { type: 'boolean', short: 'h' },
-    },
-  });
-  if (values.help === true) {
-    console.log(HELP);
-    return 0;
-  }
-  const asked = positionals.map((text) => oneOf('PART', text, NAMES));
+  const { requests, seed } = parseCommandLine(command, process.argv.slice(2)).opts<
+    Record<'seed' | 'requests', number>
+  >();
+  const asked = command.args;
   if (asked.length > 0 && !asked.includes('answers')) {
-    refuseUnused(given, () => true, 'without the part answers');
+    command.refuseUnused(() => true, 'without the part answers');
   }
-  const seed = wholeNumber('--seed', values.seed);
-  const requests = wholeNumber('--requests', values.requests);
   const checks = new Checks(console.log);
   const directory = mkdtempSync(join(tmpdir(), 'synod-compatibility-'));
   for (const name of NAMES.filter((one) => asked.length === 0 || asked.includes(one))) {
@@ -96,10 +82,4 @@ async function run(): Promise<number> {
   return checks.hasFailed ? 1 : 0;
 }
 
-try {
-  process.exitCode = await run();
-} catch (error) {
-  if (!(error instanceof UsageError)) throw error;
-  console.error(`compatibility: ${error.message} (see --help)`);
-  process.exitCode = 2;
-}
+await runProgram('compatibility', run, { showsBugs: true });

@@ -3,8 +3,7 @@
  * core, the rules of the course, or the example that validates the explorer itself. See
  * docs/internals/testing.md.
  */
-import { messageOf } from '../src/config/unknown-values.ts';
-import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
+import { runProgram } from '../src/process/command-line/program-run.ts';
 import { CoreSystem } from '../test/harness/explorer/core/core-system.ts';
 import { CourseSystem } from '../test/harness/explorer/course/course-system.ts';
 import { ALL_CLAUSES, CLAUSES, clausesIn } from '../test/harness/explorer/course/wording.ts';
@@ -15,45 +14,26 @@ import {
   explore,
 } from '../test/harness/explorer/explorer.ts';
 import { PaxosExample } from '../test/harness/explorer/paxos-example/example-system.ts';
-import { type Order, readOrder, USAGE } from '../test/harness/explorer/command/options.ts';
-import { describe, STATUS, statusOf } from '../test/harness/explorer/command/summary.ts';
+import { type ExplorationRequest, readRequest } from '../test/harness/explorer/command/options.ts';
+import { describe, statusOf } from '../test/harness/explorer/command/summary.ts';
 
-keepDebuggerClosed();
-
-function main(): void {
-  const order = orderOf(process.argv.slice(2));
-  if (order === undefined) return;
-  if (order.type === 'help') process.stdout.write(USAGE);
-  else run(order);
-}
-
-function orderOf(args: readonly string[]): Order | undefined {
-  try {
-    return readOrder(args);
-  } catch (error) {
-    process.stderr.write(`${messageOf(error)}\n\n${USAGE}`);
-    process.exitCode = STATUS.usage;
-    return undefined;
-  }
-}
-
-function run(order: Extract<Order, { type: 'explore' }>): void {
+function run(request: ExplorationRequest): number {
   const startedAt = Date.now();
   const seconds = (): number => (Date.now() - startedAt) / 1000;
-  const report = search(order, {
-    limits: order.limits,
+  const report = search(request, {
+    limits: request.limits,
     onProgress: ({ states, depth, frontier }: ExplorationProgress) => {
       const text = `${states} states, depth ${depth}, ${frontier} pending`;
       process.stderr.write(`\r${text}, ${seconds().toFixed(0)} s   `);
     },
   });
   process.stderr.write('\n');
-  process.stdout.write(describe(report, seconds(), order.printsPaths));
-  process.exitCode = statusOf(report);
+  process.stdout.write(describe(report, seconds(), request.printsPaths));
+  return statusOf(report);
 }
 
 function search(
-  { model, scope, text }: Extract<Order, { type: 'explore' }>,
+  { model, scope, text }: ExplorationRequest,
   options: Pick<ExplorationOptions<unknown>, 'limits' | 'onProgress'>,
 ): ExplorationReport {
   if (model === 'paxos-example') return explore(new PaxosExample(), options);
@@ -74,4 +54,4 @@ function search(
   return report;
 }
 
-main();
+await runProgram('explore', () => run(readRequest(process.argv.slice(2))), { showsBugs: true });

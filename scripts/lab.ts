@@ -1,48 +1,57 @@
 /** `npm run lab`: exercises in which the reader repairs a broken acceptor, proposer or learner. */
 import { copyFileSync, existsSync, mkdirSync, renameSync } from 'node:fs';
 import path from 'node:path';
-import { messageOf } from '../src/config/unknown-values.ts';
-import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { type Lab, LABS, LABS_FOLDER } from '../src/course/labs.ts';
 import type { Language } from '../src/course/engine/words.ts';
-import { readCommandLine, UsageError } from '../src/dev/command-line.ts';
+import { oneOf } from '../src/process/command-line/option-values.ts';
+import {
+  parseCommandLine,
+  runProgram,
+  scriptCommand,
+} from '../src/process/command-line/program-run.ts';
+import { StrictOption } from '../src/process/command-line/strict-command.ts';
+import { UsageError } from '../src/process/exit-status.ts';
 import { type Job, testInIsolation } from './lab/isolation.ts';
 import { WORDS } from './lab/words.ts';
 import { languageOf } from '../src/course/terminal/language.ts';
 import { wrap } from '../src/course/terminal/transcript.ts';
 
-keepDebuggerClosed();
+interface Flags {
+  readonly hint?: boolean;
+  readonly reset?: boolean;
+  readonly lang?: string;
+  readonly dir: string;
+}
 
-const HELP = `usage: npm run lab -- [NUMBER] [options]
-
-Tests your repair of a broken acceptor, proposer or learner, and explains what is still wrong. The
-first run of a lab creates your file. Without a number, it lists the labs. See docs/learn/labs.md.
-
-  --hint         show a hint, and test nothing
-  --reset        start again from the broken file; your version is kept beside it
-  --lang en|zh   the language of the explanations (default: that of your locale)
-  --dir DIR      the folder of your files (default: ${LABS_FOLDER})
-
-Exit status: 0 if your file passes, 1 if it does not, 2 if an option is wrong.`;
-
-const OPTIONS = {
-  hint: { type: 'boolean' },
-  reset: { type: 'boolean' },
-  lang: { type: 'string' },
-  dir: { type: 'string', default: LABS_FOLDER },
-  help: { type: 'boolean', short: 'h' },
-} as const;
+const reset = new StrictOption(
+  '--reset',
+  'start again from the broken file; your version is kept beside it',
+);
+const command = scriptCommand(
+  'npm run lab --',
+  'Tests your repair of a broken acceptor, proposer or learner, and explains what is still wrong. The ' +
+    'first run of a lab creates your file. Without a number, it lists the labs. See docs/labs.md.',
+  'Exit status: 0 if your file passes, 1 if it does not, 2 if an option is wrong.',
+)
+  .argument('[number]')
+  .option('--hint', 'show a hint, and test nothing')
+  .addOption(reset.conflicts('hint'))
+  .option(
+    '--lang <language>',
+    'of the explanations: en or zh (default: that of your locale)',
+    oneOf(['en', 'zh', 'zh-CN']),
+  )
+  .option('--dir <dir>', 'the folder of your files', LABS_FOLDER);
 
 /** This program runs in `dist`, and the exercises stay with the source. */
 const EXERCISES = path.join(import.meta.dirname, '../../scripts/lab/exercises');
 
 function main(): void {
-  const { positionals, values } = readCommandLine({ allowPositionals: true, options: OPTIONS });
-  if (values.help) return console.log(HELP);
+  const values = parseCommandLine(command, process.argv.slice(2)).opts<Flags>();
+  const [number] = command.args;
   const language = languageOf(values.lang);
-  if (positionals.length === 0 && !values.hint && !values.reset) return list(language);
-  if (values.hint && values.reset) throw new UsageError('--hint cannot be combined with --reset');
-  const lab = labNamed(positionals.join(' '));
+  if (number === undefined && !values.hint && !values.reset) return list(language);
+  const lab = labNamed(number ?? '');
   console.log(`${WORDS[language].title(lab.number, lab.title[language])}\n`);
   console.log(`${wrap((values.hint ? lab.hint : lab.task)[language]).join('\n')}\n`);
   if (values.hint) return;
@@ -88,9 +97,4 @@ function test({ file, lab, language }: Job): void {
   process.exitCode = hasPassed ? 0 : 1;
 }
 
-try {
-  main();
-} catch (error) {
-  console.error(`lab: ${messageOf(error)}`);
-  process.exitCode = error instanceof UsageError ? 2 : 1;
-}
+await runProgram('lab', main);

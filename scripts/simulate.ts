@@ -2,34 +2,14 @@
  * `npm run simulate`: runs simulated clusters on all processors, one for each seed. Exits with 1 if
  * one violates an invariant, after printing the command that replays it and a smaller version.
  */
-import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
 import { unreachable } from '../src/paxos/assert.ts';
-import { UsageError } from '../src/dev/command-line.ts';
-import { reportEarlyEnd } from '../src/dev/early-end.ts';
+import { runProgram } from '../src/process/command-line/program-run.ts';
 import { runMany } from '../test/harness/simulator/command/many.ts';
 import { runOne, runReplay } from '../test/harness/simulator/command/one.ts';
-import { type RunRequest, parseOptions, USAGE } from '../test/harness/simulator/command/options.ts';
-
-keepDebuggerClosed();
-reportEarlyEnd();
-
-async function main(): Promise<void> {
-  // A reader that closes the pipe early, such as `head`, has seen enough.
-  process.stdout.on('error', () => process.exit());
-  try {
-    process.exitCode = await run(parseOptions(process.argv.slice(2)));
-  } catch (error) {
-    if (!(error instanceof UsageError)) throw error;
-    process.stderr.write(`${error.message}\n(see --help)\n`);
-    process.exitCode = 2;
-  }
-}
+import { type RunRequest, parseOptions } from '../test/harness/simulator/command/options.ts';
 
 async function run(request: RunRequest): Promise<number> {
   switch (request.type) {
-    case 'help':
-      process.stdout.write(USAGE);
-      return 0;
     case 'many':
       return runMany(request);
     case 'one':
@@ -41,4 +21,6 @@ async function run(request: RunRequest): Promise<number> {
   }
 }
 
-await main();
+// A reader that closes the pipe early, such as `head`, has seen enough.
+process.stdout.on('error', () => process.exit());
+await runProgram('simulate', () => run(parseOptions(process.argv.slice(2))), { showsBugs: true });

@@ -1,22 +1,17 @@
 /** `npm run torture`: real replicas under real faults, and a check of what the clients saw. */
-import { keepDebuggerClosed } from '../src/process/debugger-signal.ts';
-import { UsageError } from '../src/dev/command-line.ts';
-import { reportEarlyEnd } from '../src/dev/early-end.ts';
+import { runProgram } from '../src/process/command-line/program-run.ts';
 import { tryCell } from '../test/harness/torture/cell.ts';
 import { runControls } from '../test/harness/torture/controls-run.ts';
 import { FAULTS } from '../test/harness/torture/faults/catalogue.ts';
 import { readMatrix } from '../test/harness/torture/matrix.ts';
 import { runMatrix } from '../test/harness/torture/matrix-run.ts';
 import { matrixSummary, matrixTable } from '../test/harness/torture/matrix-table.ts';
-import { HELP, readOptions, type TortureOptions } from '../test/harness/torture/options.ts';
+import { readOptions, type TortureOptions } from '../test/harness/torture/options.ts';
 import { requestedRun } from '../test/harness/torture/plan.ts';
 import { describeTried } from '../test/harness/torture/summary.ts';
 import { WORKLOADS } from '../test/harness/torture/workloads/catalogue.ts';
 
-keepDebuggerClosed();
-reportEarlyEnd();
-
-const STATUS = { asExpected: 0, notAsExpected: 1, usage: 2, skipped: 4 } as const;
+const STATUS = { asExpected: 0, notAsExpected: 1, skipped: 4 } as const;
 
 function say(line: string): void {
   process.stdout.write(`${line}\n`);
@@ -52,13 +47,4 @@ function table(): number {
   return STATUS.asExpected;
 }
 
-try {
-  const options = readOptions(process.argv.slice(2));
-  if (options.isHelp) process.stdout.write(HELP);
-  else process.exitCode = await run(options);
-} catch (error) {
-  const isUsage = error instanceof UsageError;
-  const text = error instanceof Error ? (isUsage ? error.message : error.stack) : String(error);
-  process.stderr.write(`torture: ${text}${isUsage ? ' (see --help)' : ''}\n`);
-  process.exitCode = isUsage ? STATUS.usage : STATUS.notAsExpected;
-}
+await runProgram('torture', () => run(readOptions(process.argv.slice(2))), { showsBugs: true });

@@ -1,37 +1,4 @@
-/**
- * Starts a replica. `npm run build` puts the whole server into one file, which loads in a third of
- * the time that its 500 modules take. Without that file, as in a copy of the build with a planted
- * bug, this runs the modules themselves.
- *
- * Nothing is imported here. An ES module that imports `node:http` or `node:fs` makes Node load all
- * that these offer, such as a client for WebSockets, which takes a tenth of a second. `require`
- * does not, so the one file is a CommonJS module.
- */
-const { existsSync } = process.getBuiltinModule('fs');
-const { fileURLToPath } = process.getBuiltinModule('url');
-const nodeModule = process.getBuiltinModule('module');
+/** `npm start`: runs one replica. `replica-process.ts` is where its work begins. */
+import { startServer } from './process/server-loader.ts';
 
-// Before the server is loaded, which takes a while: process/debugger-signal.ts says why.
-process.on('SIGUSR1', () => undefined);
-
-/** A start is over by then, and has compiled what the next one needs. */
-const FLUSH_MS = 3_000;
-
-const bundle = fileURLToPath(new URL('../bundle/replica-process.js', import.meta.url));
-
-// Node 20 has no compile cache. The folder is the project's own: other users must not write to it.
-if ('enableCompileCache' in nodeModule && typeof nodeModule.enableCompileCache === 'function') {
-  nodeModule.enableCompileCache(fileURLToPath(new URL('../compile-cache', import.meta.url)));
-}
-
-if (existsSync(bundle)) {
-  nodeModule.createRequire(import.meta.url)(bundle);
-} else {
-  // Stack traces name the TypeScript files. This has to come before the files are loaded.
-  process.setSourceMapsEnabled(true);
-  await import('./replica-process.ts');
-}
-
-// Otherwise Node stores what it has compiled when the process exits, and one that is killed does not.
-const flush = 'flushCompileCache' in nodeModule ? nodeModule.flushCompileCache : undefined;
-if (typeof flush === 'function') setTimeout(() => void flush(), FLUSH_MS).unref();
+await startServer(process.argv.slice(2));

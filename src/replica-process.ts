@@ -46,8 +46,9 @@ function versionOfThis(): string {
   return packageSchema.parse(JSON.parse(readFileSync(file, 'utf8'))).version;
 }
 
-async function main(): Promise<void> {
-  const sources = { argv: process.argv.slice(2), env: { ...process.env } };
+/** `argv` has its flags. */
+export async function runReplica(argv: readonly string[]): Promise<void> {
+  const sources = { argv, env: { ...process.env } };
   const loaded = loadConfig(sources);
   // Keeps the secrets out of child processes and crash reports.
   delete process.env['SYNOD_SECRET'];
@@ -238,5 +239,3 @@ function logWarnings(logger: Logger): void {
   process.removeAllListeners('warning');
   process.on('warning', (err) => logger.warn({ err }, `warning from Node: ${err.message}`));
 }
-
-void main();

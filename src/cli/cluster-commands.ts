@@ -1,8 +1,8 @@
 /** The commands for the cluster, as the help shows them. */
-import type { Command } from 'commander';
+import type { StrictCommand } from '../process/command-line/strict-command.ts';
 import { declare, runs, withoutCluster } from './command-tree.ts';
 
-export function addClusterCommands(program: Command): void {
+export function addClusterCommands(program: StrictCommand): void {
   const status = declare(program, {
     usage: 'status',
     summary: 'show every replica: role, progress and disk',
@@ -103,7 +103,7 @@ export function addClusterCommands(program: Command): void {
   runs(withoutCluster(certs), async () => (await import('./cluster/certs.ts')).certs);
 }
 
-function addLeaderCommands(program: Command): void {
+function addLeaderCommands(program: StrictCommand): void {
   const leader = declare(program, {
     usage: 'leader [transfer]',
     summary: 'show who leads, or let another replica lead',
@@ -128,7 +128,7 @@ function addLeaderCommands(program: Command): void {
   runs(withDryRun(transfer), async () => (await import('./cluster/leader.ts')).transfer);
 }
 
-function addMemberCommands(program: Command): void {
+function addMemberCommands(program: StrictCommand): void {
   const members = declare(program, {
     usage: 'members [add|remove|...]',
     summary: 'show or change the members of the cluster',
@@ -199,7 +199,7 @@ function addMemberCommands(program: Command): void {
   runs(withDryRun(move), async () => (await import('./cluster/members.ts')).move);
 }
 
-function addAccessCommands(program: Command): void {
+function addAccessCommands(program: StrictCommand): void {
   const access = declare(program, {
     usage: 'access [add|remove|...]',
     summary: 'show or change tokens and what they may do',
@@ -274,17 +274,17 @@ function addAccessCommands(program: Command): void {
   runs(self, async () => (await import('./cluster/access.ts')).self);
 }
 
-function withDryRun(command: Command): Command {
+function withDryRun(command: StrictCommand): StrictCommand {
   return command.option('--dry-run', 'change nothing, and show what would follow');
 }
 
-function withRules(command: Command): Command {
+function withRules(command: StrictCommand): StrictCommand {
   return command
     .option('--read <what...>', 'what the token may read')
     .option('--write <what...>', 'what it may read and write')
     .option('--rate <N>', 'how many requests it may send in a second');
 }
 
-function withOutput(command: Command): Command {
+function withOutput(command: StrictCommand): StrictCommand {
   return command.option('--output <file>', 'write the token to a new file that only you can read');
 }

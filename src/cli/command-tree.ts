@@ -1,6 +1,6 @@
 /** How a command is declared. Its code is only loaded when it runs, so that each one starts quickly. */
-import type { Command, OptionValues } from 'commander';
-import { type CommandLine, pathOf } from './command-line.ts';
+import type { OptionValues } from 'commander';
+import type { StrictCommand } from '../process/command-line/strict-command.ts';
 import type { Session, SessionOptions } from './session.ts';
 import { undecodedVariables } from './undecoded-words.ts';
 
@@ -29,10 +29,10 @@ export interface Declaration {
 
 /** Adds a command. `arguments` are those of commander, such as `<key>` and `[value]`. */
 export function declare(
-  parent: Command,
+  parent: StrictCommand,
   { about, examples, summary, usage }: Declaration,
   ...parameters: readonly string[]
-): Command {
+): StrictCommand {
   const [name = '', ...rest] = usage.split(' ');
   const width = Math.max(...examples.map(([command]) => command.length));
   const lines = examples.map(([command, what]) => `  synod ${command.padEnd(width)}  ${what}`);
@@ -47,27 +47,17 @@ export function declare(
   return command;
 }
 
-/** How the words were read, for the action that commander calls. */
-const calls = new WeakMap<Command, CommandLine>();
-
-/** Lets commander check the options and arguments, and run the command. */
-export async function dispatch(root: Command, line: CommandLine): Promise<void> {
-  const { args, command, options } = line;
-  calls.set(command, line);
-  await root.parseAsync([...pathOf(command), ...options, '--', ...args], { from: 'user' });
-}
-
 /** `load` imports the module of the command. */
 export function runs<Options extends OptionValues>(
-  command: Command,
+  command: StrictCommand,
   load: () => Promise<Run<Options>>,
-): Command {
+): StrictCommand {
   return command.action(async () => {
     const undecoded = undecodedVariables();
     const own = undecoded.find((name) => name.startsWith('SYNOD_') && !PASSED_ON.test(name));
-    if (own !== undefined) command.error(`error: ${own} has bytes that are not UTF-8: correct it`);
+    if (own !== undefined) command.error(`${own} has bytes that are not UTF-8: correct it`);
     const [run, { openSession }] = await Promise.all([load(), import('./session.ts')]);
-    const { args, program } = calls.get(command) ?? { args: command.args, program: [] };
+    const { args, program } = command.words;
     process.exitCode = await openSession(command.optsWithGlobals<SessionOptions>(), (session) => {
       for (const name of program.length > 0 ? undecoded : []) {
         session.out.note(`Warning: ${name} is not UTF-8, so ${program[0]} gets it with U+FFFD.`);
@@ -81,14 +71,13 @@ export function runs<Options extends OptionValues>(
 const PASSED_ON = /^SYNOD_(EVENT|KEY|VALUE|FENCE)$/;
 
 /** For a command that asks no replica. An alias may give `--endpoints` to all, so that is no error. */
-export function withoutCluster(command: Command): Command {
+export function withoutCluster(command: StrictCommand): StrictCommand {
   return command.hook('preAction', () => {
-    let root = command;
-    while (root.parent !== null) root = root.parent;
+    const root = command.scope;
     const given = root.options.filter((one) => root.getOptionValue(one.attributeName()));
     for (const { long } of given.filter((one) => one.long !== '--json')) {
       const text = `${long} has no effect: "${command.name()}" sends no request`;
-      if (long === '--curl') command.error(`error: ${text}`);
+      if (long === '--curl') command.error(text);
       command.configureOutput().writeErr?.(`Warning: ${text}.\n`);
     }
   });

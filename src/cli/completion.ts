@@ -1,8 +1,8 @@
 /** `synod completion`: the script for a shell, and the answers to the questions that it asks. */
 import tab from '@bomb.sh/tab/commander';
 import type { RootCommand } from '@bomb.sh/tab';
-import type { Command } from 'commander';
 import { Client } from '../client/client.ts';
+import type { StrictCommand } from '../process/command-line/strict-command.ts';
 import { printable } from '../process/terminal-text.ts';
 import { Credentials } from './credentials.ts';
 import { endpointsOf } from './session.ts';
@@ -23,14 +23,18 @@ const MOST_KEYS = 100;
 /** People wait for this with a finger on the key. */
 const ANSWER_MS = 500;
 
-export function printScript(program: Command, wanted: string | undefined): void {
+export function printScript(program: StrictCommand, wanted: string | undefined): void {
   const shell = SHELLS.find((one) => one === wanted);
-  if (shell === undefined) program.error(`error: name your shell: ${SHELLS.join(', ')}`);
+  if (shell === undefined) program.error(`name your shell: ${SHELLS.join(', ')}`);
   tab(program).setup('synod', 'synod', shell);
 }
 
 /** Shells call `synod complete -- WORD...`, with what was typed so far. */
-export async function completeWith(program: Command, words: readonly string[]): Promise<void> {
+export async function completeWith(
+  program: StrictCommand,
+  words: readonly string[],
+): Promise<void> {
+  await program.commands.find((one) => one.name() === words[2])?.loadDetails?.();
   const completion = tab(program);
   await offerKeys(completion, words);
   completion.parse(words.slice(2));

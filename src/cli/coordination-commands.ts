@@ -1,8 +1,8 @@
 /** The commands for locks and leases, as the help shows them. */
-import type { Command } from 'commander';
+import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
 import { declare, runs } from './command-tree.ts';
 
-export function addCoordinationCommands(program: Command): void {
+export function addCoordinationCommands(program: StrictCommand): void {
   const lock = declare(
     program,
     {
@@ -40,7 +40,12 @@ export function addCoordinationCommands(program: Command): void {
     '[command...]',
   )
     .option('--ttl <time>', 'after which time another machine takes over', '10s')
-    .option('--value <text>', 'the value of the key; the name of this machine unless given');
+    .addOption(
+      new StrictOption(
+        '--value <text>',
+        'the value of the key; the name of this machine unless given',
+      ).allowEmpty(),
+    );
   runs(elect, async () => (await import('./coordination/elect.ts')).elect);
 
   const lease = declare(program, {

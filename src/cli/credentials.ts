@@ -4,10 +4,10 @@
  */
 import { statSync } from 'node:fs';
 import path from 'node:path';
+import { messageOf } from '../config/unknown-values.ts';
 import type { Fetch } from '../client/attempt.ts';
 import { fetchWith } from '../client/tls.ts';
-import { messageOf } from '../config/unknown-values.ts';
-import { usageError } from './exit-status.ts';
+import { UsageError } from '../process/exit-status.ts';
 import { readNamed } from './named-file.ts';
 import { readTlsFiles, type TlsFiles, type TlsNames } from './tls-files.ts';
 
@@ -126,10 +126,10 @@ function versionOf(files: readonly string[]): string {
 
 function readToken(name: string, file: string): string {
   const token = readNamed(name, file).trim();
-  if (token === '') throw usageError(`the token file ${file} is empty`);
+  if (token === '') throw new UsageError(`the token file ${file} is empty`);
   // Whoever mixes up two files must not find a secret key in the error of `fetch`.
   if (!/^[!-~]+$/.test(token)) {
-    throw usageError(`${file} is no token file: a token is one word of ASCII`);
+    throw new UsageError(`${file} is no token file: a token is one word of ASCII`);
   }
   return token;
 }

@@ -1,5 +1,5 @@
 /** Durations and numbers, as people write and read them. */
-import { usageError } from './exit-status.ts';
+import { UsageError } from '../process/exit-status.ts';
 
 const MS: Readonly<Record<string, number>> = {
   ms: 1,
@@ -44,7 +44,7 @@ export function roundedDuration(text: string): string {
 export function parseDuration(option: string, text: string): number {
   const ms = msIn(text);
   if (ms > 0) return ms;
-  throw usageError(`${option}: "${text}" is no duration; write it like 500ms, 10s, 5m or 1h`);
+  throw new UsageError(`${option}: "${text}" is no duration; write it like 500ms, 10s, 5m or 1h`);
 }
 
 /** Unlike other durations, a wait may be 0. */
@@ -55,5 +55,5 @@ export function parseWait(option: string, text: string): number {
 export function parseWhole(option: string, text: string, least = 0): number {
   const number = /^\d+$/.test(text) ? Number(text) : Number.NaN;
   if (number >= least && number <= Number.MAX_SAFE_INTEGER) return number;
-  throw usageError(`${option}: "${text}" is no whole number from ${least}`);
+  throw new UsageError(`${option}: "${text}" is no whole number from ${least}`);
 }

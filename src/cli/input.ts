@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { TextDecoder } from 'node:util';
 import { messageOf } from '../config/unknown-values.ts';
-import { usageError } from './exit-status.ts';
+import { UsageError } from '../process/exit-status.ts';
 
 export async function readInput(): Promise<Buffer> {
   const chunks: Buffer[] = [];
@@ -16,11 +16,11 @@ export async function readTextFile(file: string | undefined): Promise<string> {
     try {
       return decodeText(readFileSync(file));
     } catch (error) {
-      throw usageError(messageOf(error));
+      throw new UsageError(messageOf(error));
     }
   }
   if (file === undefined && process.stdin.isTTY) {
-    throw usageError('a file is missing: give a FILE, or - for standard input');
+    throw new UsageError('a file is missing: give a FILE, or - for standard input');
   }
   return decodeText(await readInput());
 }
@@ -29,7 +29,7 @@ export function decodeText(bytes: Uint8Array): string {
   try {
     return decoderFor(bytes).decode(bytes);
   } catch {
-    throw usageError('the text is not UTF-8: save it as UTF-8');
+    throw new UsageError('the text is not UTF-8: save it as UTF-8');
   }
 }
 

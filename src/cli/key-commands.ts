@@ -1,8 +1,8 @@
 /** The commands for keys, as the help shows them. */
-import type { Command } from 'commander';
+import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
 import { declare, runs } from './command-tree.ts';
 
-export function addKeyCommands(program: Command): void {
+export function addKeyCommands(program: StrictCommand): void {
   const get = declare(
     program,
     {
@@ -19,6 +19,7 @@ export function addKeyCommands(program: Command): void {
   )
     .option('--meta', 'show what is known about the key, too')
     .option('--revision <N>', 'read the store as it was at this revision');
+  get.advice.set('--prefix', 'to read several keys:  synod ls PREFIX');
   runs(withKey64(withConsistency(get)), async () => (await import('./keys/get.ts')).get);
 
   const put = declare(
@@ -59,7 +60,9 @@ export function addKeyCommands(program: Command): void {
     },
     '[keys...]',
   )
-    .option('--prefix <prefix>', 'delete every key that begins with this')
+    .addOption(
+      new StrictOption('--prefix <prefix>', 'delete every key that begins with this').allowEmpty(),
+    )
     .option('-y, --yes', 'do not ask');
   runs(
     withKey64(withConditions(withEnds(del))),
@@ -127,7 +130,9 @@ export function addKeyCommands(program: Command): void {
     '[key]',
     '[command...]',
   )
-    .option('--prefix <prefix>', 'watch every key that begins with this')
+    .addOption(
+      new StrictOption('--prefix <prefix>', 'watch every key that begins with this').allowEmpty(),
+    )
     .option('--since <revision>', 'begin after this revision, instead of now')
     .option('--initial', 'begin with the keys as they are')
     .option('--count <N>', 'end after this many changes');
@@ -195,7 +200,9 @@ export function addKeyCommands(program: Command): void {
     .option('--leased <how>', 'keys in FILE with a lease of etcd: skip, keep, or a TTL')
     .option('--from-etcd <url>', 'copy the keys and leases of a running etcd')
     .option('--from-consul <url>', 'copy the keys of a running Consul')
-    .option('--prefix <prefix>', 'copy only the keys that begin with this')
+    .addOption(
+      new StrictOption('--prefix <prefix>', 'copy only the keys that begin with this').allowEmpty(),
+    )
     .option('--overwrite', 'replace values that clients of Synod wrote')
     .option('--skip-too-large', 'leave out keys and values that Synod cannot hold')
     .option('-y, --yes', 'do not ask before deleting copies')
@@ -208,20 +215,20 @@ export function addKeyCommands(program: Command): void {
   runs(importing, async () => (await import('./keys/import.ts')).importKeys);
 }
 
-function withKey64(command: Command): Command {
+function withKey64(command: StrictCommand): StrictCommand {
   return command.option('--key64', 'KEY is written in base64url, for keys that are not text');
 }
 
-function withEnds(command: Command): Command {
+function withEnds(command: StrictCommand): StrictCommand {
   return command
-    .option('--start <key>', 'the keys from this one on')
-    .option('--end <key>', 'the keys before this one');
+    .addOption(new StrictOption('--start <key>', 'the keys from this one on').allowEmpty())
+    .addOption(new StrictOption('--end <key>', 'the keys before this one').allowEmpty());
 }
 
-function withOrderAndFilter(command: Command): Command {
+function withOrderAndFilter(command: StrictCommand): StrictCommand {
   const orders = ['key', 'version', 'createRevision', 'revision', 'value'];
   return command
-    .addOption(command.createOption('--order <by>', 'what to sort by').choices(orders))
+    .addOption(new StrictOption('--order <by>', 'what to sort by').choices(orders))
     .option('--descending', 'put the highest first')
     .option('--min-revision <N>', 'only keys last changed at N or later')
     .option('--max-revision <N>', 'only keys last changed at N or earlier')
@@ -229,22 +236,22 @@ function withOrderAndFilter(command: Command): Command {
     .option('--max-create-revision <N>', 'only keys created at N or earlier');
 }
 
-function withConsistency(command: Command): Command {
+function withConsistency(command: StrictCommand): StrictCommand {
   const levels = ['linearizable', 'lease', 'local'];
-  const option = command.createOption('--consistency <level>', 'how fresh the answer must be');
+  const option = new StrictOption('--consistency <level>', 'how fresh the answer must be');
   return command.addOption(option.choices(levels));
 }
 
-function withConditions(command: Command): Command {
+function withConditions(command: StrictCommand): StrictCommand {
   return withRepeat(withFence(command))
     .option('--if-revision <N>', 'only if the key is at this revision')
     .option('--if-absent', 'only if the key does not exist');
 }
 
-function withFence(command: Command): Command {
+function withFence(command: StrictCommand): StrictCommand {
   return command.option('--fence <name=N>', 'only while this is the current fence of the lock');
 }
 
-function withRepeat(command: Command): Command {
+function withRepeat(command: StrictCommand): StrictCommand {
   return command.option('--idempotency-key <text>', 'repeat the write that was sent with this key');
 }

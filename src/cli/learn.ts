@@ -1,25 +1,43 @@
 /** `synod learn`: opens, saves or prints the Paxos course, or runs a live demo. */
-import { messageOf } from '../config/unknown-values.ts';
-import { keepDebuggerClosed } from '../process/debugger-signal.ts';
-import { guardOutput } from '../process/lost-output.ts';
-import { UsageError } from '../dev/command-line.ts';
-import { reportEarlyEnd } from '../dev/early-end.ts';
-import { unreachable } from '../paxos/assert.ts';
+import { nearestOf } from '../config/nearest-name.ts';
+import { CATALOGUE } from '../course/catalogue.ts';
+import { STORIES } from '../course/engine/stories.ts';
+import type { Language } from '../course/engine/words.ts';
 import { openInBrowser } from '../course/terminal/browser.ts';
-import { courseUrl, saveCourse } from '../course/terminal/course-file.ts';
-import { runDemo } from '../dev/demos.ts';
-import { HELP, type LearnRequest, readOptions } from '../course/terminal/options.ts';
+import { courseUrl, saveCourse, type SaveOptions } from '../course/terminal/course-file.ts';
+import { languageOf } from '../course/terminal/language.ts';
 import { playScript } from '../course/terminal/script-player.ts';
-import { SYNOD } from '../dev/local-cluster/called-as.ts';
+import { SYNOD } from '../dev/called-as.ts';
+import { DEMOS, runDemo } from '../dev/demos.ts';
+import { unreachable } from '../kv/unreachable.ts';
+import type { StrictCommand } from '../process/command-line/strict-command.ts';
+import { UsageError } from '../process/exit-status.ts';
 
-keepDebuggerClosed();
-guardOutput();
-reportEarlyEnd();
+export interface LearnOptions {
+  readonly save?: string;
+  readonly force?: boolean;
+  readonly print?: boolean;
+  readonly lang?: string;
+  readonly data?: string;
+}
 
-async function learn(request: LearnRequest): Promise<void> {
+const SCENARIOS = new Map(CATALOGUE.map(({ name, title }) => [name, title.en]));
+const VIEWS = new Map([
+  ['labs', 'five exercises: repair a broken acceptor, proposer or learner'],
+  ['runs', 'step through a recorded run of the simulator or of torture'],
+]);
+const NAMES = [...SCENARIOS.keys(), ...VIEWS.keys(), ...DEMOS.keys()];
+const WIDTH = Math.max(...NAMES.map((name) => name.length));
+
+type LearnRequest =
+  | { readonly type: 'open'; readonly fragment: string }
+  | ({ readonly type: 'save' } & SaveOptions)
+  | { readonly type: 'print'; readonly script: string; readonly language: Language }
+  | { readonly type: 'demo'; readonly name: string; readonly data: string };
+
+export async function learn(name: string | undefined, options: LearnOptions): Promise<void> {
+  const request = requestOf(name, options);
   switch (request.type) {
-    case 'help':
-      return console.log(HELP);
     case 'open':
       return open(courseUrl(request.fragment));
     case 'save':
@@ -35,6 +53,49 @@ async function learn(request: LearnRequest): Promise<void> {
   }
 }
 
+/** For help and completion. */
+export function listScenarios(command: StrictCommand): void {
+  command.registeredArguments[0]?.choices(NAMES);
+  command.addHelpText(
+    'after',
+    `
+Scenarios:
+${listOf(SCENARIOS)}
+
+Pages:
+${listOf(VIEWS)}
+
+Live demos, which need the three replicas of "synod dev" in another terminal:
+${listOf(DEMOS)}
+
+To cause single faults: synod fault --help`,
+  );
+}
+
+/** Throws `UsageError`. */
+export function requestOf(name: string | undefined, options: LearnOptions): LearnRequest {
+  const { data, force = false, lang, print = false, save } = options;
+  if (name !== undefined && !NAMES.includes(name)) {
+    throw new UsageError(`there is no scenario "${name}"${nearestOf(name, NAMES)} (see --help)`);
+  }
+  refuseIf(force && save === undefined, '--force needs --save');
+  refuseIf(lang !== undefined && !print, '--lang needs --print; the course has its own switch');
+  refuseIf(print && save !== undefined, '--print cannot be combined with --save');
+  if (name !== undefined && DEMOS.has(name)) {
+    refuseIf(print || save !== undefined, `${name} is a live demo, and cannot be printed or saved`);
+    return { type: 'demo', name, data: data ?? 'data' };
+  }
+  refuseIf(data !== undefined, `--data needs a live demo: ${[...DEMOS.keys()].join(', ')}`);
+  if (print) return { type: 'print', script: scriptOf(name), language: languageOf(lang) };
+  const fragment = fragmentOf(name);
+  if (save === undefined) return { type: 'open', fragment };
+  return { type: 'save', fragment, file: save, replaces: force };
+}
+
+function refuseIf(isWrong: boolean, problem: string): void {
+  if (isWrong) throw new UsageError(problem);
+}
+
 async function open(url: URL): Promise<void> {
   const problem = await openInBrowser(url);
   if (problem === undefined) console.log(`Opening in your browser:\n  ${url.href}`);
@@ -45,9 +106,19 @@ async function open(url: URL): Promise<void> {
   console.log(`All scenarios, and live demos such as lost-leader: ${SYNOD} learn --help`);
 }
 
-try {
-  await learn(readOptions(process.argv.slice(2)));
-} catch (error) {
-  console.error(`synod: ${messageOf(error)}`);
-  process.exitCode = error instanceof UsageError ? 2 : 1;
+function scriptOf(wanted: string | undefined): string {
+  const story = STORIES.find(({ name }) => name === wanted);
+  if (story !== undefined) return story.script;
+  throw new UsageError(
+    `--print needs one of these scenarios: ${STORIES.map(({ name }) => name).join(', ')}`,
+  );
+}
+
+function fragmentOf(name: string | undefined): string {
+  if (name === undefined) return '';
+  return VIEWS.has(name) ? `#/${name}` : `#/learn/${name}`;
+}
+
+function listOf(entries: ReadonlyMap<string, string>): string {
+  return [...entries].map(([name, text]) => `  ${name.padEnd(WIDTH)}  ${text}`).join('\n');
 }

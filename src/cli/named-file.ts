@@ -1,7 +1,7 @@
 /** Files that an option names. */
 import { readFileSync } from 'node:fs';
 import { messageOf } from '../config/unknown-values.ts';
-import { usageError } from './exit-status.ts';
+import { UsageError } from '../process/exit-status.ts';
 import { decoderFor } from './input.ts';
 
 export function readNamed(option: string, file: string): string {
@@ -10,6 +10,6 @@ export function readNamed(option: string, file: string): string {
     // The comments in a PEM file may be in any encoding.
     return new TextDecoder(decoderFor(bytes).encoding).decode(bytes);
   } catch (error) {
-    throw usageError(`${option}: ${messageOf(error)}`);
+    throw new UsageError(`${option}: ${messageOf(error)}`);
   }
 }

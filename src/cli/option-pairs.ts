@@ -1,5 +1,5 @@
 /** Options that cannot be honoured together. */
-import { usageError } from './exit-status.ts';
+import { UsageError } from '../process/exit-status.ts';
 
 /** `dryRun` is `--dry-run`. */
 export function flagOf(name: string): string {
@@ -14,5 +14,7 @@ export function refuseBeside<Options extends object>(
 ): void {
   const other = others.find((one) => options[one] !== undefined);
   if (options[name] === undefined || other === undefined) return;
-  throw usageError(`${flagOf(name)} has no effect with ${flagOf(other)}: leave out one of them`);
+  throw new UsageError(
+    `${flagOf(name)} has no effect with ${flagOf(other)}: leave out one of them`,
+  );
 }

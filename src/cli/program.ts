@@ -1,15 +1,19 @@
-/** The whole command as a tree, and how it shows help and mistakes. */
+/** The whole CLI as one tree of commands, and how it shows help. */
 import { readFileSync } from 'node:fs';
-import { Command, CommanderError, Help } from 'commander';
+import { Help } from 'commander';
+import { type CalledAs, INSTALLED } from '../dev/called-as.ts';
+import { runProgram } from '../process/command-line/program-run.ts';
+import { StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
+import { commanderWords, readCommandLine } from '../process/command-line/word-reader.ts';
 import { endWithReader } from '../process/lost-output.ts';
-import { onTerminal } from '../process/terminal-text.ts';
 import { addClusterCommands } from './cluster-commands.ts';
-import { type CommandLine, pathOf, readCommandLine } from './command-line.ts';
-import { declare, dispatch, withoutCluster } from './command-tree.ts';
+import { declare, withoutCluster } from './command-tree.ts';
 import { addCoordinationCommands } from './coordination-commands.ts';
-import { EXIT } from './exit-status.ts';
+import { UsageError } from '../process/exit-status.ts';
 import { addKeyCommands } from './key-commands.ts';
-import { addLearningCommands, addServerCommands } from './server-commands.ts';
+import { addLearningCommands } from './learning-commands.ts';
+import { addServerCommands } from './server-commands.ts';
+import { refuseUndecoded } from './undecoded-words.ts';
 
 const EXAMPLES = `
 Examples:
@@ -26,8 +30,8 @@ The cluster is found at --endpoints or SYNOD_ENDPOINTS, else on this machine.`;
 /** These only print, so they have nothing left to do when a reader such as `head` has left. */
 const PRINTERS = new Set(['get', 'ls', 'history', 'watch', 'log', 'events']);
 
-export function buildProgram(): Command {
-  const program = new Command('synod')
+export function buildProgram(calledAs: CalledAs = INSTALLED): StrictCommand {
+  const program = new StrictCommand('synod')
     .usage('COMMAND [ARGUMENTS] [OPTIONS]')
     .description('Keys, locks and leases that survive the loss of machines.')
     .configureHelp({
@@ -36,21 +40,21 @@ export function buildProgram(): Command {
         const text = Help.prototype.formatHelp.call(helper, command, helper);
         return command.parent === null ? withOptionsLast(text) : text;
       },
-      commandUsage: (command) => ['synod', ...pathOf(command), command.usage()].join(' ').trim(),
       // Of several forms, the first is enough in a list.
       subcommandTerm: (command) => `${command.name()} ${command.usage().split(' | ')[0]}`.trim(),
-      styleTitle: (title) => title.replace('Global Options', 'Options of every command'),
+      styleTitle: (title) => title.replace('Global Options', 'Common options'),
     })
-    .configureOutput({
-      outputError: (text, write) => write(onTerminal(text.replace(/^error: /, 'synod: '))),
-    })
-    .showHelpAfterError('("synod help" shows all commands)')
     .hook('preAction', (_root, command) => {
       if (PRINTERS.has(command.name())) endWithReader();
     })
-    .exitOverride()
     .helpCommand(false);
   addGlobalOptions(program);
+  // What users of etcd, Consul and Redis type.
+  program.advice
+    .set('set', 'to write a key:  synod put KEY VALUE')
+    .set('keys', 'to list keys:  synod ls PREFIX')
+    .set('kv', 'leave "kv" out:  synod put KEY VALUE')
+    .set('snapshot', 'to take one:  synod backup FILE');
   program.commandsGroup('Keys:');
   addKeyCommands(program);
   program.commandsGroup('Locks and leases:');
@@ -58,9 +62,9 @@ export function buildProgram(): Command {
   program.commandsGroup('Cluster:');
   addClusterCommands(program);
   program.commandsGroup('Server:');
-  addServerCommands(program);
+  addServerCommands(program, calledAs);
   program.commandsGroup('Learning:');
-  addLearningCommands(program);
+  addLearningCommands(program, calledAs);
   program.commandsGroup('Other:');
   const versionCommand = declare(program, {
     usage: 'version',
@@ -81,7 +85,7 @@ export function buildProgram(): Command {
     '[shell]',
   );
   withoutCluster(completion).action(async (shell: string | undefined) => {
-    if (program.opts()['json'] === true) program.error('error: --json: a script is not JSON');
+    if (program.opts()['json'] === true) program.error('--json: a script is not JSON');
     (await import('./completion.ts')).printScript(program, shell);
   });
   program.helpCommand('help [command]', 'show the options and examples of a command');
@@ -95,9 +99,13 @@ function withOptionsLast(help: string): string {
   return `${[...parts.slice(0, at), ...parts.slice(at + 1), parts[at]].join('\n\n')}\n`;
 }
 
-function addGlobalOptions(program: Command): void {
+function addGlobalOptions(program: StrictCommand): void {
+  const endpoints = new StrictOption(
+    '--endpoints <urls>',
+    'URLs of replicas, with commas (SYNOD_ENDPOINTS)',
+  );
   program
-    .option('--endpoints <urls>', 'URLs of replicas, with commas (SYNOD_ENDPOINTS)')
+    .addOption(endpoints.repeatable().argParser(addEndpoints))
     .option('--token-file <file>', 'the file with your token (SYNOD_TOKEN_FILE)')
     .option('--timeout <time>', 'when to give up, such as 10s (SYNOD_TIMEOUT)')
     .option('--cacert <file>', 'the CA of their certificates (SYNOD_CACERT)')
@@ -108,33 +116,42 @@ function addGlobalOptions(program: Command): void {
     .option('-V, --version', 'print the version');
 }
 
-export async function runCommand(
-  words: readonly string[],
-  program = buildProgram(),
-): Promise<void> {
-  try {
-    if (words[0] === 'complete') {
-      return await (await import('./completion.ts')).completeWith(program, words);
-    }
-    await runLine(program, readCommandLine(program, words));
-  } catch (error) {
-    if (!(error instanceof CommanderError)) throw error;
-    process.exitCode = error.exitCode === 0 ? EXIT.done : EXIT.usage;
-  }
+function addEndpoints(urls: string, earlier: string | undefined): string {
+  if (/^[\s,]*$/.test(urls))
+    throw new UsageError('--endpoints is empty: give it a value, or leave it out');
+  return earlier === undefined || earlier === urls ? urls : `${earlier},${urls}`;
 }
 
-async function runLine(program: Command, line: CommandLine): Promise<void> {
+export function runCli(words: readonly string[], calledAs: CalledAs): Promise<void> {
+  const program = buildProgram(calledAs).hook('preAction', (_root, command) => {
+    // As with `node --disable-proto=delete`, which the npm scripts use: no JSON can change prototypes.
+    const isProgram = command instanceof StrictCommand && command.scope.isStandalone;
+    if (isProgram) Reflect.deleteProperty(Object.prototype, '__proto__');
+  });
+  return runProgram('synod', () => runCommand(program, words));
+}
+
+/** Throws `UsageError` if the words are wrong. */
+export async function runCommand(program: StrictCommand, words: readonly string[]): Promise<void> {
+  if (words[0] === 'complete') {
+    return (await import('./completion.ts')).completeWith(program, words);
+  }
+  refuseUndecoded(words);
+  const line = readCommandLine(program, words);
   const { command, options, wantsHelp } = line;
-  if (wantsHelp) return command.outputHelp();
+  if (wantsHelp) {
+    await command.loadDetails?.();
+    return command.outputHelp();
+  }
   if (options.includes('--version')) {
     program.parseOptions([...options]);
     return printVersion(program);
   }
   if (command === program) return program.help({ error: options.length > 0 });
-  await dispatch(program, line);
+  await program.parseAsync(commanderWords(line), { from: 'user' });
 }
 
-function printVersion(program: Command): void {
+function printVersion(program: StrictCommand): void {
   const isJson = program.opts()['json'] === true;
   process.stdout.write(`${isJson ? JSON.stringify({ version: version() }) : version()}\n`);
 }

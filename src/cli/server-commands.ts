@@ -1,63 +1,171 @@
-/**
- * The commands that `programs.ts` starts, as the help shows them. Their own `--help` lists their
- * options.
- */
-import type { Command } from 'commander';
-import { type Declaration, declare } from './command-tree.ts';
+/** The commands that run replicas, or work on their data directories. */
+import type { CalledAs } from '../dev/called-as.ts';
+import type { ClusterFlags } from '../dev/local-cluster/options.ts';
+import { wholeNumber } from '../process/command-line/option-values.ts';
+import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
+import { startServer } from '../process/server-loader.ts';
+import type { RecoveryOptions } from '../recovery/recover.ts';
+import { declare } from './command-tree.ts';
 
-const SERVER: readonly Declaration[] = [
-  {
+const MAX_REPLICAS = 9;
+const PORTS_OF_A_REPLICA = 10;
+const MAX_PORT = 65_535 - MAX_REPLICAS * PORTS_OF_A_REPLICA;
+const NEW_CONFIG = 'the configuration of the new replica; its dataDir must be empty or missing';
+const SETTINGS_AND_STATUS = `
+It also takes any setting of a replica as a flag: "synod help serve" lists them.
+Exit status: 0 if done, 1 if failed, 2 if an option or the configuration is wrong.`;
+const DEV_SETTINGS = `
+All replicas get the settings that you give as flags or SYNOD_* variables, except
+for those that name members, addresses or directories. "synod help serve" lists
+them. For example:
+  --admin-token-file FILE  turn on access control; or set SYNOD_ADMIN_TOKEN
+  --tls-client-cert-file FILE --tls-client-key-file FILE
+                           serve clients with TLS; "synod certs DIR" makes such
+                           files. --tls-peer-* likewise
+  --log-level debug`;
+
+export function addServerCommands(program: StrictCommand, calledAs: CalledAs): void {
+  addDev(program, calledAs);
+  addServe(program);
+  addRestore(program, calledAs);
+  addRecover(program);
+}
+
+function addDev(program: StrictCommand, calledAs: CalledAs): void {
+  const dev = declare(program, {
     usage: 'dev [--replicas 3]',
     summary: 'run a whole cluster here, with its data in ./data',
+    about:
+      'It prints the log until you press Ctrl-C. The next run continues with the same data, ' +
+      'replicas and ports. In a checkout, "npm run cluster" does the same.',
     examples: [
       ['dev', ''],
       ['dev --etcd', 'also for clients of etcd, at 7602'],
     ],
-  },
-  {
+  })
+    .standalone()
+    .withSettings()
+    .option(
+      '--replicas <N>',
+      `number of replicas, 1 to ${MAX_REPLICAS} (default: 3)`,
+      wholeNumber({ max: MAX_REPLICAS }),
+    )
+    .option(
+      '--port <base>',
+      'client port of replica 1 (default: 7600). Its peers use BASE+1. Replica 2 uses BASE+10 and BASE+11, and so on',
+      wholeNumber({ max: MAX_PORT }),
+    )
+    .option('--data <dir>', 'folder for the data, the logs and the secret (default: ./data)')
+    .option('--fresh', 'delete the data of an earlier cluster first')
+    .option('--restore <backup>', 'begin a new cluster with the keys of this backup')
+    .option(
+      '--etcd',
+      'also serve clients of etcd, at each client port plus 2; the cluster keeps these ports',
+    )
+    .addHelpText('after', DEV_SETTINGS);
+  dev.action(async (flags: ClusterFlags) => {
+    const { runCluster } = await import('../dev/cluster.ts');
+    await runCluster(flags, dev.settingSources, calledAs);
+  });
+}
+
+function addServe(program: StrictCommand): void {
+  const serve = declare(program, {
     usage: 'serve --config FILE',
     summary: 'run one replica',
+    about:
+      'Flags override SYNOD_* variables, variables override the file, and the file overrides the ' +
+      'defaults. The secret comes from secretFile or SYNOD_SECRET, and the admin token from ' +
+      'adminTokenFile or SYNOD_ADMIN_TOKEN.',
     examples: [
       ['serve --config replica-1.json', ''],
       ['serve --config replica-1.json --check', ''],
     ],
-  },
-  {
-    usage: 'restore FILE --config FILE',
-    summary: 'make a new cluster from a backup',
-    examples: [['restore today.backup --config replica-1.json', '']],
-  },
-  {
-    usage: 'recover --dir PATH...',
-    summary: 'rebuild a cluster that lost most of its replicas',
-    examples: [['recover --dir /var/lib/synod', 'changes nothing yet']],
-  },
-];
-
-const LEARNING: readonly Declaration[] = [
-  {
-    usage: 'learn [SCENARIO]',
-    summary: 'open the Paxos course in the browser',
-    examples: [
-      ['learn', 'needs no cluster'],
-      ['learn many', 'one scenario'],
-      ['learn lost-leader', 'a live demo on the cluster of "dev"'],
-    ],
-  },
-  {
-    usage: 'fault ACTION...',
-    summary: 'cause a fault in the cluster of "dev"',
-    examples: [
-      ['fault kill leader', ''],
-      ['fault heal', 'repair everything'],
-    ],
-  },
-];
-
-export function addServerCommands(program: Command): void {
-  for (const declaration of SERVER) declare(program, declaration);
+  })
+    .standalone()
+    .withSettings()
+    .option('--config <file>', 'the configuration, in JSON (SYNOD_CONFIG)')
+    .option(
+      '--check',
+      'check the configuration and exit with status 0, or with 2 and the errors; touches no data',
+    )
+    .option('--version', 'print the version');
+  serve.action(() => startServer([...serve.words.options, ...serve.words.settings]));
+  serve.loadDetails = async () => {
+    const { configSchema } = await import('../config/settings-schema.ts');
+    const { settingsOf } = await import('../config/setting-sources.ts');
+    serve.optionsGroup('Settings:');
+    for (const { defaultsTo, description, flag, variable } of settingsOf(configSchema)) {
+      const usual = defaultsTo === undefined ? '' : `default: ${defaultsTo}; `;
+      serve.option(`${flag} <value>`, `${description} (${usual}${variable})`);
+    }
+  };
 }
 
-export function addLearningCommands(program: Command): void {
-  for (const declaration of LEARNING) declare(program, declaration);
+function addRestore(program: StrictCommand, { isInstalled }: CalledAs): void {
+  const restore = declare(
+    program,
+    {
+      usage: 'restore FILE --config FILE',
+      summary: 'make a new cluster from a backup',
+      about:
+        'It fills the data directory of a new replica. Started on it, the replica is a cluster of ' +
+        'its own, to which others can be added. The backup may be gzipped, a pipe, or - for ' +
+        'standard input.',
+      examples: [
+        ['restore today.backup --config replica-1.json', ''],
+        ['restore - --config replica-1.json < today.backup.gz', ''],
+      ],
+    },
+    '[file]',
+  )
+    .standalone()
+    .withSettings()
+    .option('--file <backup>', 'another way to name the backup')
+    .option('--config <file>', NEW_CONFIG)
+    .addHelpText('after', SETTINGS_AND_STATUS);
+  restore.action(async (named: string | undefined, options: { file?: string; config?: string }) => {
+    const { config, file = named } = options;
+    if (isInstalled && [file, config, ...restore.words.settings].every((one) => one === undefined))
+      restore.help();
+    if (named !== undefined && options.file !== undefined) {
+      restore.error(`name one backup, not ${named} and ${options.file}`);
+    }
+    await (
+      await import('../recovery/restore.ts')
+    ).restore({ file, config }, restore.settingSources);
+  });
+}
+
+function addRecover(program: StrictCommand): void {
+  const dir = new StrictOption(
+    '--dir <path>',
+    'a remaining data directory; repeat it for each one',
+  );
+  const recover = declare(program, {
+    usage: 'recover --dir PATH | --dir PATH --dir PATH ...',
+    summary: 'rebuild a cluster that lost most of its replicas',
+    about:
+      'It shows what is left, and changes nothing. With --write it makes a new cluster of one ' +
+      'replica from the best of it. docs/operations.md describes the whole procedure.',
+    examples: [
+      ['recover --dir /var/lib/synod', 'changes nothing yet'],
+      ['recover --dir /var/lib/synod --write --config new-1.json', ''],
+    ],
+  })
+    .standalone()
+    .withSettings()
+    .addOption(dir.repeatable())
+    .option('--slots', 'report every slot separately')
+    .option('--scratch <path>', "where to make copies (default: the system's temporary directory)")
+    .option(
+      '--write',
+      'create the data directory named in the configuration, and fence the remaining ones, so that no replica can start on them',
+    )
+    .option('--past-lost', 'with --write: also recover the slots after a lost one')
+    .option('--config <file>', `with --write: ${NEW_CONFIG}`)
+    .addHelpText('after', SETTINGS_AND_STATUS);
+  recover.action(async (options: RecoveryOptions) => {
+    await (await import('../recovery/recover.ts')).recover(options, recover.settingSources);
+  });
 }

@@ -17,7 +17,7 @@ import { type CredentialFiles, Credentials } from './credentials.ts';
 import { onTerminal, printable } from '../process/terminal-text.ts';
 import { curlCommand } from './curl.ts';
 import { parseDuration } from './durations.ts';
-import { CommandError, EXIT, usageError } from './exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../process/exit-status.ts';
 import { variableWarnings } from './misspelled-variables.ts';
 import { Output } from './output.ts';
 import { shellCommand } from './shell-words.ts';
@@ -253,7 +253,7 @@ export class Session {
     { yes = false }: { readonly yes?: boolean | undefined },
   ): Promise<void> {
     if (yes || this.isCurl) return;
-    if (!process.stdin.isTTY) throw usageError(`${question} Confirm it with --yes.`);
+    if (!process.stdin.isTTY) throw new UsageError(`${question} Confirm it with --yes.`);
     const { createInterface } = await import('node:readline/promises');
     const terminal = createInterface({ input: process.stdin, output: process.stderr });
     const answer = await terminal.question(`${printable(question)} [y/N] `);
@@ -385,7 +385,7 @@ export function endpointsOf(text: string | undefined): readonly string[] {
   if (endpoints.length === 0) return DEFAULT_ENDPOINTS;
   const wrong = endpoints.find((one) => !URL.canParse(one) || !/^https?:/i.test(one));
   if (wrong === undefined) return endpoints;
-  throw usageError(`--endpoints: "${wrong}" is no URL; write it like http://127.0.0.1:7600`);
+  throw new UsageError(`--endpoints: "${wrong}" is no URL; write it like http://127.0.0.1:7600`);
 }
 
 function isRefused(error: unknown): boolean {

@@ -1,6 +1,6 @@
 /** The files of `--cacert`, `--cert` and `--key`. */
 import { messageOf } from '../config/unknown-values.ts';
-import { usageError } from './exit-status.ts';
+import { UsageError } from '../process/exit-status.ts';
 import { readNamed } from './named-file.ts';
 
 export interface TlsFiles {
@@ -28,7 +28,7 @@ export function readTlsFiles({ cacert, cert, key }: TlsFiles, named: string | Tl
       ? { cacert: `${named}cacert`, cert: `${named}cert`, key: `${named}key` }
       : named;
   if ((cert === undefined) !== (key === undefined)) {
-    throw usageError(`${names.cert} and ${names.key} belong together: give both`);
+    throw new UsageError(`${names.cert} and ${names.key} belong together: give both`);
   }
   return {
     ...(cacert !== undefined && { ca: readCertificate(names.cacert, cacert) }),
@@ -43,7 +43,7 @@ function readCertificate(option: string, file: string): string {
     new X509Certificate(text).toString();
     return text;
   } catch {
-    throw usageError(`${option}: ${file} contains no valid certificate in PEM format`);
+    throw new UsageError(`${option}: ${file} contains no valid certificate in PEM format`);
   }
 }
 
@@ -57,6 +57,6 @@ function readOwn(certFile: string, keyFile: string, names: TlsNames): TlsTexts {
     return own;
   } catch (error) {
     const why = messageOf(error);
-    throw usageError(`${names.key}: ${keyFile} is not the private key of ${certFile}: ${why}`);
+    throw new UsageError(`${names.key}: ${keyFile} is not the private key of ${certFile}: ${why}`);
   }
 }

@@ -4,6 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
+import { UsageError } from '../process/exit-status.ts';
 
 const REPLACEMENT = '\uFFFD';
 const ADVICE = [
@@ -11,14 +12,17 @@ const ADVICE = [
   'put such an argument of a COMMAND into a script, and rename such a file',
 ];
 
-/** The lines of a refusal, or none. `words` are the last arguments of this process. */
-export function undecodedArgument(words: readonly string[]): readonly string[] {
-  if (!words.some((word) => word.includes(REPLACEMENT))) return [];
+/** `words` are the last arguments of this process. */
+export function refuseUndecoded(words: readonly string[]): void {
+  if (!words.some((word) => word.includes(REPLACEMENT))) return;
   const given = isFromNpx() ? undefined : originals('cmdline')?.slice(-words.length);
   const at = words.findIndex((word, index) => isChanged(word, given?.[index]));
-  if (at < 0) return [];
+  if (at < 0) return;
   const what = given === undefined ? 'U+FFFD, which may stand for bytes' : 'bytes';
-  return [`argument ${at + 1} has ${what} that are not UTF-8, and nothing was done`, ...ADVICE];
+  throw new UsageError(
+    `argument ${at + 1} has ${what} that are not UTF-8, and nothing was done`,
+    ...ADVICE,
+  );
 }
 
 /** Their names. */

@@ -1,5 +1,6 @@
 /** The configuration of a replica that is to be the only member of a new cluster. */
 import { type Config, loadConfig } from './config.ts';
+import type { ConfigSources } from './setting-sources.ts';
 
 export interface OwnMember {
   readonly type: 'member';
@@ -13,12 +14,8 @@ type OwnMemberLoaded =
   | OwnMember
   | { readonly type: 'refused'; readonly problems: readonly string[] };
 
-/** `ownFlags` are the flags of the CLI itself, which it has already removed from `argv`. */
-export function loadOwnMember(
-  argv: readonly string[],
-  ownFlags: readonly string[],
-): OwnMemberLoaded {
-  const loaded = loadConfig({ argv, env: process.env, otherFlags: ownFlags });
+export function loadOwnMember(sources: ConfigSources): OwnMemberLoaded {
+  const loaded = loadConfig(sources);
   if (loaded.type === 'refused') {
     const problems = loaded.problems.map((problem) => `configuration: ${problem}`);
     return { type: 'refused', problems };

@@ -6,6 +6,7 @@ import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { INSTALLED } from './called-as.ts';
 
 export const DEMOS: ReadonlyMap<string, string> = new Map([
   ['lost-leader', 'the leader is killed; another one takes over, and the killed one catches up'],
@@ -20,11 +21,10 @@ const SIGNALLED = 128;
 
 /** Sets the exit status of the process. */
 export async function runDemo(name: string, data: string): Promise<void> {
-  const options = ['--data', path.resolve(data)];
-  if (name === 'lost-leader') {
-    process.argv.splice(2, Infinity, ...options);
-    await import('./demo.ts');
-  } else process.exitCode = await tell(name, options);
+  const folder = path.resolve(data);
+  if (name !== 'lost-leader') return void (process.exitCode = await tell(name, ['--data', folder]));
+  const { showLostLeader } = await import('./lost-leader.ts');
+  await showLostLeader({ data: folder }, INSTALLED);
 }
 
 /** The stories are scripts for the shell, which call `fault`. */

@@ -1,13 +1,17 @@
-/** `draw-secret FILE`: creates a file with a secret for a cluster, unless the file exists. */
-import { runOnPath } from './command-line.ts';
+/** docker-compose.yml runs this before the replicas, to give them a secret. */
+import {
+  parseCommandLine,
+  runProgram,
+  scriptCommand,
+} from '../process/command-line/program-run.ts';
 import { drawSecret } from './processes/secret-file.ts';
 
-const HELP = `usage: node dist/scripts/draw-secret.js FILE
+const command = scriptCommand(
+  'node dist/scripts/draw-secret.js',
+  'Creates a file with a random secret for a cluster. Only its owner can read it. An existing file is kept.',
+  'Exit status: 0 if the file exists now, 1 if it could not be created, 2 if the command line is wrong.',
+)
+  .argument('<file>')
+  .action((file: string) => console.log(`${file}: ${drawSecret(file) ? 'created' : 'kept'}`));
 
-Creates FILE with a random secret for a cluster. Only its owner can read it. An existing file is kept.
-
-  --help
-
-Exit status: 0 if the file exists now, 1 if it could not be created, 2 if the command line is wrong.`;
-
-runOnPath('draw-secret', HELP, (file) => `${file}: ${drawSecret(file) ? 'created' : 'kept'}`);
+await runProgram('draw-secret', () => void parseCommandLine(command, process.argv.slice(2)));

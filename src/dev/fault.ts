@@ -1,41 +1,19 @@
-/**
- * `scripts/fault`: causes a fault in a running cluster, and prints what it did and how to undo it.
- */
-import { messageOf } from '../config/unknown-values.ts';
-import { keepDebuggerClosed } from '../process/debugger-signal.ts';
-import { guardOutput } from '../process/lost-output.ts';
+/** `synod fault`: causes a fault in a running cluster, and prints what it did and how to undo it. */
 import { unreachable } from '../kv/unreachable.ts';
-import { UsageError } from './command-line.ts';
-import { reportEarlyEnd } from './early-end.ts';
+import type { CalledAs } from './called-as.ts';
 import { checkRepairable } from './faults/corruption.ts';
-import {
-  type Action,
-  type FaultCommand,
-  HELP,
-  type LinkFault,
-  parseFaultCommand,
-  type ReplicaChoice,
-} from './faults/fault-command.ts';
+import type { Action, LinkFault, ReplicaChoice } from './faults/fault-actions.ts';
 import { heal } from './faults/heal.ts';
 import { causeLinkFault } from './faults/link-faults.ts';
 import { findMembers } from './faults/members.ts';
 import { reportWhenReady } from './faults/readiness.ts';
 import { statusLines } from './faults/status.ts';
-import { CLUSTER_COMMAND, FAULT } from './local-cluster/called-as.ts';
-import { composeCluster } from './local-cluster/compose-cluster.ts';
-import { askLauncher, type Harm } from './local-cluster/control.ts';
-import { folderOf } from './local-cluster/options.ts';
-import {
-  launcherCluster,
-  type ProcessAction,
-  type RunningCluster,
-} from './local-cluster/running-cluster.ts';
+import { type ClusterChoice, findCluster } from './local-cluster/cluster-choice.ts';
+import type { Harm } from './local-cluster/control.ts';
+import { dataFolder } from './local-cluster/data-folder.ts';
+import type { ProcessAction, RunningCluster } from './local-cluster/running-cluster.ts';
 import { findLeader } from './processes/replica-status.ts';
 import { poll } from './processes/wait.ts';
-
-keepDebuggerClosed();
-guardOutput();
-reportEarlyEnd();
 
 const LEADER_MS = 5_000;
 const UNDO: Readonly<Record<ProcessAction, string | undefined>> = {
@@ -49,18 +27,17 @@ function print(line: string): void {
   console.log(line);
 }
 
-/** The cluster that was named, or else the one that is running. */
-async function findCluster({ data, compose: isCompose }: FaultCommand): Promise<RunningCluster> {
-  const folder = folderOf(data);
-  if (!isCompose) {
-    const answer = await askLauncher(folder, { do: 'status' });
-    if (answer !== undefined) return launcherCluster(folder, data);
-    if (data !== undefined) throw new Error(`no cluster is running in ${folder}`);
-  }
-  const compose = composeCluster();
-  if (isCompose || (await compose.hasContainers())) return compose;
+export async function causeFault(
+  action: Action,
+  choice: ClusterChoice,
+  calledAs: CalledAs,
+): Promise<void> {
+  const cluster = await findCluster(choice, calledAs);
+  if (cluster !== undefined) return execute(cluster, action);
   throw new Error(
-    `no cluster is running: start one with "${CLUSTER_COMMAND}" or "docker compose up --wait"`,
+    choice.data === undefined
+      ? `no cluster is running: start one with "${calledAs.dev}" or "docker compose up --wait"`
+      : `no cluster is running in ${dataFolder(choice.data, calledAs)}`,
   );
 }
 
@@ -80,14 +57,14 @@ async function signal(cluster: RunningCluster, action: ProcessAction, who: Repli
   const { id, isLeader } = await findReplica(cluster, who);
   print(`${await cluster.carryOut(action, id)}${isLeader ? '; it was the leader' : ''}`);
   const undo = UNDO[action];
-  if (undo !== undefined) print(`undo: ${FAULT} ${undo} ${id}${cluster.options}`);
+  if (undo !== undefined) print(`undo: ${cluster.faultCommand(`${undo} ${id}`)}`);
   else await reportWhenReady(cluster, id, print);
 }
 
 async function changeLinks(cluster: RunningCluster, fault: LinkFault): Promise<void> {
   const affected = await causeLinkFault(cluster, fault, print);
   const links = affected === '' ? 'links' : `links ${affected}`;
-  if (fault.type !== 'heal') print(`undo: ${FAULT} heal ${links}${cluster.options}`);
+  if (fault.type !== 'heal') print(`undo: ${cluster.faultCommand(`heal ${links}`)}`);
 }
 
 async function harm(cluster: RunningCluster, who: ReplicaChoice, wanted: Harm): Promise<void> {
@@ -96,20 +73,18 @@ async function harm(cluster: RunningCluster, who: ReplicaChoice, wanted: Harm): 
   print(await cluster.harm(id, wanted));
   // A damaged replica may take long to become ready, and one with a full disk never does.
   if (wanted.type === 'corrupt') {
-    print(`undo: not needed, the replica repairs itself: ${FAULT} status${cluster.options}`);
+    print(`undo: not needed, the replica repairs itself: ${cluster.faultCommand('status')}`);
   } else if (wanted.type === 'fullDisk') {
-    print(`undo, together with all other faults: ${FAULT} heal${cluster.options}`);
+    print(`undo, together with all other faults: ${cluster.faultCommand('heal')}`);
   } else {
     await reportWhenReady(cluster, id, print);
     const isRight = wanted.type === 'offset' ? wanted.ms === 0 : wanted.rate === 1;
-    if (!isRight) print(`undo: ${FAULT} skew ${id} 0${cluster.options}`);
+    if (!isRight) print(`undo: ${cluster.faultCommand(`skew ${id} 0`)}`);
   }
 }
 
-async function carryOut(cluster: RunningCluster, action: Action): Promise<void> {
+async function execute(cluster: RunningCluster, action: Action): Promise<void> {
   switch (action.type) {
-    case 'help':
-      return print(HELP);
     case 'status':
       return (await statusLines(cluster)).forEach(print);
     case 'leader':
@@ -130,16 +105,4 @@ async function carryOut(cluster: RunningCluster, action: Action): Promise<void> 
     default:
       return unreachable(action);
   }
-}
-
-try {
-  const command = parseFaultCommand(process.argv.slice(2));
-  const { action } = command;
-  if (action.type === 'help') print(HELP);
-  else await carryOut(await findCluster(command), action);
-} catch (error) {
-  const isUsage = error instanceof UsageError;
-  const hint = isUsage ? ` (see ${FAULT} --help)` : '';
-  console.error(`fault: ${messageOf(error)}${hint}`);
-  process.exitCode = isUsage ? 2 : 1;
 }

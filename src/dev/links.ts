@@ -3,43 +3,45 @@
  * they are told through a Unix socket. The launcher runs this as a child process, and
  * docker-compose.yml as a service.
  */
-import { messageOf } from '../config/unknown-values.ts';
-import { keepDebuggerClosed } from '../process/debugger-signal.ts';
-import { readCommandLine, refuseUnused, UsageError } from './command-line.ts';
-import { reportEarlyEnd } from './early-end.ts';
+import {
+  parseCommandLine,
+  runProgram,
+  scriptCommand,
+} from '../process/command-line/program-run.ts';
+import { StrictOption } from '../process/command-line/strict-command.ts';
+import { UsageError } from '../process/exit-status.ts';
 import { linksRequestSchema } from './links/link-rules.ts';
 import { LinkService } from './links/link-service.ts';
 import { Links, type LinkTarget } from './links/links.ts';
 import { askAt, listenAt } from './local-cluster/unix-socket.ts';
 
-keepDebuggerClosed();
-reportEarlyEnd();
+interface LinksOptions {
+  /** The folder of the control socket. */
+  readonly door: string;
+  readonly host: string;
+  readonly link?: readonly string[];
+}
 
 const SOCKET = 'links.sock';
-const HELP = `usage: node dist/scripts/links.js --door DIR [--host HOST] --link ID=PORT:HOST:PORT ...
-       node dist/scripts/links.js --door DIR ask JSON
 
-  --door DIR   folder for the control socket, links.sock; whoever can write there controls the links
-  --host HOST  address on which the links listen (default: 127.0.0.1)
-  --link       port on which to listen for messages to a replica, and the address of that replica,
-               such as 2=7612:127.0.0.1:7611
-
-"ask" sends a request to the process that runs the links: {"do":"show"} or {"do":"set","links":[...]}.`;
-
-function parseOptions(argv: readonly string[]) {
-  const { given, values, positionals } = readCommandLine({
-    args: [...argv],
-    allowPositionals: true,
-    options: {
-      door: { type: 'string' },
-      host: { type: 'string', default: '127.0.0.1' },
-      link: { type: 'string', multiple: true, default: [] },
-      help: { type: 'boolean', short: 'h', default: false },
-    },
-  });
-  if (positionals[0] === 'ask') refuseUnused(given, (name) => name !== 'door', 'with ask');
-  return { ...values, positionals };
-}
+const linkOption = new StrictOption(
+  '--link <ID=PORT:HOST:PORT>',
+  'port on which to listen for messages to a replica, and the address of that replica, such as 2=7612:127.0.0.1:7611; repeat it for each one',
+);
+const command = scriptCommand(
+  'node dist/scripts/links.js',
+  'Runs the links between the replicas of a cluster.',
+  'Requests: {"do":"show"} or {"do":"set","links":[...]}.',
+)
+  .requiredOption(
+    '--door <dir>',
+    `folder for the control socket, ${SOCKET}; whoever can write there controls the links`,
+  )
+  .option('--host <host>', 'address on which the links listen', '127.0.0.1')
+  .addOption(linkOption.repeatable());
+const askCommand = command
+  .command('ask <json>')
+  .description('send a request to the process that runs the links');
 
 function parseLink(text: string): LinkTarget {
   const parts = /^([1-9])=(\d{1,5}):([\w.-]+):(\d{1,5})$/.exec(text);
@@ -79,19 +81,22 @@ async function ask(folder: string, text: string): Promise<void> {
   console.log(JSON.stringify(answer));
 }
 
-async function run(argv: readonly string[]): Promise<void> {
-  const { door, host, link, help, positionals } = parseOptions(argv);
-  if (help) return console.log(HELP);
-  if (door === undefined) throw new UsageError('--door is missing');
-  const [verb, text, ...more] = positionals;
-  if (verb === 'ask' && text !== undefined && more.length === 0) return ask(door, text);
-  if (verb !== undefined || link.length === 0) throw new UsageError('wrong arguments (see --help)');
-  await serve(door, host, link.map(parseLink));
-}
+// Without an action of its own, commander would insist on a subcommand.
+command.action(() => undefined);
 
-try {
-  await run(process.argv.slice(2));
-} catch (error) {
-  console.error(`links: ${messageOf(error)}`);
-  process.exit(error instanceof UsageError ? 2 : 1);
-}
+await runProgram('links', () => {
+  const {
+    door: folder,
+    host,
+    link = [],
+  } = parseCommandLine(command, process.argv.slice(2)).opts<LinksOptions>();
+  const [request] = askCommand.args;
+  if (request !== undefined) {
+    askCommand.refuseUnused((name) => name !== 'door', 'with ask');
+    return ask(folder, request);
+  }
+  if (link.length === 0) command.error('--link is missing');
+  return serve(folder, host, link.map(parseLink));
+});
+// Ports that were opened before a failure would keep the process alive.
+if (process.exitCode !== undefined) process.exit();

@@ -1,17 +1,20 @@
 /** The configuration of the replica that a restore or a recovery makes. */
+import type { ConfigSources } from '../config/setting-sources.ts';
 import { loadOwnMember, type OwnMember } from '../config/sole-member.ts';
+import { UsageError } from '../process/exit-status.ts';
 import type { NewCluster } from '../storage/directory/new-cluster.ts';
 
-type NewMember = OwnMember | { readonly type: 'refused'; readonly problems: readonly string[] };
+/** What comes next, once the new cluster is made. */
+export const NEXT_STEP = 'start this replica, then add others with "synod members add"';
 
-/** Like `loadOwnMember`. Whoever named no file is told how to. */
-export function loadNewMember(argv: readonly string[], ownFlags: readonly string[]): NewMember {
-  const own = loadOwnMember(argv, ownFlags);
-  const isNamed =
-    argv.some((word) => /^--config(=|$)/.test(word)) || process.env['SYNOD_CONFIG'] !== undefined;
-  if (own.type === 'member' || isNamed) return own;
+/** `file` is that of `--config`. Throws `UsageError`; whoever named no file is told how to. */
+export function loadNewMember(file: string | undefined, settings: ConfigSources): OwnMember {
+  const argv = file === undefined ? settings.argv : [`--config=${file}`, ...settings.argv];
+  const own = loadOwnMember({ ...settings, argv });
+  if (own.type === 'member') return own;
+  const isNamed = (file ?? settings.env['SYNOD_CONFIG']) !== undefined;
   const advice = 'name the configuration of the new replica: --config FILE (--help explains)';
-  return { type: 'refused', problems: [...own.problems, advice] };
+  throw new UsageError(own.problems.join('\n'), ...(isNamed ? [] : [advice]));
 }
 
 /** Lines for standard error, once the new cluster is made. */

@@ -1,25 +1,20 @@
 /**
- * `npm run recover -- --dir PATH [--dir PATH ...]`: for a cluster that has lost a majority of its
+ * `synod recover`: for a cluster that has lost a majority of its
  * replicas for good. Shows what the remaining data directories have for each slot, and changes
  * nothing in them. With `--write --config FILE` it makes a new cluster of one replica from the best
  * of that data, in the data directory named by the configuration. It also fences the remaining
  * directories, so that no replica can start on them.
- *
- *   status 0   the report was printed; with `--write`, the new directory is complete
- *   status 1   failed: a directory is in use, belongs to another cluster or cannot be identified, the
- *              new one is not empty, or the disk failed
- *   status 2   an option or the configuration is wrong
  */
 import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { messageOf } from '../config/unknown-values.ts';
-import { keepDebuggerClosed } from '../process/debugger-signal.ts';
 import { unknownFlag } from '../config/config.ts';
+import type { ConfigSources } from '../config/setting-sources.ts';
 import type { OwnMember } from '../config/sole-member.ts';
-import { FLAGS, parseArguments, type RecoveryArguments } from './arguments.ts';
-import { guardOutput } from '../process/lost-output.ts';
-import { loadNewMember, warningsOn } from './new-member.ts';
+import { messageOf } from '../config/unknown-values.ts';
+import { MAX_MEMBERS } from '../paxos/membership.ts';
+import { UsageError } from '../process/exit-status.ts';
+import { loadNewMember, NEXT_STEP, warningsOn } from './new-member.ts';
 import { rebuildCluster } from './rebuild-cluster.ts';
 import { planRecovery } from './plan.ts';
 import { slotLines, summaryLines, survivorLines } from './report.ts';
@@ -33,68 +28,62 @@ import {
 import { readSurvivors, refuseMixedDirectories } from './survivors.ts';
 import { refuseNonEmpty } from '../storage/directory/new-cluster.ts';
 
-keepDebuggerClosed();
+export interface RecoveryOptions {
+  readonly dir?: readonly string[];
+  /** Where to make copies. By default, in the system's temporary directory. */
+  readonly scratch?: string;
+  readonly slots?: boolean;
+  readonly write?: boolean;
+  readonly pastLost?: boolean;
+  readonly config?: string;
+}
 
-/** `synod recover` runs this file with its own name in place of the path. */
-const isCommand = process.argv[1]?.startsWith('synod ') === true;
-const CALL = isCommand ? 'synod recover' : 'npm run recover --';
-const EXAMPLES = `
-Examples:
-  synod recover --dir /var/lib/synod                 changes nothing yet
-  synod recover --dir /var/lib/synod --write --config new-1.json
-`;
-const HELP = `usage: ${CALL} --dir PATH [--dir PATH ...] [--slots] [--scratch PATH]
-       ${CALL} --dir PATH [--dir PATH ...] --write [--past-lost] --config FILE
-                          [--SETTING VALUE ...]
-
-Shows what is left of a cluster that has lost a majority of its replicas for good, and changes
-nothing. With --write it makes a new cluster of one replica from the best of it.
-docs/guide/operations.md describes the whole procedure.
-
-  --dir PATH       a remaining data directory; repeat it for each one
-  --slots          report every slot separately
-  --scratch PATH   where to make copies; by default the system's temporary directory
-
-  --write          create the data directory named in the configuration, and fence the remaining
-                   ones, so that no replica can start on them
-  --past-lost      also recover the slots after a lost one
-  --config FILE    the configuration of the new replica; its dataDir must be empty or missing
-  --SETTING VALUE  any setting of a replica: ${isCommand ? 'synod serve' : 'npm start --'} --help lists them
-  --help
-
-Status 0: done; 1: failed; 2: an option or the configuration is wrong.
-${isCommand ? EXAMPLES : ''}`;
-const ADD = isCommand ? '"synod members add"' : 'POST /v1/cluster/members';
 const CLUSTER_ID_BYTES = 16;
 const INTERRUPTED = 1;
-
-function refuse(...problems: readonly string[]): void {
-  for (const problem of problems) process.stderr.write(`${problem}\n`);
-  process.exitCode = 2;
-}
 
 function print(lines: readonly string[]): void {
   for (const line of lines) process.stdout.write(`${line}\n`);
 }
 
-async function main(argv: readonly string[]): Promise<void> {
-  if (argv.includes('--help') || argv.includes('-h')) return void process.stdout.write(HELP);
-  const parsed = parseArguments(argv, (flag) => unknownFlag(flag, FLAGS));
-  if (parsed.type === 'refused') return refuse(parsed.problem, '--help explains');
-  const own = parsed.writes ? loadNewMember(parsed.rest, FLAGS) : undefined;
-  if (own?.type === 'refused') return refuse(...own.problems);
-  const roots = parsed.dirs.map(rootOf);
+export async function recover(options: RecoveryOptions, settings: ConfigSources): Promise<void> {
+  checkOptions(options, settings);
+  const own = options.write === true ? loadNewMember(options.config, settings) : undefined;
+  try {
+    await withCopies(options, own);
+  } catch (error) {
+    if (error instanceof UsageError) throw error;
+    throw new Error(`not recovered: ${messageOf(error)}`, { cause: error });
+  }
+}
+
+function checkOptions(options: RecoveryOptions, { argv, otherFlags = [] }: ConfigSources): void {
+  const { config, dir = [], pastLost, write } = options;
+  const flags = argv.map((word) => word.replace(/=.*/s, ''));
+  const unknown = flags.map((flag) => unknownFlag(flag, [...otherFlags, '--help'])).find(Boolean);
+  if (unknown !== undefined) throw new UsageError(unknown);
+  if (dir.length === 0) throw new UsageError('--dir: name at least one data directory');
+  if (dir.length > MAX_MEMBERS) throw new UsageError(`--dir: at most ${MAX_MEMBERS} directories`);
+  if (config !== undefined) flags.unshift('--config');
+  if (pastLost === true) flags.unshift('--past-lost');
+  if (write !== true && flags.length > 0) {
+    throw new UsageError(`${flags[0]}: can only be used with --write`);
+  }
+}
+
+/** `own` is the new replica; without it, this only reports. */
+async function withCopies(options: RecoveryOptions, own: OwnMember | undefined): Promise<void> {
+  const roots = (options.dir ?? []).map(rootOf);
   const twice = roots.find((root, at) => roots.indexOf(root) !== at);
-  if (twice !== undefined) return refuse(`--dir: ${twice} is given twice`);
+  if (twice !== undefined) throw new UsageError(`--dir: ${twice} is given twice`);
   if (own !== undefined) {
     refuseNonEmpty(own.dataDir, 'a recovery needs an empty directory');
     refuseWithin(resolve(own.dataDir), roots);
   }
-  const scratch = openScratch(parsed.scratch, roots);
+  const scratch = openScratch(options.scratch, roots);
   const closers: Closers = [];
   removeOnSignals(scratch);
   try {
-    await recover({ roots, parsed, own, scratch, closers });
+    await reportAndRebuild({ roots, options, own, scratch, closers });
   } finally {
     for (let close = closers.pop(); close !== undefined; close = closers.pop()) await close();
     scratch.remove();
@@ -103,7 +92,7 @@ async function main(argv: readonly string[]): Promise<void> {
 
 interface Recovery {
   readonly roots: readonly string[];
-  readonly parsed: RecoveryArguments;
+  readonly options: RecoveryOptions;
   readonly own: OwnMember | undefined;
   readonly scratch: Scratch;
   /**
@@ -112,7 +101,8 @@ interface Recovery {
   readonly closers: Closers;
 }
 
-async function recover({ closers, own, parsed, roots, scratch }: Recovery): Promise<void> {
+async function reportAndRebuild(recovery: Recovery): Promise<void> {
+  const { closers, options, own, roots, scratch } = recovery;
   print([`making copies in ${scratch.path}, which are deleted afterwards`]);
   const directories: SurvivingDirectory[] = [];
   for (const [at, root] of roots.entries()) {
@@ -122,9 +112,9 @@ async function recover({ closers, own, parsed, roots, scratch }: Recovery): Prom
   }
   refuseMixedDirectories(directories);
   const read = await readSurvivors(directories);
-  const plan = planRecovery(read, parsed);
+  const plan = planRecovery(read, { pastLost: options.pastLost === true });
   for (const survivor of read.survivors) print(survivorLines(survivor, read));
-  print([...slotLines(plan, parsed.listsSlots), ...summaryLines(plan, read)]);
+  print([...slotLines(plan, options.slots === true), ...summaryLines(plan, read)]);
   if (own === undefined) return;
   const { address, dataDir, replicaId } = own;
   const clusterId = randomBytes(CLUSTER_ID_BYTES).toString('hex');
@@ -143,7 +133,7 @@ async function recover({ closers, own, parsed, roots, scratch }: Recovery): Prom
     `fenced: ${roots.join(', ')}`,
     `new cluster ${clusterId}, epoch ${made.membership.epoch}: only replica ${replicaId}, in ${dataDir}, ` +
       `with everything up to slot ${made.appliedUpTo}; its revisions start above ${made.revision}`,
-    `start this replica, then add others with ${ADD}`,
+    NEXT_STEP,
   ]);
   process.stderr.write(warningsOn(own, made));
 }
@@ -155,12 +145,4 @@ function removeOnSignals(scratch: Scratch): void {
       process.exit(INTERRUPTED);
     });
   }
-}
-
-guardOutput();
-try {
-  await main(process.argv.slice(2));
-} catch (error) {
-  process.stderr.write(`not recovered: ${messageOf(error)}\n`);
-  process.exitCode = 1;
 }

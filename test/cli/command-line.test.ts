@@ -1,14 +1,15 @@
 /** No command ignores a word that it was given. The tests walk the whole tree of commands. */
-import type { Command } from 'commander';
-import { expect, onTestFinished, test } from 'vitest';
-import { pathOf, readCommandLine } from '../../src/cli/command-line.ts';
+import { expect, test } from 'vitest';
 import { buildProgram, runCommand } from '../../src/cli/program.ts';
-import { isProgram } from '../../src/cli/programs.ts';
+import type { StrictCommand } from '../../src/process/command-line/strict-command.ts';
+import { readCommandLine } from '../../src/process/command-line/word-reader.ts';
+import { CommandError } from '../../src/process/exit-status.ts';
+import { parsedCommand } from './parsed-command.ts';
 
-const all = (command: Command): readonly Command[] => [command, ...command.commands.flatMap(all)];
+const all = (one: StrictCommand): readonly StrictCommand[] => [one, ...one.commands.flatMap(all)];
 
 /** A program whose output is kept. */
-function watched(): { readonly program: Command; said(): string } {
+function watched(): { readonly program: StrictCommand; said(): string } {
   let said = '';
   const write = (text: string) => void (said += text);
   const program = buildProgram();
@@ -17,43 +18,56 @@ function watched(): { readonly program: Command; said(): string } {
 }
 
 const { program } = watched();
-const commands = program.commands.flatMap(all);
 
 function read(...words: readonly string[]) {
-  const { args, command, options, program: run } = readCommandLine(program, words);
-  return { command: pathOf(command).join(' '), options, args, program: run };
+  const { command, ...sorted } = readCommandLine(program, words);
+  return { command: command.path.join(' '), ...sorted };
 }
 
+/** The exit status, and what was said. */
 async function run(line: string): Promise<string> {
-  onTestFinished(() => void (process.exitCode = undefined));
   const one = watched();
-  await runCommand(line.split(' '), one.program);
-  return `${process.exitCode ?? 0}: ${one.said()}`;
+  try {
+    await runCommand(one.program, line.split(' '));
+    return `0: ${one.said()}`;
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    return `${error.status}: ${one.said()}${[error.message, ...error.hints].join('\n')}`;
+  }
 }
 
-/** Each command with all the arguments that it takes. Programs read their own words. */
-const TREE = commands
-  .filter((one) => !isProgram(pathOf(one).join(' ')))
-  .map((command) => {
-    const args = command.registeredArguments
-      .map((one) => one.name())
-      .filter((one) => one !== 'command');
-    const options = [...command.options, ...program.options];
-    return { name: pathOf(command).join(' '), args, full: [...pathOf(command), ...args], options };
-  });
+/** Each command with all the arguments that it takes. */
+const TREE = program.commands.flatMap(all).map((command) => {
+  const { allOptions: options, path, scope, takesSettings } = command;
+  const args = command.registeredArguments
+    .map((one) => one.name())
+    .filter((one) => one !== 'command');
+  const { isStandalone } = scope;
+  return {
+    name: path.join(' '),
+    args,
+    full: [...path, ...args],
+    options,
+    isStandalone,
+    takesSettings,
+  };
+});
 
 /** Its meaning as JSON, or the refusal. */
 function outcome(...words: readonly string[]): string {
   try {
     return JSON.stringify(read(...words));
   } catch (error) {
-    return String(error);
+    return error instanceof CommandError
+      ? [error.message, ...error.hints].join('\n')
+      : String(error);
   }
 }
 
 test.each(TREE)('$name uses one more word, or refuses it by name', ({ full, name }) => {
   const uses: Record<string, RegExp> = {
     del: /"args":\["keys","surplus"\]/,
+    'fault partition': /"args":\["group","surplus"\]/,
     lock: /"program":\["surplus"\]/,
     elect: /"program":\["surplus"\]/,
   };
@@ -62,31 +76,38 @@ test.each(TREE)('$name uses one more word, or refuses it by name', ({ full, name
 });
 
 test.each(TREE)('$name keeps both values of an option, or refuses it', ({ full, options }) => {
-  for (const { long = '', variadic } of options.filter(({ required }) => required)) {
-    const both = variadic
-      ? `["${long}=a","${long}=b"]`
-      : `${long} is given twice, as "a" and as "b"`;
-    const expected = long === '--endpoints' ? '["--endpoints=a,b"]' : both;
-    expect(outcome(...full, long, 'a', `${long}=b`)).toContain(expected);
-    expect(read(...full, long, 'a', long, 'a').options).toEqual([`${long}=a`]);
+  for (const { isRepeatable, long = '', variadic } of options.filter(({ required }) => required)) {
+    const both =
+      variadic || isRepeatable
+        ? `["${long}=a","${long}=b"]`
+        : `${long} is given twice, as "a" and as "b"`;
+    expect(outcome(...full, long, 'a', `${long}=b`)).toContain(both);
+    const same = read(...full, long, 'a', long, 'a').options;
+    expect(same).toEqual(Array(isRepeatable ? 2 : 1).fill(`${long}=a`));
   }
 });
 
 test.each(TREE)('$name takes no option for a value, and no value for a switch', (one) => {
   for (const { long = '', required } of one.options) {
-    const words = required ? [long, '--json'] : [`${long}=false`];
-    const advice = required ? `write  ${long}=--json` : `${long} takes no value`;
-    expect(outcome(...one.full, ...words)).toContain(advice);
+    for (const next of ['--help', long]) {
+      const words = required ? [long, next] : [`${long}=false`];
+      const advice = required ? `write  ${long}=${next}` : `${long} takes no value`;
+      expect(outcome(...one.full, ...words)).toContain(advice);
+    }
   }
 });
 
-test.each(TREE)('$name refuses a word that only begins like an option', ({ full }) => {
+test.each(TREE)('$name refuses a word that only begins like an option', (one) => {
+  const { full, takesSettings } = one;
   for (const word of ['-Vx7q', '-hunter2', '-Vh', '-yes', '-l0l!', '-5x', '--versions']) {
-    expect(outcome(...full, word)).toContain(`unknown option '${word}'`);
+    // The configuration refuses a setting that does not exist.
+    const isSetting = takesSettings && word.startsWith('--');
+    const expected = isSetting ? `"settings":["${word}"]` : `unknown option '${word}'`;
+    expect(outcome(...full, word)).toContain(expected);
   }
 });
 
-test.each(TREE.filter(({ args }) => args.length > 0))(
+test.each(TREE.filter(({ args, isStandalone }) => args.length > 0 && !isStandalone))(
   '$name fails if what may be an argument asks for help or the version',
   ({ full }) => {
     for (const word of ['-V', '--version', '-h', '--help']) {
@@ -101,12 +122,18 @@ test.each(TREE)('$name has a help', async ({ name }) => {
   expect(await run(`${name} -h`)).toMatch(usage);
 });
 
-test.each(program.commands.map((one) => one.name()).filter(isProgram))(
-  '%s is not skipped if an option comes first',
+test.each(['dev', 'serve', 'restore', 'recover', 'fault', 'learn'])(
+  '%s takes no option of the clients',
   async (name) => {
-    expect(await run(`--json ${name} file`)).toMatch(/^2: synod: .* must be the first word/);
+    expect(await run(`--json ${name} file`)).toMatch(/^2: --json has no effect with/);
+    expect(await run(`help ${name}`)).not.toContain('--endpoints');
   },
 );
+
+test('endpoints add up', () => {
+  const words = 'get k --endpoints a --endpoints b,c'.split(' ');
+  expect(parsedCommand(words).optsWithGlobals()).toEqual({ endpoints: 'a,b,c' });
+});
 
 test.each([
   ['put k -5', { args: ['k', '-5'] }],
@@ -121,6 +148,10 @@ test.each([
   ['lock job npm run x -- --json', { program: ['npm', 'run', 'x', '--', '--json'] }],
   ['lock job -- curl --json a', { options: [], program: ['curl', '--json', 'a'] }],
   ['lock -- -job -- ls', { args: ['-job'], program: ['ls'] }],
+  ['restore --data-dir d - --a=b --c', { args: ['-'], settings: ['--data-dir=d', '--a=b', '--c'] }],
+  ['serve --check --log-level debug', { options: ['--check'], settings: ['--log-level=debug'] }],
+  ['fault --data d skew 2 -5', { command: 'fault skew', args: ['2', '-5'], options: ['--data=d'] }],
+  ['fault kill 2 --help', { command: 'fault kill', wantsHelp: true }],
   ['watch --prefix a -- sh -c b', { args: [], program: ['sh', '-c', 'b'] }],
 ])('%s has one meaning', (line, meaning) => {
   expect(read(...line.split(' '))).toMatchObject(meaning);
@@ -128,7 +159,7 @@ test.each([
 
 test.each([
   ['put k -Xmx1g', 'goes after --:  synod put [OPTIONS] -- ARGUMENTS'],
-  ['put k hello world', 'quote a text that has spaces'],
+  ['put k hello world', 'quote a string that has spaces'],
   ['put k -- -x --ttl 5s', 'options go before --'],
   ['put k v --tll 5s', 'did you mean --ttl?'],
   ['put k v --ttl', '--ttl needs a value'],
@@ -142,12 +173,27 @@ test.each([
   ['watch k --json -- cat', '--json has no effect with a COMMAND'],
   ['watch a b -- cat', '"b" would be ignored'],
   ['help dev now', '"now" would be ignored'],
+  ['get k --endpoints=,', '--endpoints is empty'],
+  ['fault status --json', "unknown option '--json'"],
+  ['dev --json', '--json: unknown flag'],
+  ['dev --fersh', 'did you mean --fresh?'],
+  ['dev --log-level', '--log-level needs a value'],
+  ['restore a --file b', 'name one backup, not a and b'],
+  ['recover', 'name at least one'],
+  ['recover --dir', '--dir needs a value'],
+  ['recover --dir a b', '--dir PATH --dir PATH'],
+  ['recover --dir . --dir .', 'is given twice'],
+  ['recover --dir a --slot', 'did you mean --slots?'],
+  ['recover --dir a --past-lost', '--past-lost: can only be used with --write'],
+  ['recover --dir a --config c', '--config: can only be used with --write'],
+  ['recover --dir a --log-level info', '--log-level: can only be used with --write'],
+  [`recover${' --dir a'.repeat(65)}`, 'at most 64 directories'],
   ['help nothing', "unknown command 'nothing'"],
   ['certs nowhere --curl', '--curl has no effect'],
   ['completion bash --json', 'a script is not JSON'],
 ])('%s is refused', async (line, advice) => {
   const said = await run(line);
-  expect(said).toMatch(/^2: synod: /);
+  expect(said).toMatch(/^2: /);
   expect(said).toContain(advice);
 });
 

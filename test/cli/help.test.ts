@@ -1,7 +1,7 @@
 /** Somebody with a terminal and `synod --help` finds what they need. */
 import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
-import { readCommandLine } from '../../src/cli/command-line.ts';
+import { readCommandLine } from '../../src/process/command-line/word-reader.ts';
 import { buildProgram } from '../../src/cli/program.ts';
 
 function helpOf(command: Command): string {
@@ -55,12 +55,8 @@ test.each([
   ['members ad 4', 'add'],
   ['access slef', 'self'],
   ['lease shwo', 'show'],
+  ['fault partitoin 1', 'partition'],
 ])('a mistyped command gets the one that was probably meant: %s', (typed, meant) => {
-  let said = '';
-  const misled = buildProgram();
-  for (const command of all(misled)) {
-    command.configureOutput({ writeErr: (text) => void (said += text) });
-  }
-  expect(() => readCommandLine(misled, typed.split(' '))).toThrow('unknown command');
-  expect(said).toMatch(new RegExp(`^synod: unknown command '\\w+'; did you mean ${meant}\\?`));
+  const refusal = new RegExp(`^unknown command '\\w+'; did you mean ${meant}\\?`);
+  expect(() => readCommandLine(program, typed.split(' '))).toThrow(refusal);
 });

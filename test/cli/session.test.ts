@@ -5,7 +5,7 @@ import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { renewToken } from '../../src/cli/cluster/access.ts';
 import { lock, untilSignal } from '../../src/cli/coordination/lock.ts';
-import { EXIT } from '../../src/cli/exit-status.ts';
+import { EXIT } from '../../src/process/exit-status.ts';
 import { openSession } from '../../src/cli/session.ts';
 import { startStore } from '../client/store.ts';
 import { makeFolder } from '../support/pipe.ts';

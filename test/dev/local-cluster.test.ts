@@ -12,7 +12,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { loadConfig } from '../../src/config/config.ts';
-import { UsageError } from '../../src/dev/command-line.ts';
+import { UsageError } from '../../src/process/exit-status.ts';
+import { CHECKOUT } from '../../src/dev/called-as.ts';
 import { askLauncher, openControlSocket } from '../../src/dev/local-cluster/control.ts';
 import {
   addressesOf,
@@ -23,8 +24,14 @@ import {
   readShape,
 } from '../../src/dev/local-cluster/data-folder.ts';
 import { logView } from '../../src/dev/local-cluster/log-view.ts';
-import { parseClusterOptions, shapeFor } from '../../src/dev/local-cluster/options.ts';
+import { clusterOptions, shapeFor } from '../../src/dev/local-cluster/options.ts';
 import { drawSecret } from '../../src/dev/processes/secret-file.ts';
+import { parsedCommand } from '../cli/parsed-command.ts';
+
+function parseClusterOptions(words: readonly string[], env: NodeJS.ProcessEnv = {}) {
+  const dev = parsedCommand(['dev', ...words]);
+  return clusterOptions(dev.opts(), { ...dev.settingSources, env }, CHECKOUT);
+}
 
 function makeFolder(): string {
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-folder-'));

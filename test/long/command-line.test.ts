@@ -9,9 +9,7 @@ const COMMANDS = [
   'src/main',
   'src/restore',
   'src/recover',
-  ...['cluster', 'demo', 'fault', 'learn', 'links', 'draw-secret', 'damage-data'].map(
-    (name) => `scripts/${name}`,
-  ),
+  ...['cluster', 'fault', 'links', 'draw-secret', 'damage-data'].map((name) => `scripts/${name}`),
   ...readdirSync('scripts')
     .filter((name) => name.endsWith('.ts'))
     .map((name) => `scripts/${path.basename(name, '.ts')}`),
@@ -24,7 +22,7 @@ function run(command: string, ...args: readonly string[]) {
 test.each(COMMANDS)('%s prints its options with --help', (command) => {
   const { status, stderr, stdout } = run(command, '--help');
   expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
-  expect(stdout).toMatch(/^usage: /);
+  expect(stdout).toMatch(/^usage: /i);
   expect(stdout).toContain('--');
 });
 
@@ -81,7 +79,7 @@ test('npm run check prints its help without a build', () => {
 describe('a restore', () => {
   test.each([
     [['--config', 'config/replica-1.json'], '--file: name the backup'],
-    [['--config', 'config/replica-1.json', '--file'], '--file: name the backup'],
+    [['--config', 'config/replica-1.json', '--file'], '--file needs a value'],
     [['--config', 'config/replica-1.json', '--fiel', 'x'], 'did you mean --file?'],
     [['--config', 'config/replica-1.json', '--file', 'x', '--check'], 'only work with npm start'],
     [['--file', 'x'], 'replicaId: is required'],

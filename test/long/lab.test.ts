@@ -54,7 +54,11 @@ test.each([
 test.each([
   ['6', 'name one lab, from 1 to 5, not "6"'],
   ['--reset', 'name one lab, from 1 to 5'],
-  ['1 --lang fr', '--lang: must be one of en, zh, zh-CN, not "fr"'],
+  [
+    '1 --lang fr',
+    "option '--lang <language>' argument 'fr' is invalid. It must be one of en, zh, zh-CN.\n" +
+      '  ("npm run lab -- --help" says more)',
+  ],
 ])('it refuses %s', (args, problem) => {
   expect(lab(directory(), args)).toBe(`lab: ${problem}\nstatus 2`);
 });

@@ -2,19 +2,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 
-test('each program that may run for long keeps the debugger closed', () => {
-  const scripts = readdirSync('scripts')
-    .filter((name) => name.endsWith('.ts'))
-    .map((name) => `scripts/${name}`);
-  const others = [
-    'src/cli/main.ts',
-    'src/recovery/restore.ts',
-    'src/recovery/recover.ts',
-    'src/cli/learn.ts',
-    ...['cluster', 'demo', 'fault', 'links'].map((name) => `src/dev/${name}.ts`),
-  ];
-  const open = [...scripts, ...others].filter(
-    (file) => !/^keepDebuggerClosed\(\);$/m.test(readFileSync(file, 'utf8')),
-  );
-  expect(open).toEqual([]);
+test('each program keeps the debugger closed', () => {
+  const scripts = readdirSync('scripts').filter((name) => name.endsWith('.ts'));
+  const programs = [...scripts.map((name) => `scripts/${name}`), 'src/dev/links.ts'];
+  expect(
+    programs.filter((file) => !/^await runProgram\(/m.test(readFileSync(file, 'utf8'))),
+  ).toEqual([]);
+  for (const file of ['src/process/command-line/program-run.ts', 'src/cli/start.ts']) {
+    expect(readFileSync(file, 'utf8')).toMatch(/^ +keepDebuggerClosed\(\);$/m);
+  }
 });

@@ -96,24 +96,24 @@ it('reports an undecided history with the reason', async () => {
 
 it.each([
   ['no model', [], '--model'],
-  ['another model', ['--model', 'queue', 'x'], '--model: must be one of etcd-register, kv,'],
-  ['no file', ['--model', 'kv'], 'no FILE'],
+  ['another model', ['--model', 'queue', 'x'], 'It must be one of etcd-register, kv,'],
+  ['no file', ['--model', 'kv'], "missing required argument 'file'"],
   ['another option', ['--model', 'kv', '--fast', 'x'], '--fast'],
   [
     'no steps',
     ['--model', 'kv', '--steps', '0', 'x'],
-    '--steps: must be a whole number, 1 or more, not "0"',
+    "'--steps <N>' argument '0' is invalid. It must be a whole number, 1 or more",
   ],
 ])('refuses %s', async (_, args, message) => {
   const { status, stdout, stderr } = await check(...args);
   expect([status, stdout]).toEqual([2, '']);
   expect(stderr).toContain(message);
-  expect(stderr).toContain('usage: npm run check-history');
+  expect(stderr).toContain('npm run check-history -- --help');
 });
 
 it('prints its help', async () => {
   const { status, stdout } = await check('--help');
-  expect([status, stdout]).toEqual([0, expect.stringContaining('usage: npm run check-history')]);
+  expect([status, stdout]).toEqual([0, expect.stringContaining('Usage: npm run check-history')]);
 });
 
 it('names the line that it cannot read, and continues with the next file', async () => {

@@ -133,9 +133,9 @@ describe('restore', () => {
 
   test.each([
     ['head -c -1 good | synod restore - --config new.json', 1, /truncated/],
-    ['synod restore good again --config new.json', 2, /not good and again/],
-    ['synod recover --dir . --write=no', 2, /--write: takes no value/],
-    ['synod recover --dir . again', 2, /again: write --dir before each/],
+    ['synod restore good again --config new.json', 2, /"again" would be ignored/],
+    ['synod recover --dir . --write=no', 2, /--write takes no value/],
+    ['synod recover --dir . again', 2, /"again" would be ignored.*--dir PATH --dir PATH/s],
   ])('%s fails, and leaves nothing', async (script, status, message) => {
     expect(await shell(script)).toMatchObject(failure(status, message));
     expect(newFiles()).toEqual([]);

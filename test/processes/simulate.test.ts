@@ -33,7 +33,7 @@ test('--minutes runs as many seeds as fit', { tags: 'long' }, () => {
 test('wrong options are reported with status 2', () => {
   const ran = simulate(DIST, directory(), '--seeds', 'many');
   expect(ran.stderr).toMatch(
-    /^--seeds: must be a whole number, from 1 to 2147483647, not "many"$/m,
+    /^simulate: .*--seeds.*'many' is invalid. It must be a whole number, from 1 to 2147483647\.$/m,
   );
   expect(ran).toMatchObject({ status: 2, stdout: '' });
   const missing = simulate(DIST, directory(), '--replay', 'nowhere.jsonl');

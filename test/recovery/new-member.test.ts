@@ -1,12 +1,11 @@
 import { expect, test } from 'vitest';
 import { loadNewMember } from '../../src/recovery/new-member.ts';
 
-function problemsWith(...argv: readonly string[]): string {
-  const own = loadNewMember(argv, []);
-  return own.type === 'refused' ? own.problems.join('\n') : '';
-}
-
 test('whoever names no configuration is told how to', () => {
-  expect(problemsWith('--replica-id', '1')).toContain('--config FILE');
-  expect(problemsWith('--config', 'package.json')).not.toContain('--config FILE');
+  const settings = { argv: ['--replica-id=1'], env: {} };
+  const hints = [expect.stringContaining('--config FILE')];
+  expect(() => loadNewMember(undefined, settings)).toThrow(expect.objectContaining({ hints }));
+  expect(() => loadNewMember('package.json', settings)).toThrow(
+    expect.objectContaining({ hints: [] }),
+  );
 });

@@ -10,7 +10,6 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { parseArguments } from '../../src/recovery/arguments.ts';
 import { openScratch } from '../../src/recovery/scratch-directory.ts';
 import { judge } from '../../src/recovery/verdicts.ts';
 import { stateNumberText } from '../../src/storage/directory/directory-files.ts';
@@ -249,31 +248,4 @@ test('copies are never made inside a directory that is read', async () => {
   expect(() => openScratch(root, [root])).toThrow('which must not be changed');
   expect(() => openScratch(join(root, 'log'), [root])).toThrow('which must not be changed');
   expect(() => openScratch(join(root, 'none'), [])).toThrow('cannot copy into');
-});
-
-describe('the command line', () => {
-  test('is parsed', () => {
-    const words = '--dir a --dir=b --slots --write --config c --past-lost --scratch d';
-    expect(parseArguments(words.split(' '))).toEqual({
-      type: 'arguments',
-      dirs: ['a', 'b'],
-      scratch: 'd',
-      listsSlots: true,
-      writes: true,
-      pastLost: true,
-      rest: ['--config', 'c'],
-    });
-  });
-
-  test.each([
-    ['', 'name at least one'],
-    ['--dir', '--dir: needs a path'],
-    ['--dir a --scratch b --scratch c', 'is given twice'],
-    ['--dir a --past-lost', 'can only be used with --write'],
-    ['--dir a --config c', '--config: can only be used with --write'],
-    ['--dir a '.repeat(65), 'at most 64 directories'],
-  ])('%j is refused', (words, problem) => {
-    const parsed = parseArguments(words.split(' ').filter((word) => word !== ''));
-    expect(parsed).toEqual({ type: 'refused', problem: expect.stringContaining(problem) });
-  });
 });

@@ -4,7 +4,7 @@
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { readCommandLine } from '../../src/cli/command-line.ts';
+import { readCommandLine } from '../../src/process/command-line/word-reader.ts';
 import { ImportFile } from '../../src/cli/keys/import-file.ts';
 import { buildProgram } from '../../src/cli/program.ts';
 import { FIRST_LEVEL, NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';

@@ -9,13 +9,15 @@ import { withinMs } from '../../src/dev/processes/wait.ts';
 
 const ENTRIES = [
   ...readdirSync('scripts').map((name) => path.join('scripts', name)),
-  ...['cluster', 'demo', 'fault', 'links'].map((name) => `src/dev/${name}.ts`),
-  ...['main', 'recovery/restore', 'recovery/recover'].map((name) => `src/${name}.ts`),
+  ...['links', 'draw-secret', 'damage-data'].map((name) => `src/dev/${name}.ts`),
+  ...readdirSync('src/cli/aliases').map((name) => `src/cli/aliases/${name}`),
+  'src/cli/main.ts',
+  'src/main.ts',
 ].filter((file) => file.endsWith('.ts'));
 
 /**
  * When nothing keeps Node alive, it exits with status 0, even if work is left. Only for a top-level
- * `await` does it report that, with the help of `src/dev/early-end.ts`.
+ * `await` does it report that, with the help of `src/process/early-end.ts`.
  */
 function notAwaited(text: string): readonly string[] {
   return text.match(/^ *(?:void )?(?:main|run)\([^;]*\)\s*\.(?:then|catch|finally)\(/gm) ?? [];
@@ -41,7 +43,7 @@ function timers(): number {
 describe('a script whose work cannot end', () => {
   test('fails with a message', () => {
     // The script has no types, so Node can run its source.
-    const guard = readFileSync('src/dev/early-end.ts', 'utf8');
+    const guard = readFileSync('src/process/early-end.ts', 'utf8');
     const run = (work: string) =>
       spawnSync(
         process.execPath,
@@ -64,7 +66,9 @@ describe('a script whose work cannot end', () => {
     }));
     const awaiting = texts.filter(({ text }) => /^ *(?:\S+ = )?await /m.test(text));
     expect(awaiting.length).toBeGreaterThan(5);
-    expect(awaiting.filter(({ text }) => !/^reportEarlyEnd\(\);$/m.test(text))).toEqual([]);
+    expect(awaiting.filter(({ text }) => !/^await runProgram\(/m.test(text))).toEqual([]);
+    const runner = readFileSync('src/process/command-line/program-run.ts', 'utf8');
+    expect(runner).toMatch(/^ +reportEarlyEnd\(\);$/m);
   });
 });
 

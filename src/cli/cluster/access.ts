@@ -5,7 +5,7 @@ import { messageOf } from '../../config/unknown-values.ts';
 import { needWholeOutput } from '../../process/lost-output.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
-import { CommandError, EXIT, usageError } from '../exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import type { Session } from '../session.ts';
 
 export interface TokenFileOptions {
@@ -122,7 +122,7 @@ export async function removeToken({ args, options, session }: Call<RemoveOptions
 /** Before anything is changed: the old text of a token ends when there is a new one. */
 function refuseExisting({ output }: TokenFileOptions): void {
   if (output === undefined || output === '-' || !existsSync(output)) return;
-  throw usageError(`--output: ${output} exists: name a new file, or - for standard output`);
+  throw new UsageError(`--output: ${output} exists: name a new file, or - for standard output`);
 }
 
 /** The server knows only its hash, so this is the only time that the text can be seen. */
@@ -152,7 +152,7 @@ async function showToken(
 }
 
 function tokenPath(name: string): string {
-  if (name === '') throw usageError('the name of the token is missing');
+  if (name === '') throw new UsageError('the name of the token is missing');
   return `${TOKENS}/${encodeURIComponent(name)}`;
 }
 
@@ -162,7 +162,7 @@ function rulesAndRate({ rate, read = [], write = [] }: RuleOptions): JsonObject 
     ...write.map((what) => ruleOf('write', what)),
   ];
   if (rules.length === 0) {
-    throw usageError('a token needs a rule: --read or --write, such as --write keys:app/');
+    throw new UsageError('a token needs a rule: --read or --write, such as --write keys:app/');
   }
   return {
     rules,
@@ -174,7 +174,7 @@ function ruleOf(allow: 'read' | 'write', what: string): JsonObject {
   const [, kind, prefix = ''] = WITH_PREFIX.exec(what) ?? [];
   if (kind !== undefined) return { allow, [kind]: prefix };
   if (WHOLE.test(what)) return { allow, [what]: true };
-  throw usageError(
+  throw new UsageError(
     `--${allow}: "${what}" is none of keys:PREFIX, locks:PREFIX, leases, cluster and access`,
   );
 }

@@ -27,7 +27,7 @@ import { StorageError } from '../../storage/database/storage-error.ts';
 import { syncDirectory } from '../../storage/directory/durable-file.ts';
 import { inputStream } from '../../storage/directory/input-stream.ts';
 import { checkBackup, type CheckedBackup } from '../../storage/directory/restore-backup.ts';
-import { CommandError, EXIT, usageError } from '../exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 
 export interface Target {
   readonly type: 'output' | 'stream' | 'file';
@@ -55,15 +55,15 @@ export function targetOf(name: string, mayReplace: boolean): Target {
   }
   if (found?.isDirectory() === true || name.endsWith(path.sep)) {
     const example = `synod backup ${path.join(name, 'today.backup')}`;
-    throw usageError(`${name} is a folder: name a file in it, as in "${example}"`);
+    throw new UsageError(`${name} is a folder: name a file in it, as in "${example}"`);
   }
   if (found === undefined) return { type: 'file', name };
   if (found.isFIFO() || found.isCharacterDevice() || DESCRIPTOR.test(name)) {
     return { type: 'stream', name };
   }
-  if (!found.isFile()) throw usageError(`${name} is a disk or a socket: name a file or a pipe`);
+  if (!found.isFile()) throw new UsageError(`${name} is a disk or a socket: name a file or a pipe`);
   if (mayReplace) return { type: 'file', name };
-  throw usageError(`${name} exists: choose another name, or replace it with --force`);
+  throw new UsageError(`${name} exists: choose another name, or replace it with --force`);
 }
 
 /** A name that ends in `.gz` gets the backup gzipped. */
@@ -153,5 +153,7 @@ function isSameFile(one: Stats, other: Stats): boolean {
 
 function refuseTerminal(fd: number): void {
   if (!isatty(fd)) return;
-  throw usageError('a backup is not written to a terminal: name a FILE, or pipe it to a program');
+  throw new UsageError(
+    'a backup is not written to a terminal: name a FILE, or pipe it to a program',
+  );
 }

@@ -8,7 +8,7 @@ import { inputStream } from '../../storage/directory/input-stream.ts';
 import { checkBackup, type CheckedBackup } from '../../storage/directory/restore-backup.ts';
 import type { Call } from '../command-tree.ts';
 import { parseDuration, parseWhole } from '../durations.ts';
-import { CommandError, EXIT, usageError } from '../exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { amount, Progress } from '../progress.ts';
 import { carryOut, type Session } from '../session.ts';
 import { PARTIAL, type Target, targetOf, writeBackup } from './backup-target.ts';
@@ -29,8 +29,9 @@ export async function backup(call: Call<BackupOptions>): Promise<void> {
   const { args, options, session } = call;
   const [place = ''] = args;
   if (options.every !== undefined) return backupBySchedule(call);
-  if (options.keep !== undefined) throw usageError('--keep belongs to --every');
-  if (place === '') throw usageError('name the file, or - for standard output: synod backup FILE');
+  if (options.keep !== undefined) throw new UsageError('--keep belongs to --every');
+  if (place === '')
+    throw new UsageError('name the file, or - for standard output: synod backup FILE');
   if (session.isCurl) return void (await session.read('/v1/snapshot'));
   await takeBackup(session, targetOf(place, options.force === true));
 }
@@ -48,7 +49,7 @@ async function backupBySchedule({ args, options, session }: Call<BackupOptions>)
   const keep = parseWhole('--keep', options.keep ?? DEFAULT_KEPT, 1);
   const [folder = ''] = args;
   if (folder === '' || folder === '-') {
-    throw usageError('name the folder: synod backup --every 1h DIR');
+    throw new UsageError('name the folder: synod backup --every 1h DIR');
   }
   if (session.isCurl) return void (await session.read('/v1/snapshot'));
   if (options.force === true) {

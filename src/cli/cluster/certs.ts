@@ -2,7 +2,7 @@
 import { makeCertificates } from '../../certificates/trial-certificates.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
-import { CommandError, EXIT, usageError } from '../exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 
 export interface CertsOptions {
   readonly host?: readonly string[];
@@ -13,14 +13,14 @@ export interface CertsOptions {
 
 export async function certs({ args, options, session }: Call<CertsOptions>): Promise<void> {
   const { out } = session;
-  if (args[0] === '-') throw usageError('certificates are several files: name a folder, not -');
+  if (args[0] === '-') throw new UsageError('certificates are several files: name a folder, not -');
   const made = await makeCertificates(args[0] ?? '', {
     hosts: options.host ?? [],
     name: options.name,
     days: options.days === undefined ? undefined : parseWhole('--days', options.days, 1),
     mayReplace: options.force,
   });
-  if (made.type === 'refused') throw usageError(made.problem);
+  if (made.type === 'refused') throw new UsageError(made.problem);
   if (made.type === 'exists') {
     throw new CommandError(EXIT.failed, `${made.file} exists`, [
       'make one with another name:  --name replica-2',

@@ -8,7 +8,7 @@ import {
   objectOf,
   textIn,
 } from '../../client/json.ts';
-import { CommandError } from '../exit-status.ts';
+import { CommandError } from '../../process/exit-status.ts';
 import type { Session } from '../session.ts';
 
 export interface Member {

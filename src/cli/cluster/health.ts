@@ -1,6 +1,6 @@
 /** `synod health`: exit status 8 if a check fails, for monitoring and scripts. */
 import type { Call } from '../command-tree.ts';
-import { EXIT } from '../exit-status.ts';
+import { EXIT } from '../../process/exit-status.ts';
 import { bestOf, type ClusterView, countVoters, viewFrom, votersSentence } from './cluster-view.ts';
 
 interface Check {

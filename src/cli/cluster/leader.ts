@@ -2,7 +2,7 @@
 import { numberIn, objectOf } from '../../client/json.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
-import { CommandError, EXIT } from '../exit-status.ts';
+import { CommandError, EXIT } from '../../process/exit-status.ts';
 import { type ClusterView, viewCluster } from './cluster-view.ts';
 import { type ChangeOptions, change } from './membership-change.ts';
 

@@ -2,7 +2,7 @@
 import { commandText } from '../../client/command-text.ts';
 import { isObject, listIn, objectOf } from '../../client/json.ts';
 import type { Call } from '../command-tree.ts';
-import { usageError } from '../exit-status.ts';
+import { UsageError } from '../../process/exit-status.ts';
 
 const HEAD = ['SLOT', 'BALLOT', 'STATE', 'ACCEPTED BY', 'COMMANDS'];
 /** Without a range, the last slots are shown. */
@@ -36,7 +36,7 @@ async function lastSlots(session: Call<object>['session']): Promise<SlotRange> {
 /** `7`, `7..9`, `7..` or `..9`; both ends are included. */
 function rangeOf(text: string): SlotRange {
   const [, from = '', dots, to = ''] = /^(\d*)(\.\.)?(\d*)$/.exec(text) ?? [];
-  if (from === '' && to === '') throw usageError(`"${text}" is no range of slots such as 7..9`);
+  if (from === '' && to === '') throw new UsageError(`"${text}" is no range of slots such as 7..9`);
   if (dots === undefined) return { from: Number(from), to: Number(from) };
   return { ...(from !== '' && { from: Number(from) }), ...(to !== '' && { to: Number(to) }) };
 }

@@ -3,7 +3,7 @@ import { type JsonObject, listIn, numberIn, objectOf, textIn } from '../../clien
 import type { Call } from '../command-tree.ts';
 import { apiDuration } from '../../client/item.ts';
 import { parseDuration, parseWhole } from '../durations.ts';
-import { CommandError, EXIT, usageError } from '../exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { shownKey } from '../keys/key-argument.ts';
 import type { Output } from '../output.ts';
 import type { Write } from '../session.ts';
@@ -87,7 +87,7 @@ async function noLease<T>(id: string, request: () => Promise<T>): Promise<T> {
 }
 
 function pathOf(id: string): string {
-  if (id === '') throw usageError('the id of the lease is missing');
+  if (id === '') throw new UsageError('the id of the lease is missing');
   return `${LEASES}/${encodeURIComponent(id)}`;
 }
 

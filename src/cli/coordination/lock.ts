@@ -3,7 +3,7 @@ import type { Lock } from '../../client/client.ts';
 import { messageOf } from '../../config/unknown-values.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWait, parseDuration } from '../durations.ts';
-import { CommandError, EXIT } from '../exit-status.ts';
+import { CommandError, EXIT } from '../../process/exit-status.ts';
 import { withPrograms } from './run-program.ts';
 
 export interface LockOptions {

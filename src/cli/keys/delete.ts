@@ -3,7 +3,7 @@ import { type Range, SynodError } from '../../client/client.ts';
 import { isObject, listIn, numberIn, objectOf } from '../../client/json.ts';
 import { keyField } from '../../client/names.ts';
 import type { Call } from '../command-tree.ts';
-import { CommandError, EXIT, usageError } from '../exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { refuseBeside } from '../option-pairs.ts';
 import { Progress } from '../progress.ts';
 import { type KeyOptions, keyArgument, keyPlace, keyWords } from './key-argument.ts';
@@ -26,16 +26,16 @@ export async function del(call: Call<DeleteOptions>): Promise<void> {
   const { end, prefix, start } = options;
   const flag = (['prefix', 'start', 'end'] as const).find((name) => options[name] !== undefined);
   if (flag !== undefined) {
-    if (args.length > 0) throw usageError(`give keys or --${flag}, not both`);
+    if (args.length > 0) throw new UsageError(`give keys or --${flag}, not both`);
     refuseBeside(options, 'key64', [flag]);
     if (options.ifRevision !== undefined || options.ifAbsent === true) {
-      throw usageError(`a condition needs a single key; --${flag} has none`);
+      throw new UsageError(`a condition needs a single key; --${flag} has none`);
     }
     if (start === '')
-      throw usageError('--start: must not be empty; leave it out to begin with the first key');
+      throw new UsageError('--start: must not be empty; leave it out to begin with the first key');
     return deleteRange(call, { prefix, start, end });
   }
-  if (args.length === 0) throw usageError('the key is missing: give KEY..., or --prefix P');
+  if (args.length === 0) throw new UsageError('the key is missing: give KEY..., or --prefix P');
   return args.length === 1 ? deleteOne(call, args[0] ?? '') : deleteSeveral(call);
 }
 
@@ -58,7 +58,7 @@ async function deleteOne({ options, session }: Call<DeleteOptions>, key: string)
 /** All in one revision, or none of them. */
 async function deleteSeveral({ args, options, session }: Call<DeleteOptions>): Promise<void> {
   if (options.ifRevision !== undefined || options.ifAbsent === true) {
-    throw usageError('a condition needs a single key; for several keys, use synod txn');
+    throw new UsageError('a condition needs a single key; for several keys, use synod txn');
   }
   const keys = [...new Set(args)].map((key) => keyArgument(key, options));
   await session.confirm(`Delete ${keys.length} keys?`, options);

@@ -1,6 +1,6 @@
 /** Says in the user's words why a request for one key was refused. */
 import { ConditionFailed, SynodError } from '../../client/client.ts';
-import { CommandError, EXIT } from '../exit-status.ts';
+import { CommandError, EXIT } from '../../process/exit-status.ts';
 import type { WriteOptions } from './write-options.ts';
 
 interface Refused {

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { isObject, type JsonObject, objectOf } from '../../client/json.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
-import { CommandError, EXIT } from '../exit-status.ts';
+import { CommandError, EXIT } from '../../process/exit-status.ts';
 import { type Output, wordOf } from '../output.ts';
 import { shellCommand } from '../shell-words.ts';
 import { type KeyOptions, keyPlace, keyWords, shownKey } from './key-argument.ts';

@@ -4,7 +4,7 @@ import { nearestOf } from '../../config/nearest-name.ts';
 import { isMediaType } from '../../http/request/headers.ts';
 import { MAX_TTL_MS } from '../../kv/lifetime.ts';
 import { msIn } from '../durations.ts';
-import { CommandError, EXIT } from '../exit-status.ts';
+import { CommandError, EXIT } from '../../process/exit-status.ts';
 import type { Located } from './import-json.ts';
 
 type Rule = readonly [holds: (value: unknown) => boolean, expected: string];

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { messageOf } from '../../config/unknown-values.ts';
 import { isStandardInput } from '../../storage/directory/input-stream.ts';
-import { CommandError, EXIT, usageError } from '../exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 
 /** More than this of a pipe waits in a temporary file. */
 const HELD_BYTES = 64 * 1024 * 1024;
@@ -20,17 +20,17 @@ export interface ImportInput {
 /** `-` or nothing is standard input. */
 export async function openImportInput(file: string | undefined): Promise<ImportInput> {
   if (file === undefined && process.stdin.isTTY) {
-    throw usageError('a file is missing: give a FILE, or - for standard input');
+    throw new UsageError('a file is missing: give a FILE, or - for standard input');
   }
   if (file === undefined || isStandardInput(file)) return kept(process.stdin);
   const handle = await open(file).catch((error: NodeJS.ErrnoException) => {
-    throw usageError(error.code === 'ENOENT' ? `there is no file ${file}` : error.message);
+    throw new UsageError(error.code === 'ENOENT' ? `there is no file ${file}` : error.message);
   });
   const stat = await handle.stat();
   if (stat.isFile()) return inFile(handle, stat.size);
   if (!stat.isDirectory()) return kept(handle.createReadStream());
   await handle.close();
-  throw usageError(`${file} is a folder: name a file in it`);
+  throw new UsageError(`${file} is a folder: name a file in it`);
 }
 
 function inFile(handle: FileHandle, bytes: number): ImportInput {

@@ -6,7 +6,7 @@ import { constants, isUtf8 } from 'node:buffer';
 import type { TextDecoder } from 'node:util';
 import { lineOfValue, readJsonValues } from '../../config/handwritten-json.ts';
 import { unpacked } from '../../storage/directory/input-stream.ts';
-import { CommandError, EXIT } from '../exit-status.ts';
+import { CommandError, EXIT } from '../../process/exit-status.ts';
 import { decoderFor } from '../input.ts';
 
 type Chunks = AsyncIterable<Buffer> | Iterable<Buffer>;

@@ -3,7 +3,7 @@ import { SynodError } from '../../client/client.ts';
 import { numberIn } from '../../client/json.ts';
 import type { Call } from '../command-tree.ts';
 import { msIn, parseDuration } from '../durations.ts';
-import { CommandError, EXIT, usageError } from '../exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { flagOf } from '../option-pairs.ts';
 import { amount, Progress } from '../progress.ts';
 import type { Session } from '../session.ts';
@@ -26,12 +26,15 @@ export async function importKeys(call: Call<ImportOptions>): Promise<number | vo
   const { args, options, session } = call;
   const { dryRun = false, fromConsul, fromEtcd } = options;
   if (fromEtcd !== undefined || fromConsul !== undefined) {
-    if (options.leased !== undefined) throw usageError('--leased is only for a FILE: leave it out');
+    if (options.leased !== undefined)
+      throw new UsageError('--leased is only for a FILE: leave it out');
     return (await import('./copy/copy.ts')).copyKeys(call);
   }
   const stray = Object.keys(options).find((name) => name !== 'dryRun' && name !== 'leased');
-  if (stray !== undefined) throw usageError(`${flagOf(stray)} needs --from-etcd or --from-consul`);
-  if (dryRun && session.isCurl) throw usageError('--curl has no effect with --dry-run: keep one');
+  if (stray !== undefined)
+    throw new UsageError(`${flagOf(stray)} needs --from-etcd or --from-consul`);
+  if (dryRun && session.isCurl)
+    throw new UsageError('--curl has no effect with --dry-run: keep one');
   const job = { session, leased: leasedOf(options.leased), input: await openImportInput(args[0]) };
   try {
     const count = await check(job, dryRun);
@@ -46,7 +49,7 @@ export async function importKeys(call: Call<ImportOptions>): Promise<number | vo
 function leasedOf(text: string | undefined): Leased | undefined {
   if (text === undefined || text === 'skip' || text === 'keep') return text;
   if (msIn(text) > 0) return parseDuration('--leased', text);
-  throw usageError(`--leased: "${text}" is not skip, keep or a duration such as 60s`);
+  throw new UsageError(`--leased: "${text}" is not skip, keep or a duration such as 60s`);
 }
 
 interface Job {
@@ -149,7 +152,7 @@ class Batch {
     const [first] = all;
     if (first === undefined) return;
     if (this.#session.isCurl && all.length < this.#total) {
-      throw usageError('--curl shows one request, and this file needs several');
+      throw new UsageError('--curl shows one request, and this file needs several');
     }
     try {
       await this.#send(first.put, all);

@@ -1,6 +1,6 @@
 /** `synod incr`. */
 import type { Call } from '../command-tree.ts';
-import { usageError } from '../exit-status.ts';
+import { UsageError } from '../../process/exit-status.ts';
 import { type KeyOptions, keyPlace } from './key-argument.ts';
 import { explained } from './explained-refusal.ts';
 import { conditionHeaders, type WriteOptions } from './write-options.ts';
@@ -9,7 +9,7 @@ export type IncrementOptions = KeyOptions & WriteOptions;
 
 export async function increment({ args, options, session }: Call<IncrementOptions>): Promise<void> {
   const [key = '', by = '1'] = args;
-  if (!/^[+-]?\d+$/.test(by)) throw usageError(`"${by}" is no whole number`);
+  if (!/^[+-]?\d+$/.test(by)) throw new UsageError(`"${by}" is no whole number`);
   const { path, query } = keyPlace(key, options);
   const answer = await explained({ key, undone: 'not changed', options }, () =>
     session.write('POST', path, {

@@ -2,7 +2,7 @@
 import { isObject } from '../../client/json.ts';
 import { fromBase64 } from '../../client/bytes.ts';
 import { type Key, type KeyTarget, keyTarget } from '../../client/names.ts';
-import { usageError } from '../exit-status.ts';
+import { UsageError } from '../../process/exit-status.ts';
 
 export interface KeyOptions {
   /** The keys are written in base64url. */
@@ -12,10 +12,10 @@ export interface KeyOptions {
 const BASE64URL = /^[\w-]+$/;
 
 export function keyArgument(text: string | undefined, { key64 = false }: KeyOptions): Key {
-  if (text === undefined || text === '') throw usageError('the key is missing');
+  if (text === undefined || text === '') throw new UsageError('the key is missing');
   if (key64) {
     if (BASE64URL.test(text)) return fromBase64(text);
-    throw usageError(`--key64: "${text}" is not base64url`);
+    throw new UsageError(`--key64: "${text}" is not base64url`);
   }
   return text;
 }

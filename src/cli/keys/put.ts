@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { numberIn, objectOf } from '../../client/json.ts';
 import { messageOf } from '../../config/unknown-values.ts';
 import type { Call } from '../command-tree.ts';
-import { usageError } from '../exit-status.ts';
+import { UsageError } from '../../process/exit-status.ts';
 import { readInput } from '../input.ts';
 import { type KeyOptions, keyPlace, keyWords } from './key-argument.ts';
 import { explained } from './explained-refusal.ts';
@@ -26,7 +26,7 @@ export async function put({ args, options, session }: Call<PutOptions>): Promise
   const { path, query } = keyPlace(key, options);
   const { lease, ttl } = options;
   if (lease !== undefined && ttl !== undefined) {
-    throw usageError('--ttl and --lease contradict each other: the key ends with its lease');
+    throw new UsageError('--ttl and --lease contradict each other: the key ends with its lease');
   }
   const headers = conditionHeaders(options);
   const lifetime = { ...ttlQuery(ttl), lease };
@@ -58,13 +58,13 @@ interface Value {
 }
 
 async function valueOf(text: string | undefined, { literal = false }: PutOptions): Promise<Value> {
-  if (literal && text === undefined) throw usageError('--literal needs a VALUE');
+  if (literal && text === undefined) throw new UsageError('--literal needs a VALUE');
   if (literal && text !== undefined) return { body: text, type: TEXT };
   if (text === undefined ? !process.stdin.isTTY : STANDARD_INPUT.includes(text)) {
     return { body: await readInput(), type: BYTES, isInput: true };
   }
   if (text === undefined) {
-    throw usageError('the value is missing: give a VALUE, - for standard input, or @FILE');
+    throw new UsageError('the value is missing: give a VALUE, - for standard input, or @FILE');
   }
   if (!text.startsWith('@')) return { body: text, type: TEXT };
   const file = text.slice(1);
@@ -72,6 +72,9 @@ async function valueOf(text: string | undefined, { literal = false }: PutOptions
     return { body: readFileSync(file), type: BYTES };
   } catch (error) {
     const why = messageOf(error);
-    throw usageError(`cannot read the value: ${why}`, 'to write this text itself, add --literal');
+    throw new UsageError(
+      `cannot read the value: ${why}`,
+      'to write this text itself, add --literal',
+    );
   }
 }

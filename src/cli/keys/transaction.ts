@@ -4,7 +4,7 @@ import { subjectOf } from '../../client/command-text.ts';
 import { isObject, type JsonObject, listIn, numberIn, objectOf } from '../../client/json.ts';
 import { readJson } from '../../config/handwritten-json.ts';
 import type { Call } from '../command-tree.ts';
-import { CommandError, EXIT, usageError } from '../exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { readTextFile } from '../input.ts';
 import type { Output } from '../output.ts';
 import { shownValue } from './get.ts';
@@ -32,9 +32,9 @@ export async function transaction(call: Call<WriteOptions>): Promise<void> {
 
 function parse(text: string): JsonObject {
   const read = readJson(text);
-  if (read.type === 'wrong') throw usageError(read.why.replace(/^is not/, 'this is not'));
+  if (read.type === 'wrong') throw new UsageError(read.why.replace(/^is not/, 'this is not'));
   if (isObject(read.value)) return read.value;
-  throw usageError('a transaction is a JSON object: {"if":[...],"then":[...],"else":[...]}');
+  throw new UsageError('a transaction is a JSON object: {"if":[...],"then":[...],"else":[...]}');
 }
 
 /** Names the guards that did not hold. */

@@ -7,7 +7,7 @@ import { printable } from '../../process/terminal-text.ts';
 import type { Call } from '../command-tree.ts';
 import { type Program, statusOf, withPrograms } from '../coordination/run-program.ts';
 import { parseWhole } from '../durations.ts';
-import { CommandError, EXIT, usageError } from '../exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { refuseBeside } from '../option-pairs.ts';
 import type { Output } from '../output.ts';
 import { shownValue } from './get.ts';
@@ -60,14 +60,14 @@ async function* changesOf(call: Call<WatchOptions>): AsyncGenerator<Change, void
   const { end, initial = false, prefix, start } = options;
   const isRange = (prefix ?? start ?? end) !== undefined;
   if (isRange !== (args[0] === undefined)) {
-    throw usageError(
+    throw new UsageError(
       'give either a KEY or --prefix P; an empty prefix stands for every key',
       'for a range, give --start, --end or both',
     );
   }
   refuseBeside(options, 'key64', ['prefix', 'start', 'end']);
   if (initial && options.since !== undefined) {
-    throw usageError('--initial and --since contradict each other');
+    throw new UsageError('--initial and --since contradict each other');
   }
   const range = isRange ? { prefix, start, end } : { key: keyArgument(args[0], options) };
   let since = options.since === undefined ? undefined : parseWhole('--since', options.since);

@@ -2,7 +2,7 @@
 import { encodeName } from '../../client/names.ts';
 import { apiDuration } from '../../client/item.ts';
 import { parseDuration, parseWhole } from '../durations.ts';
-import { usageError } from '../exit-status.ts';
+import { UsageError } from '../../process/exit-status.ts';
 
 export interface WriteOptions {
   readonly ifRevision?: string;
@@ -16,7 +16,7 @@ type Headers = Readonly<Record<string, string | undefined>>;
 
 export function conditionHeaders({ fence, ifAbsent, ifRevision }: WriteOptions): Headers {
   if (ifAbsent === true && ifRevision !== undefined) {
-    throw usageError('--if-absent and --if-revision contradict each other');
+    throw new UsageError('--if-absent and --if-revision contradict each other');
   }
   const revision = ifRevision === undefined ? undefined : parseWhole('--if-revision', ifRevision);
   return {
@@ -30,7 +30,7 @@ export function fenceHeader(fence: string | undefined): Headers {
   if (fence === undefined) return {};
   const [, name, number] = /^(.+)=(\d+)$/s.exec(fence) ?? [];
   if (name !== undefined) return { fence: `${encodeName(name)}=${number}` };
-  throw usageError(`--fence: "${fence}" is not NAME=NUMBER`);
+  throw new UsageError(`--fence: "${fence}" is not NAME=NUMBER`);
 }
 
 /** As the API writes it. */

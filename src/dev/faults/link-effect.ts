@@ -6,7 +6,7 @@ import type { LinkTable } from '../links/link-rules.ts';
 import type { RunningCluster } from '../local-cluster/running-cluster.ts';
 import { reachablePeers } from '../processes/replica-status.ts';
 import { poll } from '../processes/wait.ts';
-import type { LinkFault } from './fault-command.ts';
+import type { LinkFault } from './fault-actions.ts';
 import { findMembers, type Member, namesOf } from './members.ts';
 
 const SETTLE_MS = 8_000;

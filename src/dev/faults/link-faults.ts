@@ -4,7 +4,7 @@ import type { LinkRules, LinkTable, RuledLink } from '../links/link-rules.ts';
 import type { RunningCluster } from '../local-cluster/running-cluster.ts';
 import { findLeader } from '../processes/replica-status.ts';
 import { poll } from '../processes/wait.ts';
-import type { LinkChoice, LinkFault, ReplicaChoice } from './fault-command.ts';
+import type { LinkChoice, LinkFault, ReplicaChoice } from './fault-actions.ts';
 import { reportEffect } from './link-effect.ts';
 import { insertLinks } from './link-insertion.ts';
 import { findMembers } from './members.ts';

@@ -4,7 +4,6 @@
  * (docs/guide/operations.md). So a cluster without faults has no proxy that slows it down, and no
  * replica is restarted.
  */
-import { FAULT } from '../local-cluster/called-as.ts';
 import type { PeerAddress, RunningCluster } from '../local-cluster/running-cluster.ts';
 import { askReplica } from '../processes/replica-requests.ts';
 import { clusterStatus, type ClusterStatus, findLeader } from '../processes/replica-status.ts';
@@ -36,7 +35,7 @@ export async function insertLinks(cluster: RunningCluster): Promise<readonly str
   const site = await siteOf(cluster);
   const isOpen = (await cluster.links()) !== undefined;
   if (isOpen && areInserted(site)) return [];
-  checkAllRun(site, cluster.options);
+  checkAllRun(site, cluster);
   await waitForLeader(site, 'put in place');
   await cluster.openLinks();
   await moveMembers(site, 'link');
@@ -56,14 +55,14 @@ function areInserted(site: Site): boolean {
  * A replica that is down would bypass the links later, if a cut keeps it from learning new
  * addresses.
  */
-function checkAllRun({ replicas }: Site, options: string): void {
+function checkAllRun({ replicas }: Site, cluster: RunningCluster): void {
   const down = replicas.find(({ state }) => state !== 'running');
   if (down === undefined) return;
   const { id, state } = down;
   const action = state === 'paused' ? 'resume' : 'restart';
   throw new Error(
     `replica ${id} is ${state}, and the links can only be put in place while all replicas run. ` +
-      `Run this first: ${FAULT} ${action} ${id}${options}. Once the links are there, it may be down`,
+      `Run this first: ${cluster.faultCommand(`${action} ${id}`)}. Once the links are there, it may be down`,
   );
 }
 

@@ -2,7 +2,6 @@
  * Waits until replicas are ready, or fails at once if something keeps one from ever becoming ready.
  */
 import type { LinkTable } from '../links/link-rules.ts';
-import { FAULT } from '../local-cluster/called-as.ts';
 import type { RunningCluster } from '../local-cluster/running-cluster.ts';
 import { poll } from '../processes/wait.ts';
 import { findMembers, isSuspect, type Member, namesOf } from './members.ts';
@@ -11,6 +10,7 @@ const READY_MS = 30_000;
 /** The data directory is empty. The message also says how to replace the replica. */
 const REFUSED = /^replica \d+ of cluster \w+ refused this replica: /;
 const SUSPECT_PAGE = 'docs/guide/operations.md, "A replica may have forgotten votes"';
+const CUT_OFF = 'cut links separate it from every majority';
 /** States in the words of the launcher and of Docker. */
 const DOWN = new Set(['killed', 'ended', 'paused', 'exited', 'dead', 'created']);
 
@@ -39,9 +39,9 @@ export async function untilReady(cluster: RunningCluster, who: number | 'all'): 
     );
     for (const one of waiting) {
       const obstacle = obstacleOf(one, members, table);
-      if (obstacle !== undefined) {
-        throw new Error(`replica ${one.id} cannot become ready: ${obstacle}`);
-      }
+      if (obstacle === undefined) continue;
+      const advice = obstacle === CUT_OFF ? `: ${cluster.faultCommand('status')} shows them` : '';
+      throw new Error(`replica ${one.id} cannot become ready: ${obstacle}${advice}`);
     }
     [late] = waiting;
     return waiting.length === 0;
@@ -79,7 +79,7 @@ export function obstacleOf(
   const canLead = (leader: Member) =>
     isMajority(running.filter((member) => areLinked(leader, member)).length, members);
   if (running.some((leader) => areLinked(leader, one) && canLead(leader))) return undefined;
-  return `cut links separate it from every majority: ${FAULT} status shows them`;
+  return CUT_OFF;
 }
 
 /** Whether messages pass in both directions. */

@@ -13,7 +13,7 @@ import {
   FULL_BELOW_BYTES,
   fullDisks,
 } from './containers.ts';
-import { CLUSTER_COMMAND } from './called-as.ts';
+import type { CalledAs } from '../called-as.ts';
 import type { Harm } from './control.ts';
 import type { ProcessAction, RunningCluster } from './running-cluster.ts';
 
@@ -39,13 +39,13 @@ export interface ComposeCluster extends RunningCluster {
   hasContainers(): Promise<boolean>;
 }
 
-export function composeCluster(): ComposeCluster {
+export function composeCluster(calledAs: CalledAs): ComposeCluster {
   const knownDisks = new Map<string, boolean>();
   useCredentials({ token: process.env['SYNOD_ADMIN_TOKEN']?.trim() }, () =>
     console.error('the replicas need a token: set SYNOD_ADMIN_TOKEN'),
   );
   return {
-    options: ' --compose',
+    faultCommand: (action) => `${calledAs.fault} ${action} --compose`,
     async hasContainers() {
       try {
         return (await containers()).length > 0;
@@ -66,7 +66,7 @@ export function composeCluster(): ComposeCluster {
         return full.has(id) ? { ...replica, harm: ['its disk counts as full'] } : replica;
       });
     },
-    harm: harmContainer,
+    harm: (id, harm) => harmContainer(id, harm, calledAs),
     undoHarm: undoContainerHarm,
     async peerAddresses() {
       return (await containers()).map(({ id }) => ({
@@ -126,12 +126,12 @@ async function askLinks(request: LinksRequest): Promise<LinksAnswer> {
  * disk can only count as full, because of the replica's own watermarks. That needs a new container;
  * the data stays in its volume.
  */
-async function harmContainer(id: number, harm: Harm): Promise<string> {
+async function harmContainer(id: number, harm: Harm, { dev }: CalledAs): Promise<string> {
   switch (harm.type) {
     case 'offset':
     case 'rate':
       throw new Error(
-        `a container has the clock of its machine: use a cluster of "${CLUSTER_COMMAND}" for this fault`,
+        `a container has the clock of its machine: use a cluster of "${dev}" for this fault`,
       );
     case 'fullDisk':
       await checkRunning(id);

@@ -28,7 +28,7 @@ import {
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { z } from 'zod';
-import { IS_IN_ANY_FOLDER } from './called-as.ts';
+import type { CalledAs } from '../called-as.ts';
 import { type ReplicaPlan, writeConfig } from '../processes/cluster-layout.ts';
 import { drawSecret } from '../processes/secret-file.ts';
 
@@ -37,10 +37,11 @@ const HOST = '127.0.0.1';
 const PORTS_APART = 10;
 const FORMAT = 1;
 
-/** `data`: beside the `dist` of a checkout, or in the folder where `synod` was called. */
-export const DEFAULT_DATA_FOLDER = IS_IN_ANY_FOLDER
-  ? path.resolve('data')
-  : fileURLToPath(new URL('../../../../data', import.meta.url));
+/** By default `data`: in the folder where `synod` was called, or beside the `dist` of a checkout. */
+export function dataFolder(named: string | undefined, { isInstalled }: CalledAs): string {
+  if (named !== undefined || isInstalled) return path.resolve(named ?? 'data');
+  return fileURLToPath(new URL('../../../../data', import.meta.url));
+}
 
 export interface ClusterShape {
   readonly replicas: number;

@@ -1,8 +1,12 @@
 /** What the launcher prints when its cluster is ready: the addresses, and commands to try. */
-import { FAULT, IS_IN_ANY_FOLDER, SYNOD } from './called-as.ts';
+import { type CalledAs, SYNOD } from '../called-as.ts';
 import type { ReplicaAddress } from './data-folder.ts';
 
-export function greetingOf(addresses: readonly ReplicaAddress[], needsToken: boolean): string {
+export function greetingOf(
+  addresses: readonly ReplicaAddress[],
+  needsToken: boolean,
+  { fault, isInstalled }: CalledAs,
+): string {
   const urls = addresses.map(({ clientUrl }) => clientUrl);
   const lines = addresses.map(({ id, clientUrl, etcdPort, peerPort }) => {
     const etcd = etcdPort === undefined ? '' : `   etcd on ${etcdPort}`;
@@ -18,7 +22,7 @@ export function greetingOf(addresses: readonly ReplicaAddress[], needsToken: boo
     ...(needsToken ? ['-H "Authorization: Bearer $(cat "$SYNOD_TOKEN_FILE")"'] : []),
     ...(hasTls ? ['--cacert "$SYNOD_CACERT"'] : []),
   ].join(' ');
-  const commands = [...needs, ...(IS_IN_ANY_FOLDER ? commandsFor(urls) : requestsFor(urls, curl))];
+  const commands = [...needs, ...(isInstalled ? commandsFor(urls) : requestsFor(urls, curl))];
   return `
 ${lines.join('\n')}
 
@@ -28,7 +32,7 @@ ${lines.join('\n')}
 
   Or look at the cluster in a browser: ${urls[0] ?? ''}/ui/
 
-  Ctrl-C stops the cluster and keeps its data. To cause faults: ${FAULT} --help
+  Ctrl-C stops the cluster and keeps its data. To cause faults: ${fault} --help
 `;
 }
 

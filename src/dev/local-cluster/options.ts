@@ -1,98 +1,43 @@
-/** The command line of `npm run cluster`. */
-import path from 'node:path';
+/** The options of `synod dev`, and the cluster that follows from them. */
 import { flagKeptByNpm } from '../../config/npm-flags.ts';
-import { describeUnknownFlag } from '../../config/setting-sources.ts';
-import { optionalWholeNumber, readCommandLine, UsageError } from '../command-line.ts';
-import { CLUSTER_WITH, FAULT } from './called-as.ts';
-import { DEFAULT_DATA_FOLDER, type ClusterShape, hasLinks } from './data-folder.ts';
+import type { ConfigSources } from '../../config/setting-sources.ts';
+import { UsageError } from '../../process/exit-status.ts';
+import type { CalledAs } from '../called-as.ts';
+import { type ClusterShape, dataFolder, hasLinks } from './data-folder.ts';
 import { SETTINGS, type SharedSettings, sharedSettingsOf } from './shared-settings.ts';
 
 const DEFAULT_REPLICAS = 3;
-const MAX_REPLICAS = 9;
 const DEFAULT_PORT = 7600;
-const PORTS_OF_A_REPLICA = 10;
-const MAX_PORT = 65_535 - MAX_REPLICAS * PORTS_OF_A_REPLICA;
 
-export const CLUSTER_HELP = `usage: ${CLUSTER_WITH} [--replicas N] [--port BASE] [--data DIR] [--fresh]
-                   [--restore BACKUP] [--etcd] [--SETTING VALUE ...]
-
-Runs a cluster on this machine and prints its log. Press Ctrl-C to stop it. The next run continues
-with the same data.
-
-  --replicas N   number of replicas, 1 to 9 (default: that of the existing data, or ${DEFAULT_REPLICAS})
-  --port BASE    client port of replica 1 (default: that of the existing data, or ${DEFAULT_PORT}). Its peers
-                 use BASE+1. Replica 2 uses BASE+10 and BASE+11, and so on
-  --data DIR     folder for the data, the logs and the secret (default: ./data)
-  --fresh        delete the data of an earlier cluster first
-  --restore BACKUP
-                 begin a new cluster with the keys of this backup
-  --etcd         also serve clients of etcd, at each client port plus 2. The cluster keeps these ports
-  --help         print this help
-
-All replicas get the settings that you give here or in SYNOD_* variables, except for those that name
-members, addresses or directories. For example:
-
-  --admin-token-file FILE
-                 turn on access control; or set SYNOD_ADMIN_TOKEN
-  --tls-client-cert-file FILE --tls-client-key-file FILE
-                 serve clients with TLS. "synod certs DIR" makes such files. --tls-peer-* likewise
-  --log-level debug`;
-
-export interface ClusterOptions {
-  readonly isHelp: boolean;
-  readonly folder: string;
-  readonly fresh: boolean;
-  readonly etcd: boolean;
+/** As the user gave them. */
+export interface ClusterFlags {
+  readonly data?: string;
+  readonly fresh?: boolean;
+  readonly etcd?: boolean;
   /** The file of a backup. */
-  readonly restore: string | undefined;
-  readonly replicas: number | undefined;
-  readonly port: number | undefined;
-  readonly settings: SharedSettings;
+  readonly restore?: string;
+  readonly replicas?: number;
+  readonly port?: number;
 }
 
-const OPTIONS = {
-  replicas: { type: 'string' },
-  port: { type: 'string' },
-  data: { type: 'string' },
-  fresh: { type: 'boolean', default: false },
-  etcd: { type: 'boolean', default: false },
-  restore: { type: 'string' },
-  help: { type: 'boolean', short: 'h', default: false },
-} as const;
-/** These are no flags, and the refusal says why. */
-const SECRETS = ['--admin-token', '--secret'];
+export interface ClusterOptions extends ClusterFlags {
+  readonly folder: string;
+  readonly settings: SharedSettings;
+  readonly calledAs: CalledAs;
+}
 
 /** Throws `UsageError`. */
-export function parseClusterOptions(
-  argv: readonly string[],
-  env: NodeJS.ProcessEnv = {},
+export function clusterOptions(
+  flags: ClusterFlags,
+  sources: ConfigSources,
+  calledAs: CalledAs,
 ): ClusterOptions {
-  const secret = SECRETS.find((flag) => argv.some((word) => word.split('=', 1)[0] === flag));
-  if (secret !== undefined) throw new UsageError(describeUnknownFlag(secret, []));
-  const settings = SETTINGS.map(({ flag }) => [flag.slice(2), { type: 'string' }] as const);
-  const options = { ...Object.fromEntries(settings), ...OPTIONS };
-  const flags = [...Object.keys(options).map((name) => `--${name}`), ...SECRETS];
-  const kept = flagKeptByNpm(env, 'cluster', flags);
+  const { env, otherFlags = [] } = sources;
+  const all = [...SETTINGS.map(({ flag }) => flag), ...otherFlags, '--admin-token', '--secret'];
+  const kept = flagKeptByNpm(env, 'cluster', all);
   if (kept !== undefined) throw new UsageError(kept);
-  const { tokens, values } = readCommandLine({ args: [...argv], options, tokens: true });
-  const given = tokens.flatMap((token) => (token.kind === 'option' ? [token.name] : []));
-  const twice = given.find((name, at) => given.indexOf(name) < at);
-  if (twice !== undefined) throw new UsageError(`--${twice}: is given twice`);
-  return {
-    isHelp: values.help,
-    folder: folderOf(values.data),
-    fresh: values.fresh,
-    etcd: values.etcd,
-    restore: values.restore,
-    replicas: optionalWholeNumber('--replicas', values.replicas, { max: MAX_REPLICAS }),
-    port: optionalWholeNumber('--port', values.port, { max: MAX_PORT }),
-    settings: sharedSettingsOf(values, values.help ? {} : env),
-  };
-}
-
-export function folderOf(data: string | undefined): string {
-  if (data === '') throw new UsageError('--data: must not be empty');
-  return data === undefined ? DEFAULT_DATA_FOLDER : path.resolve(data);
+  const folder = dataFolder(flags.data, calledAs);
+  return { ...flags, folder, settings: sharedSettingsOf(sources), calledAs };
 }
 
 /** Throws if the options contradict the cluster that already exists in the folder. */
@@ -120,10 +65,10 @@ export function shapeFor(
   }
   const shape = { replicas, port, ...(tls.length === 0 ? {} : { tls }) };
   if (existing?.etcd === true) return existing;
-  if (!options.etcd) return shape;
+  if (options.etcd !== true) return shape;
   if (existing !== undefined && hasLinks(options.folder)) {
     throw new Error(
-      `links use the ports that --etcd needs: start without it, and run ${FAULT} heal first`,
+      `links use the ports that --etcd needs: start without it, and run ${options.calledAs.fault} heal first`,
     );
   }
   return { ...shape, etcd: true };

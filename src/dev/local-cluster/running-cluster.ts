@@ -1,10 +1,11 @@
 /**
  * A cluster on this machine to which faults can be done, run by the launcher or by Docker Compose.
  */
+import type { CalledAs } from '../called-as.ts';
 import type { LinksAnswer, LinkTable } from '../links/link-rules.ts';
 import { useCredentials } from '../processes/replica-requests.ts';
 import { askLauncher, type ControlAnswer, type ControlRequest, type Harm } from './control.ts';
-import { addressesOf, readShape } from './data-folder.ts';
+import { addressesOf, dataFolder, readShape } from './data-folder.ts';
 
 export type ProcessAction = 'kill' | 'restart' | 'pause' | 'resume';
 
@@ -28,8 +29,8 @@ export interface PeerAddress {
 
 /** Methods that return text say what was done. All of them throw if they cannot do it. */
 export interface RunningCluster {
-  /** The options by which `scripts/fault` finds this cluster, with a space in front. */
-  readonly options: string;
+  /** What to type for this action of `fault` on this cluster. */
+  faultCommand(action: string): string;
   replicas(): Promise<readonly RunningReplica[]>;
   carryOut(action: ProcessAction, id: number): Promise<string>;
   harm(id: number, harm: Harm): Promise<string>;
@@ -51,7 +52,9 @@ export interface RunningCluster {
 }
 
 /** `data` is the folder as the user named it; `undefined` for the default folder. */
-export function launcherCluster(folder: string, data: string | undefined): RunningCluster {
+export function launcherCluster(data: string | undefined, calledAs: CalledAs): RunningCluster {
+  const folder = dataFolder(data, calledAs);
+  const options = data === undefined ? '' : ` --data ${data}`;
   let hasCredentials = false;
   const ask = async (request: ControlRequest): Promise<ControlAnswer> => {
     const answer = await askLauncher(folder, request);
@@ -66,7 +69,7 @@ export function launcherCluster(folder: string, data: string | undefined): Runni
     return answer;
   };
   return {
-    options: data === undefined ? '' : ` --data ${data}`,
+    faultCommand: (action) => `${calledAs.fault} ${action}${options}`,
     async replicas() {
       return (await ask({ do: 'status' })).replicas ?? [];
     },

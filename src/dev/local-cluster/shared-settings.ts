@@ -1,13 +1,13 @@
 /**
- * The settings that `npm run cluster` passes on to all replicas, from its flags and its environment.
+ * The settings that `synod dev` passes on to all replicas, from its flags and its environment.
  * Those that it chooses itself are refused, so that none is dropped without a word.
  */
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
-import { loadConfig } from '../../config/config.ts';
-import { settingsOf } from '../../config/setting-sources.ts';
+import { loadConfig, unknownFlag } from '../../config/config.ts';
+import { type ConfigSources, settingsOf } from '../../config/setting-sources.ts';
 import { configSchema } from '../../config/settings-schema.ts';
-import { UsageError } from '../command-line.ts';
+import { UsageError } from '../../process/exit-status.ts';
 import type { Credentials } from '../processes/replica-requests.ts';
 import type { ReplicaAddress } from './data-folder.ts';
 import { REPLICA_MAIN } from './local-replica.ts';
@@ -34,25 +34,25 @@ export interface SharedSettings {
   readonly tls: readonly ('client' | 'peer')[];
 }
 
-/** `values` are those of the command line. Throws `UsageError`. */
-export function sharedSettingsOf(
-  values: Readonly<Record<string, unknown>>,
-  env: NodeJS.ProcessEnv,
-): SharedSettings {
-  const flags: string[] = [];
+/** Throws `UsageError`. */
+export function sharedSettingsOf({ argv, env, otherFlags = [] }: ConfigSources): SharedSettings {
+  const typed = argv.map((word) => word.replace(/=.*/s, ''));
+  for (const flag of typed) {
+    const unknown = unknownFlag(flag, [...otherFlags, '--help']);
+    if (unknown !== undefined) throw new UsageError(unknown);
+    if (argv.includes(flag)) throw new UsageError(`${flag} needs a value`);
+  }
   const given: string[] = [];
   for (const { flag, variable } of SETTINGS) {
-    const value = values[flag.slice(2)];
-    if (typeof value === 'string') flags.push(`${flag}=${value}`);
-    else if (env[variable] === undefined) continue;
+    if (!typed.includes(flag) && env[variable] === undefined) continue;
     given.push(flag);
     const instead = OWN.find(([names]) => names.test(flag))?.[1];
     if (instead === undefined) continue;
-    const what = value === undefined ? `${variable} must be unset` : `${flag} cannot be used`;
+    const what = typed.includes(flag) ? `${flag} cannot be used` : `${variable} must be unset`;
     throw new UsageError(`${what}: ${instead}`);
   }
   const hasTls = (port: string): boolean => given.some((flag) => flag.startsWith(`--tls-${port}-`));
-  return { flags, tls: (['client', 'peer'] as const).filter(hasTls) };
+  return { flags: argv, tls: (['client', 'peer'] as const).filter(hasTls) };
 }
 
 /**

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { freePorts } from '../../../src/dev/processes/ports.ts';
+import { CHECKOUT } from '../../../src/dev/called-as.ts';
 import { heal } from '../../../src/dev/faults/heal.ts';
 import { causeLinkFault } from '../../../src/dev/faults/link-faults.ts';
 import { insertLinks } from '../../../src/dev/faults/link-insertion.ts';
@@ -130,7 +131,7 @@ test(
   'the first link fault opens the links and moves the members there; heal moves them back',
   { tags: 'long' },
   async () => {
-    const cluster = composeCluster();
+    const cluster = composeCluster(CHECKOUT);
     const lines: string[] = [];
     const report = (line: string) => void lines.push(line);
     await causeLinkFault(cluster, { type: 'cut', from: 2, to: 'leader' }, report);
@@ -156,7 +157,7 @@ test(
 );
 
 test('links are inserted despite a concurrent membership change, but not while a replica is down', async () => {
-  const cluster = composeCluster();
+  const cluster = composeCluster(CHECKOUT);
   const away: RunningCluster = {
     ...cluster,
     replicas: async () =>
@@ -171,7 +172,7 @@ test('links are inserted despite a concurrent membership change, but not while a
 });
 
 test('heal does not wait for a removed replica, and still removes the links', async () => {
-  const cluster = composeCluster();
+  const cluster = composeCluster(CHECKOUT);
   const lines: string[] = [];
   await insertLinks(cluster);
   removed = 3;
@@ -182,7 +183,7 @@ test('heal does not wait for a removed replica, and still removes the links', as
 });
 
 test('a container is recreated so that its disk counts as full, and again to undo that', async () => {
-  const cluster = composeCluster();
+  const cluster = composeCluster(CHECKOUT);
   const shown = async () =>
     (await statusLines(cluster)).filter((line) => /counts as full/.test(line));
   expect(await cluster.undoHarm(2)).toBeUndefined();
@@ -196,7 +197,7 @@ test('a container is recreated so that its disk counts as full, and again to und
 });
 
 test('another container damages the files while the replica is stopped', async () => {
-  const done = await composeCluster().harm(2, { type: 'corrupt' });
+  const done = await composeCluster(CHECKOUT).harm(2, { type: 'corrupt' });
   expect(done).toBe(
     'replica 2 was stopped, damaged and started: 1 bits flipped of log/000005.log (9 bytes)',
   );
@@ -217,7 +218,7 @@ test.each([
   'a container that is %s refuses to %s, where compose would silently do nothing',
   async (state, action, why) => {
     become(2, state);
-    await expect(composeCluster().carryOut(action, 2)).rejects.toThrow(why);
+    await expect(composeCluster(CHECKOUT).carryOut(action, 2)).rejects.toThrow(why);
     expect(calls()).toEqual(['compose ps --all --format json']);
   },
 );
@@ -225,20 +226,26 @@ test.each([
 test('faults of disks and files need a running replica', async () => {
   become(2, 'exited');
   for (const type of ['fullDisk', 'corrupt'] as const) {
-    await expect(composeCluster().harm(2, { type })).rejects.toThrow('replica 2 is not running');
+    await expect(composeCluster(CHECKOUT).harm(2, { type })).rejects.toThrow(
+      'replica 2 is not running',
+    );
   }
-  await expect(composeCluster().carryOut('kill', 4)).rejects.toThrow('replica 4 has no container');
+  await expect(composeCluster(CHECKOUT).carryOut('kill', 4)).rejects.toThrow(
+    'replica 4 has no container',
+  );
   expect(new Set(calls())).toEqual(new Set(['compose ps --all --format json']));
 });
 
 test('a missing compose plugin is reported clearly', async () => {
   const [bin = ''] = (process.env['PATH'] ?? '').split(path.delimiter);
   writeFileSync(path.join(bin, 'docker'), '#!/bin/sh\necho "usage: docker COMMAND" >&2\nexit 1\n');
-  await expect(composeCluster().replicas()).rejects.toThrow(/^docker compose is not installed/);
+  await expect(composeCluster(CHECKOUT).replicas()).rejects.toThrow(
+    /^docker compose is not installed/,
+  );
 });
 
 test('the clock of a container cannot be changed', async () => {
-  await expect(composeCluster().harm(1, { type: 'offset', ms: 5 })).rejects.toThrow(
+  await expect(composeCluster(CHECKOUT).harm(1, { type: 'offset', ms: 5 })).rejects.toThrow(
     /has the clock of its machine/,
   );
 });

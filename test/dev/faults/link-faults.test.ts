@@ -1,6 +1,6 @@
 /** From a fault of links to their rules, and how its effect is recognised. No process runs. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import type { LinkFault } from '../../../src/dev/faults/fault-command.ts';
+import type { LinkFault } from '../../../src/dev/faults/fault-actions.ts';
 import { lastingEffect, settledEffect } from '../../../src/dev/faults/link-effect.ts';
 import { changeLinks } from '../../../src/dev/faults/link-faults.ts';
 import { activeFaults, linkLines } from '../../../src/dev/faults/status.ts';

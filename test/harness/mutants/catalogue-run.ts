@@ -4,7 +4,7 @@ import { baselineProblem } from './baseline.ts';
 import { CATALOGUE, OMISSIONS } from './catalogue.ts';
 import { SearchPool, type Outcome } from './search-pool.ts';
 import type { Mutant } from './mutant.ts';
-import { UsageError } from '../../../src/dev/command-line.ts';
+import { UsageError } from '../../../src/process/exit-status.ts';
 import type { Options } from './options.ts';
 import { plantMutations } from './planting.ts';
 import { seedRange, seedsFor } from './seeds.ts';

@@ -8,7 +8,7 @@ import { damagedHistory } from './damaged-history.ts';
 import type { Fault } from './fault.ts';
 import { LEADER_APART, OVERDUE_LEASE } from './faults/leader-apart.ts';
 import { LYING_DISKS, POWER_CUT_OF_ALL } from './faults/lying-disk.ts';
-import { oneOf } from '../../../src/dev/command-line.ts';
+import { UsageError } from '../../../src/process/exit-status.ts';
 import type { TortureOptions } from './options.ts';
 import { faultsOf, workloadsOf } from './plan.ts';
 import { plantedServer } from './planted.ts';
@@ -31,7 +31,10 @@ export async function runControls(options: TortureOptions, say: Say): Promise<bo
     if (wrong !== undefined) areRed = false;
   };
   const { name: only } = options;
-  if (only !== undefined) oneOf('--name', only, [...CONTROLS.map(({ name }) => name), DAMAGED]);
+  const names = [...CONTROLS.map(({ name }) => name), DAMAGED];
+  if (only !== undefined && !names.includes(only)) {
+    throw new UsageError(`--name: must be one of ${names.join(', ')}, not "${only}"`);
+  }
   for (const control of CONTROLS.filter(({ name }) => only === undefined || name === only)) {
     const tried = await runControl(control, options, say);
     say(describeTried(tried));

@@ -8,7 +8,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { atExit } from '../../../src/dev/processes/at-exit.ts';
 import { matrixCells, noteInMatrix, openCells, type MatrixCell, verdictSchema } from './matrix.ts';
-import { UsageError } from '../../../src/dev/command-line.ts';
+import { UsageError } from '../../../src/process/exit-status.ts';
 import { MAX_SEED, type TortureOptions } from './options.ts';
 import { RUNS } from './run-folder.ts';
 

@@ -1,52 +1,33 @@
 /** The options of `npm run torture`. */
+import { InvalidArgumentError } from 'commander';
 import {
+  listOf,
   oneOf,
-  readCommandLine,
-  refuseUnused,
-  UsageError,
+  positiveNumber,
   wholeNumber,
-} from '../../../src/dev/command-line.ts';
+} from '../../../src/process/command-line/option-values.ts';
+import { parseCommandLine, scriptCommand } from '../../../src/process/command-line/program-run.ts';
+import type { StrictCommand } from '../../../src/process/command-line/strict-command.ts';
 import { ETCD_SHARES, type EtcdShare } from './etcd/share.ts';
 import type { NetworkChoice } from './network.ts';
 
 const PROFILES = ['quick', 'matrix', 'soak', 'controls'] as const;
 export type Profile = (typeof PROFILES)[number];
 
-export const HELP = `usage: npm run torture -- [--workload W1,W4] [--fault N1,N5] [--minutes M] [options]
-       npm run torture -- --profile quick|matrix|soak|controls [options]
+const ABOUT =
+  'Starts a real cluster whose replicas talk through a proxy, runs clients and faults against it at the ' +
+  'same time, heals all faults, and checks what the clients saw. The folder runs/NAME/TIME gets the ' +
+  'history, the verdict, the logs of the replicas and report.html. runs/latest is the last run. ' +
+  'To step through a run, open its trace.jsonl with "npx synod learn runs".';
+const EPILOGUE = `Profiles:
+  quick     3 minutes: all workloads, with faults of processes, the network and disks
+  matrix    one run for each pair of a workload and faults that is not green yet
+  soak      60 minutes: all workloads and all faults at once
+  controls  runs that must be red, because something is broken on purpose
 
-Starts a real cluster whose replicas talk through a proxy, runs clients and faults against it at the
-same time, heals all faults, and checks what the clients saw. The folder runs/NAME/TIME gets the
-history, the verdict, the logs of the replicas and report.html. runs/latest is the last run.
-To step through a run, open its trace.jsonl in the page of "npx synod learn runs".
-
-  --workload LIST  numbers or names, or "all", which is W10: all workloads at once, each slower;
-                   default: W1,W4
-  --fault LIST     numbers or names, "all", or "none"; default: N1,N3,N5,N8
-  --minutes M      how long faults occur; default: 1
-  --seed N         the seed of all random choices; default: a random one
-  --replicas N     3, 5 or 7; default: 3
-  --etcd SHARE     how many calls go through the etcd port, over gRPC and JSON: none, some or all;
-                   default: some
-  --name NAME      the name of the folder; default: made of the workloads and faults
-  --network WHERE  loopback, namespaces (a network namespace for each replica), or auto: namespaces
-                   if this host allows them; default: auto
-  --keep-data      keep the data of the replicas even after a green run
-  --list           list the workloads and the faults, and run nothing
-
-  --profile quick     3 minutes: all workloads, with faults of processes, the network and disks
-  --profile matrix    one run for each pair of a workload and faults that is not green yet
-  --profile soak      60 minutes: all workloads and all faults at once
-  --profile controls  runs that must be red, because something is broken on purpose
-  --jobs N            how many runs of the matrix at a time; default: 1
-  --table             print the results of the matrix so far, and run nothing
-  --again LIST        with the matrix: repeat runs with these faults, even if they were green
-
-Exit status 0: everything is green (controls: red); 1: it is not; 2: wrong options; 4: skipped.
-`;
+Exit status 0: everything is green (controls: red); 1: it is not; 2: wrong options; 4: skipped.`;
 
 export interface TortureOptions {
-  readonly isHelp: boolean;
   readonly isList: boolean;
   readonly isTable: boolean;
   readonly profile: Profile | undefined;
@@ -64,6 +45,19 @@ export interface TortureOptions {
   readonly again: readonly string[];
 }
 
+interface Flags extends Pick<TortureOptions, 'replicas' | 'etcd' | 'network' | 'jobs'> {
+  readonly workload?: readonly string[];
+  readonly fault?: readonly string[];
+  readonly minutes?: number;
+  readonly seed?: number;
+  readonly name?: string;
+  readonly keepData?: boolean;
+  readonly list?: boolean;
+  readonly profile?: Profile;
+  readonly table?: boolean;
+  readonly again?: readonly string[];
+}
+
 const MAX_MINUTES = 24 * 60;
 export const MAX_SEED = 2 ** 31 - 1;
 const MAX_JOBS = 16;
@@ -75,79 +69,84 @@ const UNUSED: Readonly<Record<string, readonly string[]>> = {
   controls: ['workload', 'fault', 'jobs', 'again'],
 };
 
+function tortureCommand(): StrictCommand {
+  const names = listOf(String);
+  return scriptCommand('npm run torture --', ABOUT, EPILOGUE)
+    .option(
+      '--workload <list>',
+      'numbers or names, or "all", which is W10: all workloads at once, each slower (default: W1,W4)',
+      names,
+    )
+    .option('--fault <list>', 'numbers or names, "all", or "none" (default: N1,N3,N5,N8)', names)
+    .option('--minutes <M>', 'how long faults occur (default: 1)', positiveNumber(MAX_MINUTES))
+    .option(
+      '--seed <N>',
+      'the seed of all random choices (default: a random one)',
+      wholeNumber({ max: MAX_SEED }),
+    )
+    .option('--replicas <N>', '3, 5 or 7', oneOf(REPLICAS), 3)
+    .option(
+      '--etcd <share>',
+      'how many calls go through the etcd port, over gRPC and JSON: none, some or all',
+      oneOf(ETCD_SHARES),
+      'some',
+    )
+    .option(
+      '--name <name>',
+      'the name of the folder (default: made of the workloads and faults)',
+      folderName,
+    )
+    .option(
+      '--network <where>',
+      'loopback, namespaces (a network namespace for each replica), or auto: namespaces if this host allows them',
+      oneOf(NETWORKS),
+      'auto',
+    )
+    .option('--keep-data', 'keep the data of the replicas even after a green run')
+    .option('--list', 'list the workloads and the faults, and run nothing')
+    .option('--profile <name>', 'one of those below', oneOf(PROFILES))
+    .option(
+      '--jobs <N>',
+      'how many runs of the matrix at a time',
+      wholeNumber({ max: MAX_JOBS }),
+      1,
+    )
+    .option('--table', 'print the results of the matrix so far, and run nothing')
+    .option(
+      '--again <list>',
+      'with the matrix: repeat runs with these faults, even if they were green',
+      names,
+    );
+}
+
 export function readOptions(args: readonly string[]): TortureOptions {
-  const { given, values } = parse(args);
-  const unused = UNUSED[values.profile ?? ''] ?? ['jobs', 'again'];
-  if (values.list) refuseUnused(given, (name) => name !== 'list', 'with --list');
-  if (values.table) refuseUnused(given, (name) => !/^(table|profile)$/.test(name), 'with --table');
-  const when =
-    values.profile === undefined ? 'without --profile matrix' : `with --profile ${values.profile}`;
-  refuseUnused(given, (name) => unused.includes(name), when);
+  const command = tortureCommand();
+  const flags = parseCommandLine(command, args).opts<Flags>();
+  const { again = [], etcd, jobs, list = false, network, profile, replicas, table = false } = flags;
+  const unused = UNUSED[profile ?? ''] ?? ['jobs', 'again'];
+  if (list) command.refuseUnused((name) => name !== 'list', 'with --list');
+  if (table) command.refuseUnused((name) => !/^(table|profile)$/.test(name), 'with --table');
+  const when = profile === undefined ? 'without --profile matrix' : `with --profile ${profile}`;
+  command.refuseUnused((name) => unused.includes(name), when);
   return {
-    isHelp: values.help,
-    isList: values.list,
-    isTable: values.table,
-    profile:
-      values.profile === undefined ? undefined : oneOf('--profile', values.profile, PROFILES),
-    workloads: listOf(values.workload),
-    faults: listOf(values.fault),
-    minutes: values.minutes === undefined ? undefined : minutesOf(values.minutes),
-    seed:
-      values.seed === undefined
-        ? Math.floor(Math.random() * MAX_SEED)
-        : wholeNumber('--seed', values.seed, { max: MAX_SEED }),
-    replicas: replicasOf(values.replicas),
-    etcd: oneOf('--etcd', values.etcd, ETCD_SHARES),
-    name: values.name === undefined ? undefined : nameOf(values.name),
-    network: oneOf('--network', values.network, NETWORKS),
-    keepsData: values['keep-data'],
-    jobs: wholeNumber('--jobs', values.jobs, { max: MAX_JOBS }),
-    again: listOf(values.again) ?? [],
+    isList: list,
+    isTable: table,
+    profile,
+    workloads: flags.workload,
+    faults: flags.fault,
+    minutes: flags.minutes,
+    seed: flags.seed ?? Math.floor(Math.random() * MAX_SEED),
+    replicas,
+    etcd,
+    name: flags.name,
+    network,
+    keepsData: flags.keepData === true,
+    jobs,
+    again,
   };
 }
 
-function parse(args: readonly string[]) {
-  return readCommandLine({
-    args: [...args],
-    options: {
-      help: { type: 'boolean', short: 'h', default: false },
-      list: { type: 'boolean', default: false },
-      table: { type: 'boolean', default: false },
-      profile: { type: 'string' },
-      workload: { type: 'string' },
-      fault: { type: 'string' },
-      minutes: { type: 'string' },
-      seed: { type: 'string' },
-      replicas: { type: 'string', default: '3' },
-      etcd: { type: 'string', default: 'some' },
-      name: { type: 'string' },
-      network: { type: 'string', default: 'auto' },
-      'keep-data': { type: 'boolean', default: false },
-      jobs: { type: 'string', default: '1' },
-      again: { type: 'string' },
-    },
-  });
-}
-
-function listOf(text: string | undefined): readonly string[] | undefined {
-  return text?.split(',').map((name) => name.trim());
-}
-
-function minutesOf(text: string): number {
-  const minutes = Number(text);
-  if (/^\d+(\.\d+)?$/.test(text) && minutes > 0 && minutes <= MAX_MINUTES) return minutes;
-  throw new UsageError(
-    `--minutes: must be a number above 0, at most ${MAX_MINUTES}, not "${text}"`,
-  );
-}
-
-function replicasOf(text: string): number {
-  const found = REPLICAS.find((number) => String(number) === text);
-  if (found !== undefined) return found;
-  throw new UsageError(`--replicas: must be one of ${REPLICAS.join(', ')}, not "${text}"`);
-}
-
-function nameOf(text: string): string {
+function folderName(text: string): string {
   if (/^[a-z0-9][a-z0-9-]{0,63}$/i.test(text)) return text;
-  throw new UsageError(`--name: must be 1 to 64 letters, digits or hyphens, not "${text}"`);
+  throw new InvalidArgumentError('It must be 1 to 64 letters, digits or hyphens.');
 }

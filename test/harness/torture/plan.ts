@@ -2,7 +2,7 @@
 import type { Fault } from './fault.ts';
 import type { Needs } from './needs.ts';
 import { FAULTS, findFault } from './faults/catalogue.ts';
-import { UsageError } from '../../../src/dev/command-line.ts';
+import { UsageError } from '../../../src/process/exit-status.ts';
 import type { TortureOptions } from './options.ts';
 import { findWorkload, WORKLOADS } from './workloads/catalogue.ts';
 import { partsOf, type Workload } from './workload.ts';

@@ -27,8 +27,8 @@ describe('the options of the benchmark', () => {
     [['--systems', 'synod,consul'], 'must be one of synod, etcd, etcd-grpc'],
     [['--operations', 'delete'], 'must be one of'],
     [['--connections', '1,,2'], 'whole number'],
-    [['--unheard-of'], 'Unknown option'],
-    [['stray'], 'Unexpected argument'],
+    [['--unheard-of'], 'unknown option'],
+    [['stray'], 'too many arguments'],
   ])('are refused if wrong: %j', (args, why) => {
     expect(() => parseOptions(args)).toThrow(why);
   });

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { nodeFetch } from '../../../client/tls.ts';
 import { compareKeys, type Key } from '../../../kv/key.ts';
-import { CommandError, EXIT } from '../../exit-status.ts';
+import { CommandError, EXIT } from '../../../process/exit-status.ts';
 import { amount } from '../../progress.ts';
 import { connectionFailure, noAnswer } from './source-failure.ts';
 import type { Source, SourceKey, SourcePlace, SourceView } from './source.ts';

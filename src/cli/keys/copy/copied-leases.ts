@@ -8,7 +8,7 @@ import { SynodError } from '../../../client/client.ts';
 import { durationMs } from '../../../client/item.ts';
 import { textIn } from '../../../client/json.ts';
 import { MAX_TTL_MS } from '../../../kv/lifetime.ts';
-import { CommandError, EXIT } from '../../exit-status.ts';
+import { CommandError, EXIT } from '../../../process/exit-status.ts';
 import type { Session } from '../../session.ts';
 import { Outdated, type Source } from './source.ts';
 

@@ -1,5 +1,5 @@
 /** The options of `synod import` for a running source, and the source that they name. */
-import { usageError } from '../../exit-status.ts';
+import { UsageError } from '../../../process/exit-status.ts';
 import { readNamed } from '../../named-file.ts';
 import { readTlsFiles } from '../../tls-files.ts';
 import type { EtcdUser } from './etcd-source.ts';
@@ -25,18 +25,18 @@ export interface CopyOptions {
 export async function sourceOf(options: CopyOptions, timeoutMs: number): Promise<Source> {
   const { fromConsul, fromEtcd, fromPasswordFile, fromTokenFile, fromUser } = options;
   if (fromEtcd !== undefined && fromConsul !== undefined) {
-    throw usageError('give --from-etcd or --from-consul, not both');
+    throw new UsageError('give --from-etcd or --from-consul, not both');
   }
   if (fromEtcd !== undefined) {
     if (fromTokenFile !== undefined) {
-      throw usageError('--from-token-file is for Consul; etcd takes --from-user');
+      throw new UsageError('--from-token-file is for Consul; etcd takes --from-user');
     }
     const place = { ...placeOf('--from-etcd', fromEtcd, options), timeoutMs };
     const { EtcdSource } = await import('./etcd-source.ts');
     return new EtcdSource(place, userOf(options));
   }
   if (fromUser !== undefined || fromPasswordFile !== undefined) {
-    throw usageError('a user and a password are for etcd; Consul takes --from-token-file');
+    throw new UsageError('a user and a password are for etcd; Consul takes --from-token-file');
   }
   const place = { ...placeOf('--from-consul', fromConsul ?? '', options), timeoutMs };
   const { ConsulSource } = await import('./consul-source.ts');
@@ -49,15 +49,18 @@ function placeOf(
   options: CopyOptions,
 ): Omit<SourcePlace, 'timeoutMs'> {
   const url = URL.canParse(text) ? new URL(text) : undefined;
-  if (text.includes('@')) throw usageError(`${option}: the URL must not hold a user or a password`);
+  if (text.includes('@'))
+    throw new UsageError(`${option}: the URL must not hold a user or a password`);
   if (url === undefined || !/^https?:$/.test(url.protocol) || url.href !== `${url.origin}/`) {
     const example = `http://127.0.0.1:${option === '--from-etcd' ? 2379 : 8500}`;
-    throw usageError(`${option}: "${text}" is not the URL of one server; write it like ${example}`);
+    throw new UsageError(
+      `${option}: "${text}" is not the URL of one server; write it like ${example}`,
+    );
   }
   const { fromCacert: cacert, fromCert: cert, fromKey: key } = options;
   const tls = readTlsFiles({ cacert, cert, key }, '--from-');
   if (url.protocol === 'http:' && Object.keys(tls).length > 0) {
-    throw usageError(`${option}: certificates need a URL that begins with https://`);
+    throw new UsageError(`${option}: certificates need a URL that begins with https://`);
   }
   return { url, tls };
 }
@@ -65,7 +68,7 @@ function placeOf(
 function userOf({ fromPasswordFile: file, fromUser: name }: CopyOptions): EtcdUser | undefined {
   if (name === undefined && file === undefined) return undefined;
   if (name === undefined || file === undefined) {
-    throw usageError('--from-user and --from-password-file belong together: give both');
+    throw new UsageError('--from-user and --from-password-file belong together: give both');
   }
   return { name, password: readNamed('--from-password-file', file).replace(/\r?\n$/, '') };
 }
@@ -73,5 +76,5 @@ function userOf({ fromPasswordFile: file, fromUser: name }: CopyOptions): EtcdUs
 function tokenIn(file: string): string {
   const token = readNamed('--from-token-file', file).trim();
   if (/^[!-~]+$/.test(token)) return token;
-  throw usageError(`--from-token-file: ${file} is no token file: a token is one word of ASCII`);
+  throw new UsageError(`--from-token-file: ${file} is no token file: a token is one word of ASCII`);
 }

@@ -7,7 +7,7 @@ import { SynodError } from '../../../client/client.ts';
 import { numberIn } from '../../../client/json.ts';
 import { type Key, keyFromText, MAX_KEY_BYTES } from '../../../kv/key.ts';
 import type { Call } from '../../command-tree.ts';
-import { CommandError, EXIT, usageError } from '../../exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../../../process/exit-status.ts';
 import { amount, Progress } from '../../progress.ts';
 import { failureOf, type Session } from '../../session.ts';
 import { ChangeWriter } from './change-writer.ts';
@@ -21,11 +21,11 @@ import { targetKeys } from './target-keys.ts';
 const ROUNDS = 5;
 
 export async function copyKeys({ args, options, session }: Call<CopyOptions>): Promise<number> {
-  if (args.length > 0) throw usageError('give a FILE or a server to copy from, not both');
-  if (session.isCurl) throw usageError('--curl shows one request, and a copy needs many');
+  if (args.length > 0) throw new UsageError('give a FILE or a server to copy from, not both');
+  if (session.isCurl) throw new UsageError('--curl shows one request, and a copy needs many');
   const prefix = keyFromText(options.prefix ?? '');
   if (prefix === undefined || prefix.length > MAX_KEY_BYTES) {
-    throw usageError(`--prefix: must be text of at most ${MAX_KEY_BYTES} bytes`);
+    throw new UsageError(`--prefix: must be text of at most ${MAX_KEY_BYTES} bytes`);
   }
   const source = await sourceOf(options, session.timeoutMs);
   const copy = new Copy(session, source, { ...options, prefix });

@@ -2,7 +2,7 @@
 import { type JsonObject, listIn, objectOf, textIn } from '../../../client/json.ts';
 import { prefixEnd } from '../../../kv/key-range.ts';
 import type { Key } from '../../../kv/key.ts';
-import { CommandError, EXIT } from '../../exit-status.ts';
+import { CommandError, EXIT } from '../../../process/exit-status.ts';
 import { EtcdCalls, EtcdRefusal, GRPC, type Method } from './etcd-calls.ts';
 import {
   Outdated,

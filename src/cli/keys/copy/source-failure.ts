@@ -1,5 +1,5 @@
 /** Explains why the connection to a source failed. */
-import { CommandError, EXIT } from '../../exit-status.ts';
+import { CommandError, EXIT } from '../../../process/exit-status.ts';
 
 const UNTRUSTED = /SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/;
 const NO_CERTIFICATE = /ALERT_(BAD_CERTIFICATE|CERTIFICATE_REQUIRED|UNKNOWN_CA)/;

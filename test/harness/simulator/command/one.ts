@@ -4,7 +4,7 @@ import { messageOf } from '../../../../src/config/unknown-values.ts';
 import { isSameFailure, type Outcome, runCase } from '../case.ts';
 import { parseTrace, type TraceFile } from '../trace/trace-file.ts';
 import { failureText, printFailure, saveTrace, shrinkFailure } from './failure.ts';
-import { UsageError } from '../../../../src/dev/command-line.ts';
+import { UsageError } from '../../../../src/process/exit-status.ts';
 import type { RunRequest, TraceView } from './options.ts';
 import { caseOf, difference } from './seed-run.ts';
 import { printStory } from './story.ts';
@@ -70,8 +70,7 @@ function readTrace(file: string): TraceFile {
   try {
     return parseTrace(readFileSync(file, 'utf8'));
   } catch (error) {
-    const problem = messageOf(error);
-    throw new UsageError(`--replay ${file}: ${problem}`, { cause: error });
+    throw new UsageError(`--replay ${file}: ${messageOf(error)}`);
   }
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { UsageError } from '../../../../src/dev/command-line.ts';
+import { UsageError } from '../../../../src/process/exit-status.ts';
 import { readOptions } from '../options.ts';
 
 it('reads workloads, faults and other options', () => {

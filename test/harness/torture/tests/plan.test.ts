@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { FAULTS } from '../faults/catalogue.ts';
 import { matrixCells } from '../matrix.ts';
-import { UsageError } from '../../../../src/dev/command-line.ts';
+import { UsageError } from '../../../../src/process/exit-status.ts';
 import { readOptions } from '../options.ts';
 import { requestedRun, faultsOf, workloadsOf } from '../plan.ts';
 import { controlFaults } from '../controls-run.ts';

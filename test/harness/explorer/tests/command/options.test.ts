@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { readOrder } from '../../command/options.ts';
+import { readRequest } from '../../command/options.ts';
 import { describe as summarize, statusOf } from '../../command/summary.ts';
 import { CoreSystem } from '../../core/core-system.ts';
 import { DEFAULT_CORE_SCOPE } from '../../core/scope.ts';
@@ -9,14 +9,14 @@ const SMALL = { ...DEFAULT_CORE_SCOPE, crashes: 0, slots: 1, proposers: 1 };
 
 describe('npm run explore accepts', () => {
   test('no options: three replicas, two proposers, two slots and one crash', () => {
-    expect(readOrder([])).toMatchObject({ model: 'core', scope: DEFAULT_CORE_SCOPE, limits: {} });
+    expect(readRequest([])).toMatchObject({ model: 'core', scope: DEFAULT_CORE_SCOPE, limits: {} });
     expect(DEFAULT_CORE_SCOPE).toMatchObject({ replicas: 3, proposers: 2, slots: 2, crashes: 1 });
   });
 
   test('a scope and limits', () => {
     const text =
       '--slots 3 --crashes 0 --duplicates 2 --heartbeats --max-states 7 --max-memory-mb 2';
-    expect(readOrder([...text.split(' '), '--no-reductions'])).toMatchObject({
+    expect(readRequest([...text.split(' '), '--no-reductions'])).toMatchObject({
       scope: { slots: 3, crashes: 0, duplicates: 2, heartbeats: true },
       limits: { maxStates: 7, maxMemoryBytes: 2 * 1024 ** 2 },
     });
@@ -24,14 +24,13 @@ describe('npm run explore accepts', () => {
 
   test('reductions to turn off', () => {
     const args = ['--without', 'selfAtOnce', '--without', 'deadMessages'];
-    expect(readOrder(args)).toMatchObject({
+    expect(readRequest(args)).toMatchObject({
       scope: { reductions: { chosenVictim: true, selfAtOnce: false, deadMessages: false } },
     });
   });
 
   test('help, and the example', () => {
-    expect(readOrder(['--help'])).toEqual({ type: 'help' });
-    expect(readOrder(['--model', 'paxos-example'])).toMatchObject({ model: 'paxos-example' });
+    expect(readRequest(['--model', 'paxos-example'])).toMatchObject({ model: 'paxos-example' });
   });
 
   test.each([
@@ -43,7 +42,7 @@ describe('npm run explore accepts', () => {
     [['--without', 'haste']],
     [['--speed']],
     [['more']],
-  ])('but rejects %s', (args) => expect(() => readOrder(args)).toThrow(/./));
+  ])('but rejects %s', (args) => expect(() => readRequest(args)).toThrow(/./));
 });
 
 describe('npm run explore exits', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { UsageError } from '../../../../../src/dev/command-line.ts';
-import { parseOptions, USAGE } from '../../command/options.ts';
+import { UsageError } from '../../../../../src/process/exit-status.ts';
+import { parseOptions, simulateCommand } from '../../command/options.ts';
 
 const DRAWN = { replicas: undefined, minEvents: undefined };
 
@@ -46,27 +46,26 @@ describe('the options of npm run simulate', () => {
   });
 
   test.each([
-    [['--sedes', '1'], "Unknown option '--sedes'"],
-    [['7'], 'Unexpected argument'],
-    [['--seeds'], "'--seeds <value>' argument missing"],
-    [['--seeds', '0'], '--seeds: must be a whole number, from 1 to 2147483647, not "0"'],
-    [['--seeds', '1e3'], '--seeds: must be a whole number'],
+    [['--sedes', '1'], "unknown option '--sedes'"],
+    [['7'], 'too many arguments'],
+    [['--seeds'], '--seeds needs a value'],
+    [['--seeds', '0'], "'0' is invalid. It must be a whole number, from 1 to 2147483647"],
+    [['--seeds', '1e3'], "'--seeds <N>' argument '1e3' is invalid"],
     [['--from', '-1'], '--from'],
-    [['--seed', '2147483648'], '--seed: must be a whole number'],
-    [['--minutes', '0'], '--minutes: must be a number above 0, not "0"'],
-    [['--replicas', '10'], '--replicas: must be a whole number, from 1 to 9, not "10"'],
-    [['--trace'], '--trace needs --seed or --replay'],
-    [['--seed', '7', '--minutes', '1'], '--minutes cannot be combined with --seed'],
-    [['--replay', 'f', '--replicas', '3'], '--replicas cannot be combined with --replay'],
+    [['--seed', '2147483648'], 'from 0 to 2147483647'],
+    [['--minutes', '0'], 'It must be a number above 0'],
+    [['--replicas', '10'], 'It must be a whole number, from 1 to 9'],
+    [['--trace'], '--trace has no effect without --seed or --replay'],
+    [['--seed', '7', '--minutes', '1'], '--minutes has no effect with --seed'],
+    [['--replay', 'f', '--replicas', '3'], '--replicas has no effect with --replay'],
   ])('%j is refused', (args, message) => {
     expect(() => parseOptions(args)).toThrow(UsageError);
     expect(() => parseOptions(args)).toThrow(message);
   });
 
   test('are all in the help', () => {
-    expect(parseOptions(['--help', '--seeds', '3'])).toEqual({ type: 'help' });
     for (const name of ['minutes', 'jobs', 'trace-all', 'save', 'no-shrink', 'events']) {
-      expect(USAGE).toContain(`--${name} `);
+      expect(simulateCommand().helpInformation()).toContain(`--${name} `);
     }
   });
 });

@@ -1,4 +1,4 @@
-/** The exit statuses of the command, and errors that carry one. */
+/** The exit statuses of the CLI and of the scripts, and errors that carry one. */
 
 export const EXIT = {
   done: 0,
@@ -16,7 +16,7 @@ export const EXIT = {
 
 /** Ends the command with a message for people: what is wrong, and in `hints` what to do. */
 export class CommandError extends Error {
-  override readonly name = 'CommandError';
+  override readonly name = this.constructor.name;
   /** One of `EXIT`, or that of a program that was run. */
   readonly status: number;
   readonly hints: readonly string[];
@@ -28,6 +28,9 @@ export class CommandError extends Error {
   }
 }
 
-export function usageError(message: string, ...hints: readonly string[]): CommandError {
-  return new CommandError(EXIT.usage, message, hints);
+/** The command line, or what it names, is wrong. Nothing was done. */
+export class UsageError extends CommandError {
+  constructor(message: string, ...hints: readonly string[]) {
+    super(EXIT.usage, message, hints);
+  }
 }

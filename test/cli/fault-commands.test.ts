@@ -1,24 +1,24 @@
 import { describe, expect, test } from 'vitest';
-import { UsageError } from '../../../src/dev/command-line.ts';
-import { parseFaultCommand } from '../../../src/dev/faults/fault-command.ts';
+import { UsageError } from '../../src/process/exit-status.ts';
+import { parseAction } from '../../src/dev/faults/fault-actions.ts';
+import { parsedCommand } from './parsed-command.ts';
 
-const actionOf = (text: string) => parseFaultCommand(text.split(' ')).action;
+const actionOf = (text: string) => {
+  const command = parsedCommand(['fault', ...text.split(' ')]);
+  return parseAction(command.name(), command.args);
+};
 const linkOf = (text: string) => {
   const action = actionOf(text);
   return action.type === 'link' ? action.fault : action;
 };
 
-describe('scripts/fault understands', () => {
+describe('synod fault understands', () => {
   test('actions on processes and on the whole cluster', () => {
     expect(actionOf('kill leader')).toEqual({ type: 'kill', who: 'leader' });
     expect(actionOf('resume 3')).toEqual({ type: 'resume', who: 3 });
     expect(actionOf('heal')).toEqual({ type: 'heal' });
-    expect(actionOf('kill 2 --help')).toEqual({ type: 'help' });
-    expect(parseFaultCommand(['status', '--data', 'here'])).toMatchObject({
-      action: { type: 'status' },
-      data: 'here',
-      compose: false,
-    });
+    const status = parsedCommand(['fault', 'status', '--data', 'here']);
+    expect(status.optsWithGlobals()).toEqual({ data: 'here' });
   });
 
   test.each([
@@ -50,31 +50,33 @@ describe('scripts/fault understands', () => {
   });
 });
 
-describe('scripts/fault refuses', () => {
+describe('synod fault refuses', () => {
   test.each([
-    ['partitoin 1', /no action "partitoin"/],
-    ['kill', /kill: a replica is missing/],
+    ['partitoin 1', /unknown command 'partitoin'/],
+    ['kill', /missing required argument 'replica'/],
     ['kill 0', /a number from 1 to 9, or "leader", not "0"/],
-    ['kill 1 2', /one argument too many: "2"/],
-    ['status 1', /one argument too many: "1"/],
-    ['partition', /a side is missing/],
+    ['kill 1 2', /too many arguments: "2"/],
+    ['status 1', /too many arguments: "1"/],
+    ['partition', /missing required argument 'group'/],
     ['partition 1,2 2', /2 is named twice/],
     ['partition 1,', /not ""/],
-    ['cut 1', /a replica is missing/],
-    ['slow', /a replica is missing/],
-    ['slow 1', /MS is missing/],
+    ['cut 1', /missing required argument 'b'/],
+    ['slow', /missing required argument 'a'/],
+    ['slow 1', /missing required argument 'ms'/],
     ['cut 1 1', /1 has no link to itself/],
     ['drop 5 2 2', /2 has no link to itself/],
-    ['heal 1', /one argument too many: "1"/],
+    ['heal 1', /only "links" can follow heal/],
+    ['slow all 1 2 3', /"3" would be ignored/],
+    ['drop 5 all 2', /not "all"/],
     ['slow 1 2 0', /MS must be a number from 1 to/],
     ['drop 101', /PERCENT must be a number from 0.1 to 100/],
     ['drop x', /PERCENT/],
-    ['drop 5 1 2 3', /one argument too many: "3"/],
-    ['flap 1 2', /PERIOD is missing/],
+    ['drop 5 1 2 3', /too many arguments: "3"/],
+    ['flap 1 2', /missing required argument 'period'/],
     ['flap 1 2 1', /PERIOD must be a number from 50/],
     ['skew 1 soon', /or a rate from x0.5 to x2/],
     ['skew 1 x9', /a rate from/],
-    ['kill 1 --compose --data a', /cannot be used together/],
+    ['kill 1 --compose --data a', /cannot be used with/],
     ['kill 1 --now', /--now/],
   ])('%s', (text, why) => {
     expect(() => actionOf(text)).toThrow(UsageError);

@@ -1,5 +1,11 @@
 import { expect, test } from 'vitest';
-import { readOptions } from '../../../src/course/terminal/options.ts';
+import { type LearnOptions, requestOf } from '../../src/cli/learn.ts';
+import { parsedCommand } from './parsed-command.ts';
+
+function read(line: string) {
+  const learn = parsedCommand(['learn', ...line.split(' ')]);
+  return requestOf(learn.args[0], learn.opts<LearnOptions>());
+}
 
 test.each([
   ['many', { type: 'open', fragment: '#/learn/many' }],
@@ -9,19 +15,19 @@ test.each([
   ['many --print --lang zh', { type: 'print', language: 'zh-CN' }],
   ['one-way --data here', { type: 'demo', name: 'one-way', data: 'here' }],
 ])('synod learn %s', (line, request) => {
-  expect(readOptions(line.split(' '))).toMatchObject(request);
+  expect(read(line)).toMatchObject(request);
 });
 
 test.each([
   ['livelok', 'did you mean livelock?'],
-  ['many single', 'only one scenario'],
+  ['many single', '"single" would be ignored'],
   ['--print', '--print needs one of these scenarios: single, many'],
   ['many --print --save a', 'cannot be combined'],
   ['lost-leader --print', 'is a live demo'],
   ['many --data here', '--data needs a live demo'],
   ['--lang zh', '--lang needs --print'],
   ['--force', '--force needs --save'],
-  ['--save=', 'needs the name of a file'],
+  ['--save=', '--save is empty'],
 ])('synod learn %s is refused', (line, problem) => {
-  expect(() => readOptions(line.split(' '))).toThrow(problem);
+  expect(() => read(line)).toThrow(problem);
 });

@@ -1,38 +1,21 @@
 /**
- * `scripts/demo`: writes a value, kills the leader, reads and writes through another replica,
+ * The demo `lost-leader`: writes a value, kills the leader, reads and writes through another replica,
  * restarts the killed one, and shows that it caught up. Each step is checked: if one fails, the
  * demo ends with an error.
  */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { messageOf } from '../config/unknown-values.ts';
-import { keepDebuggerClosed } from '../process/debugger-signal.ts';
-import { readCommandLine, UsageError } from './command-line.ts';
-import { reportEarlyEnd } from './early-end.ts';
+import type { CalledAs } from './called-as.ts';
 import { findMembers } from './faults/members.ts';
 import { untilReady } from './faults/readiness.ts';
 import { activeFaults } from './faults/status.ts';
-import { CLUSTER_COMMAND, CLUSTER_WITH, FAULT } from './local-cluster/called-as.ts';
-import { composeCluster } from './local-cluster/compose-cluster.ts';
-import { askLauncher } from './local-cluster/control.ts';
-import { folderOf } from './local-cluster/options.ts';
+import { type ClusterChoice, findCluster } from './local-cluster/cluster-choice.ts';
+import { dataFolder } from './local-cluster/data-folder.ts';
 import { launcherCluster, type RunningCluster } from './local-cluster/running-cluster.ts';
 import { askReplica } from './processes/replica-requests.ts';
 import { clusterStatus, findLeader, isReady } from './processes/replica-status.ts';
 import { poll, withinMs } from './processes/wait.ts';
-
-keepDebuggerClosed();
-reportEarlyEnd();
-
-const HELP = `usage: scripts/demo [--data DIR | --compose]
-
-Kills the leader of a cluster and shows that nothing is lost. Uses the running cluster (${CLUSTER_COMMAND}
-or docker compose up), which needs at least three replicas and no active faults. If no cluster is
-running, the demo starts one for itself.
-
-  --data DIR   the cluster of "${CLUSTER_WITH} --data DIR" (default: ./data)
-  --compose    the cluster of "docker compose up"`;
 
 const LAUNCHER = fileURLToPath(new URL('../../scripts/cluster.js', import.meta.url));
 const STEP_MS = 30_000;
@@ -100,7 +83,7 @@ async function demo(cluster: RunningCluster): Promise<void> {
   const { members } = await findMembers(cluster);
   const active = activeFaults(members, (await cluster.links())?.links ?? []);
   if (active.length > 0) {
-    const heal = `${FAULT} heal${cluster.options}`;
+    const heal = cluster.faultCommand('heal');
     throw new Error(`this cluster has active faults (${active.join('; ')}): run ${heal} first`);
   }
   await untilReady(cluster, 'all');
@@ -205,40 +188,16 @@ function startCluster(folder: string): Promise<() => Promise<void>> {
   });
 }
 
-async function run(data: string | undefined, compose: boolean): Promise<void> {
-  const folder = folderOf(data);
-  let stopOwn: (() => Promise<void>) | undefined;
-  let cluster: RunningCluster;
-  if (!compose && (await askLauncher(folder, { do: 'status' })) !== undefined) {
-    cluster = launcherCluster(folder, data);
-  } else if (compose || (data === undefined && (await composeCluster().hasContainers()))) {
-    cluster = composeCluster();
-  } else {
-    console.log(`No cluster is running in ${folder}: starting one for the demo.`);
-    stopOwn = await startCluster(folder);
-    cluster = launcherCluster(folder, data);
-  }
+/** Starts a cluster for itself if none is running. */
+export async function showLostLeader(choice: ClusterChoice, calledAs: CalledAs): Promise<void> {
+  const running = await findCluster(choice, calledAs);
+  if (running !== undefined) return demo(running);
+  const folder = dataFolder(choice.data, calledAs);
+  console.log(`No cluster is running in ${folder}: starting one for the demo.`);
+  const stop = await startCluster(folder);
   try {
-    await demo(cluster);
+    await demo(launcherCluster(choice.data, calledAs));
   } finally {
-    await stopOwn?.();
+    await stop();
   }
-}
-
-try {
-  const { values } = readCommandLine({
-    options: {
-      data: { type: 'string' },
-      compose: { type: 'boolean', default: false },
-      help: { type: 'boolean', short: 'h', default: false },
-    },
-  });
-  if (values.compose && values.data !== undefined) {
-    throw new UsageError('--data and --compose cannot be used together');
-  }
-  if (values.help) console.log(HELP);
-  else await run(values.data, values.compose);
-} catch (error) {
-  console.error(`demo: ${messageOf(error)}`);
-  process.exitCode = error instanceof UsageError ? 2 : 1;
 }

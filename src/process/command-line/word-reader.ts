@@ -3,17 +3,11 @@
  * of two options win, take `-Vx7q` for `-V`, and take the options of a program for those of `synod`.
  * So it gets the words in a form that has only one reading.
  */
-import type { Command, Option } from 'commander';
-import { nearestOf } from '../config/nearest-name.ts';
-import { isProgram } from './programs.ts';
+import { nearestOf } from '../../config/nearest-name.ts';
+import type { StrictCommand, StrictOption, Words } from './strict-command.ts';
 
-export interface CommandLine {
-  readonly command: Command;
-  /** Each is one word: `--ttl=30s`. */
-  readonly options: readonly string[];
-  readonly args: readonly string[];
-  /** What `lock`, `elect` or `watch` should run; otherwise empty. */
-  readonly program: readonly string[];
+export interface CommandLine extends Words {
+  readonly command: StrictCommand;
   readonly wantsHelp: boolean;
 }
 
@@ -21,47 +15,30 @@ export interface CommandLine {
 const PROGRAM = 'command';
 const HELP = ['-h', '--help'];
 const NEGATIVE = /^-(\d+|\d*\.\d+)(e[+-]?\d+)?$/;
-/** Given twice, they add up. */
-const LISTS = ['--endpoints'];
-/** For any other, an empty value is a variable of the shell that was not set. */
-const MAY_BE_EMPTY = ['--prefix', '--start', '--end', '--value'];
 
-/** What users of etcd, Consul and Redis type, by the command before it. */
-const HABITS: ReadonlyMap<string, string> = new Map([
-  ['synod set', 'to write a key:  synod put KEY VALUE'],
-  ['synod keys', 'to list keys:  synod ls PREFIX'],
-  ['synod kv', 'leave "kv" out:  synod put KEY VALUE'],
-  ['synod snapshot', 'to take one:  synod backup FILE'],
-  ['get --prefix', 'to read several keys:  synod ls PREFIX'],
-]);
-
-/** Refuses with `error` of the command. */
-export function readCommandLine(root: Command, words: readonly string[]): CommandLine {
-  return new WordReader(root, words).read();
+/** Throws `UsageError`. The command that is called gets its `words`. */
+export function readCommandLine(root: StrictCommand, words: readonly string[]): CommandLine {
+  const line = new WordReader(root, words).read();
+  line.command.words = line;
+  return line;
 }
 
-/** Without `synod`. */
-export function pathOf(command: Command): readonly string[] {
-  return command.parent === null ? [] : [...pathOf(command.parent), command.name()];
-}
-
-/** Its own, and those of every command. */
-function optionsOf(command: Command): readonly Option[] {
-  let root = command;
-  while (root.parent !== null) root = root.parent;
-  return root === command ? root.options : [...command.options, ...root.options];
+/** From these, commander checks and converts the values, and calls the action. */
+export function commanderWords({ args, command, options }: CommandLine): readonly string[] {
+  return [...command.path, ...options, '--', ...args];
 }
 
 class WordReader {
   readonly #left: string[];
-  readonly #given = new Map<Option, string[]>();
+  readonly #given = new Map<StrictOption, string[]>();
   readonly #args: string[] = [];
-  #command: Command;
+  readonly #settings: string[] = [];
+  #command: StrictCommand;
   #program: readonly string[] = [];
   #isAfterDashes = false;
   #wantsHelp = false;
 
-  constructor(root: Command, words: readonly string[]) {
+  constructor(root: StrictCommand, words: readonly string[]) {
     this.#command = root;
     this.#left = [...words];
   }
@@ -74,12 +51,12 @@ class WordReader {
       else this.#readArgument(word);
     }
     const [command, args, program] = [this.#command, this.#args, this.#program];
-    const options = [...this.#given].flatMap(([{ long = '', required }, values]) => {
-      if (LISTS.includes(long)) return [`${long}=${values.join(',')}`];
-      return required ? values.map((value) => `${long}=${value}`) : [long];
-    });
+    const options = [...this.#given].flatMap(([{ long = '', required }, values]) =>
+      required ? values.map((value) => `${long}=${value}`) : [long],
+    );
     // Status 0 would tell a script that its value `-h` was written.
-    if (args.length > 0 && (this.#wantsHelp || options.includes('--version'))) {
+    const mayBeValue = args.length > 0 && !command.scope.isStandalone;
+    if (mayBeValue && (this.#wantsHelp || options.includes('--version'))) {
       if (this.#wantsHelp) command.outputHelp();
       const asked = this.#wantsHelp ? '-h or --help asks for help' : '-V asks for the version';
       this.#refuse(`nothing was done, because ${asked}`, this.#dashAdvice());
@@ -87,7 +64,14 @@ class WordReader {
     if (program.length > 0 && options.includes('--json')) {
       this.#refuse('--json has no effect with a COMMAND, which does the printing: leave it out');
     }
-    return { command, options, args, program, wantsHelp: this.#wantsHelp };
+    return {
+      command,
+      options,
+      args,
+      program,
+      settings: this.#settings,
+      wantsHelp: this.#wantsHelp,
+    };
   }
 
   get #runsProgram(): boolean {
@@ -108,8 +92,8 @@ class WordReader {
     return hasDigit || !NEGATIVE.test(word);
   }
 
-  #find(flag: string): Option | undefined {
-    return optionsOf(this.#command).find(({ long, short }) => flag === long || flag === short);
+  #find(flag: string): StrictOption | undefined {
+    return this.#command.allOptions.find(({ long, short }) => flag === long || flag === short);
   }
 
   #readDashes(): void {
@@ -125,7 +109,10 @@ class WordReader {
     if (HELP.includes(word)) return void (this.#wantsHelp = true);
     const [, flag = word, attached] = /^(--[^=]+)=(.*)$/s.exec(word) ?? [];
     const option = this.#find(flag);
-    if (option === undefined) return this.#readLetters(flag);
+    if (option === undefined) {
+      const isSetting = this.#command.takesSettings && flag.startsWith('--');
+      return isSetting ? this.#readSetting(word) : this.#readLetters(flag);
+    }
     if (!option.required) {
       if (attached !== undefined) this.#refuse(`${flag} takes no value: give it, or leave it out`);
       return this.#take(option, '');
@@ -139,13 +126,20 @@ class WordReader {
     }
   }
 
+  /** Every setting has a value. */
+  #readSetting(word: string): void {
+    const [next = '--'] = this.#left;
+    const isWhole = word.includes('=') || next.startsWith('--') || HELP.includes(next);
+    this.#settings.push(isWhole ? word : `${word}=${this.#left.shift()}`);
+  }
+
   /** Such as `-l0`. Only the command's own options can be joined. */
   #readLetters(word: string): void {
     for (const letter of word.slice(1)) {
       const option = this.#command.options.find(({ short }) => short === `-${letter}`);
       if (option === undefined) {
-        const known = optionsOf(this.#command).map(({ long = '' }) => long);
-        const advice = HABITS.get(`${this.#command.name()} ${word}`) ?? this.#dashAdvice();
+        const known = [...this.#command.allOptions.map(({ long = '' }) => long), '--help'];
+        const advice = this.#command.advice.get(word) ?? this.#dashAdvice();
         this.#refuse(`unknown option '${word}'${nearestOf(word, known)}`, advice);
       }
       this.#take(option, '');
@@ -163,16 +157,14 @@ class WordReader {
     );
   }
 
-  #take(option: Option, value: string): void {
-    const { long = '', variadic } = option;
+  #take(option: StrictOption, value: string): void {
+    const { isRepeatable, long = '', mayBeEmpty, required, variadic } = option;
     const values = this.#given.get(option) ?? [];
-    const isList = LISTS.includes(long);
-    const isEmpty = isList ? /^[\s,]*$/.test(value) : value === '' && option.required;
-    if (isEmpty && !MAY_BE_EMPTY.includes(long)) {
+    if (value === '' && required && !mayBeEmpty) {
       this.#refuse(`${long} is empty: give it a value, or leave it out`);
     }
-    if (values.includes(value)) return;
-    if (values.length > 0 && !variadic && !isList) {
+    if (values.includes(value) && !isRepeatable) return;
+    if (values.length > 0 && !variadic && !isRepeatable) {
       this.#refuse(`${long} is given twice, as "${values[0]}" and as "${value}": keep one`);
     }
     this.#given.set(option, [...values, value]);
@@ -186,7 +178,7 @@ class WordReader {
       if (this.#mostArguments === 0) {
         if (word === 'help') return void (this.#wantsHelp = true);
         const names = commands.map((one) => one.name());
-        const habit = HABITS.get(`${this.#command.name()} ${word}`);
+        const habit = this.#command.advice.get(word);
         const nearest = habit === undefined ? nearestOf(word, names) : '';
         this.#refuse(`unknown command '${word}'${nearest}`, habit);
       }
@@ -195,21 +187,16 @@ class WordReader {
     // After an optional KEY, a word may as well be meant as the end of a range, as in etcdctl.
     const hasName = this.#command.registeredArguments[0]?.required === true;
     if (this.#runsProgram && hasName) return this.#readProgram(word);
-    const usage = ['usage: synod', ...pathOf(this.#command), this.#command.usage()].join(' ');
-    const advice = this.#isAfterDashes ? 'options go before --' : 'quote a text that has spaces';
+    const usage = `usage: ${this.#command.fullName} ${this.#command.usage()}`;
+    const advice = this.#isAfterDashes ? 'options go before --' : 'quote a string that has spaces';
     const more = this.#args.length === 0 ? '' : `  (${advice})`;
     this.#refuse(`too many arguments: "${word}" would be ignored`, usage.trimEnd() + more);
   }
 
-  #enter(inner: Command): void {
-    const own = this.#command.options.find((option) => this.#given.has(option));
-    if (own !== undefined && this.#command.parent !== null) {
-      this.#refuse(`${own.long} has no effect with "${inner.name()}": leave it out`);
-    }
-    // It reads its own words, so it only gets here behind an option of another command.
-    if (this.#command.parent === null && isProgram(inner.name()) && !this.#wantsHelp) {
-      const name = inner.name();
-      this.#refuse(`"${name}" must be the first word; "synod help ${name}" shows its options`);
+  #enter(inner: StrictCommand): void {
+    const foreign = [...this.#given.keys()].find((option) => !inner.allOptions.includes(option));
+    if (foreign !== undefined && !this.#wantsHelp) {
+      this.#refuse(`${foreign.long} has no effect with "${inner.name()}": leave it out`);
     }
     this.#command = inner;
   }
@@ -234,11 +221,11 @@ class WordReader {
   #dashAdvice(): string | undefined {
     if (this.#runsProgram) return 'the COMMAND and its options go after --';
     if (this.#mostArguments === 0) return undefined;
-    const name = pathOf(this.#command).join(' ');
-    return `an argument that begins with a dash goes after --:  synod ${name} [OPTIONS] -- ARGUMENTS`;
+    const { fullName } = this.#command;
+    return `an argument that begins with a dash goes after --:  ${fullName} [OPTIONS] -- ARGUMENTS`;
   }
 
   #refuse(problem: string, advice?: string): never {
-    return this.#command.error(`error: ${problem}${advice === undefined ? '' : `\n  ${advice}`}`);
+    return this.#command.error(problem, advice);
   }
 }

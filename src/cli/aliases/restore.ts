@@ -1,0 +1,4 @@
+/** `npm run restore` is `synod restore`. */
+import { startCli } from '../start.ts';
+
+await startCli('restore');
