@@ -60,10 +60,8 @@ async function keysWith(prefix: string): Promise<readonly string[]> {
     const endpoints = endpointsOf(process.env['SYNOD_ENDPOINTS']);
     const credentials = new Credentials({}, process.env, () => undefined).open();
     const client = new Client(endpoints, { timeoutMs: ANSWER_MS, ...credentials });
-    const query = { prefix, keys: true, limit: MOST_KEYS, consistency: 'local' };
-    const answer = await client.request('GET', '/v1/kv', { query });
-    const { items } = JSON.parse(answer.text);
-    return Array.isArray(items) ? items.filter((key) => typeof key === 'string') : [];
+    const { items } = await client.kv.keys({ prefix }, { limit: MOST_KEYS, consistency: 'local' });
+    return items.filter((key) => typeof key === 'string');
   } catch {
     return [];
   }

@@ -42,17 +42,3 @@ export function decoderFor([first, second]: Uint8Array): TextDecoder {
   const isBig = (first === 0xfe && second === 0xff) || first === 0;
   return new TextDecoder(isLittle ? 'utf-16le' : isBig ? 'utf-16be' : 'utf-8', { fatal: true });
 }
-
-/** The lines of a stream of UTF-8, without their ends. */
-export async function* lines(
-  source: AsyncIterable<Uint8Array>,
-): AsyncGenerator<string, void, undefined> {
-  const decoder = new TextDecoder();
-  let rest = '';
-  for await (const chunk of source) {
-    const parts = (rest + decoder.decode(chunk, { stream: true })).split('\n');
-    rest = parts.pop() ?? '';
-    yield* parts;
-  }
-  if (rest !== '') yield rest;
-}

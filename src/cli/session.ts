@@ -2,16 +2,8 @@
  * What every client command shares: the connection to the cluster, the output, and what becomes of
  * errors. Its settings come from options, and from variables of the environment.
  */
-import {
-  type Answer,
-  type Client,
-  connect,
-  type OpenAnswer,
-  type Query,
-  SynodError,
-} from '../client/client.ts';
+import { type Client, connect, pagesOf, SynodError } from '../client/client.ts';
 import { type Fetch, unsent } from '../client/attempt.ts';
-import { type JsonObject, listIn, objectOf } from '../client/json.ts';
 import { messageOf } from '../config/unknown-values.ts';
 import { type CredentialFiles, Credentials } from './credentials.ts';
 import { onTerminal, printable } from '../process/terminal-text.ts';
@@ -32,16 +24,13 @@ export interface SessionOptions extends CredentialFiles {
   readonly idempotencyKey?: string;
 }
 
-export interface Ask {
-  readonly query?: Query;
-  readonly headers?: Readonly<Record<string, string | undefined>>;
-  readonly body?: string | Uint8Array;
-  readonly signal?: AbortSignal;
-  /** Longer than the usual limit, for a request that waits on purpose. */
-  readonly timeoutMs?: number;
-}
+/** Makes one typed call, and passes `call` on as its options. */
+export type Send<Result, More = object> = (
+  client: Client,
+  call: More & { readonly signal: AbortSignal },
+) => Promise<Result>;
 
-export interface Write extends Ask {
+export interface Write {
   /** Given by the user, to repeat an earlier write. */
   readonly idempotencyKey?: string | undefined;
   /** Begins the message when it failed: `not written`. */
@@ -170,37 +159,28 @@ export class Session {
     };
   }
 
-  read(path: string, ask: Ask = {}): Promise<Answer> {
-    return this.#request('GET', path, ask);
-  }
-
-  async readJson(path: string, ask: Ask = {}): Promise<JsonObject> {
-    return objectOf((await this.read(path, ask)).json());
+  read<Result>(send: Send<Result>): Promise<Result> {
+    return this.reach(() => send(this.#asking(), { signal: this.#nobodyAnswers.signal }));
   }
 
   /** All pages of a list. They are of one revision, whichever replicas send them. */
-  async *pages(path: string, ask: Ask = {}): AsyncGenerator<JsonObject, void, undefined> {
-    let cursor: string | undefined;
-    do {
-      const page = await this.readJson(path, { ...ask, query: { ...ask.query, cursor } });
-      yield page;
-      cursor = typeof page['next'] === 'string' ? page['next'] : undefined;
-    } while (cursor !== undefined);
-  }
-
-  /** An answer that goes on for long. */
-  stream(path: string, options: Ask = {}): Promise<OpenAnswer> {
-    return this.reach(() => {
-      const { signal } = this.#nobodyAnswers;
-      return this.#asking().open(path, { ...options, signal });
-    });
+  pages<Page extends { readonly next?: string | null }>(
+    send: Send<Page, { readonly cursor: string | undefined }>,
+  ): AsyncIterable<Page> {
+    return pagesOf((cursor) => this.read((client, call) => send(client, { ...call, cursor })));
   }
 
   /** Says whether the write may have happened if it fails. */
-  async write(method: string, path: string, write: Write): Promise<Answer> {
-    const { check, idempotencyKey, undone, ...ask } = write;
+  async write<Result>(
+    write: Write,
+    send: Send<Result, Pick<Write, 'idempotencyKey'>>,
+  ): Promise<Result> {
+    const { check, idempotencyKey, undone } = write;
     try {
-      return await this.#request(method, path, { ...ask, idempotencyKey });
+      return await this.reach(
+        () => send(this.#asking(), { signal: this.#nobodyAnswers.signal, idempotencyKey }),
+        idempotencyKey !== undefined,
+      );
     } catch (error) {
       if (!(error instanceof SynodError)) throw error;
       if (error.outcome === 'unknown') {
@@ -213,18 +193,6 @@ export class Session {
   #asking(): Client {
     this.#asker ??= this.connectTo(this.endpoints, { givesUp: true });
     return this.#asker;
-  }
-
-  async #request(
-    method: string,
-    path: string,
-    ask: Ask & { readonly idempotencyKey?: string | undefined },
-  ): Promise<Answer> {
-    return this.reach(() => {
-      const { signal: own } = this.#nobodyAnswers;
-      const signal = ask.signal === undefined ? own : AbortSignal.any([own, ask.signal]);
-      return this.#asking().request(method, path, { ...ask, signal });
-    }, ask.idempotencyKey !== undefined);
   }
 
   /** Explains it if no replica can be reached. `hasKey`: the user gave an `Idempotency-Key`. */
@@ -327,13 +295,11 @@ export class Session {
   }
 
   /** `replica 2`, if a replica says at once who has this address. */
-  async #nameOf(endpoint: string): Promise<string> {
+  async #replicaAt(endpoint: string): Promise<string> {
     const ask = async (one: string): Promise<string> => {
-      const client = this.connectTo([one]);
-      const answer = await client.request('GET', '/v1/cluster', { timeoutMs: NAME_MS });
-      const members = listIn(objectOf(answer.json()), 'members').map(objectOf);
+      const { members } = await this.connectTo([one]).cluster.status({ timeoutMs: NAME_MS });
       const found = members.find(({ clientUrl }) => clientUrl === endpoint);
-      return found === undefined ? endpoint : `replica ${String(found['id'])}`;
+      return found === undefined ? endpoint : `replica ${found.id}`;
     };
     return Promise.any(this.endpoints.map(ask)).catch(() => endpoint);
   }
@@ -343,7 +309,7 @@ export class Session {
     error: SynodError,
     { check, takesKey }: { check: readonly string[] | undefined; takesKey: boolean },
   ): Promise<CommandError> {
-    const where = await this.#nameOf(this.#lastEndpoint);
+    const where = await this.#replicaAt(this.#lastEndpoint);
     const why = error.code === 'no_answer' ? `no answer within ${this.timeoutMs} ms` : error.detail;
     const key = takesKey ? ['--idempotency-key', this.#lastKey] : [];
     const words = process.argv.slice(2);

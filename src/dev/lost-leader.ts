@@ -6,6 +6,7 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { KEYS } from '../client/routes/kv.ts';
 import type { CalledAs } from './called-as.ts';
 import { findMembers } from './faults/members.ts';
 import { untilReady } from './faults/readiness.ts';
@@ -21,7 +22,7 @@ const LAUNCHER = fileURLToPath(new URL('../../scripts/cluster.js', import.meta.u
 const STEP_MS = 30_000;
 const REQUEST_MS = 10_000;
 
-interface Answer {
+interface KeyResponse {
   readonly status: number;
   readonly body: string;
   readonly revision: number;
@@ -38,7 +39,7 @@ function check(holds: boolean, expectation: string): void {
   if (!holds) throw new Error(`failed: ${expectation}`);
 }
 
-async function request(method: string, url: string, parts: RequestParts): Promise<Answer> {
+async function request(method: string, url: string, parts: RequestParts): Promise<KeyResponse> {
   return withinMs(REQUEST_MS, async (signal) => {
     const response = await askReplica(url, {
       method,
@@ -63,7 +64,7 @@ async function requestUntilDone(
   method: string,
   url: string,
   parts: RequestParts = {},
-): Promise<Answer> {
+): Promise<KeyResponse> {
   let last = 'no answer';
   const answer = await poll(STEP_MS, async () => {
     try {
@@ -92,7 +93,7 @@ async function demo(cluster: RunningCluster): Promise<void> {
     throw new Error(`the demo needs at least three replicas, and this cluster has ${urls.size}`);
   }
   const key = `demo/${Date.now()}`;
-  const urlOf = (id: number) => `${urls.get(id)}/v1/kv/${key}`;
+  const urlOf = (id: number) => `${urls.get(id)}${KEYS}/${key}`;
   const currentLeader = () => poll(STEP_MS, () => findLeader([...urls.values()]));
 
   const leader = await currentLeader();
@@ -131,7 +132,7 @@ interface Service {
   readonly killed: number;
   readonly killedAtMs: number;
   /** The leader's answer to the write before it was killed. */
-  readonly before: Answer;
+  readonly before: KeyResponse;
 }
 
 /** Reads and writes through another replica. Returns the revision of the write. */

@@ -37,7 +37,7 @@ async function reachable(...endpoints: readonly string[]): Promise<readonly numb
   const found: number[] = [];
   await openSession({ endpoints: endpoints.join(',') }, async (session) => {
     const { members } = await viewCluster(session);
-    found.push(...members.filter(({ isReachable }) => isReachable).map(({ id }) => id));
+    found.push(...members.filter((member) => member.reachable).map(({ id }) => id));
   });
   return found;
 }

@@ -37,7 +37,9 @@ async function readWith(options: SessionOptions): Promise<readonly [number, stri
   const paper: Sink = { write: (text) => ((said += String(text)), true), once: () => undefined };
   const out = new Output(paper, paper, {});
   const status = await carryOut(out, async () => {
-    out.line((await new Session(options, out, {}).read('/v1/kv/a')).text);
+    out.line(
+      (await new Session(options, out, {}).read(({ kv }, call) => kv.value('a', call))).text,
+    );
   });
   return [status, said];
 }

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { renewToken } from '../../src/cli/cluster/access.ts';
 import { lock, untilSignal } from '../../src/cli/coordination/lock.ts';
 import { EXIT } from '../../src/process/exit-status.ts';
-import { openSession } from '../../src/cli/session.ts';
+import { openSession, type Send } from '../../src/cli/session.ts';
 import { startStore } from '../client/store.ts';
 import { makeFolder } from '../support/pipe.ts';
 
@@ -35,6 +35,8 @@ test('a signal ends the command again once a lock is lost', async () => {
   expect(process.listenerCount('SIGTERM')).toBe(before);
 });
 
+const metrics: Send<string> = ({ maintenance }, call) => maintenance.metrics(call);
+
 test('a command that goes on for long finds the cluster again after an outage', async () => {
   const server = createServer((_request, response) => response.end('here'));
   const listen = (port: number): Promise<number> =>
@@ -49,9 +51,9 @@ test('a command that goes on for long finds the cluster again after an outage', 
   onTestFinished(() => void server.close());
   const answers: string[] = [];
   const status = await openSession({ endpoints: `http://127.0.0.1:${port}` }, async (session) => {
-    await expect(session.read('/a')).rejects.toThrow('no replica can be reached');
+    await expect(session.read(metrics)).rejects.toThrow('no replica can be reached');
     await listen(port);
-    answers.push((await session.read('/a')).text);
+    answers.push(await session.read(metrics));
   });
   expect([status, answers]).toEqual([EXIT.done, ['here']]);
 });

@@ -9,7 +9,7 @@ import { beforeAll, beforeEach, onTestFailed, onTestFinished } from 'vitest';
 
 import { type ClusterOptions, ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
-import type { ClusterStatus } from '../../src/dev/processes/replica-status.ts';
+import type { ClusterStatus } from '../../src/client/routes/cluster.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { KvClient } from './client.ts';
 

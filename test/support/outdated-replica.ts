@@ -2,7 +2,7 @@
  * A replica that is down while the others write so much that their logs no longer reach back to it.
  */
 import { expect } from 'vitest';
-import type { ClusterStatus } from '../../src/dev/processes/replica-status.ts';
+import type { ClusterStatus } from '../../src/client/routes/cluster.ts';
 import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';

@@ -1,4 +1,4 @@
-import type { ClusterStatus } from '../../src/dev/processes/replica-status.ts';
+import type { ClusterStatus } from '../../src/client/routes/cluster.ts';
 
 /** What a ready follower says about a cluster without members, changed by `parts`. */
 export function statusWith(parts: Partial<ClusterStatus>): ClusterStatus {
@@ -8,7 +8,10 @@ export function statusWith(parts: Partial<ClusterStatus>): ClusterStatus {
     epoch: 1,
     role: 'follower',
     leader: null,
-    ballot: null,
+    leaderUrl: null,
+    level: 1,
+    quorums: null,
+    ballot: { round: 0, leader: 0 },
     ready: true,
     reasons: [],
     warnings: [],
@@ -31,6 +34,10 @@ export function memberWith(id: number): ClusterStatus['members'][number] {
     chosenUpTo: 1,
     appliedUpTo: 1,
     floor: 0,
+    ballot: { round: 0, leader: 0 },
+    lag: 0,
+    disk: 'ok',
+    version: '',
     stateHash: null,
     reachable: true,
   };

@@ -1,6 +1,6 @@
 /** `synod access`: tokens, and what each of them may do. */
 import { existsSync, writeFileSync } from 'node:fs';
-import { isObject, type JsonObject, listIn, objectOf, textIn } from '../../client/json.ts';
+import type { IssuedToken, Permissions, Rule, Token } from '../../client/routes/auth.ts';
 import { messageOf } from '../../config/unknown-values.ts';
 import { needWholeOutput } from '../../process/lost-output.ts';
 import type { Call } from '../command-tree.ts';
@@ -21,34 +21,30 @@ export interface RemoveOptions {
   readonly yes?: boolean;
 }
 
-const TOKENS = '/v1/access/tokens';
 const HEAD = ['TOKEN', 'MAY', 'REQUESTS/S'];
 const WITH_PREFIX = /^(keys|locks)(?::(.*))?$/s;
 const WHOLE = /^(leases|cluster|access)$/;
-const JSON_TYPE = { 'content-type': 'application/json' };
+const CHECK = ['access'];
 
 export async function access({ session }: Call<object>): Promise<void> {
-  const listed: unknown[] = [];
+  const tokens: Token[] = [];
   let enabled = false;
-  for await (const page of session.pages('/v1/access')) {
-    enabled = page['enabled'] === true;
-    listed.push(...listIn(page, 'tokens'));
+  for await (const page of session.pages(({ auth }, call) => auth.status(call))) {
+    enabled = page.enabled;
+    tokens.push(...page.tokens);
   }
-  if (session.isJson) return session.out.line(JSON.stringify({ enabled, tokens: listed }));
+  if (session.isJson) return session.out.json({ enabled, tokens });
   if (!enabled) {
     session.out.note('Access control is off: everybody who reaches a replica may do everything.');
     session.out.note('An admin token turns it on: adminTokenFile or SYNOD_ADMIN_TOKEN.');
   }
-  const tokens = listed.map(objectOf);
   if (tokens.length > 0) session.out.table(HEAD, tokens.map(rowOf));
 }
 
 export async function self({ session }: Call<object>): Promise<void> {
-  const answer = await session.read('/v1/access/self');
-  if (session.isJson) return session.out.line(answer.text);
-  const json = objectOf(answer.json());
-  const name = typeof json['name'] === 'string' ? json['name'] : 'everybody';
-  session.out.fields(name, rulesIn(json));
+  const own = await session.read(({ auth }, call) => auth.self(call));
+  if (session.isJson) return session.out.json(own);
+  session.out.fields(own.name ?? 'everybody', rulesIn(own));
 }
 
 export function turnOn({ session }: Call<object>): Promise<void> {
@@ -62,60 +58,51 @@ export async function turnOff({ options, session }: Call<RemoveOptions>): Promis
 }
 
 async function turn(session: Session, enabled: boolean): Promise<void> {
-  const answer = await session.write('PUT', '/v1/access', {
-    headers: JSON_TYPE,
-    body: JSON.stringify({ enabled }),
-    undone: 'not changed',
-    check: ['access'],
-  });
+  const result = await session.write({ undone: 'not changed', check: CHECK }, ({ auth }, call) =>
+    enabled ? auth.enable(call) : auth.disable(call),
+  );
   const text = enabled ? 'access control is on: clients need a token' : 'access control is off';
-  session.out.line(session.isJson ? answer.text : text);
+  session.out.line(session.isJson ? JSON.stringify(result) : text);
 }
 
 export async function addToken(call: Call<RuleOptions & TokenFileOptions>): Promise<void> {
   const { args, options, session } = call;
   const [name = ''] = args;
   refuseExisting(options);
-  const answer = await session.write('POST', TOKENS, {
-    headers: JSON_TYPE,
-    body: JSON.stringify({ name, ...rulesAndRate(options) }),
-    undone: 'no token was made',
-    check: ['access'],
-  });
-  await showToken(call, answer);
+  const token = { name, ...rulesAndRate(options) };
+  const write = { undone: 'no token was made', check: CHECK };
+  showToken(call, await session.write(write, ({ auth }, given) => auth.tokenAdd(token, given)));
 }
 
 export async function changeToken({ args, options, session }: Call<RuleOptions>): Promise<void> {
-  const [name = ''] = args;
-  const answer = await session.write('PUT', tokenPath(name), {
-    headers: JSON_TYPE,
-    body: JSON.stringify(rulesAndRate(options)),
-    undone: 'not changed',
-    check: ['access'],
-  });
-  if (session.isJson) return session.out.line(answer.text);
-  session.out.fields(name, rulesIn(objectOf(answer.json())));
+  const [name, permissions] = [tokenName(args), rulesAndRate(options)];
+  const token = await session.write({ undone: 'not changed', check: CHECK }, ({ auth }, call) =>
+    auth.tokenUpdate(name, permissions, call),
+  );
+  if (session.isJson) return session.out.json(token);
+  session.out.fields(name, rulesIn(token));
 }
 
 export async function renewToken(call: Call<TokenFileOptions>): Promise<void> {
-  const [name = ''] = call.args;
+  const name = tokenName(call.args);
   refuseExisting(call.options);
-  const answer = await call.session.write('POST', `${tokenPath(name)}/renew`, {
-    undone: 'not renewed',
-    check: ['access'],
-  });
-  await showToken(call, answer);
+  const write = { undone: 'not renewed', check: CHECK };
+  showToken(
+    call,
+    await call.session.write(write, ({ auth }, given) => auth.tokenRenew(name, given)),
+  );
 }
 
 export async function removeToken({ args, options, session }: Call<RemoveOptions>): Promise<void> {
-  const [name = ''] = args;
+  const name = tokenName(args);
   await session.confirm(
     `Remove the token "${name}"? Whoever uses it is shut out at once.`,
     options,
   );
-  const check = ['access'];
-  const answer = await session.write('DELETE', tokenPath(name), { undone: 'not removed', check });
-  if (session.isJson) return session.out.line(answer.text);
+  const result = await session.write({ undone: 'not removed', check: CHECK }, ({ auth }, call) =>
+    auth.tokenDelete(name, call),
+  );
+  if (session.isJson) return session.out.json(result);
   session.out.line(`the token "${name}" was removed`);
 }
 
@@ -126,12 +113,8 @@ function refuseExisting({ output }: TokenFileOptions): void {
 }
 
 /** The server knows only its hash, so this is the only time that the text can be seen. */
-async function showToken(
-  { options, session }: Call<TokenFileOptions>,
-  answer: { readonly text: string; json(): unknown },
-): Promise<void> {
-  const json = objectOf(answer.json());
-  const token = textIn(json, 'token');
+function showToken({ options, session }: Call<TokenFileOptions>, issued: IssuedToken): void {
+  const { token } = issued;
   const { output } = options;
   needWholeOutput('the new token is lost: get another with "synod access renew NAME"');
   if (output !== undefined && output !== '-') {
@@ -144,19 +127,19 @@ async function showToken(
       throw new CommandError(EXIT.failed, `there is a new token, but no file: ${why}`, [hint]);
     }
     session.out.note(`The token is in ${output}. Use it with --token-file or SYNOD_TOKEN_FILE.`);
-    if (session.isJson) session.out.json({ ...json, token: undefined, file: output });
+    if (session.isJson) session.out.json({ ...issued, token: undefined, file: output });
     return;
   }
-  session.out.line(session.isJson ? answer.text : token);
+  session.out.line(session.isJson ? JSON.stringify(issued) : token);
   session.out.note('Keep this token: it cannot be shown again.');
 }
 
-function tokenPath(name: string): string {
+function tokenName([name = '']: readonly string[]): string {
   if (name === '') throw new UsageError('the name of the token is missing');
-  return `${TOKENS}/${encodeURIComponent(name)}`;
+  return name;
 }
 
-function rulesAndRate({ rate, read = [], write = [] }: RuleOptions): JsonObject {
+function rulesAndRate({ rate, read = [], write = [] }: RuleOptions): Permissions {
   const rules = [
     ...read.map((what) => ruleOf('read', what)),
     ...write.map((what) => ruleOf('write', what)),
@@ -170,7 +153,7 @@ function rulesAndRate({ rate, read = [], write = [] }: RuleOptions): JsonObject 
   };
 }
 
-function ruleOf(allow: 'read' | 'write', what: string): JsonObject {
+function ruleOf(allow: 'read' | 'write', what: string): Rule {
   const [, kind, prefix = ''] = WITH_PREFIX.exec(what) ?? [];
   if (kind !== undefined) return { allow, [kind]: prefix };
   if (WHOLE.test(what)) return { allow, [what]: true };
@@ -179,17 +162,17 @@ function ruleOf(allow: 'read' | 'write', what: string): JsonObject {
   );
 }
 
-function rowOf(token: JsonObject): readonly string[] {
+function rowOf(token: Token): readonly string[] {
   const { name, ratePerSecond = 'any number' } = token;
-  return [String(name), rulesIn(token), String(ratePerSecond)];
+  return [name, rulesIn(token), String(ratePerSecond)];
 }
 
-function rulesIn({ rules }: JsonObject): string {
-  return (Array.isArray(rules) ? rules : []).filter(isObject).map(tellRule).join(', ');
+function rulesIn({ rules }: Permissions): string {
+  return rules.map(tellRule).join(', ');
 }
 
-function tellRule({ allow, ...what }: JsonObject): string {
+function tellRule({ allow, ...what }: Rule): string {
   const [[kind, prefix] = ['', '']] = Object.entries(what);
   const which = typeof prefix === 'string' && prefix !== '' ? `${kind}:${prefix}` : kind;
-  return `${String(allow)} ${which}`;
+  return `${allow} ${which}`;
 }

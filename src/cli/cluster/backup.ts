@@ -32,7 +32,7 @@ export async function backup(call: Call<BackupOptions>): Promise<void> {
   if (options.keep !== undefined) throw new UsageError('--keep belongs to --every');
   if (place === '')
     throw new UsageError('name the file, or - for standard output: synod backup FILE');
-  if (session.isCurl) return void (await session.read('/v1/snapshot'));
+  if (session.isCurl) return void (await openSnapshot(session));
   await takeBackup(session, targetOf(place, options.force === true));
 }
 
@@ -51,7 +51,7 @@ async function backupBySchedule({ args, options, session }: Call<BackupOptions>)
   if (folder === '' || folder === '-') {
     throw new UsageError('name the folder: synod backup --every 1h DIR');
   }
-  if (session.isCurl) return void (await session.read('/v1/snapshot'));
+  if (session.isCurl) return void (await openSnapshot(session));
   if (options.force === true) {
     session.out.note('Warning: --force has no effect with --every: each backup has a new name.');
   }
@@ -86,8 +86,12 @@ async function takeBackup(session: Session, target: Target): Promise<void> {
   report(session, target, { ...checked, ...size });
 }
 
+function openSnapshot(session: Session) {
+  return session.read(({ maintenance }, call) => maintenance.snapshot(call));
+}
+
 async function* download(session: Session): AsyncGenerator<Uint8Array, void, undefined> {
-  const answer = await session.stream('/v1/snapshot');
+  const answer = await openSnapshot(session);
   try {
     yield* answer;
   } catch (error) {

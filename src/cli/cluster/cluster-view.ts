@@ -1,38 +1,8 @@
-/** The cluster as one of its replicas sees it: `GET /v1/cluster`. */
+/** The cluster as one of its replicas sees it. */
+import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { SynodError } from '../../client/client.ts';
-import {
-  isObject,
-  type JsonObject,
-  listIn,
-  numberIn,
-  objectOf,
-  textIn,
-} from '../../client/json.ts';
 import { CommandError } from '../../process/exit-status.ts';
 import type { Session } from '../session.ts';
-
-export interface Member {
-  readonly id: number;
-  /** `voter`, `nonVoting`, `suspect`, ... */
-  readonly role: string;
-  readonly clientUrl: string;
-  readonly peerUrl: string;
-  readonly appliedUpTo: number | undefined;
-  readonly lag: number | undefined;
-  readonly disk: string;
-  readonly version: string;
-  readonly isReachable: boolean;
-}
-
-export interface ClusterView {
-  /** As the replica sent it. */
-  readonly text: string;
-  /** The replica that answered. */
-  readonly replica: number;
-  readonly leader: number | undefined;
-  readonly members: readonly Member[];
-  readonly warnings: readonly string[];
-}
 
 const ASK_MS = 1_000;
 
@@ -40,9 +10,9 @@ const ASK_MS = 1_000;
  * Waits for the view of the leader. If the leader does not answer at once, the view of any replica
  * that knows a leader will do.
  */
-export async function viewCluster(session: Session): Promise<ClusterView> {
-  if (session.isCurl || session.endpoints.length === 1)
-    return viewOf(await session.read('/v1/cluster'));
+export async function viewCluster(session: Session): Promise<ClusterStatus> {
+  const askAny = () => session.read(({ cluster }, call) => cluster.status(call));
+  if (session.isCurl || session.endpoints.length === 1) return askAny();
   const found = new AbortController();
   const views = session.endpoints.map((endpoint) =>
     viewFrom(session, endpoint, found.signal).catch(() => undefined),
@@ -56,7 +26,7 @@ export async function viewCluster(session: Session): Promise<ClusterView> {
   found.abort();
   if (first !== undefined) return first;
   const best = bestOf(await Promise.all(views));
-  return best?.leader === undefined ? viewOf(await session.read('/v1/cluster')) : best;
+  return best === undefined || best.leader === null ? askAny() : best;
 }
 
 /**
@@ -64,12 +34,12 @@ export async function viewCluster(session: Session): Promise<ClusterView> {
  * the same answer, the leader's view comes first. A replica that knows no leader may be cut off
  * from the others, and would report them as gone.
  */
-export function bestOf(views: readonly (ClusterView | undefined)[]): ClusterView | undefined {
+export function bestOf(views: readonly (ClusterStatus | undefined)[]): ClusterStatus | undefined {
   const known = views.filter((view) => view !== undefined);
-  return known.find(isFromLeader) ?? known.find(({ leader }) => leader !== undefined) ?? known[0];
+  return known.find(isFromLeader) ?? known.find(({ leader }) => leader !== null) ?? known[0];
 }
 
-function isFromLeader({ leader, replica }: ClusterView): boolean {
+function isFromLeader({ leader, replica }: ClusterStatus): boolean {
   return leader === replica;
 }
 
@@ -78,43 +48,15 @@ export async function viewFrom(
   session: Session,
   endpoint: string,
   signal?: AbortSignal,
-): Promise<ClusterView | undefined> {
+): Promise<ClusterStatus | undefined> {
   const timeoutMs = Math.min(ASK_MS, session.timeoutMs);
   try {
-    const client = session.connectTo([endpoint]);
-    return viewOf(await client.request('GET', '/v1/cluster', { timeoutMs, signal }));
+    return await session.connectTo([endpoint]).cluster.status({ timeoutMs, signal });
   } catch (error) {
     const isRefusal = error instanceof SynodError && error.status !== undefined;
     if (isRefusal || error instanceof CommandError) throw error;
     return undefined;
   }
-}
-
-function viewOf(answer: { readonly text: string; json(): unknown }): ClusterView {
-  const json = objectOf(answer.json());
-  const { leader, warnings } = json;
-  return {
-    text: answer.text,
-    replica: numberIn(json, 'replica'),
-    leader: typeof leader === 'number' ? leader : undefined,
-    members: listIn(json, 'members').map((member) => memberOf(objectOf(member))),
-    warnings: Array.isArray(warnings) ? warnings.map(String) : [],
-  };
-}
-
-function memberOf(json: JsonObject): Member {
-  const { appliedUpTo, disk, lag, reachable, version } = json;
-  return {
-    id: numberIn(json, 'id'),
-    role: textIn(json, 'role'),
-    clientUrl: textIn(json, 'clientUrl'),
-    peerUrl: textIn(json, 'peerUrl'),
-    appliedUpTo: typeof appliedUpTo === 'number' ? appliedUpTo : undefined,
-    lag: typeof lag === 'number' ? lag : undefined,
-    disk: typeof disk === 'string' ? disk : '',
-    version: typeof version === 'string' ? version : '',
-    isReachable: reachable === true,
-  };
 }
 
 export interface Voters {
@@ -125,26 +67,24 @@ export interface Voters {
 }
 
 /** Counts with the quorums of the cluster, which need not be majorities. */
-export async function countVoters(session: Session, view: ClusterView): Promise<Voters> {
+export async function countVoters(session: Session, view: ClusterStatus): Promise<Voters> {
   const voters = view.members.filter(({ role }) => role === 'voter');
-  const answering = voters.filter(({ isReachable }) => isReachable).length;
+  const answering = voters.filter(({ reachable }) => reachable).length;
   const needed = (await largestQuorum(session, view)) ?? Math.floor(voters.length / 2) + 1;
   return { all: voters.length, answering, spare: answering - needed };
 }
 
 /** A dry run reports the quorums. `undefined` if that is not allowed, or nobody leads. */
-async function largestQuorum(session: Session, view: ClusterView): Promise<number | undefined> {
-  if (view.leader === undefined) return undefined;
+async function largestQuorum(session: Session, view: ClusterStatus): Promise<number | undefined> {
+  if (view.leader === null) return undefined;
   try {
-    const answer = await session.client.request('POST', '/v1/cluster/leader', {
-      query: { dryRun: true },
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify({ to: view.leader }),
+    const report = await session.client.cluster.moveLeader(view.leader, {
+      dryRun: true,
       timeoutMs: ASK_MS,
     });
-    const { before } = objectOf(answer.json());
-    const quorums = isObject(before) ? objectOf(before['quorums']) : {};
-    return Math.max(numberIn(quorums, 'phase1'), numberIn(quorums, 'phase2'));
+    return 'before' in report
+      ? Math.max(report.before.quorums.phase1, report.before.quorums.phase2)
+      : undefined;
   } catch {
     return undefined;
   }

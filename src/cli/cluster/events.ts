@@ -1,9 +1,9 @@
 /** `synod events`: elections, changes of the members and more, as they happen. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isObject } from '../../client/json.ts';
+import type { ReplicaEvent } from '../../client/routes/maintenance.ts';
 import { messageOf } from '../../config/unknown-values.ts';
 import type { Call } from '../command-tree.ts';
-import { lines } from '../input.ts';
 import type { Session } from '../session.ts';
 
 export interface EventsOptions {
@@ -15,26 +15,22 @@ const SHOWN = new Set(['event', 'at']);
 const AGAIN_MS = 100;
 
 export async function events({ options, session }: Call<EventsOptions>): Promise<void> {
-  for await (const line of linesOf(session)) {
-    if (line === '') continue;
-    const event: unknown = JSON.parse(line);
-    if (!isObject(event) || event['event'] === 'heartbeat') continue;
-    if (event['event'] === 'message' && options.messages !== true) continue;
-    if (session.isJson) session.out.line(line);
-    else session.out.fields(String(event['at']), String(event['event']), details(event));
+  for await (const event of eventsOf(session)) {
+    if (event.event === 'message' && options.messages !== true) continue;
+    if (session.isJson) session.out.json(event);
+    else session.out.fields(event.at, event.event, details(event));
   }
 }
 
 /** A stream ends when its replica stops, or when its token is replaced. */
-async function* linesOf(session: Session): AsyncGenerator<string, never, undefined> {
-  const headers = { accept: 'application/x-ndjson' };
+async function* eventsOf(session: Session): AsyncGenerator<ReplicaEvent, never, undefined> {
   for (;;) {
-    const stream = await session.stream('/v1/events', { headers });
+    const stream = await session.read(({ maintenance }, call) => maintenance.events(call));
     let why = 'have ended';
     try {
-      yield* lines(stream);
+      yield* stream;
     } catch (error) {
-      why = `broke off (${messageOf(error)})`;
+      why = `broke off (${messageOf(error instanceof Error ? (error.cause ?? error) : error)})`;
     }
     session.out.note(
       `synod: the events of ${stream.endpoint} ${why}; connecting again, some may be missed`,

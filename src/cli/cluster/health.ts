@@ -1,7 +1,8 @@
 /** `synod health`: exit status 8 if a check fails, for monitoring and scripts. */
+import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import type { Call } from '../command-tree.ts';
 import { EXIT } from '../../process/exit-status.ts';
-import { bestOf, type ClusterView, countVoters, viewFrom, votersSentence } from './cluster-view.ts';
+import { bestOf, countVoters, viewFrom, votersSentence } from './cluster-view.ts';
 
 interface Check {
   readonly check: string;
@@ -23,9 +24,9 @@ export async function health({ session }: Call<object>): Promise<number> {
   }));
   if (view !== undefined) {
     const voters = await countVoters(session, view);
-    const isServing = view.leader !== undefined && voters.spare >= 0;
+    const isServing = view.leader !== null && voters.spare >= 0;
     checks.push(
-      { check: 'leader', ok: view.leader !== undefined, detail: leaderOf(view) },
+      { check: 'leader', ok: view.leader !== null, detail: leaderOf(view) },
       { check: 'quorum', ok: isServing, detail: votersSentence(voters) },
       ...memberChecks(view),
     );
@@ -43,8 +44,8 @@ export async function health({ session }: Call<object>): Promise<number> {
 
 /** Some things only the replica itself knows, such as that its disk is slow. */
 function warningsOf(
-  best: ClusterView | undefined,
-  views: readonly (ClusterView | undefined)[],
+  best: ClusterStatus | undefined,
+  views: readonly (ClusterStatus | undefined)[],
 ): readonly string[] {
   const known = best?.warnings ?? [];
   const others = views
@@ -57,16 +58,16 @@ function warningsOf(
   return [...known, ...new Set(others)];
 }
 
-function leaderOf({ leader }: ClusterView): string {
-  return leader === undefined ? 'no replica leads' : `replica ${leader} leads`;
+function leaderOf({ leader }: ClusterStatus): string {
+  return leader === null ? 'no replica leads' : `replica ${leader} leads`;
 }
 
-function memberChecks({ members }: ClusterView): readonly Check[] {
-  return members.map(({ disk, id, isReachable, lag = 0, role }) => {
+function memberChecks({ members }: ClusterStatus): readonly Check[] {
+  return members.map(({ disk, id, reachable, lag, role }) => {
     const problems = [
-      ...(isReachable ? [] : ['does not answer its peers']),
-      ...(isReachable && disk !== 'ok' ? [`its disk is ${disk}`] : []),
-      ...(isReachable && lag > MOST_LAG ? [`is ${lag} slots behind`] : []),
+      ...(reachable ? [] : ['does not answer its peers']),
+      ...(reachable && disk !== 'ok' ? [`its disk is ${disk}`] : []),
+      ...(reachable && lag > MOST_LAG ? [`is ${lag} slots behind`] : []),
       ...(role === 'suspect' ? ['may have lost votes, and has to rejoin'] : []),
     ];
     return {

@@ -1,16 +1,16 @@
 /** `synod leader` and `synod leader transfer`. */
-import { numberIn, objectOf } from '../../client/json.ts';
+import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
-import { type ClusterView, viewCluster } from './cluster-view.ts';
+import { viewCluster } from './cluster-view.ts';
 import { type ChangeOptions, change } from './membership-change.ts';
 
 export async function leader({ session }: Call<object>): Promise<void> {
   const view = await viewCluster(session);
   const { leader: id } = view;
   const clientUrl = view.members.find((member) => member.id === id)?.clientUrl;
-  if (id === undefined) throw new CommandError(EXIT.notDone, 'no replica leads at the moment');
+  if (id === null) throw new CommandError(EXIT.notDone, 'no replica leads at the moment');
   if (session.isJson) session.out.json({ leader: id, leaderUrl: clientUrl });
   else session.out.fields(String(id), clientUrl ?? '');
 }
@@ -20,22 +20,18 @@ export async function transfer({ args, options, session }: Call<ChangeOptions>):
     args[0] === undefined
       ? successorIn(await viewCluster(session))
       : parseWhole('the replica', args[0], 1);
-  const answer = await change(session, options, {
-    method: 'POST',
-    path: '/v1/cluster/leader',
-    body: { to },
-    undone: 'leadership was not moved',
-    check: ['leader'],
-  });
-  if (answer === undefined) return;
-  session.out.line(`replica ${numberIn(objectOf(answer), 'leader')} leads`);
+  const write = { undone: 'leadership was not moved', check: ['leader'] };
+  const moved = await change({ options, session }, write, ({ cluster }, call) =>
+    cluster.moveLeader(to, call),
+  );
+  if (moved !== undefined) session.out.line(`replica ${moved.leader} leads`);
 }
 
 /** The voter that has applied the most. */
-function successorIn({ leader: id, members }: ClusterView): number {
+function successorIn({ leader: id, members }: ClusterStatus): number {
   const [successor] = members
-    .filter((member) => member.id !== id && member.role === 'voter' && member.isReachable)
-    .toSorted((one, other) => (other.appliedUpTo ?? 0) - (one.appliedUpTo ?? 0));
+    .filter((member) => member.id !== id && member.role === 'voter' && member.reachable)
+    .toSorted((one, other) => other.appliedUpTo - one.appliedUpTo);
   if (successor !== undefined) return successor.id;
   throw new CommandError(EXIT.failed, 'no other voter can be reached, so none can lead');
 }

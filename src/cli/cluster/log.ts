@@ -1,6 +1,6 @@
 /** `synod log`: what the replicas agreed on, slot by slot. */
+import type { LogEntry } from '../../client/routes/maintenance.ts';
 import { commandText } from '../../client/command-text.ts';
-import { isObject, listIn, objectOf } from '../../client/json.ts';
 import type { Call } from '../command-tree.ts';
 import { UsageError } from '../../process/exit-status.ts';
 
@@ -19,18 +19,21 @@ export async function log({ args, session }: Call<object>): Promise<void> {
   let from = first;
   let hasHead = true;
   do {
-    const page = await session.readJson('/v1/log', { query: { from, to } });
-    const slots = listIn(page, 'items');
+    const range = { from, to };
+    const page = await session.read(({ maintenance }, call) =>
+      maintenance.log({ ...range, ...call }),
+    );
+    const slots = page.items;
     if (session.isJson) for (const slot of slots) out.json(slot);
     else out.table(HEAD, slots.map(rowOf), { hasHead });
     hasHead = false;
-    from = typeof page['next'] === 'number' ? page['next'] : undefined;
+    from = page.next ?? undefined;
   } while (from !== undefined);
 }
 
 async function lastSlots(session: Call<object>['session']): Promise<SlotRange> {
-  const { chosenUpTo } = await session.readJson('/v1/cluster');
-  return { from: Math.max(1, Number(chosenUpTo) - LAST + 1) };
+  const { chosenUpTo } = await session.read(({ cluster }, call) => cluster.status(call));
+  return { from: Math.max(1, chosenUpTo - LAST + 1) };
 }
 
 /** `7`, `7..9`, `7..` or `..9`; both ends are included. */
@@ -41,23 +44,12 @@ function rangeOf(text: string): SlotRange {
   return { ...(from !== '' && { from: Number(from) }), ...(to !== '' && { to: Number(to) }) };
 }
 
-function rowOf(json: unknown): readonly string[] {
-  const { acceptedBy, ballot, command, slot, state } = objectOf(json);
-  const { leader, round } = objectOf(ballot);
-  const accepted = Array.isArray(acceptedBy) ? acceptedBy.join(',') : '';
-  return [
-    String(slot),
-    `${String(round)}.${String(leader)}`,
-    String(state),
-    accepted,
-    told(command),
-  ];
+function rowOf({ acceptedBy, ballot, command, slot, state }: LogEntry): readonly string[] {
+  const { leader, round } = ballot;
+  return [String(slot), `${round}.${leader}`, state, acceptedBy.join(','), commandsText(command)];
 }
 
-function told(json: unknown): string {
-  const command = objectOf(json);
-  const commands = Array.isArray(command['commands']) ? command['commands'] : [];
-  if (command['type'] === 'stop') return '(new members)';
-  if (commands.length === 0) return '(nothing)';
-  return commands.filter(isObject).map(commandText).join('; ');
+function commandsText({ commands, type }: LogEntry['command']): string {
+  if (type === 'stop') return '(new members)';
+  return commands.length === 0 ? '(nothing)' : commands.map(commandText).join('; ');
 }

@@ -1,7 +1,8 @@
 /** `synod members` and the changes below it. */
-import { isObject, type JsonObject } from '../../client/json.ts';
+import type { ChangeReport } from '../../client/routes/cluster.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
+import type { Send } from '../session.ts';
 import { viewCluster } from './cluster-view.ts';
 import { type ChangeOptions, change } from './membership-change.ts';
 import { roleOf } from './status.ts';
@@ -14,11 +15,10 @@ export interface RemoveOptions extends ChangeOptions {
 }
 
 const HEAD = ['REPLICA', 'ROLE', 'VERSION', 'PEERS', 'CLIENTS'];
-const MEMBERS = '/v1/cluster/members';
 
 export async function members({ session }: Call<object>): Promise<void> {
   const view = await viewCluster(session);
-  if (session.isJson) return session.out.line(view.text);
+  if (session.isJson) return session.out.json(view);
   const rows = view.members.map((member) => [
     String(member.id),
     roleOf(member, view),
@@ -30,10 +30,12 @@ export async function members({ session }: Call<object>): Promise<void> {
 }
 
 export function add(call: Call<AddOptions>): Promise<void> {
-  const [id, peerUrl, clientUrl] = call.args;
-  const role = call.options.nonVoting === true ? { role: 'nonVoting' } : {};
-  const body = { id: replica(id), peerUrl, clientUrl, ...role };
-  return carryOut(call, { method: 'POST', path: MEMBERS, body, done: `replica ${id} was added` });
+  const [id, peerUrl = '', clientUrl = ''] = call.args;
+  const role = call.options.nonVoting === true ? 'nonVoting' : undefined;
+  const member = { id: replica(id), peerUrl, clientUrl, role } as const;
+  return execute(call, `replica ${id} was added`, ({ cluster }, options) =>
+    cluster.memberAdd(member, options),
+  );
 }
 
 export async function remove(call: Call<RemoveOptions>): Promise<void> {
@@ -41,52 +43,44 @@ export async function remove(call: Call<RemoveOptions>): Promise<void> {
   if (call.options.dryRun !== true) {
     await call.session.confirm(`Remove replica ${id} from the cluster?`, call.options);
   }
-  const done = `replica ${id} was removed`;
-  await carryOut(call, { method: 'DELETE', path: `${MEMBERS}/${id}`, done });
+  await execute(call, `replica ${id} was removed`, ({ cluster }, options) =>
+    cluster.memberRemove(id, options),
+  );
 }
 
 export function promote(call: Call<ChangeOptions>): Promise<void> {
   const id = replica(call.args[0]);
-  const done = `replica ${id} is a voter`;
-  return carryOut(call, { method: 'POST', path: `${MEMBERS}/${id}/promote`, done });
+  return execute(call, `replica ${id} is a voter`, ({ cluster }, options) =>
+    cluster.memberPromote(id, options),
+  );
 }
 
 export function replace(call: Call<ChangeOptions>): Promise<void> {
-  const [old, id, peerUrl, clientUrl] = call.args;
-  const path = `${MEMBERS}/${replica(old)}/replace`;
-  const body = { id: replica(id), peerUrl, clientUrl };
-  return carryOut(call, { method: 'POST', path, body, done: `replica ${id} replaces ${old}` });
+  const [old, id, peerUrl = '', clientUrl = ''] = call.args;
+  const [oldId, successor] = [replica(old), { id: replica(id), peerUrl, clientUrl }];
+  return execute(call, `replica ${id} replaces ${old}`, ({ cluster }, options) =>
+    cluster.memberReplace(oldId, successor, options),
+  );
 }
 
 export function move(call: Call<ChangeOptions>): Promise<void> {
-  const [id, peerUrl, clientUrl] = call.args;
-  const path = `${MEMBERS}/${replica(id)}`;
-  const done = `replica ${id} has a new address`;
-  return carryOut(call, { method: 'PUT', path, body: { peerUrl, clientUrl }, done });
+  const [text, peerUrl = '', clientUrl = ''] = call.args;
+  const id = replica(text);
+  return execute(call, `replica ${id} has a new address`, ({ cluster }, options) =>
+    cluster.memberUpdate(id, { peerUrl, clientUrl }, options),
+  );
 }
 
-interface MemberChange {
-  readonly method: string;
-  readonly path: string;
-  readonly body?: object;
-  readonly done: string;
-}
-
-async function carryOut(
-  { options, session }: Call<ChangeOptions>,
-  { done, ...wanted }: MemberChange,
+async function execute(
+  call: Call<ChangeOptions>,
+  done: string,
+  send: Send<ChangeReport, ChangeOptions>,
 ): Promise<void> {
-  const check = ['members'];
-  const answer = await change(session, options, { ...wanted, undone: 'not changed', check });
-  if (answer === undefined) return;
-  session.out.line(`${done}; ${votersAfter(answer)}`);
-  const warnings = Array.isArray(answer['warnings']) ? answer['warnings'] : [];
-  for (const warning of warnings) session.out.note(`Warning: ${String(warning)}`);
-}
-
-function votersAfter({ after }: JsonObject): string {
-  const voters = isObject(after) && Array.isArray(after['voters']) ? after['voters'] : [];
-  return `voters: ${voters.join(', ')}`;
+  const { out } = call.session;
+  const report = await change(call, { undone: 'not changed', check: ['members'] }, send);
+  if (report === undefined) return;
+  out.line(`${done}; voters: ${report.after.voters.join(', ')}`);
+  for (const warning of report.warnings) out.note(`Warning: ${warning}`);
 }
 
 function replica(text: string | undefined): number {

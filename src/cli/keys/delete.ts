@@ -6,9 +6,9 @@ import type { Call } from '../command-tree.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { refuseBeside } from '../option-pairs.ts';
 import { Progress } from '../progress.ts';
-import { type KeyOptions, keyArgument, keyPlace, keyWords } from './key-argument.ts';
+import { type KeyOptions, keyArgument, keyWords } from './key-argument.ts';
 import { explained } from './explained-refusal.ts';
-import { conditionHeaders, fenceHeader, type WriteOptions } from './write-options.ts';
+import { conditionsOf, fenceOf, type WriteOptions } from './write-options.ts';
 
 export interface DeleteOptions extends KeyOptions, WriteOptions {
   readonly prefix?: string;
@@ -40,19 +40,21 @@ export async function del(call: Call<DeleteOptions>): Promise<void> {
 }
 
 async function deleteOne({ options, session }: Call<DeleteOptions>, key: string): Promise<void> {
-  const { path, query } = keyPlace(key, options);
+  const [target, conditions] = [keyArgument(key, options), conditionsOf(options)];
+  const check = ['get', ...keyWords(key, options), '--meta'];
+  const write = { idempotencyKey: options.idempotencyKey, undone: 'not deleted', check };
   const startMs = performance.now();
-  const answer = await explained({ key, undone: 'not deleted', options }, () =>
-    session.write('DELETE', path, {
-      query,
-      headers: conditionHeaders(options),
-      idempotencyKey: options.idempotencyKey,
-      undone: 'not deleted',
-      check: ['get', ...keyWords(key, options), '--meta'],
-    }),
+  const result = await explained({ key, undone: write.undone, options }, () =>
+    session.write(write, ({ kv }, call) => kv.delete(target, { ...conditions, ...call })),
   );
-  if (session.isJson) return session.out.line(answer.text);
-  session.out.done(numberIn(objectOf(answer.json()), 'revision'), startMs);
+  if (session.isJson) return session.out.json(result);
+  session.out.done(result.revision, startMs);
+}
+
+/** The JSON of a transaction. Each of `keys` has the field `key` or `key64`. */
+function deletionOf(keys: readonly object[]): string {
+  // oxlint-disable-next-line no-thenable -- the name is the API's
+  return JSON.stringify({ then: keys.map((key) => ({ op: 'delete', ...key })) });
 }
 
 /** All in one revision, or none of them. */
@@ -63,48 +65,39 @@ async function deleteSeveral({ args, options, session }: Call<DeleteOptions>): P
   const keys = [...new Set(args)].map((key) => keyArgument(key, options));
   await session.confirm(`Delete ${keys.length} keys?`, options);
   const startMs = performance.now();
-  const answer = await session.write('POST', '/v1/txn', {
-    headers: { 'content-type': 'application/json', ...fenceHeader(options.fence) },
-    body: JSON.stringify({
-      // oxlint-disable-next-line no-thenable -- the name is the API's
-      then: keys.map((key) => ({ op: 'delete', ...keyField(key) })),
-    }),
-    idempotencyKey: options.idempotencyKey,
-    undone: 'not deleted',
-  });
-  if (session.isJson) return session.out.line(answer.text);
-  const json = objectOf(answer.json());
+  const write = { idempotencyKey: options.idempotencyKey, undone: 'not deleted' };
+  const fence = fenceOf(options.fence);
+  const result = await session.write(write, ({ kv }, call) =>
+    kv.txn(deletionOf(keys.map(keyField)), { fence, ...call }),
+  );
+  if (session.isJson) return session.out.json(result);
+  const json = objectOf(result);
   const deleted = listIn(json, 'results').filter((one) => isObject(one) && one['deleted'] === 1);
   if (deleted.length === 0) throw new CommandError(EXIT.noKey, 'none of these keys exists');
-  session.out.done(numberIn(json, 'revision'), startMs, `${deleted.length} deleted`);
+  session.out.done(result.revision, startMs, `${deleted.length} deleted`);
 }
 
 async function deleteRange(call: Call<DeleteOptions>, range: Range): Promise<void> {
   const { options, session } = call;
-  const whole = range.prefix === '' ? { all: true } : {};
+  const wanted = { all: range.prefix === '', fence: fenceOf(options.fence) };
   if (options.yes !== true && !session.isCurl) {
-    const { count } = await session.readJson('/v1/kv', { query: { ...range, count: true } });
-    const keys = count === 1 ? '1 key' : `${COUNT.format(Number(count))} keys`;
+    const { count } = await session.read(({ kv }, given) => kv.count(range, given));
+    const keys = count === 1 ? '1 key' : `${COUNT.format(count)} keys`;
     await session.confirm(`Delete ${keys}, ${rangeText(range)}?`, options);
   }
   const startMs = performance.now();
-  const answer = await session
-    .write('DELETE', '/v1/kv', {
-      query: { ...range, ...whole },
-      headers: fenceHeader(options.fence),
-      idempotencyKey: options.idempotencyKey,
-      undone: 'not deleted',
-    })
+  const write = { idempotencyKey: options.idempotencyKey, undone: 'not deleted' };
+  const result = await session
+    .write(write, ({ kv }, given) => kv.deleteRange(range, { ...wanted, ...given }))
     .catch((error: unknown) => {
       const reason = error instanceof CommandError ? error.cause : error;
       if (reason instanceof SynodError && reason.code === 'too_many_keys') return undefined;
       throw error;
     });
-  if (answer === undefined) return deleteInSteps(call, range);
-  if (session.isJson) return session.out.line(answer.text);
-  const json = objectOf(answer.json());
-  const deleted = `${COUNT.format(numberIn(json, 'deleted'))} deleted`;
-  session.out.done(numberIn(json, 'revision'), startMs, deleted);
+  if (result === undefined) return deleteInSteps(call, range);
+  if (session.isJson) return session.out.json(result);
+  const deleted = `${COUNT.format(numberIn(objectOf(result), 'deleted'))} deleted`;
+  session.out.done(result.revision, startMs, deleted);
 }
 
 function rangeText({ end, prefix = '', start }: Range): string {
@@ -120,24 +113,23 @@ function rangeText({ end, prefix = '', start }: Range): string {
 async function deleteInSteps(call: Call<DeleteOptions>, range: Range): Promise<void> {
   const { options, session } = call;
   const { out } = session;
-  const { count } = await session.readJson('/v1/kv', { query: { ...range, count: true } });
-  out.note(`${COUNT.format(Number(count))} keys are too many to delete at once: deleting in steps`);
-  const progress = new Progress(out, { unit: 'keys', total: Number(count) });
+  const { count } = await session.read(({ kv }, given) => kv.count(range, given));
+  out.note(`${COUNT.format(count)} keys are too many to delete at once: deleting in steps`);
+  const progress = new Progress(out, { unit: 'keys', total: count });
   const startMs = performance.now();
   let deleted = 0;
   let revision = 0;
   for (;;) {
-    const query = { ...range, keys: true, limit: STEP_KEYS };
-    const keys = listIn(await session.readJson('/v1/kv', { query }), 'items');
+    const { items: keys } = await session.read(({ kv }, given) =>
+      kv.keys(range, { limit: STEP_KEYS, ...given }),
+    );
     if (keys.length === 0) break;
-    const actions = keys.map((key) => ({ op: 'delete', ...(isObject(key) ? key : { key }) }));
-    const answer = await session.write('POST', '/v1/txn', {
-      headers: { 'content-type': 'application/json', ...fenceHeader(options.fence) },
-      // oxlint-disable-next-line no-thenable -- the name is the API's
-      body: JSON.stringify({ then: actions }),
-      undone: `stopped after ${COUNT.format(deleted)} keys`,
-    });
-    revision = numberIn(objectOf(answer.json()), 'revision');
+    const json = deletionOf(keys.map((key) => (typeof key === 'string' ? { key } : key)));
+    const undone = `stopped after ${COUNT.format(deleted)} keys`;
+    const fence = fenceOf(options.fence);
+    ({ revision } = await session.write({ undone }, ({ kv }, given) =>
+      kv.txn(json, { fence, ...given }),
+    ));
     deleted += keys.length;
     progress.at(deleted);
   }

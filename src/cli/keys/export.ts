@@ -1,5 +1,4 @@
 /** `synod export`: one line of JSON for each key, which `synod import` reads. */
-import { listIn, numberIn } from '../../client/json.ts';
 import { needWholeOutput } from '../../process/lost-output.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
@@ -18,11 +17,13 @@ export async function exportKeys({ args, options, session }: Call<ExportOptions>
   const progress = new Progress(out, { unit: 'keys' });
   let keys = 0;
   let at = 0;
-  for await (const page of session.pages('/v1/kv', { query: { prefix, revision } })) {
-    const items = listIn(page, 'items');
+  for await (const page of session.pages(({ kv }, call) =>
+    kv.range({ prefix }, { revision, ...call }),
+  )) {
+    const { items } = page;
     await out.bytes(items.map((item) => `${JSON.stringify(item)}\n`).join(''));
     keys += items.length;
-    at = numberIn(page, 'revision');
+    at = page.revision;
     // On a terminal, the keys themselves show it.
     if (!out.isTerminal) progress.at(keys);
   }

@@ -1,18 +1,20 @@
 /** `synod get`. */
 import { isUtf8 } from 'node:buffer';
-import { isObject, type JsonObject, objectOf } from '../../client/json.ts';
+import { isObject } from '../../client/json.ts';
+import type { ReadOptions } from '../../client/options.ts';
+import type { ItemJson } from '../../client/routes/kv.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
-import { type Output, wordOf } from '../output.ts';
+import type { Output } from '../output.ts';
 import { shellCommand } from '../shell-words.ts';
-import { type KeyOptions, keyPlace, keyWords, shownKey } from './key-argument.ts';
+import { type KeyOptions, keyArgument, keyWords, shownKey } from './key-argument.ts';
 import { explained } from './explained-refusal.ts';
 
 export interface GetOptions extends KeyOptions {
   readonly meta?: boolean;
   readonly revision?: string;
-  readonly consistency?: string;
+  readonly consistency?: ReadOptions['consistency'];
 }
 
 const NEWLINE = 10;
@@ -21,16 +23,21 @@ const MOST_SHOWN = 120;
 export async function get({ args, options, session }: Call<GetOptions>): Promise<void> {
   const { consistency, meta = false } = options;
   const { out } = session;
-  const { path, query } = keyPlace(args[0], options);
+  const target = keyArgument(args[0], options);
   const revision =
     options.revision === undefined ? undefined : parseWhole('--revision', options.revision);
-  const isDescribed = meta || session.isJson;
-  const wanted = { ...query, revision, consistency, meta: isDescribed };
+  const wanted = { revision, consistency };
   const [key = ''] = args;
-  const answer = await explained({ key }, () => session.read(path, { query: wanted }));
-  if (session.isJson) return out.line(answer.text);
-  if (meta) return out.pairs(describeItem(objectOf(answer.json()), out));
-  const value = Buffer.from(answer.body);
+  if (meta || session.isJson) {
+    const item = await explained({ key }, () =>
+      session.read(({ kv }, call) => kv.get(target, { ...wanted, ...call })),
+    );
+    return session.isJson ? out.json(item) : out.pairs(describeItem(item, out));
+  }
+  const { body } = await explained({ key }, () =>
+    session.read(({ kv }, call) => kv.value(target, { ...wanted, ...call })),
+  );
+  const value = Buffer.from(body);
   if (out.isTerminal && !isText(value)) {
     throw new CommandError(
       EXIT.failed,
@@ -47,16 +54,16 @@ function isText(value: Buffer): boolean {
   return isUtf8(value) && !value.includes(0);
 }
 
-function describeItem(item: JsonObject, out: Output): readonly (readonly [string, string])[] {
+function describeItem(item: ItemJson, out: Output): readonly (readonly [string, string])[] {
   const { contentType, createRevision, lease, revision, ttl, version } = item;
   return [
     ['key', shownKey(item)],
     ['revision', String(revision)],
-    ['created', `in revision ${String(createRevision)}`],
+    ['created', `in revision ${createRevision}`],
     ['version', String(version)],
-    ['type', String(contentType)],
+    ['type', contentType],
     ...(ttl === undefined ? [] : [['ends in', out.duration(ttl)] as const]),
-    ...(lease === undefined ? [] : [['lease', wordOf(lease)] as const]),
+    ...(lease === undefined ? [] : [['lease', lease] as const]),
     ['value', shownValue(item, out)],
   ];
 }

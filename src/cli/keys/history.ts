@@ -1,6 +1,5 @@
 /** `synod history`. */
-import { isObject, listIn } from '../../client/json.ts';
-import { keyTarget } from '../../client/names.ts';
+import type { HistoryJson } from '../../client/routes/kv.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import type { Output } from '../output.ts';
@@ -18,13 +17,15 @@ const PAGE_ITEMS = 100;
 export async function history({ args, options, session }: Call<HistoryOptions>): Promise<void> {
   const [key = ''] = args;
   const { out } = session;
-  const { path, query } = keyTarget('/v1/history', keyArgument(key, options));
+  const target = keyArgument(key, options);
   let left = options.limit === undefined ? Infinity : parseWhole('--limit', options.limit, 1);
   const limit = Math.min(left, PAGE_ITEMS);
   let hasHead = true;
   await explained({ key }, async () => {
-    for await (const page of session.pages(path, { query: { ...query, limit } })) {
-      const entries = listIn(page, 'items').slice(0, left);
+    for await (const page of session.pages(({ kv }, call) =>
+      kv.history(target, { limit, ...call }),
+    )) {
+      const entries = page.items.slice(0, left);
       left -= entries.length;
       if (session.isJson) for (const entry of entries) out.json(entry);
       else
@@ -39,9 +40,7 @@ export async function history({ args, options, session }: Call<HistoryOptions>):
   });
 }
 
-function rowOf(entry: unknown, out: Output): readonly string[] {
-  if (!isObject(entry)) return [];
-  const { deleted, revision, version } = entry;
-  if (deleted === true) return [String(revision), '-', '(deleted)'];
-  return [String(revision), String(version), shownValue(entry, out)];
+function rowOf(entry: HistoryJson, out: Output): readonly string[] {
+  if ('deleted' in entry) return [String(entry.revision), '-', '(deleted)'];
+  return [String(entry.revision), String(entry.version), shownValue(entry, out)];
 }

@@ -14,7 +14,7 @@ import {
 } from './import-formats.ts';
 import { jsonIn, type Located } from './import-json.ts';
 
-/** A put as `POST /v1/txn` takes it. */
+/** A put as a transaction takes it. */
 export interface ImportedPut {
   readonly op: 'put';
   readonly key64: string;

@@ -63,7 +63,7 @@ export const FIELDS = {
     more: [(one) => typeof one === 'boolean', 'true or false'],
     count: WHOLE,
   },
-  /** As `GET /v1/kv` answers. */
+  /** As the API lists it. */
   page: { items: LIST, revision: WHOLE, next: TEXT, count: WHOLE },
 } as const satisfies Readonly<Record<string, Fields>>;
 

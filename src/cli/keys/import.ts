@@ -90,7 +90,10 @@ async function check({ input, leased, session }: Job, isDry: boolean): Promise<n
 /** A token that may write keys need not be one that may read the limits. */
 async function mostValueBytes(session: Session): Promise<number> {
   try {
-    return numberIn(await session.readJson('/v1/limits'), 'valueBytes');
+    return numberIn(
+      await session.read(({ maintenance }, call) => maintenance.limits(call)),
+      'valueBytes',
+    );
   } catch (error) {
     if (error instanceof SynodError && error.status === 403) return Infinity;
     throw error;
@@ -171,18 +174,13 @@ class Batch {
     const undone = 'nothing was written';
     if (this.#chars > BATCH_CHARS) {
       const { contentType = 'application/octet-stream', encoding, key64, ttl, value } = first;
-      return this.#session.write('PUT', '/v1/kv', {
-        query: { key64, ttl },
-        headers: { 'content-type': contentType },
-        body: Buffer.from(value, encoding),
-        undone,
-      });
+      const [key, body] = [Buffer.from(key64, 'base64url'), Buffer.from(value, encoding)];
+      return this.#session.write({ undone }, ({ kv }, call) =>
+        kv.put(key, body, { contentType, ttl, ...call }),
+      );
     }
-    return this.#session.write('POST', '/v1/txn', {
-      headers: { 'content-type': 'application/json' },
-      // oxlint-disable-next-line no-thenable -- the name is the API's
-      body: JSON.stringify({ then: all.map(({ put }) => put) }),
-      undone,
-    });
+    // oxlint-disable-next-line no-thenable -- the name is the API's
+    const json = JSON.stringify({ then: all.map(({ put }) => put) });
+    return this.#session.write({ undone }, ({ kv }, call) => kv.txn(json, call));
   }
 }

@@ -1,23 +1,22 @@
 /** `synod incr`. */
 import type { Call } from '../command-tree.ts';
 import { UsageError } from '../../process/exit-status.ts';
-import { type KeyOptions, keyPlace } from './key-argument.ts';
+import { type KeyOptions, keyArgument } from './key-argument.ts';
 import { explained } from './explained-refusal.ts';
-import { conditionHeaders, type WriteOptions } from './write-options.ts';
+import { conditionsOf, type WriteOptions } from './write-options.ts';
 
 export type IncrementOptions = KeyOptions & WriteOptions;
 
 export async function increment({ args, options, session }: Call<IncrementOptions>): Promise<void> {
   const [key = '', by = '1'] = args;
-  if (!/^[+-]?\d+$/.test(by)) throw new UsageError(`"${by}" is no whole number`);
-  const { path, query } = keyPlace(key, options);
-  const answer = await explained({ key, undone: 'not changed', options }, () =>
-    session.write('POST', path, {
-      query: { ...query, incr: by.replace('+', '') },
-      headers: conditionHeaders(options),
-      idempotencyKey: options.idempotencyKey,
-      undone: 'not changed',
-    }),
+  if (!/^[+-]?\d+$/.test(by) || !Number.isSafeInteger(Number(by)))
+    throw new UsageError(`"${by}" is not a whole number of at most 53 bits`);
+  const [target, conditions] = [keyArgument(key, options), conditionsOf(options)];
+  const write = { idempotencyKey: options.idempotencyKey, undone: 'not changed' };
+  const sum = await explained({ key, undone: write.undone, options }, () =>
+    session.write(write, ({ kv }, call) =>
+      kv.increment(target, Number(by), { ...conditions, ...call }),
+    ),
   );
-  session.out.line(answer.text);
+  session.out.line(String(sum));
 }

@@ -1,7 +1,7 @@
 /** Keys on the command line, which are text, and those that are not. */
 import { isObject } from '../../client/json.ts';
 import { fromBase64 } from '../../client/bytes.ts';
-import { type Key, type KeyTarget, keyTarget } from '../../client/names.ts';
+import type { Key } from '../../client/names.ts';
 import { UsageError } from '../../process/exit-status.ts';
 
 export interface KeyOptions {
@@ -18,10 +18,6 @@ export function keyArgument(text: string | undefined, { key64 = false }: KeyOpti
     throw new UsageError(`--key64: "${text}" is not base64url`);
   }
   return text;
-}
-
-export function keyPlace(text: string | undefined, options: KeyOptions): KeyTarget {
-  return keyTarget('/v1/kv', keyArgument(text, options));
 }
 
 /** As the user would type it: text, or `--key64 BASE64URL`. */

@@ -1,6 +1,8 @@
 /** `synod ls`. */
-import type { Query } from '../../client/client.ts';
-import { isObject, type JsonObject, listIn } from '../../client/json.ts';
+import type { Selection } from '../../client/client.ts';
+import { isObject } from '../../client/json.ts';
+import type { ReadOptions } from '../../client/options.ts';
+import type { RangePage } from '../../client/routes/kv.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { refuseBeside } from '../option-pairs.ts';
@@ -10,7 +12,7 @@ import { shownKey } from './key-argument.ts';
 export interface ListOptions {
   readonly start?: string;
   readonly end?: string;
-  readonly order?: string;
+  readonly order?: Selection['order'];
   readonly descending?: boolean;
   readonly minRevision?: string;
   readonly maxRevision?: string;
@@ -21,7 +23,7 @@ export interface ListOptions {
   readonly delimiter?: string;
   readonly limit?: string;
   readonly revision?: string;
-  readonly consistency?: string;
+  readonly consistency?: ReadOptions['consistency'];
   /** Ends each key with a zero byte, for `xargs -0`. */
   readonly null?: boolean;
 }
@@ -48,28 +50,20 @@ export async function list({ args, options, session }: Call<ListOptions>): Promi
   const [prefix = ''] = args;
   const revision =
     options.revision === undefined ? undefined : parseWhole('--revision', options.revision);
-  const range = {
-    prefix,
-    start,
-    end,
-    order,
-    descending,
-    ...filterOf(options),
-    revision,
-    consistency,
-  };
+  const range = { prefix, start, end, order, descending, ...filterOf(options) };
+  const at = { revision, consistency };
   if (count) {
-    const answer = await session.read('/v1/kv', { query: { ...range, count } });
-    const { count: number } = JSON.parse(answer.text);
-    return session.out.line(session.isJson ? answer.text : String(number));
+    const counted = await session.read(({ kv }, call) => kv.count(range, { ...at, ...call }));
+    return session.out.json(session.isJson ? counted : counted.count);
   }
   let left = options.limit === undefined ? Infinity : parseWhole('--limit', options.limit, 1);
   const isShort = !long && !session.isJson;
   const limit = Math.min(left, PAGE_ITEMS);
   let isFirst = true;
-  for await (const page of session.pages('/v1/kv', {
-    query: { ...range, delimiter, limit, keys: isShort },
-  })) {
+  const pages = session.pages<RangePage<unknown>>(({ kv }, call) =>
+    (isShort ? kv.keys : kv.range)(range, { ...at, delimiter, limit, ...call }),
+  );
+  for await (const page of pages) {
     const entries = entriesOf(page).slice(0, left);
     left -= entries.length;
     await print({ options, session }, entries, isFirst);
@@ -78,7 +72,7 @@ export async function list({ args, options, session }: Call<ListOptions>): Promi
   }
 }
 
-function filterOf(options: ListOptions): Query {
+function filterOf(options: ListOptions): Selection {
   return {
     minRevision: boundOf('--min-revision', options.minRevision),
     maxRevision: boundOf('--max-revision', options.maxRevision),
@@ -92,9 +86,7 @@ function boundOf(flag: string, text: string | undefined): number | undefined {
 }
 
 /** Items and prefixes in the order of their keys. */
-function entriesOf(page: JsonObject): readonly unknown[] {
-  const prefixes = Array.isArray(page['prefixes']) ? page['prefixes'] : [];
-  const items = listIn(page, 'items');
+function entriesOf({ items, prefixes }: RangePage<unknown>): readonly unknown[] {
   return prefixes.length === 0 ? items : [...items, ...prefixes].toSorted(byKey);
 }
 

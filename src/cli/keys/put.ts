@@ -1,13 +1,14 @@
 /** `synod put`. */
 import { readFileSync } from 'node:fs';
-import { numberIn, objectOf } from '../../client/json.ts';
+import { apiDuration } from '../../client/item.ts';
 import { messageOf } from '../../config/unknown-values.ts';
 import type { Call } from '../command-tree.ts';
 import { UsageError } from '../../process/exit-status.ts';
+import { parseDuration } from '../durations.ts';
 import { readInput } from '../input.ts';
-import { type KeyOptions, keyPlace, keyWords } from './key-argument.ts';
+import { type KeyOptions, keyArgument, keyWords } from './key-argument.ts';
 import { explained } from './explained-refusal.ts';
-import { conditionHeaders, ttlQuery, type WriteOptions } from './write-options.ts';
+import { conditionsOf, type WriteOptions } from './write-options.ts';
 
 export interface PutOptions extends KeyOptions, WriteOptions {
   readonly ttl?: string;
@@ -23,13 +24,16 @@ const BYTES = 'application/octet-stream';
 
 export async function put({ args, options, session }: Call<PutOptions>): Promise<void> {
   const [key = '', text] = args;
-  const { path, query } = keyPlace(key, options);
+  const target = keyArgument(key, options);
   const { lease, ttl } = options;
   if (lease !== undefined && ttl !== undefined) {
     throw new UsageError('--ttl and --lease contradict each other: the key ends with its lease');
   }
-  const headers = conditionHeaders(options);
-  const lifetime = { ...ttlQuery(ttl), lease };
+  const conditions = conditionsOf(options);
+  const lifetime = {
+    lease,
+    ...(ttl !== undefined && { ttl: apiDuration(parseDuration('--ttl', ttl)) }),
+  };
   const value = await valueOf(text, options);
   if (value.isInput === true && value.body.length === 0) {
     session.out.note(
@@ -37,18 +41,14 @@ export async function put({ args, options, session }: Call<PutOptions>): Promise
     );
   }
   const startMs = performance.now();
-  const answer = await explained({ key, undone: 'not written', options }, () =>
-    session.write('PUT', path, {
-      query: { ...query, ...lifetime },
-      headers: { 'content-type': options.type ?? value.type, ...headers },
-      body: value.body,
-      idempotencyKey: options.idempotencyKey,
-      undone: 'not written',
-      check: ['get', ...keyWords(key, options), '--meta'],
-    }),
+  const wanted = { ...conditions, ...lifetime, contentType: options.type ?? value.type };
+  const check = ['get', ...keyWords(key, options), '--meta'];
+  const write = { idempotencyKey: options.idempotencyKey, undone: 'not written', check };
+  const result = await explained({ key, undone: write.undone, options }, () =>
+    session.write(write, ({ kv }, call) => kv.put(target, value.body, { ...wanted, ...call })),
   );
-  if (session.isJson) return session.out.line(answer.text);
-  session.out.done(numberIn(objectOf(answer.json()), 'revision'), startMs);
+  if (session.isJson) return session.out.json(result);
+  session.out.done(result.revision, startMs);
 }
 
 interface Value {

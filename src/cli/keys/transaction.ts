@@ -1,7 +1,7 @@
 /** `synod txn`. */
 import { ConditionFailed } from '../../client/client.ts';
 import { subjectOf } from '../../client/command-text.ts';
-import { isObject, type JsonObject, listIn, numberIn, objectOf } from '../../client/json.ts';
+import { isObject, type JsonObject, listIn, objectOf } from '../../client/json.ts';
 import { readJson } from '../../config/handwritten-json.ts';
 import type { Call } from '../command-tree.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
@@ -9,24 +9,21 @@ import { readTextFile } from '../input.ts';
 import type { Output } from '../output.ts';
 import { shownValue } from './get.ts';
 import { shownKey } from './key-argument.ts';
-import { fenceHeader, type WriteOptions } from './write-options.ts';
+import { fenceOf, type WriteOptions } from './write-options.ts';
 
 export async function transaction(call: Call<WriteOptions>): Promise<void> {
   const { args, options, session } = call;
   const text = await readTextFile(args[0]);
   const wanted = parse(text);
   const startMs = performance.now();
-  const answer = await refusing(wanted, () =>
-    session.write('POST', '/v1/txn', {
-      headers: { 'content-type': 'application/json', ...fenceHeader(options.fence) },
-      body: text,
-      idempotencyKey: options.idempotencyKey,
-      undone: 'nothing was changed',
-    }),
+  const fence = fenceOf(options.fence);
+  const write = { idempotencyKey: options.idempotencyKey, undone: 'nothing was changed' };
+  const result = await refusing(wanted, () =>
+    session.write(write, ({ kv }, given) => kv.txn(text, { fence, ...given })),
   );
-  if (session.isJson) return session.out.line(answer.text);
-  const json = objectOf(answer.json());
-  session.out.done(numberIn(json, 'revision'), startMs, branchOf(json));
+  if (session.isJson) return session.out.json(result);
+  const json = objectOf(result);
+  session.out.done(result.revision, startMs, branchOf(json));
   session.out.pairs(linesOf(wanted, json, session.out));
 }
 
@@ -65,15 +62,15 @@ function linesOf(wanted: JsonObject, done: JsonObject, out: Output): readonly Li
   const actions = wanted[branchOf(done)];
   return listIn(done, 'results').flatMap((result, at): readonly Line[] => {
     const action = objectOf(Array.isArray(actions) ? actions[at] : undefined);
-    if (result === null) return [[nameOf(action), 'does not exist']];
+    if (result === null) return [[actionText(action), 'does not exist']];
     const json = objectOf(result);
     const inner = action['op'] === 'txn' ? linesOf(action, json, out) : previousLines(json, out);
     const indented = inner.map(([what, text]): Line => [`  ${what}`, text]);
-    return [[nameOf(action), resultText(action['op'], json, out)], ...indented];
+    return [[actionText(action), resultText(action['op'], json, out)], ...indented];
   });
 }
 
-function nameOf(action: JsonObject): string {
+function actionText(action: JsonObject): string {
   const op = String(action['op']);
   if ('key' in action || 'key64' in action) return `${op} ${shownKey(action)}`;
   return `${op} ${subjectOf(action) ?? ''}`.trimEnd();

@@ -90,7 +90,7 @@ async function* presentOf(
     for await (const item of items) yield putOf(item);
     return items.revision;
   }
-  const { revision } = await client.request('GET', '/v1/kv', { query: { count: true } });
+  const { revision } = await client.kv.count();
   const item = await client.get(key, { revision });
   if (item !== undefined) yield putOf(item);
   return revision;

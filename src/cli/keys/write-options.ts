@@ -1,8 +1,8 @@
 /** Options that several writes share. */
-import { encodeName } from '../../client/names.ts';
-import { apiDuration } from '../../client/item.ts';
-import { parseDuration, parseWhole } from '../durations.ts';
+import type { ConditionOptions } from '../../client/options.ts';
+import type { Fence } from '../../client/write.ts';
 import { UsageError } from '../../process/exit-status.ts';
+import { parseWhole } from '../durations.ts';
 
 export interface WriteOptions {
   readonly ifRevision?: string;
@@ -12,28 +12,20 @@ export interface WriteOptions {
   readonly idempotencyKey?: string;
 }
 
-type Headers = Readonly<Record<string, string | undefined>>;
-
-export function conditionHeaders({ fence, ifAbsent, ifRevision }: WriteOptions): Headers {
+export function conditionsOf({ fence, ifAbsent, ifRevision }: WriteOptions): ConditionOptions {
   if (ifAbsent === true && ifRevision !== undefined) {
     throw new UsageError('--if-absent and --if-revision contradict each other');
   }
-  const revision = ifRevision === undefined ? undefined : parseWhole('--if-revision', ifRevision);
   return {
-    ...fenceHeader(fence),
-    ...((ifAbsent === true || revision === 0) && { 'if-none-match': '*' }),
-    ...(revision !== undefined && revision > 0 && { 'if-match': `"${revision}"` }),
+    fence: fenceOf(fence),
+    ...(ifAbsent === true && { ifRevision: 0 }),
+    ...(ifRevision !== undefined && { ifRevision: parseWhole('--if-revision', ifRevision) }),
   };
 }
 
-export function fenceHeader(fence: string | undefined): Headers {
-  if (fence === undefined) return {};
-  const [, name, number] = /^(.+)=(\d+)$/s.exec(fence) ?? [];
-  if (name !== undefined) return { fence: `${encodeName(name)}=${number}` };
-  throw new UsageError(`--fence: "${fence}" is not NAME=NUMBER`);
-}
-
-/** As the API writes it. */
-export function ttlQuery(ttl: string | undefined): { readonly ttl?: string } {
-  return ttl === undefined ? {} : { ttl: apiDuration(parseDuration('--ttl', ttl)) };
+export function fenceOf(text: string | undefined): Fence | undefined {
+  if (text === undefined) return undefined;
+  const [, name, number = ''] = /^(.+)=(\d+)$/s.exec(text) ?? [];
+  if (name !== undefined) return { name, number: parseWhole('--fence', number) };
+  throw new UsageError(`--fence: "${text}" is not NAME=NUMBER`);
 }

@@ -5,8 +5,9 @@
  * replica is restarted.
  */
 import type { PeerAddress, RunningCluster } from '../local-cluster/running-cluster.ts';
-import { askReplica } from '../processes/replica-requests.ts';
-import { clusterStatus, type ClusterStatus, findLeader } from '../processes/replica-status.ts';
+import { sendOnce } from '../processes/replica-requests.ts';
+import { CLUSTER, type ClusterStatus } from '../../client/routes/cluster.ts';
+import { clusterStatus, findLeader } from '../processes/replica-status.ts';
 import { poll, withinMs } from '../processes/wait.ts';
 import { findMembers, type Member, namesOf } from './members.ts';
 
@@ -130,11 +131,8 @@ function misplaced({ members }: ClusterStatus, { addresses }: Site, route: Route
 }
 
 async function requestMove(leaderUrl: string, { id, ...address }: Move): Promise<string> {
-  const url = `${leaderUrl}/v1/cluster/members/${id}`;
-  const headers = { 'content-type': 'application/json' };
-  const body = JSON.stringify(address);
   const answer = await withinMs(REQUEST_MS, async (signal) => {
-    const response = await askReplica(url, { method: 'PUT', headers, body, signal });
+    const response = await sendOnce(leaderUrl, CLUSTER.memberUpdate(id, address), signal);
     return { status: response.status, text: await response.text() };
   }).catch((error: unknown) => ({ status: undefined, text: String(error) }));
   const { status, text } = answer;

@@ -1,6 +1,7 @@
 /** Tells the members of the cluster from replicas that were removed but still run. */
 import type { RunningCluster, RunningReplica } from '../local-cluster/running-cluster.ts';
-import { clusterStatus, type ClusterStatus } from '../processes/replica-status.ts';
+import type { ClusterStatus } from '../../client/routes/cluster.ts';
+import { clusterStatus } from '../processes/replica-status.ts';
 
 export interface Member extends RunningReplica {
   /** Its role in the latest epoch that any replica knows. Missing if no replica answers. */

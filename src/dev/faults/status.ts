@@ -1,7 +1,8 @@
 /** The state of a cluster, its links and its faults, in words. */
 import type { LinksAnswer, LinkTable, RuledLink } from '../links/link-rules.ts';
 import type { RunningCluster, RunningReplica } from '../local-cluster/running-cluster.ts';
-import { clusterStatus, type ClusterStatus, reachablePeers } from '../processes/replica-status.ts';
+import type { ClusterStatus } from '../../client/routes/cluster.ts';
+import { clusterStatus, reachablePeers } from '../processes/replica-status.ts';
 
 /** One line for each replica, one for each link with rules, and one that counts messages. */
 export async function statusLines(cluster: RunningCluster): Promise<readonly string[]> {

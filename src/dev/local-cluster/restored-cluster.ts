@@ -4,8 +4,9 @@
  */
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
+import { CLUSTER, type NewMember } from '../../client/routes/cluster.ts';
 import { restoreBackup } from '../../storage/directory/restore-backup.ts';
-import { askReplica } from '../processes/replica-requests.ts';
+import { sendOnce } from '../processes/replica-requests.ts';
 import { clusterStatus } from '../processes/replica-status.ts';
 import { poll } from '../processes/wait.ts';
 import { planOf, type ReplicaAddress } from './data-folder.ts';
@@ -47,15 +48,8 @@ export async function joinOthers([first, ...others]: readonly ReplicaAddress[]):
 }
 
 /** It is refused until both replicas are up, and then asked for again. */
-async function add(clientUrl: string, member: object): Promise<void> {
-  const request = {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify(member),
-  };
-  const answer = await askReplica(`${clientUrl}/v1/cluster/members`, request).catch(
-    () => undefined,
-  );
+async function add(clientUrl: string, member: NewMember): Promise<void> {
+  const answer = await sendOnce(clientUrl, CLUSTER.memberAdd(member)).catch(() => undefined);
   if (answer?.status === UNAUTHORIZED) {
     throw new Error(
       'the backup is of a cluster with tokens: add --fresh and --admin-token-file FILE',

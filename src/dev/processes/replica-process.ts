@@ -10,12 +10,8 @@
 import { readFileSync, statSync } from 'node:fs';
 import { type Child, type ChildOptions, type ExitStatus, startChild } from './child.ts';
 import type { ReplicaPlan } from './cluster-layout.ts';
-import {
-  type ClusterStatus,
-  clusterStatus,
-  hasStarted,
-  notReadyReasons,
-} from './replica-status.ts';
+import type { ClusterStatus } from '../../client/routes/cluster.ts';
+import { clusterStatus, hasStarted, notReadyReasons } from './replica-status.ts';
 import { waitFor } from './wait.ts';
 
 export type ProcessState = 'running' | 'paused' | 'killed' | 'waiting' | 'ended';

@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import type { Fetch } from '../../client/attempt.ts';
+import type { Request } from '../../client/requests.ts';
 import { fetchWith } from '../../client/tls.ts';
 
 export const credentialsSchema = z.strictObject({
@@ -24,6 +25,23 @@ export function useCredentials({ tls, token }: Credentials, onRefused?: () => vo
   if (tls === undefined) return;
   const cert = readFileSync(tls.certFile, 'utf8');
   used.send = fetchWith({ ca: cert, cert, key: readFileSync(tls.keyFile, 'utf8') });
+}
+
+/** Sends a call of the client's routes once. The client itself would retry it until its time is up. */
+export function sendOnce(
+  clientUrl: string,
+  { body, headers = {}, method, path }: Request,
+  signal?: AbortSignal,
+): Promise<Response> {
+  const given = Object.entries(headers).flatMap(([name, value]) =>
+    value === undefined ? [] : [[name, value]],
+  );
+  return askReplica(clientUrl + path, {
+    method,
+    headers: given,
+    body: body ?? null,
+    signal: signal ?? null,
+  });
 }
 
 export async function askReplica(url: string, request: RequestInit = {}): Promise<Response> {

@@ -1,5 +1,8 @@
 /** Asks replicas over HTTP how they are. */
 import { z } from 'zod';
+import { isObject } from '../../client/json.ts';
+import { AUTH } from '../../client/routes/auth.ts';
+import { CLUSTER, type ClusterStatus } from '../../client/routes/cluster.ts';
 import { askReplica } from './replica-requests.ts';
 import { withinMs } from './wait.ts';
 
@@ -7,44 +10,14 @@ const LIMIT_MS = 1_000;
 /** The only reason for not being ready that is the cluster's fault, not the replica's. */
 const NO_LEADER = 'no leader is known';
 
-/** What this project reads of the answer to `GET /v1/cluster`. */
-const statusSchema = z.looseObject({
-  clusterId: z.string().nullable(),
-  replica: z.number(),
-  epoch: z.number(),
-  role: z.string(),
-  leader: z.number().nullable(),
-  ballot: z.looseObject({ round: z.number(), leader: z.number() }).nullable(),
-  ready: z.boolean(),
-  reasons: z.array(z.string()),
-  warnings: z.array(z.string()),
-  chosenUpTo: z.number(),
-  appliedUpTo: z.number(),
-  revision: z.number(),
-  floor: z.number(),
-  transfers: z.array(z.looseObject({ direction: z.string(), records: z.number() })),
-  members: z.array(
-    z.looseObject({
-      id: z.number(),
-      role: z.string(),
-      peerUrl: z.string(),
-      clientUrl: z.string(),
-      chosenUpTo: z.number(),
-      appliedUpTo: z.number(),
-      floor: z.number(),
-      stateHash: z.string().nullable(),
-      reachable: z.boolean(),
-    }),
-  ),
-});
+/** A refusal does not have `members`. */
+const statusSchema = z.custom<ClusterStatus>((json) => isObject(json) && 'members' in json);
 const readinessSchema = z.looseObject({ reasons: z.array(z.string()) });
 const accessSchema = z.looseObject({ enabled: z.boolean(), code: z.string() }).partial();
 
-export type ClusterStatus = z.infer<typeof statusSchema>;
-
 /** `undefined` if the replica does not answer within a second. */
 export async function clusterStatus(clientUrl: string): Promise<ClusterStatus | undefined> {
-  return askJson(`${clientUrl}/v1/cluster`, statusSchema);
+  return askJson(clientUrl + CLUSTER.status().path, statusSchema);
 }
 
 /**
@@ -69,7 +42,7 @@ export function passesProbe(clientUrl: string): Promise<boolean> {
 
 /** Whether access control is on; `undefined` if the replica does not answer. */
 export async function needsToken(clientUrl: string): Promise<boolean | undefined> {
-  const answer = await askJson(`${clientUrl}/v1/access`, accessSchema);
+  const answer = await askJson(clientUrl + AUTH.status().path, accessSchema);
   return answer && (answer.enabled ?? (answer.code === 'unauthorized' || undefined));
 }
 

@@ -1,7 +1,8 @@
 /**
  * Checks of the replicas after the faults: they serve clients again, and all hold the same state.
  */
-import { clusterStatus, type ClusterStatus } from '../../../src/dev/processes/replica-status.ts';
+import type { ClusterStatus } from '../../../src/client/routes/cluster.ts';
+import { clusterStatus } from '../../../src/dev/processes/replica-status.ts';
 import { waitFor } from '../../../src/dev/processes/wait.ts';
 import type { TortureCluster } from './cluster.ts';
 import type { Check, Counts } from './run-record.ts';

@@ -1,7 +1,8 @@
 /** The cluster of a torture run: real replicas that reach each other through links. */
 import { dirname, join, resolve } from 'node:path';
 import { type ReplicaPlan, layOutReplicas } from '../../../src/dev/processes/cluster-layout.ts';
-import { type ClusterStatus, leaderByVotes } from '../../../src/dev/processes/replica-status.ts';
+import type { ClusterStatus } from '../../../src/client/routes/cluster.ts';
+import { leaderByVotes } from '../../../src/dev/processes/replica-status.ts';
 import { waitFor } from '../../../src/dev/processes/wait.ts';
 import type { Links } from '../../../src/dev/links/links.ts';
 import type { Needs } from './needs.ts';

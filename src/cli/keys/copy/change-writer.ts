@@ -1,6 +1,6 @@
 /** Writes changes in transactions. Each holds only if its keys are still as they were compared. */
 import type { JsonObject } from '../../../client/json.ts';
-import type { Session, Write } from '../../session.ts';
+import type { Send, Session } from '../../session.ts';
 import { codeOf } from './copied-leases.ts';
 import type { Change } from './differences.ts';
 import { Outdated } from './source.ts';
@@ -38,8 +38,10 @@ export class ChangeWriter {
     if (first === undefined) return;
     const isLarge = first.type === 'put' && bytesOf(first) > BATCH_BYTES;
     try {
-      if (isLarge) await this.#session.write('PUT', '/v1/kv', singlePut(first));
-      else await this.#session.write('POST', '/v1/txn', transaction(batch));
+      await this.#session.write(
+        { undone: UNDONE },
+        isLarge ? singlePut(first) : transaction(batch),
+      );
     } catch (error) {
       const code = codeOf(error);
       if (code === 'lease_expired') throw new Outdated('a copied lease has ended');
@@ -60,14 +62,11 @@ export function bytesOf(change: Change): number {
   return change.key.length + (change.type === 'put' ? change.value.length : 0);
 }
 
-function transaction(batch: readonly Change[]): Write {
+function transaction(batch: readonly Change[]): Send<unknown> {
   const guards = batch.map(({ key, revision }) => ({ key64: key64Of(key), revision }));
-  return {
-    headers: { 'content-type': 'application/json' },
-    // oxlint-disable-next-line no-thenable -- the name is the API's
-    body: JSON.stringify({ if: guards, then: batch.map(actionOf) }),
-    undone: UNDONE,
-  };
+  // oxlint-disable-next-line no-thenable -- the name is the API's
+  const json = JSON.stringify({ if: guards, then: batch.map(actionOf) });
+  return ({ kv }, call) => kv.txn(json, call);
 }
 
 function actionOf(change: Change): JsonObject {
@@ -79,13 +78,8 @@ function actionOf(change: Change): JsonObject {
 }
 
 /** The largest values do not fit into a transaction once they are in base64. */
-function singlePut(put: Extract<Change, { type: 'put' }>): Write {
+function singlePut(put: Extract<Change, { type: 'put' }>): Send<unknown> {
   const { contentType, key, lease, revision, value } = put;
-  const condition = revision === 0 ? { 'if-none-match': '*' } : { 'if-match': `"${revision}"` };
-  return {
-    query: { key64: key64Of(key), lease },
-    headers: { 'content-type': contentType, ...condition },
-    body: value,
-    undone: UNDONE,
-  };
+  const options = { contentType, lease, ifRevision: revision };
+  return ({ kv }, call) => kv.put(Buffer.from(key, 'latin1'), value, { ...options, ...call });
 }

@@ -6,7 +6,6 @@ import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { SynodError } from '../../../client/client.ts';
 import { durationMs } from '../../../client/item.ts';
-import { textIn } from '../../../client/json.ts';
 import { MAX_TTL_MS } from '../../../kv/lifetime.ts';
 import { CommandError, EXIT } from '../../../process/exit-status.ts';
 import type { Session } from '../../session.ts';
@@ -104,9 +103,9 @@ export class CopiedLeases {
     if (grantedMs === undefined) return undefined;
     const id = leaseIdOf(original);
     const ttlMs = Math.min(grantedMs, MAX_TTL_MS);
-    const there = await unlessGone(this.#session.readJson(`/v1/leases/${id}`));
-    const isLock = there?.['lock'] !== undefined || there?.['lock64'] !== undefined;
-    const isOther = there !== undefined && (isLock || durationMs(textIn(there, 'ttl')) !== ttlMs);
+    const there = await unlessGone(this.#session.read(({ leases }, call) => leases.get(id, call)));
+    const isLock = there !== undefined && ('lock' in there || 'lock64' in there);
+    const isOther = there !== undefined && (isLock || durationMs(there.ttl) !== ttlMs);
     if (isOther || this.#living.has(id)) {
       const message = `lease ${original} of the source needs the id ${id}, which another lease has`;
       const hint = `see it with "synod lease show ${id}"; end one of the two, or wait until it ends`;
@@ -134,15 +133,15 @@ export class CopiedLeases {
     const sentAtMs = performance.now();
     const undone = `lease ${original} was not copied`;
     if (lease.exists) {
-      const renewal = this.#session.write('POST', `/v1/leases/${id}/keepalive`, { undone });
+      const renewal = this.#session.write({ undone }, ({ leases }, call) =>
+        leases.keepAlive(id, call),
+      );
       lease.exists = (await unlessGone(renewal)) !== undefined;
       this.#hasLostOne ||= !lease.exists;
     }
     if (!lease.exists) {
-      const body = JSON.stringify({ id, ttl: `${ttlMs}ms` });
-      const headers = { 'content-type': 'application/json' };
       await this.#session
-        .write('POST', '/v1/leases', { headers, body, undone })
+        .write({ undone }, ({ leases }, call) => leases.grant(`${ttlMs}ms`, { id, ...call }))
         .catch((error: unknown) => {
           // The renewal in the background may have been first.
           if (codeOf(error) !== 'lease_exists') throw error;

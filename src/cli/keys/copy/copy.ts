@@ -54,7 +54,7 @@ class Copy {
 
   /** Resolves with the exit status. */
   async run(): Promise<number> {
-    const json = await this.#session.readJson('/v1/limits');
+    const json = await this.#session.read(({ maintenance }, call) => maintenance.limits(call));
     const limits = {
       keyBytes: numberIn(json, 'keyBytes'),
       valueBytes: numberIn(json, 'valueBytes'),

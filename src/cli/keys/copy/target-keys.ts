@@ -1,5 +1,5 @@
 /** The keys that Synod has, in their order. */
-import { type JsonObject, listIn, numberIn, objectOf, textIn } from '../../../client/json.ts';
+import type { ItemJson, KeyRange } from '../../../client/routes/kv.ts';
 import { prefixEnd } from '../../../kv/key-range.ts';
 import { type Key, MAX_KEY_BYTES } from '../../../kv/key.ts';
 import type { Session } from '../../session.ts';
@@ -18,12 +18,12 @@ export interface TargetKey extends Content {
 export async function* targetKeys(session: Session, prefix: Key): AsyncGenerator<TargetKey, void> {
   let start: Key | undefined = prefix;
   while (start?.startsWith(prefix) === true) {
-    const query = { prefix64: boundOf(prefix), start64: boundOf(start) };
-    const page = await session.readJson('/v1/kv', { query });
-    const keys = listIn(page, 'items').map((item) => targetKeyOf(objectOf(item)));
+    const range: KeyRange = { prefix: boundOf(prefix), start: boundOf(start) };
+    const page = await session.read(({ kv }, call) => kv.range(range, call));
+    const keys = page.items.map(targetKeyOf);
     yield* keys;
     const last = keys.at(-1);
-    start = last === undefined || page['next'] === null ? undefined : keyAfter(last.key);
+    start = last === undefined || page.next === null ? undefined : keyAfter(last.key);
   }
 }
 
@@ -31,23 +31,22 @@ export function key64Of(key: Key): string {
   return Buffer.from(key, 'latin1').toString('base64url');
 }
 
-function boundOf(key: Key): string | undefined {
-  return key === '' ? undefined : key64Of(key);
+function boundOf(key: Key): Uint8Array | undefined {
+  return key === '' ? undefined : new Uint8Array(Buffer.from(key, 'latin1'));
 }
 
 function keyAfter(key: Key): Key | undefined {
   return key.length < MAX_KEY_BYTES ? `${key}\0` : prefixEnd(key);
 }
 
-function targetKeyOf(json: JsonObject): TargetKey {
-  const { encoding, key64, lease } = json;
-  const key =
-    typeof key64 === 'string' ? Buffer.from(key64, 'base64url') : Buffer.from(textIn(json, 'key'));
+function targetKeyOf(item: ItemJson): TargetKey {
+  const { contentType, encoding, key = '', key64, lease, revision, value } = item;
+  const bytes = key64 === undefined ? Buffer.from(key) : Buffer.from(key64, 'base64url');
   return {
-    key: key.toString('latin1'),
-    value: Buffer.from(textIn(json, 'value'), encoding === 'base64' ? 'base64' : 'utf8'),
-    contentType: textIn(json, 'contentType'),
-    revision: numberIn(json, 'revision'),
-    lease: typeof lease === 'string' ? lease : undefined,
+    key: bytes.toString('latin1'),
+    value: Buffer.from(value, encoding),
+    contentType,
+    revision,
+    lease,
   };
 }

@@ -3,7 +3,7 @@
  * which are not affected by faults of the links.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ClusterStatus } from '../../../../src/dev/processes/replica-status.ts';
+import type { ClusterStatus } from '../../../../src/client/routes/cluster.ts';
 import type { TortureCluster } from '../cluster.ts';
 
 export interface BallotReport {
@@ -26,12 +26,12 @@ export class BallotCount {
 
   add(statuses: readonly ClusterStatus[], atMs: number): void {
     if (statuses.length === 0) return;
-    const highest = Math.max(...statuses.map(({ ballot }) => ballot?.round ?? 0));
+    const highest = Math.max(...statuses.map(({ ballot }) => ballot.round));
     this.#first ??= highest;
     this.#highest = Math.max(this.#highest, highest);
     for (const { ballot, replica, role } of statuses) {
       if (role !== 'leader') continue;
-      this.#leaderships.add(`${ballot?.round ?? 0}.${replica}`);
+      this.#leaderships.add(`${ballot.round}.${replica}`);
       this.#lastLeaderMs = atMs;
     }
   }

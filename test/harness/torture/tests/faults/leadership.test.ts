@@ -1,6 +1,6 @@
 /** Expectations about leadership while links are cut. */
 import { describe, expect, test } from 'vitest';
-import type { ClusterStatus } from '../../../../../src/dev/processes/replica-status.ts';
+import type { ClusterStatus } from '../../../../../src/client/routes/cluster.ts';
 import { statusWith } from '../../../../support/replica-status.ts';
 import { BallotCount } from '../../faults/ballot-watch.ts';
 import { canLead, flapping, noLeader, runaway } from '../../faults/leadership.ts';
@@ -60,7 +60,12 @@ test('puts the leader at the requested place of a partition', () => {
   expect(leaderAtPlace([1, 2, 3], 3, undefined)).toEqual([1, 2, 3]);
 });
 
-function status(replica: number, role: string, round: number, leader: number): ClusterStatus {
+function status(
+  replica: number,
+  role: ClusterStatus['role'],
+  round: number,
+  leader: number,
+): ClusterStatus {
   return statusWith({ replica, role, leader, ballot: { round, leader } });
 }
 
