@@ -44,7 +44,7 @@ export default defineConfig({
           ...common,
           name: 'http',
           include: ['test/http/**/*.test.ts'],
-          setupFiles: ['test/http/openapi/watch-answers.ts'],
+          setupFiles: ['test/http/openapi/watch-responses.ts'],
         },
       },
       {

@@ -120,7 +120,7 @@ async function run(loaded: RunnableConfig, sources: ConfigSources): Promise<void
     logger,
     droppedLines,
     version,
-    pageFolder: PAGE_FOLDER,
+    webUiFolder: PAGE_FOLDER,
     onFatal: fatal,
   };
   const server = new RestartableServer(options, (error) => endNow(log, error, 'cannot start'));

@@ -43,7 +43,7 @@ export interface ServerOptions {
   readonly droppedLines: () => number;
   readonly version: string;
   /** Where the web UI is. */
-  readonly pageFolder: string;
+  readonly webUiFolder: string;
   /** The replica was suspect and has rejoined the cluster. It must be closed and opened again. */
   readonly onRejoined: () => void;
   /** A bug or a failed disk. Nothing may be acknowledged after this. */
@@ -132,7 +132,7 @@ export async function openServer(options: ServerOptions): Promise<Server> {
       otherLimits: { ...settingsShown(config), ...replicaLimitsShown(DEFAULT_REPLICA_LIMITS) },
       bootNonce: randomBytes(BOOT_NONCE_BYTES).toString('hex'),
       version: options.version,
-      pageFolder: options.pageFolder,
+      webUiFolder: options.webUiFolder,
       peerRefusals: () => network.refusals,
       droppedLogLines: options.droppedLines,
       logger,

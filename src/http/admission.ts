@@ -9,14 +9,13 @@ import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Caller } from '../api/caller.ts';
 import { hostsOfBrowser } from '../transport/browser-requests.ts';
-import { bearerOf } from './access/bearer.ts';
+import { bearerOf, type RequestHeaders, scanHeaders } from './request/headers.ts';
 import { GuardedExchange } from './access/guarded-exchange.ts';
 import { denied } from './access/refusals.ts';
 import { isAllowed, isPublic, namesInTarget } from './access/route-rule.ts';
 import type { HttpContext } from './context.ts';
 import { HttpExchange, refuseRequest } from './exchange.ts';
 import { asProblem, Problem } from './problem.ts';
-import { type RequestHeaders, scanHeaders } from './request/headers.ts';
 import type { Target } from './request/target.ts';
 import type { Route } from './route-spec.ts';
 

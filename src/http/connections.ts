@@ -2,7 +2,7 @@
  * The connections of clients: how many may be open, and in which order their requests are served.
  *
  * The requests of one connection are served one after another. Pipelined requests wait in a queue,
- * so that one connection cannot hold many answers in memory, and a read sees the write that was
+ * so that one connection cannot hold many responses in memory, and a read sees the write that was
  * sent before it.
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
@@ -68,7 +68,7 @@ export class Connections {
   /** Passes the requests of `server` on to `serve`. */
   attach(server: Server, serve: RequestListener): void {
     server.on('connection', (socket: Socket) => this.#accept(socket));
-    // Without listeners for the last two events, Node answers requests with `Expect` by itself.
+    // Without listeners for the last two events, Node responds to requests with `Expect` by itself.
     for (const event of ['request', 'checkContinue', 'checkExpectation']) {
       server.on(event, (request: IncomingMessage, response: ServerResponse) => {
         this.#arrive(request, response, serve);

@@ -12,10 +12,10 @@ import type { WriteLine } from '../api/logger.ts';
 import type { Audit } from '../api/access/audit.ts';
 import type { ResumePoints } from '../api/resume-points.ts';
 import { ttlOf, type TtlOf } from './leases/time-left.ts';
-import { AnswerCounts, Load, UnsentAnswers } from './load.ts';
+import { ResponseCounts, Load, UnsentResponses } from './load.ts';
 import type { HttpLimits, OtherLimits } from './limits.ts';
 import type { ReplicaApi } from '../host/api.ts';
-import { PageFiles } from './web-ui/files.ts';
+import { WebUiFiles } from './web-ui/files.ts';
 import { WatchEventTexts } from './watches/watch-events.ts';
 import { Traffic } from './status/traffic.ts';
 
@@ -36,8 +36,8 @@ export interface HttpOptions {
   readonly version: string;
   /** If absent, each page is made when it is first asked for. */
   readonly pages?: ApiPages;
-  /** The folder of the page at `/ui/`; if absent, there is no page. */
-  readonly pageFolder?: string;
+  /** The folder of the web UI at `/ui/`; if absent, there is none. */
+  readonly webUiFolder?: string;
   /** More limits to show in `GET /v1/limits`. */
   readonly otherLimits?: OtherLimits;
   /** How many messages and requests the peer port has refused since the start, by reason. */
@@ -49,7 +49,7 @@ export interface HttpOptions {
 const MS_PER_S = 1000;
 
 /**
- * The `Cache-Control` of an answer: it must not be stored, must be revalidated before each use, or
+ * The `Cache-Control` of a response: it must not be stored, must be revalidated before each use, or
  * never changes.
  */
 export type Caching = 'no-store' | 'no-cache' | 'max-age=31536000, immutable';
@@ -79,12 +79,12 @@ export class HttpContext implements ApiContext {
   readonly peerRefusals: HttpOptions['peerRefusals'];
   readonly droppedLogLines: () => number;
   readonly load: Load;
-  readonly unsent: UnsentAnswers;
-  readonly answers = new AnswerCounts();
+  readonly unsent: UnsentResponses;
+  readonly responses = new ResponseCounts();
   readonly traffic: Traffic;
   readonly metrics: Metrics;
   readonly pages: ApiPages;
-  readonly page: PageFiles;
+  readonly webUi: WebUiFiles;
   readonly access: AccessControl;
   readonly audit: Audit;
   readonly capacity: Capacity;
@@ -103,7 +103,7 @@ export class HttpContext implements ApiContext {
   readonly resumePoints: ResumePoints;
   /** Requests that are waiting. Each one stops waiting when the server closes. */
   readonly waits = new Set<{ readonly exchange: OpenExchange; end(): void }>();
-  /** All answers that are streams, until they end. */
+  /** All responses that are streams, until they end. */
   readonly streams = new Set<OpenExchange>();
   /** The `Keep-Alive` header: how long a connection stays open without a request. */
   readonly keepAlive: string;
@@ -114,7 +114,7 @@ export class HttpContext implements ApiContext {
   constructor(options: HttpOptions, pages: ApiPages) {
     const { api } = options;
     this.pages = pages;
-    this.page = new PageFiles(options.pageFolder);
+    this.webUi = new WebUiFiles(options.webUiFolder);
     this.replica = options.replica;
     this.ttlOf = ttlOf(options.replica);
     this.watchEventTexts = new WatchEventTexts(this.ttlOf);
@@ -131,7 +131,7 @@ export class HttpContext implements ApiContext {
     this.intake = api.intake;
     this.metrics = api.metrics;
     this.resumePoints = api.resumePoints;
-    this.unsent = new UnsentAnswers(options.limits, options.clock, this.capacity.memory);
+    this.unsent = new UnsentResponses(options.limits, options.clock, this.capacity.memory);
     this.traffic = new Traffic(options.clock.nowMs());
     this.access.onChange(() => this.#endLostRequests());
     this.keepAlive = `timeout=${Math.floor(options.limits.keepAliveMs / MS_PER_S)}`;
@@ -148,7 +148,7 @@ export class HttpContext implements ApiContext {
     return `${this.#bootNonce}-${this.#requests}`;
   }
 
-  /** Whoever has lost the right to a stream, or to wait for an answer, loses it at once. */
+  /** Whoever has lost the right to a stream, or to wait for a response, loses it at once. */
   #endLostRequests(): void {
     const waiting = [...this.waits].map(({ exchange }) => exchange);
     for (const exchange of [...this.streams, ...waiting]) {
@@ -156,13 +156,13 @@ export class HttpContext implements ApiContext {
     }
   }
 
-  /** The headers of an answer that says nothing about the cluster. */
+  /** The headers of a response that says nothing about the cluster. */
   privateHeadOf(requestId: string, caching: Caching = 'no-store'): string[] {
     const replica = ['Synod-Replica', this.#replicaId, 'Request-Id', requestId];
     return ['Cache-Control', caching, ...replica];
   }
 
-  /** The headers that every answer has, as name, value, name, value. */
+  /** The headers that every response has, as name, value, name, value. */
   headOf(requestId: string, revision: number, caching: Caching = 'no-store'): string[] {
     const head = [
       'Cache-Control',

@@ -1,5 +1,5 @@
 /**
- * One request and its answer. All answers of the client port are written here, so that each has the
+ * One request and its response. All responses of the client port are written here, so that each has the
  * common headers, and so that the memory and the slot that a request uses are released exactly
  * once.
  */
@@ -16,7 +16,7 @@ import type { Target } from './request/target.ts';
 import { serverTiming, traceObject } from './response/trace-json.ts';
 import type { Route } from './route-spec.ts';
 
-const NO_FIELDS: readonly string[] = [];
+const NO_HEADERS: readonly string[] = [];
 const NO_PIECES: readonly Uint8Array[] = [];
 const REPLAYED = ['Idempotency-Replayed', 'true'];
 
@@ -72,12 +72,12 @@ export class HttpExchange {
     return this.#isReading;
   }
 
-  /** Marks the answer as the stored answer to an earlier attempt; `undefined`: it is a new one. */
+  /** Marks the response as the stored response to an earlier attempt; `undefined`: it is a new one. */
   replay(replay: Replay | undefined): void {
     this.#replay = replay;
   }
 
-  /** Adds the steps of the write to the answer; `null`: they were requested, but are not known. */
+  /** Adds the steps of the write to the response; `null`: they were requested, but are not known. */
   trace(trace: WriteTrace | null): void {
     this.#trace = trace;
   }
@@ -94,7 +94,7 @@ export class HttpExchange {
   /** Names for the audit what the request changes. */
   willChange(_subject: Subject): void {}
 
-  /** Lets caches store the answer and revalidate it, by its `ETag` or its URL. */
+  /** Lets caches store the response and revalidate it, by its `ETag` or its URL. */
   allowCaching(caching: Caching = 'no-cache'): void {
     this.#caching = caching;
   }
@@ -121,14 +121,14 @@ export class HttpExchange {
     this.#arrivedAtMs = this.context.clock.nowMs();
   }
 
-  /** Reserves memory for a part of the body until the answer. Returns false if there is no room. */
+  /** Reserves memory for a part of the body until the response. Returns false if there is no room. */
   hold(bytes: number): boolean {
     if (!this.context.load.hold(bytes)) return false;
     this.#heldBytes += bytes;
     return true;
   }
 
-  /** Called when the connection closes. If the body was still arriving, there will be no answer. */
+  /** Called when the connection closes. If the body was still arriving, there will be no response. */
   abandon(): void {
     if (!this.#isReading || this.#isDone) return;
     this.leaveOutOfTraffic();
@@ -136,13 +136,13 @@ export class HttpExchange {
   }
 
   /**
-   * `fields` are headers, as name, value, name, value. Use `latin1` for a body of one byte a
+   * `headers` are headers, as name, value, name, value. Use `latin1` for a body of one byte a
    * character: Node then sends the headers and the body in one piece, without encoding the body.
    */
-  answer(
+  respond(
     status: number,
     revision: number,
-    fields: readonly string[],
+    headers: readonly string[],
     body: string | Uint8Array,
     bodyEncoding: 'latin1' | 'utf8' = 'utf8',
   ): void {
@@ -153,43 +153,43 @@ export class HttpExchange {
     const length = bodyEncoding === 'latin1' ? body.length : Buffer.byteLength(body);
     const at = this.#replay?.revision ?? revision;
     const head = this.headOf(at, this.#caching);
-    for (const part of fields) head.push(part);
-    if (this.#replay !== undefined || this.#trace) head.push(...this.#ownFields());
+    for (const part of headers) head.push(part);
+    if (this.#replay !== undefined || this.#trace) head.push(...this.#ownHeaders());
     head.push('Content-Length', `${length}`);
     addPersistence(head, context, response, isLast(context, request));
-    context.answers.add(status);
+    context.responses.add(status);
     response.writeHead(status, head);
     if (request.method === 'HEAD') response.end();
     else endWith(response, body, bodyEncoding);
     context.unsent.watch(response, length);
   }
 
-  /** An answer whose status allows no body, such as 304. */
-  answerEmpty(status: number, revision: number, fields: readonly string[]): void {
+  /** A response whose status allows no body, such as 304. */
+  respondEmpty(status: number, revision: number, headers: readonly string[]): void {
     const lost = this.lostRight();
     if (lost !== undefined) return this.refuse(lost);
     this.#release();
     const { context, response } = this;
     const head = this.headOf(revision, this.#caching);
-    for (const part of fields) head.push(part);
+    for (const part of headers) head.push(part);
     addPersistence(head, context, response, context.isClosing);
-    context.answers.add(status);
+    context.responses.add(status);
     response.writeHead(status, head);
     response.end();
   }
 
   /**
-   * Starts an answer whose body the caller writes to `response`. The caller must call `endStream`
+   * Starts a response whose body the caller writes to `response`. The caller must call `endStream`
    * afterwards, even if the stream fails.
    */
-  beginStream(revision: number, fields: readonly string[]): void {
+  beginStream(revision: number, headers: readonly string[]): void {
     const { context, response } = this;
     const head = this.headOf(revision, 'no-store');
-    for (const part of fields) head.push(part);
-    if (!fields.includes('Connection')) {
+    for (const part of headers) head.push(part);
+    if (!headers.includes('Connection')) {
       addPersistence(head, context, response, context.isClosing);
     }
-    context.answers.add(200);
+    context.responses.add(200);
     context.streams.add(this);
     response.once('close', () => context.streams.delete(this));
     response.writeHead(200, head);
@@ -203,27 +203,27 @@ export class HttpExchange {
   }
 
   /** `json` is an object as text, or the end of one that begins with the bytes in `before`. */
-  answerJson(
+  respondJson(
     status: number,
     revision: number,
     json: string,
-    fields: readonly string[] = [],
+    headers: readonly string[] = [],
     before: readonly Uint8Array[] = NO_PIECES,
   ): void {
-    if (this.#replay?.isCut === true) return this.#answerCut(status, revision, fields);
+    if (this.#replay?.isCut === true) return this.#respondCut(status, revision, headers);
     const trace = this.#traceJson();
     const whole =
       trace === undefined ? json : `${json.slice(0, -1)},"trace":${JSON.stringify(trace)}}`;
-    const head = ['Content-Type', 'application/json', ...fields];
+    const head = ['Content-Type', 'application/json', ...headers];
     if (before.length > 0)
-      this.answer(status, revision, head, Buffer.concat([...before, Buffer.from(whole)]));
-    else this.answer(status, revision, head, whole, isAscii(whole) ? 'latin1' : 'utf8');
+      this.respond(status, revision, head, Buffer.concat([...before, Buffer.from(whole)]));
+    else this.respond(status, revision, head, whole, isAscii(whole) ? 'latin1' : 'utf8');
   }
 
-  /** The stored answer was too long to keep in full. This is what was kept of it. */
-  #answerCut(status: number, revision: number, fields: readonly string[]): void {
+  /** The stored response was too long to keep in full. This is what was kept of it. */
+  #respondCut(status: number, revision: number, headers: readonly string[]): void {
     const json = `{"revision":${revision},"truncated":true}`;
-    this.answer(status, revision, ['Content-Type', 'application/json', ...fields], json);
+    this.respond(status, revision, ['Content-Type', 'application/json', ...headers], json);
   }
 
   /** Runs a step that checks a part of the request, and refuses it if the step throws a problem. */
@@ -244,23 +244,23 @@ export class HttpExchange {
     const told = isPrivate ? allowed.privately(requestId) : allowed;
     const trace = isPrivate ? undefined : this.#traceJson();
     const whole = trace === undefined ? told : told.with({ trace });
-    const fields = isPrivate ? NO_FIELDS : this.#ownFields();
+    const headers = isPrivate ? NO_HEADERS : this.#ownHeaders();
     const hasBody = this.#hasBody || request.complete;
-    refuseRequest(context, request, response, whole, { requestId, revision: at, fields, hasBody });
+    refuseRequest(context, request, response, whole, { requestId, revision: at, headers, hasBody });
   }
 
   protected headOf(revision: number, caching: Caching): string[] {
     return this.context.headOf(this.requestId, revision, caching);
   }
 
-  #ownFields(): readonly string[] {
-    const replayed = this.#replay === undefined ? NO_FIELDS : REPLAYED;
+  #ownHeaders(): readonly string[] {
+    const replayed = this.#replay === undefined ? NO_HEADERS : REPLAYED;
     if (this.#trace === undefined || this.#trace === null) return replayed;
     return [...replayed, 'Server-Timing', serverTiming(this.#trace)];
   }
 
   /**
-   * The stored answer to an earlier attempt has no trace, because the trace was that of the earlier
+   * The stored response to an earlier attempt has no trace, because the trace was that of the earlier
    * attempt.
    */
   #traceJson(): Json | undefined {
@@ -269,7 +269,7 @@ export class HttpExchange {
   }
 
   #release(): void {
-    if (this.#isDone) throw new Error('a request was answered twice');
+    if (this.#isDone) throw new Error('a request got two responses');
     this.#isDone = true;
     this.context.load.leave(this.#heldBytes);
     this.#heldBytes = 0;
@@ -285,7 +285,7 @@ export class HttpExchange {
 }
 
 /**
- * Ends the answer with its body. `response.end(body)` would give the socket a second, empty piece,
+ * Ends the response with its body. `response.end(body)` would give the socket a second, empty piece,
  * and a write of several pieces costs more than a write of one.
  */
 function endWith(
@@ -304,7 +304,7 @@ function endWith(
 interface Refusal {
   readonly requestId: string;
   readonly revision: number;
-  readonly fields?: readonly string[];
+  readonly headers?: readonly string[];
   /** Whether the whole body has arrived. */
   readonly hasBody: boolean;
 }
@@ -312,15 +312,15 @@ interface Refusal {
 /**
  * Refuses a request whose body may still be arriving. If `Content-Length` limits the body, Node
  * reads and discards it, and the connection stays open. Otherwise the body may be endless, so the
- * connection is closed after the answer. Until then the rest of the body is discarded for a moment,
- * because unread bytes would reset the connection and lose the answer.
+ * connection is closed after the response. Until then the rest of the body is discarded for a moment,
+ * because unread bytes would reset the connection and lose the response.
  */
 export function refuseRequest(
   context: HttpContext,
   request: IncomingMessage,
   response: ServerResponse,
   problem: Problem,
-  { fields = NO_FIELDS, hasBody, requestId, revision }: Refusal,
+  { headers = NO_HEADERS, hasBody, requestId, revision }: Refusal,
 ): void {
   const hasIdempotencyKey = request.headers['idempotency-key'] !== undefined;
   const { privateId } = problem;
@@ -332,14 +332,14 @@ export function refuseRequest(
     privateId === undefined
       ? context.headOf(requestId, revision)
       : context.privateHeadOf(privateId);
-  head.push('Content-Type', PROBLEM_TYPE, ...problem.fields, ...fields);
+  head.push('Content-Type', PROBLEM_TYPE, ...problem.headers, ...headers);
   head.push('Content-Length', `${body.length}`);
   const isBounded = hasBody || hasBoundedBody(request, context.limits.valueBytes);
-  const canGoOn = isBounded && problem.code !== 'http_version';
-  addPersistence(head, context, response, !canGoOn || isLast(context, request));
-  context.answers.add(problem.status);
+  const canContinue = isBounded && problem.code !== 'http_version';
+  addPersistence(head, context, response, !canContinue || isLast(context, request));
+  context.responses.add(problem.status);
   response.writeHead(problem.status, head);
-  if (canGoOn) {
+  if (canContinue) {
     response.end(request.method === 'HEAD' ? undefined : body);
     return;
   }
@@ -347,14 +347,14 @@ export function refuseRequest(
   endAfterRest(request, response, context.limits.lingerMs);
 }
 
-/** Says whether the connection stays open after the answer, and for how long. */
+/** Says whether the connection stays open after the response, and for how long. */
 function addPersistence(
   head: string[],
   { keepAlive }: HttpContext,
   { shouldKeepAlive }: ServerResponse,
-  isLastAnswer: boolean,
+  isLastResponse: boolean,
 ): void {
-  if (isLastAnswer) head.push('Connection', 'close');
+  if (isLastResponse) head.push('Connection', 'close');
   else if (shouldKeepAlive) head.push('Keep-Alive', keepAlive);
 }
 

@@ -36,7 +36,7 @@ export interface HttpLimits extends ApiLimits {
   readonly listItemsByDefault: number;
   /** Leases on one page of a list. */
   readonly leaseItems: number;
-  /** Slots in one answer of `GET /v1/log`. */
+  /** Slots in one response of `GET /v1/log`. */
   readonly logItems: number;
   /** Size of a page of keys, leases, tokens or the log. A page has at least one item, whatever its size. */
   readonly listBytes: number;
@@ -66,7 +66,7 @@ export interface HttpLimits extends ApiLimits {
    */
   readonly idleSocketMs: number;
   /**
-   * How long the server keeps reading a refused request, so that a reset does not lose the answer.
+   * How long the server keeps reading a refused request, so that a reset does not lose the response.
    */
   readonly lingerMs: number;
   readonly headerFields: number;

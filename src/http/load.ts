@@ -1,6 +1,6 @@
 /**
  * What the client port holds in memory. Above its limits, new requests are refused rather than
- * queued, and clients that do not read their answers are disconnected.
+ * queued, and clients that do not read their responses are disconnected.
  */
 import type { ServerResponse } from 'node:http';
 import type { MemoryBudget, Share } from '../api/memory-budget.ts';
@@ -48,11 +48,11 @@ export class Load {
 }
 
 /**
- * The part of the memory budget that each answer holds. A client is disconnected if it takes longer
+ * The part of the memory budget that each response holds. A client is disconnected if it takes longer
  * than `sendMs` to read, or earlier if the budget needs the memory. A connection on which nothing
  * moves at all is closed after `idleSocketMs`.
  */
-export class UnsentAnswers {
+export class UnsentResponses {
   readonly #limits: HttpLimits;
   readonly #clock: Clock;
   readonly #memory: MemoryBudget;
@@ -88,7 +88,7 @@ export class UnsentAnswers {
   }
 
   /**
-   * Call this after the answer was ended. The kernel has taken most answers by then, and they cost
+   * Call this after the response was ended. The kernel has taken most responses by then, and they cost
    * nothing here.
    */
   watch(response: ServerResponse, bytes: number): void {
@@ -98,7 +98,7 @@ export class UnsentAnswers {
   }
 
   /**
-   * Counts one piece of a streamed answer until `release`. An answer has at most one such piece at
+   * Counts one piece of a streamed response until `release`. A response has at most one such piece at
    * a time.
    */
   hold(response: ServerResponse, bytes: number): void {
@@ -129,8 +129,8 @@ function isWithKernel(response: ServerResponse): boolean {
 
 const STATUSES = 600;
 
-/** Counts answers by status. It runs for every answer, so it must be cheap. */
-export class AnswerCounts {
+/** Counts responses by status. It runs for every response, so it must be cheap. */
+export class ResponseCounts {
   readonly #counts = new Float64Array(STATUSES);
 
   add(status: number): void {

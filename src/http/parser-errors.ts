@@ -1,6 +1,6 @@
 /**
- * Answers requests that Node's HTTP parser refused, or that did not arrive in time. There is no
- * response object for them, so the answer is written to the socket directly, after the answers to
+ * Responds to requests that Node's HTTP parser refused, or that did not arrive in time. There is no
+ * response object for them, so the response is written to the socket directly, after the responses to
  * earlier requests on the connection. Then the connection is closed.
  */
 import { randomUUID } from 'node:crypto';
@@ -35,7 +35,7 @@ export function refuseBrokenStream(
     connection.exchange?.abandon();
     refuse();
   } else {
-    afterAnswers(connection, refuse);
+    afterResponses(connection, refuse);
   }
 }
 
@@ -49,9 +49,9 @@ export function endIdle(context: HttpContext, connection: Connection, socket: Du
 }
 
 /** Earlier requests that arrived completely are served and answered first. */
-function afterAnswers(connection: Connection, run: () => void): void {
+function afterResponses(connection: Connection, run: () => void): void {
   if (connection.isBusy) {
-    connection.response?.once('close', () => afterAnswers(connection, run));
+    connection.response?.once('close', () => afterResponses(connection, run));
   } else {
     run();
   }
@@ -96,18 +96,18 @@ function writeAndClose(
     ? context.privateHeadOf(requestId)
     : context.headOf(requestId, context.replica.store.revision);
   head.push('Content-Type', PROBLEM_TYPE, 'Content-Length', `${Buffer.byteLength(body)}`);
-  head.push('Date', new Date().toUTCString(), 'Connection', 'close', ...problem.fields);
+  head.push('Date', new Date().toUTCString(), 'Connection', 'close', ...problem.headers);
   let text = `HTTP/1.1 ${problem.status} ${STATUS_CODES[problem.status] ?? ''}\r\n`;
   for (let i = 0; i < head.length; i += 2) text += `${head[i] ?? ''}: ${head[i + 1] ?? ''}\r\n`;
   socket.end(`${text}\r\n${body}`);
-  // Closing at once could reset the connection because of unread bytes, and lose the answer.
+  // Closing at once could reset the connection because of unread bytes, and lose the response.
   const timer = setTimeout(() => socket.destroy(), context.limits.lingerMs);
   socket.once('close', () => clearTimeout(timer));
 }
 
 /** CONNECT has no path, so `Allow` lists the methods of all paths. */
 export function refuseConnect(context: HttpContext, socket: Duplex): void {
-  const fields = ['Allow', METHODS.join(', ')];
+  const headers = ['Allow', METHODS.join(', ')];
   const detail = 'CONNECT is not supported: this server is not a proxy';
-  writeAndClose(context, socket, new Problem('method_not_allowed', detail, { fields }));
+  writeAndClose(context, socket, new Problem('method_not_allowed', detail, { headers }));
 }

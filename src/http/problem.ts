@@ -66,7 +66,7 @@ const KINDS = {
   deadline: [503, 'The request timed out before anything was done'],
   lock_queue_full: [503, 'Too many clients are waiting for the lock'],
   too_many_leases: [503, 'There are too many leases'],
-  idempotency_full: [503, 'No more answers can be stored for retries'],
+  idempotency_full: [503, 'No more responses can be stored for retries'],
   too_stale: [503, 'The data of this replica is too old'],
   not_ready: [503, 'The replica is not ready'],
   removed: [503, 'The replica is no longer a member of the cluster'],
@@ -74,7 +74,7 @@ const KINDS = {
   disk_full: [507, 'The disks are nearly full'],
   timed_out: [504, 'The request timed out; it may still be applied'],
   interrupted: [504, 'The replica was interrupted; the request may have been applied'],
-  leader_lost: [504, 'The leader did not answer; the request may have been applied'],
+  leader_lost: [504, 'The leader did not respond; the request may have been applied'],
   stepped_down: [504, 'The leader stepped down; the request may still be applied'],
 } as const satisfies Record<string, readonly [number, string]>;
 
@@ -89,12 +89,12 @@ export type Json =
   | { readonly [name: string]: Json };
 
 interface ProblemOptions {
-  /** More members for the JSON. */
+  /** More fields for the JSON. */
   readonly extra?: Readonly<Record<string, Json>>;
-  /** More headers for the answer, as name, value, name, value. */
-  readonly fields?: readonly string[];
+  /** More headers for the response, as name, value, name, value. */
+  readonly headers?: readonly string[];
   /**
-   * For somebody who may know nothing about the cluster: the answer has neither a revision nor a
+   * For somebody who may know nothing about the cluster: the response has neither a revision nor a
    * leader, and this id, because the usual ones count the requests of all clients.
    */
   readonly privateId?: string;
@@ -108,7 +108,7 @@ export class Problem {
   readonly code: ProblemCode;
   readonly detail: string;
   readonly extra: Readonly<Record<string, Json>>;
-  readonly fields: readonly string[];
+  readonly headers: readonly string[];
   readonly #options: ProblemOptions;
 
   constructor(code: ProblemCode, detail: string, options: ProblemOptions = {}) {
@@ -118,19 +118,19 @@ export class Problem {
     this.#options = options;
     this.extra = options.extra ?? {};
     const retry = this.status === 503 ? ['Retry-After', RETRY_AFTER_S] : [];
-    this.fields = [...retry, ...(options.fields ?? [])];
+    this.headers = [...retry, ...(options.headers ?? [])];
   }
 
   get privateId(): string | undefined {
     return this.#options.privateId;
   }
 
-  /** A copy whose answer says nothing about the cluster. */
+  /** A copy whose response says nothing about the cluster. */
   privately(privateId: string): Problem {
     return new Problem(this.code, this.detail, { ...this.#options, privateId });
   }
 
-  /** A copy with more members. */
+  /** A copy with more fields. */
   with(extra: Readonly<Record<string, Json>>): Problem {
     const options = { ...this.#options, extra: { ...this.extra, ...extra } };
     return new Problem(this.code, this.detail, options);
@@ -192,7 +192,7 @@ export function renderProblem(
 const LIMITED: Readonly<Record<string, readonly [what: string, unit: string]>> = {
   chunkExtensionBytes: ['the body', 'bytes of chunk extensions'],
   contentTypeBytes: ['the `Content-Type`', 'bytes'],
-  headerFields: ['the request', 'header fields'],
+  headerFields: ['the request', 'headers'],
   jsonBytes: ['the body', 'bytes'],
   keyBytes: ['the key', 'bytes'],
   queryParameters: ['the query', 'parameters'],

@@ -5,7 +5,7 @@
  */
 import type { z } from 'zod';
 import type { HttpLimits } from './limits.ts';
-import type { AnswerField, RequestField } from './openapi/header-fields.ts';
+import type { ResponseHeader, RequestHeader } from './openapi/headers.ts';
 import type { ProblemCode } from './problem.ts';
 
 export type Tag =
@@ -94,9 +94,9 @@ export type Content =
 
 export interface ResponseSpec {
   readonly about: string;
-  readonly fields?: readonly AnswerField[];
-  /** Headers that only some answers with this status have. */
-  readonly optionalFields?: readonly AnswerField[];
+  readonly headers?: readonly ResponseHeader[];
+  /** Headers that only some responses with this status have. */
+  readonly optionalHeaders?: readonly ResponseHeader[];
   readonly content?: Readonly<Record<string, Content>>;
 }
 
@@ -106,9 +106,9 @@ export interface Example {
   readonly query?: string;
   /** The variable part of the path. */
   readonly rest?: string;
-  readonly fields?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  /** The answer is a stream that only the client ends. */
+  /** The response is a stream that only the client ends. */
   readonly endless?: true;
 }
 
@@ -126,14 +126,14 @@ export interface RouteSpec {
   readonly pathParameter?: PathParameter;
   readonly query: Parameters;
   /** The request headers that the route supports. */
-  readonly fields: readonly RequestField[];
+  readonly headers: readonly RequestHeader[];
   readonly body?: RequestBody;
-  /** Successful answers by status. */
-  readonly answers: Readonly<Record<number, ResponseSpec>>;
+  /** Successful responses by status. */
+  readonly responses: Readonly<Record<number, ResponseSpec>>;
   /** The codes of the problems that can occur. */
   readonly problems: readonly ProblemCode[];
   /** Headers that a problem with this status may have. */
-  readonly problemFields?: Readonly<Record<number, readonly AnswerField[]>>;
+  readonly problemHeaders?: Readonly<Record<number, readonly ResponseHeader[]>>;
   readonly example: Example;
 }
 
@@ -219,18 +219,18 @@ export const OF_WRITE = [
   'idempotency_full',
 ] as const satisfies Codes;
 
-/** For a read that this replica answers from its own data, without asking the others. */
+/** For a read that this replica serves from its own data, without asking the others. */
 export const OF_LOCAL_READ = [...OF_ANY, ...OF_NO_BODY, ...OF_LOAD] as const satisfies Codes;
 
-export const READ_FIELDS = ['Max-Staleness', 'Min-Revision', 'Prefer'] as const;
+export const READ_HEADERS = ['Max-Staleness', 'Min-Revision', 'Prefer'] as const;
 
-export const WRITE_FIELDS = ['Fence', 'Idempotency-Key', 'Prefer'] as const;
+export const WRITE_HEADERS = ['Fence', 'Idempotency-Key', 'Prefer'] as const;
 
 /** For a write to a single key. */
-export const KEY_WRITE_FIELDS = ['If-Match', 'If-None-Match', ...WRITE_FIELDS] as const;
+export const KEY_WRITE_HEADERS = ['If-Match', 'If-None-Match', ...WRITE_HEADERS] as const;
 
 /** The headers that say how consistent a read was. */
-export const CONSISTENCY_FIELDS = ['Synod-Consistency', 'Synod-Staleness'] as const;
+export const CONSISTENCY_HEADERS = ['Synod-Consistency', 'Synod-Staleness'] as const;
 
 export const NDJSON = 'application/x-ndjson';
 

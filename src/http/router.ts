@@ -132,6 +132,6 @@ export function whyUnrouted(app: FastifyInstance, request: FastifyRequest): Prob
   if (allowed === '' || allowed === 'OPTIONS')
     return new Problem('route_not_found', 'there is no such path: /docs lists all paths');
   return new Problem('method_not_allowed', `this path supports ${allowed}, not ${method}`, {
-    fields: ['Allow', allowed],
+    headers: ['Allow', allowed],
   });
 }

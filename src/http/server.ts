@@ -50,13 +50,13 @@ export interface HttpServer {
 interface HttpLoad {
   readonly requests: number;
   readonly bodyBytes: number;
-  /** Bytes of answers that clients have not read yet. */
+  /** Bytes of responses that clients have not read yet. */
   readonly unsentBytes: number;
 }
 
 const SWEEP_MS = 1000;
 const CONNECTIONS_CHECK_MS = 500;
-const ANSWER_MARGIN_MS = 1000;
+const RESPONSE_MARGIN_MS = 1000;
 
 interface ServerOptions extends HttpOptions {
   readonly tls?: PortTls | undefined;
@@ -174,7 +174,7 @@ function buildNodeServer(
     // `Connections.sweep` closes them instead.
     keepAliveTimeout: 0,
     maxHeaderSize: limits.headerBytes,
-    // `admit` checks it, and answers with a problem.
+    // `admit` checks it, and responds with a problem.
     requireHostHeader: false,
     insecureHTTPParser: false,
     joinDuplicateHeaders: false,
@@ -186,7 +186,7 @@ function buildNodeServer(
     socket.on('error', () => socket.destroy());
     refuseConnect(context, socket);
   });
-  // Without a listener, Node closes the connection silently, even if the client is owed an answer.
+  // Without a listener, Node closes the connection silently, even if the client is owed a response.
   server.on('timeout', (socket: Socket) => {
     const connection = connections.of(socket);
     if (!connection.isResting) endIdle(context, connection, socket);
@@ -209,7 +209,7 @@ function probeIn(failure: TlsFailure): string | undefined {
 }
 
 /**
- * The whole answer to a client that cannot be served because of TLS. Health checks get their status
+ * The whole response to a client that cannot be served because of TLS. Health checks get their status
  * nevertheless, and nothing else: those of Kubernetes and Docker cannot show a certificate.
  */
 function refuseTls(context: HttpContext, refusal: TlsRefusal): string {
@@ -233,12 +233,12 @@ function refuseTls(context: HttpContext, refusal: TlsRefusal): string {
 }
 
 function setLimits(server: Server, limits: HttpLimits): void {
-  // Long enough for any request to get its answer.
-  server.timeout = Math.max(limits.idleSocketMs, limits.requestMs + ANSWER_MARGIN_MS);
+  // Long enough for any request to get its response.
+  server.timeout = Math.max(limits.idleSocketMs, limits.requestMs + RESPONSE_MARGIN_MS);
   server.maxRequestsPerSocket = 0;
   // Node would silently drop headers above this count. `headerFields` refuses the request instead.
   server.maxHeadersCount = 0;
-  // Missing in Node's types: a client that closes its side after the request still gets the answer.
+  // Missing in Node's types: a client that closes its side after the request still gets the response.
   Object.assign(server, { httpAllowHalfOpen: true });
 }
 

@@ -47,7 +47,7 @@ test('cluster', () => {
   expectTypeOf<Result<Cluster['finishUpgrade']>>().toEqualTypeOf<
     Sends<typeof cluster.levelReportSchema>
   >();
-  expectTypeOf<Sends<typeof cluster.transferAnswerSchema>>().toExtend<
+  expectTypeOf<Sends<typeof cluster.transferResponseSchema>>().toExtend<
     Result<Cluster['moveLeader']>
   >();
   expectTypeOf<Argument<Cluster['memberAdd'], 0>>().toEqualTypeOf<
@@ -102,12 +102,12 @@ test('leases and locks', () => {
 
 test('kv', () => {
   expectTypeOf<Result<Kv['get']>>().toEqualTypeOf<Sends<typeof keys.itemSchema>>();
-  expectTypeOf<Result<Kv['put']>>().toEqualTypeOf<Sends<typeof keys.putAnswerSchema>>();
-  expectTypeOf<Result<Kv['delete']>>().toEqualTypeOf<Sends<typeof keys.deleteAnswerSchema>>();
+  expectTypeOf<Result<Kv['put']>>().toEqualTypeOf<Sends<typeof keys.putResponseSchema>>();
+  expectTypeOf<Result<Kv['delete']>>().toEqualTypeOf<Sends<typeof keys.deleteResponseSchema>>();
   expectTypeOf<Result<Kv['history']>>().toEqualTypeOf<Sends<typeof keys.historyPageSchema>>();
   expectTypeOf<Result<Kv['count']>>().toEqualTypeOf<Sends<typeof lists.countSchema>>();
   expectTypeOf<Result<Kv['txn']>>().toEqualTypeOf<
-    Sends<typeof transactions.transactionAnswerSchema>
+    Sends<typeof transactions.transactionResponseSchema>
   >();
   expectTypeOf<Result<Kv['compact']>>().toEqualTypeOf<Sends<typeof cluster.compactDoneSchema>>();
   expectTypeOf<Wire<Trace>>().toEqualTypeOf<Sends<typeof traceSchema>>();
@@ -117,7 +117,7 @@ test('kv', () => {
   expectTypeOf<Omit<Listed, 'items'>>().toEqualTypeOf<Omit<Page, 'items'>>();
   expectTypeOf<Listed['items'][number]>().toEqualTypeOf<Page['items'][number]>();
   type Deleted = Exclude<
-    Sends<typeof lists.deleteRangeAnswerSchema>,
+    Sends<typeof lists.deleteRangeResponseSchema>,
     Sends<typeof keys.deleteDoneSchema>
   >;
   expectTypeOf<Deleted>().toExtend<Result<Kv['deleteRange']>>();

@@ -78,8 +78,8 @@ test('cuts off a backup that cannot be read to its end', async () => {
 
 test('refuses a backup if the replica cannot make one', async () => {
   http.replica.backupOutcome = { type: 'notDone', reason: 'noLeader' };
-  const answer = await call(http.port, 'GET', '/v1/snapshot');
-  expect([answer.status, JSON.parse(answer.body).code]).toEqual([503, 'no_leader']);
+  const response = await call(http.port, 'GET', '/v1/snapshot');
+  expect([response.status, JSON.parse(response.body).code]).toEqual([503, 'no_leader']);
   const head = await call(http.port, 'HEAD', '/v1/snapshot');
   expect(head.status).toBe(405);
   const unknown = await call(http.port, 'GET', '/v1/snapshot?at=5');

@@ -1,5 +1,5 @@
 /**
- * Input of hostile or careless clients, each with the answer that it must get. The table does not
+ * Input of hostile or careless clients, each with the response that it must get. The table does not
  * depend on the server behind the port: it runs against a memory replica and against a real
  * cluster. Each character of the input is one byte.
  */
@@ -13,7 +13,7 @@ import { leaseCases } from './bad-input/lease-cases.ts';
 import { queryCases } from './bad-input/query-cases.ts';
 import { transactionCases } from './bad-input/transaction-cases.ts';
 import { watchCases } from './bad-input/watch-cases.ts';
-import { sendRaw, type RawAnswer } from './raw-client.ts';
+import { sendRaw, type RawResponse } from './raw-client.ts';
 
 /**
  * `start` is a prefix for the keys of one run, so that they do not exist yet in a store that was
@@ -51,11 +51,11 @@ export async function runCases(
   let before = await probe();
   for (const badCase of table) {
     const wrong = await sendRaw(port, badCase.bytes, badCase).then(
-      (answer) => faultsOf(badCase, answer),
+      (response) => faultsOf(badCase, response),
       (error: unknown) => [String(error)],
     );
     const alive = await sendRaw(port, 'GET /v1/kv?count HTTP/1.1\r\nHost: a\r\n\r\n');
-    if (alive.status !== 200) wrong.push(`the server answers ${alive.status} afterwards`);
+    if (alive.status !== 200) wrong.push(`the server responses ${alive.status} afterwards`);
     const after = await probe();
     if (after - before !== (badCase.writes ?? 0)) wrong.push(`it used ${after - before} slots`);
     before = after;
@@ -66,20 +66,20 @@ export async function runCases(
 
 const EVERYWHERE = ['synod-revision', 'synod-replica', 'synod-leader', 'request-id'];
 
-function faultsOf(badCase: BadInputCase, answer: RawAnswer): string[] {
+function faultsOf(badCase: BadInputCase, response: RawResponse): string[] {
   const faults: string[] = [];
-  if (answer.status !== badCase.status) {
-    faults.push(`answered ${answer.status} instead of ${badCase.status}: ${answer.body}`);
+  if (response.status !== badCase.status) {
+    faults.push(`answered ${response.status} instead of ${badCase.status}: ${response.body}`);
     return faults;
   }
   for (const name of EVERYWHERE) {
-    if (!answer.fields.has(name)) faults.push(`the answer lacks ${name}`);
+    if (!response.headers.has(name)) faults.push(`the response lacks ${name}`);
   }
-  const [name, value] = badCase.field ?? [];
-  if (name !== undefined && answer.fields.get(name) !== value) faults.push(`${name} is wrong`);
+  const [name, value] = badCase.header ?? [];
+  if (name !== undefined && response.headers.get(name) !== value) faults.push(`${name} is wrong`);
   if (badCase.status < 400) return faults;
-  const problem: unknown = JSON.parse(answer.body);
-  if (!isProblem(problem)) return [...faults, `it is no problem: ${answer.body}`];
+  const problem: unknown = JSON.parse(response.body);
+  if (!isProblem(problem)) return [...faults, `it is not a problem: ${response.body}`];
   if (problem.status !== badCase.status) faults.push('the status inside differs');
   if (problem.outcome !== 'not_applied') faults.push(`its outcome is ${problem.outcome}`);
   if (badCase.code !== undefined && problem.code !== badCase.code) {

@@ -1,7 +1,7 @@
 /** The body of a request may arrive together with the headers, after them, or in pieces. */
 import { afterEach, expect, test } from 'vitest';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
-import { call, openSocket, parseAnswer, sendRaw } from './raw-client.ts';
+import { call, openSocket, parseResponse, sendRaw } from './raw-client.ts';
 
 let http: HttpFixture;
 afterEach(() => http.server.close());
@@ -36,7 +36,7 @@ test.each([
     socket.write(Buffer.from(piece, 'latin1'));
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
   }
-  expect(parseAnswer(await answered, false, false)?.status).toBe(201);
+  expect(parseResponse(await answered, false, false)?.status).toBe(201);
   socket.destroy();
   expect((await call(http.port, 'GET', '/v1/kv/a')).body).toBe(value);
   expect(http.server.load()).toEqual({ requests: 0, bodyBytes: 0, unsentBytes: 0 });
@@ -45,9 +45,9 @@ test.each([
 test('the connection stays open if a body is refused only after it has arrived', async () => {
   http = await startHttp({ valueBytes: 10 });
   const body = '{"this":"is no transaction"}';
-  const fields = `Content-Type: application/json\r\nContent-Length: ${body.length}`;
-  const head = `POST /v1/txn HTTP/1.1\r\nHost: a\r\n${fields}\r\n\r\n`;
+  const headers = `Content-Type: application/json\r\nContent-Length: ${body.length}`;
+  const head = `POST /v1/txn HTTP/1.1\r\nHost: a\r\n${headers}\r\n\r\n`;
   const refused = await sendRaw(http.port, head + body);
   expect(refused).toMatchObject({ status: 400, isClosed: false });
-  expect(refused.fields.get('connection')).toBe('keep-alive');
+  expect(refused.headers.get('connection')).toBe('keep-alive');
 });

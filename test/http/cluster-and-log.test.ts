@@ -8,7 +8,7 @@ let http: HttpFixture;
 
 beforeAll(async () => {
   http = await startHttp();
-  await call(http.port, 'PUT', '/v1/kv/a', { body: 'one', fields: { 'If-None-Match': '*' } });
+  await call(http.port, 'PUT', '/v1/kv/a', { body: 'one', headers: { 'If-None-Match': '*' } });
   await call(http.port, 'DELETE', '/v1/kv/a');
   await call(http.port, 'DELETE', '/v1/kv?prefix=x');
 });
@@ -18,14 +18,14 @@ beforeEach(() => {
 afterAll(() => http.server.close());
 
 async function get(path: string): Promise<unknown> {
-  const answer = await call(http.port, 'GET', path);
-  expect(answer.status).toBe(200);
-  return JSON.parse(answer.body);
+  const response = await call(http.port, 'GET', path);
+  expect(response.status).toBe(200);
+  return JSON.parse(response.body);
 }
 
 function lead(body: string, query = ''): ReturnType<typeof call> {
-  const fields = { 'Content-Type': 'application/json; charset=utf-8' };
-  return call(http.port, 'POST', `/v1/cluster/leader${query}`, { body, fields });
+  const headers = { 'Content-Type': 'application/json; charset=utf-8' };
+  return call(http.port, 'POST', `/v1/cluster/leader${query}`, { body, headers });
 }
 
 test('shows the cluster as the replica sees it', async () => {
@@ -148,8 +148,8 @@ const TRANSACTION = {
 test('shows the commands of every operation in the log', async () => {
   const own = await startHttp();
   onTestFinished(() => own.server.close());
-  const command = async (method: string, target: string, wish: object): Promise<unknown> => {
-    await call(own.port, method, target, wish);
+  const command = async (method: string, target: string, options: object): Promise<unknown> => {
+    await call(own.port, method, target, options);
     const { chosenUpTo } = own.replica.status();
     const { body } = await call(own.port, 'GET', `/v1/log/${chosenUpTo}`);
     const [{ id, ...rest }] = JSON.parse(body).command.commands;
@@ -157,7 +157,7 @@ test('shows the commands of every operation in the log', async () => {
     return rest;
   };
   const once = { 'Idempotency-Key': 'order-"17"' };
-  expect(await command('POST', '/v1/kv/n?incr=5', { fields: once })).toEqual({
+  expect(await command('POST', '/v1/kv/n?incr=5', { headers: once })).toEqual({
     op: 'incr',
     key: 'n',
     incr: 5,
@@ -171,7 +171,7 @@ test('shows the commands of every operation in the log', async () => {
     contentType: 'application/octet-stream',
     prev: true,
   });
-  const matching = { fields: { 'If-Match': '"2"' } };
+  const matching = { headers: { 'If-Match': '"2"' } };
   expect(await command('DELETE', '/v1/kv/n?prev', matching)).toEqual({
     op: 'delete',
     key: 'n',
@@ -180,7 +180,7 @@ test('shows the commands of every operation in the log', async () => {
   });
   const transaction = {
     body: JSON.stringify(TRANSACTION),
-    fields: { 'Content-Type': 'application/json' },
+    headers: { 'Content-Type': 'application/json' },
   };
   expect(await command('POST', '/v1/txn', transaction)).toEqual({
     op: 'txn',
@@ -209,12 +209,12 @@ test('shows the commands of every operation in the log', async () => {
   });
 });
 
-test('answers 410 for slots that are no longer kept, with the oldest one that is', async () => {
+test('responds with 410 for slots that are no longer kept, with the oldest one that is', async () => {
   http.replica.oldestSlot = 3;
   for (const path of ['/v1/log/2', '/v1/log?from=1', '/v1/log?from=2&to=3', '/v1/log?to=1']) {
-    const answer = await call(http.port, 'GET', path);
-    expect(answer.status).toBe(410);
-    expect(JSON.parse(answer.body)).toMatchObject({ code: 'compacted', oldestSlot: 3 });
+    const response = await call(http.port, 'GET', path);
+    expect(response.status).toBe(410);
+    expect(JSON.parse(response.body)).toMatchObject({ code: 'compacted', oldestSlot: 3 });
   }
   expect(await get('/v1/log')).toMatchObject({ items: [{ slot: 3 }], next: null });
   http.replica.oldestSlot = 1;
@@ -222,7 +222,7 @@ test('answers 410 for slots that are no longer kept, with the oldest one that is
 
 test('lists all limits at the top level, by name', async () => {
   expect(await get('/v1/limits')).toMatchObject({
-    // How many slots the log keeps is a setting. How many one answer has is a separate limit.
+    // How many slots the log keeps is a setting. How many one response has is a separate limit.
     logSlots: 100_000,
     logItems: 1000,
     historyRevisions: 1000,
@@ -241,7 +241,7 @@ test('a limit with the name of a setting has its value', () => {
   expect(both.toSorted()).toEqual(['listItems', 'valueBytes']);
 });
 
-test('answers probes', async () => {
+test('responds to probes', async () => {
   expect((await call(http.port, 'GET', '/livez')).status).toBe(200);
   expect((await call(http.port, 'GET', '/readyz')).status).toBe(200);
   expect(await get('/readyz?verbose')).toEqual({ ready: true, reasons: [], warnings: [] });

@@ -11,7 +11,7 @@ beforeAll(async () => {
 afterAll(() => http.server.close());
 
 const json = (body: string): CallOptions => ({
-  fields: { 'Content-Type': 'application/json' },
+  headers: { 'Content-Type': 'application/json' },
   body,
 });
 
@@ -35,13 +35,13 @@ test.each<[string, string, CallOptions, string]>([
     'POST',
     '/v1/leases',
     json('{"ttl":"1s","tll":1}'),
-    '`tll` is not a member of the body (known: ttl, id)',
+    '`tll` is not a field of the body (known: ttl, id)',
   ],
   [
     'POST',
     '/v1/leases',
     json('{"ttl":"1s","ttl":"2s"}'),
-    'the body is not valid JSON: the member `ttl` appears twice (at character 17)',
+    'the body is not valid JSON: the field `ttl` appears twice (at character 17)',
   ],
   [
     'POST',
@@ -80,7 +80,7 @@ test.each<[string, string, CallOptions, string]>([
   [
     'GET',
     '/v1/kv/a',
-    { fields: { 'Max-Staleness': '5' } },
+    { headers: { 'Max-Staleness': '5' } },
     'the header `Max-Staleness` must be a duration such as 500ms or 2s, not "5"',
   ],
   [
@@ -93,7 +93,7 @@ test.each<[string, string, CallOptions, string]>([
   [
     'DELETE',
     '/v1/leases/1',
-    { fields: { 'If-Match': '*' } },
+    { headers: { 'If-Match': '*' } },
     '`If-Match` is a condition on a single key, and this request is not about a single key: ' +
       'nothing was done (in a transaction, use guards under "if")',
   ],

@@ -19,20 +19,20 @@ beforeEach(async () => {
 afterEach(() => http.server.close());
 
 class Reading {
-  readonly answer: IncomingMessage;
+  readonly response: IncomingMessage;
   text = '';
   isOver = false;
 
-  constructor(answer: IncomingMessage) {
-    this.answer = answer;
-    answer.setEncoding('utf8');
-    answer.on('data', (text: string) => {
+  constructor(response: IncomingMessage) {
+    this.response = response;
+    response.setEncoding('utf8');
+    response.on('data', (text: string) => {
       this.text += text;
     });
-    answer.on('close', () => {
+    response.on('close', () => {
       this.isOver = true;
     });
-    answer.on('error', () => undefined);
+    response.on('error', () => undefined);
   }
 
   /** Without heartbeats. */
@@ -45,7 +45,7 @@ class Reading {
 function open(headers: Readonly<Record<string, string>> = {}, query = ''): Promise<Reading> {
   return new Promise((resolve, reject) => {
     const options = { port: http.port, path: `/v1/events${query}`, headers };
-    get(options, (answer) => resolve(new Reading(answer))).on('error', reject);
+    get(options, (response) => resolve(new Reading(response))).on('error', reject);
   });
 }
 
@@ -53,7 +53,7 @@ const LINES = { Accept: 'application/x-ndjson' };
 
 test('sends server-sent events, starting with the current state of the replica', async () => {
   const reading = await open();
-  expect(reading.answer.headers).toMatchObject({
+  expect(reading.response.headers).toMatchObject({
     'content-type': 'text/event-stream',
     'cache-control': 'no-store',
     'synod-replica': '1',
@@ -76,12 +76,12 @@ test('sends server-sent events, starting with the current state of the replica',
   expect(epoch).toBe(
     `event: epoch\ndata: {"event":"epoch","at":"${AT}","epoch":2,"from":9,"isRemoved":false}`,
   );
-  reading.answer.destroy();
+  reading.response.destroy();
 });
 
 test('sends lines of JSON, with a line as the heartbeat', async () => {
   const reading = await open(LINES);
-  expect(reading.answer.headers['content-type']).toBe('application/x-ndjson');
+  expect(reading.response.headers['content-type']).toBe('application/x-ndjson');
   const ballot = { round: 4, leader: 2 };
   http.replica.feed.observe({
     type: 'role',
@@ -97,7 +97,7 @@ test('sends lines of JSON, with a line as the heartbeat', async () => {
     { event: 'snapshotSent', at: AT, fact: 'whole', to: 3, slot: 12 },
   ]);
   await until(() => reading.text.includes('{"event":"heartbeat"}\n{"event":"heartbeat"}\n'));
-  reading.answer.destroy();
+  reading.response.destroy();
 });
 
 test('sends only the selected kinds', async () => {
@@ -108,7 +108,7 @@ test('sends only the selected kinds', async () => {
   http.replica.feed.observe({ type: 'disk', level: 'low' });
   await until(() => reading.lines.length === 2);
   expect(reading.lines).toMatchObject([{ event: 'epoch' }, { event: 'disk', level: 'low' }]);
-  reading.answer.destroy();
+  reading.response.destroy();
   for (const query of ['?kinds=disk,elections', '?kinds=', '?kinds=disk,']) {
     const { body, status } = await call(http.port, 'GET', `/v1/events${query}`);
     const { code, detail } = JSON.parse(body);
@@ -121,7 +121,7 @@ test('sends a comment as the heartbeat while nothing happens', async () => {
   const reading = await open();
   await until(() => reading.text.includes(':\n\n:\n\n'));
   expect(reading.text.split('event: ').length).toBe(2);
-  reading.answer.destroy();
+  reading.response.destroy();
 });
 
 test('stops collecting events when the last reader leaves, and frees its place', async () => {
@@ -129,10 +129,10 @@ test('stops collecting events when the last reader leaves, and frees its place',
   expect(http.replica.stepWatchers.all.length).toBe(1);
   const refused = await call(http.port, 'GET', '/v1/events');
   expect([refused.status, JSON.parse(refused.body).code]).toEqual([503, 'overloaded']);
-  for (const { answer } of readings) answer.destroy();
+  for (const { response } of readings) response.destroy();
   await until(() => http.replica.stepWatchers.all.length === 0);
   const again = await open();
-  again.answer.destroy();
+  again.response.destroy();
 });
 
 test('does not count as a request in flight, and ends when the server closes', async () => {
@@ -145,7 +145,7 @@ test('does not count as a request in flight, and ends when the server closes', a
 
 test('disconnects a client that reads too slowly', async () => {
   const reading = await open();
-  reading.answer.pause();
+  reading.response.pause();
   const reason = 'x'.repeat(50_000);
   const flood = setInterval(() => {
     for (let left = 20; left > 0; left -= 1) {
@@ -157,9 +157,9 @@ test('disconnects a client that reads too slowly', async () => {
   } finally {
     clearInterval(flood);
   }
-  reading.answer.resume();
+  reading.response.resume();
   await until(() => reading.isOver);
-  expect(reading.answer.complete).toBe(false);
+  expect(reading.response.complete).toBe(false);
 });
 
 test('has its own limit, which the error names', async () => {

@@ -22,9 +22,12 @@ interface Page {
 }
 
 async function history(target: string): Promise<Page> {
-  const answer = await call(http.port, 'GET', `/v1/history/${target}`);
-  expect([answer.status, answer.fields.get('content-type')]).toEqual([200, 'application/json']);
-  return JSON.parse(answer.body);
+  const response = await call(http.port, 'GET', `/v1/history/${target}`);
+  expect([response.status, response.headers.get('content-type')]).toEqual([
+    200,
+    'application/json',
+  ]);
+  return JSON.parse(response.body);
 }
 
 describe('the history of a key', () => {
@@ -50,7 +53,7 @@ describe('the history of a key', () => {
     expect(second.next).toBe(null);
   });
 
-  test('answers 410 for a page if the revisions before it are no longer kept', async () => {
+  test('responds with 410 for a page if the revisions before it are no longer kept', async () => {
     const { next } = await history('a?limit=2');
     await call(http.port, 'PUT', '/v1/kv/a', { body: 'four' });
     http.replica.store.oldestRevision = 6;
@@ -67,10 +70,10 @@ describe('the history of a key', () => {
     }
   });
 
-  test('answers 404 if no revision of the key is kept', async () => {
-    const answer = await call(http.port, 'GET', '/v1/history/none?consistency=local');
-    expect(answer.status).toBe(404);
-    expect(answer.fields.get('synod-consistency')).toBe('local');
-    expect(answer.fields.get('synod-staleness')).toBe('12ms');
+  test('responds with 404 if no revision of the key is kept', async () => {
+    const response = await call(http.port, 'GET', '/v1/history/none?consistency=local');
+    expect(response.status).toBe(404);
+    expect(response.headers.get('synod-consistency')).toBe('local');
+    expect(response.headers.get('synod-staleness')).toBe('12ms');
   });
 });

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
 import { until } from '../support/until.ts';
-import { call, openSocket, parseAnswer, sendRaw } from './raw-client.ts';
+import { call, openSocket, parseResponse, sendRaw } from './raw-client.ts';
 
 let http: HttpFixture;
 let sockets: Socket[];
@@ -51,10 +51,10 @@ test('headers that arrive a byte at a time get a 408 within the time for headers
   const received = receiveAll(socket);
   const drip = setInterval(() => socket.write('x'), 20);
   expect(await isServed()).toBe(true);
-  const answer = parseAnswer(await received, true, false);
+  const response = parseResponse(await received, true, false);
   clearInterval(drip);
-  expect(answer?.status).toBe(408);
-  expect(answer?.body).toContain('"code":"request_timeout"');
+  expect(response?.status).toBe(408);
+  expect(response?.body).toContain('"code":"request_timeout"');
 });
 
 test('a body that arrives a byte at a time gets a 408 and uses no slot', async () => {
@@ -62,10 +62,10 @@ test('a body that arrives a byte at a time gets a 408 and uses no slot', async (
   const socket = await open('PUT /v1/kv/a HTTP/1.1\r\nHost: a\r\nContent-Length: 9999\r\n\r\n');
   const received = receiveAll(socket);
   const drip = setInterval(() => socket.write('x'), 20);
-  const answer = parseAnswer(await received, true, false);
+  const response = parseResponse(await received, true, false);
   clearInterval(drip);
-  expect(answer?.status).toBe(408);
-  expect(answer?.body).toContain('"outcome":"not_applied"');
+  expect(response?.status).toBe(408);
+  expect(response?.body).toContain('"outcome":"not_applied"');
   expect(http.replica.writes).toBe(0);
   expect(await isServed()).toBe(true);
 });
@@ -86,31 +86,31 @@ test('1,000 idle connections do not keep others from being served', async () => 
 test('above the limit, the oldest connection without a request is closed for a new one', async () => {
   http = await startHttp({ connections: 5 });
   const kept = await open();
-  expect(await nextAnswer(kept)).toContain('200 OK');
+  expect(await nextResponse(kept)).toContain('200 OK');
   const silent = await Promise.all(Array.from({ length: 12 }, () => open()));
   expect(await isServed()).toBe(true);
-  expect(await nextAnswer(kept)).toContain('200 OK');
+  expect(await nextResponse(kept)).toContain('200 OK');
   await until(() => silent.filter(({ destroyed }) => !destroyed).length <= 4);
 });
 
 test('above the limit, a new connection is closed if all others have sent a request', async () => {
   http = await startHttp({ connections: 2 });
   const kept = [await open(), await open()];
-  for (const socket of kept) expect(await nextAnswer(socket)).toContain('200 OK');
+  for (const socket of kept) expect(await nextResponse(socket)).toContain('200 OK');
   await receiveAll(await open());
-  for (const socket of kept) expect(await nextAnswer(socket)).toContain('200 OK');
+  for (const socket of kept) expect(await nextResponse(socket)).toContain('200 OK');
 });
 
-/** The answer to one more request on that connection. */
-function nextAnswer(socket: Socket): Promise<string> {
-  const answer = new Promise<string>((resolve) => {
+/** The response to one more request on that connection. */
+function nextResponse(socket: Socket): Promise<string> {
+  const response = new Promise<string>((resolve) => {
     socket.once('data', (bytes) => resolve(bytes.toString()));
   });
   socket.write('GET /livez HTTP/1.1\r\nHost: a\r\n\r\n');
-  return answer;
+  return response;
 }
 
-test('a client that never reads its answers is disconnected, and holds one answer at a time', async () => {
+test('a client that never reads its responses is disconnected, and holds one response at a time', async () => {
   http = await startHttp({ idleSocketMs: 500, requestMs: 100 });
   await call(http.port, 'PUT', '/v1/kv/big', { body: 'v'.repeat(1_000_000) });
   const socket = await open('GET /v1/kv/big HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(1000));
@@ -189,7 +189,7 @@ test('a body that is too large is refused before it has arrived', async () => {
   const head = 'PUT /v1/kv/a HTTP/1.1\r\nHost: a\r\nContent-Length: 100000000\r\n\r\n';
   const announced = await sendRaw(http.port, head);
   expect(announced.status).toBe(413);
-  expect(announced.fields.get('connection')).toBe('close');
+  expect(announced.headers.get('connection')).toBe('close');
   const chunk = `10000\r\n${'v'.repeat(65_536)}\r\n`;
   const endless = await sendRaw(
     http.port,
@@ -203,8 +203,8 @@ test('a body that is too large is refused before it has arrived', async () => {
 });
 
 function expecting(length: number): string {
-  const fields = `Host: a\r\nExpect: 100-continue\r\nContent-Length: ${length}\r\n`;
-  return `PUT /v1/kv/a HTTP/1.1\r\n${fields}\r\n`;
+  const headers = `Host: a\r\nExpect: 100-continue\r\nContent-Length: ${length}\r\n`;
+  return `PUT /v1/kv/a HTTP/1.1\r\n${headers}\r\n`;
 }
 
 test('100-continue is sent for a body that is needed, but not for one that is refused', async () => {
@@ -227,14 +227,14 @@ test('requests above the limit get a 503 and are not applied, while probes still
   for (let i = 0; i < 3; i += 1) await open(put);
   await until(() => http.replica.writes === 3);
   const refused = await call(http.port, 'PUT', '/v1/kv/b', { body: 'v' });
-  expect([refused.status, refused.fields.get('retry-after')]).toEqual([503, '1']);
+  expect([refused.status, refused.headers.get('retry-after')]).toEqual([503, '1']);
   expect(refused.body).toContain('"code":"overloaded"');
   expect((await call(http.port, 'GET', '/livez')).status).toBe(200);
   http.replica.release();
   expect(await isServed()).toBe(true);
 });
 
-test('the memory for bodies is limited, and released after the answer', async () => {
+test('the memory for bodies is limited, and released after the response', async () => {
   http = await startHttp({ heldBodyBytes: 250_000 });
   http.replica.isHeld = true;
   const body = 'v'.repeat(100_000);
@@ -267,7 +267,7 @@ test('the memory for an unfinished body is released when its connection closes',
   expect(status).toBe(201);
 });
 
-test('the memory for unread answers is limited: clients that do not read make room for one that does', async () => {
+test('the memory for unread responses is limited: clients that do not read make room for one that does', async () => {
   http = await startHttp({ unsentBytes: 4_000_000, requestMs: 30_000 });
   await call(http.port, 'PUT', '/v1/kv/big', { body: 'v'.repeat(1_048_576) });
   for (let i = 0; i < 8; i += 1) {
@@ -281,13 +281,13 @@ test('the memory for unread answers is limited: clients that do not read make ro
   await until(() => http.server.load().unsentBytes > 4_000_000);
   expect(await isServed()).toBe(true);
   expect((await call(http.port, 'GET', '/v1/kv/big')).status).toBe(200);
-  // One answer may overdraw the budget.
+  // One response may overdraw the budget.
   expect(mostBytes).toBeLessThan(4_000_000 + 1_048_576);
   for (const socket of sockets) socket.resume();
   await until(() => sockets.some(({ destroyed }) => destroyed));
 });
 
-test('closing answers the requests in flight, and closes idle connections', async () => {
+test('closing responds to the requests in flight, and closes idle connections', async () => {
   http = await startHttp();
   const idle = await open('GET /livez HTTP/1.1\r\nHost: a\r\n\r\n');
   await new Promise((resolve) => {

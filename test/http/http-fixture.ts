@@ -1,6 +1,6 @@
 /**
- * A client port on a free port, with a memory replica behind it. All answers in this folder are
- * checked against `/openapi.json` (`openapi/watch-answers.ts`).
+ * A client port on a free port, with a memory replica behind it. All responses in this folder are
+ * checked against `/openapi.json` (`openapi/watch-responses.ts`).
  */
 import { type ApiContext, type ApiOptions, createApiContext } from '../../src/api/api-context.ts';
 import type { HttpOptions } from '../../src/http/context.ts';
@@ -34,7 +34,7 @@ export async function startHttp(
     bootNonce: 'b007',
     version: VERSION,
     pages: PAGES,
-    pageFolder: 'test/http/page-files',
+    webUiFolder: 'test/http/web-ui-files',
     otherLimits: {
       historyBytes: 1_000_000,
       historyMs: 300_000,

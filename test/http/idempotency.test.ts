@@ -1,8 +1,8 @@
-/** `Idempotency-Key`: a write takes effect once, and a repetition gets the first answer again. */
+/** `Idempotency-Key`: a write takes effect once, and a repetition gets the first response again. */
 import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
-import { call, sendRaw, type RawAnswer } from './raw-client.ts';
+import { call, sendRaw, type RawResponse } from './raw-client.ts';
 
 let http: HttpFixture;
 
@@ -11,25 +11,25 @@ beforeEach(async () => {
 });
 afterEach(() => http.server.close());
 
-interface Wish {
+interface RequestOptions {
   readonly method?: string;
   readonly target?: string;
   readonly body?: string;
-  readonly fields?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
-function send(key: string | undefined, wish: Wish = {}): Promise<RawAnswer> {
-  const { body, method = 'POST', target = '/v1/kv/n?incr=1' } = wish;
+function send(key: string | undefined, options: RequestOptions = {}): Promise<RawResponse> {
+  const { body, method = 'POST', target = '/v1/kv/n?incr=1' } = options;
   const keyed = key === undefined ? {} : { 'Idempotency-Key': key };
-  const fields = { ...keyed, ...wish.fields };
-  return call(http.port, method, target, body === undefined ? { fields } : { fields, body });
+  const headers = { ...keyed, ...options.headers };
+  return call(http.port, method, target, body === undefined ? { headers } : { headers, body });
 }
 
 /** Headers that belong to the repetition itself. */
 const OWN = ['request-id', 'synod-revision', 'synod-replica', 'idempotency-replayed', 'date'];
 
-function fieldsOf({ fields }: RawAnswer): readonly (readonly [string, string])[] {
-  return [...fields].filter(([name]) => !OWN.includes(name));
+function headersOfItem({ headers }: RawResponse): readonly (readonly [string, string])[] {
+  return [...headers].filter(([name]) => !OWN.includes(name));
 }
 
 /** How release 1af4307 computes the hash of a request without a body. */
@@ -39,14 +39,14 @@ function releasedHash(method: string, origin: string): Uint8Array {
 }
 
 const JSON_TYPE = { 'Content-Type': 'application/json' };
-const transaction = (parts: string): Wish => ({
+const transaction = (parts: string): RequestOptions => ({
   target: '/v1/txn',
   body: parts,
-  fields: JSON_TYPE,
+  headers: JSON_TYPE,
 });
 
 describe('a write with a key', () => {
-  test.each<[string, Wish, number]>([
+  test.each<[string, RequestOptions, number]>([
     ['a put', { method: 'PUT', target: '/v1/kv/a?prev', body: 'x' }, 201],
     ['an increment', {}, 200],
     ['a delete', { method: 'DELETE', target: '/v1/kv/there?prev' }, 200],
@@ -56,21 +56,21 @@ describe('a write with a key', () => {
     ['a guard that fails', transaction('{"if":[{"key":"there","exists":false}],"then":[]}'), 412],
     [
       'a condition that fails',
-      { method: 'PUT', target: '/v1/kv/there', body: 'x', fields: { 'If-None-Match': '*' } },
+      { method: 'PUT', target: '/v1/kv/there', body: 'x', headers: { 'If-None-Match': '*' } },
       412,
     ],
-    ['what is no number', { target: '/v1/kv/there?incr=1' }, 409],
-  ])('%s gets the first answer again', async (_, wish, status) => {
+    ['what is not a number', { target: '/v1/kv/there?incr=1' }, 409],
+  ])('%s gets the first response again', async (_, options, status) => {
     await send(undefined, { method: 'PUT', target: '/v1/kv/there', body: 'old' });
-    const first = await send('key-1', wish);
-    expect([first.status, first.fields.has('idempotency-replayed')]).toEqual([status, false]);
+    const first = await send('key-1', options);
+    expect([first.status, first.headers.has('idempotency-replayed')]).toEqual([status, false]);
     const { revision } = http.replica.store;
     await send(undefined, { method: 'PUT', target: '/v1/kv/other', body: 'x' });
-    const again = await send('key-1', wish);
+    const again = await send('key-1', options);
     expect(again.status).toBe(status);
-    expect(again.fields.get('idempotency-replayed')).toBe('true');
-    expect(again.fields.get('synod-revision')).toBe(`${revision + 1}`);
-    expect(fieldsOf(again)).toEqual(fieldsOf(first));
+    expect(again.headers.get('idempotency-replayed')).toBe('true');
+    expect(again.headers.get('synod-revision')).toBe(`${revision + 1}`);
+    expect(headersOfItem(again)).toEqual(headersOfItem(first));
     const bodies = [first, again].map(({ body }) => body.replace(/"requestId":"[^"]*"/, ''));
     expect(bodies[1]).toBe(bodies[0]);
   });
@@ -81,28 +81,28 @@ describe('a write with a key', () => {
     expect((await send(undefined)).body).toBe('3');
   });
 
-  test.each<[string, Wish]>([
+  test.each<[string, RequestOptions]>([
     ['method', { method: 'PUT', body: 'x', target: '/v1/kv/n' }],
     ['path', { target: '/v1/kv/m?incr=1' }],
     ['query', { target: '/v1/kv/n?incr=2' }],
-    ['condition', { fields: { 'If-Match': '"1"' } }],
+    ['condition', { headers: { 'If-Match': '"1"' } }],
     [
       'content type',
-      { method: 'POST', target: '/v1/kv/n?incr=1', fields: { 'Content-Type': 'a/b' } },
+      { method: 'POST', target: '/v1/kv/n?incr=1', headers: { 'Content-Type': 'a/b' } },
     ],
-  ])('is refused with a different %s', async (_, wish) => {
+  ])('is refused with a different %s', async (_, options) => {
     await send('k');
     const { revision } = http.replica.store;
-    const { body, status } = await send('k', wish);
+    const { body, status } = await send('k', options);
     expect([status, JSON.parse(body).code]).toEqual([422, 'idempotency_mismatch']);
     expect(http.replica.store.revision).toBe(revision);
   });
 
   test('is refused with a different body', async () => {
-    const wish = { method: 'PUT', target: '/v1/kv/a' };
-    await send('k', { ...wish, body: 'one' });
-    expect((await send('k', { ...wish, body: 'two' })).status).toBe(422);
-    expect((await send('k', { ...wish, body: 'one' })).status).toBe(201);
+    const options = { method: 'PUT', target: '/v1/kv/a' };
+    await send('k', { ...options, body: 'one' });
+    expect((await send('k', { ...options, body: 'two' })).status).toBe(422);
+    expect((await send('k', { ...options, body: 'one' })).status).toBe(201);
   });
 
   test('may have a different timeout, and may ask for a trace or not', async () => {
@@ -116,13 +116,13 @@ describe('a write with a key', () => {
     for (const query of targets) {
       const again = await send('k', { target: `/v1/kv/n?${query}` });
       expect([again.status, again.body]).toEqual([200, '1']);
-      expect(again.fields.get('idempotency-replayed')).toBe('true');
+      expect(again.headers.get('idempotency-replayed')).toBe('true');
     }
     expect((await send('k', { target: '/v1/kv/n?incr=2&timeout=2s' })).status).toBe(422);
   });
 
   test.each(['/v1/kv/n?incr=1', '/v1/kv/n?incr=1&timeout=2s'])(
-    'finds the answer that release 1af4307 stored for %s',
+    'finds the response that release 1af4307 stored for %s',
     async (target) => {
       const idempotency = { key: 'k', hash: releasedHash('POST', target) };
       const operation = { type: 'increment', key: 'n', by: 1 } as const;
@@ -130,12 +130,12 @@ describe('a write with a key', () => {
         http.replica.write(operation, { deadlineMs: 1000, idempotency }, resolve);
       });
       const again = await send('k', { target });
-      expect([again.body, again.fields.get('idempotency-replayed')]).toEqual(['1', 'true']);
+      expect([again.body, again.headers.get('idempotency-replayed')]).toEqual(['1', 'true']);
       expect((await send(undefined, { target })).body).toBe('2');
     },
   );
 
-  test('stores the answer as release 1af4307 does while replicas of that release may get a repetition', async () => {
+  test('stores the response as release 1af4307 does while replicas of that release may get a repetition', async () => {
     const target = '/v1/kv/n?incr=1&timeout=2s';
     const idempotency = { key: 'k', hash: releasedHash('POST', target) };
     const operation = { type: 'increment', key: 'n', by: 1 } as const;
@@ -146,7 +146,7 @@ describe('a write with a key', () => {
     });
     expect(outcome).toMatchObject({ type: 'applied', answer: { type: 'replayed' } });
     http.replica.level = 2;
-    expect((await send('k', { target })).fields.get('idempotency-replayed')).toBe('true');
+    expect((await send('k', { target })).headers.get('idempotency-replayed')).toBe('true');
   });
 
   test('has an unknown outcome if only this attempt is known to have failed', async () => {
@@ -181,11 +181,11 @@ describe('a write with a key', () => {
     ]);
   });
 
-  test('is refused if no more answers can be stored, and can be sent again', async () => {
+  test('is refused if no more responses can be stored, and can be sent again', async () => {
     http.replica.idempotencyLimits = { ...http.replica.idempotencyLimits, entries: 1 };
     await send('a');
-    const { body, fields, status } = await send('b');
-    expect([status, fields.get('retry-after')]).toEqual([503, '1']);
+    const { body, headers, status } = await send('b');
+    expect([status, headers.get('retry-after')]).toEqual([503, '1']);
     expect(JSON.parse(body)).toMatchObject({
       code: 'idempotency_full',
       outcome: 'unknown',
@@ -201,24 +201,24 @@ describe('a write with a key', () => {
     ['another one in the queue', '/v1/locks/l', 'lock_queue_full', { leases: 9, waiters: 0 }],
   ])('can be sent again if there was no room for %s', async (_, target, code, limits) => {
     const { leaseLimits } = http.replica;
-    await send(undefined, { target: '/v1/locks/l', body: '{"ttl":"10s"}', fields: JSON_TYPE });
+    await send(undefined, { target: '/v1/locks/l', body: '{"ttl":"10s"}', headers: JSON_TYPE });
     http.replica.leaseLimits = { ...leaseLimits, ...limits };
     const wait = target === '/v1/leases' ? '' : ',"wait":"1s"';
-    const wish = { target, body: `{"ttl":"10s"${wait}}`, fields: JSON_TYPE };
-    const refused = await send('k', wish);
+    const options = { target, body: `{"ttl":"10s"${wait}}`, headers: JSON_TYPE };
+    const refused = await send('k', options);
     expect([refused.status, JSON.parse(refused.body).code]).toEqual([503, code]);
-    await send(undefined, { method: 'DELETE', target: '/v1/locks/l', fields: { Fence: 'l=1' } });
-    const done = await send('k', wish);
-    expect([done.status, done.fields.has('idempotency-replayed')]).toEqual([201, false]);
-    expect((await send('k', wish)).fields.get('idempotency-replayed')).toBe('true');
+    await send(undefined, { method: 'DELETE', target: '/v1/locks/l', headers: { Fence: 'l=1' } });
+    const done = await send('k', options);
+    expect([done.status, done.headers.has('idempotency-replayed')]).toEqual([201, false]);
+    expect((await send('k', options)).headers.get('idempotency-replayed')).toBe('true');
   });
 
-  test('says so if the first answer was too long to store', async () => {
+  test('says so if the first response was too long to store', async () => {
     const value = 'v'.repeat(70_000);
     await send(undefined, { method: 'PUT', target: '/v1/kv/a', body: value });
-    const wish = { method: 'PUT', target: '/v1/kv/a?prev', body: 'x' };
-    expect(JSON.parse((await send('k', wish)).body)).toMatchObject({ prev: { value } });
-    const again = await send('k', wish);
+    const options = { method: 'PUT', target: '/v1/kv/a?prev', body: 'x' };
+    expect(JSON.parse((await send('k', options)).body)).toMatchObject({ prev: { value } });
+    const again = await send('k', options);
     expect([again.status, JSON.parse(again.body)]).toEqual([200, { revision: 2, truncated: true }]);
   });
 

@@ -1,23 +1,23 @@
-/** Requests with JSON to a fixture, and their answers, parsed. */
+/** Requests with JSON to a fixture, and their responses, parsed. */
 import type { HttpFixture } from './http-fixture.ts';
 import { call } from './raw-client.ts';
 
-type Fields = Readonly<Record<string, string>>;
+type HeaderValues = Readonly<Record<string, string>>;
 
 export class JsonCalls {
   readonly #port: number;
-  readonly #fields: Fields;
+  readonly #headers: HeaderValues;
 
-  /** `fields` go with every request. */
-  constructor({ port }: HttpFixture, fields: Fields = {}) {
+  /** `headers` go with every request. */
+  constructor({ port }: HttpFixture, headers: HeaderValues = {}) {
     this.#port = port;
-    this.#fields = fields;
+    this.#headers = headers;
   }
 
-  /** The members of the answer, and its `status`. */
+  /** The fields of the response, and its `status`. */
   async ask(method: string, target: string, json?: object) {
-    const fields = { ...this.#fields, ...(json && { 'Content-Type': 'application/json' }) };
-    const options = { fields, ...(json && { body: JSON.stringify(json) }) };
+    const headers = { ...this.#headers, ...(json && { 'Content-Type': 'application/json' }) };
+    const options = { headers, ...(json && { body: JSON.stringify(json) }) };
     const { body, status } = await call(this.#port, method, target, options);
     return { ...JSON.parse(body), status };
   }
@@ -35,7 +35,7 @@ export class JsonCalls {
     for (const [key, body] of entries) {
       const { status } = await call(this.#port, 'PUT', `/v1/kv/${key}`, {
         body,
-        fields: this.#fields,
+        headers: this.#headers,
       });
       if (status >= 300) throw new Error(`the put of ${key} was answered with ${status}`);
     }

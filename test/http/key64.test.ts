@@ -1,4 +1,4 @@
-/** Keys that are not UTF-8: `?key64=` in requests, and `key64` in answers. */
+/** Keys that are not UTF-8: `?key64=` in requests, and `key64` in responses. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
 import { call } from './raw-client.ts';
@@ -15,10 +15,10 @@ beforeEach(async () => {
 afterEach(() => http.server.close());
 
 async function ask(method: string, target: string, body?: string) {
-  const answer = await call(http.port, method, target, body === undefined ? {} : { body });
+  const response = await call(http.port, method, target, body === undefined ? {} : { body });
   return {
-    ...answer,
-    json: (): unknown => JSON.parse(Buffer.from(answer.body, 'latin1').toString()),
+    ...response,
+    json: (): unknown => JSON.parse(Buffer.from(response.body, 'latin1').toString()),
   };
 }
 
@@ -47,8 +47,8 @@ test('a UTF-8 key is the same key in the path and in ?key64=', async () => {
 
 test('a follower redirects with ?key64=', async () => {
   http.replica.leaderId = 2;
-  const fields = { Prefer: 'redirect' };
+  const headers = { Prefer: 'redirect' };
   const target = `/v1/kv?key64=${KEY64}&meta`;
-  const { fields: head, status } = await call(http.port, 'GET', target, { fields });
+  const { headers: head, status } = await call(http.port, 'GET', target, { headers });
   expect([status, head.get('location')?.endsWith(target)]).toEqual([307, true]);
 });

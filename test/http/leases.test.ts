@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
-import { call, type RawAnswer } from './raw-client.ts';
+import { call, type RawResponse } from './raw-client.ts';
 
 let http: HttpFixture;
 
@@ -11,18 +11,18 @@ beforeEach(async () => {
 });
 afterEach(() => http.server.close());
 
-const JSON_FIELDS = { 'Content-Type': 'application/json' };
+const JSON_HEADERS = { 'Content-Type': 'application/json' };
 
 const PAGE = z.looseObject({
   items: z.array(z.looseObject({ id: z.string() })),
   next: z.string().nullable(),
 });
 
-function grant(ttl = '"10s"'): Promise<RawAnswer> {
-  return call(http.port, 'POST', '/v1/leases', { body: `{"ttl":${ttl}}`, fields: JSON_FIELDS });
+function grant(ttl = '"10s"'): Promise<RawResponse> {
+  return call(http.port, 'POST', '/v1/leases', { body: `{"ttl":${ttl}}`, headers: JSON_HEADERS });
 }
 
-function json({ body }: RawAnswer): unknown {
+function json({ body }: RawResponse): unknown {
   return JSON.parse(body);
 }
 
@@ -32,10 +32,10 @@ async function get(target: string): Promise<unknown> {
 
 describe('a lease', () => {
   test('is created, with its URL in `Location`', async () => {
-    const answer = await grant();
-    expect(answer.status).toBe(201);
-    expect(answer.fields.get('location')).toBe('/v1/leases/1');
-    expect(json(answer)).toEqual({ id: '1', ttl: '10s', remaining: '10s', keys: [] });
+    const response = await grant();
+    expect(response.status).toBe(201);
+    expect(response.headers.get('location')).toBe('/v1/leases/1');
+    expect(json(response)).toEqual({ id: '1', ttl: '10s', remaining: '10s', keys: [] });
   });
 
   test('shows its remaining time and its keys', async () => {
@@ -51,9 +51,9 @@ describe('a lease', () => {
   test('gets its full time again when it is renewed', async () => {
     await grant();
     http.replica.timeMs = 9000;
-    const answer = await call(http.port, 'POST', '/v1/leases/1/keepalive');
-    expect(answer.status).toBe(200);
-    expect(json(answer)).toEqual({ id: '1', ttl: '10s', remaining: '10s' });
+    const response = await call(http.port, 'POST', '/v1/leases/1/keepalive');
+    expect(response.status).toBe(200);
+    expect(json(response)).toEqual({ id: '1', ttl: '10s', remaining: '10s' });
     http.replica.timeMs = 18_000;
     http.replica.expire();
     expect(await get('/v1/leases/1')).toMatchObject({ remaining: '1s' });
@@ -71,8 +71,8 @@ describe('a lease', () => {
       ['DELETE', '/v1/leases/1'],
       ['PUT', '/v1/kv/c?lease=1'],
     ] as const) {
-      const answer = await call(http.port, method, target);
-      expect([target, answer.status, json(answer)]).toMatchObject([
+      const response = await call(http.port, method, target);
+      expect([target, response.status, json(response)]).toMatchObject([
         target,
         404,
         { code: 'lease_expired', outcome: 'not_applied' },
@@ -83,8 +83,8 @@ describe('a lease', () => {
   test('is revoked together with its keys', async () => {
     await grant();
     await call(http.port, 'PUT', '/v1/kv/b?lease=1', { body: 'x' });
-    const answer = await call(http.port, 'DELETE', '/v1/leases/1');
-    expect([answer.status, json(answer)]).toEqual([200, { id: '1', deleted: 1, revision: 3 }]);
+    const response = await call(http.port, 'DELETE', '/v1/leases/1');
+    expect([response.status, json(response)]).toEqual([200, { id: '1', deleted: 1, revision: 3 }]);
     expect((await call(http.port, 'GET', '/v1/kv/b')).status).toBe(404);
   });
 
@@ -107,8 +107,8 @@ describe('a lease', () => {
   test('is refused if there are too many leases', async () => {
     http.replica.leaseLimits = { leases: 1, waiters: 1 };
     await grant();
-    const answer = await grant();
-    expect([answer.status, json(answer)]).toMatchObject([503, { code: 'too_many_leases' }]);
+    const response = await grant();
+    expect([response.status, json(response)]).toMatchObject([503, { code: 'too_many_leases' }]);
   });
 });
 
@@ -116,16 +116,16 @@ describe('a key with a time to live', () => {
   test('shows its remaining time', async () => {
     await call(http.port, 'PUT', '/v1/kv/a?ttl=30s', { body: 'x' });
     http.replica.timeMs = 500;
-    const { fields } = await call(http.port, 'GET', '/v1/kv/a');
-    expect(fields.get('synod-ttl')).toBe('29500ms');
+    const { headers } = await call(http.port, 'GET', '/v1/kv/a');
+    expect(headers.get('synod-ttl')).toBe('29500ms');
     expect(await get('/v1/kv/a?meta')).toMatchObject({ ttl: '29500ms' });
     expect(await get('/v1/kv')).toMatchObject({ items: [{ key: 'a', ttl: '29500ms' }] });
   });
 
   test('loses its time to live or its lease with a put that has neither', async () => {
     await call(http.port, 'PUT', '/v1/kv/a?ttl=30s', { body: 'x' });
-    const answer = await call(http.port, 'PUT', '/v1/kv/a?prev', { body: 'y' });
-    expect(json(answer)).toMatchObject({ prev: { value: 'x', ttl: '30s' } });
+    const response = await call(http.port, 'PUT', '/v1/kv/a?prev', { body: 'y' });
+    expect(json(response)).toMatchObject({ prev: { value: 'x', ttl: '30s' } });
     expect(await get('/v1/kv/a?meta')).not.toHaveProperty('ttl');
     http.replica.timeMs = 60_000;
     http.replica.expire();
@@ -137,12 +137,15 @@ describe('a key with a time to live', () => {
     const body =
       '{"then":[{"op":"put","key":"a","value":"x","ttl":"5s"},' +
       '{"op":"put","key":"b","value":"x","lease":"1"}]}';
-    await call(http.port, 'POST', '/v1/txn', { body, fields: JSON_FIELDS });
+    await call(http.port, 'POST', '/v1/txn', { body, headers: JSON_HEADERS });
     expect(await get('/v1/kv/a?meta')).toMatchObject({ ttl: '5s' });
     expect(await get('/v1/kv/b?meta')).toMatchObject({ ttl: '10s', lease: '1' });
     const dead = body.replace('"1"', '"7"');
-    const answer = await call(http.port, 'POST', '/v1/txn', { body: dead, fields: JSON_FIELDS });
-    expect([answer.status, json(answer)]).toMatchObject([
+    const response = await call(http.port, 'POST', '/v1/txn', {
+      body: dead,
+      headers: JSON_HEADERS,
+    });
+    expect([response.status, json(response)]).toMatchObject([
       404,
       { code: 'lease_expired', action: 1 },
     ]);

@@ -41,13 +41,13 @@ async function linesOf(query = ''): Promise<readonly unknown[]> {
 
 test('has all items at one revision', async () => {
   const keys = await fill(600);
-  const answer = await open();
-  expect([answer.statusCode, answer.headers['content-type']]).toEqual([
+  const response = await open();
+  expect([response.statusCode, response.headers['content-type']]).toEqual([
     200,
     'application/x-ndjson',
   ]);
-  expect(answer.headers['synod-revision']).toBe('600');
-  const items = (await text(answer)).trimEnd().split('\n');
+  expect(response.headers['synod-revision']).toBe('600');
+  const items = (await text(response)).trimEnd().split('\n');
   expect(items.map((line) => JSON.parse(line).key)).toEqual(keys);
   expect(JSON.parse(items[0] ?? '')).toMatchObject({ value: 'v', revision: 1 });
 });
@@ -63,16 +63,16 @@ test('supports a range, keys only, a limit and an older revision', async () => {
 test('is refused with a problem if its revision is no longer kept at the start', async () => {
   await fill(3);
   http.replica.store.oldestRevision = 3;
-  const answer = await open('?revision=2');
-  expect([answer.statusCode, JSON.parse(await text(answer)).code]).toEqual([410, 'compacted']);
+  const response = await open('?revision=2');
+  expect([response.statusCode, JSON.parse(await text(response)).code]).toEqual([410, 'compacted']);
 });
 
 test('is cut off if its revision is removed while it is being read', async () => {
   await fill(300, LONG_BYTES);
-  const answer = await open();
+  const response = await open();
   http.replica.store.oldestRevision = 301;
   await call(http.port, 'PUT', '/v1/kv/x', { body: '' });
-  await expect(text(answer)).rejects.toThrow('aborted');
+  await expect(text(response)).rejects.toThrow('aborted');
 });
 
 test('waits for a slow client, and ends with its connection', async () => {
@@ -80,11 +80,11 @@ test('waits for a slow client, and ends with its connection', async () => {
   const slow = [await open(), await open()];
   const refused = await open();
   expect([refused.statusCode, JSON.parse(await text(refused)).code]).toEqual([503, 'overloaded']);
-  for (const answer of slow) answer.destroy();
+  for (const response of slow) response.destroy();
   const isServed = async (): Promise<true | undefined> => {
-    const answer = await open('?limit=1');
-    const lines = await text(answer);
-    return answer.statusCode === 200 && lines.endsWith('}\n') ? true : undefined;
+    const response = await open('?limit=1');
+    const lines = await text(response);
+    return response.statusCode === 200 && lines.endsWith('}\n') ? true : undefined;
   };
   await waitFor(isServed, { what: 'a list', limitMs: 5000 });
 });

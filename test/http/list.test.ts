@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import type { Operation } from '../../src/kv/operation.ts';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
-import { call, type RawAnswer } from './raw-client.ts';
+import { call, type RawResponse } from './raw-client.ts';
 
 let http: HttpFixture;
 
@@ -22,15 +22,15 @@ function isList(json: unknown): json is List {
   return typeof json === 'object' && json !== null && names.every((name) => name in json);
 }
 
-function get(query: string): Promise<RawAnswer> {
+function get(query: string): Promise<RawResponse> {
   return call(http.port, 'GET', `/v1/kv${query}`);
 }
 
 async function list(query: string): Promise<List> {
-  const answer = await get(query);
-  expect([answer.status, answer.body]).toMatchObject([200, expect.any(String)]);
-  const json: unknown = JSON.parse(Buffer.from(answer.body, 'latin1').toString('utf8'));
-  if (!isList(json)) throw new Error(`no list: ${answer.body}`);
+  const response = await get(query);
+  expect([response.status, response.body]).toMatchObject([200, expect.any(String)]);
+  const json: unknown = JSON.parse(Buffer.from(response.body, 'latin1').toString('utf8'));
+  if (!isList(json)) throw new Error(`no list: ${response.body}`);
   return json;
 }
 
@@ -113,8 +113,8 @@ test('a cursor is refused if other parameters have changed', async () => {
   await fill(numbered(5));
   const { next } = await list('?keys&limit=2&prefix=k');
   for (const query of ['keys&limit=3&prefix=k', 'limit=2&prefix=k', 'keys&limit=2', 'keys']) {
-    const answer = await get(`?${query}&cursor=${next}`);
-    expect([answer.status, answer.body]).toMatchObject([
+    const response = await get(`?${query}&cursor=${next}`);
+    expect([response.status, response.body]).toMatchObject([
       400,
       expect.stringContaining('invalid_cursor'),
     ]);
@@ -122,14 +122,14 @@ test('a cursor is refused if other parameters have changed', async () => {
   expect((await list(`?prefix=k&cursor=${next}&limit=2&keys`)).items).toEqual(['k0002', 'k0003']);
 });
 
-test('a replica that does not know its cluster yet answers 503 to a cursor, not 400', async () => {
+test('a replica that does not know its cluster yet responds with 503 to a cursor, not 400', async () => {
   await fill(numbered(5));
   const { next } = await list('?limit=2');
   http.replica.clusterId = undefined;
   const lists = ['/v1/kv?limit=2', '/v1/history/k0001?limit=2', '/v1/leases?limit=2'];
   for (const target of lists) {
-    const answer = await call(http.port, 'GET', `${target}&cursor=${next}`);
-    expect([target, answer.status, JSON.parse(answer.body)]).toMatchObject([
+    const response = await call(http.port, 'GET', `${target}&cursor=${next}`);
+    expect([target, response.status, JSON.parse(response.body)]).toMatchObject([
       target,
       503,
       { outcome: 'not_applied', retryable: true },
@@ -142,9 +142,9 @@ test('a page below the oldest revision gets a 410', async () => {
   const { next } = await list('?limit=2');
   http.replica.store.oldestRevision = 6;
   await fill(['x']);
-  const answer = await get(`?limit=2&cursor=${next}`);
-  expect(answer.status).toBe(410);
-  expect(JSON.parse(answer.body)).toMatchObject({ code: 'compacted', oldestRevision: 6 });
+  const response = await get(`?limit=2&cursor=${next}`);
+  expect(response.status).toBe(410);
+  expect(JSON.parse(response.body)).toMatchObject({ code: 'compacted', oldestRevision: 6 });
 });
 
 test('a delimiter groups keys, and a group is never split', async () => {

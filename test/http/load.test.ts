@@ -3,24 +3,24 @@ import { Socket } from 'node:net';
 import { expect, test } from 'vitest';
 import { Capacity } from '../../src/api/capacity.ts';
 import { DEFAULT_HTTP_LIMITS } from '../../src/http/limits.ts';
-import { UnsentAnswers } from '../../src/http/load.ts';
+import { UnsentResponses } from '../../src/http/load.ts';
 
 const LIMITS = { ...DEFAULT_HTTP_LIMITS, sendMs: 1000, unsentBytes: 100 };
 
-function unsentAnswers(nowMs = () => 0): UnsentAnswers {
-  return new UnsentAnswers(LIMITS, { nowMs }, new Capacity(LIMITS, { nowMs }).memory);
+function unsentResponses(nowMs = () => 0): UnsentResponses {
+  return new UnsentResponses(LIMITS, { nowMs }, new Capacity(LIMITS, { nowMs }).memory);
 }
 
-/** An answer that the kernel has not taken yet. */
-function answer(): ServerResponse {
+/** A response that the kernel has not taken yet. */
+function response(): ServerResponse {
   return new ServerResponse(new IncomingMessage(new Socket()));
 }
 
-test('disconnects a client that does not read its answer in time, even if it reads slowly', () => {
+test('disconnects a client that does not read its response in time, even if it reads slowly', () => {
   let nowMs = 0;
-  const unsent = unsentAnswers(() => nowMs);
-  const first = answer();
-  const second = answer();
+  const unsent = unsentResponses(() => nowMs);
+  const first = response();
+  const second = response();
   unsent.watch(first, 10);
   nowMs = 500;
   unsent.watch(second, 20);
@@ -32,17 +32,17 @@ test('disconnects a client that does not read its answer in time, even if it rea
   expect([first.destroyed, second.destroyed, unsent.bytes]).toEqual([true, false, 20]);
 });
 
-test('disconnects the clients with the oldest answers if answers that cannot wait are far too large', () => {
-  const unsent = unsentAnswers();
-  const answers = [answer(), answer(), answer()];
-  for (const each of answers) unsent.watch(each, 45);
-  expect(answers.map(({ destroyed }) => destroyed)).toEqual([true, false, false]);
+test('disconnects the clients with the oldest responses if responses that cannot wait are far too large', () => {
+  const unsent = unsentResponses();
+  const responses = [response(), response(), response()];
+  for (const each of responses) unsent.watch(each, 45);
+  expect(responses.map(({ destroyed }) => destroyed)).toEqual([true, false, false]);
   expect(unsent.bytes).toBe(90);
 });
 
-test('stops counting an answer once it was read', () => {
-  const unsent = unsentAnswers();
-  const taken = answer();
+test('stops counting a response once it was read', () => {
+  const unsent = unsentResponses();
+  const taken = response();
   unsent.watch(taken, 40);
   taken.emit('close');
   expect(unsent.bytes).toBe(0);

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
 import { until } from '../support/until.ts';
-import { call, openSocket, type RawAnswer } from './raw-client.ts';
+import { call, openSocket, type RawResponse } from './raw-client.ts';
 
 let http: HttpFixture;
 
@@ -14,28 +14,31 @@ afterEach(() => http.server.close());
 
 const JSON_TYPE = { 'Content-Type': 'application/json' };
 
-function acquire(key: string, wait = '30s'): Promise<RawAnswer> {
-  const fields = { ...JSON_TYPE, 'Idempotency-Key': key };
-  return call(http.port, 'POST', '/v1/locks/l', { body: `{"ttl":"10s","wait":"${wait}"}`, fields });
+function acquire(key: string, wait = '30s'): Promise<RawResponse> {
+  const headers = { ...JSON_TYPE, 'Idempotency-Key': key };
+  return call(http.port, 'POST', '/v1/locks/l', {
+    body: `{"ttl":"10s","wait":"${wait}"}`,
+    headers,
+  });
 }
 
-function release(fence: number): Promise<RawAnswer> {
-  return call(http.port, 'DELETE', '/v1/locks/l', { fields: { Fence: `l=${fence}` } });
+function release(fence: number): Promise<RawResponse> {
+  return call(http.port, 'DELETE', '/v1/locks/l', { headers: { Fence: `l=${fence}` } });
 }
 
-/** The status, whether the answer was stored, and the fence. */
-function told({ body, fields, status }: RawAnswer): unknown {
-  return [status, fields.has('idempotency-replayed'), JSON.parse(body).fence];
+/** The status, whether the response was stored, and the fence. */
+function told({ body, headers, status }: RawResponse): unknown {
+  return [status, headers.has('idempotency-replayed'), JSON.parse(body).fence];
 }
 
 /** Joins the queue, and disconnects. */
 async function breakOff(key: string): Promise<void> {
   const { revision } = http.replica.store;
   const body = '{"ttl":"10s","wait":"30s"}';
-  const fields = `Content-Type: application/json\r\nIdempotency-Key: ${key}\r\n`;
+  const headers = `Content-Type: application/json\r\nIdempotency-Key: ${key}\r\n`;
   const socket = await openSocket(
     http.port,
-    `POST /v1/locks/l HTTP/1.1\r\nHost: a\r\n${fields}Content-Length: ${body.length}\r\n\r\n${body}`,
+    `POST /v1/locks/l HTTP/1.1\r\nHost: a\r\n${headers}Content-Length: ${body.length}\r\n\r\n${body}`,
   );
   await until(() => http.replica.store.revision === revision + 1);
   const closed = once(socket, 'close');
@@ -45,7 +48,7 @@ async function breakOff(key: string): Promise<void> {
 }
 
 describe('a request for a lock that is repeated with the same key', () => {
-  test('gets the first answer again, even after the lock was released', async () => {
+  test('gets the first response again, even after the lock was released', async () => {
     await acquire('holder');
     const waiting = acquire('k');
     await until(() => http.replica.store.revision === 2);
@@ -59,7 +62,7 @@ describe('a request for a lock that is repeated with the same key', () => {
     expect((await call(http.port, 'GET', '/v1/locks/l')).status).toBe(404);
   });
 
-  test('is processed again if the connection was lost before there was an answer', async () => {
+  test('is processed again if the connection was lost before there was a response', async () => {
     await acquire('holder');
     await breakOff('k');
     await release(1);

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { waitersRange } from '../../src/kv/leases/lease-records.ts';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
 import { until } from '../support/until.ts';
-import { call, openSocket, type RawAnswer } from './raw-client.ts';
+import { call, openSocket, type RawResponse } from './raw-client.ts';
 
 let http: HttpFixture;
 
@@ -14,19 +14,19 @@ beforeEach(async () => {
 });
 afterEach(() => http.server.close());
 
-const JSON_FIELDS = { 'Content-Type': 'application/json' };
+const JSON_HEADERS = { 'Content-Type': 'application/json' };
 
-function acquire(wait?: string, name = 'l', key?: string): Promise<RawAnswer> {
+function acquire(wait?: string, name = 'l', key?: string): Promise<RawResponse> {
   const body = wait === undefined ? '{"ttl":"10s"}' : `{"ttl":"10s","wait":"${wait}"}`;
-  const fields = key === undefined ? JSON_FIELDS : { ...JSON_FIELDS, 'Idempotency-Key': key };
-  return call(http.port, 'POST', `/v1/locks/${name}`, { body, fields });
+  const headers = key === undefined ? JSON_HEADERS : { ...JSON_HEADERS, 'Idempotency-Key': key };
+  return call(http.port, 'POST', `/v1/locks/${name}`, { body, headers });
 }
 
-function fenced(method: string, target: string, fence: string): Promise<RawAnswer> {
-  return call(http.port, method, target, { fields: { Fence: fence } });
+function fenced(method: string, target: string, fence: string): Promise<RawResponse> {
+  return call(http.port, method, target, { headers: { Fence: fence } });
 }
 
-function json({ body }: RawAnswer): unknown {
+function json({ body }: RawResponse): unknown {
   return JSON.parse(body);
 }
 
@@ -34,7 +34,7 @@ async function untilInFlight(requests: number): Promise<void> {
   await until(() => http.server.load().requests === requests);
 }
 
-/** Waits until the server has noticed: it has, once it answers a request that was sent later. */
+/** Waits until the server has noticed: it has, once it responses a request that was sent later. */
 async function gone(socket: Socket): Promise<void> {
   const closed = once(socket, 'close');
   socket.destroy();
@@ -44,9 +44,9 @@ async function gone(socket: Socket): Promise<void> {
 
 describe('a lock', () => {
   test('is acquired with a fence and a lease if it is free', async () => {
-    const answer = await acquire();
-    expect(answer.status).toBe(201);
-    expect(json(answer)).toEqual({ name: 'l', fence: 1, lease: '1', ttl: '10s' });
+    const response = await acquire();
+    expect(response.status).toBe(201);
+    expect(json(response)).toEqual({ name: 'l', fence: 1, lease: '1', ttl: '10s' });
     const held = await call(http.port, 'GET', '/v1/locks/l');
     expect(json(held)).toEqual({ name: 'l', fence: 1, lease: '1', ttl: '10s', remaining: '10s' });
   });
@@ -54,9 +54,9 @@ describe('a lock', () => {
   test('is refused at once if it is held, with the time to wait before trying again', async () => {
     await acquire();
     http.replica.timeMs = 3500;
-    const answer = await acquire();
-    expect(answer.fields.get('retry-after')).toBe('7');
-    expect([answer.status, json(answer)]).toMatchObject([
+    const response = await acquire();
+    expect(response.headers.get('retry-after')).toBe('7');
+    expect([response.status, json(response)]).toMatchObject([
       409,
       { code: 'lock_held', outcome: 'not_applied', retryable: true },
     ]);
@@ -97,8 +97,8 @@ describe('a lock', () => {
   });
 
   test('can have any name, percent-encoded in the fence too', async () => {
-    const answer = await acquire(undefined, 'a%2Fkeepalive%3D%C3%A9');
-    const told: unknown = JSON.parse(Buffer.from(answer.body, 'latin1').toString());
+    const response = await acquire(undefined, 'a%2Fkeepalive%3D%C3%A9');
+    const told: unknown = JSON.parse(Buffer.from(response.body, 'latin1').toString());
     expect(told).toMatchObject({ name: 'a/keepalive=é', fence: 1 });
     const put = await fenced('PUT', '/v1/kv/x', 'a/keepalive%3D%C3%A9=1');
     expect(put.status).toBe(201);
@@ -132,9 +132,9 @@ describe('a client that waits for a lock', () => {
 
   test('leaves the queue when its time is up', async () => {
     await acquire();
-    const answer = await acquire('10ms');
-    expect([answer.status, json(answer)]).toMatchObject([409, { code: 'lock_held' }]);
-    expect(answer.fields.get('retry-after')).toBe('1');
+    const response = await acquire('10ms');
+    expect([response.status, json(response)]).toMatchObject([409, { code: 'lock_held' }]);
+    expect(response.headers.get('retry-after')).toBe('1');
     await fenced('DELETE', '/v1/locks/l', 'l=1');
     expect((await call(http.port, 'GET', '/v1/locks/l')).status).toBe(404);
   });
@@ -187,9 +187,9 @@ describe('a client that waits for a lock', () => {
     await fenced('DELETE', '/v1/locks/l', 'l=1');
     const [one, other] = [await first, await again];
     expect(json(one)).toEqual(json(other));
-    const replayed = [one, other].map(({ fields }) => fields.get('idempotency-replayed'));
+    const replayed = [one, other].map(({ headers }) => headers.get('idempotency-replayed'));
     expect(replayed).toEqual([undefined, 'true']);
-    expect(other.fields.get('synod-revision')).toBe(`${http.replica.store.revision}`);
+    expect(other.headers.get('synod-revision')).toBe(`${http.replica.store.revision}`);
   });
 
   test('gets an unknown outcome if it cannot leave the queue', async () => {
@@ -198,8 +198,8 @@ describe('a client that waits for a lock', () => {
     await untilInFlight(1);
     await until(() => http.replica.store.revision === 2);
     http.replica.plannedWrites.push({ type: 'notApplied', reason: 'noLeader' });
-    const answer = await waiting;
-    expect([answer.status, json(answer)]).toMatchObject([504, { outcome: 'unknown' }]);
+    const response = await waiting;
+    expect([response.status, json(response)]).toMatchObject([504, { outcome: 'unknown' }]);
   });
 });
 
@@ -216,14 +216,14 @@ describe('a fence', () => {
   ])('allows %s while it is current, and only then', async (_, method, target, body) => {
     await call(http.port, 'PUT', '/v1/kv/there', { body: 'old' });
     await acquire();
-    const send = (fence: string): Promise<RawAnswer> => {
-      const fields = body?.startsWith('{') === true ? JSON_FIELDS : {};
-      const all = { ...fields, Fence: fence };
+    const send = (fence: string): Promise<RawResponse> => {
+      const headers = body?.startsWith('{') === true ? JSON_HEADERS : {};
+      const all = { ...headers, Fence: fence };
       return call(
         http.port,
         method,
         target,
-        body === undefined ? { fields: all } : { fields: all, body },
+        body === undefined ? { headers: all } : { headers: all, body },
       );
     };
     const { revision } = http.replica.store;

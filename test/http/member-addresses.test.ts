@@ -22,13 +22,13 @@ async function verdicts(address: Address): Promise<readonly (string | undefined)
   const members = JSON.stringify([{ id: 1, ...address }]);
   const argv = ['--replica-id=1', '--data-dir=data', '--members', members];
   const loaded = loadConfig({ argv, env: {} });
-  const answer = await call(http.port, 'POST', '/v1/cluster/members', {
+  const response = await call(http.port, 'POST', '/v1/cluster/members', {
     body: JSON.stringify({ id: 4, ...address }),
-    fields: { 'Content-Type': 'application/json' },
+    headers: { 'Content-Type': 'application/json' },
   });
   return [
     loaded.type === 'refused' ? loaded.problems.join('\n') : undefined,
-    answer.status === 400 ? JSON.parse(answer.body).detail : undefined,
+    response.status === 400 ? JSON.parse(response.body).detail : undefined,
   ];
 }
 

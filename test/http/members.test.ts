@@ -41,7 +41,7 @@ beforeEach(() => {
 afterAll(() => http.server.close());
 
 function order(method: string, path: string, body?: object): ReturnType<typeof call> {
-  const text = body === undefined ? {} : { body: JSON.stringify(body), fields: JSON_TYPE };
+  const text = body === undefined ? {} : { body: JSON.stringify(body), headers: JSON_TYPE };
   return call(http.port, method, `/v1/cluster/${path}`, text);
 }
 
@@ -83,16 +83,19 @@ describe('a change of the members', () => {
       { type: 'quorums', quorums: { phase1: 3, phase2: 2 } },
     ],
   ])('%s', async (_, method, path, body, status, expected) => {
-    const answer = await order(method, path, body);
-    expect(answer.status).toBe(status);
-    expect(JSON.parse(answer.body)).toEqual({ dryRun: false, ...REPORT });
+    const response = await order(method, path, body);
+    expect(response.status).toBe(status);
+    expect(JSON.parse(response.body)).toEqual({ dryRun: false, ...REPORT });
     expect(http.replica.membershipRequests).toEqual([{ order: expected, dryRun: false }]);
   });
 
   test('is only explained with ?dryRun', async () => {
     http.replica.orderOutcome = { type: 'planned', report: REPORT };
-    const answer = await order('DELETE', 'members/3?dryRun');
-    expect([answer.status, JSON.parse(answer.body)]).toEqual([200, { dryRun: true, ...REPORT }]);
+    const response = await order('DELETE', 'members/3?dryRun');
+    expect([response.status, JSON.parse(response.body)]).toEqual([
+      200,
+      { dryRun: true, ...REPORT },
+    ]);
     expect(http.replica.membershipRequests).toEqual([
       { order: { type: 'remove', id: 3 }, dryRun: true },
     ]);
@@ -105,9 +108,9 @@ describe('a change of the members', () => {
     [{ type: 'unknown', reason: 'leaderLost' }, 504, 'leader_lost', 'unknown'],
   ])('with the outcome %j gets status %i', async (outcome, status, code, applied) => {
     http.replica.orderOutcome = outcome;
-    const answer = await order('DELETE', 'members/3');
-    expect(answer.status).toBe(status);
-    expect(JSON.parse(answer.body)).toMatchObject({ code, outcome: applied });
+    const response = await order('DELETE', 'members/3');
+    expect(response.status).toBe(status);
+    expect(JSON.parse(response.body)).toMatchObject({ code, outcome: applied });
   });
 });
 
@@ -127,7 +130,7 @@ describe('an invalid change', () => {
     ['a flag with a word', 'DELETE', 'members/3?dryRun=no', undefined, 400, 'invalid_parameter'],
     ['a body where none belongs', 'DELETE', 'members/3', {}, 400, 'invalid_body'],
     ['no address', 'POST', 'members', { id: 4 }, 400, 'invalid_json'],
-    ['a member too many', 'POST', 'members', { id: 4, ...ADDRESS, x: 1 }, 400, 'invalid_json'],
+    ['a field too many', 'POST', 'members', { id: 4, ...ADDRESS, x: 1 }, 400, 'invalid_json'],
     ['an id as text', 'POST', 'members', { id: '4', ...ADDRESS }, 400, 'invalid_json'],
     [
       'an unknown role',
@@ -158,8 +161,8 @@ describe('an invalid change', () => {
     ['another method', 'POST', 'members/3', undefined, 405, 'method_not_allowed'],
     ['another verb', 'POST', 'members/3/demote', undefined, 404, 'route_not_found'],
   ])('%s', async (_, method, path, body, status, code) => {
-    const answer = await order(method, path, body);
-    expect([answer.status, JSON.parse(answer.body).code]).toEqual([status, code]);
+    const response = await order(method, path, body);
+    expect([response.status, JSON.parse(response.body).code]).toEqual([status, code]);
     expect(http.replica.membershipRequests).toEqual([]);
   });
 });

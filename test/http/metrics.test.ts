@@ -11,10 +11,10 @@ beforeEach(async () => {
 afterEach(() => http.server.close());
 
 async function metrics(): Promise<ReadonlyMap<string, number>> {
-  const answer = await call(http.port, 'GET', '/metrics');
-  expect(answer.status).toBe(200);
-  expect(answer.fields.get('content-type')).toContain('text/plain; version=0.0.4');
-  const lines = answer.body.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
+  const response = await call(http.port, 'GET', '/metrics');
+  expect(response.status).toBe(200);
+  expect(response.headers.get('content-type')).toContain('text/plain; version=0.0.4');
+  const lines = response.body.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
   return new Map(
     lines.map((line) => {
       const space = line.lastIndexOf(' ');
@@ -23,7 +23,7 @@ async function metrics(): Promise<ReadonlyMap<string, number>> {
   );
 }
 
-test('shows the state of the replica and the statuses of its answers', async () => {
+test('shows the state of the replica and the statuses of its responses', async () => {
   await call(http.port, 'PUT', '/v1/kv/a', { body: 'x' });
   await call(http.port, 'GET', '/v1/kv/none');
   await call(http.port, 'GET', '/v1/kv/none');

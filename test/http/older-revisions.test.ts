@@ -1,7 +1,7 @@
 /** Reads and lists at an older revision. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
-import { call, type RawAnswer } from './raw-client.ts';
+import { call, type RawResponse } from './raw-client.ts';
 
 let http: HttpFixture;
 
@@ -14,7 +14,7 @@ beforeEach(async () => {
 });
 afterEach(() => http.server.close());
 
-function get(path: string): Promise<RawAnswer> {
+function get(path: string): Promise<RawResponse> {
   return call(http.port, 'GET', path, {});
 }
 
@@ -26,15 +26,18 @@ describe('a key at an older revision', () => {
     [3, 200, /^two$/],
     [4, 404, /"key_not_found"/],
   ])('%i', async (revision, status, body) => {
-    const answer = await get(`/v1/kv/a?revision=${revision}`);
-    expect([answer.status, answer.fields.get('synod-revision')]).toEqual([status, `${revision}`]);
-    expect(answer.body).toMatch(body);
+    const response = await get(`/v1/kv/a?revision=${revision}`);
+    expect([response.status, response.headers.get('synod-revision')]).toEqual([
+      status,
+      `${revision}`,
+    ]);
+    expect(response.body).toMatch(body);
   });
 
   test('has the ETag and the metadata of that revision', async () => {
-    const answer = await get('/v1/kv/a?revision=2&meta');
-    expect(answer.fields.get('etag')).toBe('"1"');
-    expect(JSON.parse(answer.body)).toMatchObject({ value: 'one', revision: 1, version: 1 });
+    const response = await get('/v1/kv/a?revision=2&meta');
+    expect(response.headers.get('etag')).toBe('"1"');
+    expect(JSON.parse(response.body)).toMatchObject({ value: 'one', revision: 1, version: 1 });
   });
 
   test('is refused if the revision is no longer kept, or does not exist yet', async () => {
@@ -81,7 +84,7 @@ describe('a list at an older revision', () => {
   });
 
   test('is refused if the revision does not exist yet', async () => {
-    const answer = await get('/v1/kv?revision=9');
-    expect([answer.status, JSON.parse(answer.body).code]).toEqual([400, 'future_revision']);
+    const response = await get('/v1/kv?revision=9');
+    expect([response.status, JSON.parse(response.body).code]).toEqual([400, 'future_revision']);
   });
 });

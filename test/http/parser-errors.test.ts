@@ -1,4 +1,4 @@
-/** The answer to a request that stops halfway or exceeds a limit of Node's parser. */
+/** The response to a request that stops halfway or exceeds a limit of Node's parser. */
 import { once } from 'node:events';
 import { afterEach, expect, test } from 'vitest';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
@@ -12,8 +12,8 @@ const CHUNKED = 'PUT /v1/kv/a HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\
 
 test('chunk extensions that are too large are refused with the limit', async () => {
   http = await startHttp();
-  const answer = await sendRaw(http.port, `${CHUNKED}2;${'e'.repeat(20_000)}\r\nab\r\n0\r\n\r\n`);
-  expect([answer.status, JSON.parse(answer.body)]).toMatchObject([
+  const response = await sendRaw(http.port, `${CHUNKED}2;${'e'.repeat(20_000)}\r\nab\r\n0\r\n\r\n`);
+  expect([response.status, JSON.parse(response.body)]).toMatchObject([
     413,
     { code: 'value_too_large', limit: 'chunkExtensionBytes', max: 16_384, actual: 16_385 },
   ]);
@@ -25,20 +25,20 @@ test.each([
   ['of a known length', 'PUT /v1/kv/a HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\nabc'],
   ['in chunks', `${CHUNKED}3\r\nabc\r\n`],
 ])(
-  'a body %s that stops arriving gets its answer before the whole request times out',
+  'a body %s that stops arriving gets its response before the whole request times out',
   async (_, bytes) => {
     http = await startHttp({ idleSocketMs: 100, requestMs: 100 });
-    const answer = await sendRaw(http.port, bytes);
-    expect([answer.status, JSON.parse(answer.body)]).toMatchObject([
+    const response = await sendRaw(http.port, bytes);
+    expect([response.status, JSON.parse(response.body)]).toMatchObject([
       408,
       { code: 'request_timeout', outcome: 'not_applied', retryable: true },
     ]);
-    expect(answer.fields.get('connection')).toBe('close');
+    expect(response.headers.get('connection')).toBe('close');
     expect([http.replica.writes, http.server.load()]).toMatchObject([0, { requests: 0 }]);
   },
 );
 
-test('a connection that is idle between two requests is closed without an answer', async () => {
+test('a connection that is idle between two requests is closed without a response', async () => {
   http = await startHttp({ keepAliveMs: 100 });
   const socket = await openSocket(http.port, 'GET /livez HTTP/1.1\r\nHost: a\r\n\r\n');
   let received = '';
@@ -63,9 +63,9 @@ test('a connection with an answered request stays open longer than one without a
   used.destroy();
 });
 
-test('an answer before the end of a connection does not say how long it stays open', async () => {
+test('a response before the end of a connection does not say how long it stays open', async () => {
   http = await startHttp();
   const bytes = 'GET /livez HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n';
-  const { fields } = await sendRaw(http.port, bytes);
-  expect([fields.get('connection'), fields.get('keep-alive')]).toEqual(['close', undefined]);
+  const { headers } = await sendRaw(http.port, bytes);
+  expect([headers.get('connection'), headers.get('keep-alive')]).toEqual(['close', undefined]);
 });

@@ -1,7 +1,7 @@
 /** Probes as load balancers send them: HAProxy and others use HTTP/1.0, without `Host`. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
-import { call, sendRaw, type RawAnswer } from './raw-client.ts';
+import { call, sendRaw, type RawResponse } from './raw-client.ts';
 
 let http: HttpFixture;
 
@@ -10,19 +10,19 @@ beforeEach(async () => {
 });
 afterEach(() => http.server.close());
 
-function ask(line: string, fields = ''): Promise<RawAnswer> {
+function ask(line: string, headers = ''): Promise<RawResponse> {
   const isHead = line.startsWith('HEAD');
-  return sendRaw(http.port, `${line} HTTP/1.0\r\n${fields}\r\n`, { isHead, untilClosed: true });
+  return sendRaw(http.port, `${line} HTTP/1.0\r\n${headers}\r\n`, { isHead, untilClosed: true });
 }
 
 describe.each(['/livez', '/readyz', '/metrics'])('%s in HTTP/1.0', (path) => {
   test.each(['GET', 'HEAD', 'OPTIONS'])('%s', async (method) => {
-    for (const fields of ['', 'Host: a\r\n', 'Connection: keep-alive\r\n']) {
-      const answer = await ask(`${method} ${path}`, fields);
-      expect([answer.status, answer.fields.get('connection')]).toEqual([200, 'close']);
-      expect(answer.fields.has('transfer-encoding')).toBe(false);
-      expect(answer.body !== '').toBe(method === 'GET');
-      expect(answer.isClosed).toBe(true);
+    for (const headers of ['', 'Host: a\r\n', 'Connection: keep-alive\r\n']) {
+      const response = await ask(`${method} ${path}`, headers);
+      expect([response.status, response.headers.get('connection')]).toEqual([200, 'close']);
+      expect(response.headers.has('transfer-encoding')).toBe(false);
+      expect(response.body !== '').toBe(method === 'GET');
+      expect(response.isClosed).toBe(true);
     }
   });
 });
@@ -41,9 +41,9 @@ test.each(['OPTIONS /', 'OPTIONS /readyz', 'GET /readyz', 'HEAD /readyz'])(
 );
 
 test('OPTIONS lists the supported methods', async () => {
-  const { body, fields } = await call(http.port, 'OPTIONS', '/livez');
-  expect([fields.get('allow'), body]).toEqual(['GET, HEAD, OPTIONS', '']);
-  expect((await call(http.port, 'OPTIONS', '/')).fields.get('allow')).toBe('OPTIONS');
+  const { body, headers } = await call(http.port, 'OPTIONS', '/livez');
+  expect([headers.get('allow'), body]).toEqual(['GET, HEAD, OPTIONS', '']);
+  expect((await call(http.port, 'OPTIONS', '/')).headers.get('allow')).toBe('OPTIONS');
 });
 
 test('any other request in HTTP/1.0 gets an error that says what to send', async () => {

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
 import { until } from '../support/until.ts';
-import { call, sendRaw, type CallOptions, type RawAnswer } from './raw-client.ts';
+import { call, sendRaw, type CallOptions, type RawResponse } from './raw-client.ts';
 
 let http: HttpFixture;
 
@@ -10,27 +10,31 @@ beforeEach(async () => {
 });
 afterEach(() => http.server.close());
 
-function send(method: string, target: string, options: CallOptions = {}): Promise<RawAnswer> {
+function send(method: string, target: string, options: CallOptions = {}): Promise<RawResponse> {
   return call(http.port, method, target, options);
 }
 
-function put(key: string, body: string, fields: Record<string, string> = {}): Promise<RawAnswer> {
-  return send('PUT', `/v1/kv/${key}`, { body, fields });
+function put(
+  key: string,
+  body: string,
+  headers: Record<string, string> = {},
+): Promise<RawResponse> {
+  return send('PUT', `/v1/kv/${key}`, { body, headers });
 }
 
-function json(answer: RawAnswer): unknown {
-  return JSON.parse(Buffer.from(answer.body, 'latin1').toString('utf8'));
+function json(response: RawResponse): unknown {
+  return JSON.parse(Buffer.from(response.body, 'latin1').toString('utf8'));
 }
 
 describe('put', () => {
   test('creates with 201, replaces with 200, and returns the revision and the version', async () => {
     const created = await put('a/b', 'one', { 'Content-Type': 'text/plain; charset=utf-8' });
     expect(created.status).toBe(201);
-    expect(created.fields.get('etag')).toBe('"1"');
-    expect(created.fields.get('synod-revision')).toBe('1');
-    expect(created.fields.get('synod-replica')).toBe('1');
-    expect(created.fields.get('synod-leader')).toBe('http://127.0.0.1:7600');
-    expect(created.fields.get('request-id')).toMatch(/^b007-\d+$/);
+    expect(created.headers.get('etag')).toBe('"1"');
+    expect(created.headers.get('synod-revision')).toBe('1');
+    expect(created.headers.get('synod-replica')).toBe('1');
+    expect(created.headers.get('synod-leader')).toBe('http://127.0.0.1:7600');
+    expect(created.headers.get('request-id')).toMatch(/^b007-\d+$/);
     expect(json(created)).toEqual({ key: 'a/b', revision: 1, version: 1, created: true });
     const replaced = await put('a/b', 'two');
     expect(replaced.status).toBe(200);
@@ -61,7 +65,7 @@ describe('put', () => {
     expect((await put('a', '1', { 'If-None-Match': '*' })).status).toBe(201);
     const refused = await put('a', '2', { 'If-None-Match': '*' });
     expect(refused.status).toBe(412);
-    expect(refused.fields.get('etag')).toBe('"1"');
+    expect(refused.headers.get('etag')).toBe('"1"');
     expect(json(refused)).toMatchObject({
       code: 'condition_failed',
       outcome: 'not_applied',
@@ -78,17 +82,17 @@ describe('put', () => {
     ['"01"', 412],
     ['"abc"', 412],
     ['"9007199254740993"', 412],
-  ])('answers If-Match: %s with %i', async (condition, status) => {
+  ])('responds to If-Match: %s with %i', async (condition, status) => {
     await put('a', '1');
-    const answer = await put('a', '2', { 'If-Match': condition });
-    expect(answer.status).toBe(status);
-    expect(answer.fields.get('etag')).toBe(status === 200 ? '"2"' : '"1"');
+    const response = await put('a', '2', { 'If-Match': condition });
+    expect(response.status).toBe(status);
+    expect(response.headers.get('etag')).toBe(status === 200 ? '"2"' : '"1"');
   });
 
-  test('answers If-Match on a missing key with 412, without an ETag', async () => {
+  test('responds to If-Match on a missing key with 412, without an ETag', async () => {
     const refused = await put('a', '1', { 'If-Match': '"1"' });
     expect(refused.status).toBe(412);
-    expect(refused.fields.has('etag')).toBe(false);
+    expect(refused.headers.has('etag')).toBe(false);
   });
 
   test('matches a weak tag in If-None-Match', async () => {
@@ -107,19 +111,19 @@ describe('put', () => {
     expect(http.replica.writes).toBe(1);
   });
 
-  test('answers a client that closes its sending side after the request', async () => {
+  test('responds to a client that closes its sending side after the request', async () => {
     http.replica.isHeld = true;
     const bytes = 'PUT /v1/kv/a HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nv';
-    const answer = sendRaw(http.port, bytes, { halfClose: true });
+    const response = sendRaw(http.port, bytes, { halfClose: true });
     await until(() => http.replica.writes === 1);
     setTimeout(() => http.replica.release(), 50);
-    expect((await answer).status).toBe(201);
+    expect((await response).status).toBe(201);
   });
 
   test('accepts an empty value', async () => {
     expect((await send('PUT', '/v1/kv/a')).status).toBe(201);
-    const answer = await send('GET', '/v1/kv/a');
-    expect([answer.status, answer.body]).toEqual([200, '']);
+    const response = await send('GET', '/v1/kv/a');
+    expect([response.status, response.body]).toEqual([200, '']);
   });
 
   test('lowers the deadline with ?timeout, but never raises it', async () => {
@@ -134,10 +138,10 @@ describe('get', () => {
   test('returns the value, its content type and its metadata', async () => {
     await put('a', 'x\0\xff', { 'Content-Type': 'image/png' });
     await put('b', '');
-    const answer = await send('GET', '/v1/kv/a');
-    expect(answer.status).toBe(200);
-    expect(answer.body).toBe('x\0\xff');
-    expect(Object.fromEntries(answer.fields)).toMatchObject({
+    const response = await send('GET', '/v1/kv/a');
+    expect(response.status).toBe(200);
+    expect(response.body).toBe('x\0\xff');
+    expect(Object.fromEntries(response.headers)).toMatchObject({
       'content-type': 'image/png',
       etag: '"1"',
       'synod-create-revision': '1',
@@ -147,15 +151,15 @@ describe('get', () => {
       'x-content-type-options': 'nosniff',
       'content-security-policy': 'sandbox',
     });
-    expect(answer.fields.has('synod-staleness')).toBe(false);
+    expect(response.headers.has('synod-staleness')).toBe(false);
   });
 
   test('returns only the headers for HEAD', async () => {
     await put('a', 'value');
     const head = await send('HEAD', '/v1/kv/a');
     expect([head.status, head.body]).toEqual([200, '']);
-    expect(head.fields.get('content-length')).toBe('5');
-    expect(head.fields.get('etag')).toBe('"1"');
+    expect(head.headers.get('content-length')).toBe('5');
+    expect(head.headers.get('etag')).toBe('"1"');
     expect((await send('HEAD', '/v1/kv/b')).status).toBe(404);
   });
 
@@ -177,20 +181,20 @@ describe('get', () => {
     });
   });
 
-  test('answers If-None-Match with 304 if the key has not changed', async () => {
+  test('responds to If-None-Match with 304 if the key has not changed', async () => {
     await put('a', '1');
-    const unchanged = await send('GET', '/v1/kv/a', { fields: { 'If-None-Match': '"1"' } });
+    const unchanged = await send('GET', '/v1/kv/a', { headers: { 'If-None-Match': '"1"' } });
     expect([unchanged.status, unchanged.body]).toEqual([304, '']);
-    expect(unchanged.fields.get('etag')).toBe('"1"');
-    expect(unchanged.fields.get('synod-revision')).toBe('1');
+    expect(unchanged.headers.get('etag')).toBe('"1"');
+    expect(unchanged.headers.get('synod-revision')).toBe('1');
     await put('a', '2');
-    const changed = await send('GET', '/v1/kv/a', { fields: { 'If-None-Match': '"1"' } });
+    const changed = await send('GET', '/v1/kv/a', { headers: { 'If-None-Match': '"1"' } });
     expect([changed.status, changed.body]).toEqual([200, '2']);
-    expect((await send('GET', '/v1/kv/b', { fields: { 'If-None-Match': '"1"' } })).status).toBe(
+    expect((await send('GET', '/v1/kv/b', { headers: { 'If-None-Match': '"1"' } })).status).toBe(
       404,
     );
-    const refused = await send('GET', '/v1/kv/a', { fields: { 'If-Match': '"1"' } });
-    expect([refused.status, refused.fields.get('synod-consistency')]).toEqual([
+    const refused = await send('GET', '/v1/kv/a', { headers: { 'If-Match': '"1"' } });
+    expect([refused.status, refused.headers.get('synod-consistency')]).toEqual([
       412,
       'linearizable',
     ]);
@@ -199,10 +203,10 @@ describe('get', () => {
   test('passes on the consistency, and returns the one that was used', async () => {
     await put('a', '1');
     const local = await send('GET', '/v1/kv/a?consistency=local');
-    expect(local.fields.get('synod-consistency')).toBe('local');
-    expect(local.fields.get('synod-staleness')).toBe('12ms');
+    expect(local.headers.get('synod-consistency')).toBe('local');
+    expect(local.headers.get('synod-staleness')).toBe('12ms');
     const lease = await send('GET', '/v1/kv/a?consistency=lease');
-    expect(lease.fields.get('synod-consistency')).toBe('linearizable');
+    expect(lease.headers.get('synod-consistency')).toBe('linearizable');
     const { revision } = http.replica.store;
     const grant = {
       type: 'granted',
@@ -213,10 +217,10 @@ describe('get', () => {
     } as const;
     http.replica.plannedGrants.push(grant);
     const leased = await send('GET', '/v1/kv/a?consistency=lease');
-    expect(leased.fields.get('synod-consistency')).toBe('lease');
-    expect(leased.fields.get('synod-staleness')).toBeUndefined();
+    expect(leased.headers.get('synod-consistency')).toBe('lease');
+    expect(leased.headers.get('synod-staleness')).toBeUndefined();
     const absent = await send('GET', '/v1/kv/b?consistency=local');
-    expect([absent.status, absent.fields.get('synod-staleness')]).toEqual([404, '12ms']);
+    expect([absent.status, absent.headers.get('synod-staleness')]).toEqual([404, '12ms']);
     const levels = http.replica.readOptions.map(({ consistency }) => consistency);
     expect(levels).toEqual(['local', 'lease', 'lease', 'local']);
   });
@@ -229,10 +233,10 @@ describe('get', () => {
     ['', '0s', 200],
   ])('?%s, Max-Staleness: %s', async (query, age, status) => {
     await put('a', '1');
-    const fields = { 'Max-Staleness': age };
-    const answer = await send('GET', `/v1/kv/a?${query}`, { fields });
+    const headers = { 'Max-Staleness': age };
+    const response = await send('GET', `/v1/kv/a?${query}`, { headers });
     const code = status === 503 ? 'too_stale' : undefined;
-    expect([answer.status, status === 503 ? JSON.parse(answer.body).code : undefined]).toEqual([
+    expect([response.status, status === 503 ? JSON.parse(response.body).code : undefined]).toEqual([
       status,
       code,
     ]);
@@ -240,8 +244,8 @@ describe('get', () => {
 
   test('waits for Min-Revision', async () => {
     await put('a', '1');
-    expect((await send('GET', '/v1/kv/a', { fields: { 'Min-Revision': '1' } })).status).toBe(200);
-    const late = await send('GET', '/v1/kv/a', { fields: { 'Min-Revision': '9' } });
+    expect((await send('GET', '/v1/kv/a', { headers: { 'Min-Revision': '1' } })).status).toBe(200);
+    const late = await send('GET', '/v1/kv/a', { headers: { 'Min-Revision': '9' } });
     expect(late.status).toBe(503);
     const detail = 'this replica did not reach revision 9 in time: it is at revision 1';
     expect(json(late)).toMatchObject({ code: 'deadline', retryable: true, detail });
@@ -262,7 +266,7 @@ describe('get', () => {
 });
 
 describe('delete', () => {
-  test('deletes a key, or answers 404', async () => {
+  test('deletes a key, or responds with 404', async () => {
     await put('a', '1');
     const deleted = await send('DELETE', '/v1/kv/a?prev');
     expect(deleted.status).toBe(200);
@@ -278,10 +282,10 @@ describe('delete', () => {
 
   test('checks conditions', async () => {
     await put('a', '1');
-    const refused = await send('DELETE', '/v1/kv/a', { fields: { 'If-Match': '"5"' } });
-    expect([refused.status, refused.fields.get('etag')]).toEqual([412, '"1"']);
-    expect((await send('DELETE', '/v1/kv/b', { fields: { 'If-Match': '*' } })).status).toBe(412);
-    expect((await send('DELETE', '/v1/kv/a', { fields: { 'If-Match': '"1"' } })).status).toBe(200);
+    const refused = await send('DELETE', '/v1/kv/a', { headers: { 'If-Match': '"5"' } });
+    expect([refused.status, refused.headers.get('etag')]).toEqual([412, '"1"']);
+    expect((await send('DELETE', '/v1/kv/b', { headers: { 'If-Match': '*' } })).status).toBe(412);
+    expect((await send('DELETE', '/v1/kv/a', { headers: { 'If-Match': '"1"' } })).status).toBe(200);
   });
 
   test('deletes a range, and everything only with ?all', async () => {
@@ -302,7 +306,7 @@ describe('delete', () => {
       max: 100,
       actual: 101,
     });
-    expect(refused.fields.get('synod-revision')).toBe('101');
+    expect(refused.headers.get('synod-revision')).toBe('101');
   });
 });
 
@@ -317,49 +321,52 @@ describe('outcomes', () => {
     [{ type: 'unknown', reason: 'interrupted' }, 504, 'interrupted', 'unknown', false],
     [{ type: 'unknown', reason: 'leaderLost' }, 504, 'leader_lost', 'unknown', false],
     [{ type: 'unknown', reason: 'steppedDown' }, 504, 'stepped_down', 'unknown', false],
-  ] as const)('%j answers %i %s', async (planned, status, code, outcome, retryable) => {
+  ] as const)('%j responds with %i %s', async (planned, status, code, outcome, retryable) => {
     http.replica.plannedWrites.push(planned);
-    const answer = await put('a', '1');
-    expect(answer.status).toBe(status);
-    expect(answer.fields.get('content-type')).toBe('application/problem+json');
-    expect(answer.fields.has('retry-after')).toBe(status === 503);
-    expect(json(answer)).toMatchObject({
+    const response = await put('a', '1');
+    expect(response.status).toBe(status);
+    expect(response.headers.get('content-type')).toBe('application/problem+json');
+    expect(response.headers.has('retry-after')).toBe(status === 503);
+    expect(json(response)).toMatchObject({
       type: `urn:synod:problem:${code}`,
       status,
       code,
       outcome,
       retryable,
-      requestId: answer.fields.get('request-id'),
+      requestId: response.headers.get('request-id'),
       leader: 'http://127.0.0.1:7600',
     });
   });
 
   test('a write with an unknown outcome is retryable if it has an idempotency key', async () => {
     http.replica.plannedWrites.push({ type: 'unknown', reason: 'leaderLost' });
-    const answer = await send('PUT', '/v1/kv/a', { fields: { 'Idempotency-Key': 'k' }, body: '1' });
-    expect(json(answer)).toMatchObject({ status: 504, outcome: 'unknown', retryable: true });
+    const response = await send('PUT', '/v1/kv/a', {
+      headers: { 'Idempotency-Key': 'k' },
+      body: '1',
+    });
+    expect(json(response)).toMatchObject({ status: 504, outcome: 'unknown', retryable: true });
   });
 
   test('a refused read is a 503', async () => {
     http.replica.plannedGrants.push({ type: 'refused', reason: 'noLeader' });
-    const answer = await send('GET', '/v1/kv/a');
-    expect([answer.status, json(answer)]).toMatchObject([503, { code: 'no_leader' }]);
+    const response = await send('GET', '/v1/kv/a');
+    expect([response.status, json(response)]).toMatchObject([503, { code: 'no_leader' }]);
   });
 });
 
 describe('redirect', () => {
   test('a follower redirects only clients that prefer it, and serves the others', async () => {
     http.replica.leaderId = 2;
-    const fields = { Prefer: 'handling=strict, redirect' };
-    const answer = await send('PUT', '/v1/kv/a%2Fb?prev', { body: 'v', fields });
-    expect(answer.status).toBe(307);
-    expect(answer.fields.get('location')).toBe('http://127.0.0.1:7610/v1/kv/a%2Fb?prev');
+    const headers = { Prefer: 'handling=strict, redirect' };
+    const response = await send('PUT', '/v1/kv/a%2Fb?prev', { body: 'v', headers });
+    expect(response.status).toBe(307);
+    expect(response.headers.get('location')).toBe('http://127.0.0.1:7610/v1/kv/a%2Fb?prev');
     expect(http.replica.writes).toBe(0);
     expect((await put('a', 'v')).status).toBe(201);
     http.replica.leaderId = 1;
-    expect((await put('a', 'v', fields)).status).toBe(200);
+    expect((await put('a', 'v', headers)).status).toBe(200);
     http.replica.leaderId = undefined;
-    const unled = await put('a', 'v', fields);
-    expect([unled.status, unled.fields.has('synod-leader')]).toEqual([200, false]);
+    const unled = await put('a', 'v', headers);
+    expect([unled.status, unled.headers.has('synod-leader')]).toEqual([200, false]);
   });
 });

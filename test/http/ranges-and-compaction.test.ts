@@ -75,7 +75,7 @@ describe('the deletion of a range', () => {
     });
   });
 
-  test('deletes nothing if the items do not fit into the answer', async () => {
+  test('deletes nothing if the items do not fit into the response', async () => {
     for (const at of [1, 2, 3, 4, 5]) await api.put([`long/${at}`, 'x'.repeat(1_000_000)]);
     expect(await api.ask('DELETE', '/v1/kv?prefix=long/&prev')).toMatchObject({
       status: 413,
@@ -94,7 +94,7 @@ test('a watch of a range reports old and new changes of its keys only', async ()
   }
 });
 
-test('a lease can have an id of its client, which the store then passes over', async () => {
+test('a lease can have an id of its client, which the store then skips', async () => {
   const grant = (id?: string) => api.ask('POST', '/v1/leases', { ttl: '60s', id });
   expect(await grant('1')).toMatchObject({ status: 201, id: '1' });
   expect(await grant('1')).toMatchObject({ status: 409, code: 'lease_exists' });

@@ -28,10 +28,10 @@ test.each([
   ['a%2Fkeepalive', 'a/keepalive'],
   ['a/keepalive/b', 'a/keepalive/b'],
 ])('the lock %s is acquired and renewed', async (sent, name) => {
-  const json = { fields: { 'Content-Type': 'application/json' }, body: '{"ttl":"10s"}' };
+  const json = { headers: { 'Content-Type': 'application/json' }, body: '{"ttl":"10s"}' };
   const held = JSON.parse((await call(http.port, 'POST', `/v1/locks/${sent}`, json)).body);
   expect(held).toMatchObject({ name });
-  const fenced = { fields: { Fence: `${sent}=${held.fence}` } };
+  const fenced = { headers: { Fence: `${sent}=${held.fence}` } };
   const renewed = await call(http.port, 'POST', `/v1/locks/${sent}/keepalive`, fenced);
   expect(JSON.parse(renewed.body)).toMatchObject({ name, remaining: '10s' });
 });
@@ -48,5 +48,5 @@ test.each([
   ['PROPFIND', '/v1/txn', 405, 'POST'],
 ])('%s %s has no route', async (method, target, status, allow) => {
   const response = await call(http.port, method, target);
-  expect([response.status, response.fields.get('allow')]).toEqual([status, allow]);
+  expect([response.status, response.headers.get('allow')]).toEqual([status, allow]);
 });

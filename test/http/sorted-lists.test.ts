@@ -108,8 +108,8 @@ test.each([
 });
 
 test('a stream cannot be sorted', async () => {
-  const fields = { Accept: 'application/x-ndjson' };
-  const { body } = await call(http.port, 'GET', '/v1/kv?descending', { fields });
+  const headers = { Accept: 'application/x-ndjson' };
+  const { body } = await call(http.port, 'GET', '/v1/kv?descending', { headers });
   expect(JSON.parse(body)).toMatchObject({ status: 400, parameter: 'descending' });
 });
 

@@ -122,7 +122,7 @@ test('refuses what JSON.parse refuses', () => {
 test('says what is wrong', () => {
   expect(parse('{"a":1,"b":[{"c":1,\n"c":2}]}')).toHaveProperty(
     'detail',
-    'the body is not valid JSON: the member `c` appears twice (at character 23)',
+    'the body is not valid JSON: the field `c` appears twice (at character 23)',
   );
   expect(parse('{"a":"x\\ud83d"}')).toHaveProperty(
     'detail',

@@ -13,8 +13,8 @@ import { MemoryReplica } from './memory-replica.ts';
 import { call } from './raw-client.ts';
 
 async function start(settings: Partial<PortTlsSettings> = {}, host = '127.0.0.1') {
-  const authority = await TestCa.create();
-  const files = await authority.certify({ host });
+  const ca = await TestCa.create();
+  const files = await ca.certify({ host });
   const read = readCertificate('tls.client', files);
   if (read.type === 'refused') throw new Error(read.problem);
   const all = { ...files, requireCertificate: false, allowPlainText: false, ...settings };

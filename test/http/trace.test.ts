@@ -1,8 +1,8 @@
-/** `?trace`: the answer to a write shows the steps of the write. */
+/** `?trace`: the response to a write shows the steps of the write. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { WriteTrace } from '../../src/transport/write-trace.ts';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
-import { call, type RawAnswer } from './raw-client.ts';
+import { call, type RawResponse } from './raw-client.ts';
 
 const TRACE: WriteTrace = {
   slot: 17,
@@ -48,32 +48,32 @@ beforeEach(async () => {
 });
 afterEach(() => http.server.close());
 
-interface Wish {
+interface RequestOptions {
   readonly body?: string;
-  readonly fields?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 const JSON_TYPE = { 'Content-Type': 'application/json' };
 
-function send(method: string, target: string, wish: Wish = {}): Promise<RawAnswer> {
-  return call(http.port, method, target, wish);
+function send(method: string, target: string, options: RequestOptions = {}): Promise<RawResponse> {
+  return call(http.port, method, target, options);
 }
 
-const timingOf = ({ fields }: RawAnswer): string | undefined => fields.get('server-timing');
+const timingOf = ({ headers }: RawResponse): string | undefined => headers.get('server-timing');
 
 describe('the trace', () => {
-  test.each<[string, string, Wish, number]>([
+  test.each<[string, string, RequestOptions, number]>([
     ['PUT', '/v1/kv/a?trace', { body: 'x' }, 201],
     ['PUT', '/v1/kv/a?prev&trace=true', { body: '\u00e9' }, 201],
     ['DELETE', '/v1/kv/there?trace', {}, 200],
     ['DELETE', '/v1/kv?prefix=the&trace', {}, 200],
-    ['POST', '/v1/txn?trace', { body: '{"then":[]}', fields: JSON_TYPE }, 200],
+    ['POST', '/v1/txn?trace', { body: '{"then":[]}', headers: JSON_TYPE }, 200],
     ['DELETE', '/v1/kv/none?trace', {}, 404],
-    ['PUT', '/v1/kv/there?trace', { body: 'x', fields: { 'If-None-Match': '*' } }, 412],
+    ['PUT', '/v1/kv/there?trace', { body: 'x', headers: { 'If-None-Match': '*' } }, 412],
     ['POST', '/v1/kv/there?incr=1&trace', {}, 409],
-  ])('of %s %s is in the JSON and in Server-Timing', async (method, target, wish, status) => {
+  ])('of %s %s is in the JSON and in Server-Timing', async (method, target, options, status) => {
     await send('PUT', '/v1/kv/there', { body: 'old' });
-    const told = await send(method, target, wish);
+    const told = await send(method, target, options);
     expect([told.status, timingOf(told)]).toEqual([status, `${TIMING}, total;dur=1.45`]);
     expect(JSON.parse(told.body)).toMatchObject({ trace: STORY });
   });
@@ -116,7 +116,7 @@ describe('the trace', () => {
     expect(JSON.parse(told.body)).toMatchObject({ revision: 1, trace: null });
     http.replica.plannedWrites.push({ type: 'notApplied', reason: 'noLeader' });
     const refused = await send('PUT', '/v1/kv/a?trace', { body: 'x' });
-    expect([refused.status, refused.fields.get('retry-after')]).toEqual([503, '1']);
+    expect([refused.status, refused.headers.get('retry-after')]).toEqual([503, '1']);
     expect(JSON.parse(refused.body)).toMatchObject({ code: 'no_leader', trace: null });
   });
 
@@ -126,15 +126,15 @@ describe('the trace', () => {
   });
 });
 
-test('of a repetition is only in Server-Timing, because the body is the stored answer', async () => {
-  const fields = { 'Idempotency-Key': 'one' };
-  const first = await send('PUT', '/v1/kv/a?trace', { body: 'x', fields });
+test('of a repetition is only in Server-Timing, because the body is the stored response', async () => {
+  const headers = { 'Idempotency-Key': 'one' };
+  const first = await send('PUT', '/v1/kv/a?trace', { body: 'x', headers });
   expect(JSON.parse(first.body)).toMatchObject({ trace: STORY });
-  const again = await send('PUT', '/v1/kv/a?trace', { body: 'x', fields });
-  expect([again.status, again.fields.get('idempotency-replayed')]).toEqual([201, 'true']);
+  const again = await send('PUT', '/v1/kv/a?trace', { body: 'x', headers });
+  expect([again.status, again.headers.get('idempotency-replayed')]).toEqual([201, 'true']);
   expect(JSON.parse(again.body)).toEqual({ key: 'a', revision: 1, version: 1, created: true });
   expect(timingOf(again)).toBe(`${TIMING}, total;dur=1.45`);
-  const plain = await send('PUT', '/v1/kv/a', { body: 'x', fields });
+  const plain = await send('PUT', '/v1/kv/a', { body: 'x', headers });
   expect([plain.status, plain.body]).toEqual([201, again.body]);
-  expect(plain.fields.has('server-timing')).toBe(false);
+  expect(plain.headers.has('server-timing')).toBe(false);
 });

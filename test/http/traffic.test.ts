@@ -10,8 +10,8 @@ test('counts reads and writes of keys, but no streams, waits or other requests',
   await call(port, 'PUT', '/v1/kv/a', { body: 'x' });
   await call(port, 'GET', '/v1/kv/a');
   await call(port, 'GET', '/v1/kv?prefix=a');
-  await call(port, 'GET', '/v1/kv', { fields: { Accept: 'application/x-ndjson' } });
-  await call(port, 'GET', '/v1/kv/a', { fields: { 'If-None-Match': '"1"', Prefer: 'wait=1' } });
+  await call(port, 'GET', '/v1/kv', { headers: { Accept: 'application/x-ndjson' } });
+  await call(port, 'GET', '/v1/kv/a', { headers: { 'If-None-Match': '"1"', Prefer: 'wait=1' } });
   await call(port, 'GET', '/v1/cluster');
   const { body } = await call(port, 'GET', '/v1/traffic');
   expect(JSON.parse(body)).toMatchObject({ reads: { count: 2 }, writes: { count: 1 } });

@@ -47,7 +47,7 @@ test('guards judge create revisions, leases, and every key of a range', async ()
 describe('an inner transaction', () => {
   test('is judged before anything is written, and has results of its own', async () => {
     const isNew = [{ key: 'new', exists: true }];
-    const answer = await api.transact({
+    const response = await api.transact({
       then: [
         put('new', '1'),
         {
@@ -60,7 +60,7 @@ describe('an inner transaction', () => {
         { op: 'get', key: 'c' },
       ],
     });
-    expect(answer).toMatchObject({
+    expect(response).toMatchObject({
       succeeded: true,
       revision: 6,
       results: [

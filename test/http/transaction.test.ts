@@ -1,8 +1,8 @@
-/** `POST /v1/txn` and `POST /v1/kv/{key}?incr=`: what they accept, and how they answer. */
+/** `POST /v1/txn` and `POST /v1/kv/{key}?incr=`: what they accept, and how they response. */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
-import { call, type RawAnswer } from './raw-client.ts';
+import { call, type RawResponse } from './raw-client.ts';
 
 let http: HttpFixture;
 
@@ -11,37 +11,37 @@ beforeEach(async () => {
 });
 afterEach(() => http.server.close());
 
-function transact(body: object | string, type = 'application/json'): Promise<RawAnswer> {
+function transact(body: object | string, type = 'application/json'): Promise<RawResponse> {
   const text = typeof body === 'string' ? body : JSON.stringify(body);
   const bytes = Buffer.from(text).toString('latin1');
-  return call(http.port, 'POST', '/v1/txn', { body: bytes, fields: { 'Content-Type': type } });
+  return call(http.port, 'POST', '/v1/txn', { body: bytes, headers: { 'Content-Type': type } });
 }
 
-function put(key: string, body: string): Promise<RawAnswer> {
+function put(key: string, body: string): Promise<RawResponse> {
   return call(http.port, 'PUT', `/v1/kv/${key}`, { body });
 }
 
-function get(path: string): Promise<RawAnswer> {
+function get(path: string): Promise<RawResponse> {
   return call(http.port, 'GET', path, {});
 }
 
-function json(answer: RawAnswer): unknown {
-  return JSON.parse(Buffer.from(answer.body, 'latin1').toString('utf8'));
+function json(response: RawResponse): unknown {
+  return JSON.parse(Buffer.from(response.body, 'latin1').toString('utf8'));
 }
 
 function many(length: number, make: (at: number) => object): readonly object[] {
   return Array.from({ length }, (_, at) => make(at));
 }
 
-function add(query: string, fields: Record<string, string> = {}): Promise<RawAnswer> {
-  return call(http.port, 'POST', `/v1/kv/n?${query}`, { fields });
+function add(query: string, headers: Record<string, string> = {}): Promise<RawResponse> {
+  return call(http.port, 'POST', `/v1/kv/n?${query}`, { headers });
 }
 
 describe('a transaction', () => {
   test('does the actions under `then` in one revision, and returns the result of each', async () => {
     await put('n', '5');
     await put('logs/1', 'x');
-    const answer = await transact({
+    const response = await transact({
       if: [
         { key: 'n', exists: true },
         { key: 'n', value: '5' },
@@ -61,11 +61,11 @@ describe('a transaction', () => {
         { op: 'list', keys: true, limit: 2 },
       ],
     });
-    expect(answer.status).toBe(200);
-    expect(answer.fields.get('synod-revision')).toBe('3');
+    expect(response.status).toBe(200);
+    expect(response.headers.get('synod-revision')).toBe('3');
     const number = { key: 'n', value: '-1', encoding: 'utf8', createRevision: 1, revision: 3 };
     const key = { key: 'k\u00e9y', value: '\u00e9', contentType: 'text/plain', revision: 3 };
-    expect(json(answer)).toMatchObject({
+    expect(json(response)).toMatchObject({
       succeeded: true,
       revision: 3,
       results: [
@@ -84,12 +84,16 @@ describe('a transaction', () => {
   });
 
   test('does the actions under `else` if a guard fails', async () => {
-    const answer = await transact({
+    const response = await transact({
       if: [{ key: 'a', exists: true }],
       then: [],
       else: [{ op: 'put', key: 'a', value: '1' }],
     });
-    expect(json(answer)).toMatchObject({ succeeded: false, revision: 1, results: [{ key: 'a' }] });
+    expect(json(response)).toMatchObject({
+      succeeded: false,
+      revision: 1,
+      results: [{ key: 'a' }],
+    });
     const empty = await transact({ if: [{ key: 'a', value: '2' }], then: [], else: [] });
     expect([empty.status, json(empty)]).toEqual([
       200,
@@ -104,9 +108,9 @@ describe('a transaction', () => {
       { key: 'a', exists: true },
       { key: 'a', version: 2 },
     ];
-    const answer = await transact({ if: guards, then: [{ op: 'delete', key: 'a' }] });
-    expect(answer.status).toBe(412);
-    expect(json(answer)).toMatchObject({
+    const response = await transact({ if: guards, then: [{ op: 'delete', key: 'a' }] });
+    expect(response.status).toBe(412);
+    expect(json(response)).toMatchObject({
       code: 'guards_failed',
       failed: [0, 2],
       outcome: 'not_applied',
@@ -120,8 +124,8 @@ describe('a transaction', () => {
       { op: 'put', key: 'b', value: '1' },
       { op: 'incr', key: 'a', incr: 1 },
     ];
-    const answer = await transact({ then });
-    expect([answer.status, json(answer)]).toEqual([
+    const response = await transact({ then });
+    expect([response.status, json(response)]).toEqual([
       409,
       expect.objectContaining({ code: 'not_a_number', action: 1, outcome: 'not_applied' }),
     ]);
@@ -169,7 +173,7 @@ describe('a transaction', () => {
     [
       'another member',
       { then: [], otherwise: [] },
-      '`otherwise` is not a member of the body (known: then, if, else)',
+      '`otherwise` is not a field of the body (known: then, if, else)',
     ],
     ['no list', { then: {} }, '`then` must be a list, not an object'],
     ['no action', { then: ['put'] }, '`then[0]` must be an object, not the string "put"'],
@@ -181,7 +185,7 @@ describe('a transaction', () => {
     [
       'a member of another action',
       { then: [{ ...put1, prefix: 'a' }] },
-      '`prefix` is not a member of `then[0]` (known: op, key, ',
+      '`prefix` is not a field of `then[0]` (known: op, key, ',
     ],
     ['no key', { then: [{ op: 'get' }] }, '`then[0]` has no `key`'],
     ['an empty key', { then: [{ op: 'get', key: '' }] }, '`then[0].key` must not be empty'],
@@ -190,7 +194,7 @@ describe('a transaction', () => {
       { then: [{ op: 'get', key: 'a', key64: 'YQ' }] },
       '`then[0]` has both `key` and `key64`',
     ],
-    ['a key that is no base64url', { then: [{ op: 'get', key64: 'Y+Q=' }] }, 'base64url'],
+    ['a key that is not base64url', { then: [{ op: 'get', key64: 'Y+Q=' }] }, 'base64url'],
     ['no value', { then: [{ op: 'put', key: 'a' }] }, '`then[0]` has no `value`'],
     [
       'a number for a value',
@@ -251,9 +255,12 @@ describe('a transaction', () => {
       'must be true or false, not the string "true"',
     ],
   ])('is refused: %s', async (_, body, detail) => {
-    const answer = await transact(body);
-    expect([answer.status, answer.body]).toEqual([400, expect.stringContaining('"invalid_json"')]);
-    expect(JSON.parse(answer.body)).toMatchObject({ detail: expect.stringContaining(detail) });
+    const response = await transact(body);
+    expect([response.status, response.body]).toEqual([
+      400,
+      expect.stringContaining('"invalid_json"'),
+    ]);
+    expect(JSON.parse(response.body)).toMatchObject({ detail: expect.stringContaining(detail) });
     expect(http.replica.writes).toBe(0);
   });
 
@@ -263,11 +270,11 @@ describe('a transaction', () => {
     const wide = ['QUJé', 'QUJ\u0141', '\u0141UJD', 'QUJD\u0141==='];
     const taken: string[] = [];
     for (const value of [...good, ...bad, ...wide]) {
-      const answer = await transact({ then: [{ ...put1, value, encoding: 'base64' }] });
-      const isRefused = answer.body.includes(
+      const response = await transact({ then: [{ ...put1, value, encoding: 'base64' }] });
+      const isRefused = response.body.includes(
         '`then[0]` has `encoding` base64, but its `value` is not base64',
       );
-      expect(answer.status).toBe(isRefused ? 400 : 200);
+      expect(response.status).toBe(isRefused ? 400 : 200);
       if (!isRefused) taken.push(value);
     }
     expect(taken).toEqual(good);
@@ -282,8 +289,8 @@ describe('a transaction', () => {
       [{ then: [{ op: 'put', key: 'a', value: 'v'.repeat(4_194_304) }] }, 413, 'transactionBytes'],
     ];
     for (const [body, status, limit] of refusals) {
-      const answer = await transact(body);
-      expect([answer.status, JSON.parse(answer.body)]).toEqual([
+      const response = await transact(body);
+      expect([response.status, JSON.parse(response.body)]).toEqual([
         status,
         expect.objectContaining({ limit }),
       ]);
@@ -294,9 +301,9 @@ describe('a transaction', () => {
 
   test('must be JSON, and refuses conditions in headers', async () => {
     expect((await transact('{"then":[]}', 'text/plain')).status).toBe(415);
-    const fields = { 'Content-Type': 'application/json', 'If-Match': '*' };
-    const answer = await call(http.port, 'POST', '/v1/txn', { body: '{"then":[]}', fields });
-    expect([answer.status, answer.body]).toEqual([
+    const headers = { 'Content-Type': 'application/json', 'If-Match': '*' };
+    const response = await call(http.port, 'POST', '/v1/txn', { body: '{"then":[]}', headers });
+    expect([response.status, response.body]).toEqual([
       400,
       expect.stringContaining('invalid_condition'),
     ]);
@@ -306,20 +313,20 @@ describe('a transaction', () => {
 describe('an increment', () => {
   test('returns only the sum', async () => {
     const first = await add('incr=5');
-    expect([first.status, first.body, first.fields.get('etag')]).toEqual([200, '5', '"1"']);
+    expect([first.status, first.body, first.headers.get('etag')]).toEqual([200, '5', '"1"']);
     expect((await add('incr=-7')).body).toBe('-2');
     expect((await get('/v1/kv/n')).body).toBe('-2');
   });
 
   test('is refused if the value is not a number, or if a condition fails', async () => {
     await put('n', 'x');
-    const answer = await add('incr=1');
-    expect([answer.status, json(answer)]).toEqual([
+    const response = await add('incr=1');
+    expect([response.status, json(response)]).toEqual([
       409,
       expect.objectContaining({ code: 'not_a_number', outcome: 'not_applied' }),
     ]);
     const stale = await add('incr=1', { 'If-Match': '"7"' });
-    expect([stale.status, stale.fields.get('etag')]).toEqual([412, '"1"']);
+    expect([stale.status, stale.headers.get('etag')]).toEqual([412, '"1"']);
   });
 
   test.each([
@@ -332,7 +339,7 @@ describe('an increment', () => {
     'incr=9007199254740992',
     'incr=1&prev',
   ])('is refused: %s', async (query) => {
-    const answer = await add(query);
-    expect([answer.status, http.replica.writes]).toEqual([400, 0]);
+    const response = await add(query);
+    expect([response.status, http.replica.writes]).toEqual([400, 0]);
   });
 });

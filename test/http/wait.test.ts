@@ -1,4 +1,4 @@
-/** `GET` with `If-None-Match` and `Prefer: wait` answers when the key has changed. */
+/** `GET` with `If-None-Match` and `Prefer: wait` responses when the key has changed. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
 import { until } from '../support/until.ts';
@@ -13,8 +13,8 @@ beforeEach(async () => {
 afterEach(() => http.server.close());
 
 function wait(tag: string, seconds: string, key = 'a') {
-  const fields = { 'If-None-Match': tag, Prefer: `wait=${seconds}` };
-  return call(http.port, 'GET', `/v1/kv/${key}`, { fields });
+  const headers = { 'If-None-Match': tag, Prefer: `wait=${seconds}` };
+  return call(http.port, 'GET', `/v1/kv/${key}`, { headers });
 }
 
 async function untilInFlight(requests: number): Promise<void> {
@@ -26,8 +26,8 @@ test('waits for the next change, and returns it', async () => {
   await untilInFlight(1);
   await call(http.port, 'PUT', '/v1/kv/b', { body: 'other' });
   await call(http.port, 'PUT', '/v1/kv/a', { body: 'two' });
-  const { body, fields, status } = await waiting;
-  expect([status, body, fields.get('etag'), fields.get('synod-revision')]).toEqual([
+  const { body, headers, status } = await waiting;
+  expect([status, body, headers.get('etag'), headers.get('synod-revision')]).toEqual([
     200,
     'two',
     '"3"',
@@ -35,39 +35,39 @@ test('waits for the next change, and returns it', async () => {
   ]);
 });
 
-test('answers at once if the key has already changed or does not exist', async () => {
+test('responds at once if the key has already changed or does not exist', async () => {
   expect((await wait('"0"', '30')).status).toBe(200);
   expect((await wait('"1"', '30', 'none')).status).toBe(404);
 });
 
-test('answers 404 if the key is deleted in the meantime', async () => {
+test('responds with 404 if the key is deleted in the meantime', async () => {
   const waiting = wait('"1"', '30');
   await untilInFlight(1);
   await call(http.port, 'DELETE', '/v1/kv/a');
   expect((await waiting).status).toBe(404);
 });
 
-test('answers 304 if nothing has changed, with the revision that it knows', async () => {
-  const { fields, status } = await wait('"1"', '0');
-  expect([status, fields.get('etag')]).toEqual([304, '"1"']);
+test('responds with 304 if nothing has changed, with the revision that it knows', async () => {
+  const { headers, status } = await wait('"1"', '0');
+  expect([status, headers.get('etag')]).toEqual([304, '"1"']);
   const later = await wait('"1"', '1');
-  expect([later.status, later.fields.get('etag')]).toEqual([304, '"1"']);
+  expect([later.status, later.headers.get('etag')]).toEqual([304, '"1"']);
 });
 
-test('returns the age of the data at the time of the answer, not of the request', async () => {
-  const fields = { 'If-None-Match': '"1"', Prefer: 'wait=1', 'Max-Staleness': '500ms' };
+test('returns the age of the data at the time of the response, not of the request', async () => {
+  const headers = { 'If-None-Match': '"1"', Prefer: 'wait=1', 'Max-Staleness': '500ms' };
   const stale = { type: 'granted', consistency: 'local', readIndex: 1, revision: 1 } as const;
   const { plannedGrants } = http.replica;
   plannedGrants.push({ ...stale, stalenessMs: 10 }, { ...stale, stalenessMs: 499 });
   const local = '/v1/kv/a?consistency=local';
-  const answer = await call(http.port, 'GET', local, { fields });
-  expect([answer.status, answer.fields.get('synod-staleness')]).toEqual([304, '499ms']);
+  const response = await call(http.port, 'GET', local, { headers });
+  expect([response.status, response.headers.get('synod-staleness')]).toEqual([304, '499ms']);
   plannedGrants.push({ ...stale, stalenessMs: 10 }, { ...stale, stalenessMs: 1_010 });
-  const late = await call(http.port, 'GET', local, { fields });
+  const late = await call(http.port, 'GET', local, { headers });
   expect([late.status, JSON.parse(late.body).code]).toEqual([503, 'too_stale']);
 });
 
-test('answers at once if too many reads are waiting', async () => {
+test('responds at once if too many reads are waiting', async () => {
   const waiting = [wait('"1"', '30'), wait('"1"', '30')];
   await untilInFlight(2);
   expect((await wait('"1"', '30')).status).toBe(304);

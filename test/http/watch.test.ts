@@ -25,34 +25,34 @@ interface Event {
 function parseEvents(text: string): readonly Event[] {
   const blocks = text.split('\n\n').slice(0, -1);
   const events = blocks.map((block) => {
-    const fields = new Map(block.split('\n').map((line) => splitField(line)));
-    return { event: fields.get('event'), data: fields.get('data'), id: fields.get('id') };
+    const headers = new Map(block.split('\n').map((line) => splitHeader(line)));
+    return { event: headers.get('event'), data: headers.get('data'), id: headers.get('id') };
   });
   return events.flatMap(({ data, event, id }) =>
     event === undefined ? [] : [{ event, data: JSON.parse(data ?? ''), id }],
   );
 }
 
-function splitField(line: string): [string, string] {
+function splitHeader(line: string): [string, string] {
   const at = line.indexOf(': ');
   return at === -1 ? [line, ''] : [line.slice(0, at), line.slice(at + 2)];
 }
 
 class Watching {
-  readonly answer: IncomingMessage;
+  readonly response: IncomingMessage;
   text = '';
   isEnded = false;
 
-  constructor(answer: IncomingMessage) {
-    this.answer = answer;
-    answer.setEncoding('utf8');
-    answer.on('data', (text: string) => {
+  constructor(response: IncomingMessage) {
+    this.response = response;
+    response.setEncoding('utf8');
+    response.on('data', (text: string) => {
       this.text += text;
     });
-    answer.on('end', () => {
+    response.on('end', () => {
       this.isEnded = true;
     });
-    answer.on('error', () => undefined);
+    response.on('error', () => undefined);
   }
 
   get events(): readonly Event[] {
@@ -65,14 +65,14 @@ class Watching {
   }
 
   close(): void {
-    this.answer.destroy();
+    this.response.destroy();
   }
 }
 
 function open(query: string, headers: Readonly<Record<string, string>> = {}): Promise<Watching> {
   return new Promise((resolve, reject) => {
     const options = { port: http.port, path: `/v1/watch?${query}`, headers };
-    get(options, (answer) => resolve(new Watching(answer))).on('error', reject);
+    get(options, (response) => resolve(new Watching(response))).on('error', reject);
   });
 }
 
@@ -94,10 +94,10 @@ describe('a watch', () => {
     // A piece ends with the value that brings it to 256 KiB.
     const value = 'v'.repeat(60_000);
     const puts = keys.map((key) => ({ op: 'put', key, value }));
-    const fields = { 'Content-Type': 'application/json' };
+    const headers = { 'Content-Type': 'application/json' };
     const body = `{"then":${JSON.stringify(puts)}}`;
-    const answer = await call(http.port, 'POST', '/v1/txn', { fields, body });
-    expect(answer.status).toBe(200);
+    const response = await call(http.port, 'POST', '/v1/txn', { headers, body });
+    expect(response.status).toBe(200);
     await until(() => watching.text.endsWith('id: 1\n\n'));
     const { events } = watching;
     expect(events.map(({ data }) => data['key'])).toEqual(keys);
@@ -110,7 +110,7 @@ describe('a watch', () => {
   test('sends the changes of the keys with its prefix from now on', async () => {
     await put('a/1');
     const watching = await open('prefix=a/');
-    expect(watching.answer.headers).toMatchObject({
+    expect(watching.response.headers).toMatchObject({
       'content-type': 'text/event-stream',
       'cache-control': 'no-store',
       'synod-revision': '1',
@@ -182,8 +182,8 @@ describe('a watch', () => {
     ];
     const body = `{"then":${JSON.stringify(actions)}}`;
     const live = await open('prefix=');
-    const fields = { 'Content-Type': 'application/json' };
-    await call(http.port, 'POST', '/v1/txn', { fields, body });
+    const headers = { 'Content-Type': 'application/json' };
+    await call(http.port, 'POST', '/v1/txn', { headers, body });
     const later = await open('prefix=&since=1');
     for (const watching of [live, later]) {
       const events = await watching.untilEvents(3);
@@ -216,7 +216,7 @@ describe('a watch', () => {
   test('sends the same objects as lines of JSON', async () => {
     const headers = { Accept: 'application/x-ndjson' };
     const [lines, events] = [await open('prefix=', headers), await open('prefix=')];
-    expect(lines.answer.headers['content-type']).toBe('application/x-ndjson');
+    expect(lines.response.headers['content-type']).toBe('application/x-ndjson');
     await put('a');
     await remove('/a');
     await until(() => lines.text.split('\n').length === 3);
@@ -286,7 +286,7 @@ describe('a watch', () => {
     replica.read = read;
     await until(() => http.server.load().requests === 0);
     const watching = await open('prefix=');
-    expect(watching.answer.statusCode).toBe(200);
+    expect(watching.response.statusCode).toBe(200);
     watching.close();
   });
 
@@ -312,7 +312,7 @@ describe('a replica that is not ready', () => {
       for (const key of ['a', 'b']) await put(key);
       refuse(reason, 2);
       const watching = await open('prefix=', { 'Last-Event-ID': '1' });
-      expect(watching.answer.statusCode).toBe(200);
+      expect(watching.response.statusCode).toBe(200);
       await until(() => watching.text !== '');
       expect([watching.text, http.server.load().requests]).toEqual(['id: 1\n\n', 0]);
       expect(told(await watching.untilEvents(1))).toEqual([['put', 'b', 2, '2']]);
@@ -337,7 +337,7 @@ describe('a replica that is not ready', () => {
     await until(() => http.replica.plannedGrants.length < 2);
     await put('a');
     const watching = await opening;
-    expect(watching.answer.headers['synod-revision']).toBe('1');
+    expect(watching.response.headers['synod-revision']).toBe('1');
     await put('b');
     expect(told(await watching.untilEvents(1))).toEqual([['put', 'b', 2, '2']]);
     watching.close();
@@ -349,13 +349,13 @@ describe('a replica that is not ready', () => {
     refuse('notReady', 2);
     const watching = await open('prefix=');
     await until(() => watching.isEnded);
-    expect([watching.answer.statusCode, watching.text.split('\n')[0]]).toEqual([
+    expect([watching.response.statusCode, watching.text.split('\n')[0]]).toEqual([
       200,
       'retry: 1000',
     ]);
     refuse('notReady', 2);
     const lines = await open('prefix=', { Accept: 'application/x-ndjson' });
-    expect(lines.answer.statusCode).toBe(503);
+    expect(lines.response.statusCode).toBe(503);
   });
 
   test('refuses a watch with its own deadline, and one that it will never be able to serve', async () => {
@@ -374,7 +374,7 @@ describe('a replica that is not ready', () => {
     await http.server.close();
     http = await startHttp({ inFlightRequests: 0 });
     const watching = await open('prefix=');
-    expect(watching.answer.statusCode).toBe(200);
+    expect(watching.response.statusCode).toBe(200);
     watching.close();
   });
 });
@@ -429,10 +429,10 @@ describe('a client that reads slowly', () => {
 
   test('gets everything once it reads, and uses little memory until then', async () => {
     const watching = await open('prefix=');
-    watching.answer.pause();
+    watching.response.pause();
     await fill();
     expect(http.server.load().unsentBytes).toBeLessThan(4 * VALUE.length);
-    watching.answer.resume();
+    watching.response.resume();
     await until(() => watching.text.length > PUTS * VALUE.length);
     const events = await watching.untilEvents(PUTS);
     expect(events.map(({ id }) => id)).toEqual(events.map((_, at) => `${at + 1}`));
@@ -443,11 +443,11 @@ describe('a client that reads slowly', () => {
     await http.server.close();
     http = await startHttp({ watchHeartbeatMs: HEARTBEAT_MS });
     const watching = await open('prefix=');
-    watching.answer.pause();
+    watching.response.pause();
     await fill();
     await until(() => http.server.load().unsentBytes === 0);
-    watching.answer.resume();
-    await until(() => watching.answer.destroyed || watching.isEnded);
+    watching.response.resume();
+    await until(() => watching.response.destroyed || watching.isEnded);
     expect(watching.events.length).toBeLessThan(PUTS);
   });
 });

@@ -79,7 +79,7 @@ class Reading {
     this.#abort.abort();
     const { headers, status } = this.#answer;
     const { body } = this;
-    const seen = { method: 'GET', target: '/v1/events', status, fields: new Map(headers), body };
+    const seen = { method: 'GET', target: '/v1/events', status, headers: new Map(headers), body };
     return faultsOf(seen);
   }
 }
@@ -96,7 +96,7 @@ it('a real cluster answers as documented', async () => {
       method,
       target,
       status: answer.status,
-      fields: new Map(answer.headers),
+      headers: new Map(answer.headers),
       body,
     });
   };

@@ -70,8 +70,8 @@ test('etcd port: a call that needs no token could have 1.5 MiB', async () => {
 
 test('a replica without a leader refused at once, and now does so only if the client prefers it', async () => {
   const write = vi.spyOn(http.replica, 'write');
-  for (const fields of [{}, { Prefer: 'wait=1, require-leader' }]) {
-    const calls = new JsonCalls(http, fields);
+  for (const headers of [{}, { Prefer: 'wait=1, require-leader' }]) {
+    const calls = new JsonCalls(http, headers);
     await calls.put(['a', '1']);
     await calls.get('/v1/kv/a?meta');
   }
@@ -123,7 +123,7 @@ test('a replica that had not read its tokens yet called each of them invalid', a
   const replica = new MemoryReplica();
   vi.spyOn(replica.access(), 'isOn', 'get').mockReturnValue(true);
   const starting = await startHttp({}, { replica });
-  const watch = (fields = {}) => new JsonCalls(starting, fields).get('/v1/watch?prefix=');
+  const watch = (headers = {}) => new JsonCalls(starting, headers).get('/v1/watch?prefix=');
   expect(await watch({ Authorization: 'Bearer any' })).toMatchObject({ code: 'not_ready' });
   expect(await watch()).toMatchObject({ status: 401 });
   await starting.server.close();
@@ -148,9 +148,12 @@ test('`idempotencyKey` in the log began with the name of the token, for every re
     { allow: 'read', cluster: true },
   ]);
   await turnOn(replica);
-  const fields = bearer('app');
-  await call(port, 'PUT', '/v1/kv/a', { body: '', fields: { ...fields, 'Idempotency-Key': 'k' } });
-  const { body } = await call(port, 'GET', '/v1/log', { fields });
+  const headers = bearer('app');
+  await call(port, 'PUT', '/v1/kv/a', {
+    body: '',
+    headers: { ...headers, 'Idempotency-Key': 'k' },
+  });
+  const { body } = await call(port, 'GET', '/v1/log', { headers });
   await server.close();
   expect(body).toContain('"idempotencyKey":"k"');
 });

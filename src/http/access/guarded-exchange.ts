@@ -32,14 +32,14 @@ export class GuardedExchange extends HttpExchange {
     super.replay(replay);
   }
 
-  override answer(...answer: Parameters<HttpExchange['answer']>): void {
-    const [status, revision] = answer;
-    super.answer(...answer);
+  override respond(...parts: Parameters<HttpExchange['respond']>): void {
+    const [status, revision] = parts;
+    super.respond(...parts);
     if (!this.isRead) this.#record(status, revision);
   }
 
-  override beginStream(revision: number, fields: readonly string[]): void {
-    super.beginStream(revision, fields);
+  override beginStream(revision: number, headers: readonly string[]): void {
+    super.beginStream(revision, headers);
     if (!this.response.destroyed) this.#record(200);
   }
 

@@ -27,7 +27,7 @@ export function lacksRight({ token }: Caller): Problem {
 
 export function unauthorized(): Problem {
   const detail = 'a valid token is required: send it as `Authorization: Bearer TOKEN`';
-  return new Problem('unauthorized', detail, { fields: ['WWW-Authenticate', 'Bearer'] });
+  return new Problem('unauthorized', detail, { headers: ['WWW-Authenticate', 'Bearer'] });
 }
 
 function forbidden(): Problem {
@@ -38,7 +38,7 @@ function forbidden(): Problem {
 
 function tooManyRequests(ratePerSecond: number, retryAfterS: number): Problem {
   const detail = `this token may send ${ratePerSecond} requests a second: try again later`;
-  return new Problem('too_many_requests', detail, { fields: ['Retry-After', `${retryAfterS}`] });
+  return new Problem('too_many_requests', detail, { headers: ['Retry-After', `${retryAfterS}`] });
 }
 
 /** Whether the request was refused because of its token. */

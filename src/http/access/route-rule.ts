@@ -25,7 +25,7 @@ import { rangeWithin } from '../request/range.ts';
 import { bytesIn, type Target } from '../request/target.ts';
 import type { RouteRule } from '../route-spec.ts';
 
-/** Whether a request without a token gets an answer. */
+/** Whether a request without a token gets a response. */
 export function isPublic(rule: RouteRule): boolean {
   return rule === 'anyone' || rule === 'status';
 }

@@ -3,7 +3,7 @@
  * is made here and shown once; the cluster only learns its hash.
  *
  * Repeating a change does no harm, so none of these requests takes an `Idempotency-Key`. If the
- * answer to the creation of a token is lost, its name is taken: renewing it gives a new text.
+ * response to the creation of a token is lost, its name is taken: renewing it gives a new text.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import type { FastifyInstance } from 'fastify';
@@ -23,7 +23,7 @@ import { invalidJson } from '../request/strict-json.ts';
 import { expectNoBody, expectNoInput, readJson } from '../request/body.ts';
 import { consistencyHeaders, parseReadOptions, readWith } from '../request/consistency.ts';
 import { digestOf, formatCursor, parseCursor } from '../request/cursor.ts';
-import { jsonBytesMember, parseKey64 } from '../request/key-encoding.ts';
+import { jsonBytesField, parseKey64 } from '../request/key-encoding.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { CURSOR, parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
 import { quoteBytes } from '../request/quoting.ts';
@@ -40,9 +40,9 @@ import {
   selfSchema,
   switchAccessSchema,
 } from './schemas.ts';
-import { answerTexts, whenRoom } from '../response/room.ts';
+import { respondInPieces, whenRoom } from '../response/room.ts';
 import {
-  CONSISTENCY_FIELDS,
+  CONSISTENCY_HEADERS,
   JSON_TYPE,
   NOT_DONE,
   OF_ANY,
@@ -53,7 +53,7 @@ import {
   OF_UNSUPPORTED_CONDITION,
   OUTCOME_UNKNOWN,
   type PathParameter,
-  READ_FIELDS,
+  READ_HEADERS,
   type RouteSpec,
 } from '../route-spec.ts';
 import { route } from '../router.ts';
@@ -82,7 +82,7 @@ const change = {
   tag: 'Access',
   access: 'writeAccess',
   query: WRITE_PARAMETERS,
-  fields: ['Prefer'],
+  headers: ['Prefer'],
 } as const;
 
 const CHANGE_PROBLEMS = [
@@ -102,17 +102,17 @@ const ACCESS = {
     'A page ends at `listBytes`, and shows its tokens as they are when it is read.',
   access: 'readAccess',
   query: { cursor: CURSOR, ...READ_PARAMETERS },
-  fields: READ_FIELDS,
-  answers: {
+  headers: READ_HEADERS,
+  responses: {
     200: {
       about: 'All tokens, or one page of them.',
-      fields: ['Synod-Consistency'],
-      optionalFields: ['Synod-Staleness'],
+      headers: ['Synod-Consistency'],
+      optionalHeaders: ['Synod-Staleness'],
       content: { 'application/json': { type: 'json', schema: accessSchema } },
     },
   },
   problems: [...OF_READ, 'invalid_cursor'],
-  problemFields: { 404: CONSISTENCY_FIELDS },
+  problemHeaders: { 404: CONSISTENCY_HEADERS },
   example: {},
 } as const satisfies RouteSpec;
 
@@ -123,8 +123,8 @@ const SELF = {
   about: 'The rules of the token that the request was sent with, as this replica knows them.',
   access: 'anyToken',
   query: {},
-  fields: [],
-  answers: {
+  headers: [],
+  responses: {
     200: {
       about: 'The rules.',
       content: { 'application/json': { type: 'json', schema: selfSchema } },
@@ -142,30 +142,30 @@ const SWITCH = {
     'Access control begins by itself when a replica with an admin token leads the cluster. What ' +
     'you decide here holds until you decide otherwise, also after a restart. Tokens are kept.',
   body: { type: 'json', schema: switchAccessSchema, limit: 'jsonBytes' },
-  answers: {
+  responses: {
     200: {
       about: 'Done, now or earlier.',
       content: { 'application/json': { type: 'json', schema: accessSwitchedSchema } },
     },
   },
   problems: [...CHANGE_PROBLEMS, ...OF_JSON],
-  example: { fields: JSON_TYPE, body: '{"enabled":false}' },
+  example: { headers: JSON_TYPE, body: '{"enabled":false}' },
 } as const satisfies RouteSpec;
 
 const CREATE_TOKEN = {
   ...change,
   id: 'createToken',
   summary: 'Create a token',
-  about: 'The answer is the only one that ever contains the text of the token.',
+  about: 'The response is the only one that ever contains the text of the token.',
   body: { type: 'json', schema: createTokenSchema, limit: 'jsonBytes' },
-  answers: {
+  responses: {
     201: {
       about: 'The token.',
       content: { 'application/json': { type: 'json', schema: issuedTokenSchema } },
     },
   },
   problems: [...CHANGE_PROBLEMS, ...OF_JSON, 'token_exists', 'too_many_tokens'],
-  example: { fields: JSON_TYPE, body: `{"name":"web",${RULES}}` },
+  example: { headers: JSON_TYPE, body: `{"name":"web",${RULES}}` },
 } as const satisfies RouteSpec;
 
 const CHANGE_TOKEN = {
@@ -177,23 +177,23 @@ const CHANGE_TOKEN = {
     'are under way.',
   pathParameter: TOKEN_IN_PATH,
   body: { type: 'json', schema: changeTokenSchema, limit: 'jsonBytes' },
-  answers: {
+  responses: {
     200: {
       about: 'The token was changed.',
       content: { 'application/json': { type: 'json', schema: changedTokenSchema } },
     },
   },
   problems: [...CHANGE_PROBLEMS, ...OF_JSON, 'token_not_found'],
-  example: { rest: 'ci', fields: JSON_TYPE, body: `{${RULES}}` },
+  example: { rest: 'ci', headers: JSON_TYPE, body: `{${RULES}}` },
 } as const satisfies RouteSpec;
 
 const RENEW_TOKEN = {
   ...change,
   id: 'renewToken',
   summary: 'Give a token a new text',
-  about: 'The earlier text ends at once. The answer is the only one that contains the new one.',
+  about: 'The earlier text ends at once. The response is the only one that contains the new one.',
   pathParameter: TOKEN_IN_PATH,
-  answers: {
+  responses: {
     200: {
       about: 'The token with its new text.',
       content: { 'application/json': { type: 'json', schema: issuedTokenSchema } },
@@ -209,7 +209,7 @@ const DELETE_TOKEN = {
   summary: 'Revoke a token',
   about: 'Ends its open watches and streams too. A write that is under way has no effect any more.',
   pathParameter: TOKEN_IN_PATH,
-  answers: {
+  responses: {
     200: {
       about: 'The token is revoked.',
       content: { 'application/json': { type: 'json', schema: deletedTokenSchema } },
@@ -235,7 +235,7 @@ function serveAccess(exchange: HttpExchange): void {
       const { isOn, tokens } = context.replica.access();
       const left = [...tokens.values()].filter(({ name }) => name >= (cursor?.next ?? ''));
       const page = jsonTokens(left, room.bytes, (next) => formatCursor({ revision, next }, digest));
-      answerTexts(
+      respondInPieces(
         exchange,
         revision,
         [`{"enabled":${isOn},`, page, '}'],
@@ -245,7 +245,7 @@ function serveAccess(exchange: HttpExchange): void {
   );
 }
 
-/** The members `tokens` and, if the page is full before the last of them, `next`. */
+/** The fields `tokens` and, if the page is full before the last of them, `next`. */
 function* jsonTokens(
   tokens: readonly (Token & { readonly createdRevision: number })[],
   maxBytes: number,
@@ -268,7 +268,7 @@ function serveSelf(exchange: HttpExchange): void {
   expectNoInput(exchange);
   const { name = null, ...grant } = caller.currentToken ?? { rules: ADMIN_RULES };
   const json = `{"enabled":${caller.token !== undefined},"name":${JSON.stringify(name)},${jsonGrant(grant)}}`;
-  exchange.answerJson(200, context.replica.store.revision, json);
+  exchange.respondJson(200, context.replica.store.revision, json);
 }
 
 function serveSwitch(exchange: HttpExchange): void {
@@ -276,7 +276,7 @@ function serveSwitch(exchange: HttpExchange): void {
   if (redirectsToLeader(exchange)) return;
   readJson(exchange, SWITCH.body.schema, ({ enabled }) => {
     write(exchange, { type: 'accessSwitch', isOn: enabled }, options, ({ revision }) => {
-      exchange.answerJson(200, revision, `{"enabled":${enabled},"revision":${revision}}`);
+      exchange.respondJson(200, revision, `{"enabled":${enabled},"revision":${revision}}`);
     });
   });
 }
@@ -289,7 +289,7 @@ function serveCreateToken(exchange: HttpExchange): void {
     const { hash, text } = drawToken(name);
     const operation = { type: 'tokenCreate', name, rules, ratePerSecond, hash } as const;
     write(exchange, operation, options, ({ revision }) => {
-      exchange.answerJson(201, revision, jsonIssued(name, text, revision));
+      exchange.respondJson(201, revision, jsonIssued(name, text, revision));
     });
   });
 }
@@ -303,7 +303,7 @@ function serveChangeToken(exchange: HttpExchange): void {
     const grant = { rules, ...(ratePerSecond === undefined ? {} : { ratePerSecond }) };
     write(exchange, { type: 'tokenChange', name, ...grant }, options, ({ revision }) => {
       const json = `{"name":"${name}",${jsonGrant(grant)},"revision":${revision}}`;
-      exchange.answerJson(200, revision, json);
+      exchange.respondJson(200, revision, json);
     });
   });
 }
@@ -315,7 +315,7 @@ function serveRenewToken(exchange: HttpExchange): void {
   expectNoBody(exchange);
   const { hash, text } = drawToken(name);
   write(exchange, { type: 'tokenRenew', name, hash }, options, ({ revision }) => {
-    exchange.answerJson(200, revision, jsonIssued(name, text, revision));
+    exchange.respondJson(200, revision, jsonIssued(name, text, revision));
   });
 }
 
@@ -325,7 +325,7 @@ function serveDeleteToken(exchange: HttpExchange): void {
   if (redirectsToLeader(exchange)) return;
   expectNoBody(exchange);
   write(exchange, { type: 'tokenDelete', name }, options, ({ revision }) => {
-    exchange.answerJson(200, revision, `{"name":"${name}","revision":${revision}}`);
+    exchange.respondJson(200, revision, `{"name":"${name}","revision":${revision}}`);
   });
 }
 
@@ -399,8 +399,8 @@ function jsonGrant({ ratePerSecond, rules }: Pick<Token, 'rules' | 'ratePerSecon
 
 function jsonRule(rule: Rule): string {
   const allow = `"allow":"${rule.allow}"`;
-  if ('keys' in rule) return `{${allow},${jsonBytesMember('keys', rule.keys)}}`;
-  if ('locks' in rule) return `{${allow},${jsonBytesMember('locks', rule.locks)}}`;
+  if ('keys' in rule) return `{${allow},${jsonBytesField('keys', rule.keys)}}`;
+  if ('locks' in rule) return `{${allow},${jsonBytesField('locks', rule.locks)}}`;
   const what = 'leases' in rule ? 'leases' : 'cluster' in rule ? 'cluster' : 'access';
   return `{${allow},"${what}":true}`;
 }

@@ -11,7 +11,7 @@ import {
   withRules,
 } from '../openapi/building-blocks.ts';
 import { BASE64URL } from '../keys/schemas.ts';
-import { TRACE_MEMBER } from '../response/trace-schema.ts';
+import { TRACE_FIELD } from '../response/trace-schema.ts';
 
 const NAME_PATTERN = '^[a-z0-9-]{1,64}$';
 
@@ -93,7 +93,7 @@ export const accessSchema = z
   .register(COMPONENTS, { id: 'Access' });
 
 export const accessSwitchedSchema = z
-  .object({ enabled: z.boolean(), revision, ...TRACE_MEMBER })
+  .object({ enabled: z.boolean(), revision, ...TRACE_FIELD })
   .describe('Access control as it is now.')
   .register(COMPONENTS, { id: 'AccessSwitched' });
 
@@ -102,18 +102,18 @@ export const issuedTokenSchema = z
     name,
     token: z.string().describe('what clients send as `Authorization: Bearer TOKEN`'),
     revision,
-    ...TRACE_MEMBER,
+    ...TRACE_FIELD,
   })
-  .describe('A token with its text. This is the only answer that ever contains it.')
+  .describe('A token with its text. This is the only response that ever contains it.')
   .register(COMPONENTS, { id: 'IssuedToken' });
 
 export const changedTokenSchema = z
-  .object({ ...tokenShape, revision, ...TRACE_MEMBER })
+  .object({ ...tokenShape, revision, ...TRACE_FIELD })
   .describe('The token as it is now.')
   .register(COMPONENTS, { id: 'TokenChanged' });
 
 export const deletedTokenSchema = z
-  .object({ name, revision, ...TRACE_MEMBER })
+  .object({ name, revision, ...TRACE_FIELD })
   .describe('A token that no longer exists.')
   .register(COMPONENTS, { id: 'TokenDeleted' });
 

@@ -21,11 +21,11 @@ export const BACKUP = {
     'normally is complete.',
   access: 'writeCluster',
   query: {},
-  fields: [],
-  answers: {
+  headers: [],
+  responses: {
     200: {
       about: 'The backup.',
-      fields: ['Content-Disposition', 'Trailer'],
+      headers: ['Content-Disposition', 'Trailer'],
       content: {
         'application/vnd.synod.backup': { type: 'bytes', about: 'A file for `npm run restore`.' },
       },

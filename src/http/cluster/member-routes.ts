@@ -1,6 +1,6 @@
 /**
  * Changes the members and the quorums of the cluster. Any replica accepts these requests; the
- * leader checks the change and carries it out. With `?dryRun`, the answer only shows the voters and
+ * leader checks the change and executes it. With `?dryRun`, the response only shows the voters and
  * quorums before and after.
  */
 import type { FastifyInstance } from 'fastify';
@@ -69,7 +69,7 @@ const change = {
   tag: 'Cluster',
   access: 'writeCluster',
   query: { dryRun: DRY_RUN },
-  fields: ['Prefer'],
+  headers: ['Prefer'],
 } as const;
 
 const CHANGED = {
@@ -97,9 +97,9 @@ const QUORUMS = {
   summary: 'Set the quorum sizes',
   about: 'Sets how many voters each phase of Paxos needs.',
   body: { type: 'json', schema: setQuorumsSchema, limit: 'jsonBytes' },
-  answers: CHANGED,
+  responses: CHANGED,
   problems: [...CHANGE_PROBLEMS, ...OF_JSON],
-  example: { query: '?dryRun', fields: JSON_TYPE, body: '{"phase1":2,"phase2":2}' },
+  example: { query: '?dryRun', headers: JSON_TYPE, body: '{"phase1":2,"phase2":2}' },
 } as const satisfies RouteSpec;
 
 const LEVEL = {
@@ -109,7 +109,7 @@ const LEVEL = {
   about:
     'Lets the cluster use the new features of this version. Every member must already run it. ' +
     'After this, the only way back to an older version is a backup.',
-  answers: {
+  responses: {
     200: {
       about: 'The upgrade is finished, now or earlier; with `dryRun`, it could be.',
       content: { 'application/json': { type: 'json', schema: levelReportSchema } },
@@ -125,9 +125,9 @@ const ADD = {
   summary: 'Add a member',
   about: 'The new member first follows without a vote. It becomes a voter once it has caught up.',
   body: { type: 'json', schema: addMemberSchema, limit: 'jsonBytes' },
-  answers: STARTED,
+  responses: STARTED,
   problems: [...CHANGE_PROBLEMS, ...OF_JSON],
-  example: { query: '?dryRun', fields: JSON_TYPE, body: `{"id":4,${ADDRESS}}` },
+  example: { query: '?dryRun', headers: JSON_TYPE, body: `{"id":4,${ADDRESS}}` },
 } as const satisfies RouteSpec;
 
 const MOVE = {
@@ -137,18 +137,18 @@ const MOVE = {
   about: 'Tells the cluster where a member can be reached from now on.',
   pathParameter: MEMBER_IN_PATH,
   body: { type: 'json', schema: moveMemberSchema, limit: 'jsonBytes' },
-  answers: CHANGED,
+  responses: CHANGED,
   problems: [...CHANGE_PROBLEMS, ...OF_JSON],
-  example: { rest: '3', query: '?dryRun', fields: JSON_TYPE, body: `{${ADDRESS}}` },
+  example: { rest: '3', query: '?dryRun', headers: JSON_TYPE, body: `{${ADDRESS}}` },
 } as const satisfies RouteSpec;
 
 const REMOVE = {
   ...change,
   id: 'removeMember',
   summary: 'Remove a member',
-  about: 'By the time of the answer, the member has lost its vote.',
+  about: 'By the time of the response, the member has lost its vote.',
   pathParameter: MEMBER_IN_PATH,
-  answers: CHANGED,
+  responses: CHANGED,
   problems: [...CHANGE_PROBLEMS, ...OF_NO_BODY],
   example: { rest: '3', query: '?dryRun' },
 } as const satisfies RouteSpec;
@@ -159,7 +159,7 @@ const PROMOTE = {
   summary: 'Make a member a voter',
   about: 'For a member that was added as `nonVoting`.',
   pathParameter: MEMBER_IN_PATH,
-  answers: CHANGED,
+  responses: CHANGED,
   problems: [...CHANGE_PROBLEMS, ...OF_NO_BODY],
   example: { rest: '4', query: '?dryRun' },
 } as const satisfies RouteSpec;
@@ -171,9 +171,9 @@ const REPLACE = {
   about: 'The new member takes over the vote of the old one, once it has caught up.',
   pathParameter: MEMBER_IN_PATH,
   body: { type: 'json', schema: replaceMemberSchema, limit: 'jsonBytes' },
-  answers: STARTED,
+  responses: STARTED,
   problems: [...CHANGE_PROBLEMS, ...OF_JSON],
-  example: { rest: '3', query: '?dryRun', fields: JSON_TYPE, body: `{"id":4,${ADDRESS}}` },
+  example: { rest: '3', query: '?dryRun', headers: JSON_TYPE, body: `{"id":4,${ADDRESS}}` },
 } as const satisfies RouteSpec;
 
 /** A new voter first joins without a vote, until it has caught up. */
@@ -243,7 +243,7 @@ function sendOrder(exchange: HttpExchange, order: RequestedChange, dryRun: boole
   if (!dryRun) exchange.willChange(replicasIn(order));
   whileAllowed(exchange, () => {
     exchange.context.replica.changeMembership(order, dryRun, (outcome) =>
-      answer(exchange, order, outcome),
+      respond(exchange, order, outcome),
     );
   });
 }
@@ -253,15 +253,15 @@ function replicasIn(order: RequestedChange): readonly string[] {
   return 'id' in order ? [`${order.id}`] : [];
 }
 
-/** Answers 202 if a new member still has to catch up. */
-function answer(exchange: HttpExchange, order: RequestedChange, outcome: MembershipOutcome): void {
+/** Responds with 202 if a new member still has to catch up. */
+function respond(exchange: HttpExchange, order: RequestedChange, outcome: MembershipOutcome): void {
   const { revision } = exchange.context.replica.store;
   switch (outcome.type) {
     case 'planned':
-      return exchange.answerJson(200, revision, jsonReport(order, outcome.report, true));
+      return exchange.respondJson(200, revision, jsonReport(order, outcome.report, true));
     case 'changed': {
       const isUnfinished = order.type === 'add' || order.type === 'replace';
-      return exchange.answerJson(
+      return exchange.respondJson(
         isUnfinished ? 202 : 200,
         revision,
         jsonReport(order, outcome.report, false),

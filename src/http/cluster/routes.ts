@@ -16,7 +16,7 @@ import {
   clusterSchema,
   compactDoneSchema,
   compactSchema,
-  transferAnswerSchema,
+  transferResponseSchema,
   transferLeadershipSchema,
 } from './schemas.ts';
 import {
@@ -28,7 +28,7 @@ import {
   OF_UNSUPPORTED_CONDITION,
   OF_WRITE,
   type RouteSpec,
-  WRITE_FIELDS,
+  WRITE_HEADERS,
 } from '../route-spec.ts';
 import { parseWriteOptions, write } from '../request/write.ts';
 import { BACKUP, serveBackup } from './backup-route.ts';
@@ -50,8 +50,8 @@ const CLUSTER = {
   about: 'The cluster as this replica sees it, without asking the others.',
   access: 'readCluster',
   query: {},
-  fields: [],
-  answers: {
+  headers: [],
+  responses: {
     200: {
       about: 'The state of the cluster.',
       content: { 'application/json': { type: 'json', schema: clusterSchema } },
@@ -68,16 +68,16 @@ const TRANSFER = {
   about: 'Makes another voter the leader, once it has caught up.',
   access: 'writeCluster',
   query: { dryRun: DRY_RUN },
-  fields: ['Prefer'],
+  headers: ['Prefer'],
   body: { type: 'json', schema: transferLeadershipSchema, limit: 'jsonBytes' },
-  answers: {
+  responses: {
     200: {
       about: 'The voter leads; with `dryRun`, it could.',
-      content: { 'application/json': { type: 'json', schema: transferAnswerSchema } },
+      content: { 'application/json': { type: 'json', schema: transferResponseSchema } },
     },
   },
   problems: [...OF_ANY, ...OF_UNSUPPORTED_CONDITION, ...OF_JSON, ...NOT_DONE, 'transfer_refused'],
-  example: { fields: JSON_TYPE, body: '{"to":2}' },
+  example: { headers: JSON_TYPE, body: '{"to":2}' },
 } as const satisfies RouteSpec;
 
 const COMPACT = {
@@ -90,23 +90,23 @@ const COMPACT = {
     'nearly full.',
   access: 'writeCluster',
   query: WRITE_PARAMETERS,
-  fields: WRITE_FIELDS,
+  headers: WRITE_HEADERS,
   body: { type: 'json', schema: compactSchema, limit: 'jsonBytes' },
-  answers: {
+  responses: {
     200: {
       about: 'The history was compacted.',
       content: { 'application/json': { type: 'json', schema: compactDoneSchema } },
     },
   },
   problems: [...OF_WRITE, ...OF_JSON, 'future_revision', 'compacted', 'level_too_low'],
-  example: { fields: JSON_TYPE, body: '{"revision":1}' },
+  example: { headers: JSON_TYPE, body: '{"revision":1}' },
 } as const satisfies RouteSpec;
 
 function serveCluster(exchange: HttpExchange): void {
   expectNoInput(exchange);
   const { context } = exchange;
   const status = context.replica.status();
-  exchange.answerJson(200, status.revision, jsonStatus(status, context));
+  exchange.respondJson(200, status.revision, jsonStatus(status, context));
 }
 
 function jsonStatus(status: ReplicaStatus, { leaderUrl, replica }: HttpContext): string {
@@ -143,7 +143,7 @@ function serveLeaderTransfer(exchange: HttpExchange): void {
     if (dryRun) return explainTransfer(exchange, to, status);
     exchange.willChange([`${to}`]);
     whileAllowed(exchange, () => {
-      replica.transferLeadership(to, (outcome) => answerTransfer(exchange, outcome));
+      replica.transferLeadership(to, (outcome) => respondToTransfer(exchange, outcome));
     });
   });
 }
@@ -175,14 +175,14 @@ function explainTransfer(exchange: HttpExchange, to: ReplicaId, status: ReplicaS
     warnings.push(`this replica cannot reach replica ${to}, so that the transfer may fail`);
   }
   const report = { epoch, before: deciders, after: deciders, warnings };
-  exchange.answerJson(200, revision, JSON.stringify({ dryRun: true, leader, to, ...report }));
+  exchange.respondJson(200, revision, JSON.stringify({ dryRun: true, leader, to, ...report }));
 }
 
-function answerTransfer(exchange: HttpExchange, outcome: TransferOutcome): void {
+function respondToTransfer(exchange: HttpExchange, outcome: TransferOutcome): void {
   switch (outcome.type) {
     case 'transferred': {
       const json = JSON.stringify({ leader: outcome.leader });
-      exchange.answerJson(200, exchange.context.replica.store.revision, json);
+      exchange.respondJson(200, exchange.context.replica.store.revision, json);
       return;
     }
     case 'refused':
@@ -203,7 +203,7 @@ function serveCompact(exchange: HttpExchange): void {
     write(exchange, { type: 'compact', revision: upTo }, { ...writeOptions, body }, (answer) => {
       if (answer.type !== 'compacted') throw new Error(`unexpected answer: ${answer.type}`);
       const { revision } = answer;
-      exchange.answerJson(200, revision, `{"compacted":${upTo},"revision":${revision}}`);
+      exchange.respondJson(200, revision, `{"compacted":${upTo},"revision":${revision}}`);
     });
   });
 }

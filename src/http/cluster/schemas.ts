@@ -10,7 +10,7 @@ import {
   revision,
   slot,
 } from '../openapi/building-blocks.ts';
-import { TRACE_MEMBER } from '../response/trace-schema.ts';
+import { TRACE_FIELD } from '../response/trace-schema.ts';
 
 const Member = z.object({
   id: replicaId,
@@ -46,7 +46,7 @@ export const clusterSchema = z
     quorums: z.union([quorums, z.null()]).describe('how many voters each phase of Paxos needs'),
     leader: z.union([replicaId, z.null()]),
     leaderUrl: z.union([z.string(), z.null()]),
-    replica: replicaId.describe('the replica that answered'),
+    replica: replicaId.describe('the replica that responded'),
     role: z.enum(['leader', 'follower', 'candidate', 'starting']),
     ballot,
     ready: z.boolean(),
@@ -108,7 +108,7 @@ export const transferReportSchema = z
   .describe('What a transfer of leadership would do.')
   .register(COMPONENTS, { id: 'TransferReport' });
 
-export const transferAnswerSchema = z
+export const transferResponseSchema = z
   .union([leaderTransferredSchema, transferReportSchema])
   .describe('The new leader or, with `dryRun`, what the transfer would do.')
   .register(COMPONENTS, { id: 'TransferAnswer' });
@@ -175,14 +175,14 @@ export const transferLeadershipSchema = closedObject({ to: z.int().min(1) })
 export const compactSchema = closedObject({
   revision: z.int().min(1).describe('the oldest revision that stays readable'),
 })
-  .describe('How much history to give up.')
+  .describe('How much history to discard.')
   .register(COMPONENTS, { id: 'Compact' });
 
 export const compactDoneSchema = z
   .object({
     compacted: revision.describe('no revision below this one can be read any more'),
     revision,
-    ...TRACE_MEMBER,
+    ...TRACE_FIELD,
   })
   .describe('What a compaction did.')
   .register(COMPONENTS, { id: 'CompactDone' });

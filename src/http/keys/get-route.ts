@@ -31,18 +31,18 @@ import { KEY_IN_PATH, parseKey } from './key-in-path.ts';
 import { waitForChange } from '../request/waiting.ts';
 import { itemSchema } from './schemas.ts';
 import { itemTexts } from './item-json.ts';
-import { answerTexts, whenRoom } from '../response/room.ts';
+import { respondInPieces, whenRoom } from '../response/room.ts';
 import {
-  CONSISTENCY_FIELDS,
+  CONSISTENCY_HEADERS,
   OF_CONDITION,
   OF_KEY,
   OF_READ,
-  READ_FIELDS,
+  READ_HEADERS,
   type RouteSpec,
 } from '../route-spec.ts';
 import { readRange } from '../lists/range-reads.ts';
 
-const ITEM_FIELDS = [
+const ITEM_HEADERS = [
   'ETag',
   'Synod-Create-Revision',
   'Synod-Version',
@@ -66,12 +66,12 @@ export const GET = {
     revision: REVISION,
     ...READ_PARAMETERS,
   },
-  fields: ['If-Match', 'If-None-Match', ...READ_FIELDS],
-  answers: {
+  headers: ['If-Match', 'If-None-Match', ...READ_HEADERS],
+  responses: {
     200: {
       about: 'The value; with `meta`, JSON.',
-      fields: ITEM_FIELDS,
-      optionalFields: ['Synod-Lease', 'Synod-Staleness', 'Synod-Ttl'],
+      headers: ITEM_HEADERS,
+      optionalHeaders: ['Synod-Lease', 'Synod-Staleness', 'Synod-Ttl'],
       content: {
         'application/json': { type: 'json', schema: itemSchema },
         '*/*': { type: 'bytes', about: 'The value, with the content type that it was put with.' },
@@ -79,8 +79,8 @@ export const GET = {
     },
     304: {
       about: 'The key has not changed.',
-      fields: ITEM_FIELDS,
-      optionalFields: ['Synod-Lease', 'Synod-Staleness', 'Synod-Ttl'],
+      headers: ITEM_HEADERS,
+      optionalHeaders: ['Synod-Lease', 'Synod-Staleness', 'Synod-Ttl'],
     },
   },
   problems: [
@@ -92,7 +92,7 @@ export const GET = {
     'compacted',
     'internal',
   ],
-  problemFields: { 404: CONSISTENCY_FIELDS, 412: ['ETag', ...CONSISTENCY_FIELDS] },
+  problemHeaders: { 404: CONSISTENCY_HEADERS, 412: ['ETag', ...CONSISTENCY_HEADERS] },
   example: { rest: 'greeting', query: '?meta' },
 } as const satisfies RouteSpec;
 
@@ -125,7 +125,7 @@ export function serveGet(exchange: HttpExchange): void {
   });
 }
 
-/** Answers at once, or when the key has changed. */
+/** Responds at once, or when the key has changed. */
 function serveCurrent(exchange: HttpExchange, get: GetRequest, grant: Granted): void {
   const { condition, key, options, waitMs } = get;
   const { capacity, unsent } = exchange.context;
@@ -140,7 +140,7 @@ function serveCurrent(exchange: HttpExchange, get: GetRequest, grant: Granted): 
       bytes > SMALL_BYTES && !isUnchanged ? unsent.shareOf(exchange.response) : undefined;
     const missingBytes = bytes - (share?.keptBytes ?? bytes);
     if (missingBytes <= 0 || share?.take(missingBytes) === true)
-      return answerItem(exchange, get, grant, item);
+      return respondWithItem(exchange, get, grant, item);
     return serveWhenRoom(exchange, get, grant, missingBytes);
   }
   waitForChange(exchange, { key, after: grant.revision, waitMs }, (hasChanged) => {
@@ -152,7 +152,7 @@ function serveCurrent(exchange: HttpExchange, get: GetRequest, grant: Granted): 
     // changed.
     readWith(exchange, options, (now) => {
       if (hasChanged) serveCurrent(exchange, get, now);
-      else answerItem(exchange, get, now, itemOf(exchange, key));
+      else respondWithItem(exchange, get, now, itemOf(exchange, key));
     });
   });
 }
@@ -168,7 +168,7 @@ function serveWhenRoom(
   whenRoom(exchange, { bytes, deadlineMs }, () => serveLater(exchange, get, grant));
 }
 
-/** Any state from the grant on is as good an answer, so the leader is not asked again. */
+/** Any state from the grant on is as good a response, so the leader is not asked again. */
 function serveLater(exchange: HttpExchange, get: GetRequest, grant: Granted): void {
   const maxStalenessMs = grant.consistency === 'local' ? get.options.maxStalenessMs : Infinity;
   const options = {
@@ -184,7 +184,7 @@ function serveLater(exchange: HttpExchange, get: GetRequest, grant: Granted): vo
   );
 }
 
-/** The answer has the requested revision in `Synod-Revision`. */
+/** The response has the requested revision in `Synod-Revision`. */
 function serveOlder(
   exchange: HttpExchange,
   get: GetRequest & { readonly revision: number },
@@ -207,11 +207,11 @@ function serveOlder(
       found = entry?.item;
       return undefined;
     },
-    done: () => answerItem(exchange, get, { ...grant, revision }, found),
+    done: () => respondWithItem(exchange, get, { ...grant, revision }, found),
   });
 }
 
-/** If the item cannot be read, the client gets its answer before the error ends the replica. */
+/** If the item cannot be read, the client gets its response before the error ends the replica. */
 function itemOf(exchange: HttpExchange, key: Key): Item | undefined {
   try {
     return exchange.context.replica.store.item(key);
@@ -234,7 +234,7 @@ function parseGet(exchange: HttpExchange): GetRequest {
   return { key, meta, revision, condition, waitMs, options };
 }
 
-function answerItem(
+function respondWithItem(
   exchange: HttpExchange,
   get: GetRequest,
   grant: Granted,
@@ -249,39 +249,44 @@ function answerItem(
     exchange.refuse(keyNotFound(consistencyHeaders(grant)), revision);
     return;
   }
-  const fields = fieldsOf(grant, item);
+  const headers = headersOfItem(grant, item);
   const ttlMs = item.lifetime === undefined ? undefined : exchange.context.ttlOf(item);
-  if (ttlMs !== undefined) fields.push('Synod-Ttl', formatDuration(ttlMs));
-  if (item.lifetime?.type === 'lease') fields.push('Synod-Lease', `${item.lifetime.lease}`);
+  if (ttlMs !== undefined) headers.push('Synod-Ttl', formatDuration(ttlMs));
+  if (item.lifetime?.type === 'lease') headers.push('Synod-Lease', `${item.lifetime.lease}`);
   // The `ETag` belongs to the value. It does not change while the remaining time in the JSON counts
   // down.
   if (!get.meta || ttlMs === undefined) exchange.allowCaching();
   if (!isMet(get.condition, item)) {
-    exchange.answerEmpty(304, revision, fields);
+    exchange.respondEmpty(304, revision, headers);
   } else if (get.meta) {
-    answerTexts(exchange, revision, itemTexts(get.key, item, exchange.context.ttlOf), fields);
+    respondInPieces(exchange, revision, itemTexts(get.key, item, exchange.context.ttlOf), headers);
   } else {
-    answerValue(exchange, revision, fields, item);
+    respondWithValue(exchange, revision, headers, item);
   }
 }
 
 /** The value comes from a client, so browsers must neither guess its type nor run it. */
-function fieldsOf(grant: Granted, item: Item): string[] {
-  const fields = consistencyHeaders(grant);
-  fields.push('ETag', entityTag(item.revision));
-  fields.push('Synod-Create-Revision', `${item.createRevision}`);
-  fields.push('Synod-Version', `${item.version}`);
-  fields.push('X-Content-Type-Options', 'nosniff', 'Content-Security-Policy', 'sandbox');
-  return fields;
+function headersOfItem(grant: Granted, item: Item): string[] {
+  const headers = consistencyHeaders(grant);
+  headers.push('ETag', entityTag(item.revision));
+  headers.push('Synod-Create-Revision', `${item.createRevision}`);
+  headers.push('Synod-Version', `${item.version}`);
+  headers.push('X-Content-Type-Options', 'nosniff', 'Content-Security-Policy', 'sandbox');
+  return headers;
 }
 
-function answerValue(exchange: HttpExchange, revision: number, fields: string[], item: Item): void {
-  fields.push('Content-Type', item.contentType);
+function respondWithValue(
+  exchange: HttpExchange,
+  revision: number,
+  headers: string[],
+  item: Item,
+): void {
+  headers.push('Content-Type', item.contentType);
   const { value } = item;
   if (value.length > JOINED_VALUE_BYTES) {
-    exchange.answer(200, revision, fields, value);
+    exchange.respond(200, revision, headers, value);
     return;
   }
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
-  exchange.answer(200, revision, fields, bytes.toString('latin1'), 'latin1');
+  exchange.respond(200, revision, headers, bytes.toString('latin1'), 'latin1');
 }

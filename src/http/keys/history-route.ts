@@ -23,10 +23,16 @@ import { redirectsToLeader } from '../request/prefer-header.ts';
 import { CURSOR, LIMIT, parseQuery, READ_PARAMETERS } from '../request/query.ts';
 import { KEY_IN_PATH, parseKey } from './key-in-path.ts';
 import { historyPageSchema } from './schemas.ts';
-import { answerTexts, readPageWhenRoom } from '../response/room.ts';
+import { respondInPieces, readPageWhenRoom } from '../response/room.ts';
 import { itemTexts } from './item-json.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
-import { CONSISTENCY_FIELDS, OF_KEY, OF_READ, READ_FIELDS, type RouteSpec } from '../route-spec.ts';
+import {
+  CONSISTENCY_HEADERS,
+  OF_KEY,
+  OF_READ,
+  READ_HEADERS,
+  type RouteSpec,
+} from '../route-spec.ts';
 
 export const HISTORY = {
   id: 'keyHistory',
@@ -38,17 +44,17 @@ export const HISTORY = {
   access: 'readKey',
   pathParameter: KEY_IN_PATH,
   query: { limit: LIMIT, cursor: CURSOR, ...READ_PARAMETERS },
-  fields: READ_FIELDS,
-  answers: {
+  headers: READ_HEADERS,
+  responses: {
     200: {
       about: 'One page.',
-      fields: ['Synod-Consistency'],
-      optionalFields: ['Synod-Staleness'],
+      headers: ['Synod-Consistency'],
+      optionalHeaders: ['Synod-Staleness'],
       content: { 'application/json': { type: 'json', schema: historyPageSchema } },
     },
   },
   problems: [...OF_READ, ...OF_KEY, 'invalid_cursor', 'compacted', 'key_not_found', 'internal'],
-  problemFields: { 404: CONSISTENCY_FIELDS },
+  problemHeaders: { 404: CONSISTENCY_HEADERS },
   example: { rest: 'greeting', query: '?limit=10' },
 } as const satisfies RouteSpec;
 
@@ -73,7 +79,7 @@ export function serveHistory(exchange: HttpExchange): void {
     } else if (page !== undefined && page.revision < oldestRevision) {
       exchange.refuse(compacted(oldestRevision));
     } else {
-      answerPage(exchange, history, grant);
+      respondWithPage(exchange, history, grant);
     }
   });
 }
@@ -95,13 +101,13 @@ function parseHistory(exchange: HttpExchange): HistoryRequest {
   return { key, limit, page: { revision: cursor.revision, below }, digest, options };
 }
 
-function answerPage(exchange: HttpExchange, history: HistoryRequest, grant: Granted): void {
+function respondWithPage(exchange: HttpExchange, history: HistoryRequest, grant: Granted): void {
   const { digest, key, limit, page } = history;
   const { context } = exchange;
   const revision = page?.revision ?? grant.revision;
   const below = page?.below ?? Number.POSITIVE_INFINITY;
   const maxBytes = context.limits.listBytes;
-  const answer: KeyHistoryDone = (error, found) => {
+  const respond: KeyHistoryDone = (error, found) => {
     if (error !== undefined) {
       context.logger?.error({ err: error }, 'the history of a key could not be read');
       exchange.refuse(new Problem('internal', 'the store could not be read'));
@@ -110,9 +116,9 @@ function answerPage(exchange: HttpExchange, history: HistoryRequest, grant: Gran
     const { entries, more } = found;
     const last = entries.at(-1);
     if (last === undefined && page === undefined) {
-      const fields = consistencyHeaders(grant);
+      const headers = consistencyHeaders(grant);
       const detail = 'the key does not exist, and no earlier revision of it is kept';
-      exchange.refuse(new Problem('key_not_found', detail, { fields }), revision);
+      exchange.refuse(new Problem('key_not_found', detail, { headers }), revision);
       return;
     }
     const items = entries.filter((entry) => entry.revision <= revision);
@@ -122,11 +128,11 @@ function answerPage(exchange: HttpExchange, history: HistoryRequest, grant: Gran
         : 'null';
     const json = withCommas(items, (entry) => jsonEntry(key, entry, context.ttlOf));
     const body = [`{"revision":${revision},"items":[`, json, `],"next":${next}}`];
-    answerTexts(exchange, revision, body, consistencyHeaders(grant));
+    respondInPieces(exchange, revision, body, consistencyHeaders(grant));
   };
   readPageWhenRoom(exchange, history.options.deadlineMs, (ended) =>
     context.replica.store.keyHistory({ key, below, limit, maxBytes }, (error, found) =>
-      ended(() => answer(error, found)),
+      ended(() => respond(error, found)),
     ),
   );
 }

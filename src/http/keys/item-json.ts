@@ -4,27 +4,27 @@ import { StringDecoder } from 'node:string_decoder';
 import type { ListedItem } from '../../kv/answer.ts';
 import type { Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
-import { jsonKey, jsonKeyMember } from '../request/key-encoding.ts';
-import { jsonLifetimeMembers, type TtlOf } from '../leases/time-left.ts';
+import { jsonKey, jsonKeyField } from '../request/key-encoding.ts';
+import { jsonLifetimeFields, type TtlOf } from '../leases/time-left.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
 
 /** A longer value is turned into JSON slice by slice. */
 const SLICE_BYTES = 96 * 1024;
 
 export function jsonItem(key: Key, item: Item, ttl: TtlOf): string {
-  return `{${jsonKeyMember(key)},${jsonValueMembers(item.value)}${jsonAfterValue(item, ttl)}`;
+  return `{${jsonKeyField(key)},${jsonValueFields(item.value)}${jsonAfterValue(item, ttl)}`;
 }
 
-/** The same for `answerTexts`. */
+/** The same for `respondInPieces`. */
 export function itemTexts(key: Key, item: Item, ttl: TtlOf): Texts {
   if (item.value.length <= SLICE_BYTES) return jsonItem(key, item, ttl);
-  return [`{${jsonKeyMember(key)},`, valueTexts(item.value), jsonAfterValue(item, ttl)];
+  return [`{${jsonKeyField(key)},`, valueTexts(item.value), jsonAfterValue(item, ttl)];
 }
 
 function jsonAfterValue(item: Item, ttl: TtlOf): string {
   return (
     `,"contentType":${JSON.stringify(item.contentType)},"createRevision":${item.createRevision},` +
-    `"revision":${item.revision},"version":${item.version}${jsonLifetimeMembers(item, ttl)}}`
+    `"revision":${item.revision},"version":${item.version}${jsonLifetimeFields(item, ttl)}}`
   );
 }
 
@@ -37,18 +37,18 @@ export function jsonListed(listed: readonly ListedItem[], ttl: TtlOf): Texts {
 }
 
 /** `,"prev":...`, or an empty string if the client did not ask for it. */
-export function jsonPrevMember(key: Key, prev: Item | null | undefined, ttl: TtlOf): Texts {
+export function jsonPrevField(key: Key, prev: Item | null | undefined, ttl: TtlOf): Texts {
   if (prev === undefined) return '';
   return [',"prev":', prev === null ? 'null' : itemTexts(key, prev, ttl)];
 }
 
-export function jsonValueMembers(value: Uint8Array): string {
+export function jsonValueFields(value: Uint8Array): string {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
   if (isUtf8(bytes)) return `"value":${JSON.stringify(bytes.toString('utf8'))},"encoding":"utf8"`;
   return `"value":"${bytes.toString('base64')}","encoding":"base64"`;
 }
 
-/** The same for `answerTexts`. */
+/** The same for `respondInPieces`. */
 export function* valueTexts(value: Uint8Array): Iterable<string> {
   const encoding = isUtf8(value) ? 'utf8' : 'base64';
   const decoder = new StringDecoder(encoding);

@@ -7,18 +7,18 @@ import { Problem, tooLarge } from '../problem.ts';
 import { readBody } from '../request/body.ts';
 import { parseCondition } from '../request/conditions.ts';
 import { DEFAULT_CONTENT_TYPE, isMediaType } from '../request/headers.ts';
-import { jsonKeyMember } from '../request/key-encoding.ts';
+import { jsonKeyField } from '../request/key-encoding.ts';
 import { parseLifetime } from '../request/lifetime.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { LIFETIME_PARAMETERS, parseQuery, PREV, WRITE_PARAMETERS } from '../request/query.ts';
 import { wrongHeader } from '../request/quoting.ts';
 import { KEY_IN_PATH, parseKey } from './key-in-path.ts';
 import { parseWriteOptions } from '../request/write.ts';
-import { putAnswerSchema } from './schemas.ts';
-import { answerTexts, writeWhenRoom } from '../response/room.ts';
-import { jsonPrevMember } from './item-json.ts';
+import { putResponseSchema } from './schemas.ts';
+import { respondInPieces, writeWhenRoom } from '../response/room.ts';
+import { jsonPrevField } from './item-json.ts';
 import {
-  KEY_WRITE_FIELDS,
+  KEY_WRITE_HEADERS,
   OF_BODY,
   OF_CONDITION,
   OF_KEY,
@@ -38,23 +38,23 @@ export const PUT = {
   pathParameter: KEY_IN_PATH,
   isTraffic: true,
   query: { prev: PREV, ...LIFETIME_PARAMETERS, ...WRITE_PARAMETERS },
-  fields: ['Content-Type', ...KEY_WRITE_FIELDS],
+  headers: ['Content-Type', ...KEY_WRITE_HEADERS],
   body: { type: 'bytes', about: 'The value; it may be empty.', limit: 'valueBytes' },
-  answers: {
+  responses: {
     200: {
       about: 'The key was replaced.',
-      fields: ['ETag'],
-      content: { 'application/json': { type: 'json', schema: putAnswerSchema } },
+      headers: ['ETag'],
+      content: { 'application/json': { type: 'json', schema: putResponseSchema } },
     },
     201: {
       about: 'The key was created.',
-      fields: ['ETag'],
-      content: { 'application/json': { type: 'json', schema: putAnswerSchema } },
+      headers: ['ETag'],
+      content: { 'application/json': { type: 'json', schema: putResponseSchema } },
     },
   },
   problems: [...OF_WRITE, ...OF_KEY, ...OF_CONDITION, ...OF_BODY, 'lease_expired', 'disk_full'],
-  problemFields: { 412: ['ETag'] },
-  example: { rest: 'greeting', fields: { 'Content-Type': 'text/plain' }, body: 'hello' },
+  problemHeaders: { 412: ['ETag'] },
+  example: { rest: 'greeting', headers: { 'Content-Type': 'text/plain' }, body: 'hello' },
 } as const satisfies RouteSpec;
 
 export function servePut(exchange: HttpExchange): void {
@@ -71,30 +71,30 @@ export function servePut(exchange: HttpExchange): void {
     const unconditional = { type: 'put', key, value, contentType, prev, lifetime } as const;
     const operation = condition === undefined ? unconditional : { ...unconditional, condition };
     writeWhenRoom(exchange, operation, { deadlineMs, trace, body: value }, (answer) =>
-      answerPut(exchange, answer),
+      respondToPut(exchange, answer),
     );
   });
 }
 
-function parseContentType(field: string | undefined, maxBytes: number): string {
-  if (field === undefined || field === '') return DEFAULT_CONTENT_TYPE;
-  if (field.length > maxBytes) {
-    throw tooLarge('invalid_header', 'contentTypeBytes', maxBytes, field.length);
+function parseContentType(header: string | undefined, maxBytes: number): string {
+  if (header === undefined || header === '') return DEFAULT_CONTENT_TYPE;
+  if (header.length > maxBytes) {
+    throw tooLarge('invalid_header', 'contentTypeBytes', maxBytes, header.length);
   }
-  if (isMediaType(field)) return field;
+  if (isMediaType(header)) return header;
   throw new Problem(
     'invalid_header',
-    wrongHeader('Content-Type', 'a media type such as text/plain', field),
+    wrongHeader('Content-Type', 'a media type such as text/plain', header),
   );
 }
 
-function answerPut(exchange: HttpExchange, answer: Done): void {
+function respondToPut(exchange: HttpExchange, answer: Done): void {
   if (answer.type !== 'put') throw new Error(`unexpected answer: ${answer.type}`);
   const { created, key, prev, revision, version } = answer;
   const status = created ? 201 : 200;
-  const fields = ['ETag', entityTag(revision)];
-  const head = `{${jsonKeyMember(key)},"revision":${revision},"version":${version},"created":${created}`;
-  if (prev === undefined) return exchange.answerJson(status, revision, `${head}}`, fields);
-  const texts = [head, jsonPrevMember(key, prev, exchange.context.ttlOf), '}'];
-  answerTexts(exchange, revision, texts, fields, status);
+  const headers = ['ETag', entityTag(revision)];
+  const head = `{${jsonKeyField(key)},"revision":${revision},"version":${version},"created":${created}`;
+  if (prev === undefined) return exchange.respondJson(status, revision, `${head}}`, headers);
+  const texts = [head, jsonPrevField(key, prev, exchange.context.ttlOf), '}'];
+  respondInPieces(exchange, revision, texts, headers, status);
 }

@@ -7,11 +7,11 @@ import { redirectsToLeader } from '../request/prefer-header.ts';
 import { invalid, MAX_WHOLE, parseQuery, PREV, WRITE_PARAMETERS } from '../request/query.ts';
 import { KEY_IN_PATH, parseKey } from './key-in-path.ts';
 import { parseWriteOptions, write } from '../request/write.ts';
-import { deleteAnswerSchema } from './schemas.ts';
-import { answerTexts, writeWhenRoom } from '../response/room.ts';
-import { jsonPrevMember } from './item-json.ts';
+import { deleteResponseSchema } from './schemas.ts';
+import { respondInPieces, writeWhenRoom } from '../response/room.ts';
+import { jsonPrevField } from './item-json.ts';
 import {
-  KEY_WRITE_FIELDS,
+  KEY_WRITE_HEADERS,
   OF_CONDITION,
   OF_KEY,
   OF_NO_BODY,
@@ -41,15 +41,15 @@ const DELETE = {
   pathParameter: KEY_IN_PATH,
   isTraffic: true,
   query: { prev: PREV, ...WRITE_PARAMETERS },
-  fields: KEY_WRITE_FIELDS,
-  answers: {
+  headers: KEY_WRITE_HEADERS,
+  responses: {
     200: {
       about: 'The key was deleted.',
-      content: { 'application/json': { type: 'json', schema: deleteAnswerSchema } },
+      content: { 'application/json': { type: 'json', schema: deleteResponseSchema } },
     },
   },
   problems: [...OF_WRITE, ...OF_KEY, ...OF_CONDITION, ...OF_NO_BODY, 'key_not_found'],
-  problemFields: { 412: ['ETag'] },
+  problemHeaders: { 412: ['ETag'] },
   example: { rest: 'greeting', query: '?prev' },
 } as const satisfies RouteSpec;
 
@@ -65,8 +65,12 @@ function serveDelete(exchange: HttpExchange): void {
   writeWhenRoom(exchange, operation, writeOptions, (answer) => {
     if (answer.type !== 'deleted') throw new Error(`unexpected answer: ${answer.type}`);
     const { deleted, revision } = answer;
-    const before = jsonPrevMember(key, answer.prev, exchange.context.ttlOf);
-    answerTexts(exchange, revision, [`{"deleted":${deleted},"revision":${revision}`, before, '}']);
+    const before = jsonPrevField(key, answer.prev, exchange.context.ttlOf);
+    respondInPieces(exchange, revision, [
+      `{"deleted":${deleted},"revision":${revision}`,
+      before,
+      '}',
+    ]);
   });
 }
 
@@ -89,16 +93,16 @@ const INCREMENT = {
     },
     ...WRITE_PARAMETERS,
   },
-  fields: KEY_WRITE_FIELDS,
-  answers: {
+  headers: KEY_WRITE_HEADERS,
+  responses: {
     200: {
       about: 'The sum.',
-      fields: ['ETag'],
+      headers: ['ETag'],
       content: { 'text/plain': { type: 'text', about: 'The sum, in decimal digits.' } },
     },
   },
   problems: [...OF_WRITE, ...OF_KEY, ...OF_CONDITION, ...OF_NO_BODY, 'not_a_number', 'disk_full'],
-  problemFields: { 412: ['ETag'] },
+  problemHeaders: { 412: ['ETag'] },
   example: { rest: 'visits', query: '?incr=1' },
 } as const satisfies RouteSpec;
 
@@ -116,7 +120,7 @@ function serveIncrement(exchange: HttpExchange): void {
     if (answer.type !== 'incremented') {
       throw new Error(`unexpected answer: ${answer.type}`);
     }
-    const fields = ['Content-Type', 'text/plain', 'ETag', entityTag(answer.revision)];
-    exchange.answer(200, answer.revision, fields, String(answer.number), 'latin1');
+    const headers = ['Content-Type', 'text/plain', 'ETag', entityTag(answer.revision)];
+    exchange.respond(200, answer.revision, headers, String(answer.number), 'latin1');
   });
 }

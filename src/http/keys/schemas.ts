@@ -1,4 +1,4 @@
-/** The JSON about keys and items, and the answers to reads and writes of keys. */
+/** The JSON about keys and items, and the responses to reads and writes of keys. */
 import { z } from 'zod';
 import {
   COMPONENTS,
@@ -8,7 +8,7 @@ import {
   revision,
   withRules,
 } from '../openapi/building-blocks.ts';
-import { TRACE_MEMBER } from '../response/trace-schema.ts';
+import { TRACE_FIELD } from '../response/trace-schema.ts';
 
 export const BASE64URL = '^[A-Za-z0-9_-]+$';
 
@@ -60,7 +60,7 @@ export const next = z
 export const cutSchema = z
   .object({ revision, truncated: z.literal(true) })
   .describe(
-    'The stored first answer to an `Idempotency-Key`, cut short because it was too long to keep.',
+    'The stored first response to an `Idempotency-Key`, cut short because it was too long to keep.',
   )
   .register(COMPONENTS, { id: 'Cut' });
 
@@ -69,24 +69,24 @@ export const putShape = { revision, version: z.int().min(1), created: z.boolean(
 export const putDoneSchema = keyed({
   ...putShape,
   prev: prevSchema.optional(),
-  ...TRACE_MEMBER,
+  ...TRACE_FIELD,
 })
   .describe('What a put did.')
   .register(COMPONENTS, { id: 'PutDone' });
 
 export const deleteDoneSchema = z
-  .object({ deleted: z.int().min(0), revision, prev: prevSchema.optional(), ...TRACE_MEMBER })
+  .object({ deleted: z.int().min(0), revision, prev: prevSchema.optional(), ...TRACE_FIELD })
   .describe('What a delete did.')
   .register(COMPONENTS, { id: 'DeleteDone' });
 
-export const putAnswerSchema = z
+export const putResponseSchema = z
   .union([putDoneSchema, cutSchema])
-  .describe('The answer to a put.')
+  .describe('The response to a put.')
   .register(COMPONENTS, { id: 'PutAnswer' });
 
-export const deleteAnswerSchema = z
+export const deleteResponseSchema = z
   .union([deleteDoneSchema, cutSchema])
-  .describe('The answer to a delete.')
+  .describe('The response to a delete.')
   .register(COMPONENTS, { id: 'DeleteAnswer' });
 
 export const historyPageSchema = z

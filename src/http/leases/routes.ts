@@ -28,13 +28,13 @@ import {
   readWith,
 } from '../request/consistency.ts';
 import { digestOf, formatCursor, parseCursor, restoredSinceCursor } from '../request/cursor.ts';
-import { jsonBytesMember, jsonKey } from '../request/key-encoding.ts';
+import { jsonBytesField, jsonKey } from '../request/key-encoding.ts';
 import { leaseIn, remainingMs } from './time-left.ts';
 import { formatDuration, parseLeaseId, parseWhole } from '../request/numbers-and-durations.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { CURSOR, parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
 import {
-  CONSISTENCY_FIELDS,
+  CONSISTENCY_HEADERS,
   JSON_TYPE,
   OF_JSON,
   OF_NO_BODY,
@@ -42,9 +42,9 @@ import {
   OF_WRITE,
   type Parameter,
   type PathParameter,
-  READ_FIELDS,
+  READ_HEADERS,
   type RouteSpec,
-  WRITE_FIELDS,
+  WRITE_HEADERS,
 } from '../route-spec.ts';
 import { parseWriteOptions, write } from '../request/write.ts';
 import {
@@ -54,7 +54,7 @@ import {
   leaseRevokedSchema,
   leaseSchema,
 } from './schemas.ts';
-import { answerTexts } from '../response/room.ts';
+import { respondInPieces } from '../response/room.ts';
 import { withCommas } from '../response/json-pieces.ts';
 import { readRange } from '../lists/range-reads.ts';
 import { route } from '../router.ts';
@@ -78,7 +78,7 @@ const LIMIT = {
   type: 'whole',
   min: 1,
   max: 'leaseItems',
-  about: 'The most leases in one answer; `leaseItems` unless given.',
+  about: 'The most leases in one response; `leaseItems` unless given.',
 } as const satisfies Parameter;
 
 const GRANT = {
@@ -90,17 +90,17 @@ const GRANT = {
     '`?lease=ID` are deleted when it ends. Works even when the disks are nearly full.',
   access: 'useLeases',
   query: WRITE_PARAMETERS,
-  fields: WRITE_FIELDS,
+  headers: WRITE_HEADERS,
   body: { type: 'json', schema: grantLeaseSchema, limit: 'jsonBytes' },
-  answers: {
+  responses: {
     201: {
       about: 'The lease.',
-      fields: ['Location'],
+      headers: ['Location'],
       content: { 'application/json': { type: 'json', schema: leaseSchema } },
     },
   },
   problems: [...OF_WRITE, ...OF_JSON, 'too_many_leases', 'lease_exists', 'level_too_low'],
-  example: { fields: JSON_TYPE, body: '{"ttl":"10s"}' },
+  example: { headers: JSON_TYPE, body: '{"ttl":"10s"}' },
 } as const satisfies RouteSpec;
 
 const LEASES = {
@@ -111,12 +111,12 @@ const LEASES = {
     'Leases with their keys. A page ends early at `listBytes`. All pages show the same revision of the store.',
   access: 'readLeases',
   query: { limit: LIMIT, cursor: CURSOR, ...READ_PARAMETERS },
-  fields: READ_FIELDS,
-  answers: {
+  headers: READ_HEADERS,
+  responses: {
     200: {
       about: 'One page.',
-      fields: ['Synod-Consistency'],
-      optionalFields: ['Synod-Staleness'],
+      headers: ['Synod-Consistency'],
+      optionalHeaders: ['Synod-Staleness'],
       content: { 'application/json': { type: 'json', schema: leasePageSchema } },
     },
   },
@@ -132,17 +132,17 @@ const LEASE = {
   access: 'readLeases',
   pathParameter: LEASE_IN_PATH,
   query: READ_PARAMETERS,
-  fields: READ_FIELDS,
-  answers: {
+  headers: READ_HEADERS,
+  responses: {
     200: {
       about: 'The lease.',
-      fields: ['Synod-Consistency'],
-      optionalFields: ['Synod-Staleness'],
+      headers: ['Synod-Consistency'],
+      optionalHeaders: ['Synod-Staleness'],
       content: { 'application/json': { type: 'json', schema: leaseSchema } },
     },
   },
   problems: [...OF_READ, 'lease_expired', 'compacted', 'internal'],
-  problemFields: { 404: CONSISTENCY_FIELDS },
+  problemHeaders: { 404: CONSISTENCY_HEADERS },
   example: { rest: '1' },
 } as const satisfies RouteSpec;
 
@@ -154,8 +154,8 @@ const RENEW = {
   access: 'useLeases',
   pathParameter: LEASE_IN_PATH,
   query: WRITE_PARAMETERS,
-  fields: WRITE_FIELDS,
-  answers: {
+  headers: WRITE_HEADERS,
+  responses: {
     200: {
       about: 'The lease was renewed.',
       content: { 'application/json': { type: 'json', schema: leaseRenewedSchema } },
@@ -173,8 +173,8 @@ const REVOKE = {
   access: 'useLeases',
   pathParameter: LEASE_IN_PATH,
   query: WRITE_PARAMETERS,
-  fields: WRITE_FIELDS,
-  answers: {
+  headers: WRITE_HEADERS,
+  responses: {
     200: {
       about: 'The lease has ended.',
       content: { 'application/json': { type: 'json', schema: leaseRevokedSchema } },
@@ -188,10 +188,10 @@ function serveGrant(exchange: HttpExchange): void {
   const writeOptions = parseWriteOptions(parseQuery(exchange, GRANT.query));
   if (redirectsToLeader(exchange)) return;
   readJson(exchange, GRANT.body.schema, ({ id, ttl: ttlMs }, body) => {
-    const wished = id === undefined ? {} : { lease: id };
+    const requested = id === undefined ? {} : { lease: id };
     write(
       exchange,
-      { type: 'leaseGrant', ttlMs, ...wished },
+      { type: 'leaseGrant', ttlMs, ...requested },
       { ...writeOptions, body },
       (answer) => {
         if (answer.type !== 'leaseGranted') throw new Error(`unexpected answer: ${answer.type}`);
@@ -199,7 +199,7 @@ function serveGrant(exchange: HttpExchange): void {
         exchange.willChange([`${lease}`]);
         const ttlText = formatDuration(answer.ttlMs);
         const json = `{"id":"${lease}","ttl":"${ttlText}","remaining":"${ttlText}","keys":[]}`;
-        exchange.answerJson(201, revision, json, ['Location', `/v1/leases/${lease}`]);
+        exchange.respondJson(201, revision, json, ['Location', `/v1/leases/${lease}`]);
       },
     );
   });
@@ -210,7 +210,7 @@ function serveRenew(exchange: HttpExchange): void {
     if (answer.type !== 'leaseRenewed') throw new Error(`unexpected answer: ${answer.type}`);
     const { lease, revision, ttlMs } = answer;
     const ttl = formatDuration(ttlMs);
-    exchange.answerJson(200, revision, `{"id":"${lease}","ttl":"${ttl}","remaining":"${ttl}"}`);
+    exchange.respondJson(200, revision, `{"id":"${lease}","ttl":"${ttl}","remaining":"${ttl}"}`);
   });
 }
 
@@ -218,7 +218,7 @@ function serveRevoke(exchange: HttpExchange): void {
   onLease(exchange, 'leaseRevoke', (answer, lease) => {
     if (answer.type !== 'leaseRevoked') throw new Error(`unexpected answer: ${answer.type}`);
     const { deleted, revision } = answer;
-    exchange.answerJson(
+    exchange.respondJson(
       200,
       revision,
       `{"id":"${lease}","deleted":${deleted},"revision":${revision}}`,
@@ -234,13 +234,13 @@ function serveLease(exchange: HttpExchange): void {
   if (redirectsToLeader(exchange)) return;
   readWith(exchange, options, (grant) => {
     const found = leaseIn(context.replica, lease);
-    const fields = consistencyHeaders(grant);
+    const headers = consistencyHeaders(grant);
     if (found === undefined) {
-      return exchange.refuse(leaseGone(undefined, fields), grant.revision);
+      return exchange.refuse(leaseGone(undefined, headers), grant.revision);
     }
     const deadline = new Deadline(context.clock, options.deadlineMs);
     jsonLease(exchange, lease, found, { deadline, grant, keptBytes: 0 }, (json) =>
-      exchange.answerJson(200, grant.revision, json, fields),
+      exchange.respondJson(200, grant.revision, json, headers),
     );
   });
 }
@@ -319,7 +319,7 @@ class LeasePage {
     const { listBytes } = this.#exchange.context.limits;
     const at = this.#texts.length;
     const one = at < this.#list.limit && this.#bytes < listBytes ? this.#found[at] : undefined;
-    if (one === undefined) return this.#answer();
+    if (one === undefined) return this.#respond();
     const reading = { deadline: this.#deadline, grant: this.#grant, keptBytes: this.#bytes };
     jsonLease(this.#exchange, one.id, one.lease, reading, (json) => {
       this.#texts.push(json);
@@ -328,7 +328,7 @@ class LeasePage {
     });
   }
 
-  #answer(): void {
+  #respond(): void {
     const { digest } = this.#list;
     const { revision } = this.#grant;
     const next = this.#found[this.#texts.length];
@@ -339,7 +339,7 @@ class LeasePage {
       withCommas(this.#texts, String),
       `],"next":${cursor}}`,
     ];
-    answerTexts(this.#exchange, revision, json, consistencyHeaders(this.#grant));
+    respondInPieces(this.#exchange, revision, json, consistencyHeaders(this.#grant));
   }
 }
 
@@ -365,7 +365,7 @@ function jsonLease(
   let seen = 0;
   const isLockShown =
     lease.lock !== undefined && (rules === undefined || mayReadLock(rules, lease.lock));
-  const lock = isLockShown ? `,${jsonBytesMember('lock', lease.lock)}` : '';
+  const lock = isLockShown ? `,${jsonBytesField('lock', lease.lock)}` : '';
   const tell = (): void => {
     const more = seen < lease.keys ? ',"more":true' : '';
     done(

@@ -1,4 +1,4 @@
-/** The JSON in requests and answers about leases. */
+/** The JSON in requests and responses about leases. */
 import { z } from 'zod';
 import {
   closedObject,
@@ -10,7 +10,7 @@ import {
   ttlMs,
 } from '../openapi/building-blocks.ts';
 import { keyNameSchema } from '../keys/schemas.ts';
-import { TRACE_MEMBER } from '../response/trace-schema.ts';
+import { TRACE_FIELD } from '../response/trace-schema.ts';
 
 export const id = z.string().meta({ pattern: LEASE_ID, description: 'the id of a lease' });
 export const ttl = durationText.describe('how long the lease lasts after each renewal');
@@ -34,7 +34,7 @@ const leaseShape = {
 };
 
 export const leaseSchema = z
-  .object({ ...leaseShape, ...TRACE_MEMBER })
+  .object({ ...leaseShape, ...TRACE_FIELD })
   .describe('A lease.')
   .register(COMPONENTS, { id: 'Lease' });
 
@@ -50,11 +50,11 @@ export const leasePageSchema = z
   .register(COMPONENTS, { id: 'LeasePage' });
 
 export const leaseRenewedSchema = z
-  .object({ id, ttl, remaining, ...TRACE_MEMBER })
+  .object({ id, ttl, remaining, ...TRACE_FIELD })
   .describe('A lease that was renewed.')
   .register(COMPONENTS, { id: 'LeaseRenewed' });
 
 export const leaseRevokedSchema = z
-  .object({ id, deleted, revision, ...TRACE_MEMBER })
+  .object({ id, deleted, revision, ...TRACE_FIELD })
   .describe('A lease that has ended.')
   .register(COMPONENTS, { id: 'LeaseRevoked' });

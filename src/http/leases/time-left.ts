@@ -28,7 +28,7 @@ export function remainingMs(replica: ReplicaApi, untilMs: number): number {
 }
 
 /** `,"ttl":...` and the lease if there is one, or an empty string. */
-export function jsonLifetimeMembers(item: Item, ttl: TtlOf): string {
+export function jsonLifetimeFields(item: Item, ttl: TtlOf): string {
   const { lifetime } = item;
   const ms = lifetime === undefined ? undefined : ttl(item);
   if (lifetime === undefined || ms === undefined) return '';

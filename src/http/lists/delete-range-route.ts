@@ -14,10 +14,10 @@ import {
   rangeOfAction,
 } from '../request/range.ts';
 import { parseWriteOptions } from '../request/write.ts';
-import { deleteRangeAnswerSchema } from './schemas.ts';
-import { answerTexts, writeWhenRoom } from '../response/room.ts';
+import { deleteRangeResponseSchema } from './schemas.ts';
+import { respondInPieces, writeWhenRoom } from '../response/room.ts';
 import { jsonListed } from '../keys/item-json.ts';
-import { OF_NO_BODY, OF_WRITE, type RouteSpec, WRITE_FIELDS } from '../route-spec.ts';
+import { OF_NO_BODY, OF_WRITE, type RouteSpec, WRITE_HEADERS } from '../route-spec.ts';
 
 export const DELETE_RANGE = {
   id: 'deleteRange',
@@ -34,14 +34,17 @@ export const DELETE_RANGE = {
       type: 'flag',
       about: 'Required with an empty `prefix` or `start`, which every key passes.',
     },
-    prev: { ...PREV, about: 'Adds `prev` to the answer: the deleted items, up to `resultBytes`.' },
+    prev: {
+      ...PREV,
+      about: 'Adds `prev` to the response: the deleted items, up to `resultBytes`.',
+    },
     ...WRITE_PARAMETERS,
   },
-  fields: WRITE_FIELDS,
-  answers: {
+  headers: WRITE_HEADERS,
+  responses: {
     200: {
       about: 'The keys were deleted.',
-      content: { 'application/json': { type: 'json', schema: deleteRangeAnswerSchema } },
+      content: { 'application/json': { type: 'json', schema: deleteRangeResponseSchema } },
     },
   },
   problems: [
@@ -66,10 +69,10 @@ export function serveDeleteRange(exchange: HttpExchange): void {
   expectNoBody(exchange);
   if (redirectsToLeader(exchange)) return;
   writeWhenRoom(exchange, deletionOf(bounds, prev), writeOptions, (answer) => {
-    if (answer.type === 'transaction') return answerDeletedKeys(exchange, answer);
+    if (answer.type === 'transaction') return respondWithDeletedKeys(exchange, answer);
     if (answer.type !== 'deleted') throw new Error(`unexpected answer: ${answer.type}`);
     const { deleted, revision } = answer;
-    exchange.answerJson(200, revision, `{"deleted":${deleted},"revision":${revision}}`);
+    exchange.respondJson(200, revision, `{"deleted":${deleted},"revision":${revision}}`);
   });
 }
 
@@ -94,10 +97,17 @@ function deletionOf(bounds: Bounds, prev: boolean): DeleteRange | Transaction {
   return { type: 'transaction', guards: [], whenMet: [action] };
 }
 
-function answerDeletedKeys(exchange: HttpExchange, { results, revision }: TransactionDone): void {
+function respondWithDeletedKeys(
+  exchange: HttpExchange,
+  { results, revision }: TransactionDone,
+): void {
   const [result] = results;
-  // A stored answer that was too long has no results. The exchange then says that it is cut.
+  // A stored response that was too long has no results. The exchange then says that it is cut.
   const { deleted, prev } = result?.type === 'deleted' ? result : { deleted: 0, prev: undefined };
   const before = prev === undefined ? '' : [',"prev":', jsonListed(prev, exchange.context.ttlOf)];
-  answerTexts(exchange, revision, [`{"deleted":${deleted},"revision":${revision}`, before, '}']);
+  respondInPieces(exchange, revision, [
+    `{"deleted":${deleted},"revision":${revision}`,
+    before,
+    '}',
+  ]);
 }

@@ -7,7 +7,7 @@ import { quoteBytes } from '../request/quoting.ts';
 /** No key has revision 0, and to the state machine 0 means that there is no bound. */
 const BOUND = { type: 'whole', min: 1, max: MAX_WHOLE } as const;
 
-export const WISH_PARAMETERS = {
+export const LIST_OPTION_PARAMETERS = {
   order: {
     type: 'choice',
     values: ORDERS,
@@ -37,8 +37,8 @@ interface Asked extends Readonly<Filter> {
   readonly descending?: boolean | undefined;
 }
 
-/** Leaves out what changes nothing, since each wish makes the list read more keys. */
-export function wishesOf(asked: Asked): ListOptions {
+/** Leaves out what changes nothing, since each option makes the list read more keys. */
+export function listOptionsOf(asked: Asked): ListOptions {
   const { descending = false, order: by = 'key' } = asked;
   const { maxCreateRevision = 0, maxRevision = 0, minCreateRevision = 0, minRevision = 0 } = asked;
   const filter = { minRevision, maxRevision, minCreateRevision, maxCreateRevision };
@@ -48,7 +48,9 @@ export function wishesOf(asked: Asked): ListOptions {
   };
 }
 
-export function parseWishes(query: Query<keyof typeof WISH_PARAMETERS>): ListOptions {
+export function parseOrderAndFilter(
+  query: Query<keyof typeof LIST_OPTION_PARAMETERS>,
+): ListOptions {
   const text = query.text('order') ?? 'key';
   const order = ORDERS.find((one) => one === text);
   if (order === undefined) {
@@ -60,5 +62,5 @@ export function parseWishes(query: Query<keyof typeof WISH_PARAMETERS>): ListOpt
     const bound = query.whole(name);
     filter[name] = bound;
   }
-  return wishesOf({ order, descending, ...filter });
+  return listOptionsOf({ order, descending, ...filter });
 }

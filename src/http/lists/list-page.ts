@@ -1,4 +1,4 @@
-/** Answers `GET /v1/kv` with one page of a list, or with the number of its keys. */
+/** Responds to `GET /v1/kv` with one page of a list, or with the number of its keys. */
 import type { Deadline } from '../../api/deadline.ts';
 import type { Steps } from '../../api/turns.ts';
 import type { ItemPage } from '../../host/api.ts';
@@ -19,7 +19,7 @@ import { type Cursor, formatCursor } from '../request/cursor.ts';
 import { jsonKey } from '../request/key-encoding.ts';
 import type { TtlOf } from '../leases/time-left.ts';
 import { jsonItem } from '../keys/item-json.ts';
-import { answerTexts } from '../response/room.ts';
+import { respondInPieces } from '../response/room.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
 import { SortedPage } from './sorted-page.ts';
 import { type RangeRead, readRange } from './range-reads.ts';
@@ -34,7 +34,7 @@ export interface ListRequest {
   /** The most items and prefixes on one page. */
   readonly limit: number;
   readonly shape: 'items' | 'keys' | 'count';
-  readonly wishes: ListOptions;
+  readonly listOptions: ListOptions;
   /** Whether to send everything as lines of JSON, up to `streamLimit`. */
   readonly isStream: boolean;
   readonly streamLimit: number | undefined;
@@ -62,10 +62,10 @@ interface PageContent {
   readonly next: Key | undefined;
 }
 
-export function answerList(reading: Reading, fields: readonly string[]): void {
+export function respondWithList(reading: Reading, headers: readonly string[]): void {
   const { exchange, list, revision } = reading;
-  const send = (members: Texts): void =>
-    answerTexts(exchange, revision, [`{"revision":${revision},`, members, '}'], fields);
+  const send = (fields: Texts): void =>
+    respondInPieces(exchange, revision, [`{"revision":${revision},`, fields, '}'], headers);
   if (list.shape === 'count') return countKeys(reading, (count) => send(`"count":${count}`));
   collectPage(reading, ({ items, next, prefixes }) => {
     const cursor =
@@ -77,7 +77,7 @@ export function answerList(reading: Reading, fields: readonly string[]): void {
       withCommas(prefixes, String),
       `],"next":${cursor}`,
     ];
-    if (list.wishes.count === true)
+    if (list.listOptions.count === true)
       countKeys(reading, (count) => send([page, `,"count":${count}`]));
     else send(page);
   });
@@ -115,7 +115,7 @@ function countKeys(reading: Reading, done: (count: number) => void): void {
 
 function collectPage(reading: Reading, done: (content: PageContent) => void): void {
   const { deadline, exchange, list, revision } = reading;
-  const { filter, order } = list.wishes;
+  const { filter, order } = list.listOptions;
   if (order !== undefined) return collectSortedPage(reading, order, done);
   const collected = new ListPage(list, exchange.context);
   readRange(exchange, {
@@ -139,12 +139,12 @@ function collectSortedPage(
 ): void {
   const { exchange, list } = reading;
   const { capacity, limits, ttlOf } = exchange.context;
-  const { limit, shape, wishes } = list;
+  const { limit, shape, listOptions } = list;
   findCursorEntry(reading, (after) => {
     const bounds = { limit, maxBytes: limits.listBytes, after };
     const page = new SortedPage({
       order,
-      filter: wishes.filter,
+      filter: listOptions.filter,
       keysOnly: shape === 'keys',
       ...bounds,
     });
@@ -223,7 +223,7 @@ class ListPage {
 
   /** Returns where to continue reading for this page. */
   take(page: ItemPage): Key | undefined {
-    const { filter } = this.#list.wishes;
+    const { filter } = this.#list.listOptions;
     for (const { key, item } of page.entries) {
       if (filter !== undefined && !passes(item, filter)) continue;
       const group = this.#groupOf(key);
@@ -231,12 +231,12 @@ class ListPage {
         const json = jsonKey(group);
         this.#prefixes.push(json);
         this.#bytes += json.length;
-        return this.#goOn(prefixEnd(group));
+        return this.#resume(prefixEnd(group));
       }
       this.#push(key, item);
       if (this.#isFull) {
         const isLast = page.next === undefined && page.entries.at(-1)?.key === key;
-        return this.#goOn(isLast ? undefined : keyAfter(key));
+        return this.#resume(isLast ? undefined : keyAfter(key));
       }
     }
     return page.next;
@@ -265,7 +265,7 @@ class ListPage {
   }
 
   /** Continues at `at`, in this page or, if it is full, in the next one. */
-  #goOn(at: Key | undefined): Key | undefined {
+  #resume(at: Key | undefined): Key | undefined {
     if (!this.#isFull) return at;
     this.#next = at;
     return undefined;

@@ -23,7 +23,7 @@ interface StreamedList {
   readonly limit: number | undefined;
   readonly keysOnly: boolean;
   readonly filter: RevisionFilter | undefined;
-  readonly fields: readonly string[];
+  readonly headers: readonly string[];
 }
 
 export function streamList(exchange: HttpExchange, list: StreamedList): void {
@@ -104,10 +104,10 @@ class ListStream {
   }
 
   #begin(): void {
-    const { fields, revision } = this.#list;
+    const { headers, revision } = this.#list;
     this.#hasBegun = true;
     this.#exchange.response.once('close', () => this.#leave());
-    this.#exchange.beginStream(revision, ['Content-Type', NDJSON, ...fields]);
+    this.#exchange.beginStream(revision, ['Content-Type', NDJSON, ...headers]);
   }
 
   /** After a stop, it sends a problem if nothing was sent yet. Otherwise it cuts off the connection. */

@@ -13,7 +13,7 @@ import {
   readWith,
 } from '../request/consistency.ts';
 import { digestOf, parseCursor, restoredSinceCursor } from '../request/cursor.ts';
-import { FILTER_NAMES, parseWishes, WISH_PARAMETERS } from './list-options.ts';
+import { FILTER_NAMES, parseOrderAndFilter, LIST_OPTION_PARAMETERS } from './list-options.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import {
   CURSOR,
@@ -25,10 +25,10 @@ import {
   REVISION,
 } from '../request/query.ts';
 import { parseBounds, RANGE_PARAMETERS, rangeWithin } from '../request/range.ts';
-import { listAnswerSchema, listLineSchema } from './schemas.ts';
-import { answerList, type ListRequest } from './list-page.ts';
+import { listResponseSchema, listLineSchema } from './schemas.ts';
+import { respondWithList, type ListRequest } from './list-page.ts';
 import { streamList } from './list-stream.ts';
-import { NDJSON, OF_READ, type RouteSpec, READ_FIELDS } from '../route-spec.ts';
+import { NDJSON, OF_READ, type RouteSpec, READ_HEADERS } from '../route-spec.ts';
 import { DELETE_RANGE, serveDeleteRange } from './delete-range-route.ts';
 import { route } from '../router.ts';
 
@@ -64,18 +64,18 @@ const LIST = {
       type: 'flag',
       about: 'Adds `count` to the page: all keys of the range, whatever the limit and the filter.',
     },
-    ...WISH_PARAMETERS,
+    ...LIST_OPTION_PARAMETERS,
     revision: REVISION,
     ...READ_PARAMETERS,
   },
-  fields: ['Accept', ...READ_FIELDS],
-  answers: {
+  headers: ['Accept', ...READ_HEADERS],
+  responses: {
     200: {
       about: 'One page, the number of keys (with `count`), or everything, one item a line.',
-      fields: ['Synod-Consistency'],
-      optionalFields: ['Synod-Staleness'],
+      headers: ['Synod-Consistency'],
+      optionalHeaders: ['Synod-Staleness'],
       content: {
-        'application/json': { type: 'json', schema: listAnswerSchema },
+        'application/json': { type: 'json', schema: listResponseSchema },
         [NDJSON]: { type: 'lines', schema: listLineSchema },
       },
     },
@@ -107,20 +107,28 @@ function serveList(exchange: HttpExchange): void {
       );
       return;
     }
-    const fields = consistencyHeaders(grant);
-    if (list.isStream) stream(exchange, list, revision, fields);
-    else answerList({ exchange, list, revision, deadline }, fields);
+    const headers = consistencyHeaders(grant);
+    if (list.isStream) stream(exchange, list, revision, headers);
+    else respondWithList({ exchange, list, revision, deadline }, headers);
   });
 }
 
 function stream(
   exchange: HttpExchange,
-  { end, shape, start, streamLimit: limit, wishes }: ListRequest,
+  { end, shape, start, streamLimit: limit, listOptions }: ListRequest,
   revision: number,
-  fields: readonly string[],
+  headers: readonly string[],
 ): void {
   const keysOnly = shape === 'keys';
-  streamList(exchange, { start, end, revision, limit, keysOnly, filter: wishes.filter, fields });
+  streamList(exchange, {
+    start,
+    end,
+    revision,
+    limit,
+    keysOnly,
+    filter: listOptions.filter,
+    headers,
+  });
 }
 
 type ListQuery = Query<keyof typeof LIST.query>;
@@ -138,20 +146,30 @@ export function parseList(exchange: HttpExchange): ListRequest {
   if (whole !== undefined)
     throw invalid(
       whole,
-      'cannot be combined with application/x-ndjson, which returns everything in one answer',
+      'cannot be combined with application/x-ndjson, which returns everything in one response',
     );
   const limit = query.whole('limit');
   const revision = query.whole('revision');
   const scope = parseScope(query, limits.keyBytes);
-  const wishes = parseListOptions(query, isStream);
+  const listOptions = parseListOptions(query, isStream);
   const most = limit ?? limits.listItemsByDefault;
   const clusterId = context.replica.status().clusterId;
   const { prefix, start, end, delimiter } = scope;
-  const asked = [prefix, start, end, delimiter, most, shape, revision, ...digestParts(wishes)];
+  const asked = [prefix, start, end, delimiter, most, shape, revision, ...digestParts(listOptions)];
   const digest = digestOf([clusterId, ...asked]);
   const cursor = parseCursor(query.text('cursor'), digest, clusterId);
   const stream = { isStream, streamLimit: limit };
-  return { ...scope, limit: most, shape, wishes, ...stream, revision, cursor, digest, options };
+  return {
+    ...scope,
+    limit: most,
+    shape,
+    listOptions,
+    ...stream,
+    revision,
+    cursor,
+    digest,
+    options,
+  };
 }
 
 function parseShape(query: ListQuery): ListRequest['shape'] {
@@ -184,13 +202,13 @@ function parseScope(query: ListQuery, keyBytes: number): Scope {
 }
 
 function parseListOptions(query: ListQuery, isStream: boolean): ListOptions {
-  const wishes = parseWishes(query);
-  if (wishes.order !== undefined && (isStream || query.has('delimiter'))) {
+  const listOptions = parseOrderAndFilter(query);
+  if (listOptions.order !== undefined && (isStream || query.has('delimiter'))) {
     const other = isStream ? NDJSON : '`delimiter`';
-    const name = wishes.order.descending ? 'descending' : 'order';
+    const name = listOptions.order.descending ? 'descending' : 'order';
     throw invalid(name, `cannot be combined with ${other}, which needs ascending keys`);
   }
-  return { ...wishes, count: query.flag('withCount') };
+  return { ...listOptions, count: query.flag('withCount') };
 }
 
 /** Adds nothing for a plain list, whose cursors must stay valid on replicas of older versions. */

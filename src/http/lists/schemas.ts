@@ -2,19 +2,19 @@
 import { z } from 'zod';
 import { cutSchema, deleteDoneSchema, itemSchema, keyNameSchema, next } from '../keys/schemas.ts';
 import { COMPONENTS, revision } from '../openapi/building-blocks.ts';
-import { TRACE_MEMBER } from '../response/trace-schema.ts';
+import { TRACE_FIELD } from '../response/trace-schema.ts';
 
 export const deletedItems = z
   .array(itemSchema)
   .describe('the deleted items, in the order of their keys');
 
-export const deleteRangeAnswerSchema = z
+export const deleteRangeResponseSchema = z
   .union([
     deleteDoneSchema,
-    z.object({ deleted: z.int().min(0), revision, prev: deletedItems, ...TRACE_MEMBER }),
+    z.object({ deleted: z.int().min(0), revision, prev: deletedItems, ...TRACE_FIELD }),
     cutSchema,
   ])
-  .describe('The answer to the deletion of a range. If it has `prev`, that is a list.')
+  .describe('The response to the deletion of a range. If it has `prev`, that is a list.')
   .register(COMPONENTS, { id: 'DeleteRangeAnswer' });
 
 export const count = z
@@ -45,7 +45,7 @@ export const countSchema = z
   .describe('How many keys there are.')
   .register(COMPONENTS, { id: 'Count' });
 
-export const listAnswerSchema = z
+export const listResponseSchema = z
   .union([listPageSchema, countSchema])
   .describe('One page or, with `count`, the number of keys.')
   .register(COMPONENTS, { id: 'ListAnswer' });

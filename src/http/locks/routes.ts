@@ -16,7 +16,7 @@ import { type Done, lockBusy, lockFree, replyOf, unknownOutcome } from '../respo
 import { Problem } from '../problem.ts';
 import { expectNoBody, readJson } from '../request/body.ts';
 import { consistencyHeaders, parseReadOptions, readWith } from '../request/consistency.ts';
-import { jsonBytesMember } from '../request/key-encoding.ts';
+import { jsonBytesField } from '../request/key-encoding.ts';
 import { leaseIn, remainingMs } from '../leases/time-left.ts';
 import { formatDuration } from '../request/numbers-and-durations.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
@@ -32,7 +32,7 @@ import {
   lockSchema,
 } from './schemas.ts';
 import {
-  CONSISTENCY_FIELDS,
+  CONSISTENCY_HEADERS,
   JSON_TYPE,
   OF_JSON,
   OF_KEY,
@@ -40,9 +40,9 @@ import {
   OF_READ,
   OF_WRITE,
   type PathParameter,
-  READ_FIELDS,
+  READ_HEADERS,
   type RouteSpec,
-  WRITE_FIELDS,
+  WRITE_HEADERS,
 } from '../route-spec.ts';
 import { route } from '../router.ts';
 
@@ -66,15 +66,15 @@ const ACQUIRE = {
   tag: 'Locks',
   summary: 'Acquire a lock',
   about:
-    'The answer has a fence: a number that grows with each holder. A write with `Fence: ' +
+    'The response has a fence: a number that grows with each holder. A write with `Fence: ' +
     'NAME=N` is done only while that fence is current. With `wait`, clients get the lock ' +
     'in the order in which they asked for it.',
   access: 'useLock',
   pathParameter: LOCK_IN_PATH,
   query: WRITE_PARAMETERS,
-  fields: WRITE_FIELDS,
+  headers: WRITE_HEADERS,
   body: { type: 'json', schema: acquireLockSchema, limit: 'jsonBytes' },
-  answers: {
+  responses: {
     201: {
       about:
         'The client holds the lock until its lease ends: renew it, or the next client gets ' +
@@ -83,10 +83,10 @@ const ACQUIRE = {
     },
   },
   problems: [...OF_WRITE, ...OF_KEY, ...OF_JSON, 'lock_held', 'lock_queue_full', 'too_many_leases'],
-  problemFields: { 409: ['Retry-After'] },
+  problemHeaders: { 409: ['Retry-After'] },
   example: {
     rest: 'jobs',
-    fields: JSON_TYPE,
+    headers: JSON_TYPE,
     body: '{"ttl":"10s","wait":"30s"}',
   },
 } as const satisfies RouteSpec;
@@ -99,17 +99,17 @@ const LOCK = {
   access: 'readLock',
   pathParameter: LOCK_IN_PATH,
   query: READ_PARAMETERS,
-  fields: READ_FIELDS,
-  answers: {
+  headers: READ_HEADERS,
+  responses: {
     200: {
       about: 'The lock is held.',
-      fields: ['Synod-Consistency'],
-      optionalFields: ['Synod-Staleness'],
+      headers: ['Synod-Consistency'],
+      optionalHeaders: ['Synod-Staleness'],
       content: { 'application/json': { type: 'json', schema: lockSchema } },
     },
   },
   problems: [...OF_READ, ...OF_KEY, 'lock_free'],
-  problemFields: { 404: CONSISTENCY_FIELDS },
+  problemHeaders: { 404: CONSISTENCY_HEADERS },
   example: { rest: 'jobs' },
 } as const satisfies RouteSpec;
 
@@ -121,15 +121,15 @@ const LOCK_RENEW = {
   access: 'useLock',
   pathParameter: LOCK_IN_PATH,
   query: WRITE_PARAMETERS,
-  fields: WRITE_FIELDS,
-  answers: {
+  headers: WRITE_HEADERS,
+  responses: {
     200: {
       about: 'The lock was renewed.',
       content: { 'application/json': { type: 'json', schema: lockRenewedSchema } },
     },
   },
   problems: [...OF_WRITE, ...OF_KEY, ...OF_NO_BODY],
-  example: { rest: 'jobs', fields: { Fence: 'jobs=1' } },
+  example: { rest: 'jobs', headers: { Fence: 'jobs=1' } },
 } as const satisfies RouteSpec;
 
 const RELEASE = {
@@ -140,19 +140,19 @@ const RELEASE = {
   access: 'useLock',
   pathParameter: LOCK_IN_PATH,
   query: WRITE_PARAMETERS,
-  fields: WRITE_FIELDS,
-  answers: {
+  headers: WRITE_HEADERS,
+  responses: {
     200: {
       about: 'The lock is free, or held by the next client.',
       content: { 'application/json': { type: 'json', schema: lockReleasedSchema } },
     },
   },
   problems: [...OF_WRITE, ...OF_KEY, ...OF_NO_BODY],
-  example: { rest: 'jobs', fields: { Fence: 'jobs=1' } },
+  example: { rest: 'jobs', headers: { Fence: 'jobs=1' } },
 } as const satisfies RouteSpec;
 
 /** A place in the queue of a lock. */
-interface Place {
+interface QueuePlace {
   readonly name: Key;
   /** The command that joined the queue. */
   readonly waiter: CommandId;
@@ -171,7 +171,7 @@ function serveAcquire(exchange: HttpExchange): void {
     const queuedMs = request.waitMs === 0 ? 0 : request.waitMs + requestMs;
     const operation = { ...request, type: 'lockAcquire', waitMs: queuedMs } as const;
     write(exchange, operation, { ...writeOptions, body }, (answer, idempotency) => {
-      if (answer.type === 'lockHeld') answerHeld(exchange, name, answer);
+      if (answer.type === 'lockHeld') respondHeld(exchange, name, answer);
       else if (answer.type === 'lockQueued') {
         waitInQueue(exchange, request.waitMs, { name, waiter: answer.waiter, idempotency });
       } else throw new Error(`unexpected answer: ${answer.type}`);
@@ -179,25 +179,25 @@ function serveAcquire(exchange: HttpExchange): void {
   });
 }
 
-function answerHeld(exchange: HttpExchange, name: Key, held: HeldLock): void {
+function respondHeld(exchange: HttpExchange, name: Key, held: HeldLock): void {
   const { fence, lease, revision, ttlMs } = held;
   const json =
-    `{${jsonBytesMember('name', name)},"fence":${fence},"lease":"${lease}",` +
+    `{${jsonBytesField('name', name)},"fence":${fence},"lease":"${lease}",` +
     `"ttl":"${formatDuration(ttlMs)}"}`;
-  exchange.answerJson(201, revision, json);
+  exchange.respondJson(201, revision, json);
 }
 
-function waitInQueue(exchange: HttpExchange, waitMs: number, place: Place): void {
+function waitInQueue(exchange: HttpExchange, waitMs: number, place: QueuePlace): void {
   const { replica } = exchange.context;
   const { name, idempotency, waiter } = place;
   waitFor<HeldLock>(exchange, {
     waitMs,
     begin: (found) => replica.awaitLock(name, waiter, found),
     done: (held) => {
-      // With an idempotency key, the answer is stored before it is sent, so that a repetition gets
+      // With an idempotency key, the response is stored before it is sent, so that a repetition gets
       // it too.
       if (held === undefined || idempotency !== undefined) leaveQueue(exchange, place);
-      else answerHeld(exchange, name, held);
+      else respondHeld(exchange, name, held);
     },
     // With an idempotency key, the lock is released only if no repetition was told that it holds
     // it.
@@ -205,21 +205,21 @@ function waitInQueue(exchange: HttpExchange, waitMs: number, place: Place): void
   });
 }
 
-/** The client may get the lock at the last moment. Then the answer says so. */
-function leaveQueue(exchange: HttpExchange, place: Place): void {
+/** The client may get the lock at the last moment. Then the response says so. */
+function leaveQueue(exchange: HttpExchange, place: QueuePlace): void {
   leave(exchange, place, false, (outcome) => {
     const reply = replyOf(outcome);
-    // If several attempts with the same key are waiting, the answer to the first one is stored.
+    // If several attempts with the same key are waiting, the response to the first one is stored.
     exchange.replay(reply.replay);
     if (reply.type === 'refused') exchange.refuse(unknownOutcome('deadline'));
-    else if (reply.answer.type === 'lockHeld') answerHeld(exchange, place.name, reply.answer);
+    else if (reply.answer.type === 'lockHeld') respondHeld(exchange, place.name, reply.answer);
     else exchange.refuse(lockBusy(0));
   });
 }
 
 function leave(
   { context }: HttpExchange,
-  { name, idempotency, waiter }: Place,
+  { name, idempotency, waiter }: QueuePlace,
   givesBack: boolean,
   done: (outcome: WriteOutcome) => void = () => undefined,
 ): void {
@@ -233,11 +233,11 @@ function leave(
 function serveLockRenew(exchange: HttpExchange): void {
   onHeld(exchange, 'lockRenew', (name, fence, answer) => {
     if (answer.type !== 'leaseRenewed') throw new Error(`unexpected answer: ${answer.type}`);
-    answerFields(exchange, answer.revision, { name, fence, lease: answer.lease }, answer.ttlMs);
+    respondRenewed(exchange, answer.revision, { name, fence, lease: answer.lease }, answer.ttlMs);
   });
 }
 
-function answerFields(
+function respondRenewed(
   exchange: HttpExchange,
   revision: number,
   { fence, lease, name }: { readonly name: Key; readonly fence: number; readonly lease: number },
@@ -245,9 +245,9 @@ function answerFields(
 ): void {
   const ttl = formatDuration(ttlMs);
   const json =
-    `{${jsonBytesMember('name', name)},"fence":${fence},"lease":"${lease}","ttl":"${ttl}",` +
+    `{${jsonBytesField('name', name)},"fence":${fence},"lease":"${lease}","ttl":"${ttl}",` +
     `"remaining":"${ttl}"}`;
-  exchange.answerJson(200, revision, json);
+  exchange.respondJson(200, revision, json);
 }
 
 function serveRelease(exchange: HttpExchange): void {
@@ -255,9 +255,9 @@ function serveRelease(exchange: HttpExchange): void {
     if (answer.type !== 'leaseRevoked') throw new Error(`unexpected answer: ${answer.type}`);
     const { deleted, revision } = answer;
     const json =
-      `{${jsonBytesMember('name', name)},"fence":${fence},"deleted":${deleted},` +
+      `{${jsonBytesField('name', name)},"fence":${fence},"deleted":${deleted},` +
       `"revision":${revision}}`;
-    exchange.answerJson(200, revision, json);
+    exchange.respondJson(200, revision, json);
   });
 }
 
@@ -271,15 +271,15 @@ function serveLock(exchange: HttpExchange): void {
     const { replica } = context;
     const lock = lockOf(replica.store, name);
     const lease = lock === undefined ? undefined : leaseIn(replica, lock.lease);
-    const fields = consistencyHeaders(grant);
+    const headers = consistencyHeaders(grant);
     if (lock === undefined || lease === undefined) {
-      return exchange.refuse(lockFree(fields), grant.revision);
+      return exchange.refuse(lockFree(headers), grant.revision);
     }
     const json =
-      `{${jsonBytesMember('name', name)},"fence":${lock.fence},"lease":"${lock.lease}",` +
+      `{${jsonBytesField('name', name)},"fence":${lock.fence},"lease":"${lock.lease}",` +
       `"ttl":"${formatDuration(lease.ttlMs)}",` +
       `"remaining":"${formatDuration(remainingMs(replica, lease.untilMs))}"}`;
-    exchange.answerJson(200, grant.revision, json, fields);
+    exchange.respondJson(200, grant.revision, json, headers);
   });
 }
 

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { deleted, id, name, remaining, ttl } from '../leases/schemas.ts';
 import { closedObject, COMPONENTS, revision, ttlMs, waitMs } from '../openapi/building-blocks.ts';
-import { TRACE_MEMBER } from '../response/trace-schema.ts';
+import { TRACE_FIELD } from '../response/trace-schema.ts';
 
 const fence = z.int().min(1).describe('a number that grows with each holder of the lock');
 export const acquireLockSchema = closedObject({ ttl: ttlMs, wait: waitMs.optional() })
@@ -15,7 +15,7 @@ export const acquireLockSchema = closedObject({ ttl: ttlMs, wait: waitMs.optiona
 const heldShape = { name, fence, lease: id, ttl };
 
 export const lockAcquiredSchema = z
-  .object({ ...heldShape, ...TRACE_MEMBER })
+  .object({ ...heldShape, ...TRACE_FIELD })
   .describe('A lock that was acquired.')
   .register(COMPONENTS, { id: 'LockAcquired' });
 
@@ -25,11 +25,11 @@ export const lockSchema = z
   .register(COMPONENTS, { id: 'Lock' });
 
 export const lockRenewedSchema = z
-  .object({ ...heldShape, remaining, ...TRACE_MEMBER })
+  .object({ ...heldShape, remaining, ...TRACE_FIELD })
   .describe('A lock that was renewed.')
   .register(COMPONENTS, { id: 'LockRenewed' });
 
 export const lockReleasedSchema = z
-  .object({ name, fence, deleted, revision, ...TRACE_MEMBER })
+  .object({ name, fence, deleted, revision, ...TRACE_FIELD })
   .describe('A lock that was released.')
   .register(COMPONENTS, { id: 'LockReleased' });

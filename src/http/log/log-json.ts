@@ -2,7 +2,13 @@
 import type { LogEntry } from '../../host/api.ts';
 import { ballotOfBatch, decodeBatch } from '../../kv/batch-codec.ts';
 import { decodeCommand } from '../../kv/command-codec.ts';
-import { ADMIN, mayReadAccess, type Rules } from '../../kv/access/rules.ts';
+import {
+  ADMIN,
+  mayReadAccess,
+  mayReadKey,
+  mayReadLeases,
+  type Rules,
+} from '../../kv/access/rules.ts';
 import type { LeaseOperation } from '../../kv/leases/lease-operations.ts';
 import { isLeaseOperation } from '../../kv/leases/lease-codec.ts';
 import type { RequestedLifetime } from '../../kv/lifetime.ts';
@@ -19,11 +25,11 @@ import type {
 import { END_OF_KEYS } from '../../kv/system-records.ts';
 import type { Key } from '../../kv/key.ts';
 import { unreachable } from '../../kv/unreachable.ts';
-import { maySee } from './visible-commands.ts';
-import { jsonBytesMember, jsonKeyMember, jsonOfUtf8 } from '../request/key-encoding.ts';
+import { jsonBytesField, jsonKeyField, jsonOfUtf8 } from '../request/key-encoding.ts';
 import { formatDuration } from '../request/numbers-and-durations.ts';
-import { jsonValueMembers, valueTexts } from '../keys/item-json.ts';
+import { jsonValueFields, valueTexts } from '../keys/item-json.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
+import { mayDo } from '../../kv/access/access-check.ts';
 
 /** `,"ttl":...` or `,"lease":...` of a put, or an empty string. */
 function jsonLifetime(lifetime: RequestedLifetime | undefined): string {
@@ -32,13 +38,13 @@ function jsonLifetime(lifetime: RequestedLifetime | undefined): string {
   return `,"ttl":"${formatDuration(lifetime.ttlMs)}"`;
 }
 
-/** The members of a command about leases or locks. */
+/** The fields of a command about leases or locks. */
 function jsonLeaseOperation(operation: LeaseOperation): string {
   const op = `"op":"${operation.type}"`;
   switch (operation.type) {
     case 'leaseGrant': {
-      const wished = operation.lease === undefined ? '' : `,"lease":"${operation.lease}"`;
-      return `${op},"ttl":"${formatDuration(operation.ttlMs)}"${wished}`;
+      const requested = operation.lease === undefined ? '' : `,"lease":"${operation.lease}"`;
+      return `${op},"ttl":"${formatDuration(operation.ttlMs)}"${requested}`;
     }
     case 'leaseRenew':
     case 'leaseRevoke':
@@ -46,17 +52,17 @@ function jsonLeaseOperation(operation: LeaseOperation): string {
     case 'lockAcquire': {
       const { name, ttlMs, waitMs } = operation;
       const times = `"ttl":"${formatDuration(ttlMs)}","wait":"${formatDuration(waitMs)}"`;
-      return `${op},${jsonBytesMember('name', name)},${times}`;
+      return `${op},${jsonBytesField('name', name)},${times}`;
     }
     case 'lockLeave':
-      return `${op},${jsonBytesMember('name', operation.name)},"waiter":"${operation.waiter}"`;
+      return `${op},${jsonBytesField('name', operation.name)},"waiter":"${operation.waiter}"`;
     case 'lockRenew':
     case 'lockRelease':
-      return `${op},${jsonBytesMember('name', operation.name)}`;
+      return `${op},${jsonBytesField('name', operation.name)}`;
     case 'expire': {
       const { round, leader } = operation.ballot;
       const leases = operation.leases.map(({ lease }) => `"${lease}"`);
-      const keys = operation.keys.map(({ key }) => `{${jsonKeyMember(key)}}`);
+      const keys = operation.keys.map(({ key }) => `{${jsonKeyField(key)}}`);
       const ballot = `"ballot":{"round":${round},"leader":${leader}}`;
       return `${op},${ballot},"leases":[${leases.join(',')}],"keys":[${keys.join(',')}]`;
     }
@@ -96,8 +102,8 @@ function jsonCommand({ command }: LogEntry, rules: Rules | undefined): Texts {
         if (isHidden) return `{"id":"${id}","op":"hidden"}`;
         return [
           `{"id":"${id}",`,
-          jsonOperationMembers(operation),
-          `${jsonOnce(idempotency, by, rules)}}`,
+          jsonOperationFields(operation),
+          `${jsonIdempotency(idempotency, by, rules)}}`,
         ];
       });
       const ballot = ballotOfBatch(command.bytes);
@@ -109,12 +115,12 @@ function jsonCommand({ command }: LogEntry, rules: Rules | undefined): Texts {
   }
 }
 
-function jsonOperationMembers(operation: Operation): Texts {
+function jsonOperationFields(operation: Operation): Texts {
   if (isLeaseOperation(operation)) return jsonLeaseOperation(operation);
   switch (operation.type) {
     case 'put':
       return [
-        `"op":"put",${jsonKeyMember(operation.key)},`,
+        `"op":"put",${jsonKeyField(operation.key)},`,
         valueTexts(operation.value),
         `,"contentType":${JSON.stringify(operation.contentType)}${jsonLifetime(operation.lifetime)}`,
         jsonCondition(operation.condition),
@@ -122,14 +128,14 @@ function jsonOperationMembers(operation: Operation): Texts {
       ];
     case 'delete':
       return (
-        `"op":"delete",${jsonKeyMember(operation.key)}${jsonCondition(operation.condition)}` +
+        `"op":"delete",${jsonKeyField(operation.key)}${jsonCondition(operation.condition)}` +
         jsonWantsPrev(operation)
       );
     case 'deleteRange':
       return `"op":"deletePrefix","prefix":${jsonOfUtf8(operation.prefix)}`;
     case 'increment':
       return (
-        `"op":"incr",${jsonKeyMember(operation.key)},"incr":${operation.by}` +
+        `"op":"incr",${jsonKeyField(operation.key)},"incr":${operation.by}` +
         jsonCondition(operation.condition)
       );
     case 'transaction':
@@ -166,20 +172,20 @@ function jsonTransaction({ guards, otherwise, whenMet }: Transaction): Texts {
 
 function jsonGuard(guard: Guard): string {
   const { end, key } = guard;
-  const keys = end === undefined ? jsonKeyMember(key) : jsonRange(key, end);
+  const keys = end === undefined ? jsonKeyField(key) : jsonRange(key, end);
   if (guard.type === 'exists') return `{${keys},"exists":${guard.operand}}`;
   return `{${keys},${jsonOperand(guard)},"op":"${guard.comparison}"}`;
 }
 
 function jsonOperand(guard: Exclude<Guard, { readonly type: 'exists' }>): string {
-  if (guard.type === 'value') return jsonValueMembers(guard.operand);
+  if (guard.type === 'value') return jsonValueFields(guard.operand);
   if (guard.type !== 'lease') return `"${guard.type}":${guard.operand}`;
   return guard.operand === 0 ? '"lease":null' : `"lease":"${guard.operand}"`;
 }
 
 function jsonRange(start: Key, end: Key = END_OF_KEYS): string {
-  const bound = end === END_OF_KEYS ? '' : `,${jsonBytesMember('end', end)}`;
-  return jsonBytesMember('start', start) + bound;
+  const bound = end === END_OF_KEYS ? '' : `,${jsonBytesField('end', end)}`;
+  return jsonBytesField('start', start) + bound;
 }
 
 function jsonAction(action: Action): Texts {
@@ -187,17 +193,17 @@ function jsonAction(action: Action): Texts {
     case 'put':
       return jsonPutAction(action);
     case 'delete':
-      return `{"op":"delete",${jsonKeyMember(action.key)}${jsonWantsPrev(action)}}`;
+      return `{"op":"delete",${jsonKeyField(action.key)}${jsonWantsPrev(action)}}`;
     case 'get':
-      return `{"op":"get",${jsonKeyMember(action.key)}}`;
+      return `{"op":"get",${jsonKeyField(action.key)}}`;
     case 'deletePrefix':
-      return `{"op":"deletePrefix",${jsonBytesMember('prefix', action.prefix)}}`;
+      return `{"op":"deletePrefix",${jsonBytesField('prefix', action.prefix)}}`;
     case 'deleteKeys':
       return `{"op":"deleteRange",${jsonRange(action.start, action.end)}${jsonWantsPrev(action)}}`;
     case 'list':
       return jsonList(action);
     case 'increment':
-      return `{"op":"incr",${jsonKeyMember(action.key)},"incr":${action.by}}`;
+      return `{"op":"incr",${jsonKeyField(action.key)},"incr":${action.by}}`;
     case 'transaction':
       return ['{', jsonTransaction(action), '}'];
     default:
@@ -209,21 +215,21 @@ function jsonPutAction(put: PutAction): string {
   const content =
     put.keepValue === true
       ? '"keepValue":true'
-      : `${jsonValueMembers(put.value)},"contentType":${JSON.stringify(put.contentType)}`;
+      : `${jsonValueFields(put.value)},"contentType":${JSON.stringify(put.contentType)}`;
   const lifetime = put.keepLifetime === true ? ',"keepLifetime":true' : jsonLifetime(put.lifetime);
-  return `{"op":"put",${jsonKeyMember(put.key)},${content}${lifetime}${jsonWantsPrev(put)}}`;
+  return `{"op":"put",${jsonKeyField(put.key)},${content}${lifetime}${jsonWantsPrev(put)}}`;
 }
 
 function jsonList(list: List): string {
   const { count, end, filter, keysOnly, limit, order, start, withoutValues } = list;
-  const members = [
+  const fields = [
     `"op":"list",${jsonRange(start, end)},"limit":${limit},"keys":${keysOnly}`,
     ...(count === true ? ['"count":true'] : []),
     ...(withoutValues === true ? ['"withoutValues":true'] : []),
     ...(order === undefined ? [] : [`"order":"${order.by}","descending":${order.descending}`]),
     ...Object.entries(filter ?? {}).flatMap(([name, at]) => (at === 0 ? [] : [`"${name}":${at}`])),
   ];
-  return `{${members.join(',')}}`;
+  return `{${fields.join(',')}}`;
 }
 
 function jsonWantsPrev({ prev }: { readonly prev?: boolean }): string {
@@ -234,7 +240,7 @@ function jsonWantsPrev({ prev }: { readonly prev?: boolean }): string {
  * The stored key of a token begins with its name (request/write.ts), which not everybody may read.
  * While access control was off, a command did not say whether it came with a token.
  */
-function jsonOnce(
+function jsonIdempotency(
   idempotency: IdempotencyKey | undefined,
   by: Sender | undefined,
   rules: Rules | undefined,
@@ -249,4 +255,33 @@ function jsonOnce(
 
 function jsonCondition(condition: Condition | undefined): string {
   return condition === undefined ? '' : `,"condition":${JSON.stringify(condition)}`;
+}
+
+/** Whether the rules allow to read everything that the operation contains. */
+function maySee(rules: Rules, operation: Operation): boolean {
+  if (operation.type === 'accessBegin') return mayReadAccess(rules);
+  if (operation.type === 'expire') {
+    return mayReadLeases(rules) && operation.keys.every(({ key }) => mayReadKey(rules, key));
+  }
+  if (operation.type === 'transaction' && !maySeeEmptyRanges(rules, operation)) return false;
+  return mayDo(asWrites(rules), { operation });
+}
+
+/** Everybody may use a range without keys, but its bounds can be the names of hidden keys. */
+function maySeeEmptyRanges(rules: Rules, transaction: Transaction): boolean {
+  const { guards, otherwise = [], whenMet } = transaction;
+  const mayName = (start: Key, end: Key | undefined): boolean =>
+    end === undefined || start < end || (mayReadKey(rules, start) && mayReadKey(rules, end));
+  return (
+    guards.every(({ end, key }) => mayName(key, end)) &&
+    [...whenMet, ...otherwise].every((action) => {
+      if (action.type === 'transaction') return maySeeEmptyRanges(rules, action);
+      return !('start' in action) || mayName(action.start, action.end);
+    })
+  );
+}
+
+/** Whoever may read something may see how it was written. */
+function asWrites(rules: Rules): Rules {
+  return rules.map((rule) => ({ ...rule, allow: 'write' }));
 }

@@ -10,7 +10,7 @@ import { parseWhole } from '../request/numbers-and-durations.ts';
 import { invalid, MAX_WHOLE, parseQuery } from '../request/query.ts';
 import { quoteBytes } from '../request/quoting.ts';
 import { logEntrySchema, logPageSchema } from './schemas.ts';
-import { answerTexts, readPageWhenRoom } from '../response/room.ts';
+import { respondInPieces, readPageWhenRoom } from '../response/room.ts';
 import { withCommas } from '../response/json-pieces.ts';
 import { jsonLogEntry } from './log-json.ts';
 import { OF_LOCAL_READ, type PathParameter, type RouteSpec } from '../route-spec.ts';
@@ -34,7 +34,7 @@ const LOG = {
   tag: 'Log',
   summary: 'Read the log',
   about:
-    'Slots of the log as this replica has them: at most `logItems` in one answer. `from` ' +
+    'Slots of the log as this replica has them: at most `logItems` in one response. `from` ' +
     'and `to` are inclusive.',
   access: 'readCluster',
   query: {
@@ -51,8 +51,8 @@ const LOG = {
       about: 'The last slot; by default, the newest that is chosen.',
     },
   },
-  fields: [],
-  answers: {
+  headers: [],
+  responses: {
     200: {
       about: 'The slots.',
       content: { 'application/json': { type: 'json', schema: logPageSchema } },
@@ -70,8 +70,8 @@ const SLOT = {
   access: 'readCluster',
   pathParameter: SLOT_IN_PATH,
   query: {},
-  fields: [],
-  answers: {
+  headers: [],
+  responses: {
     200: {
       about: 'The slot.',
       content: { 'application/json': { type: 'json', schema: logEntrySchema } },
@@ -92,7 +92,7 @@ function serveLog(exchange: HttpExchange): void {
     const next = last !== undefined && last < range.to ? last + 1 : null;
     const rules = exchange.caller.rules;
     const items = withCommas(entries, (entry) => jsonLogEntry(entry, rules));
-    answerTexts(exchange, exchange.context.replica.store.revision, [
+    respondInPieces(exchange, exchange.context.replica.store.revision, [
       '{"items":[',
       items,
       `],"next":${next}}`,
@@ -112,7 +112,7 @@ function serveSlot(exchange: HttpExchange): void {
         new Problem('slot_not_found', `this replica has accepted nothing in slot ${slot}`),
       );
     } else {
-      answerTexts(exchange, context.replica.store.revision, jsonLogEntry(entry, caller.rules));
+      respondInPieces(exchange, context.replica.store.revision, jsonLogEntry(entry, caller.rules));
     }
   });
 }

@@ -1,5 +1,5 @@
 /**
- * Building blocks for the schemas of requests and answers. A rule about several members is defined
+ * Building blocks for the schemas of requests and responses. A rule about several fields is defined
  * once, both as a check and as JSON Schema.
  */
 import { z } from 'zod';
@@ -31,7 +31,7 @@ export const ballot = z
   .object({ round: z.int().min(0), leader: replicaId })
   .describe('an attempt to lead; ballots are ordered by round, then by leader');
 
-/** An object in a request. Unknown members are refused. */
+/** An object in a request. Unknown fields are refused. */
 export function closedObject<Shape extends z.ZodRawShape>(
   shape: Shape,
 ): z.ZodObject<Shape, z.core.$strict> {
@@ -102,7 +102,7 @@ export function notWith(name: string, ...others: readonly string[]): Rule {
   };
 }
 
-/** `breach` says what is wrong if the object has none of the members. */
+/** `breach` says what is wrong if the object has none of the fields. */
 export function atLeastOne(names: readonly string[], breach: string): Rule {
   return {
     breach: (value) => (countOf(value, names) === 0 ? breach : undefined),
@@ -128,7 +128,7 @@ function inBackticks(name: string): string {
 
 export const LEASE_ID = '^[1-9]\\d{0,15}$';
 
-/** A duration in an answer. */
+/** A duration in a response. */
 export const durationText = z.string().meta({ pattern: '^\\d+(ms|s)$', description: 'a duration' });
 
 interface TextRule {

@@ -1,11 +1,11 @@
 /** The components of `/openapi.json`: schemas, headers, and parameters that are headers. */
 import { z } from 'zod';
-import { ANSWER_FIELDS, type AnswerField, REQUEST_FIELDS } from './header-fields.ts';
+import { RESPONSE_HEADERS, type ResponseHeader, REQUEST_HEADERS } from './headers.ts';
 import type { HeaderJson, Json, ParameterJson, RefJson } from './openapi-types.ts';
 import { COMPONENTS } from './building-blocks.ts';
 
 /**
- * Objects in answers may get more members in later versions, so their schemas stay open. Those in
+ * Objects in responses may get more fields in later versions, so their schemas stay open. Those in
  * requests are closed.
  */
 function jsonSchemas(): Readonly<Record<string, Json>> {
@@ -32,20 +32,20 @@ export function refOf(schema: z.ZodType): RefJson {
 /** Each header has two components: one that is always present, and one that is optional. */
 function headers(): Readonly<Record<string, HeaderJson>> {
   return Object.fromEntries(
-    Object.entries(ANSWER_FIELDS).flatMap(([name, { about: description, schema }]) => [
+    Object.entries(RESPONSE_HEADERS).flatMap(([name, { about: description, schema }]) => [
       [name, { description, required: true, schema }],
       [`Optional-${name}`, { description, required: false, schema }],
     ]),
   );
 }
 
-export function headerRef(name: AnswerField, isRequired: boolean): RefJson {
+export function headerRef(name: ResponseHeader, isRequired: boolean): RefJson {
   return { $ref: `#/components/headers/${isRequired ? name : `Optional-${name}`}` };
 }
 
 function headerParameters(): Readonly<Record<string, ParameterJson>> {
   return Object.fromEntries(
-    Object.entries(REQUEST_FIELDS).map(([name, { about: description, schema }]) => [
+    Object.entries(REQUEST_HEADERS).map(([name, { about: description, schema }]) => [
       name,
       { name, in: 'header', required: false, description, schema },
     ]),

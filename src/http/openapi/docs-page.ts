@@ -63,7 +63,7 @@ interface Listed {
   readonly path: string;
   readonly method: string;
   readonly operation: OperationJson;
-  /** For a GET: the other methods that return a part of the same answer. */
+  /** For a GET: the other methods that return a part of the same response. */
   readonly alike: readonly string[];
 }
 
@@ -135,8 +135,8 @@ ${prose(description)}${prose(alike.map((one) => ALIKE[one]).join(' '))}
 <pre><code>${escapeHtml(source)}</code></pre>
 ${parametersOf(parameters.flatMap((one) => resolve(one) ?? []))}
 ${requestBody === undefined ? '' : `<h4>Body</h4>${prose(requestBody.description)}${contentOf(requestBody.content)}`}
-<h4>Answers</h4>
-${Object.entries(responses).map(answer).join('\n')}
+<h4>Responses</h4>
+${Object.entries(responses).map(response).join('\n')}
 </section>`;
 }
 
@@ -164,7 +164,7 @@ function isJson(value: unknown): value is Json {
   return typeof value === 'object' && value !== null;
 }
 
-function answer([status, { content, description, headers }]: [string, ResponseJson]): string {
+function response([status, { content, description, headers }]: [string, ResponseJson]): string {
   const [first = '', ...rest] = description.split('\n\n');
   const names = Object.entries(headers).map(([name, header]) =>
     header.$ref.includes('/Optional-') ? `(${code(name)})` : code(name),

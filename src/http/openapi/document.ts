@@ -20,7 +20,7 @@ import { kindOf, PROBLEM_TYPE, type ProblemCode } from '../problem.ts';
 import { DURATION_PATTERN } from '../request/numbers-and-durations.ts';
 import { problemSchema } from './problem-schema.ts';
 import { headerRef, makeComponents, refOf } from './components.ts';
-import { type AnswerField, COMMON_FIELDS, LEADER_FIELD, PRIVATE_FIELDS } from './header-fields.ts';
+import { type ResponseHeader, COMMON_HEADERS, LEADER_HEADER, PRIVATE_HEADERS } from './headers.ts';
 import type {
   BodyJson,
   ContentJson,
@@ -52,17 +52,17 @@ const TAGS: Readonly<Record<Tag, string>> = {
 const ABOUT = `A strongly consistent, replicated key-value server on Multi-Paxos.
 
 You can send any request to any replica. Values are raw bytes, in and out. An error is
-\`application/problem+json\` with a \`code\` and two members that tell a program what to do: \`outcome\`
+\`application/problem+json\` with a \`code\` and two fields that tell a program what to do: \`outcome\`
 says whether the write was applied (\`not_applied\`, \`applied\` or \`unknown\`), and \`retryable\` whether
 the same request may succeed if you send it again. After a 503, nothing was done. After a 504, the write
 may have been applied, or may still be. An unknown path is a 404 (\`route_not_found\`), and a method that
-the path does not support is a 405 with \`Allow\`. Input that is not valid HTTP/1.1 is answered with 400,
+the path does not support is a 405 with \`Allow\`. Input that is not valid HTTP/1.1 is refused with 400,
 408 or 431, whatever its path.
 
 If the cluster has access control, requests need a token, except those for the status and for this page:
 \`Authorization: Bearer TOKEN\`. Each request below names the right that it needs.
 
-Unknown or repeated query parameters are refused, and so are unknown or repeated members of JSON.`;
+Unknown or repeated query parameters are refused, and so are unknown or repeated fields of JSON.`;
 
 export function describeApi(
   routes: readonly Route[],
@@ -186,7 +186,7 @@ export function parametersOf(
     schema: schemaOf(parameter, limits),
   }));
   // OpenAPI does not allow Accept and Content-Type as parameters.
-  const inHeader = spec.fields
+  const inHeader = spec.headers
     .filter((name) => name !== 'Accept' && name !== 'Content-Type')
     .map((name) => ({ $ref: `#/components/parameters/${name}` }));
   return [...inPath, ...inQuery, ...inHeader];
@@ -231,7 +231,7 @@ export function bodyOf(body: RequestBody, limits: HttpLimits): BodyJson {
 /** The example as a line for a shell. */
 function curlOf(method: Method, path: string, { example }: RouteSpec): string {
   const parts = ['curl --fail', ...verbOf(method, example)];
-  for (const [name, value] of Object.entries(example.fields ?? {})) {
+  for (const [name, value] of Object.entries(example.headers ?? {})) {
     parts.push(`-H '${name}: ${value}'`);
   }
   if (example.body !== undefined) parts.push(`-d '${example.body}'`);
@@ -251,11 +251,11 @@ export function exampleTarget(path: string, { query = '', rest = '' }: Example):
 
 const REDIRECT: ResponseSpec = {
   about: 'With `Prefer: redirect`, a follower redirects to the leader.',
-  fields: ['Location', 'Preference-Applied', 'Vary'],
+  headers: ['Location', 'Preference-Applied', 'Vary'],
 };
 
 /** What a problem with this status means, and the headers that it always has. */
-const STATUSES: Readonly<Record<number, readonly [about: string, ...fields: AnswerField[]]>> = {
+const STATUSES: Readonly<Record<number, readonly [about: string, ...headers: ResponseHeader[]]>> = {
   400: ['The request is invalid'],
   401: ['The request needs a valid token', 'WWW-Authenticate'],
   403: ['The token does not allow the request'],
@@ -278,19 +278,19 @@ const STATUSES: Readonly<Record<number, readonly [about: string, ...fields: Answ
   507: ['Nothing was done: the disks are nearly full'],
 };
 
-/** The headers that answers of all routes have. */
-interface SharedFields {
-  readonly always: readonly AnswerField[];
-  readonly sometimes: readonly AnswerField[];
+/** The headers that responses of all routes have. */
+interface SharedHeaders {
+  readonly always: readonly ResponseHeader[];
+  readonly sometimes: readonly ResponseHeader[];
 }
 
-const OF_ALL: SharedFields = { always: COMMON_FIELDS, sometimes: [LEADER_FIELD] };
+const OF_ALL: SharedHeaders = { always: COMMON_HEADERS, sometimes: [LEADER_HEADER] };
 /** Without a token, nobody learns the revision and the leader. */
-const OF_PUBLIC: SharedFields = {
-  always: PRIVATE_FIELDS,
-  sometimes: ['Synod-Revision', LEADER_FIELD],
+const OF_PUBLIC: SharedHeaders = {
+  always: PRIVATE_HEADERS,
+  sometimes: ['Synod-Revision', LEADER_HEADER],
 };
-const OF_REFUSED: SharedFields = { always: PRIVATE_FIELDS, sometimes: [] };
+const OF_REFUSED: SharedHeaders = { always: PRIVATE_HEADERS, sometimes: [] };
 
 /** Refusals because of the token or the host. */
 const ACCESS_STATUSES: ReadonlySet<number> = new Set([401, 403, 421, 429]);
@@ -299,30 +299,30 @@ type Responses = Readonly<Record<string, ResponseJson>>;
 
 function responsesOf(route: Route): Responses {
   const { method, spec } = route;
-  const isRedirected = spec.fields.includes('Prefer');
-  const isWrite = spec.fields.includes('Idempotency-Key');
-  const more: readonly AnswerField[] = isWrite ? ['Idempotency-Replayed', 'Server-Timing'] : [];
-  const answers: Readonly<Record<number, ResponseSpec>> = {
-    ...spec.answers,
+  const isRedirected = spec.headers.includes('Prefer');
+  const isWrite = spec.headers.includes('Idempotency-Key');
+  const more: readonly ResponseHeader[] = isWrite ? ['Idempotency-Replayed', 'Server-Timing'] : [];
+  const specs: Readonly<Record<number, ResponseSpec>> = {
+    ...spec.responses,
     ...(isRedirected ? { 307: REDIRECT } : {}),
   };
   const shared = isPublic(spec.access) ? OF_PUBLIC : OF_ALL;
   const responses: Record<string, ResponseJson> = {};
-  for (const [status, answer] of Object.entries(answers)) {
-    const optional = [...more, ...(answer.optionalFields ?? [])];
-    const { fields = [] } = answer;
-    const named = method === 'OPTIONS' ? ([...fields, 'Allow'] as const) : fields;
+  for (const [status, response] of Object.entries(specs)) {
+    const optional = [...more, ...(response.optionalHeaders ?? [])];
+    const { headers = [] } = response;
+    const named = method === 'OPTIONS' ? ([...headers, 'Allow'] as const) : headers;
     const hasBody = method !== 'HEAD' && method !== 'OPTIONS';
     responses[status] = {
-      description: answer.about,
+      description: response.about,
       headers: headersOf(named, optional, shared),
-      ...(hasBody ? contentOf(answer.content) : {}),
+      ...(hasBody ? contentOf(response.content) : {}),
     };
   }
   const problems = [...spec.problems, ...accessProblems(route)];
   for (const [status, codes] of byStatus(problems)) {
     const isPrivate = ACCESS_STATUSES.has(status);
-    const optional = isPrivate ? [] : [...more, ...(spec.problemFields?.[status] ?? [])];
+    const optional = isPrivate ? [] : [...more, ...(spec.problemHeaders?.[status] ?? [])];
     const kind = { method, optional, shared: isPrivate ? OF_REFUSED : shared };
     responses[status] = problemResponse(status, codes, kind);
   }
@@ -340,8 +340,8 @@ function byStatus(codes: readonly ProblemCode[]): ReadonlyMap<number, readonly P
 
 interface ProblemKind {
   readonly method?: Method;
-  readonly optional?: readonly AnswerField[];
-  readonly shared?: SharedFields;
+  readonly optional?: readonly ResponseHeader[];
+  readonly shared?: SharedHeaders;
 }
 
 function problemResponse(
@@ -349,24 +349,24 @@ function problemResponse(
   codes: readonly ProblemCode[],
   { method, optional = [], shared }: ProblemKind = {},
 ): ResponseJson {
-  const [about = '', ...fields] = STATUSES[status] ?? [];
+  const [about = '', ...headers] = STATUSES[status] ?? [];
   if (about === '') throw new Error(`status ${status} is not described`);
   const list = codes.map((code) => `- \`${code}\`: ${kindOf(code)[1]}.`).join('\n');
   const schema = { ...refOf(problemSchema), properties: { code: { enum: codes } } };
   const content = { [PROBLEM_TYPE]: { schema } };
   return {
     description: `${about}.\n\n${list}`,
-    headers: headersOf(fields, optional, shared),
+    headers: headersOf(headers, optional, shared),
     ...(method === 'HEAD' ? {} : { content }),
   };
 }
 
 function headersOf(
-  fields: readonly AnswerField[],
-  optional: readonly AnswerField[],
-  shared: SharedFields = OF_ALL,
+  headers: readonly ResponseHeader[],
+  optional: readonly ResponseHeader[],
+  shared: SharedHeaders = OF_ALL,
 ): Readonly<Record<string, RefJson>> {
-  const always = [...shared.always, ...fields];
+  const always = [...shared.always, ...headers];
   const names = [...always, ...shared.sometimes, ...optional];
   return Object.fromEntries(names.map((name) => [name, headerRef(name, always.includes(name))]));
 }

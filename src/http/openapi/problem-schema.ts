@@ -1,11 +1,11 @@
 /** The JSON of a problem (problem.ts). */
 import { z } from 'zod';
 import { COMPONENTS, revision, slot } from './building-blocks.ts';
-import { TRACE_MEMBER } from '../response/trace-schema.ts';
+import { TRACE_FIELD } from '../response/trace-schema.ts';
 
 const whole = z.int().min(0);
 
-/** Includes the members that only some problems have. */
+/** Includes the fields that only some problems have. */
 export const problemSchema = z
   .object({
     type: z.string().meta({ pattern: '^urn:synod:problem:' }),
@@ -43,7 +43,7 @@ export const problemSchema = z
     oldestSlot: slot.optional().describe('the oldest slot that is kept'),
     reasons: z.array(z.string()).optional().describe('why the replica is not ready'),
     warnings: z.array(z.string()).optional(),
-    ...TRACE_MEMBER,
+    ...TRACE_FIELD,
   })
   .describe(
     'Why a request failed (RFC 9457), and whether the write may have been applied all the same.',

@@ -119,7 +119,7 @@ export function expectNoInput(exchange: HttpExchange): void {
 }
 
 /**
- * Call this if a request has no body. Otherwise Node starts to read it after the answer, to discard
+ * Call this if a request has no body. Otherwise Node starts to read it after the response, to discard
  * what is left of it, and does not notice earlier that there is nothing.
  */
 export function skipBody({ request }: HttpExchange): void {
@@ -129,7 +129,7 @@ export function skipBody({ request }: HttpExchange): void {
 const JSON_TYPE = /^application\/json[ \t]*(?:;[ \t]*charset="?utf-8"?[ \t]*)?$/i;
 
 /** For a body with limits of its own. */
-type JsonBounds = BodyLimit & { readonly members: number };
+type JsonBounds = BodyLimit & { readonly fields: number };
 
 /**
  * Calls `done` with what the schema made of the body; not at all if the request was refused. `done`
@@ -147,7 +147,7 @@ export function readJson<Schema extends z.ZodType>(
   }
   const { limits } = context;
   readBody(exchange, bounds ?? { name: 'jsonBytes', maxBytes: limits.jsonBytes }, (body) => {
-    const jsonMembers = bounds?.members ?? limits.jsonMembers;
+    const jsonMembers = bounds?.fields ?? limits.jsonMembers;
     const steps = checkJson(body, schema, { jsonDepth: limits.jsonDepth, jsonMembers });
     const step = (): void => {
       const next = steps.next();
@@ -186,15 +186,15 @@ type Issue = z.core.$ZodIssue;
 const GENERIC = /^(?:Invalid|Too|Unrecognized)/;
 
 /**
- * Describes the first issue that a schema found: which member is wrong, what it must be, and what
- * it is. Messages from `schemas/` follow the name of the member.
+ * Describes the first issue that a schema found: which field is wrong, what it must be, and what
+ * it is. Messages of our own follow the name of the field.
  */
 export function describeIssue(issue: Issue): string {
-  const place = placeOf(issue.path);
+  const place = fieldPathOf(issue.path);
   const subject = place === '' ? 'the body' : quoteName(place);
   switch (issue.code) {
     case 'unrecognized_keys':
-      return describeUnknownMembers(issue.keys, subject, issue.message);
+      return describeUnknownFields(issue.keys, subject, issue.message);
     case 'invalid_union':
       return describeUnion(issue, subject);
     case 'invalid_type': {
@@ -225,7 +225,7 @@ const TYPES: Readonly<Record<string, string>> = {
 };
 
 /** `['then', 2, 'key']` becomes `then[2].key`. */
-function placeOf(path: readonly PropertyKey[]): string {
+function fieldPathOf(path: readonly PropertyKey[]): string {
   let place = '';
   for (const step of path) {
     if (typeof step === 'number') place += `[${step}]`;
@@ -234,14 +234,14 @@ function placeOf(path: readonly PropertyKey[]): string {
   return place;
 }
 
-/** `known` lists the members that exist. */
-function describeUnknownMembers(names: readonly string[], subject: string, known: string): string {
-  const what = names.length === 1 ? 'is not a member' : 'are not members';
+/** `known` lists the fields that exist. */
+function describeUnknownFields(names: readonly string[], subject: string, known: string): string {
+  const what = names.length === 1 ? 'is not a field' : 'are not fields';
   return `${names.map((name) => quoteName(name)).join(', ')} ${what} of ${subject} (${known})`;
 }
 
 /**
- * For a union of objects that one member tells apart. `message` lists the values of that member.
+ * For a union of objects that one field tells apart. `message` lists the values of that field.
  */
 function describeUnion({ input, message, path }: Issue, subject: string): string {
   const name = path.at(-1);

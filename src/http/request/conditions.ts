@@ -15,8 +15,8 @@ const TAG = /[ \t]*(?:(W\/)?"([\x21\x23-\x7e\x80-\xff]*)"[ \t]*)?(?:,|$)/y;
  * `weakMatches` selects the weak comparison, which `If-None-Match` uses. In the strong one, a weak
  * tag never matches.
  */
-function parseTags(field: string, weakMatches: boolean, maxTags: number): Revisions {
-  const text = field.trim();
+function parseTags(header: string, weakMatches: boolean, maxTags: number): Revisions {
+  const text = header.trim();
   if (text === '*') return '*';
   const revisions: number[] = [];
   let tags = 0;
@@ -67,7 +67,7 @@ function tooManyTags(max: number): Problem {
 export function checkConditionsSupported({ headers, route: { method, spec } }: HttpExchange): void {
   if (SAFE_METHODS.has(method)) return;
   const { fence, idempotencyKey, ifMatch, ifNoneMatch } = headers;
-  const known = spec.fields;
+  const known = spec.headers;
   if (ifMatch !== undefined && !known.includes('If-Match')) throw notAboutOneKey('If-Match');
   if (ifNoneMatch !== undefined && !known.includes('If-None-Match'))
     throw notAboutOneKey('If-None-Match');

@@ -31,27 +31,27 @@ export function parseReadOptions(
   }
   const deadlineMs = query.deadlineMs();
   const maxStalenessMs = parseMaxStaleness(exchange.headers.maxStaleness);
-  const field = exchange.headers.minRevision;
+  const header = exchange.headers.minRevision;
   const requiresLeader = prefersLeader(exchange);
-  if (field === undefined) return { consistency, deadlineMs, maxStalenessMs, requiresLeader };
-  const minRevision = parseWhole(field);
+  if (header === undefined) return { consistency, deadlineMs, maxStalenessMs, requiresLeader };
+  const minRevision = parseWhole(header);
   if (minRevision === undefined) {
     throw new Problem(
       'invalid_header',
-      wrongHeader('Min-Revision', 'a revision such as 17', field),
+      wrongHeader('Min-Revision', 'a revision such as 17', header),
     );
   }
   return { consistency, deadlineMs, maxStalenessMs, requiresLeader, minRevision };
 }
 
 /** Infinite if the header is absent. */
-function parseMaxStaleness(field: string | undefined): number {
-  if (field === undefined) return Number.POSITIVE_INFINITY;
-  const ms = parseDuration(field);
+function parseMaxStaleness(header: string | undefined): number {
+  if (header === undefined) return Number.POSITIVE_INFINITY;
+  const ms = parseDuration(header);
   if (ms !== undefined) return ms;
   throw new Problem(
     'invalid_header',
-    wrongHeader('Max-Staleness', 'a duration such as 500ms or 2s', field),
+    wrongHeader('Max-Staleness', 'a duration such as 500ms or 2s', header),
   );
 }
 
@@ -103,12 +103,12 @@ export function consistencyHeaders({
   consistency,
   stalenessMs,
 }: Pick<Granted, 'consistency' | 'stalenessMs'>): string[] {
-  const fields = ['Synod-Consistency', consistency];
+  const headers = ['Synod-Consistency', consistency];
   if (consistency === 'local') {
     const isKnown = Number.isFinite(stalenessMs);
-    fields.push('Synod-Staleness', isKnown ? `${Math.ceil(stalenessMs)}ms` : 'unknown');
+    headers.push('Synod-Staleness', isKnown ? `${Math.ceil(stalenessMs)}ms` : 'unknown');
   }
-  return fields;
+  return headers;
 }
 
 function tooStale({ stalenessMs }: Granted): Problem {

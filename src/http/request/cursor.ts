@@ -44,7 +44,7 @@ export function parseCursor(
   if (revision === undefined || next === undefined) {
     throw new Problem(
       'invalid_cursor',
-      '`cursor` must be the `next` value of an earlier answer, unchanged',
+      '`cursor` must be the `next` value of an earlier response, unchanged',
     );
   }
   if (match?.[2] !== digest) {

@@ -85,10 +85,10 @@ type RequestHead = Pick<IncomingMessage, 'httpVersion' | 'method' | 'rawHeaders'
 
 export function scanHeaders(
   { httpVersion, method, rawHeaders: raw }: RequestHead,
-  maxFields: number,
+  maxHeaders: number,
 ): RequestHeaders {
-  if (raw.length > 2 * maxFields) {
-    throw tooLarge('headers_too_large', 'headerFields', maxFields, raw.length / 2);
+  if (raw.length > 2 * maxHeaders) {
+    throw tooLarge('headers_too_large', 'headerFields', maxHeaders, raw.length / 2);
   }
   const isWrite = method !== undefined && !SAFE_METHODS.has(method);
   const headers = noHeaders();
@@ -299,4 +299,18 @@ export const MEDIA_TYPE_PATTERN = MEDIA_TYPE.source;
 
 export function isMediaType(text: string): boolean {
   return MEDIA_TYPE.test(text);
+}
+
+const BEARER = /^Bearer +([\x21-\x7e]+) *$/i;
+
+/** The token in `Authorization`. A request with two tokens could mean either, so it has none. */
+export function bearerOf({ headers, rawHeaders }: IncomingMessage): string | undefined {
+  if (headers.authorization === undefined) return undefined;
+  let found: string | undefined;
+  for (let at = 0; at < rawHeaders.length; at += 2) {
+    if (rawHeaders[at]?.toLowerCase() !== 'authorization') continue;
+    if (found !== undefined) return undefined;
+    found = rawHeaders[at + 1] ?? '';
+  }
+  return found === undefined ? undefined : BEARER.exec(found)?.[1];
 }

@@ -51,15 +51,15 @@ export function jsonOfUtf8(bytes: string): string {
   return JSON.stringify(Buffer.from(bytes, 'latin1').toString('utf8'));
 }
 
-/** The key as a member: `"key":...` or, if it is not UTF-8, `"key64":...`. */
-export function jsonKeyMember(key: string): string {
+/** The key as a field: `"key":...` or, if it is not UTF-8, `"key64":...`. */
+export function jsonKeyField(key: string): string {
   if (PLAIN.test(key)) return `"key":"${key}"`;
   if (isUtf8Bytes(key)) return `"key":${jsonOfUtf8(key)}`;
   return `"key64":"${Buffer.from(key, 'latin1').toString('base64url')}"`;
 }
 
-/** Any byte string as a member. The name ends in `64` if the bytes are not UTF-8. */
-export function jsonBytesMember(name: string, bytes: string): string {
+/** Any byte string as a field. The name ends in `64` if the bytes are not UTF-8. */
+export function jsonBytesField(name: string, bytes: string): string {
   if (isUtf8Bytes(bytes)) return `"${name}":${jsonOfUtf8(bytes)}`;
   return `"${name}64":"${Buffer.from(bytes, 'latin1').toString('base64url')}"`;
 }
@@ -71,7 +71,7 @@ export function isAscii(text: string): boolean {
 
 /** The key alone, for lists with `keys`: a string or, if it is not UTF-8, an object. */
 export function jsonKey(key: string): string {
-  return isUtf8Bytes(key) ? jsonOfUtf8(key) : `{${jsonKeyMember(key)}}`;
+  return isUtf8Bytes(key) ? jsonOfUtf8(key) : `{${jsonKeyField(key)}}`;
 }
 
 const BASE64URL = /^[A-Za-z0-9_-]+$/;

@@ -21,7 +21,7 @@ export function redirectsToLeader(exchange: HttpExchange): boolean {
   const leader = context.replica.leader();
   if (leader === undefined || leader.id === context.replica.replicaId) return false;
   const location = leader.clientUrl.replace(/\/$/, '') + target.origin;
-  exchange.answer(
+  exchange.respond(
     307,
     context.replica.store.revision,
     ['Location', location, 'Preference-Applied', 'redirect', 'Vary', 'Prefer'],

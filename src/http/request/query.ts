@@ -19,7 +19,7 @@ export const TIMEOUT = {
 
 const TRACE = {
   type: 'flag',
-  about: 'Adds `trace` and `Server-Timing` to the answer: what happened to the write, and when.',
+  about: 'Adds `trace` and `Server-Timing` to the response: what happened to the write, and when.',
 } as const satisfies Parameter;
 
 /** For every write. */
@@ -43,7 +43,7 @@ export const PREFIX = {
 
 export const DRY_RUN = {
   type: 'flag',
-  about: 'Changes nothing; the answer shows the voters and quorums before and after the change.',
+  about: 'Changes nothing; the response shows the voters and quorums before and after the change.',
 } as const satisfies Parameter;
 
 export const REVISION = {
@@ -57,7 +57,7 @@ export const LIMIT = {
   type: 'whole',
   min: 1,
   max: 'listItems',
-  about: 'The most entries in one answer; `listItemsByDefault` unless given.',
+  about: 'The most entries in one response; `listItemsByDefault` unless given.',
 } as const satisfies Parameter;
 
 export const CURSOR = {
@@ -67,7 +67,7 @@ export const CURSOR = {
 
 export const PREV = {
   type: 'flag',
-  about: 'Adds `prev` to the answer: what the key had before, or null.',
+  about: 'Adds `prev` to the response: what the key had before, or null.',
 } as const satisfies Parameter;
 
 /** The values are those of `ReadOptions`. */
@@ -140,7 +140,7 @@ export class Query<Name extends string = string> {
   #boundsOf(name: Name): readonly [min: number, max: number] {
     const parameter = this.#table[name];
     if (parameter?.type !== 'whole') {
-      throw new Error(`${name} is no whole number in the table of its route`);
+      throw new Error(`${name} is not a whole number in the table of its route`);
     }
     const { min, max } = parameter;
     return [min, typeof max === 'number' ? max : this.#limits[max]];

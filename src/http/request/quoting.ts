@@ -6,7 +6,7 @@ function shortened(text: string): string {
   return text.length > MOST_CHARS ? `${text.slice(0, MOST_CHARS)}...` : text;
 }
 
-/** The name of a member, a parameter or a header. */
+/** The name of a field, a parameter or a header. */
 export function quoteName(name: string): string {
   return `\`${shortened(name)}\``;
 }

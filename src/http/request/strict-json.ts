@@ -1,7 +1,7 @@
 /**
- * A strict JSON parser for request bodies. Unlike JSON.parse, it refuses repeated members, half
+ * A strict JSON parser for request bodies. Unlike JSON.parse, it refuses repeated fields, half
  * surrogate pairs, whole numbers that are too large to be exact, and text that is too deep or has
- * too many members.
+ * too many fields.
  *
  * JSON.parse makes the value, several times as fast as code of our own could. What it does not
  * check is checked by counting. If the counts do not rule out that something is wrong, `JsonChecker`
@@ -27,7 +27,7 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 /** UTF-8 has no surrogates, so they can only come from such an escape. */
 const SURROGATE_ESCAPE = /\\u[dD][89a-fA-F]/;
 
-/** Returns what JSON.parse does, or throws a problem. In particular, `__proto__` is a member like any other. */
+/** Returns what JSON.parse does, or throws a problem. `__proto__` is a field like any other. */
 export function parseJson(bytes: Uint8Array, limits: JsonLimits): unknown {
   return runToEnd(parseJsonInSteps(bytes, limits));
 }
@@ -43,7 +43,7 @@ export function* parseJsonInSteps(bytes: Uint8Array, limits: JsonLimits): Steps<
   const value = names === undefined ? undefined : parsed(text);
   yield;
   const isStrict =
-    value !== undefined && countMembers(value) === names && !SURROGATE_ESCAPE.test(text);
+    value !== undefined && countFields(value) === names && !SURROGATE_ESCAPE.test(text);
   if (isStrict) return value;
   yield;
   try {
@@ -70,13 +70,13 @@ const RUN = /[^",:[\]{}]+/y;
 const RUN_CHARS = 256;
 
 /**
- * The number of members in all objects, counted before anything is made of the text. `undefined` if
+ * The number of fields in all objects, counted before anything is made of the text. `undefined` if
  * the text may be beyond the limits.
  */
 function countNames(text: string, { jsonDepth, jsonMembers }: JsonLimits): number | undefined {
   let names = 0;
   let depth = 0;
-  /** At least the number of members and elements. */
+  /** At least the number of fields and elements. */
   let parts = 0;
   for (let at = 0; at < text.length; at += 1) {
     const code = text.charCodeAt(at);
@@ -119,13 +119,13 @@ function endOfString(text: string, from: number): number {
   return text.length;
 }
 
-/** The number of members in all objects. `NaN` if a number is not exact. */
-function countMembers(value: unknown): number {
+/** The number of fields in all objects. `NaN` if a number is not exact. */
+function countFields(value: unknown): number {
   if (typeof value === 'number') return isExact(value) ? 0 : Number.NaN;
   if (typeof value !== 'object' || value === null) return 0;
-  const members: readonly unknown[] = Object.values(value);
-  let count = Array.isArray(value) ? 0 : members.length;
-  for (const member of members) count += countMembers(member);
+  const fields: readonly unknown[] = Object.values(value);
+  let count = Array.isArray(value) ? 0 : fields.length;
+  for (const field of fields) count += countFields(field);
   return count;
 }
 
@@ -154,12 +154,12 @@ function shortOf(token: string): string {
 
 class MalformedJson extends Error {}
 
-/** Reads a text token by token, to find out what is wrong with it. */
+/** Reads JSON token by token, to find out what is wrong with it. */
 class JsonChecker {
   readonly #text: string;
   readonly #limits: JsonLimits;
   #at = 0;
-  #members = 0;
+  #fields = 0;
 
   constructor(text: string, limits: JsonLimits) {
     this.#text = text;
@@ -202,7 +202,7 @@ class JsonChecker {
     for (;;) {
       this.#skipSpace();
       const name = this.#readString();
-      if (names.has(name)) this.#refuse(`the member ${quoteName(name)} appears twice`);
+      if (names.has(name)) this.#refuse(`the field ${quoteName(name)} appears twice`);
       names.add(name);
       if (!this.#takes(':')) this.#refuse('a colon is missing');
       this.#count();
@@ -248,10 +248,10 @@ class JsonChecker {
   }
 
   #count(): void {
-    this.#members += 1;
+    this.#fields += 1;
     const { jsonMembers } = this.#limits;
-    if (this.#members <= jsonMembers) return;
-    this.#refuse(`it has more than ${jsonMembers} members and elements (\`jsonMembers\`)`);
+    if (this.#fields <= jsonMembers) return;
+    this.#refuse(`it has more than ${jsonMembers} fields and elements (\`jsonMembers\`)`);
   }
 
   #takes(character: string): boolean {

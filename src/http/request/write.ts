@@ -1,7 +1,7 @@
 /**
  * Sends the write of a client to the replica. With an `Idempotency-Key`, the write takes effect
  * once, however often and to whichever replica it is sent: a repetition gets the stored first
- * answer, with `Idempotency-Replayed: true`. Two requests count as the same if everything but
+ * response, with `Idempotency-Replayed: true`. Two requests count as the same if everything but
  * `timeout` and `trace` is equal.
  */
 import { createHash } from 'node:crypto';
@@ -22,7 +22,7 @@ import { prefersLeader } from './prefer-header.ts';
 /** Options of any write. */
 export interface WriteOptions {
   readonly deadlineMs: number;
-  /** Whether the answer should show the steps of the write. */
+  /** Whether the response should show the steps of the write. */
   readonly trace: boolean;
   /** Absent if the request has none. */
   readonly body?: Uint8Array;
@@ -33,7 +33,7 @@ export function parseWriteOptions(query: Query<keyof typeof WRITE_PARAMETERS>): 
 }
 
 /**
- * Calls `done` with the answer, and with the idempotency key under which it is stored; not at all
+ * Calls `done` with the result, and with the idempotency key under which it is stored; not at all
  * if the write was refused or its outcome is unknown.
  */
 export function write(
@@ -46,7 +46,7 @@ export function write(
   const { fence, idempotencyKey } = headers;
   exchange.willChange(operation);
   if (!caller.has(mayPropose({ operation, fence }))) return exchange.refuse(lacksRight(caller));
-  const answerFor =
+  const respondFor =
     (idempotency: IdempotencyKey | undefined): WriteDone =>
     (outcome, steps) => {
       const reply = replyOf(outcome, operation);
@@ -59,7 +59,7 @@ export function write(
   const requiresLeader = prefersLeader(exchange);
   if (idempotencyKey === undefined) {
     const options = { deadlineMs, idempotency: undefined, fence, by, trace, requiresLeader };
-    context.replica.write(operation, options, answerFor(undefined));
+    context.replica.write(operation, options, respondFor(undefined));
     return;
   }
   const startedAtMs = context.clock.nowMs();
@@ -71,7 +71,7 @@ export function write(
     { deadlineMs, idempotency, fence, by, trace, requiresLeader },
     (outcome, steps) => {
       const isMismatch = outcome.type === 'applied' && outcome.answer.type === 'onceMismatch';
-      if (!isMismatch || previousForm === undefined) return answerFor(idempotency)(outcome, steps);
+      if (!isMismatch || previousForm === undefined) return respondFor(idempotency)(outcome, steps);
       const leftMs = Math.max(1, deadlineMs - (context.clock.nowMs() - startedAtMs));
       const options = {
         deadlineMs: leftMs,
@@ -81,7 +81,7 @@ export function write(
         trace,
         requiresLeader,
       };
-      context.replica.write(operation, options, answerFor(previousForm));
+      context.replica.write(operation, options, respondFor(previousForm));
     },
   );
 }
@@ -92,7 +92,7 @@ function refuse(exchange: HttpExchange, problem: Problem, revision: number | und
 }
 
 /**
- * Each token has idempotency keys of its own. Otherwise it could get the answer to another token, or
+ * Each token has idempotency keys of its own. Otherwise it could get the response to another token, or
  * learn from a 422 that another token has used the key.
  *
  * This does not depend on whether access control is on, which a client may see differently with each
@@ -125,7 +125,7 @@ function withoutIgnoredParameters(origin: string): string {
 /**
  * The key and a hash that identifies the request. There can be two forms, since version 0.1.0
  * includes `timeout` and `trace` in the hash. Until the level is raised, an attempt may reach a
- * replica of that version, so the answer may be stored in either form.
+ * replica of that version, so the response may be stored in either form.
  */
 function idempotencyKeysOf(
   exchange: HttpExchange,

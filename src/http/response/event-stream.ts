@@ -23,8 +23,8 @@ interface StreamOptions {
   readonly format: StreamFormat;
   /** All open streams of this kind. The server ends them when it closes. */
   readonly among: Set<{ end(): void }>;
-  /** More headers for the answer. */
-  readonly fields: readonly string[];
+  /** More headers for the response. */
+  readonly headers: readonly string[];
 }
 
 const CONTENT_TYPE = { events: 'text/event-stream', lines: NDJSON } as const;
@@ -63,7 +63,7 @@ export class EventStream {
 
   start(): void {
     const { context, request, response } = this.#exchange;
-    const { among, fields, format } = this.#options;
+    const { among, headers, format } = this.#options;
     const { watchHeartbeatMs } = context.limits;
     if (response.destroyed) {
       // The client left before the stream began, so there will be no `close` event.
@@ -74,7 +74,7 @@ export class EventStream {
     response.once('close', () => this.#leave());
     const type = ['Content-Type', CONTENT_TYPE[format]];
     const closing = context.isClosing ? [] : ['Connection', 'close'];
-    const head = [...type, ...fields, ...closing];
+    const head = [...type, ...headers, ...closing];
     this.#exchange.beginStream(context.replica.store.revision, head);
     this.#exchange.endStream();
     // Even heartbeats do not get through: the client is gone or reads nothing.

@@ -1,4 +1,4 @@
-/** Turns the outcome of a read or a write into an answer or a problem. */
+/** Turns the outcome of a read or a write into a response or a problem. */
 import { Problem, type ProblemCode, tooLarge } from '../problem.ts';
 import type { NotDoneReason, UnknownReason, WriteOutcome } from '../../replica/outcomes.ts';
 import type {
@@ -48,7 +48,7 @@ function needsLevel(level: Level): string {
 const UNKNOWN: Readonly<Record<UnknownReason, readonly [ProblemCode, string]>> = {
   deadline: [
     'timed_out',
-    'the write was proposed, but no quorum answered in time: it may still be applied',
+    'the write was proposed, but no quorum responded in time: it may still be applied',
   ],
   interrupted: [
     'interrupted',
@@ -57,7 +57,7 @@ const UNKNOWN: Readonly<Record<UnknownReason, readonly [ProblemCode, string]>> =
   ],
   leaderLost: [
     'leader_lost',
-    'the request was sent to the leader, but no answer came back: it may have been applied',
+    'the request was sent to the leader, but no response came back: it may have been applied',
   ],
   steppedDown: [
     'stepped_down',
@@ -105,7 +105,7 @@ export type Done =
   | AccessDone
   | RevisionDone;
 
-/** The answer to a write, or the problem, and the revision that it refers to. */
+/** The response to a write, or the problem, and the revision that it refers to. */
 type WriteReply = Reply & { readonly replay?: Replay };
 
 type Reply =
@@ -115,7 +115,7 @@ type Reply =
 /** The outcome is that of an earlier attempt, at this revision of the store. */
 export interface Replay {
   readonly revision: number;
-  /** The answer was too long, and what it had read was not kept. */
+  /** The response was too long, and what it had read was not kept. */
   readonly isCut: boolean;
 }
 
@@ -154,7 +154,7 @@ function replyOfAnswer(answer: CommandAnswer): WriteReply {
     }
     case 'onceFull': {
       const detail =
-        'the cluster cannot store more answers for retries: try again later, or without ' +
+        'the cluster cannot store more responses for retries: try again later, or without ' +
         '`Idempotency-Key`';
       return { type: 'refused', revision, problem: new Problem('idempotency_full', detail) };
     }
@@ -252,21 +252,21 @@ const TOKEN_PROBLEMS = {
 const MS_PER_S = 1000;
 
 /** `action` is the index of the action of a transaction that uses the lease. */
-export function leaseGone(action?: number, fields: readonly string[] = []): Problem {
+export function leaseGone(action?: number, headers: readonly string[] = []): Problem {
   const detail = 'there is no such lease: it has expired, was revoked, or never existed';
   const extra = action === undefined ? {} : { extra: { action } };
-  return new Problem('lease_expired', detail, { ...extra, fields });
+  return new Problem('lease_expired', detail, { ...extra, headers });
 }
 
-export function lockFree(fields: readonly string[]): Problem {
-  return new Problem('lock_free', 'no client holds this lock', { fields });
+export function lockFree(headers: readonly string[]): Problem {
+  return new Problem('lock_free', 'no client holds this lock', { headers });
 }
 
 /** `freeInMs` is how long the lock stays held unless it is renewed; 0 if that is not known. */
 export function lockBusy(freeInMs: number): Problem {
   const seconds = Math.max(1, Math.ceil(freeInMs / MS_PER_S));
-  const fields = ['Retry-After', `${seconds}`];
-  return new Problem('lock_held', 'another client holds this lock', { fields });
+  const headers = ['Retry-After', `${seconds}`];
+  return new Problem('lock_held', 'another client holds this lock', { headers });
 }
 
 /** `current` is the fence of the current holder, if there is one. */
@@ -309,19 +309,19 @@ function notANumber(action: number | undefined): Problem {
   return new Problem('not_a_number', detail, action === undefined ? {} : { extra: { action } });
 }
 
-/** `fields` are headers that the answer has as well. */
-export function keyNotFound(fields: readonly string[] = []): Problem {
-  return new Problem('key_not_found', 'there is no such key', { fields });
+/** `headers` are headers that the response has as well. */
+export function keyNotFound(headers: readonly string[] = []): Problem {
+  return new Problem('key_not_found', 'there is no such key', { headers });
 }
 
 /** `current` is the revision of the key, if it exists. */
 export function conditionFailed(
   current: number | undefined,
-  fields: readonly string[] = [],
+  headers: readonly string[] = [],
 ): Problem {
   if (current === undefined) {
     return new Problem('condition_failed', 'the condition does not hold: the key does not exist', {
-      fields,
+      headers,
     });
   }
   return new Problem(
@@ -329,7 +329,7 @@ export function conditionFailed(
     `the condition does not hold: the key is at revision ${current}`,
     {
       extra: { current },
-      fields: ['ETag', entityTag(current), ...fields],
+      headers: ['ETag', entityTag(current), ...headers],
     },
   );
 }

@@ -1,4 +1,4 @@
-/** Makes a request whose answer may be large wait for memory (api/memory-budget.ts). */
+/** Makes a request whose response may be large wait for memory (api/memory-budget.ts). */
 import { Deadline } from '../../api/deadline.ts';
 import { RESULT_BYTES, returnsValues } from '../../api/memory-estimates.ts';
 import type { HttpExchange } from '../exchange.ts';
@@ -37,7 +37,7 @@ export function readPageWhenRoom(
   );
 }
 
-/** Like `write`, for one whose answer may have values. */
+/** Like `write`, for one whose response may have values. */
 export function writeWhenRoom(
   ...[exchange, operation, options, done]: Parameters<typeof write>
 ): void {
@@ -51,34 +51,34 @@ export function writeWhenRoom(
 function noRoom(): Problem {
   return new Problem(
     'overloaded',
-    'clients have not read their answers, which fill the memory for them (`unsentBytes`): try ' +
+    'clients have not read their responses, which fill the memory for them (`unsentBytes`): try ' +
       'again later',
   );
 }
 
-/** Answers with the JSON object in `texts`; before it returns, if that is short. */
-export function answerTexts(
+/** Responds with the JSON object in `texts`; before it returns, if that is short. */
+export function respondInPieces(
   exchange: HttpExchange,
   revision: number,
   texts: Texts,
-  fields: readonly string[] = [],
+  headers: readonly string[] = [],
   status = 200,
 ): void {
   const { capacity, unsent } = exchange.context;
   const pieces: Uint8Array[] = [];
   const steps = encodePieces(texts, pieces);
   let bytes = 0;
-  const goOn = (): void => {
+  const resume = (): void => {
     const step = steps.next();
     if (step.done === true)
-      return exchange.answerJson(status, revision, step.value, fields, pieces);
+      return exchange.respondJson(status, revision, step.value, headers, pieces);
     const share = unsent.shareOf(exchange.response);
     // The client has gone, but the request must still end, and a write be audited.
-    if (share.isClosed) return exchange.answerJson(status, revision, '{}');
+    if (share.isClosed) return exchange.respondJson(status, revision, '{}');
     bytes += pieces.at(-1)?.length ?? 0;
     const missingBytes = bytes - share.keptBytes;
-    if (missingBytes <= 0 || share.take(missingBytes)) capacity.turns.later(goOn);
-    else share.takeLater(missingBytes, undefined, goOn);
+    if (missingBytes <= 0 || share.take(missingBytes)) capacity.turns.later(resume);
+    else share.takeLater(missingBytes, undefined, resume);
   };
-  goOn();
+  resume();
 }

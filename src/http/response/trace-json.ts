@@ -5,7 +5,7 @@ import type { Json } from '../problem.ts';
 const US_PER_MS = 1000;
 
 /**
- * Members that end in `atMs` count from the arrival of the command at the leader. The others are
+ * Fields that end in `atMs` count from the arrival of the command at the leader. The others are
  * durations.
  */
 export function traceObject(trace: WriteTrace): Json {

@@ -6,7 +6,7 @@ const ms = z.number().min(0);
 
 const Accepted = z.object({
   id: replicaId,
-  atMs: ms.describe('when the leader received the answer'),
+  atMs: ms.describe('when the leader received the response'),
   heldMs: ms.optional().describe('how long the replica took, by its own clock'),
   networkMs: ms.optional().describe('the time on the network, there and back'),
 });
@@ -22,7 +22,7 @@ export const traceSchema = z
     accepted: z
       .array(Accepted)
       .describe(
-        'the replicas that accepted it, in the order in which the leader received their answers',
+        'the replicas that accepted it, in the order in which the leader received their responses',
       ),
     chosenAtMs: ms.optional().describe('when a quorum had accepted it'),
     appliedAtMs: ms.optional(),
@@ -34,8 +34,8 @@ export const traceSchema = z
   .describe('The steps of a write, in ms since it reached the leader.')
   .register(COMPONENTS, { id: 'Trace' });
 
-/** A member of the answer to any write. */
-export const TRACE_MEMBER = {
+/** A field of the response to any write. */
+export const TRACE_FIELD = {
   trace: z
     .union([traceSchema, z.null()])
     .optional()

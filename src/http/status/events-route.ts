@@ -29,8 +29,8 @@ export const EVENTS = {
       about: 'Only events of these kinds, separated by commas; all kinds unless given.',
     },
   },
-  fields: ['Accept'],
-  answers: {
+  headers: ['Accept'],
+  responses: {
     200: {
       about: 'The stream of events.',
       content: {
@@ -43,7 +43,7 @@ export const EVENTS = {
   example: { endless: true },
 } as const satisfies RouteSpec;
 
-const NO_FIELDS: readonly string[] = [];
+const NO_HEADERS: readonly string[] = [];
 
 export function serveEvents(exchange: HttpExchange): void {
   const { context } = exchange;
@@ -57,7 +57,7 @@ export function serveEvents(exchange: HttpExchange): void {
         '(`eventReaders`): try again later',
     );
   }
-  const options = { format: formatOf(exchange), fields: NO_FIELDS, among: context.eventReaders };
+  const options = { format: formatOf(exchange), headers: NO_HEADERS, among: context.eventReaders };
   new EventStream(exchange, new ReplicaEvents(context.replica.events(), kinds), options).start();
 }
 
@@ -92,7 +92,7 @@ class ReplicaEvents implements StreamSource {
 }
 
 function textOf(format: StreamFormat, { atMs, event }: TimedEvent): string {
-  const { type, ...fields } = event;
-  const json = JSON.stringify({ event: type, at: new Date(atMs).toISOString(), ...fields });
+  const { type, ...details } = event;
+  const json = JSON.stringify({ event: type, at: new Date(atMs).toISOString(), ...details });
   return eventText(format, type, json);
 }

@@ -10,7 +10,7 @@ export function metricsOf(context: HttpContext): MetricTable {
       () => context.load.bodyBytes,
     ),
     synod_http_unsent_bytes: gauge(
-      'Bytes of answers that clients have not read yet.',
+      'Bytes of responses that clients have not read yet.',
       () => context.unsent.bytes,
     ),
     synod_http_watches: gauge('Open watches.', () => context.watches.size),
@@ -20,8 +20,8 @@ export function metricsOf(context: HttpContext): MetricTable {
     ),
     synod_http_answers_total: labelled(
       { type: 'counter', label: 'status' },
-      'Answers on the client port, by status.',
-      () => context.answers.all,
+      'Responses on the client port, by status.',
+      () => context.responses.all,
     ),
     synod_peer_refusals_total: labelled(
       { type: 'counter', label: 'reason' },

@@ -41,7 +41,7 @@ const probe = {
   query: {
     verbose: { type: 'flag', about: 'Returns JSON, with the reasons.' } satisfies Parameter,
   },
-  fields: [],
+  headers: [],
   example: { query: '?verbose' },
 } as const;
 
@@ -49,8 +49,8 @@ const LIVEZ = {
   ...probe,
   id: 'livez',
   summary: 'Is the replica alive?',
-  about: 'Whether the process is running. Answers even under overload.',
-  answers: {
+  about: 'Whether the process is running. Responds even under overload.',
+  responses: {
     200: {
       about: 'The process is running.',
       content: {
@@ -66,8 +66,8 @@ const READYZ = {
   ...probe,
   id: 'readyz',
   summary: 'Is the replica ready?',
-  about: 'Whether this replica can serve requests. Answers even under overload.',
-  answers: {
+  about: 'Whether this replica can serve requests. Responds even under overload.',
+  responses: {
     200: {
       about: 'The replica is ready.',
       content: {
@@ -93,12 +93,12 @@ const METRICS = {
   tag: 'Server',
   summary: 'Metrics for Prometheus',
   about:
-    'The metrics of this replica, in the text format of Prometheus. Answers even under overload.',
+    'The metrics of this replica, in the text format of Prometheus. Responds even under overload.',
   access: 'readCluster',
   isProbe: true,
   query: {},
-  fields: [],
-  answers: {
+  headers: [],
+  responses: {
     200: {
       about: 'The metrics.',
       content: { 'text/plain': { type: 'text', about: 'The text format, version 0.0.4.' } },
@@ -115,8 +115,8 @@ const LIMITS = {
   about: 'Every limit by its name, which ends in its unit.',
   access: 'readCluster',
   query: {},
-  fields: [],
-  answers: {
+  headers: [],
+  responses: {
     200: {
       about: 'The limits.',
       content: { 'application/json': { type: 'json', schema: limitsSchema } },
@@ -133,8 +133,8 @@ const OPENAPI = {
   about: 'OpenAPI 3.1, generated from the schemas that the server checks requests with.',
   access: 'anyToken',
   query: {},
-  fields: [],
-  answers: {
+  headers: [],
+  responses: {
     200: {
       about: 'The document.',
       content: { 'application/json': { type: 'json', schema: openApiSchema } },
@@ -151,11 +151,11 @@ const DOCS = {
   about: 'A single HTML page without scripts, which loads nothing else.',
   access: 'anyone',
   query: {},
-  fields: [],
-  answers: {
+  headers: [],
+  responses: {
     200: {
       about: 'The page.',
-      fields: ['Content-Security-Policy', 'X-Content-Type-Options'],
+      headers: ['Content-Security-Policy', 'X-Content-Type-Options'],
       content: { 'text/html': { type: 'text', about: 'The page.' } },
     },
   },
@@ -168,13 +168,13 @@ const TRAFFIC = {
   tag: 'Server',
   summary: 'Recent reads and writes',
   about:
-    'How many reads and writes of keys this replica answered in the last 15 minutes, and how ' +
+    'How many reads and writes of keys this replica served in the last 15 minutes, and how ' +
     'long they took. A transaction counts as one write. Streams and reads that wait for a ' +
     'change are left out.',
   access: 'readCluster',
   query: {},
-  fields: [],
-  answers: {
+  headers: [],
+  responses: {
     200: {
       about: 'The traffic of this replica.',
       content: { 'application/json': { type: 'json', schema: trafficSchema } },
@@ -184,10 +184,10 @@ const TRAFFIC = {
   example: {},
 } as const satisfies RouteSpec;
 
-/** The answer itself shows that the process runs and that its event loop is not blocked. */
+/** The response itself shows that the process runs and that its event loop is not blocked. */
 function serveLivez(exchange: HttpExchange): void {
   const verbose = parseVerbose(exchange);
-  answerProbe(exchange, verbose, '{"live":true,"reasons":[]}', 'live\n');
+  respondToProbe(exchange, verbose, '{"live":true,"reasons":[]}', 'live\n');
 }
 
 function serveReadyz(exchange: HttpExchange): void {
@@ -196,7 +196,7 @@ function serveReadyz(exchange: HttpExchange): void {
   if (status.ready && !exchange.context.isClosing) {
     const { warnings } = status;
     const json = JSON.stringify({ ready: true, reasons: [], warnings });
-    answerProbe(exchange, verbose, json, 'ready\n');
+    respondToProbe(exchange, verbose, json, 'ready\n');
     return;
   }
   const closing = exchange.context.isClosing ? ['the replica is shutting down'] : [];
@@ -213,7 +213,7 @@ function serveLimits(exchange: HttpExchange): void {
   const { context } = exchange;
   expectNoInput(exchange);
   const limits = { ...context.otherLimits, ...context.limits };
-  exchange.answerJson(200, context.replica.store.revision, JSON.stringify(limits));
+  exchange.respondJson(200, context.replica.store.revision, JSON.stringify(limits));
 }
 
 /** The status is for everybody, but the reasons are only for those who may read the cluster. */
@@ -225,33 +225,38 @@ function parseVerbose(exchange: HttpExchange): boolean {
   throw lacksRight(caller);
 }
 
-function answerProbe(exchange: HttpExchange, verbose: boolean, json: string, text: string): void {
+function respondToProbe(
+  exchange: HttpExchange,
+  verbose: boolean,
+  json: string,
+  text: string,
+): void {
   const { revision } = exchange.context.replica.store;
-  if (exchange.request.method === 'OPTIONS') answerOptions(exchange);
-  else if (verbose) exchange.answerJson(200, revision, json);
-  else exchange.answer(200, revision, ['Content-Type', 'text/plain'], text);
+  if (exchange.request.method === 'OPTIONS') respondToOptions(exchange);
+  else if (verbose) exchange.respondJson(200, revision, json);
+  else exchange.respond(200, revision, ['Content-Type', 'text/plain'], text);
 }
 
 /** Load balancers that send OPTIONS to a probe only look at the status. */
-function answerOptions(exchange: HttpExchange): void {
+function respondToOptions(exchange: HttpExchange): void {
   const {
     context,
     route: { path },
   } = exchange;
   const methods = path === '/' ? 'OPTIONS' : 'GET, HEAD, OPTIONS';
-  exchange.answer(200, context.replica.store.revision, ['Allow', methods], '');
+  exchange.respond(200, context.replica.store.revision, ['Allow', methods], '');
 }
 
 function serveMetrics(exchange: HttpExchange): void {
   const { context } = exchange;
   expectNoInput(exchange);
-  if (exchange.request.method === 'OPTIONS') return answerOptions(exchange);
+  if (exchange.request.method === 'OPTIONS') return respondToOptions(exchange);
   const { metrics, replica } = context;
-  const answer = (text: string): void => {
-    const fields = ['Content-Type', metrics.contentType];
-    exchange.answer(200, replica.store.revision, fields, text);
+  const respond = (text: string): void => {
+    const headers = ['Content-Type', metrics.contentType];
+    exchange.respond(200, replica.store.revision, headers, text);
   };
-  metrics.text().then(answer, (error: unknown) => {
+  metrics.text().then(respond, (error: unknown) => {
     context.logger?.error({ err: error }, 'the metrics could not be read');
     exchange.refuse(new Problem('internal', 'the metrics could not be read'));
   });
@@ -262,7 +267,7 @@ function serveOpenApi(exchange: HttpExchange): void {
   exchange.allowCaching();
   const { pages, replica } = exchange.context;
   withPages(exchange, () =>
-    exchange.answerJson(200, replica.store.revision, forReader(pages.openApi, exchange)),
+    exchange.respondJson(200, replica.store.revision, forReader(pages.openApi, exchange)),
   );
 }
 
@@ -270,7 +275,7 @@ function serveDocs(exchange: HttpExchange): void {
   expectNoInput(exchange);
   exchange.allowCaching();
   const { pages, replica } = exchange.context;
-  const fields = [
+  const headers = [
     'Content-Type',
     'text/html; charset=utf-8',
     'Content-Security-Policy',
@@ -279,17 +284,17 @@ function serveDocs(exchange: HttpExchange): void {
     'nosniff',
   ];
   withPages(exchange, () =>
-    exchange.answer(200, replica.store.revision, fields, forReader(pages.docs, exchange)),
+    exchange.respond(200, replica.store.revision, headers, forReader(pages.docs, exchange)),
   );
 }
 
-function withPages({ context: { capacity, pages } }: HttpExchange, answer: () => void): void {
-  if (pages.preparation === undefined) answer();
-  else capacity.turns.run(pages.preparation, answer);
+function withPages({ context: { capacity, pages } }: HttpExchange, respond: () => void): void {
+  if (pages.preparation === undefined) respond();
+  else capacity.turns.run(pages.preparation, respond);
 }
 
 function serveTraffic(exchange: HttpExchange): void {
   expectNoInput(exchange);
   const { clock, replica, traffic } = exchange.context;
-  exchange.answerJson(200, replica.store.revision, JSON.stringify(traffic.report(clock.nowMs())));
+  exchange.respondJson(200, replica.store.revision, JSON.stringify(traffic.report(clock.nowMs())));
 }

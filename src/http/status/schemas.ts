@@ -28,7 +28,7 @@ export const openApiSchema = z
 
 const latency = z
   .union([z.number(), z.null()])
-  .describe('from the request to its answer, up to 10 % too high; null without requests');
+  .describe('from the request to its response, up to 10 % too high; null without requests');
 
 const requests = z.object({ count: z.int().min(0), p50Ms: latency, p99Ms: latency });
 

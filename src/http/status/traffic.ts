@@ -1,5 +1,5 @@
 /**
- * How many reads and writes this replica answered in the last 15 minutes, and how long they took.
+ * How many reads and writes this replica served in the last 15 minutes, and how long they took.
  * Each span of ten seconds has a histogram, so the memory does not grow with the traffic.
  */
 import type { TrafficReport } from './schemas.ts';

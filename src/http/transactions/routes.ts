@@ -5,17 +5,17 @@ import type { Action, Transaction } from '../../kv/transactions/transaction.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { readJson } from '../request/body.ts';
-import { jsonKeyMember } from '../request/key-encoding.ts';
+import { jsonKeyField } from '../request/key-encoding.ts';
 import type { TtlOf } from '../leases/time-left.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { parseQuery, WRITE_PARAMETERS } from '../request/query.ts';
 import { parseTransaction } from './transaction-body.ts';
 import { parseWriteOptions } from '../request/write.ts';
-import { transactionAnswerSchema, type TransactionJson, transactionSchema } from './schemas.ts';
-import { answerTexts, writeWhenRoom } from '../response/room.ts';
-import { itemTexts, jsonListed, jsonPrevMember } from '../keys/item-json.ts';
+import { transactionResponseSchema, type TransactionJson, transactionSchema } from './schemas.ts';
+import { respondInPieces, writeWhenRoom } from '../response/room.ts';
+import { itemTexts, jsonListed, jsonPrevField } from '../keys/item-json.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
-import { JSON_TYPE, OF_JSON, OF_WRITE, type RouteSpec, WRITE_FIELDS } from '../route-spec.ts';
+import { JSON_TYPE, OF_JSON, OF_WRITE, type RouteSpec, WRITE_HEADERS } from '../route-spec.ts';
 import { route } from '../router.ts';
 
 export async function transactionRoutes(app: FastifyInstance): Promise<void> {
@@ -33,12 +33,12 @@ const TRANSACT = {
   access: 'transact',
   isTraffic: true,
   query: WRITE_PARAMETERS,
-  fields: WRITE_FIELDS,
+  headers: WRITE_HEADERS,
   body: { type: 'json', schema: transactionSchema, limit: 'transactionBytes' },
-  answers: {
+  responses: {
     200: {
       about: 'The actions under `then` or `else` were done; `succeeded` says which.',
-      content: { 'application/json': { type: 'json', schema: transactionAnswerSchema } },
+      content: { 'application/json': { type: 'json', schema: transactionResponseSchema } },
     },
   },
   problems: [
@@ -57,15 +57,15 @@ const TRANSACT = {
     'disk_full',
   ],
   example: {
-    fields: JSON_TYPE,
+    headers: JSON_TYPE,
     body:
       '{"if":[{"key":"paid","exists":false}],' +
       '"then":[{"op":"put","key":"paid","value":"yes"},{"op":"incr","key":"visits","incr":1}]}',
   },
 } as const satisfies RouteSpec;
 
-/** The most JSON members and elements that one guard or action needs. */
-const MEMBERS_OF_PART = 16;
+/** The most JSON fields and elements that one guard or action needs. */
+const FIELDS_OF_PART = 16;
 
 function serveTransaction(exchange: HttpExchange): void {
   const { context } = exchange;
@@ -75,7 +75,7 @@ function serveTransaction(exchange: HttpExchange): void {
   const bounds = {
     name: 'transactionBytes',
     maxBytes: limits.transactionBytes,
-    members: (1 + limits.transactionParts) * MEMBERS_OF_PART,
+    fields: (1 + limits.transactionParts) * FIELDS_OF_PART,
   };
   const take = (json: TransactionJson, body: Uint8Array): void => {
     const transaction = parseTransaction(json, limits);
@@ -86,7 +86,7 @@ function serveTransaction(exchange: HttpExchange): void {
       const { revision, succeeded } = answer;
       const results = jsonResults(transaction, answer, { revision, ttl: context.ttlOf });
       const head = `{"succeeded":${succeeded},"revision":${revision},"results":`;
-      answerTexts(exchange, revision, [head, results, '}']);
+      respondInPieces(exchange, revision, [head, results, '}']);
     });
   };
   readJson(exchange, TRANSACT.body.schema, take, bounds);
@@ -111,14 +111,14 @@ function jsonResult(action: Action | undefined, result: ActionResult, moment: Mo
   switch (result.type) {
     case 'put':
       return [
-        `{${jsonKeyMember(result.key)},"revision":${revision},"version":${result.version},`,
+        `{${jsonKeyField(result.key)},"revision":${revision},"version":${result.version},`,
         `"created":${result.created}`,
-        jsonPrevMember(result.key, result.prev, ttl),
+        jsonPrevField(result.key, result.prev, ttl),
         '}',
       ];
     case 'incremented':
       return (
-        `{${jsonKeyMember(result.key)},"value":${result.number},"revision":${revision},` +
+        `{${jsonKeyField(result.key)},"value":${result.number},"revision":${revision},` +
         `"version":${result.version},"created":${result.created}}`
       );
     case 'deleted':
@@ -141,13 +141,13 @@ function jsonResult(action: Action | undefined, result: ActionResult, moment: Mo
   }
 }
 
-/** `prev` of a single key is an item or null, as in the answer to `DELETE /v1/kv/{key}`. */
+/** `prev` of a single key is an item or null, as in the response to `DELETE /v1/kv/{key}`. */
 function jsonDeletedItems(
   action: Action | undefined,
   prev: readonly ListedItem[] | undefined,
   ttl: TtlOf,
 ): Texts {
   if (prev === undefined) return '';
-  if (action?.type === 'delete') return jsonPrevMember(action.key, prev[0]?.item ?? null, ttl);
+  if (action?.type === 'delete') return jsonPrevField(action.key, prev[0]?.item ?? null, ttl);
   return [',"prev":', jsonListed(prev, ttl)];
 }

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { ORDERS } from '../../kv/list-selection.ts';
 import { DEFAULT_CONTENT_TYPE, isMediaType, MEDIA_TYPE_PATTERN } from '../request/headers.ts';
-import { WISH_PARAMETERS } from '../lists/list-options.ts';
+import { LIST_OPTION_PARAMETERS } from '../lists/list-options.ts';
 import { MAX_WHOLE } from '../request/query.ts';
 import { parseKey64 } from '../request/key-encoding.ts';
 import {
@@ -24,7 +24,7 @@ import {
 } from '../openapi/building-blocks.ts';
 import { BASE64URL, cutSchema, itemSchema, keyed, prevSchema, putShape } from '../keys/schemas.ts';
 import { count, deletedItems, listLineSchema } from '../lists/schemas.ts';
-import { TRACE_MEMBER } from '../response/trace-schema.ts';
+import { TRACE_FIELD } from '../response/trace-schema.ts';
 
 const BASE64 = '^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$';
 const key = {
@@ -56,7 +56,7 @@ const range = {
   end: bound,
   end64: bound64,
 };
-const RANGE_MEMBERS = Object.keys(range);
+const RANGE_FIELDS = Object.keys(range);
 const boundsOnce = ['prefix', 'start', 'end'].map((name) => notWith(name, `${name}64`));
 
 const content = {
@@ -107,9 +107,9 @@ const guardShape = closedObject({
 });
 
 export const guardSchema = withRules(guardShape, [
-  atLeastOne(['key', 'key64', ...RANGE_MEMBERS], 'has no `key`, and no `prefix`, `start` or `end`'),
-  notWith('key', 'key64', ...RANGE_MEMBERS),
-  notWith('key64', ...RANGE_MEMBERS),
+  atLeastOne(['key', 'key64', ...RANGE_FIELDS], 'has no `key`, and no `prefix`, `start` or `end`'),
+  notWith('key', 'key64', ...RANGE_FIELDS),
+  notWith('key64', ...RANGE_FIELDS),
   ...boundsOnce,
   exactlyOne('revision', 'version', 'createRevision', 'lease', 'value', 'exists'),
   onlyWith('encoding', 'value'),
@@ -186,17 +186,17 @@ const deletePrefix = withRules(
   [exactlyOne('prefix', 'prefix64'), allWithEmptyPrefix],
 );
 
-const START_MEMBERS = ['prefix', 'prefix64', 'start', 'start64'];
+const START_FIELDS = ['prefix', 'prefix64', 'start', 'start64'];
 
 const allWithEmptyStart: Rule = {
   breach: (json) =>
-    json['all'] !== true && START_MEMBERS.some((name) => json[name] === '')
+    json['all'] !== true && START_FIELDS.some((name) => json[name] === '')
       ? 'has an empty prefix or start, which every key passes: confirm that with "all": true'
       : undefined,
   schema: {
     anyOf: [
       { required: ['all'] },
-      { properties: Object.fromEntries(START_MEMBERS.map((name) => [name, { minLength: 1 }])) },
+      { properties: Object.fromEntries(START_FIELDS.map((name) => [name, { minLength: 1 }])) },
     ],
   },
 };
@@ -208,15 +208,11 @@ const deleteRange = withRules(
     all: z.literal(true).optional().describe('required with an empty prefix or start'),
     prev,
   }),
-  [
-    atLeastOne(RANGE_MEMBERS, 'has no `prefix`, `start` or `end`'),
-    ...boundsOnce,
-    allWithEmptyStart,
-  ],
+  [atLeastOne(RANGE_FIELDS, 'has no `prefix`, `start` or `end`'), ...boundsOnce, allWithEmptyStart],
 );
 
-function revisionBound(name: keyof typeof WISH_PARAMETERS) {
-  return number.min(1).optional().describe(WISH_PARAMETERS[name].about);
+function revisionBound(name: keyof typeof LIST_OPTION_PARAMETERS) {
+  return number.min(1).optional().describe(LIST_OPTION_PARAMETERS[name].about);
 }
 
 const list = withRules(
@@ -231,8 +227,8 @@ const list = withRules(
       .describe(
         'adds `count` to the result: all keys of the range, whatever the limit and the filter',
       ),
-    order: z.enum(ORDERS).optional().describe(WISH_PARAMETERS.order.about),
-    descending: z.boolean().optional().describe(WISH_PARAMETERS.descending.about),
+    order: z.enum(ORDERS).optional().describe(LIST_OPTION_PARAMETERS.order.about),
+    descending: z.boolean().optional().describe(LIST_OPTION_PARAMETERS.descending.about),
     minRevision: revisionBound('minRevision'),
     maxRevision: revisionBound('maxRevision'),
     minCreateRevision: revisionBound('minCreateRevision'),
@@ -273,7 +269,7 @@ export const transactionSchema = closedObject({
   else: z
     .array(actionSchema)
     .optional()
-    .describe('the actions if a guard does not hold; without it, the answer is then a 412'),
+    .describe('the actions if a guard does not hold; without it, the response is then a 412'),
 })
   .describe(
     'Guards, and the actions to do if they hold or if they do not. All actions are done, or none.',
@@ -316,12 +312,12 @@ export const transactionDoneSchema = z
     succeeded: z.boolean().describe('whether all guards held'),
     revision,
     results: z.array(actionResultSchema).describe('one for each action, in the same order'),
-    ...TRACE_MEMBER,
+    ...TRACE_FIELD,
   })
   .describe('What a transaction did.')
   .register(COMPONENTS, { id: 'TransactionDone' });
 
-export const transactionAnswerSchema = z
+export const transactionResponseSchema = z
   .union([transactionDoneSchema, cutSchema])
-  .describe('The answer to a transaction.')
+  .describe('The response to a transaction.')
   .register(COMPONENTS, { id: 'TransactionAnswer' });

@@ -1,5 +1,5 @@
 /**
- * Turns the JSON of `POST /v1/txn` into a transaction. The schema in schemas/transaction.ts has
+ * Turns the JSON of `POST /v1/txn` into a transaction. The schema in schemas.ts has
  * been checked already; this file checks sizes, limits and repeated writes. Errors name the guard
  * or action, such as `then[2]`.
  */
@@ -22,7 +22,7 @@ import type { ActionJson, GuardJson, SimpleActionJson, TransactionJson } from '.
 import { invalidJson } from '../request/strict-json.ts';
 import { DEFAULT_CONTENT_TYPE } from '../request/headers.ts';
 import { lifetimeOf } from '../request/lifetime.ts';
-import { wishesOf } from '../lists/list-options.ts';
+import { listOptionsOf } from '../lists/list-options.ts';
 import {
   type Bounds,
   isReversed,
@@ -174,8 +174,8 @@ function readList(
   const { count = false, keys: keysOnly = false, limit = listItemsByDefault } = json;
   const most = Math.min(listItems, MAX_LISTED_ITEMS);
   if (limit > most) part.refuse(`has a \`limit\` of ${limit}; at most ${most} are allowed`);
-  const wishes = { ...wishesOf(json), ...(count && { count }) };
-  return { type: 'list', ...rangeOfAction(part.bounds(json)), limit, keysOnly, ...wishes };
+  const listOptions = { ...listOptionsOf(json), ...(count && { count }) };
+  return { type: 'list', ...rangeOfAction(part.bounds(json)), limit, keysOnly, ...listOptions };
 }
 
 type BoundsJson = { readonly [Name in keyof typeof RANGE_PARAMETERS]?: string | undefined };
@@ -212,7 +212,7 @@ class Part {
     };
   }
 
-  /** With its ends swapped, a guard or a deletion would pass over every key unnoticed. */
+  /** With its ends swapped, a guard or a deletion would skip every key unnoticed. */
   orderedBounds(json: BoundsJson): Bounds {
     const bounds = this.bounds(json);
     return isReversed(bounds) ? this.refuse('has an `end` that comes before its `start`') : bounds;

@@ -37,7 +37,7 @@ import { isTemporary, readWhenReady, waitFor } from '../request/waiting.ts';
 import { watchEventSchema } from './schemas.ts';
 import { formatOf } from '../response/event-stream.ts';
 import type { StreamFormat } from '../response/event-format.ts';
-import { NDJSON, OF_READ, READ_FIELDS, type RouteSpec } from '../route-spec.ts';
+import { NDJSON, OF_READ, READ_HEADERS, type RouteSpec } from '../route-spec.ts';
 import { streamWatch, streamWatchOnceReady } from './watch-stream.ts';
 import { route } from '../router.ts';
 
@@ -70,12 +70,12 @@ const WATCH = {
     prev: { ...PREV, about: 'Adds `prev` to each event: what the key had before, or null.' },
     ...READ_PARAMETERS,
   },
-  fields: ['Accept', ...READ_FIELDS, 'Last-Event-ID'],
-  answers: {
+  headers: ['Accept', ...READ_HEADERS, 'Last-Event-ID'],
+  responses: {
     200: {
       about: 'The stream of events.',
-      fields: ['Synod-Consistency'],
-      optionalFields: ['Synod-Staleness'],
+      headers: ['Synod-Consistency'],
+      optionalHeaders: ['Synod-Staleness'],
       content: {
         'text/event-stream': { type: 'lines', schema: watchEventSchema },
         [NDJSON]: { type: 'lines', schema: watchEventSchema },
@@ -129,8 +129,8 @@ function beginWatch(exchange: HttpExchange, watch: WatchRequest, grant: Granted)
   if (since > grant.revision) return exchange.refuse(futureRevision(grant.revision));
   if (since < oldestRevision) return exchange.refuse(compacted(oldestRevision));
   if (refusesAnotherWatch(exchange)) return;
-  const fields = consistencyHeaders(grant);
-  streamWatch(exchange, { watched, after: since, withBefore: prev }, { format, fields });
+  const headers = consistencyHeaders(grant);
+  streamWatch(exchange, { watched, after: since, withBefore: prev }, { format, headers });
 }
 
 /** A compaction keeps the changes at its revision, so a watch can begin with them. */
@@ -141,11 +141,11 @@ function lowestSince({ compactedRevision, oldestRevision }: StoreReader): number
 function beginOnceReady(exchange: HttpExchange, watch: WatchRequest, after: number): void {
   if (refusesAnotherWatch(exchange)) return;
   const { format, options, prev, watched } = watch;
-  const fields = consistencyHeaders(unreadConsistency(options));
+  const headers = consistencyHeaders(unreadConsistency(options));
   const linearizable = { consistency: 'linearizable', deadlineMs: options.deadlineMs } as const;
   // If `after` comes from another cluster, a local read would wait for ever. The leader can tell.
   const reads = [optionsAt(options, after), linearizable] as const;
-  streamWatchOnceReady(exchange, { watched, after, withBefore: prev }, reads, { format, fields });
+  streamWatchOnceReady(exchange, { watched, after, withBefore: prev }, reads, { format, headers });
 }
 
 function refusesAnotherWatch(exchange: HttpExchange): boolean {
@@ -159,9 +159,9 @@ function refusesAnotherWatch(exchange: HttpExchange): boolean {
 }
 
 /**
- * Waits until the replica knows the current revision, which the headers of the answer contain. If
+ * Waits until the replica knows the current revision, which the headers of the response contain. If
  * that takes too long, a browser gets a stream that ends at once, and connects again. Waiting
- * longer could make a proxy answer with a 504.
+ * longer could make a proxy respond with a 504.
  */
 function waitUntilReady(exchange: HttpExchange, watch: WatchRequest): void {
   const { context } = exchange;
@@ -174,12 +174,12 @@ function waitUntilReady(exchange: HttpExchange, watch: WatchRequest): void {
       else if (grant !== undefined) beginWatch(exchange, watch, grant);
       else if (format === 'lines') exchange.refuse(notDone('notReady'));
       else {
-        const fields = [
+        const headers = [
           'Content-Type',
           'text/event-stream',
           ...consistencyHeaders(unreadConsistency(options)),
         ];
-        exchange.answer(200, context.replica.store.revision, fields, ASK_AGAIN);
+        exchange.respond(200, context.replica.store.revision, headers, ASK_AGAIN);
       }
     },
   });

@@ -3,7 +3,7 @@
  * changes.
  */
 import type { WatchResult } from '../../host/watches/watches.ts';
-import { jsonKeyMember } from '../request/key-encoding.ts';
+import { jsonKeyField } from '../request/key-encoding.ts';
 import type { TtlOf } from '../leases/time-left.ts';
 import { eventText, type StreamFormat } from '../response/event-format.ts';
 import { jsonItem } from '../keys/item-json.ts';
@@ -79,7 +79,7 @@ function jsonOf(change: Change, withPrev: boolean, ttl: TtlOf): string {
     ? `,"prev":${before === undefined ? 'null' : jsonItem(key, before, ttl)}`
     : '';
   if (item === undefined) {
-    return `{"event":"${event}","revision":${revision},${jsonKeyMember(key)}${prev}}`;
+    return `{"event":"${event}","revision":${revision},${jsonKeyField(key)}${prev}}`;
   }
   return `{"event":"${event}",${jsonItem(key, item, ttl).slice(1, -1)}${prev}}`;
 }

@@ -21,17 +21,17 @@ import type { Change } from './watch-events.ts';
 
 interface WatchStreamOptions {
   readonly format: StreamFormat;
-  readonly fields: readonly string[];
+  readonly headers: readonly string[];
 }
 
 export function streamWatch(
   exchange: HttpExchange,
   options: WatchOptions,
-  { fields, format }: WatchStreamOptions,
+  { headers, format }: WatchStreamOptions,
 ): void {
   const among = exchange.context.watches;
   const changes = new WatchedChanges(exchange, options);
-  new EventStream(exchange, changes, { format, fields, among }).start();
+  new EventStream(exchange, changes, { format, headers, among }).start();
 }
 
 /**
@@ -43,11 +43,11 @@ export function streamWatchOnceReady(
   exchange: HttpExchange,
   options: WatchOptions,
   reads: readonly [ReadOptions, ...ReadOptions[]],
-  { fields, format }: WatchStreamOptions,
+  { headers, format }: WatchStreamOptions,
 ): void {
   const among = exchange.context.watches;
   const changes = new ChangesOnceReady(exchange, options, reads);
-  new EventStream(exchange, changes, { format, fields, among }).start();
+  new EventStream(exchange, changes, { format, headers, among }).start();
 }
 
 class ChangesOnceReady implements StreamSource {
@@ -83,7 +83,7 @@ class ChangesOnceReady implements StreamSource {
   }
 
   begin(format: StreamFormat): string {
-    return placeText(format, this.#options.after);
+    return resumePointText(format, this.#options.after);
   }
 
   beat(format: StreamFormat): string {
@@ -109,7 +109,7 @@ function bookmarkText(format: StreamFormat, revision: number): string {
  * Tells a browser where to continue if the connection ends before the first event. An `id` alone
  * does not trigger an event.
  */
-function placeText(format: StreamFormat, revision: number): string {
+function resumePointText(format: StreamFormat, revision: number): string {
   return format === 'events' ? `id: ${revision}\n\n` : '';
 }
 
@@ -232,7 +232,7 @@ class WatchedChanges implements StreamSource, Resumable {
   }
 
   begin(format: StreamFormat): string {
-    return placeText(format, this.#sentUpTo);
+    return resumePointText(format, this.#sentUpTo);
   }
 
   /** Sends a bookmark if there were only changes of other keys. */

@@ -1,5 +1,5 @@
 /**
- * The files of the page at `/ui/`. They are read when somebody first opens it, compressed once, and
+ * The files of the web UI at `/ui/`. They are read when somebody first opens it, compressed once, and
  * then kept in memory.
  */
 import { createHash } from 'node:crypto';
@@ -24,11 +24,11 @@ const BROTLI_LEVEL = 9;
 
 const compressors = { br: promisify(brotliCompress), gzip: promisify(gzip) };
 
-export class PageFile {
+export class WebUiFile {
   readonly type: string;
   /** The same for all codings, and therefore weak. */
   readonly tag: string;
-  readonly isLasting: boolean;
+  readonly isImmutable: boolean;
   readonly #bytes: Buffer;
   readonly #coded = new Map<Coding, Promise<Uint8Array>>();
 
@@ -36,7 +36,7 @@ export class PageFile {
     this.type = type;
     const hash = createHash('sha256').update(bytes).digest('hex').slice(0, TAG_LENGTH);
     this.tag = `W/"${hash}"`;
-    this.isLasting = HASHED_NAME.test(name);
+    this.isImmutable = HASHED_NAME.test(name);
     this.#bytes = bytes;
   }
 
@@ -54,9 +54,9 @@ export class PageFile {
   }
 }
 
-export class PageFiles {
+export class WebUiFiles {
   readonly #folder: string | undefined;
-  #files: Promise<ReadonlyMap<string, PageFile>> | undefined;
+  #files: Promise<ReadonlyMap<string, WebUiFile>> | undefined;
 
   constructor(folder: string | undefined) {
     this.#folder = folder;
@@ -66,7 +66,7 @@ export class PageFiles {
    * Rejects if the files cannot be read, and tries again next time: a build may be about to make
    * them. Only names of the folder's own files are found, so no name leads out of it.
    */
-  async find(name: string): Promise<PageFile | undefined> {
+  async find(name: string): Promise<WebUiFile | undefined> {
     this.#files ??= readFiles(this.#folder);
     try {
       return (await this.#files).get(name === '' ? START : name);
@@ -77,15 +77,15 @@ export class PageFiles {
   }
 }
 
-async function readFiles(folder: string | undefined): Promise<ReadonlyMap<string, PageFile>> {
-  if (folder === undefined) throw new Error('this server has no folder for the page');
+async function readFiles(folder: string | undefined): Promise<ReadonlyMap<string, WebUiFile>> {
+  if (folder === undefined) throw new Error('this server has no folder for the web UI');
   const names = await readdir(folder);
   // The bundler writes it last.
   if (!names.includes(START)) throw new Error(`${folder} has no ${START}`);
-  const files = names.map(async (name): Promise<readonly [string, PageFile][]> => {
+  const files = names.map(async (name): Promise<readonly [string, WebUiFile][]> => {
     const type = TYPES.get(path.extname(name));
     if (type === undefined) return [];
-    return [[name, new PageFile(name, type, await readFile(path.join(folder, name)))]];
+    return [[name, new WebUiFile(name, type, await readFile(path.join(folder, name)))]];
   });
   return new Map((await Promise.all(files)).flat());
 }

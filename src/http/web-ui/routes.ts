@@ -1,15 +1,15 @@
-/** The page at `/ui/`: the cluster to look at, and Paxos to learn. */
+/** The web UI at `/ui/`: the cluster to look at, and Paxos to learn. */
 import type { FastifyInstance } from 'fastify';
 import type { HttpExchange } from '../exchange.ts';
-import { codingFor, type PageFile } from './files.ts';
+import { codingFor, type WebUiFile } from './files.ts';
 import { Problem } from '../problem.ts';
 import { OF_LOCAL_READ, type PathParameter, type RouteSpec } from '../route-spec.ts';
 import { expectNoInput } from '../request/body.ts';
 import { route } from '../router.ts';
 
 export async function webUiRoutes(app: FastifyInstance): Promise<void> {
-  app.get('/ui', route(PAGE_START, servePageStart));
-  app.get('/ui/*', route(PAGE, servePage));
+  app.get('/ui', route(REDIRECT, serveRedirect));
+  app.get('/ui/*', route(FILE, serveFile));
 }
 
 const FILE_IN_PATH: PathParameter = {
@@ -18,52 +18,52 @@ const FILE_IN_PATH: PathParameter = {
   schema: { type: 'string' },
 };
 
-const PAGE_START = {
+const REDIRECT = {
   id: 'pageStart',
   tag: 'Server',
-  summary: 'Go to the page',
+  summary: 'Go to the web UI',
   about: 'Redirects to `/ui/`.',
   access: 'anyone',
   query: {},
-  fields: [],
-  answers: { 308: { about: 'The page is at `/ui/`.', fields: ['Location'] } },
+  headers: [],
+  responses: { 308: { about: 'The web UI is at `/ui/`.', headers: ['Location'] } },
   problems: OF_LOCAL_READ,
   example: {},
 } as const satisfies RouteSpec;
 
-const FILE_FIELDS = ['ETag', 'Vary'] as const;
+const FILE_HEADERS = ['ETag', 'Vary'] as const;
 
-const PAGE = {
+const FILE = {
   id: 'page',
   tag: 'Server',
   summary: 'See the cluster, and learn Paxos',
   about:
-    'A web page, and the files that it loads, all from this replica. The page needs no token; ' +
-    'what it shows of the cluster does. Answers are compressed if the client takes that, and ' +
+    'The web UI, and the files that it loads, all from this replica. It needs no token; ' +
+    'what it shows of the cluster does. Responses are compressed if the client takes that, and ' +
     '`If-None-Match` with the `ETag` of a file gets a 304 while it is the same.',
   access: 'anyone',
   pathParameter: FILE_IN_PATH,
   query: {},
-  fields: [],
-  answers: {
+  headers: [],
+  responses: {
     200: {
-      about: 'The page, or one of its files.',
-      fields: [
-        ...FILE_FIELDS,
+      about: 'The web UI, or one of its files.',
+      headers: [
+        ...FILE_HEADERS,
         'Content-Security-Policy',
         'Cross-Origin-Opener-Policy',
         'Cross-Origin-Resource-Policy',
         'Referrer-Policy',
         'X-Content-Type-Options',
       ],
-      optionalFields: ['Content-Disposition', 'Content-Encoding'],
+      optionalHeaders: ['Content-Disposition', 'Content-Encoding'],
       content: {
-        'text/html': { type: 'text', about: 'The page.' },
+        'text/html': { type: 'text', about: 'The web UI.' },
         'text/css': { type: 'text', about: 'How it looks.' },
         'text/javascript': { type: 'text', about: 'What it does.' },
       },
     },
-    304: { about: 'The file has not changed.', fields: FILE_FIELDS },
+    304: { about: 'The file has not changed.', headers: FILE_HEADERS },
   },
   problems: [...OF_LOCAL_READ, 'route_not_found'],
   example: {},
@@ -85,20 +85,21 @@ const SECURITY = [
 const TO_SAVE = 'learn.html';
 
 /** The way is relative, so that it also works behind a proxy that adds a path of its own. */
-function servePageStart(exchange: HttpExchange): void {
+function serveRedirect(exchange: HttpExchange): void {
   expectNoInput(exchange);
-  exchange.answer(308, exchange.context.replica.store.revision, ['Location', 'ui/'], '');
+  exchange.respond(308, exchange.context.replica.store.revision, ['Location', 'ui/'], '');
 }
 
-function servePage(exchange: HttpExchange): void {
+function serveFile(exchange: HttpExchange): void {
   expectNoInput(exchange);
   const { context, target } = exchange;
-  const answer = (file: PageFile | undefined): void => {
-    if (file === undefined) exchange.refuse(notFound('the page has no such file: it is at /ui/'));
-    else answerFile(exchange, file);
+  const respond = (file: WebUiFile | undefined): void => {
+    if (file === undefined) exchange.refuse(notFound('the web UI has no such file: it is at /ui/'));
+    else respondWithFile(exchange, file);
   };
-  context.page.find(target.rest).then(answer, () => {
-    const detail = 'this installation lacks the page: in a checkout, `npm run build` makes it';
+  context.webUi.find(target.rest).then(respond, () => {
+    const detail =
+      'this installation does not have the web UI: in a checkout, `npm run build` makes it';
     exchange.refuse(notFound(detail));
   });
 }
@@ -107,23 +108,23 @@ function notFound(detail: string): Problem {
   return new Problem('route_not_found', detail);
 }
 
-function answerFile(exchange: HttpExchange, file: PageFile): void {
-  const { context, headers, request, target } = exchange;
-  exchange.allowCaching(file.isLasting ? 'max-age=31536000, immutable' : 'no-cache');
+function respondWithFile(exchange: HttpExchange, file: WebUiFile): void {
+  const { context, request, target } = exchange;
+  exchange.allowCaching(file.isImmutable ? 'max-age=31536000, immutable' : 'no-cache');
   const shared = ['ETag', file.tag, 'Vary', 'Accept-Encoding'];
-  if (isKnown(headers.ifNoneMatch, file.tag)) {
-    exchange.answerEmpty(304, context.replica.store.revision, shared);
+  if (isKnown(exchange.headers.ifNoneMatch, file.tag)) {
+    exchange.respondEmpty(304, context.replica.store.revision, shared);
     return;
   }
   const coding = codingFor(request.headers['accept-encoding']);
-  const fields = ['Content-Type', file.type, ...shared, ...SECURITY];
-  if (coding !== 'identity') fields.push('Content-Encoding', coding);
+  const headers = ['Content-Type', file.type, ...shared, ...SECURITY];
+  if (coding !== 'identity') headers.push('Content-Encoding', coding);
   if (target.rest === TO_SAVE)
-    fields.push('Content-Disposition', 'attachment; filename="paxos.html"');
+    headers.push('Content-Disposition', 'attachment; filename="paxos.html"');
   file.coded(coding).then(
-    (bytes) => exchange.answer(200, context.replica.store.revision, fields, bytes),
+    (bytes) => exchange.respond(200, context.replica.store.revision, headers, bytes),
     (error: unknown) => {
-      context.logger?.error({ err: error }, 'a file of the page could not be compressed');
+      context.logger?.error({ err: error }, 'a file of the web UI could not be compressed');
       exchange.refuse(new Problem('internal', 'the file could not be compressed'));
     },
   );

@@ -29,8 +29,8 @@ afterEach(() => http.server.close());
 const JSON_TYPE = { 'Content-Type': 'application/json' };
 
 function ask(who: string, method: string, target: string, options: CallOptions = {}) {
-  const fields = { ...options.fields, ...bearer(who) };
-  return call(http.port, method, target, { ...options, fields });
+  const headers = { ...options.headers, ...bearer(who) };
+  return call(http.port, method, target, { ...options, headers });
 }
 
 describe('the audit', () => {
@@ -39,17 +39,17 @@ describe('the audit', () => {
     const requestIds: unknown[] = [];
     const body = 'a secret value';
     const change = async (...request: Parameters<typeof ask>): Promise<void> => {
-      requestIds.push((await ask(...request)).fields.get('request-id'));
+      requestIds.push((await ask(...request)).headers.get('request-id'));
     };
     await change('ci', 'PUT', '/v1/kv/caf%C3%A9', { body });
-    await change('ci', 'PUT', '/v1/kv/a', { body, fields: { 'If-Match': '"1"' } });
+    await change('ci', 'PUT', '/v1/kv/a', { body, headers: { 'If-Match': '"1"' } });
     await change('ci', 'DELETE', '/v1/kv?prefix=caf');
     await change('ci', 'POST', '/v1/txn', {
-      fields: JSON_TYPE,
+      headers: JSON_TYPE,
       body: `{"if":[{"key":"g","exists":false}],"then":[{"op":"put","key":"t","value":"${body}"}]}`,
     });
-    await change('ci', 'POST', '/v1/locks/jobs', { fields: JSON_TYPE, body: '{"ttl":"10s"}' });
-    await change('ci', 'POST', '/v1/cluster/leader', { fields: JSON_TYPE, body: '{"to":2}' });
+    await change('ci', 'POST', '/v1/locks/jobs', { headers: JSON_TYPE, body: '{"ttl":"10s"}' });
+    await change('ci', 'POST', '/v1/cluster/leader', { headers: JSON_TYPE, body: '{"to":2}' });
     await change('ci', 'DELETE', '/v1/cluster/members/3');
     const told = entries.map(({ on, operation, outcome, revision, status, token }) => [
       token,
@@ -77,7 +77,7 @@ describe('the audit', () => {
   test('names ranges, the keys of inner transactions, chosen lease ids and compactions', async () => {
     await turnOn(http.replica);
     const post = (target: string, body: string) =>
-      ask('ci', 'POST', target, { fields: JSON_TYPE, body });
+      ask('ci', 'POST', target, { headers: JSON_TYPE, body });
     await ask('ci', 'DELETE', '/v1/kv?start=a&end=c');
     await ask('ci', 'DELETE', '/v1/kv?prefix=a&prev');
     await post(
@@ -103,11 +103,11 @@ describe('the audit', () => {
     expect(entries).toEqual([]);
   });
 
-  test('says that an answer was repeated', async () => {
+  test('says that a response was repeated', async () => {
     await turnOn(http.replica);
-    const fields = { 'Idempotency-Key': 'k' };
-    await ask('ci', 'PUT', '/v1/kv/a', { body: 'x', fields });
-    await ask('ci', 'PUT', '/v1/kv/a', { body: 'x', fields });
+    const headers = { 'Idempotency-Key': 'k' };
+    await ask('ci', 'PUT', '/v1/kv/a', { body: 'x', headers });
+    await ask('ci', 'PUT', '/v1/kv/a', { body: 'x', headers });
     expect(entries.map(({ replayed }) => replayed)).toEqual([undefined, true]);
   });
 
@@ -119,7 +119,7 @@ describe('the audit', () => {
     expect(entries).toMatchObject([
       { token: 'reader', operation: 'putKey', on: ['a key'], outcome: 'refused', status: 403 },
     ]);
-    expect(entries[0]?.requestId).toBe(refused.fields.get('request-id'));
+    expect(entries[0]?.requestId).toBe(refused.headers.get('request-id'));
     for (let at = 0; at < 20; at += 1) await call(http.port, 'GET', '/v1/kv/secret');
     expect(entries).toHaveLength(11);
     expect(entries[1]).toMatchObject({ token: null, operation: 'getKey', status: 401 });
@@ -133,7 +133,7 @@ describe('the audit', () => {
   test('names the lease that was granted, and the keys of refused lists and transactions', async () => {
     await turnOn(http.replica);
     const post = (who: string, target: string, body: string) =>
-      ask(who, 'POST', target, { fields: JSON_TYPE, body });
+      ask(who, 'POST', target, { headers: JSON_TYPE, body });
     const { id } = JSON.parse((await post('ci', '/v1/leases', '{"ttl":"1s"}')).body);
     await ask('reader', 'GET', '/v1/kv?prefix=b%2F');
     await ask('reader', 'GET', '/v1/watch?key64=_w');
@@ -178,18 +178,18 @@ describe('the audit', () => {
     const lines: unknown[] = [];
     const logger = {
       error: () => {},
-      info: (fields: object, text: string) => void lines.push([fields, text]),
+      info: (headers: object, text: string) => void lines.push([headers, text]),
     };
     const other = await startHttp({}, { logger });
     await addToken(other.replica, 'ci', ADMIN_RULES);
     await call(other.port, 'PUT', '/v1/kv/a', { body: 'x' });
     expect(lines).toEqual([]);
-    const on = { fields: { ...JSON_TYPE, ...bearer('ci') }, body: '{"enabled":true}' };
+    const on = { headers: { ...JSON_TYPE, ...bearer('ci') }, body: '{"enabled":true}' };
     await call(other.port, 'PUT', '/v1/access', on);
     expect(lines.splice(0)).toMatchObject([
       [{ token: 'ci', on: ['on'] }, expect.stringMatching(/done$/)],
     ]);
-    await call(other.port, 'PUT', '/v1/kv/a', { body: 'x', fields: bearer('ci') });
+    await call(other.port, 'PUT', '/v1/kv/a', { body: 'x', headers: bearer('ci') });
     await other.server.close();
     const entry = expect.objectContaining({ audit: true, token: 'ci', on: ['a'] });
     expect(lines).toEqual([[entry, 'audit: putKey by ci: done']]);
@@ -212,7 +212,7 @@ describe('the rate of a token', () => {
     nowMs += 60_000;
     expect(await statuses(3)).toEqual([404, 404, 429]);
     const refused = await ask('slow', 'PUT', '/v1/kv/a', { body: 'x' });
-    expect(refused.fields.get('retry-after')).toBe('1');
+    expect(refused.headers.get('retry-after')).toBe('1');
     const problem = { code: 'too_many_requests', outcome: 'not_applied', retryable: true };
     expect(JSON.parse(refused.body)).toMatchObject(problem);
     expect((await ask('ci', 'GET', '/v1/kv/a')).status).toBe(404);

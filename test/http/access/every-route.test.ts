@@ -1,5 +1,5 @@
 /**
- * Asks every route with every kind of token. A request without the right to an answer gets a 401 or
+ * Asks every route with every kind of token. A request without the right to a response gets a 401 or
  * a 403, and these are the same, byte for byte, whatever the store contains.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -61,9 +61,9 @@ const CASES: readonly Case[] = ROWS.flatMap(({ method, rows }) =>
 function send({ port }: HttpFixture, { caller, method, request }: Case) {
   const authorization = CALLERS[caller];
   const own = authorization === undefined ? {} : { Authorization: authorization };
-  const { body, fields, target } = request;
+  const { body, headers, target } = request;
   return call(port, method, target, {
-    fields: { ...fields, ...own },
+    headers: { ...headers, ...own },
     ...(body === undefined ? {} : { body }),
   });
 }
@@ -73,7 +73,7 @@ test('every route has a row', () => {
 });
 
 describe.each(ROWS)('$name', ({ method, rows }) => {
-  test('answers only those who have the right', async () => {
+  test('responds only to those who have the right', async () => {
     const cases = CASES.filter((one) => one.method === method && rows.includes(one.request));
     const wrong: string[] = [];
     for (const one of cases) {
@@ -88,7 +88,7 @@ describe.each(ROWS)('$name', ({ method, rows }) => {
   });
 });
 
-/** What is different in every answer. */
+/** What is different in every response. */
 function withoutIds(text: string): string {
   return text.replaceAll(/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, 'ID');
 }
@@ -96,36 +96,36 @@ function withoutIds(text: string): string {
 const OF_CONNECTION = new Set(['date', 'connection', 'keep-alive']);
 
 async function whatIsTold(fixture: HttpFixture, bytes: string, isHead: boolean): Promise<string> {
-  const { body, fields, status } = await sendRaw(fixture.port, bytes, { isHead });
-  const told = [...fields].filter(([name]) => !OF_CONNECTION.has(name));
-  return withoutIds([status, ...told.map((field) => field.join(': ')), body].join('\n'));
+  const { body, headers, status } = await sendRaw(fixture.port, bytes, { isHead });
+  const told = [...headers].filter(([name]) => !OF_CONNECTION.has(name));
+  return withoutIds([status, ...told.map((header) => header.join(': ')), body].join('\n'));
 }
 
 describe('a refused request learns nothing', () => {
   const refused = CASES.filter(({ caller, request }) => !isAllowed(request, caller));
 
-  test('the answers do not depend on what the store contains', async () => {
+  test('the responses do not depend on what the store contains', async () => {
     expect(refused.length).toBeGreaterThan(500);
     const told = new Set<string>();
     for (const { caller, method, request } of refused) {
       const authorization = CALLERS[caller];
-      const { body = '', fields, target } = request;
+      const { body = '', headers, target } = request;
       const all = {
         Host: 'a',
-        ...fields,
+        ...headers,
         ...(authorization === undefined ? {} : { Authorization: authorization }),
         'Content-Length': `${body.length}`,
       };
       const lines = Object.entries(all).map(([name, value]) => `${name}: ${value}\r\n`);
       const bytes = `${method} ${target} HTTP/1.1\r\n${lines.join('')}\r\n${body}`;
-      const answers = await Promise.all([
+      const responses = await Promise.all([
         whatIsTold(full, bytes, method === 'HEAD'),
         whatIsTold(empty, bytes, method === 'HEAD'),
       ]);
-      expect(answers[0]).toBe(answers[1]);
-      told.add(answers[0].replace(/\ncontent-length: \d+/, ''));
+      expect(responses[0]).toBe(responses[1]);
+      told.add(responses[0].replace(/\ncontent-length: \d+/, ''));
     }
-    // One answer for each status, with and without a body.
+    // One response for each status, with and without a body.
     expect([...told].toSorted()).toHaveLength(4);
     expect([...told].join()).not.toMatch(/synod-revision|synod-leader|"leader":"|a\/|b\//i);
   });
@@ -146,7 +146,7 @@ describe('a refused request learns nothing', () => {
     'a body that is too large':
       'PUT /v1/kv/b/1 HTTP/1.1\r\nHost: a\r\nContent-Length: 99999999\r\n\r\n',
     'a fence': 'PUT /v1/kv/b/1 HTTP/1.1\r\nHost: a\r\nFence: b%2Fjobs=1\r\n\r\n',
-    'a wish to be sent to the leader':
+    'a options to be sent to the leader':
       'GET /v1/kv/b/1 HTTP/1.1\r\nHost: a\r\nPrefer: redirect\r\n\r\n',
     'two tokens':
       `GET /v1/kv/b/1 HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer ${ADMIN_TOKEN}\r\n` +

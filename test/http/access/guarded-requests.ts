@@ -1,4 +1,4 @@
-/** A row for each route: a request, and the tokens that get an answer. All others are refused. */
+/** A row for each route: a request, and the tokens that get a response. All others are refused. */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import type { Rules } from '../../../src/kv/access/rules.ts';
 import type { MemoryReplica } from '../memory-replica.ts';
@@ -63,7 +63,7 @@ export async function fill(replica: MemoryReplica): Promise<void> {
 
 export interface GuardedRequest {
   readonly target: string;
-  readonly fields?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
   /** The tokens that are not refused, apart from the admin's. */
   readonly allows: readonly TokenKind[] | 'everybody' | 'everyToken';
@@ -84,11 +84,11 @@ function both(
   allows: readonly TokenKind[],
   request: Omit<GuardedRequest, 'allows'>,
 ): readonly GuardedRequest[] {
-  const { body, fields = {}, target } = request;
+  const { body, headers = {}, target } = request;
   const other = {
     target: moved(target),
-    fields: Object.fromEntries(
-      Object.entries(fields).map(([name, value]) => [
+    headers: Object.fromEntries(
+      Object.entries(headers).map(([name, value]) => [
         name,
         name === 'Fence' ? moved(value) : value,
       ]),
@@ -102,11 +102,11 @@ function both(
 }
 
 function transaction(allows: readonly TokenKind[], json: object): readonly GuardedRequest[] {
-  return both(allows, { target: '/v1/txn', fields: JSON_BODY, body: JSON.stringify(json) });
+  return both(allows, { target: '/v1/txn', headers: JSON_BODY, body: JSON.stringify(json) });
 }
 
 function change(target: string, body?: string): readonly GuardedRequest[] {
-  const json = body === undefined ? {} : { fields: JSON_BODY, body };
+  const json = body === undefined ? {} : { headers: JSON_BODY, body };
   return [{ target, ...json, allows: ['writeCluster'] }];
 }
 
@@ -115,8 +115,8 @@ export const GUARDED_REQUESTS: Readonly<Record<string, readonly GuardedRequest[]
   'GET /v1/kv/{key}': [
     ...both(READS, { target: '/v1/kv/a/1' }),
     ...both(READS, { target: '/v1/kv/a/1?revision=1' }),
-    ...both(READS, { target: '/v1/kv/a/1', fields: { 'If-None-Match': '"1"' } }),
-    ...both(READS, { target: '/v1/kv/a/1', fields: { 'If-Match': '"1"' } }),
+    ...both(READS, { target: '/v1/kv/a/1', headers: { 'If-None-Match': '"1"' } }),
+    ...both(READS, { target: '/v1/kv/a/1', headers: { 'If-Match': '"1"' } }),
     { target: '/v1/kv?key64=Yi8x', allows: NOBODY_ELSE },
     { target: '/v1/kv/%62%2F1', allows: NOBODY_ELSE },
     { target: '/v1/kv/a', allows: NOBODY_ELSE },
@@ -124,10 +124,10 @@ export const GUARDED_REQUESTS: Readonly<Record<string, readonly GuardedRequest[]
   'PUT /v1/kv/{key}': [
     ...both(['writeKeys'], { target: '/v1/kv/a/new', body: 'x' }),
     ...both(['writeKeys'], { target: '/v1/kv/a/1?prev', body: 'x' }),
-    ...both(['writeKeys'], { target: '/v1/kv/a/1', body: 'x', fields: { 'If-Match': '"99"' } }),
-    ...both(['writeKeys'], { target: '/v1/kv/a/1', body: 'x', fields: { 'If-None-Match': '*' } }),
+    ...both(['writeKeys'], { target: '/v1/kv/a/1', body: 'x', headers: { 'If-Match': '"99"' } }),
+    ...both(['writeKeys'], { target: '/v1/kv/a/1', body: 'x', headers: { 'If-None-Match': '*' } }),
     { target: '/v1/kv/a/1?lease=1', body: 'x', allows: NOBODY_ELSE },
-    { target: '/v1/kv/a/1', body: 'x', fields: { Fence: 'a%2Fjobs=1' }, allows: NOBODY_ELSE },
+    { target: '/v1/kv/a/1', body: 'x', headers: { Fence: 'a%2Fjobs=1' }, allows: NOBODY_ELSE },
   ],
   'DELETE /v1/kv/{key}': both(['writeKeys'], { target: '/v1/kv/a/gone?prev' }),
   'POST /v1/kv/{key}': both(['writeKeys'], { target: '/v1/kv/a/count?incr=1' }),
@@ -137,7 +137,7 @@ export const GUARDED_REQUESTS: Readonly<Record<string, readonly GuardedRequest[]
     ...both(READS, { target: '/v1/kv?prefix=a/&keys&limit=1' }),
     ...both(READS, {
       target: '/v1/kv?prefix=a/',
-      fields: { Accept: 'application/x-ndjson' },
+      headers: { Accept: 'application/x-ndjson' },
     }),
     ...both(READS, { target: '/v1/kv?prefix=a/&order=value&minRevision=1&withCount' }),
     { target: '/v1/kv', allows: READS },
@@ -163,42 +163,42 @@ export const GUARDED_REQUESTS: Readonly<Record<string, readonly GuardedRequest[]
     ...transaction(['writeKeys'], { then: [{ op: 'put', key: 'a/1', keepValue: true }] }),
     ...both(READS, {
       target: '/v1/txn',
-      fields: JSON_BODY,
+      headers: JSON_BODY,
       body: '{"if":[{"key":"a/1","exists":true}],"then":[{"op":"get","key":"a/1"}],"else":[]}',
     }),
     ...both(['writeKeys'], {
       target: '/v1/txn',
-      fields: JSON_BODY,
+      headers: JSON_BODY,
       body: '{"then":[{"op":"put","key":"a/1","value":"x"}]}',
     }),
     ...both(['writeKeys'], {
       target: '/v1/txn',
-      fields: JSON_BODY,
+      headers: JSON_BODY,
       body: '{"if":[{"key":"a/1","exists":false}],"then":[],"else":[{"op":"delete","key":"a/gone"}]}',
     }),
     ...both(READS, {
       target: '/v1/txn',
-      fields: JSON_BODY,
+      headers: JSON_BODY,
       body: '{"then":[{"op":"list","prefix":"a/"}]}',
     }),
     {
       target: '/v1/txn',
-      fields: JSON_BODY,
+      headers: JSON_BODY,
       body: '{"then":[{"op":"list","prefix":"a"}]}',
       allows: NOBODY_ELSE,
     },
     {
       target: '/v1/txn',
-      fields: JSON_BODY,
+      headers: JSON_BODY,
       body: '{"then":[{"op":"put","key":"a/1","value":"x","lease":"1"}]}',
       allows: NOBODY_ELSE,
     },
   ],
   'POST /v1/leases': [
-    { target: '/v1/leases', fields: JSON_BODY, body: '{"ttl":"60s"}', allows: ['writeLeases'] },
+    { target: '/v1/leases', headers: JSON_BODY, body: '{"ttl":"60s"}', allows: ['writeLeases'] },
     {
       target: '/v1/leases',
-      fields: JSON_BODY,
+      headers: JSON_BODY,
       body: '{"ttl":"60s","id":"1"}',
       allows: ['writeLeases'],
     },
@@ -215,17 +215,17 @@ export const GUARDED_REQUESTS: Readonly<Record<string, readonly GuardedRequest[]
   ],
   'POST /v1/locks/{name}': both(['writeLocks'], {
     target: '/v1/locks/a/jobs',
-    fields: JSON_BODY,
+    headers: JSON_BODY,
     body: '{"ttl":"10s"}',
   }),
   'GET /v1/locks/{name}': both(['readLocks', 'writeLocks'], { target: '/v1/locks/a/jobs' }),
   'DELETE /v1/locks/{name}': both(['writeLocks'], {
     target: '/v1/locks/a/jobs',
-    fields: { Fence: 'a%2Fjobs=99' },
+    headers: { Fence: 'a%2Fjobs=99' },
   }),
   'POST /v1/locks/{name}/keepalive': both(['writeLocks'], {
     target: '/v1/locks/a/jobs/keepalive',
-    fields: { Fence: 'a%2Fjobs=1' },
+    headers: { Fence: 'a%2Fjobs=1' },
   }),
   'GET /v1/history/{key}': both(READS, { target: '/v1/history/a/1' }),
   'GET /v1/watch': [
@@ -251,7 +251,7 @@ export const GUARDED_REQUESTS: Readonly<Record<string, readonly GuardedRequest[]
   'PUT /v1/access': [
     {
       target: '/v1/access',
-      fields: JSON_BODY,
+      headers: JSON_BODY,
       body: '{"enabled":true}',
       allows: ['writeAccess'],
     },
@@ -260,7 +260,7 @@ export const GUARDED_REQUESTS: Readonly<Record<string, readonly GuardedRequest[]
   'POST /v1/access/tokens': [
     {
       target: '/v1/access/tokens',
-      fields: JSON_BODY,
+      headers: JSON_BODY,
       body: '{"name":"new","rules":[]}',
       allows: ['writeAccess'],
     },
@@ -268,7 +268,7 @@ export const GUARDED_REQUESTS: Readonly<Record<string, readonly GuardedRequest[]
   'PUT /v1/access/tokens/{name}': [
     {
       target: '/v1/access/tokens/new',
-      fields: JSON_BODY,
+      headers: JSON_BODY,
       body: '{"rules":[]}',
       allows: ['writeAccess'],
     },

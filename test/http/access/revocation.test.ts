@@ -53,7 +53,7 @@ async function open(request: string, name?: string): Promise<Open> {
   let isClosed = false;
   socket.on('data', (piece: Buffer) => {
     text += piece.toString('latin1').slice(0, 1000);
-    // A slow reader, so that the answer does not end by itself.
+    // A slow reader, so that the response does not end by itself.
     if (request.includes('ndjson')) socket.pause();
   });
   socket.on('close', () => {
@@ -137,11 +137,11 @@ test('a revoked token leaves the queue of a lock', async () => {
   await revoke(replica, 'mine');
   expect(await ends(waiting)).toBe(true);
   const fence = lockOf(replica.store, 'jobs')?.fence;
-  const fields = { ...bearer('other'), Fence: `jobs=${fence}` };
+  const headers = { ...bearer('other'), Fence: `jobs=${fence}` };
   await until(() => http.server.load().requests === 0);
   await new Promise((resolve) => setTimeout(resolve, 20));
-  expect((await call(http.port, 'DELETE', '/v1/locks/jobs', { fields })).status).toBe(200);
-  const held = await call(http.port, 'GET', '/v1/locks/jobs', { fields: bearer('other') });
+  expect((await call(http.port, 'DELETE', '/v1/locks/jobs', { headers })).status).toBe(200);
+  const held = await call(http.port, 'GET', '/v1/locks/jobs', { headers: bearer('other') });
   expect(held.status).toBe(404);
 });
 
@@ -153,16 +153,16 @@ function holdReads(replica: HttpFixture['replica']): readonly (() => void)[] {
   return grants;
 }
 
-test('a read whose token is revoked before the answer gets a 401', async () => {
+test('a read whose token is revoked before the response gets a 401', async () => {
   const { replica } = http;
   await turnOn(replica);
   const reads = replica.readOptions.length;
   const grants = holdReads(replica);
-  const answer = call(http.port, 'GET', '/v1/kv/k1', { fields: bearer('mine') });
+  const response = call(http.port, 'GET', '/v1/kv/k1', { headers: bearer('mine') });
   await until(() => grants.length > 0);
   await revoke(replica, 'mine');
   for (const grant of grants) grant();
-  expect([(await answer).status, (await answer).fields.get('etag')]).toEqual([401, undefined]);
+  expect([(await response).status, (await response).headers.get('etag')]).toEqual([401, undefined]);
   expect(replica.readOptions.length).toBe(reads + 1);
 });
 
@@ -170,16 +170,16 @@ test.each([
   ['a read', '/v1/kv/k1', {}],
   ['a read of an absent key', '/v1/kv/k2', {}],
   ['a read that has not changed', '/v1/kv/k1', { 'If-None-Match': '"1"' }],
-])('%s without a token gets a 401 if access control begins before the answer', async (...row) => {
+])('%s without a token gets a 401 if access control begins before the response', async (...row) => {
   // A replica that catches up may learn only now that its cluster has long asked for tokens.
-  const [, target, fields] = row;
+  const [, target, headers] = row;
   const { replica } = http;
   const grants = holdReads(replica);
-  const answer = call(http.port, 'GET', target, { fields });
+  const response = call(http.port, 'GET', target, { headers });
   await until(() => grants.length > 0);
   await turnOn(replica);
   for (const grant of grants) grant();
-  const { fields: told, status } = await answer;
+  const { headers: told, status } = await response;
   expect([status, told.get('etag'), told.get('synod-revision')]).toEqual([
     401,
     undefined,
@@ -205,12 +205,12 @@ test.each([
   const { replica } = http;
   await turnOn(replica);
   const grants = holdReads(replica);
-  const fields = { ...bearer('mine'), 'Content-Type': 'application/json' };
-  const answer = call(http.port, method, target, { fields, body });
+  const headers = { ...bearer('mine'), 'Content-Type': 'application/json' };
+  const response = call(http.port, method, target, { headers, body });
   await until(() => grants.length > 0);
   await revoke(replica, 'mine');
   for (const grant of grants) grant();
-  expect((await answer).status).toBe(403);
+  expect((await response).status).toBe(403);
   expect([replica.transfers, replica.membershipRequests]).toEqual([[], []]);
 });
 
@@ -221,8 +221,8 @@ test('a renewed token keeps its name and rules, but the old text ends', async ()
   await hasBegun(watch, STREAMS['a watch']);
   await order(replica, { type: 'tokenRenew', name: 'mine', hash: 'ab'.repeat(32) });
   expect(await ends(watch)).toBe(true);
-  const answer = await call(http.port, 'GET', '/v1/kv/k1', { fields: bearer('mine') });
-  expect(answer.status).toBe(401);
+  const response = await call(http.port, 'GET', '/v1/kv/k1', { headers: bearer('mine') });
+  expect(response.status).toBe(401);
 });
 
 test('a token that loses all rules while its body arrives takes no slot', async () => {
@@ -236,7 +236,7 @@ test('a token that loses all rules while its body arrives takes no slot', async 
   await until(() => http.server.load().requests === 1);
   await changeToken(http.replica, 'mine', []);
   const write = vi.spyOn(http.replica, 'write');
-  const answer = await new Promise((resolve) => socket.once('data', resolve).end(body));
-  expect(String(answer)).toMatch(/^HTTP\/1.1 403/);
+  const response = await new Promise((resolve) => socket.once('data', resolve).end(body));
+  expect(String(response)).toMatch(/^HTTP\/1.1 403/);
   expect(write).not.toHaveBeenCalled();
 });

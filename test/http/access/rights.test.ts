@@ -3,7 +3,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Rules } from '../../../src/kv/access/rules.ts';
 import { type HttpFixture, startHttp } from '../http-fixture.ts';
-import { call, type CallOptions, type RawAnswer } from '../raw-client.ts';
+import { call, type CallOptions, type RawResponse } from '../raw-client.ts';
 import { JsonCalls } from '../json-calls.ts';
 import { ADMIN_TOKEN } from './guarded-requests.ts';
 import { addToken, bearer, order, turnOn } from './tokens.ts';
@@ -32,11 +32,11 @@ beforeEach(async () => {
 afterEach(() => http.server.close());
 
 function ask(method: string, target: string, options: CallOptions = {}, who = 'some') {
-  const fields = { ...options.fields, ...bearer(who) };
-  return call(http.port, method, target, { ...options, fields });
+  const headers = { ...options.headers, ...bearer(who) };
+  return call(http.port, method, target, { ...options, headers });
 }
 
-const json = ({ body }: RawAnswer) => JSON.parse(body);
+const json = ({ body }: RawResponse) => JSON.parse(body);
 
 describe('a list', () => {
   test('has only the keys that the token may read', async () => {
@@ -82,19 +82,19 @@ describe('a list', () => {
   });
 
   test('as a stream has only these keys too', async () => {
-    const fields = { ...bearer('some'), Accept: 'application/x-ndjson' };
-    const whole = await fetch(`${http.url}/v1/kv`, { headers: fields });
+    const headers = { ...bearer('some'), Accept: 'application/x-ndjson' };
+    const whole = await fetch(`${http.url}/v1/kv`, { headers: headers });
     const lines = (await whole.text()).trim().split('\n');
     expect(lines.map((line) => JSON.parse(line).key)).toEqual(['b/1', 'b/2', 'd/1']);
-    const limited = await fetch(`${http.url}/v1/kv?keys&limit=1`, { headers: fields });
+    const limited = await fetch(`${http.url}/v1/kv?keys&limit=1`, { headers: headers });
     expect(await limited.text()).toBe('"b/1"\n');
   });
 });
 
-test('a watch has only the events that the token may read, and goes on behind others', async () => {
+test('a watch has only the events that the token may read, and continues after others', async () => {
   const headers = { ...bearer('some'), Accept: 'application/x-ndjson' };
-  const answer = await fetch(`${http.url}/v1/watch?prefix=&since=0&prev`, { headers });
-  const reader = answer.body?.getReader();
+  const response = await fetch(`${http.url}/v1/watch?prefix=&since=0&prev`, { headers });
+  const reader = response.body?.getReader();
   let text = '';
   const readUntil = async (end: string): Promise<void> => {
     while (!text.includes(end)) {
@@ -133,7 +133,7 @@ test('only those who may read the tokens find their names anywhere', async () =>
   await addToken(http.replica, 'canary', [{ allow: 'write', keys: '' }]);
   await addToken(http.replica, 'auditor', [...SOME, { allow: 'read', access: true }]);
   const put = (key: string) =>
-    ask('PUT', '/v1/kv/b/3?trace', { body: 'x', fields: { 'Idempotency-Key': key } }, 'canary');
+    ask('PUT', '/v1/kv/b/3?trace', { body: 'x', headers: { 'Idempotency-Key': key } }, 'canary');
   await put('order:1');
   await order(http.replica, { type: 'accessSwitch', isOn: false });
   await put('while-off');
@@ -173,24 +173,24 @@ test('a lease names only the keys that the token may read', async () => {
   expect(items).toMatchObject([{ id: '1', keys: ['b/1', 'b/2', 'd/1'] }]);
 });
 
-function put(who: string, key: string): Promise<RawAnswer> {
-  return ask('PUT', '/v1/kv/d/1', { body: 'x', fields: { 'Idempotency-Key': key } }, who);
+function put(who: string, key: string): Promise<RawResponse> {
+  return ask('PUT', '/v1/kv/d/1', { body: 'x', headers: { 'Idempotency-Key': key } }, who);
 }
 
 describe('a write', () => {
   test('with the idempotency key of another token is a new one', async () => {
     const first = await put('some', 'k');
     const repeated = await put('some', 'k');
-    expect(repeated.fields.get('idempotency-replayed')).toBe('true');
+    expect(repeated.headers.get('idempotency-replayed')).toBe('true');
     expect(repeated.body).toBe(first.body);
     const other = await put('other', 'k');
-    expect([other.status, other.fields.get('idempotency-replayed')]).toEqual([200, undefined]);
+    expect([other.status, other.headers.get('idempotency-replayed')]).toEqual([200, undefined]);
     expect(json(other).revision).toBe(json(first).revision + 1);
     const long = 'k'.repeat(255);
     expect([(await put('some', long)).status, (await put('other', long)).status]).toEqual([
       200, 200,
     ]);
-    expect((await put('some', long)).fields.get('idempotency-replayed')).toBe('true');
+    expect((await put('some', long)).headers.get('idempotency-replayed')).toBe('true');
   });
 
   test.each([
@@ -200,8 +200,8 @@ describe('a write', () => {
     const other = await startHttp({}, { adminToken: ADMIN_TOKEN });
     await addToken(other.replica, 'some', SOME);
     const attempt = async (key: string): Promise<unknown> => {
-      const fields = { ...token, 'Idempotency-Key': key };
-      return json(await call(other.port, 'POST', '/v1/kv/d/n?incr=1', { fields }));
+      const headers = { ...token, 'Idempotency-Key': key };
+      return json(await call(other.port, 'POST', '/v1/kv/d/n?incr=1', { headers }));
     };
     const values = [await attempt('a')];
     await turnOn(other.replica);
@@ -213,11 +213,11 @@ describe('a write', () => {
   });
 
   test('that fails tells the current revision only to who may read it', async () => {
-    const condition = { body: 'x', fields: { 'If-Match': '"1"' } };
+    const condition = { body: 'x', headers: { 'If-Match': '"1"' } };
     const told = await ask('PUT', '/v1/kv/d/1', condition);
-    expect([told.status, told.fields.get('etag')]).toEqual([412, '"6"']);
+    expect([told.status, told.headers.get('etag')]).toEqual([412, '"6"']);
     const untold = await ask('PUT', '/v1/kv/b/1', condition);
-    expect([untold.status, untold.fields.get('etag')]).toEqual([403, undefined]);
+    expect([untold.status, untold.headers.get('etag')]).toEqual([403, undefined]);
     expect(json(untold)).toMatchObject({ code: 'forbidden', leader: null });
     expect(untold.body).not.toContain('current');
   });
@@ -225,13 +225,13 @@ describe('a write', () => {
   test('without a token from before access control was turned on has no effect', async () => {
     const { port, replica, server } = await startHttp();
     replica.isHeld = true;
-    const answer = call(port, 'PUT', '/v1/kv/a', { body: 'x' });
+    const response = call(port, 'PUT', '/v1/kv/a', { body: 'x' });
     while (replica.writes === 0) await new Promise((resolve) => setImmediate(resolve));
     replica.isHeld = false;
     await turnOn(replica);
     replica.release();
-    const { fields, status } = await answer;
-    expect([status, fields.get('synod-revision')]).toEqual([401, undefined]);
+    const { headers, status } = await response;
+    expect([status, headers.get('synod-revision')]).toEqual([401, undefined]);
     expect(replica.store.item('a')).toBeUndefined();
     await server.close();
   });
@@ -240,17 +240,17 @@ describe('a write', () => {
     const { replica } = http;
     const writes = replica.writes;
     replica.isHeld = true;
-    const answer = ask('PUT', '/v1/kv/d/2?trace', { body: 'x' });
+    const response = ask('PUT', '/v1/kv/d/2?trace', { body: 'x' });
     while (replica.writes === writes) await new Promise((resolve) => setImmediate(resolve));
     // What comes now overtakes the write.
     replica.isHeld = false;
     await order(replica, { type: 'tokenDelete', name: 'some' });
     replica.release();
-    expect([(await answer).status, json(await answer)]).toMatchObject([
+    expect([(await response).status, json(await response)]).toMatchObject([
       403,
       { code: 'forbidden', outcome: 'not_applied', leader: null },
     ]);
-    expect((await answer).body).not.toContain('trace');
+    expect((await response).body).not.toContain('trace');
     expect(replica.store.item('d/2')).toBeUndefined();
   });
 });

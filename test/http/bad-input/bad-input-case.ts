@@ -11,18 +11,18 @@ export interface BadInputCase {
   readonly code?: string;
   /** How many slots the case uses: some odd input is valid. */
   readonly writes?: number;
-  /** A header that the answer must have. */
-  readonly field?: readonly [name: string, value: string];
+  /** A header that the response must have. */
+  readonly header?: readonly [name: string, value: string];
 }
 
 export const HOST = 'Host: localhost\r\n';
 
-export function request(line: string, fields = '', body = ''): string {
-  return `${line} HTTP/1.1\r\n${HOST}${fields}\r\n${body}`;
+export function request(line: string, headers = '', body = ''): string {
+  return `${line} HTTP/1.1\r\n${HOST}${headers}\r\n${body}`;
 }
 
-export function put(path: string, fields = '', body = 'v'): string {
-  return request(`PUT ${path}`, `${fields}Content-Length: ${body.length}\r\n`, body);
+export function put(path: string, headers = '', body = 'v'): string {
+  return request(`PUT ${path}`, `${headers}Content-Length: ${body.length}\r\n`, body);
 }
 
 /** Without a body by default. */
@@ -32,30 +32,30 @@ export function post(path: string, body = ''): string {
 
 /** A transaction with exactly this body. */
 export function transact(body: string): string {
-  const fields = `Content-Type: application/json\r\nContent-Length: ${body.length}\r\n`;
-  return request('POST /v1/txn', fields, body);
+  const headers = `Content-Type: application/json\r\nContent-Length: ${body.length}\r\n`;
+  return request('POST /v1/txn', headers, body);
 }
 
-export function putRaw(fields: string, body = ''): string {
-  return `PUT /v1/kv/bad HTTP/1.1\r\n${HOST}${fields}\r\n${body}`;
+export function putRaw(headers: string, body = ''): string {
+  return `PUT /v1/kv/bad HTTP/1.1\r\n${HOST}${headers}\r\n${body}`;
 }
 
 export function chunked(body: string, encoding = 'chunked'): string {
   return putRaw(`Transfer-Encoding: ${encoding}\r\n`, body);
 }
 
-export function get(path: string, fields = ''): string {
-  return request(`GET ${path}`, fields);
+export function get(path: string, headers = ''): string {
+  return request(`GET ${path}`, headers);
 }
 
-export function del(path: string, fields = ''): string {
-  return request(`DELETE ${path}`, fields);
+export function del(path: string, headers = ''): string {
+  return request(`DELETE ${path}`, headers);
 }
 
 export function lead(body: string, type = 'application/json'): string {
-  const typeField = type === '' ? '' : `Content-Type: ${type}\r\n`;
+  const typeHeader = type === '' ? '' : `Content-Type: ${type}\r\n`;
   const bytes = Buffer.from(body, 'latin1').length;
-  return request('POST /v1/cluster/leader', `${typeField}Content-Length: ${bytes}\r\n`, body);
+  return request('POST /v1/cluster/leader', `${typeHeader}Content-Length: ${bytes}\r\n`, body);
 }
 
 /** What the cases expect: the status, and the code of the problem. */

@@ -148,9 +148,9 @@ export function headerCases(): readonly BadInputCase[] {
       'Sec-Fetch-Site: cross-site',
       'Sec-Fetch-Site: same-site',
       'Sec-Fetch-Site: none\r\nSec-Fetch-Site: none',
-    ].map((field) => ({
-      name: `a write of a strange page: ${field}`,
-      bytes: request('POST /v1/kv/bad?incr=1', `${field}\r\n`),
+    ].map((header) => ({
+      name: `a write of a strange page: ${header}`,
+      bytes: request('POST /v1/kv/bad?incr=1', `${header}\r\n`),
       ...NOT_SUPPORTED,
     })),
     {
@@ -187,7 +187,7 @@ export function headerCases(): readonly BadInputCase[] {
       ...BAD_CONDITION,
     },
     {
-      name: 'If-Match of * in two fields',
+      name: 'If-Match of * in two headers',
       bytes: put('/v1/kv/bad', 'If-Match: *\r\nIf-Match: "5"\r\n'),
       ...BAD_CONDITION,
     },

@@ -23,8 +23,8 @@ const NO_LEASE = { status: 404, code: 'lease_expired' } as const;
 const BAD_CURSOR = { status: 400, code: 'invalid_cursor' } as const;
 
 function send(line: string, body: string, type = 'application/json'): string {
-  const fields = `Content-Type: ${type}\r\nContent-Length: ${Buffer.byteLength(body)}\r\n`;
-  return request(line, fields, Buffer.from(body).toString('latin1'));
+  const headers = `Content-Type: ${type}\r\nContent-Length: ${Buffer.byteLength(body)}\r\n`;
+  return request(line, headers, Buffer.from(body).toString('latin1'));
 }
 
 function lease(name: string, body: string, expected: Expected = BAD_JSON): BadInputCase {
@@ -150,9 +150,9 @@ function ofFences(): readonly BadInputCase[] {
     fence('in hexadecimal', 'l=0x1'),
     fence('beyond numbers', 'l=99999999999999999'),
     fence('half a percent sign', 'a%2=1'),
-    fence('a name that is no UTF-8', '%ff=1'),
+    fence('a name that is not a UTF-8', '%ff=1'),
     fence('a name too long', `${'n'.repeat(1025)}=1`),
-    fence('two in one field', 'l=1, m=2'),
+    fence('two in one header', 'l=1, m=2'),
     fence('with a space in its name', 'l m=1'),
     fence('with = in its name', 'l=m=1'),
     {

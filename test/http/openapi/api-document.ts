@@ -1,4 +1,4 @@
-/** Checks the answers of a server against `/openapi.json`: every status, header and body. */
+/** Checks the responses of a server against `/openapi.json`: every status, header and body. */
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
 import { isObject } from '../../../src/config/unknown-values.ts';
 import { DEFAULT_HTTP_LIMITS } from '../../../src/http/limits.ts';
@@ -14,18 +14,18 @@ import { ROUTES } from '../all-routes.ts';
 
 export const API = describeApi(ROUTES, DEFAULT_HTTP_LIMITS, '0.1.0');
 
-/** A request and its answer, as they were sent. */
+/** A request and its response, as they were sent. */
 export interface Seen {
   readonly method: string;
   readonly target: string;
   readonly status: number;
   /** Names are in lower case. */
-  readonly fields: ReadonlyMap<string, string>;
+  readonly headers: ReadonlyMap<string, string>;
   /** `undefined` if the body is not known completely. */
   readonly body: string | undefined;
 }
 
-/** Headers that HTTP itself adds to an answer. */
+/** Headers that HTTP itself adds to a response. */
 const OF_HTTP = new Set(
   ['Date', 'Connection', 'Keep-Alive', 'Content-Type', 'Content-Length', 'Transfer-Encoding'].map(
     (name) => name.toLowerCase(),
@@ -35,7 +35,7 @@ const OF_HTTP = new Set(
 const BEFORE_ROUTES = new Set([400, 401, 408, 415, 417, 421, 431, 503]);
 
 const ajv = new Ajv2020({ strict: false, validateFormats: false, allErrors: false });
-// Later versions may add members to answers. Here, a member that is not documented is a fault.
+// Later versions may add fields to responses. Here, a field that is not documented is a fault.
 ajv.addSchema({ $id: 'closed', ...closed(API) });
 ajv.addSchema({ $id: 'api', ...API });
 const compiled = new Map<string, ValidateFunction>();
@@ -77,7 +77,7 @@ export function operationOf(method: string, target: string): OperationJson | und
   return API.paths[pathOf(target) ?? '']?.[method.toLowerCase()];
 }
 
-/** Everything about an answer that is not documented. */
+/** Everything about a response that is not documented. */
 export function faultsOf(seen: Seen): readonly string[] {
   const { method, status, target } = seen;
   const name = `${method} ${target.slice(0, 80)}: ${status}`;
@@ -89,7 +89,7 @@ function responseOf(seen: Seen): { readonly faults: readonly string[] } | undefi
   const operation = operationOf(seen.method, seen.target);
   const response = operation?.responses[status] ?? unrouted(seen, operation);
   if (response !== undefined)
-    return { faults: [...fieldFaults(seen, response), ...bodyFaults(seen, response)] };
+    return { faults: [...headerFaults(seen, response), ...bodyFaults(seen, response)] };
   const isEarly = operation === undefined && BEFORE_ROUTES.has(status);
   return isEarly ? { faults: problemFaults(seen) } : undefined;
 }
@@ -98,7 +98,7 @@ function unrouted({ status, target }: Seen, operation?: OperationJson): Response
   if (operation !== undefined) return undefined;
   const { MethodNotAllowed, RouteNotFound } = API.components.responses;
   if (status === 405) return pathOf(target) === undefined ? undefined : MethodNotAllowed;
-  // The root only answers OPTIONS.
+  // The root only responds to OPTIONS.
   const isNowhere = pathOf(target) === undefined || pathOf(target) === '/';
   return status === 404 && isNowhere ? RouteNotFound : undefined;
 }
@@ -109,12 +109,12 @@ function problemFaults({ body, method }: Seen): readonly string[] {
   return breach === undefined ? [] : [breach];
 }
 
-function fieldFaults({ fields }: Seen, response: ResponseJson): readonly string[] {
+function headerFaults({ headers }: Seen, response: ResponseJson): readonly string[] {
   const faults: string[] = [];
   const known = new Set(Object.keys(response.headers).map((name) => name.toLowerCase()));
   for (const [name, { $ref }] of Object.entries(response.headers)) {
     const header = API.components.headers[$ref.replace(/^.*\//, '')];
-    const text = fields.get(name.toLowerCase());
+    const text = headers.get(name.toLowerCase());
     if (header === undefined) faults.push(`${$ref} leads nowhere`);
     else if (text === undefined && header.required) faults.push(`it lacks ${name}`);
     else if (text !== undefined) {
@@ -123,17 +123,17 @@ function fieldFaults({ fields }: Seen, response: ResponseJson): readonly string[
       if (breach !== undefined) faults.push(`${name}: ${text}: ${breach}`);
     }
   }
-  for (const name of fields.keys()) {
+  for (const name of headers.keys()) {
     if (!known.has(name) && !OF_HTTP.has(name)) faults.push(`it has ${name}`);
   }
   return faults;
 }
 
 function bodyFaults(seen: Seen, { content }: ResponseJson): readonly string[] {
-  const { body, fields, method } = seen;
+  const { body, headers, method } = seen;
   if (method === 'HEAD' || body === undefined) return [];
   if (content === undefined) return body === '' ? [] : ['it has a body'];
-  const type = fields.get('content-type')?.replace(/;.*$/s, '') ?? '';
+  const type = headers.get('content-type')?.replace(/;.*$/s, '') ?? '';
   if (isValue(seen, content)) return [];
   const media = content[type];
   if (media === undefined) return [`its type is ${type}`];

@@ -11,7 +11,7 @@ import { transactionCases } from '../bad-input/transaction-cases.ts';
 import { startHttp, type HttpFixture } from '../http-fixture.ts';
 import { call } from '../raw-client.ts';
 import { API, breachOf } from './api-document.ts';
-import { ADMIN_TOKEN, arrangeAll, requestOf } from './provoked-answers.ts';
+import { ADMIN_TOKEN, arrangeAll, requestOf } from './provoked-responses.ts';
 
 let http: HttpFixture;
 
@@ -23,10 +23,10 @@ afterAll(() => http.server.close());
 const METHODS = ['GET', 'HEAD', 'PUT', 'POST', 'DELETE', 'PATCH', 'OPTIONS', 'TRACE'];
 
 describe('the document', () => {
-  test('is valid OpenAPI 3.1, and the same document that answers are checked against', async () => {
-    const answer = await fetch(`${http.url}/openapi.json`);
-    expect(answer.headers.get('content-type')).toBe('application/json');
-    const text = await answer.text();
+  test('is valid OpenAPI 3.1, and the same document that responses are checked against', async () => {
+    const response = await fetch(`${http.url}/openapi.json`);
+    expect(response.headers.get('content-type')).toBe('application/json');
+    const text = await response.text();
     expect(text).not.toContain('127.0.0.1:7600/');
     expect(JSON.parse(text.replaceAll(http.url, 'http://127.0.0.1:7600'))).toEqual(API);
     const validator = new Validator();
@@ -45,9 +45,9 @@ describe('the document', () => {
     const documented = Object.keys(methods).map((method) => method.toUpperCase());
     const target = path.replace(/\{\w+\}/, '1');
     for (const method of METHODS.filter((one) => !documented.includes(one))) {
-      const answer = await call(http.port, method, target);
-      expect([method, answer.status]).toEqual([method, 405]);
-      expect(answer.fields.get('allow')?.split(', ').toSorted()).toEqual(documented.toSorted());
+      const response = await call(http.port, method, target);
+      expect([method, response.status]).toEqual([method, 405]);
+      expect(response.headers.get('allow')?.split(', ').toSorted()).toEqual(documented.toSorted());
     }
   });
 
@@ -87,8 +87,8 @@ describe('the parameters of a route', () => {
   test.each(reading)('$method $path: these query parameters, and no others', async (route) => {
     const { bytes: _, target } = requestOf(route, { query: '?no-such-parameter' });
     const { example, query } = route.spec;
-    const answer = await call(http.port, route.method, target, {
-      ...(example.fields === undefined ? {} : { fields: example.fields }),
+    const response = await call(http.port, route.method, target, {
+      ...(example.headers === undefined ? {} : { headers: example.headers }),
       ...(example.body === undefined ? {} : { body: example.body }),
     });
     const names = Object.keys(query);
@@ -97,7 +97,7 @@ describe('the parameters of a route', () => {
       'in' in one && one.in === 'query' ? one.name : [],
     );
     expect(inQuery).toEqual(names);
-    expect(JSON.parse(answer.body)).toMatchObject({
+    expect(JSON.parse(response.body)).toMatchObject({
       code: 'unknown_parameter',
       detail:
         'there is no parameter `no-such-parameter` ' +
@@ -109,7 +109,7 @@ describe('the parameters of a route', () => {
 
   test('every header that the server reads is documented or refused', async () => {
     const described = new Set(
-      ROUTES.flatMap(({ spec }) => spec.fields.map((name) => name.toLowerCase())),
+      ROUTES.flatMap(({ spec }) => spec.headers.map((name) => name.toLowerCase())),
     );
     const known = new Set(KNOWN_HEADERS);
     expect([...described].filter((name) => !known.has(name))).toEqual([]);
@@ -117,11 +117,11 @@ describe('the parameters of a route', () => {
     const framing = ['host', 'content-length', 'transfer-encoding', 'content-encoding', 'expect'];
     const others = KNOWN_HEADERS.filter((name) => !framing.includes(name) && !described.has(name));
     for (const name of others) {
-      const answer = await call(http.port, 'PUT', '/v1/kv/a', {
-        fields: { [name]: 'x' },
+      const response = await call(http.port, 'PUT', '/v1/kv/a', {
+        headers: { [name]: 'x' },
         body: '',
       });
-      expect([name, answer.body]).toEqual([name, expect.stringContaining('"not_supported"')]);
+      expect([name, response.body]).toEqual([name, expect.stringContaining('"not_supported"')]);
     }
   });
 
@@ -169,12 +169,12 @@ describe('the page /docs', () => {
   });
 
   test('has every route, runs no scripts and loads no other files', async () => {
-    const answer = await fetch(`${http.url}/docs`);
-    expect(answer.headers.get('content-type')).toBe('text/html; charset=utf-8');
-    expect(answer.headers.get('content-security-policy')).toMatch(
+    const response = await fetch(`${http.url}/docs`);
+    expect(response.headers.get('content-type')).toBe('text/html; charset=utf-8');
+    expect(response.headers.get('content-security-policy')).toMatch(
       /^default-src 'none'; style-src 'sha256-[^']+'; /,
     );
-    const html = await answer.text();
+    const html = await response.text();
     const absent = ROUTES.filter(({ spec }) => !html.includes(`id="${spec.id}"`));
     expect(absent).toEqual([]);
     expect(html).not.toMatch(/<script|<link|<img|<iframe|\son\w+=|\sstyle=|@import|url\(/i);
@@ -194,7 +194,7 @@ describe('the page /docs', () => {
       const samples = API.paths[path]?.[method.toLowerCase()]?.['x-codeSamples'];
       const [{ source }] = samples ?? [{ source: '' }];
       expect(source).toContain('http://127.0.0.1:7600/');
-      // An endless answer is complete when nothing arrives for a while.
+      // An endless response is complete when nothing arrives for a while.
       const isEndless = 'endless' in spec.example;
       const fence = lockOf(http.replica.store, 'jobs')?.fence ?? 0;
       const line = source

@@ -15,7 +15,7 @@ import type { Backup } from '../../../src/host/api.ts';
 import { addToken, bearer, turnOn } from '../access/tokens.ts';
 import { CLUSTER_ID, type MemoryReplica } from '../memory-replica.ts';
 
-export interface AnswerSetup {
+export interface ResponseSetup {
   readonly limits?: Partial<HttpLimits>;
   /** Prepares the replica before the request. */
   prepare?(replica: MemoryReplica): void;
@@ -23,7 +23,7 @@ export interface AnswerSetup {
   readonly query?: string;
   readonly rest?: string;
   readonly body?: string;
-  readonly fields?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string>>;
   /** The announced length of the body. If it is longer than the body, the rest never arrives. */
   readonly length?: number;
   /** Time stands still for the server. */
@@ -75,7 +75,7 @@ function granted(replica: MemoryReplica): void {
   replica.write({ type: 'leaseGrant', ttlMs: 10_000 }, { deadlineMs: 1000 }, () => {});
 }
 
-/** A lease with a key, so that the answer has to read from the disk. */
+/** A lease with a key, so that the response has to read from the disk. */
 const leased = (replica: MemoryReplica): void => {
   granted(replica);
   put(replica, 'greeting', 'hello', { type: 'lease', lease: 1 });
@@ -130,11 +130,13 @@ export function arrangeAll(replica: MemoryReplica): void {
   backedUp(replica);
 }
 
-const TOO_MANY_FIELDS = Object.fromEntries(Array.from({ length: 101 }, (_, at) => [`f${at}`, 'x']));
+const TOO_MANY_HEADERS = Object.fromEntries(
+  Array.from({ length: 101 }, (_, at) => [`f${at}`, 'x']),
+);
 
-const OF_ANY: Readonly<Record<number, AnswerSetup>> = {
+const OF_ANY: Readonly<Record<number, ResponseSetup>> = {
   307: {
-    fields: { Prefer: 'redirect' },
+    headers: { Prefer: 'redirect' },
     prepare: (replica) => {
       replica.leaderId = 2;
     },
@@ -142,21 +144,21 @@ const OF_ANY: Readonly<Record<number, AnswerSetup>> = {
   400: { query: '?no-such-parameter' },
   401: { isAnonymous: true, prepare: (replica) => void turnOn(replica) },
   403: {
-    fields: bearer('helpless'),
+    headers: bearer('helpless'),
     prepare: (replica) => {
       void addToken(replica, 'helpless', []);
       void turnOn(replica);
     },
   },
   408: { limits: { headersMs: 100, receiveMs: 100 }, length: 100, body: '{' },
-  412: { fields: { Fence: 'jobs=999' } },
+  412: { headers: { Fence: 'jobs=999' } },
   413: { length: 1_000_000_000, body: '' },
-  415: { fields: { 'Content-Encoding': 'gzip' } },
-  417: { fields: { Expect: 'wonders' } },
-  421: { fields: { 'Accept-Language': 'en' }, isAnonymous: true },
-  422: { fields: { 'Idempotency-Key': 'once' }, isOtherFirst: true },
+  415: { headers: { 'Content-Encoding': 'gzip' } },
+  417: { headers: { Expect: 'wonders' } },
+  421: { headers: { 'Accept-Language': 'en' }, isAnonymous: true },
+  422: { headers: { 'Idempotency-Key': 'once' }, isOtherFirst: true },
   429: {
-    fields: bearer('slow'),
+    headers: bearer('slow'),
     isTimeStopped: true,
     isOtherFirst: true,
     prepare: (replica) => {
@@ -164,7 +166,7 @@ const OF_ANY: Readonly<Record<number, AnswerSetup>> = {
       void turnOn(replica);
     },
   },
-  431: { fields: TOO_MANY_FIELDS },
+  431: { headers: TOO_MANY_HEADERS },
   500: { prepare: broken },
   503: { limits: { inFlightRequests: 0 } },
   504: {
@@ -180,24 +182,24 @@ const OF_ANY: Readonly<Record<number, AnswerSetup>> = {
   },
 };
 
-const ORDER: Readonly<Record<number, AnswerSetup>> = {
+const ORDER: Readonly<Record<number, ResponseSetup>> = {
   200: { prepare: planned },
   409: {},
 };
-const TOO_LOW: AnswerSetup = {
+const TOO_LOW: ResponseSetup = {
   prepare: (replica) => {
     replica.plannedWrites.push({ type: 'notApplied', reason: 'levelTooLow' });
   },
 };
 const withToken = (replica: MemoryReplica): void => void addToken(replica, 'ci', []);
 
-/** An answer that continues after its start. */
-const BEGINNING: Readonly<Record<number, AnswerSetup>> = {
+/** A response that continues after its start. */
+const BEGINNING: Readonly<Record<number, ResponseSetup>> = {
   ...ORDER,
   202: { prepare: ordered, query: '' },
 };
 
-const READINESS: Readonly<Record<number, AnswerSetup>> = {
+const READINESS: Readonly<Record<number, ResponseSetup>> = {
   200: {},
   503: {
     prepare: (replica) => {
@@ -206,14 +208,14 @@ const READINESS: Readonly<Record<number, AnswerSetup>> = {
   },
 };
 
-const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, AnswerSetup>>>> = {
+const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetup>>>> = {
   putKey: { 200: { prepare: greeting }, 201: {}, 404: { query: '?lease=999' } },
   getKey: {
     200: { prepare: greeting },
-    304: { prepare: greeting, fields: { 'If-None-Match': '"1"' } },
+    304: { prepare: greeting, headers: { 'If-None-Match': '"1"' } },
     404: { rest: 'absent' },
     410: { prepare: compacted, query: '?revision=1' },
-    412: { fields: { 'If-Match': '"999"' } },
+    412: { headers: { 'If-Match': '"999"' } },
     500: {
       query: '?revision=1',
       prepare: (replica) => {
@@ -316,18 +318,18 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, AnswerSetup>
   openapi: { 200: {} },
   docs: { 200: {} },
   pageStart: { 308: {} },
-  page: { 200: {}, 304: { fields: { 'If-None-Match': '*' } }, 404: { rest: 'absent.js' } },
+  page: { 200: {}, 304: { headers: { 'If-None-Match': '*' } }, 404: { rest: 'absent.js' } },
 };
 
 /** Throws if there is no way to provoke the status. */
-export function setupOf({ spec }: Route, status: number): AnswerSetup {
+export function setupOf({ spec }: Route, status: number): ResponseSetup {
   const setup = OF_OPERATION[spec.id]?.[status] ?? OF_ANY[status];
-  if (setup === undefined) throw new Error(`how is ${spec.id} brought to answer ${status}?`);
+  if (setup === undefined) throw new Error(`how is ${spec.id} brought to response ${status}?`);
   return setup;
 }
 
 /** The bytes of the request: the example of the operation with the changes of the setup. */
-export function requestOf({ method, path, spec }: Route, setup: AnswerSetup, isFirst = false) {
+export function requestOf({ method, path, spec }: Route, setup: ResponseSetup, isFirst = false) {
   const { example } = spec;
   const { rest = example.rest ?? '', body = example.body ?? '' } = setup;
   const query = setup.query ?? example.query ?? '';
@@ -335,8 +337,8 @@ export function requestOf({ method, path, spec }: Route, setup: AnswerSetup, isF
   const length = setup.length ?? Buffer.byteLength(body);
   const other = isFirst ? { 'Content-Type': 'application/json;charset=utf-8' } : {};
   const token = spec.access === 'writeAccess' && setup.isAnonymous !== true ? BY_ADMIN : {};
-  const fields = { Host: 'a', ...token, ...example.fields, ...setup.fields, ...other };
-  const lines = Object.entries(fields).map(([name, value]) => `${name}: ${value}\r\n`);
+  const headers = { Host: 'a', ...token, ...example.headers, ...setup.headers, ...other };
+  const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
   const framed = length === 0 ? '' : `Content-Length: ${length}\r\n`;
   const bytes = `${method} ${target} HTTP/1.1\r\n${lines.join('')}${framed}\r\n${body}`;
   return { target, bytes };

@@ -1,11 +1,11 @@
 /**
- * Runs before each file of the API tests. It collects all answers, and checks at the end that all
+ * Runs before each file of the API tests. It collects all responses, and checks at the end that all
  * of them are documented.
  */
 import { afterAll } from 'vitest';
-import { SeenAnswers } from './seen-answers.ts';
+import { SeenResponses } from './seen-responses.ts';
 
-const seen = new SeenAnswers();
+const seen = new SeenResponses();
 seen.watch();
 
 afterAll(() => {

@@ -1,44 +1,44 @@
-/** The files of the page at `/ui/`. */
+/** The files of the web UI at `/ui/`. */
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { codingFor } from '../../src/http/web-ui/files.ts';
-import { ADMIN_TOKEN } from './openapi/provoked-answers.ts';
+import { ADMIN_TOKEN } from './openapi/provoked-responses.ts';
 import { type HttpFixture, startHttp } from './http-fixture.ts';
 import { call } from './raw-client.ts';
 
 const SCRIPT = 'page-BJLL_sX5.js';
-const text = readFileSync(`test/http/page-files/${SCRIPT}`, 'utf8');
+const text = readFileSync(`test/http/web-ui-files/${SCRIPT}`, 'utf8');
 
 let http: HttpFixture;
 
 beforeAll(async () => {
-  // The page itself needs no token.
+  // The web UI itself needs no token.
   http = await startHttp({}, { adminToken: ADMIN_TOKEN });
 });
 afterAll(() => http.server.close());
 
 test('/ui leads to /ui/, also behind a proxy with a path of its own', async () => {
-  const answer = await call(http.port, 'GET', '/ui');
-  expect([answer.status, answer.fields.get('location')]).toEqual([308, 'ui/']);
+  const response = await call(http.port, 'GET', '/ui');
+  expect([response.status, response.headers.get('location')]).toEqual([308, 'ui/']);
   expect(await (await fetch(`${http.url}/ui`)).text()).toContain('<title>Synod</title>');
 });
 
-test('the page may load only from its own replica, and no other page may frame it', async () => {
-  const { fields } = await call(http.port, 'GET', '/ui/');
-  expect(fields.get('content-type')).toBe('text/html; charset=utf-8');
-  const policy = fields.get('content-security-policy') ?? '';
+test('the web UI may load only from its own replica, and no other page may frame it', async () => {
+  const { headers } = await call(http.port, 'GET', '/ui/');
+  expect(headers.get('content-type')).toBe('text/html; charset=utf-8');
+  const policy = headers.get('content-security-policy') ?? '';
   expect(policy).toContain("default-src 'none'; script-src 'self'; style-src 'self'");
   expect(policy).toContain("frame-ancestors 'none'");
   expect(policy).not.toMatch(/unsafe|\*|https?:/);
-  expect(fields.get('x-content-type-options')).toBe('nosniff');
+  expect(headers.get('x-content-type-options')).toBe('nosniff');
 });
 
 async function cachingOf(name: string): Promise<string | undefined> {
-  return (await call(http.port, 'HEAD', `/ui/${name}`)).fields.get('cache-control');
+  return (await call(http.port, 'HEAD', `/ui/${name}`)).headers.get('cache-control');
 }
 
-test('files with a hash in their name are kept for ever, the page is checked each time', async () => {
+test('files with a hash in their name are kept for ever, the web UI is checked each time', async () => {
   expect(await cachingOf('')).toBe('no-cache');
   expect(await cachingOf('learn.html')).toBe('no-cache');
   expect(await cachingOf(SCRIPT)).toBe('max-age=31536000, immutable');
@@ -46,20 +46,20 @@ test('files with a hash in their name are kept for ever, the page is checked eac
 
 test('an unchanged file is not sent again', async () => {
   const first = await call(http.port, 'GET', '/ui/');
-  const tag = first.fields.get('etag') ?? '';
+  const tag = first.headers.get('etag') ?? '';
   for (const known of [tag, `"other", ${tag}`, tag.replace('W/', ''), '*']) {
-    const again = await call(http.port, 'GET', '/ui/', { fields: { 'If-None-Match': known } });
+    const again = await call(http.port, 'GET', '/ui/', { headers: { 'If-None-Match': known } });
     expect([known, again.status, again.body]).toEqual([known, 304, '']);
   }
-  const other = await call(http.port, 'GET', '/ui/', { fields: { 'If-None-Match': '"0"' } });
+  const other = await call(http.port, 'GET', '/ui/', { headers: { 'If-None-Match': '"0"' } });
   expect(other.status).toBe(200);
 });
 
 async function getAs(accepted: string) {
-  const fields = { 'Accept-Encoding': accepted };
-  const answer = await call(http.port, 'GET', `/ui/${SCRIPT}`, { fields });
-  const bytes = Buffer.from(answer.body, 'latin1');
-  return { bytes, coding: answer.fields.get('content-encoding') };
+  const headers = { 'Accept-Encoding': accepted };
+  const response = await call(http.port, 'GET', `/ui/${SCRIPT}`, { headers });
+  const bytes = Buffer.from(response.body, 'latin1');
+  return { bytes, coding: response.headers.get('content-encoding') };
 }
 
 test('files are compressed as the client wishes', async () => {
@@ -83,11 +83,11 @@ test.each([
 });
 
 test('the course is saved, because its script is inside', async () => {
-  const { fields } = await call(http.port, 'GET', '/ui/learn.html');
-  expect(fields.get('content-disposition')).toBe('attachment; filename="paxos.html"');
+  const { headers } = await call(http.port, 'GET', '/ui/learn.html');
+  expect(headers.get('content-disposition')).toBe('attachment; filename="paxos.html"');
 });
 
-describe('nothing but the files of the page can be read', () => {
+describe('nothing but the files of the web UI can be read', () => {
   test.each([
     'absent.js',
     'notes.txt',
@@ -100,16 +100,16 @@ describe('nothing but the files of the page can be read', () => {
     '.',
     '__proto__',
   ])('%s', async (name) => {
-    const answer = await call(http.port, 'GET', `/ui/${name}`);
-    expect(answer.status).toBe(404);
-    expect(JSON.parse(answer.body)).toMatchObject({ code: 'route_not_found' });
+    const response = await call(http.port, 'GET', `/ui/${name}`);
+    expect(response.status).toBe(404);
+    expect(JSON.parse(response.body)).toMatchObject({ code: 'route_not_found' });
   });
 });
 
-test('an installation without the page says so', async () => {
-  const bare = await startHttp({}, { pageFolder: 'test/http/no-such-folder' });
-  const answer = await call(bare.port, 'GET', '/ui/');
+test('an installation without the web UI says so', async () => {
+  const bare = await startHttp({}, { webUiFolder: 'test/http/no-such-folder' });
+  const response = await call(bare.port, 'GET', '/ui/');
   await bare.server.close();
-  expect(answer.status).toBe(404);
-  expect(answer.body).toContain('this installation lacks the page');
+  expect(response.status).toBe(404);
+  expect(response.body).toContain('this installation does not have the web UI');
 });

@@ -1,6 +1,6 @@
 /**
- * Collects the answers of all servers in this process, and checks each against the document.
- * Answers that are written directly to a socket, before there is a request, are not included.
+ * Collects the responses of all servers in this process, and checks each against the document.
+ * Responses that are written directly to a socket, before there is a request, are not included.
  */
 import diagnostics from 'node:diagnostics_channel';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -10,7 +10,7 @@ import { faultsOf } from './api-document.ts';
 const MAX_BYTES = 1_048_576;
 const REQUESTS = 'http.server.request.start';
 
-export class SeenAnswers {
+export class SeenResponses {
   readonly faults: string[] = [];
   count = 0;
   readonly #onRequest = (message: unknown): void => {
@@ -34,9 +34,9 @@ export class SeenAnswers {
     const write = response.write.bind(response);
     const writeHead = response.writeHead.bind(response);
     Object.assign(response, {
-      writeHead(status: number, fields: readonly string[]) {
-        head.push(...fields);
-        return Reflect.apply(writeHead, undefined, [status, fields]);
+      writeHead(status: number, headers: readonly string[]) {
+        head.push(...headers);
+        return Reflect.apply(writeHead, undefined, [status, headers]);
       },
       write(...parts: unknown[]) {
         body.add(parts);
@@ -49,7 +49,7 @@ export class SeenAnswers {
     });
     response.once('close', () => {
       if (!response.headersSent) return;
-      const seen = { method, target, status: response.statusCode, fields: fieldsOf(head) };
+      const seen = { method, target, status: response.statusCode, headers: headersOfItem(head) };
       this.count += 1;
       this.faults.push(...faultsOf({ ...seen, body: body.text }));
     });
@@ -74,12 +74,12 @@ class Body {
   }
 }
 
-function fieldsOf(head: readonly string[]): ReadonlyMap<string, string> {
-  const fields = new Map<string, string>();
+function headersOfItem(head: readonly string[]): ReadonlyMap<string, string> {
+  const headers = new Map<string, string>();
   for (let at = 0; at < head.length; at += 2) {
-    fields.set((head[at] ?? '').toLowerCase(), head[at + 1] ?? '');
+    headers.set((head[at] ?? '').toLowerCase(), head[at + 1] ?? '');
   }
-  return fields;
+  return headers;
 }
 
 function isExchange(

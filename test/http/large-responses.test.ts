@@ -1,4 +1,4 @@
-/** Answers that are made in pieces, and pages that end at `listBytes`. */
+/** Responses that are made in pieces, and pages that end at `listBytes`. */
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import type { HttpLimits } from '../../src/http/limits.ts';
@@ -27,7 +27,7 @@ async function pagesOf(http: HttpFixture, path: string): Promise<readonly unknow
   return pages;
 }
 
-test('answers that are larger than the budget together all reach clients that read', async () => {
+test('responses that are larger than the budget together all reach clients that read', async () => {
   const http = await start({ unsentBytes: 100_000, requestMs: 30_000 });
   const keys = ['a', 'b', 'c', 'd'];
   for (const key of keys) await ask(http, 'PUT', `/v1/kv/${key}`, VALUE);

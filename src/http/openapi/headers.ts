@@ -1,7 +1,7 @@
 /** The descriptions of all request and response headers. */
 import { DURATION_PATTERN } from '../request/numbers-and-durations.ts';
 
-interface HeaderField {
+interface HeaderSpec {
   readonly about: string;
   readonly schema: Readonly<Record<string, unknown>>;
 }
@@ -10,9 +10,9 @@ const TEXT = { type: 'string' };
 const WHOLE = { type: 'integer', minimum: 0 };
 const DURATION = { type: 'string', pattern: DURATION_PATTERN };
 
-export const REQUEST_FIELDS = {
+export const REQUEST_HEADERS = {
   Accept: {
-    about: 'The media type of the answer, if there is a choice.',
+    about: 'The media type of the response, if there is a choice.',
     schema: TEXT,
   },
   'Content-Type': {
@@ -43,7 +43,7 @@ export const REQUEST_FIELDS = {
     schema: WHOLE,
   },
   'Max-Staleness': {
-    about: 'Answers 503 if the data is older than this duration, such as `500ms`.',
+    about: 'Responds with 503 if the data is older than this duration, such as `500ms`.',
     schema: DURATION,
   },
   'Min-Revision': {
@@ -52,30 +52,33 @@ export const REQUEST_FIELDS = {
   },
   Prefer: {
     about:
-      '`redirect`: a follower answers with a 307 to the leader. `require-leader`: a replica that ' +
+      '`redirect`: a follower responds with a 307 to the leader. `require-leader`: a replica that ' +
       'has had no leader for a second refuses at once. `wait=30`: a conditional ' +
       'GET waits up to 30 seconds for a change. Unknown preferences are ignored.',
     schema: TEXT,
   },
-} as const satisfies Readonly<Record<string, HeaderField>>;
+} as const satisfies Readonly<Record<string, HeaderSpec>>;
 
-export type RequestField = keyof typeof REQUEST_FIELDS;
+export type RequestHeader = keyof typeof REQUEST_HEADERS;
 
-/** Headers of every answer. */
-export const COMMON_FIELDS = [
+/** Headers of every response. */
+export const COMMON_HEADERS = [
   'Synod-Revision',
   'Synod-Replica',
   'Request-Id',
   'Cache-Control',
 ] as const;
-/** Headers of an answer to somebody who may know nothing about the store. */
-export const PRIVATE_FIELDS = ['Synod-Replica', 'Request-Id', 'Cache-Control'] as const;
-/** A header of every answer from a replica that knows the leader. */
-export const LEADER_FIELD = 'Synod-Leader';
+/** Headers of a response to somebody who may know nothing about the store. */
+export const PRIVATE_HEADERS = ['Synod-Replica', 'Request-Id', 'Cache-Control'] as const;
+/** A header of every response from a replica that knows the leader. */
+export const LEADER_HEADER = 'Synod-Leader';
 
-export const ANSWER_FIELDS = {
-  'Synod-Revision': { about: 'The revision of the store that the answer reflects.', schema: WHOLE },
-  'Synod-Replica': { about: 'The id of the replica that answered.', schema: WHOLE },
+export const RESPONSE_HEADERS = {
+  'Synod-Revision': {
+    about: 'The revision of the store that the response reflects.',
+    schema: WHOLE,
+  },
+  'Synod-Replica': { about: 'The id of the replica that responded.', schema: WHOLE },
   'Request-Id': { about: 'Identifies the request, for support and logs.', schema: TEXT },
   'Synod-Leader': {
     about: 'The client URL of the leader, if known.',
@@ -84,7 +87,7 @@ export const ANSWER_FIELDS = {
   Allow: { about: 'The methods that the path supports.', schema: TEXT },
   'Cache-Control': {
     about:
-      '`no-store`: caches must not store the answer; `no-cache`: they must revalidate it ' +
+      '`no-store`: caches must not store the response; `no-cache`: they must revalidate it ' +
       'before each use; `immutable`: it never changes.',
     schema: { type: 'string', enum: ['no-store', 'no-cache', 'max-age=31536000, immutable'] },
   },
@@ -98,7 +101,7 @@ export const ANSWER_FIELDS = {
     schema: TEXT,
   },
   'Cross-Origin-Opener-Policy': {
-    about: 'Keeps windows of other sites apart from the page.',
+    about: 'Keeps windows of other sites apart from the web UI.',
     schema: TEXT,
   },
   'Cross-Origin-Resource-Policy': {
@@ -107,12 +110,12 @@ export const ANSWER_FIELDS = {
   },
   ETag: {
     about:
-      'The revision that last changed the key, in quotes; for a file of the page, a hash of its ' +
+      'The revision that last changed the key, in quotes; for a file of the web UI, a hash of its ' +
       'content.',
     schema: { type: 'string', pattern: '^("\\d+"|W/"[0-9a-f]+")$' },
   },
   'Idempotency-Replayed': {
-    about: 'This is the stored first answer to the `Idempotency-Key`.',
+    about: 'This is the stored first response to the `Idempotency-Key`.',
     schema: { type: 'string', const: 'true' },
   },
   Location: {
@@ -121,7 +124,7 @@ export const ANSWER_FIELDS = {
   },
   'Preference-Applied': { about: 'The preference that was applied.', schema: TEXT },
   'Referrer-Policy': {
-    about: 'What a link on the page tells other sites.',
+    about: 'What a link on the web UI tells other sites.',
     schema: TEXT,
   },
   'Retry-After': { about: 'How many seconds to wait before trying again.', schema: WHOLE },
@@ -148,7 +151,7 @@ export const ANSWER_FIELDS = {
     schema: WHOLE,
   },
   Trailer: { about: 'The headers that follow the body.', schema: TEXT },
-  Vary: { about: 'The request headers that the answer depends on.', schema: TEXT },
+  Vary: { about: 'The request headers that the response depends on.', schema: TEXT },
   'WWW-Authenticate': {
     about: 'How to send a token.',
     schema: { type: 'string', const: 'Bearer' },
@@ -157,6 +160,6 @@ export const ANSWER_FIELDS = {
     about: 'Keeps browsers from guessing the content type.',
     schema: TEXT,
   },
-} as const satisfies Readonly<Record<string, HeaderField>>;
+} as const satisfies Readonly<Record<string, HeaderSpec>>;
 
-export type AnswerField = keyof typeof ANSWER_FIELDS;
+export type ResponseHeader = keyof typeof RESPONSE_HEADERS;
