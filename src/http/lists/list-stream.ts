@@ -86,7 +86,10 @@ class ListStream {
   #write(page: ItemPage): Key | undefined {
     const { context, response } = this.#exchange;
     if (!this.#hasBegun) this.#begin();
-    if (response.destroyed) return void this.#leave();
+    if (response.destroyed) {
+      this.#leave();
+      return undefined;
+    }
     const { filter } = this.#list;
     const passed = page.entries.filter(({ item }) => filter === undefined || passes(item, filter));
     const entries = passed.slice(0, this.#left);
