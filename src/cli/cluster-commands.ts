@@ -77,7 +77,7 @@ export function addClusterCommands(program: StrictCommand): void {
     program,
     {
       usage: 'compact REVISION',
-      summary: 'give up the history before a revision',
+      summary: 'discard the history before a revision',
       about: 'Older revisions can no longer be read or watched. No key changes.',
       examples: [['compact 42', 'revision 42 stays readable']],
     },
@@ -91,7 +91,7 @@ export function addClusterCommands(program: StrictCommand): void {
     program,
     {
       usage: 'certs DIR --host NAME...',
-      summary: 'make certificates for TLS, and their authority',
+      summary: 'make certificates for TLS, and their CA',
       examples: [['certs ./certs --host db1.example.com 10.0.0.1', '']],
     },
     '<dir>',

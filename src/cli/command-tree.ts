@@ -70,7 +70,7 @@ export function runs<Options extends OptionValues>(
 /** Set for the programs that `synod` runs, and never read by it. */
 const PASSED_ON = /^SYNOD_(EVENT|KEY|VALUE|FENCE)$/;
 
-/** For a command that asks no replica. An alias may give `--endpoints` to all, so that is no error. */
+/** For a command that asks no replica. An alias may give `--endpoints` to all, so that is not an error. */
 export function withoutCluster(command: StrictCommand): StrictCommand {
   return command.hook('preAction', () => {
     const root = command.scope;

@@ -21,7 +21,7 @@ const KEY_ARGUMENTS = new Map([
 ]);
 const MOST_KEYS = 100;
 /** People wait for this with a finger on the key. */
-const ANSWER_MS = 500;
+const RESPONSE_MS = 500;
 
 export function printScript(program: StrictCommand, wanted: string | undefined): void {
   const shell = SHELLS.find((one) => one === wanted);
@@ -54,12 +54,12 @@ async function offerKeys(completion: RootCommand, words: readonly string[]): Pro
   };
 }
 
-/** Without a cluster there is nothing to complete, which is no error. */
+/** Without a cluster there is nothing to complete, which is not an error. */
 async function keysWith(prefix: string): Promise<readonly string[]> {
   try {
     const endpoints = endpointsOf(process.env['SYNOD_ENDPOINTS']);
     const credentials = new Credentials({}, process.env, () => undefined).open();
-    const client = new Client(endpoints, { timeoutMs: ANSWER_MS, ...credentials });
+    const client = new Client(endpoints, { timeoutMs: RESPONSE_MS, ...credentials });
     const { items } = await client.kv.keys({ prefix }, { limit: MOST_KEYS, consistency: 'local' });
     return items.filter((key) => typeof key === 'string');
   } catch {

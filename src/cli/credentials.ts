@@ -8,7 +8,7 @@ import { messageOf } from '../config/unknown-values.ts';
 import type { Fetch } from '../client/attempt.ts';
 import { fetchWith } from '../client/tls.ts';
 import { UsageError } from '../process/exit-status.ts';
-import { readNamed } from './named-file.ts';
+import { readNamed } from './input.ts';
 import { readTlsFiles, type TlsFiles, type TlsNames } from './tls-files.ts';
 
 export interface CredentialFiles extends TlsFiles {
@@ -52,7 +52,7 @@ export class Credentials {
     this.#note = note;
   }
 
-  /** For a program that the command runs, which may change its directory. */
+  /** For a program that the CLI runs, which may change its directory. */
   get environment(): Readonly<Record<string, string>> {
     const names = ['tokenFile', 'cacert', 'cert', 'key'] as const;
     return Object.fromEntries(
@@ -129,7 +129,7 @@ function readToken(name: string, file: string): string {
   if (token === '') throw new UsageError(`the token file ${file} is empty`);
   // Whoever mixes up two files must not find a secret key in the error of `fetch`.
   if (!/^[!-~]+$/.test(token)) {
-    throw new UsageError(`${file} is no token file: a token is one word of ASCII`);
+    throw new UsageError(`${file} is not a token file: a token is one word of ASCII`);
   }
   return token;
 }

@@ -16,7 +16,7 @@ export interface CurlOptions {
 }
 
 const TOKEN = 'authorization';
-/** Each request of the command has a new one. A second run of the printed command must be a new write. */
+/** Each request of the CLI has a new one. A second run of the printed command must be a new write. */
 const IDEMPOTENCY_KEY = 'idempotency-key';
 
 export function curlCommand(url: string, init: RequestInit, options: CurlOptions): string {

@@ -1,4 +1,4 @@
-/** How many columns of a terminal a text takes. */
+/** How many columns of a terminal a string takes. */
 
 /** Combining marks, joiners and variation selectors take none. */
 const NONE = /^[\p{Mn}\p{Me}\p{Cf}\p{Cc}]$/u;

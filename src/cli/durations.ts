@@ -16,7 +16,7 @@ const LONG_UNITS = [
   ['s', 1],
 ] as const;
 
-/** `NaN` if the text is no duration. */
+/** `NaN` if the text is not a duration. */
 export function msIn(text: string): number {
   const [, amount = '', unit = ''] = /^(\d{1,12})(ms|s|m|h|d)$/.exec(text) ?? [];
   return Number(amount) * (MS[unit] ?? Number.NaN);
@@ -44,7 +44,9 @@ export function roundedDuration(text: string): string {
 export function parseDuration(option: string, text: string): number {
   const ms = msIn(text);
   if (ms > 0) return ms;
-  throw new UsageError(`${option}: "${text}" is no duration; write it like 500ms, 10s, 5m or 1h`);
+  throw new UsageError(
+    `${option}: "${text}" is not a duration; write it like 500ms, 10s, 5m or 1h`,
+  );
 }
 
 /** Unlike other durations, a wait may be 0. */
@@ -55,5 +57,5 @@ export function parseWait(option: string, text: string): number {
 export function parseWhole(option: string, text: string, least = 0): number {
   const number = /^\d+$/.test(text) ? Number(text) : Number.NaN;
   if (number >= least && number <= Number.MAX_SAFE_INTEGER) return number;
-  throw new UsageError(`${option}: "${text}" is no whole number from ${least}`);
+  throw new UsageError(`${option}: "${text}" is not a whole number from ${least}`);
 }

@@ -42,3 +42,14 @@ export function decoderFor([first, second]: Uint8Array): TextDecoder {
   const isBig = (first === 0xfe && second === 0xff) || first === 0;
   return new TextDecoder(isLittle ? 'utf-16le' : isBig ? 'utf-16be' : 'utf-8', { fatal: true });
 }
+
+/** The file that an option names. */
+export function readNamed(option: string, file: string): string {
+  try {
+    const bytes = readFileSync(file);
+    // The comments in a PEM file may be in any encoding.
+    return new TextDecoder(decoderFor(bytes).encoding).decode(bytes);
+  } catch (error) {
+    throw new UsageError(`${option}: ${messageOf(error)}`);
+  }
+}

@@ -142,7 +142,7 @@ export function addKeyCommands(program: StrictCommand): void {
     program,
     {
       usage: 'txn [FILE|-]',
-      summary: 'carry out a transaction: all of it, or nothing',
+      summary: 'execute a transaction: all of it, or nothing',
       about: 'FILE has the JSON of POST /v1/txn: {"if":[...],"then":[...],"else":[...]}.',
       examples: [
         ['txn transfer.json', ''],
@@ -209,7 +209,7 @@ export function addKeyCommands(program: StrictCommand): void {
     .option('--from-user <name>', 'user of etcd')
     .option('--from-password-file <file>', 'file with the password of that user')
     .option('--from-token-file <file>', 'file with a token of Consul')
-    .option('--from-cacert <file>', 'authority that signed the certificate of the source')
+    .option('--from-cacert <file>', 'CA that signed the certificate of the source')
     .option('--from-cert <file>', 'client certificate for the source')
     .option('--from-key <file>', 'private key of that certificate');
   runs(importing, async () => (await import('./keys/import.ts')).importKeys);
@@ -238,7 +238,7 @@ function withOrderAndFilter(command: StrictCommand): StrictCommand {
 
 function withConsistency(command: StrictCommand): StrictCommand {
   const levels = ['linearizable', 'lease', 'local'];
-  const option = new StrictOption('--consistency <level>', 'how fresh the answer must be');
+  const option = new StrictOption('--consistency <level>', 'how fresh the response must be');
   return command.addOption(option.choices(levels));
 }
 

@@ -59,7 +59,7 @@ export async function openSession(
 ): Promise<number> {
   const out = new Output(process.stdout, process.stderr, process.env);
   for (const warning of variableWarnings(process.env)) out.note(warning);
-  return carryOut(out, async () => {
+  return runReported(out, async () => {
     const session = new Session(options, out, process.env);
     try {
       return await run(session);
@@ -114,7 +114,7 @@ export class Session {
     return this.options.json === true;
   }
 
-  /** The command only prints its request. */
+  /** The CLI only prints its request. */
   get isCurl(): boolean {
     return this.options.curl === true;
   }
@@ -124,7 +124,7 @@ export class Session {
     return this.#wasReached || this.#mayHaveArrived;
   }
 
-  /** For what goes on for long, such as a watch or a lock. It survives the restart of a cluster. */
+  /** For what lasts long, such as a watch or a lock. It survives the restart of a cluster. */
   get client(): Client {
     this.#client ??= this.connectTo(this.endpoints);
     return this.#client;
@@ -310,7 +310,8 @@ export class Session {
     { check, takesKey }: { check: readonly string[] | undefined; takesKey: boolean },
   ): Promise<CommandError> {
     const where = await this.#replicaAt(this.#lastEndpoint);
-    const why = error.code === 'no_answer' ? `no answer within ${this.timeoutMs} ms` : error.detail;
+    const why =
+      error.code === 'no_answer' ? `no response within ${this.timeoutMs} ms` : error.detail;
     const key = takesKey ? ['--idempotency-key', this.#lastKey] : [];
     const words = process.argv.slice(2);
     const repeat = words.toSpliced(
@@ -331,7 +332,7 @@ export class Session {
 }
 
 /** Runs something, says what went wrong, and resolves with the exit status. */
-export async function carryOut(out: Output, run: () => Promise<number | void>): Promise<number> {
+export async function runReported(out: Output, run: () => Promise<number | void>): Promise<number> {
   try {
     return (await run()) ?? EXIT.done;
   } catch (error) {
@@ -351,7 +352,7 @@ export function endpointsOf(text: string | undefined): readonly string[] {
   if (endpoints.length === 0) return DEFAULT_ENDPOINTS;
   const wrong = endpoints.find((one) => !URL.canParse(one) || !/^https?:/i.test(one));
   if (wrong === undefined) return endpoints;
-  throw new UsageError(`--endpoints: "${wrong}" is no URL; write it like http://127.0.0.1:7600`);
+  throw new UsageError(`--endpoints: "${wrong}" is not a URL; write it like http://127.0.0.1:7600`);
 }
 
 function isRefused(error: unknown): boolean {
@@ -369,7 +370,7 @@ export function failureOf(error: SynodError, undone: string): CommandError {
   if (outcome === 'unknown') return failed(EXIT.unknown, `unknown: ${detail}`);
   if (outcome === 'applied') return failed(EXIT.failed, detail);
   if (isFromOtherPort(error)) {
-    return failed(EXIT.failed, `${undone}: ${detail}: this is no client port of a replica`, [
+    return failed(EXIT.failed, `${undone}: ${detail}: this is not a client port of a replica`, [
       'replicas have another port for each other; name the one for clients:  --endpoints URL',
     ]);
   }
@@ -383,7 +384,7 @@ export function failureOf(error: SynodError, undone: string): CommandError {
   if (code === 'certificate') {
     const hint = detail.includes('of this client')
       ? 'name yours:  --cert FILE --key FILE, or SYNOD_CERT and SYNOD_CERT_KEY'
-      : 'name the authority that signed it:  --cacert FILE, or SYNOD_CACERT';
+      : 'name the CA that signed it:  --cacert FILE, or SYNOD_CACERT';
     return failed(EXIT.failed, undefined, [hint]);
   }
   return retryable ? failed(EXIT.notDone, undefined, [SAFE]) : failed(EXIT.failed);

@@ -1,7 +1,7 @@
 /** The files of `--cacert`, `--cert` and `--key`. */
 import { messageOf } from '../config/unknown-values.ts';
 import { UsageError } from '../process/exit-status.ts';
-import { readNamed } from './named-file.ts';
+import { readNamed } from './input.ts';
 
 export interface TlsFiles {
   readonly cacert?: string | undefined;

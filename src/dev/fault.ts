@@ -55,7 +55,7 @@ async function findReplica(cluster: RunningCluster, who: ReplicaChoice) {
 
 async function signal(cluster: RunningCluster, action: ProcessAction, who: ReplicaChoice) {
   const { id, isLeader } = await findReplica(cluster, who);
-  print(`${await cluster.carryOut(action, id)}${isLeader ? '; it was the leader' : ''}`);
+  print(`${await cluster.execute(action, id)}${isLeader ? '; it was the leader' : ''}`);
   const undo = UNDO[action];
   if (undo !== undefined) print(`undo: ${cluster.faultCommand(`${undo} ${id}`)}`);
   else await reportWhenReady(cluster, id, print);

@@ -12,7 +12,8 @@ import { StrictOption } from '../process/command-line/strict-command.ts';
 import { UsageError } from '../process/exit-status.ts';
 import { linksRequestSchema } from './links/link-rules.ts';
 import { LinkService } from './links/link-service.ts';
-import { Links, type LinkTarget } from './links/links.ts';
+import { Links } from './links/links.ts';
+import type { LinkTarget } from './links/relay.ts';
 import { askAt, listenAt } from './local-cluster/unix-socket.ts';
 
 interface LinksOptions {

@@ -65,7 +65,7 @@ async function requestUntilDone(
   url: string,
   parts: RequestParts = {},
 ): Promise<KeyResponse> {
-  let last = 'no answer';
+  let last = 'no response';
   const answer = await poll(STEP_MS, async () => {
     try {
       const received = await request(method, url, parts);
@@ -104,9 +104,9 @@ async function demo(cluster: RunningCluster): Promise<void> {
 
   console.log('2. Killing the leader');
   const killedAtMs = performance.now();
-  console.log(`   ${await cluster.carryOut('kill', leader)}`);
+  console.log(`   ${await cluster.execute('kill', leader)}`);
 
-  const restart = () => cluster.carryOut('restart', leader);
+  const restart = () => cluster.execute('restart', leader);
   const onInterrupt = () => void restart().finally(() => process.exit(1));
   process.once('SIGINT', onInterrupt);
   let revision: number;
@@ -131,7 +131,7 @@ interface Service {
   readonly currentLeader: () => Promise<number | undefined>;
   readonly killed: number;
   readonly killedAtMs: number;
-  /** The leader's answer to the write before it was killed. */
+  /** The leader's response to the write before it was killed. */
   readonly before: KeyResponse;
 }
 

@@ -8,7 +8,7 @@ const UNSETTLED = 13;
 export function reportEarlyEnd() {
   process.once('exit', (code) => {
     if (code !== UNSETTLED && process.exitCode !== UNSETTLED) return;
-    console.error('ended before the work was done: this is a bug, please report it');
+    process.stderr.write('ended before the work was done: this is a bug, please report it\n');
     process.exitCode = 1;
   });
 }

@@ -54,7 +54,7 @@ export async function openCopy(
   const isNew = !existsSync(join(path, 'CURRENT')) && readdirSync(path).length > 0;
   try {
     if (!isNew) return await openLevelDatabase(path);
-    problems.push('one of its databases has no CURRENT file');
+    problems.push('one of its databases does not have a CURRENT file');
   } catch (error) {
     problems.push(`one of its databases is damaged: ${causeOf(error)}`);
   }

@@ -88,15 +88,15 @@ export function* judge(evidence: Evidence): Generator<SlotVerdict, undefined> {
     epoch = held[0]?.vote.epoch ?? epoch;
     const membership = memberships.get(epoch);
     const isPast = votes.highestSlot(epoch + 1) > 0;
-    const place = { epoch, isPast, membership, survivors, knownUpTo };
+    const context = { epoch, isPast, membership, survivors, knownUpTo };
     if (held.length === 0) {
-      const empty = judgeEmpty(place, slot, votes.nextSlot(slot, epoch));
+      const empty = judgeEmpty(context, slot, votes.nextSlot(slot, epoch));
       yield empty;
       slot = empty.upTo + 1;
       continue;
     }
     const [stands, disproved] = votes.withoutDisprovedStops(held);
-    const verdict = judgeHeld(place, slot, stands);
+    const verdict = judgeHeld(context, slot, stands);
     yield { ...verdict, others: [...verdict.others, ...disproved] };
     const next = verdict.taken?.vote.membership;
     if (next !== undefined) {
@@ -115,7 +115,7 @@ export function mayHaveChosenMore(
   return canChoose({ membership, survivors, isPast: false }, []);
 }
 
-interface Place {
+interface SlotContext {
   readonly epoch: Epoch;
   /**
    * There are votes of a later epoch, so this epoch's stop was chosen, and everything before it.
@@ -131,22 +131,22 @@ interface Place {
  * Covers all slots before the next one with a command. Slots known to be chosen get a verdict of
  * their own.
  */
-function judgeEmpty(place: Place, from: Slot, next: Slot): SlotVerdict {
-  const { epoch, knownUpTo } = place;
+function judgeEmpty(context: SlotContext, from: Slot, next: Slot): SlotVerdict {
+  const { epoch, knownUpTo } = context;
   const run = { from, epoch, taken: undefined, others: [] };
   if (from <= knownUpTo) {
     const upTo = Math.min(next - 1, knownUpTo);
     return { ...run, upTo, verdict: 'lost', reason: 'chosenAndGone' };
   }
   const upTo = next - 1;
-  if (canChoose(place, [])) return { ...run, upTo, verdict: 'lost', reason: 'mayBeGone' };
+  if (canChoose(context, [])) return { ...run, upTo, verdict: 'lost', reason: 'mayBeGone' };
   return { ...run, upTo, verdict: 'certain', reason: 'nothingChosen' };
 }
 
-function judgeHeld(place: Place, slot: Slot, held: readonly Held[]): SlotVerdict {
-  const { epoch, knownUpTo } = place;
+function judgeHeld(context: SlotContext, slot: Slot, held: readonly Held[]): SlotVerdict {
+  const { epoch, knownUpTo } = context;
   const highest = highestOf(held);
-  if (highest === undefined) return judgeEmpty(place, slot, slot + 1);
+  if (highest === undefined) return judgeEmpty(context, slot, slot + 1);
   const taking = (taken: Held, verdict: Verdict, reason: Reason): SlotVerdict => {
     const others = held.filter(({ vote }) => vote.digest !== taken.vote.digest);
     return { from: slot, upTo: slot, epoch, verdict, reason, taken, others };
@@ -158,14 +158,14 @@ function judgeHeld(place: Place, slot: Slot, held: readonly Held[]): SlotVerdict
     if (isAgreed) return taking(first, 'certain', 'known');
     return taking(highestOf(known) ?? first, 'possiblyChosen', 'contradiction');
   }
-  const chosen = held.find(({ vote }) => isChosenBy(place, held, vote.ballot));
+  const chosen = held.find(({ vote }) => isChosenBy(context, held, vote.ballot));
   if (chosen !== undefined) {
     const isAgreed = highest.vote.digest === chosen.vote.digest;
     if (isAgreed) return taking(chosen, 'certain', 'quorum');
     return taking(highest, 'possiblyChosen', 'contradiction');
   }
   if (slot <= knownUpTo) return taking(highest, 'possiblyChosen', 'chosenElsewhere');
-  const mayBe = canChoose(place, holdersAbove(held, highest));
+  const mayBe = canChoose(context, holdersAbove(held, highest));
   return mayBe
     ? taking(highest, 'possiblyChosen', 'mayBe')
     : taking(highest, 'certain', 'nothingChosen');
@@ -175,7 +175,7 @@ function highestOf(held: readonly Held[]): Held | undefined {
   return held.toSorted((a, b) => compareBallots(b.vote.ballot, a.vote.ballot))[0];
 }
 
-function isChosenBy({ membership }: Place, held: readonly Held[], ballot: Ballot): boolean {
+function isChosenBy({ membership }: SlotContext, held: readonly Held[], ballot: Ballot): boolean {
   if (membership === undefined) return false;
   const voters = held.filter(({ vote }) => isSame(vote.ballot, ballot)).map(({ by }) => by);
   return isPhase2Quorum(membership, idsOf(membership, voters));
@@ -198,7 +198,7 @@ function holdersAbove(held: readonly Held[], { vote: { digest } }: Held): readon
  * quorum.
  */
 function canChoose(
-  { isPast, membership, survivors }: Pick<Place, 'isPast' | 'membership' | 'survivors'>,
+  { isPast, membership, survivors }: Pick<SlotContext, 'isPast' | 'membership' | 'survivors'>,
   holders: readonly Survivor[],
 ): boolean {
   if (membership === undefined || isPast) return true;

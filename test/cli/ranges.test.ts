@@ -15,7 +15,7 @@ import { list } from '../../src/cli/keys/list.ts';
 import { transaction } from '../../src/cli/keys/transaction.ts';
 import { watch } from '../../src/cli/keys/watch.ts';
 import { Output, type Sink } from '../../src/cli/output.ts';
-import { carryOut, Session } from '../../src/cli/session.ts';
+import { runReported, Session } from '../../src/cli/session.ts';
 import { startStore, type StoreFixture } from '../client/store.ts';
 
 let fixture: StoreFixture;
@@ -35,7 +35,7 @@ async function run<Options>(
   const paper: Sink = { write: (text) => ((said += String(text)), true), once: () => undefined };
   const out = new Output(paper, paper, {});
   const session = new Session({ endpoints: fixture.url }, out, {});
-  const status = await carryOut(out, () => command({ session, args, program: [], options }));
+  const status = await runReported(out, () => command({ session, args, program: [], options }));
   return `${status}: ${said.replace(/\t[\d.]+ ms$/m, '')}`;
 }
 

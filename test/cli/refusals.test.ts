@@ -6,7 +6,7 @@ import path from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { makeCertificates } from '../../src/certificates/trial-certificates.ts';
 import { Output, type Sink } from '../../src/cli/output.ts';
-import { carryOut, Session, type SessionOptions } from '../../src/cli/session.ts';
+import { runReported, Session, type SessionOptions } from '../../src/cli/session.ts';
 
 async function listen(answer: RequestListener): Promise<string> {
   const server = createServer(answer);
@@ -36,7 +36,7 @@ async function readWith(options: SessionOptions): Promise<readonly [number, stri
   let said = '';
   const paper: Sink = { write: (text) => ((said += String(text)), true), once: () => undefined };
   const out = new Output(paper, paper, {});
-  const status = await carryOut(out, async () => {
+  const status = await runReported(out, async () => {
     out.line(
       (await new Session(options, out, {}).read(({ kv }, call) => kv.value('a', call))).text,
     );
@@ -69,7 +69,9 @@ describe('a refusal says what to do', () => {
     const endpoints = await answering(status, { status, reason });
     const [exit, said] = await readWith({ endpoints });
     expect(exit).toBe(1);
-    expect(said).toContain(`${endpoints} answered with status ${status}: this is no client port`);
+    expect(said).toContain(
+      `${endpoints} answered with status ${status}: this is not a client port`,
+    );
   });
 });
 

@@ -424,7 +424,7 @@ describe('what every command does', () => {
     [['put', 'a', 'b', '--ttl', '5'], 'write it like 500ms'],
     [['get', 'a', '--endpoints', '127.0.0.1:7600'], 'write it like http://127.0.0.1:7600'],
     [['get', 'a', '--token-file', '/nowhere/token'], '/nowhere/token'],
-    [['get', 'a', '--token-file', 'package.json'], 'package.json is no token file'],
+    [['get', 'a', '--token-file', 'package.json'], 'package.json is not a token file'],
   ])('wrong usage has status 2 and says what is right: %j', async (args, advice) => {
     const { status, stderr, stdout } = await synod(...args);
     expect({ status, stdout }).toEqual({ status: 2, stdout: '' });
@@ -448,7 +448,7 @@ test('a write without an answer is reported as unknown, with the way to find out
       status: 6,
       stdout: '',
       stderr: expect.stringMatching(
-        /^synod: unknown: sent to \S+, no answer within 300 ms; the write may have happened\n {2}check it: {2}synod get greeting --meta\n$/,
+        /^synod: unknown: sent to \S+, no response within 300 ms; the write may have happened\n {2}check it: {2}synod get greeting --meta\n$/,
       ),
     });
     const incremented = await synod('incr', 'count', '--timeout', '300ms');

@@ -172,5 +172,5 @@ test('reports what is wrong before it starts anything', { tags: 'long' }, async 
     expect(refused.status).toBe(1);
     expect(existsSync(path.join(strange, 'replica-1', 'precious'))).toBe(true);
   }
-  expect((await runScript('cluster', '--help')).output).toContain('--replicas N');
+  expect((await runScript('cluster', '--help')).output).toContain('--replicas <N>');
 });

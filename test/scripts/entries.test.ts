@@ -81,7 +81,7 @@ describe('a request to a replica', () => {
       );
     });
     expect(timers()).toBe(before + 1);
-    await expect(asked).rejects.toThrow('no answer within 20 ms');
+    await expect(asked).rejects.toThrow('no response within 20 ms');
     expect(await withinMs(60_000, async () => 'answer')).toBe('answer');
   });
 

@@ -10,7 +10,7 @@ import type { Call } from '../command-tree.ts';
 import { parseDuration, parseWhole } from '../durations.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { amount, Progress } from '../progress.ts';
-import { carryOut, type Session } from '../session.ts';
+import { runReported, type Session } from '../session.ts';
 import { PARTIAL, type Target, targetOf, writeBackup } from './backup-target.ts';
 
 export interface BackupOptions {
@@ -62,7 +62,7 @@ async function backupBySchedule({ args, options, session }: Call<BackupOptions>)
     while (Date.now() < dueMs) await sleep(Math.min(dueMs - Date.now(), LONGEST_SLEEP_MS));
     const name = `synod-${new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')}.backup`;
     const target = { type: 'file', name: path.join(folder, name) } as const;
-    const status = await carryOut(session.out, () => takeBackup(session, target));
+    const status = await runReported(session.out, () => takeBackup(session, target));
     if (status === EXIT.done) await removeOldest(folder, keep, name);
     else session.out.note(`no backup was taken; the next one is due in ${options.every}`);
     // After a pause of the machine, one backup is enough.
@@ -91,12 +91,12 @@ function openSnapshot(session: Session) {
 }
 
 async function* download(session: Session): AsyncGenerator<Uint8Array, void, undefined> {
-  const answer = await openSnapshot(session);
+  const response = await openSnapshot(session);
   try {
-    yield* answer;
+    yield* response;
   } catch (error) {
     const why = messageOf(error);
-    throw new CommandError(EXIT.notDone, `the backup from ${answer.endpoint} broke off: ${why}`, [
+    throw new CommandError(EXIT.notDone, `the backup from ${response.endpoint} broke off: ${why}`, [
       'take another; if that fails too, see the log of the replica',
     ]);
   }

@@ -31,7 +31,7 @@ export async function viewCluster(session: Session): Promise<ClusterStatus> {
 
 /**
  * Replicas notice at different times that another one is gone. So that two questions in a row get
- * the same answer, the leader's view comes first. A replica that knows no leader may be cut off
+ * the same response, the leader's view comes first. A replica that knows no leader may be cut off
  * from the others, and would report them as gone.
  */
 export function bestOf(views: readonly (ClusterStatus | undefined)[]): ClusterStatus | undefined {

@@ -39,7 +39,8 @@ async function lastSlots(session: Call<object>['session']): Promise<SlotRange> {
 /** `7`, `7..9`, `7..` or `..9`; both ends are included. */
 function rangeOf(text: string): SlotRange {
   const [, from = '', dots, to = ''] = /^(\d*)(\.\.)?(\d*)$/.exec(text) ?? [];
-  if (from === '' && to === '') throw new UsageError(`"${text}" is no range of slots such as 7..9`);
+  if (from === '' && to === '')
+    throw new UsageError(`"${text}" is not a range of slots such as 7..9`);
   if (dots === undefined) return { from: Number(from), to: Number(from) };
   return { ...(from !== '' && { from: Number(from) }), ...(to !== '' && { to: Number(to) }) };
 }

@@ -41,7 +41,7 @@ export class ImportFile {
   #leasedKeys = 0;
   #hasValue = false;
   #keys = 0;
-  /** The last answer of etcd, if it says that keys are left. */
+  /** The last response of etcd, if it says that keys are left. */
   #unfinished: Located | undefined;
   #hasNextPage = false;
 

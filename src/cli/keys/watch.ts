@@ -78,7 +78,7 @@ async function* changesOf(call: Call<WatchOptions>): AsyncGenerator<Change, void
     yield changeOf(event);
 }
 
-/** Returns the revision from which a watch goes on. */
+/** Returns the revision from which a watch continues. */
 async function* presentOf(
   { session }: Call<WatchOptions>,
   range: Range & { readonly key?: Key },
@@ -147,7 +147,7 @@ function runForEach(call: Call<WatchOptions>, changes: AsyncIterable<Change>): P
       if (endedBy !== undefined) return statusOf(endedBy);
       if (status === EXIT.done) continue;
       throw new CommandError(status, `the command ended with status ${status}`, [
-        `go on behind this change:  --since ${change.revision}`,
+        `continue after this change:  --since ${change.revision}`,
       ]);
     }
     return EXIT.done;

@@ -14,7 +14,13 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { unreachable } from '../../kv/unreachable.ts';
-import { type FileKind, type Room, roomOf, type VictimFile, victimFiles } from './victim-file.ts';
+import {
+  type FileKind,
+  type DatabaseName,
+  databaseOf,
+  type VictimFile,
+  victimFiles,
+} from './victim-file.ts';
 
 export const LIVE_DAMAGES = ['flip', 'zero', 'copy'] as const;
 export const DAMAGES = [...LIVE_DAMAGES, 'old', 'truncate', 'delete'] as const;
@@ -32,7 +38,7 @@ export interface DamageOptions {
   readonly random: () => number;
   /** By default, any kind of file. */
   readonly files?: readonly FileKind[];
-  readonly room?: Room;
+  readonly database?: DatabaseName;
   /** The share of bits to flip, but at least one bit. By default drawn from 1e-3 to 1e-5. */
   readonly flips?: number;
   /** An older copy of the directory. Needed for `old`. */
@@ -52,11 +58,11 @@ export function damage(dataDir: string, options: DamageOptions): string {
 }
 
 function drawFile(dataDir: string, options: DamageOptions): VictimFile {
-  const { files, room, olderCopy, random, what } = options;
+  const { files, database, olderCopy, random, what } = options;
   const fitting = victimFiles(dataDir).filter(
     (file) =>
       (files === undefined || files.includes(file.kind)) &&
-      (room === undefined || roomOf(file) === room) &&
+      (database === undefined || databaseOf(file) === database) &&
       (what !== 'old' || (olderCopy !== undefined && existsSync(join(olderCopy, file.path)))),
   );
   // Draw the kind first, since there may be a hundred tables.
@@ -64,7 +70,8 @@ function drawFile(dataDir: string, options: DamageOptions): VictimFile {
   const kind = kinds[below(kinds.length, random)];
   const ofKind = fitting.filter((file) => file.kind === kind);
   const file = ofKind[below(ofKind.length, random)];
-  if (file === undefined) throw new Error(`${dataDir} has no file for this damage: ${what}`);
+  if (file === undefined)
+    throw new Error(`${dataDir} does not have a file for this damage: ${what}`);
   return file;
 }
 

@@ -8,7 +8,7 @@ const FILE_KINDS = ['journal', 'table', 'manifest', 'current', 'witness'] as con
 export type FileKind = (typeof FILE_KINDS)[number];
 
 /** The acceptor's log, or the key-value state, including one that is being fetched from a peer. */
-export type Room = 'log' | 'state';
+export type DatabaseName = 'log' | 'state';
 
 export interface VictimFile {
   /** Relative to the data directory. */
@@ -36,6 +36,6 @@ export function victimFiles(dataDir: string): readonly VictimFile[] {
 }
 
 /** The witness belongs to the log. */
-export function roomOf({ path }: VictimFile): Room {
+export function databaseOf({ path }: VictimFile): DatabaseName {
   return path.startsWith('state') ? 'state' : 'log';
 }

@@ -111,7 +111,7 @@ function replicaOf(text: string): ReplicaChoice {
 /** Two different replicas. */
 function pairOf(first: string, second: string): Record<'a' | 'b', ReplicaChoice> {
   const [a, b] = [replicaOf(first), replicaOf(second)];
-  if (a === b) throw new UsageError(`${a} has no link to itself`);
+  if (a === b) throw new UsageError(`${a} does not have a link to itself`);
   return { a, b };
 }
 

@@ -22,7 +22,7 @@ export async function heal(cluster: RunningCluster, report: (line: string) => vo
   }
   for (const { id, state } of await cluster.replicas()) {
     if (state === 'running') continue;
-    report(await cluster.carryOut(state === 'paused' ? 'resume' : 'restart', id));
+    report(await cluster.execute(state === 'paused' ? 'resume' : 'restart', id));
   }
   await reportWhenReady(cluster, 'all', report);
   const { removed } = await findMembers(cluster);

@@ -72,12 +72,12 @@ export function changeLinks(
   const idOf = (who: ReplicaChoice): number => {
     const id = who === 'leader' ? leader : who;
     if (id === undefined) throw new Error('there is no leader');
-    if (!ids.includes(id)) throw new Error(`replica ${id} is no member of the cluster`);
+    if (!ids.includes(id)) throw new Error(`replica ${id} is not a member of the cluster`);
     return id;
   };
   const pairOf = (a: ReplicaChoice, b: ReplicaChoice): readonly [number, number] => {
     const pair = [idOf(a), idOf(b)] as const;
-    if (pair[0] === pair[1]) throw new Error(`replica ${pair[0]} has no link to itself`);
+    if (pair[0] === pair[1]) throw new Error(`replica ${pair[0]} does not have a link to itself`);
     return pair;
   };
   switch (fault.type) {

@@ -1,5 +1,5 @@
 /** The state of a cluster, its links and its faults, in words. */
-import type { LinksAnswer, LinkTable, RuledLink } from '../links/link-rules.ts';
+import type { LinksResponse, LinkTable, RuledLink } from '../links/link-rules.ts';
 import type { RunningCluster, RunningReplica } from '../local-cluster/running-cluster.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { clusterStatus, reachablePeers } from '../processes/replica-status.ts';
@@ -41,7 +41,7 @@ export function activeFaults(
   ];
 }
 
-export function linkLines({ links = [], counts = {} }: LinksAnswer): readonly string[] {
+export function linkLines({ links = [], counts = {} }: LinksResponse): readonly string[] {
   const figures = Object.entries(counts)
     .filter(([, count]) => count > 0)
     .map(([name, count]) => `${count} ${name}`);

@@ -1,5 +1,5 @@
 /**
- * Relays a request of one frame and its answer of one frame: chosen slots, a snapshot's chunk, a
+ * Relays a request of one frame and its response of one frame: chosen slots, a snapshot's chunk, a
  * probe, a membership order. Each of the two frames obeys the rules of its own direction. A lost
  * one is lost silently: the peer waits until it gives up.
  */
@@ -8,7 +8,7 @@ import { senderOf } from './frame-lines.ts';
 import type { Link, Outlet } from './link.ts';
 import { isCutBothWays, type LinkPair, type Relay, type RelayOptions } from './relay.ts';
 import { endSplit } from './split-write.ts';
-import { type ExchangeAnswer, type Exchanges, passHead } from './upstream.ts';
+import { type ExchangeResponse, type Exchanges, passHead } from './upstream.ts';
 
 /** More than a replica accepts: a longer request is passed on up to here, and refused there. */
 const MAX_REQUEST_BYTES = 128 * 1024;
@@ -24,7 +24,7 @@ export class ExchangeRelay implements Relay {
   #pair: LinkPair | undefined;
   #isRead = false;
   #isOver = false;
-  /** The request or the answer did not pass, so the peer waits in vain. */
+  /** The request or the response did not pass, so the peer waits in vain. */
   #isSwallowed = false;
   #isLost = false;
 
@@ -84,8 +84,8 @@ export class ExchangeRelay implements Relay {
     };
   }
 
-  /** The peer takes only one answer, so copies of it are dropped. */
-  #answerOutlet(link: Link, { head }: ExchangeAnswer): Outlet {
+  /** The peer takes only one response, so copies of it are dropped. */
+  #responseOutlet(link: Link, { head }: ExchangeResponse): Outlet {
     return {
       ...this.#outlet(link),
       put: (line, split) => this.#respond(head, line, split),
@@ -108,23 +108,23 @@ export class ExchangeRelay implements Relay {
     const { request, response } = this.#options;
     const cancel = this.#exchanges.ask(request, body, split, (answer) => {
       if (cancel !== undefined) this.#cancels.delete(cancel);
-      this.#onAnswer(answer);
+      this.#onResponse(answer);
     });
     if (cancel === undefined) response.destroy();
     else this.#cancels.add(cancel);
     return cancel !== undefined;
   }
 
-  /** A copy may arrive long after the peer has gone; its answer is ignored then. */
+  /** A copy may arrive long after the peer has gone; its response is ignored then. */
   #askAgain(body: Buffer, split: boolean): boolean {
     const { request } = this.#options;
-    const onAnswer = (answer: ExchangeAnswer | undefined): void => {
-      if (answer !== undefined) this.#onAnswer(answer);
+    const onResponse = (answer: ExchangeResponse | undefined): void => {
+      if (answer !== undefined) this.#onResponse(answer);
     };
-    return this.#exchanges.ask(request, body, split, onAnswer) !== undefined;
+    return this.#exchanges.ask(request, body, split, onResponse) !== undefined;
   }
 
-  #onAnswer(answer: ExchangeAnswer | undefined): void {
+  #onResponse(answer: ExchangeResponse | undefined): void {
     if (this.#isOver) return;
     if (answer === undefined) {
       if (this.#mayPass()) this.destroy();
@@ -133,13 +133,13 @@ export class ExchangeRelay implements Relay {
     const { head, body } = answer;
     if (this.#pair !== undefined && isMessage(answer)) {
       this.#mayPass();
-      this.#pair.back.arrive(body, this.#answerOutlet(this.#pair.back, answer));
+      this.#pair.back.arrive(body, this.#responseOutlet(this.#pair.back, answer));
     } else if (this.#mayPass()) {
       this.#respond(head, body, false);
     }
   }
 
-  #respond(head: ExchangeAnswer['head'], body: Buffer, split: boolean): boolean {
+  #respond(head: ExchangeResponse['head'], body: Buffer, split: boolean): boolean {
     const { response } = this.#options;
     if (response.headersSent || response.destroyed) return false;
     passHead(head, response, body.length);
@@ -161,6 +161,6 @@ export class ExchangeRelay implements Relay {
   }
 }
 
-function isMessage({ head, body }: ExchangeAnswer): boolean {
+function isMessage({ head, body }: ExchangeResponse): boolean {
   return head.statusCode === 200 && body.at(-1) === NEWLINE && senderOf(body) !== undefined;
 }

@@ -6,9 +6,9 @@ import { Buffer } from 'node:buffer';
 
 const NEWLINE = 0x0a;
 const NOTHING = Buffer.alloc(0);
-/** Slightly more than a peer accepts: a longer line is no message. */
+/** Slightly more than a peer accepts: a longer line is not a message. */
 export const MAX_LINE_BYTES = 9 * 1024 * 1024;
-/** Holds everything before the second member of the body. */
+/** Holds everything before the second field of the body. */
 const HEAD_BYTES = 1_024;
 const FROM =
   /^\{"mac":"[^"]{64}","frame":\{"version":[0-9]+,"cluster":"[0-9a-f]*","from":([0-9]+),/;
@@ -67,7 +67,7 @@ export class LineCutter {
   }
 }
 
-/** Reads the sender without parsing the frame. `undefined` if the line is no frame. */
+/** Reads the sender without parsing the frame. `undefined` if the line is not a frame. */
 export function senderOf(line: Buffer): number | undefined {
   const from = FROM.exec(line.toString('latin1', 0, HEAD_BYTES))?.[1];
   return from === undefined ? undefined : Number(from);

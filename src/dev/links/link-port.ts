@@ -6,8 +6,7 @@ import { isFromBrowser } from '../../transport/browser-requests.ts';
 import { sendProblem } from '../../transport/refusal.ts';
 import { CHOSEN_PATH, MEMBERSHIP_PATH, PROBE_PATH, SNAPSHOT_PATH } from '../../transport/routes.ts';
 import { ExchangeRelay } from './exchange-relay.ts';
-import type { LinkTarget } from './links.ts';
-import type { Relay, RelayOptions } from './relay.ts';
+import type { LinkTarget, Relay, RelayOptions } from './relay.ts';
 import { StreamRelay } from './stream-relay.ts';
 import { Exchanges } from './upstream.ts';
 

@@ -1,7 +1,7 @@
 /**
  * What happens to the messages on a directed link, from one replica to another. A message is a
  * frame on a stream, a request for chosen slots, a snapshot, a probe or a membership order, or the
- * answer to one of these. Each message is lost, delayed, repeated or damaged as a whole, and
+ * response to one of these. Each message is lost, delayed, repeated or damaged as a whole, and
  * independently of others.
  *
  * Everything else (HTTP errors, and the empty lines that keep a stream alive) passes unless both
@@ -21,7 +21,7 @@ export interface LinkRules {
   /** Whether a message may overtake an earlier one if its delay is shorter. Otherwise it waits. */
   readonly reorder?: boolean;
   /**
-   * The share of messages that are repeated, from 0 to 1. Answers to requests are never repeated.
+   * The share of messages that are repeated, from 0 to 1. Responses to requests are never repeated.
    */
   readonly duplication?: number;
   /**
@@ -78,7 +78,7 @@ export const linkTableSchema = z.array(ruledLinkSchema).max(MAX_LINKS).readonly(
 
 /**
  * `set` replaces all earlier rules. If `before` is given and the rules have changed since they were
- * read, nothing is done, and the answer says `isOvertaken`.
+ * read, nothing is done, and the response says `isOvertaken`.
  */
 export const linksRequestSchema = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('show') }),
@@ -89,7 +89,7 @@ export const linksRequestSchema = z.discriminatedUnion('do', [
   }),
 ]);
 
-export const linksAnswerSchema = z.strictObject({
+export const linksResponseSchema = z.strictObject({
   ok: z.boolean(),
   message: z.string(),
   isOvertaken: z.boolean().exactOptional(),
@@ -103,4 +103,4 @@ export const linksAnswerSchema = z.strictObject({
 export type RuledLink = z.infer<typeof ruledLinkSchema>;
 export type LinkTable = z.infer<typeof linkTableSchema>;
 export type LinksRequest = z.infer<typeof linksRequestSchema>;
-export type LinksAnswer = z.infer<typeof linksAnswerSchema>;
+export type LinksResponse = z.infer<typeof linksResponseSchema>;

@@ -1,7 +1,7 @@
 /** Applies a table of rules to the links, and switches flapping links on and off. */
 import {
   type LinkRules,
-  type LinksAnswer,
+  type LinksResponse,
   type LinksRequest,
   type LinkTable,
   NO_RULES,
@@ -22,7 +22,7 @@ export class LinkService {
     this.#ids = ids;
   }
 
-  answer(request: LinksRequest): LinksAnswer {
+  answer(request: LinksRequest): LinksResponse {
     if (request.do === 'set') {
       const unknown = request.links
         .flatMap(({ from, to }) => [from, to])

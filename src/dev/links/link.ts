@@ -3,7 +3,6 @@ import { Buffer } from 'node:buffer';
 import { DelayQueue, QueueSpace } from './delay-queue.ts';
 import { bodyTypeOf, damageLine } from './frame-lines.ts';
 import { NO_RULES, type LinkRules } from './link-rules.ts';
-import type { LinkMessage } from './links.ts';
 
 /** With `bytesPerSecond`, messages that would queue longer are lost, as in a small router. */
 const MAX_QUEUE_MS = 5_000;
@@ -13,7 +12,16 @@ const PACKET_BYTES = 1_400;
 const MS_PER_SECOND = 1_000;
 const NO_COPIES = { most: 1, lateMs: 0 };
 
-/** Carries messages on: a stream, or a single request or answer. */
+export interface LinkMessage {
+  readonly from: number;
+  readonly to: number;
+  /** The type of its body, such as `accept`. */
+  readonly type: string;
+  /** The line without its newline. */
+  readonly line: Buffer;
+}
+
+/** Carries messages on: a stream, or a single request or response. */
 export interface Outlet {
   readonly queue: DelayQueue;
   /**

@@ -1,17 +1,9 @@
 /** The links between the replicas of a cluster: a proxy with one port in front of each replica. */
 import { Buffer } from 'node:buffer';
-import { Link, Tally } from './link.ts';
+import { Link, type LinkMessage, Tally } from './link.ts';
 import { LinkPort } from './link-port.ts';
 import type { LinkRules } from './link-rules.ts';
-
-export interface LinkTarget {
-  readonly id: number;
-  readonly host: string;
-  /** The replica's own peer port. */
-  readonly port: number;
-  /** The port of the link to it; a free one by default. */
-  readonly before?: number;
-}
+import type { LinkTarget } from './relay.ts';
 
 export interface LinksOptions {
   /** The address on which the links listen. */
@@ -19,15 +11,6 @@ export interface LinksOptions {
   readonly targets: readonly LinkTarget[];
   /** Decides what the rules leave to chance; `Math.random` by default. */
   readonly random?: () => number;
-}
-
-export interface LinkMessage {
-  readonly from: number;
-  readonly to: number;
-  /** The type of its body, such as `accept`. */
-  readonly type: string;
-  /** The line without its newline. */
-  readonly line: Buffer;
 }
 
 type Watcher = (message: LinkMessage) => 'pass' | 'lose';

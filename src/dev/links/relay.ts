@@ -1,7 +1,15 @@
 /** What the two kinds of relays have in common: each carries one request of a peer to a replica. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Link } from './link.ts';
-import type { LinkTarget } from './links.ts';
+
+export interface LinkTarget {
+  readonly id: number;
+  readonly host: string;
+  /** The replica's own peer port. */
+  readonly port: number;
+  /** The port of the link to it; a free one by default. */
+  readonly before?: number;
+}
 
 export interface RelayOptions {
   readonly request: IncomingMessage;
@@ -25,7 +33,7 @@ export interface LinkPair {
   readonly back: Link;
 }
 
-/** Then nothing passes at all, not even what is no message. */
+/** Then nothing passes at all, not even what is not a message. */
 export function isCutBothWays(pair: LinkPair | undefined): boolean {
   return pair !== undefined && pair.out.isCut && pair.back.isCut;
 }

@@ -125,14 +125,14 @@ export class StreamRelay implements Relay, Outlet {
     const upstream = openUpstream(target, request);
     this.#upstream = upstream;
     upstream.flushHeaders();
-    upstream.on('response', (answer) => this.#onAnswer(answer));
+    upstream.on('response', (answer) => this.#onResponse(answer));
     upstream.on('drain', () => request.resume());
     upstream.on('socket', (socket) => socket.on('drain', () => request.resume()));
     upstream.on('error', () => this.#onUpstreamClosed());
     upstream.on('close', () => this.#onUpstreamClosed());
   }
 
-  #onAnswer(answer: IncomingMessage): void {
+  #onResponse(answer: IncomingMessage): void {
     const { response } = this.#options;
     answer.on('error', () => this.#onUpstreamClosed());
     answer.on('data', (bytes: Buffer) => {

@@ -2,7 +2,7 @@
 import { Buffer } from 'node:buffer';
 import { request, type ClientRequest, type IncomingMessage, type ServerResponse } from 'node:http';
 import { MAX_LINE_BYTES } from './frame-lines.ts';
-import type { LinkTarget } from './links.ts';
+import type { LinkTarget } from './relay.ts';
 import { endSplit } from './split-write.ts';
 
 /** These describe one connection, so each side has its own. */
@@ -32,7 +32,7 @@ function upstreamHeaders(incoming: IncomingMessage, bodyBytes: number | undefine
   return headers;
 }
 
-/** Passes on the status and headers of an answer. `bodyBytes` as for `openUpstream`. */
+/** Passes on the status and headers of a response. `bodyBytes` as for `openUpstream`. */
 export function passHead(
   answer: IncomingMessage,
   response: ServerResponse,
@@ -53,15 +53,15 @@ function headersOf({ rawHeaders }: IncomingMessage, bodyBytes: number | undefine
   return bodyBytes === undefined ? kept : [...kept, 'Content-Length', String(bodyBytes)];
 }
 
-export interface ExchangeAnswer {
+export interface ExchangeResponse {
   readonly head: IncomingMessage;
   readonly body: Buffer;
 }
 
 /**
- * Receives `undefined` if the connection ended without an answer. Not called after a cancellation.
+ * Receives `undefined` if the connection ended without a response. Not called after a cancellation.
  */
-type OnAnswer = (answer: ExchangeAnswer | undefined) => void;
+type OnResponse = (answer: ExchangeResponse | undefined) => void;
 
 /** The requests of one frame each, copies included, that one replica has not answered yet. */
 export class Exchanges {
@@ -73,12 +73,12 @@ export class Exchanges {
   }
 
   /** Returns a function that cancels the request, or `undefined` if too many are open. */
-  ask(incoming: IncomingMessage, body: Buffer, split: boolean, onAnswer: OnAnswer) {
+  ask(incoming: IncomingMessage, body: Buffer, split: boolean, onResponse: OnResponse) {
     if (this.#open.size >= MAX_EXCHANGES) return undefined;
     const upstream = openUpstream(this.#target, incoming, body.length);
     this.#open.add(upstream);
-    const finish = (answer: ExchangeAnswer | undefined): void => {
-      if (this.#open.delete(upstream)) onAnswer(answer);
+    const finish = (answer: ExchangeResponse | undefined): void => {
+      if (this.#open.delete(upstream)) onResponse(answer);
     };
     upstream.on('response', (head) => readWhole(head, (whole) => finish({ head, body: whole })));
     upstream.on('error', () => finish(undefined));
@@ -97,7 +97,7 @@ export class Exchanges {
   }
 }
 
-/** Closes the connection if the answer is longer than any answer of a replica. */
+/** Closes the connection if the response is longer than any response of a replica. */
 function readWhole(head: IncomingMessage, done: (body: Buffer) => void): void {
   const pieces: Buffer[] = [];
   let bytes = 0;

@@ -3,7 +3,7 @@
  * are the service `links`, which takes commands that run in its container.
  */
 import { unreachable } from '../../kv/unreachable.ts';
-import { linksAnswerSchema, type LinksAnswer, type LinksRequest } from '../links/link-rules.ts';
+import { linksResponseSchema, type LinksResponse, type LinksRequest } from '../links/link-rules.ts';
 import { useCredentials } from '../processes/replica-requests.ts';
 import {
   compose,
@@ -53,7 +53,7 @@ export function composeCluster(calledAs: CalledAs): ComposeCluster {
         return false;
       }
     },
-    async carryOut(action, id) {
+    async execute(action, id) {
       checkState(action, await containerOf(id));
       await compose([COMMANDS[action], `replica-${id}`]);
       return `replica ${id} ${DONE[action]}`;
@@ -86,13 +86,13 @@ export function composeCluster(calledAs: CalledAs): ComposeCluster {
       await compose(['up', '--detach', '--no-deps', '--no-recreate', '--wait', 'links']);
     },
     async changeLinks(before, links) {
-      const answer = await askLinks({ do: 'set', links, before });
-      if (!answer.ok && answer.isOvertaken !== true) throw new Error(answer.message);
-      return answer.ok;
+      const response = await askLinks({ do: 'set', links, before });
+      if (!response.ok && response.isOvertaken !== true) throw new Error(response.message);
+      return response.ok;
     },
     async healLinks() {
-      const answer = await askLinks({ do: 'set', links: [] });
-      if (!answer.ok) throw new Error(answer.message);
+      const response = await askLinks({ do: 'set', links: [] });
+      if (!response.ok) throw new Error(response.message);
     },
     // The service keeps running: it costs nothing while no member has the address of its link.
     closeLinks: () => Promise.resolve(),
@@ -116,9 +116,9 @@ function checkState(action: ProcessAction, { id, state }: Container): void {
   }
 }
 
-async function askLinks(request: LinksRequest): Promise<LinksAnswer> {
+async function askLinks(request: LinksRequest): Promise<LinksResponse> {
   const output = await compose([...ASK_LINKS, JSON.stringify(request)]);
-  return linksAnswerSchema.parse(JSON.parse(output));
+  return linksResponseSchema.parse(JSON.parse(output));
 }
 
 /**

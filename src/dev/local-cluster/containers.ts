@@ -83,7 +83,7 @@ export async function containers(): Promise<readonly Container[]> {
 
 export async function containerOf(id: number): Promise<Container> {
   const found = (await containers()).find((container) => container.id === id);
-  if (found === undefined) throw new Error(`replica ${id} has no container`);
+  if (found === undefined) throw new Error(`replica ${id} does not have a container`);
   return found;
 }
 

@@ -6,7 +6,7 @@
  * restarted.
  */
 import { z } from 'zod';
-import { linkTableSchema, linksAnswerSchema } from '../links/link-rules.ts';
+import { linkTableSchema, linksResponseSchema } from '../links/link-rules.ts';
 import { credentialsSchema } from '../processes/replica-requests.ts';
 import { askAt, type ListeningSocket, listenAt } from './unix-socket.ts';
 
@@ -48,24 +48,24 @@ const replicaSchema = z.strictObject({
   /** What is wrong with its clock and its disk, in words. */
   harm: z.array(z.string()).readonly().exactOptional(),
 });
-const answerSchema = z.strictObject({
+const responseSchema = z.strictObject({
   ok: z.boolean(),
   message: z.string(),
   launcherPid: z.int().exactOptional(),
   replicas: z.array(replicaSchema).exactOptional(),
   credentials: credentialsSchema.exactOptional(),
   /** Missing if the links are not open. */
-  links: linksAnswerSchema.exactOptional(),
+  links: linksResponseSchema.exactOptional(),
 });
 
 export type Harm = z.infer<typeof harmSchema>;
 export type ControlRequest = z.infer<typeof requestSchema>;
-export type ControlAnswer = z.infer<typeof answerSchema>;
+export type ControlResponse = z.infer<typeof responseSchema>;
 
 /** Resolves with `undefined` if another launcher runs in this folder. */
 export function openControlSocket(
   folder: string,
-  answer: (request: ControlRequest) => Promise<ControlAnswer>,
+  answer: (request: ControlRequest) => Promise<ControlResponse>,
 ): Promise<ListeningSocket | undefined> {
   const place = { folder, socket: SOCKET };
   return listenAt(place, (request) => answer(requestSchema.parse(request)));
@@ -75,7 +75,7 @@ export function openControlSocket(
 export async function askLauncher(
   folder: string,
   request: ControlRequest,
-): Promise<ControlAnswer | undefined> {
+): Promise<ControlResponse | undefined> {
   const answer = await askAt({ folder, socket: SOCKET }, request);
-  return answer === undefined ? undefined : answerSchema.parse(answer);
+  return answer === undefined ? undefined : responseSchema.parse(answer);
 }

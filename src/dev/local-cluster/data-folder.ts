@@ -152,7 +152,7 @@ function parseJson(text: string): unknown {
 
 /**
  * Creates the folder, `cluster.json` and the secret if they are missing, and writes the
- * configuration. Replicas that are no founders wait to be added.
+ * configuration. Replicas that are not founders wait to be added.
  */
 export function prepareFolder(
   folder: string,

@@ -45,7 +45,7 @@ function requestsFor(urls: readonly string[], curl: string): readonly string[] {
   ];
 }
 
-/** The command finds a cluster at the usual ports by itself. */
+/** The CLI finds a cluster at the usual ports by itself. */
 function commandsFor(urls: readonly string[]): readonly string[] {
   const isUsual = urls[0] === 'http://127.0.0.1:7600';
   return [

@@ -1,5 +1,5 @@
 /**
- * Runs the replicas in one folder, and carries out the faults that arrive on its control socket.
+ * Runs the replicas in one folder, and executes the faults that arrive on its control socket.
  */
 import { messageOf } from '../../config/unknown-values.ts';
 import { unreachable } from '../../kv/unreachable.ts';
@@ -7,7 +7,7 @@ import type { LinkTable } from '../links/link-rules.ts';
 import type { Credentials } from '../processes/replica-requests.ts';
 import { isReadyOrRemoved, passesProbe } from '../processes/replica-status.ts';
 import { poll } from '../processes/wait.ts';
-import { type ControlAnswer, type ControlRequest, openControlSocket } from './control.ts';
+import { type ControlResponse, type ControlRequest, openControlSocket } from './control.ts';
 import { addressesOf, noteLinks, type ClusterShape, type ReplicaAddress } from './data-folder.ts';
 import { LinksProcess } from './links-process.ts';
 import { LocalReplica, type ReplicaEvents } from './local-replica.ts';
@@ -35,7 +35,7 @@ export class Launcher {
   readonly #links: LinksProcess;
   #socket: ListeningSocket | undefined;
   #isStopping = false;
-  /** Requests are carried out one after another. */
+  /** Requests are executed one after another. */
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -63,7 +63,7 @@ export class Launcher {
    */
   async lock(): Promise<boolean> {
     this.#socket = await openControlSocket(this.#folder, (request) => {
-      const answer = this.#last.then(() => this.#carryOut(request));
+      const answer = this.#last.then(() => this.#execute(request));
       this.#last = answer.catch(() => undefined);
       return answer;
     });
@@ -105,7 +105,7 @@ export class Launcher {
     this.#links.killNow();
   }
 
-  async #carryOut(request: ControlRequest): Promise<ControlAnswer> {
+  async #execute(request: ControlRequest): Promise<ControlResponse> {
     if (this.#isStopping) return { ok: false, message: 'the cluster is stopping' };
     try {
       return await this.#answer(request);
@@ -114,7 +114,7 @@ export class Launcher {
     }
   }
 
-  async #answer(request: ControlRequest): Promise<ControlAnswer> {
+  async #answer(request: ControlRequest): Promise<ControlResponse> {
     switch (request.do) {
       case 'status':
         return this.#status();
@@ -156,13 +156,13 @@ export class Launcher {
     return harm;
   }
 
-  async #setLinks(table: LinkTable, before?: LinkTable): Promise<ControlAnswer> {
+  async #setLinks(table: LinkTable, before?: LinkTable): Promise<ControlResponse> {
     if (!this.#links.isOpen) return { ok: false, message: 'the links are not open' };
     const answer = await this.#links.set(table, before);
     return { ok: answer.ok || answer.isOvertaken === true, message: answer.message, links: answer };
   }
 
-  async #status(): Promise<ControlAnswer> {
+  async #status(): Promise<ControlResponse> {
     const replicas = this.#replicas.map((replica) => {
       const { clientUrl, id, state } = replica;
       const harm = this.#harmOf(id).words;

@@ -5,8 +5,8 @@
  */
 import { fileURLToPath } from 'node:url';
 import {
-  linksAnswerSchema,
-  type LinksAnswer,
+  linksResponseSchema,
+  type LinksResponse,
   type LinksRequest,
   type LinkTable,
 } from '../links/link-rules.ts';
@@ -34,7 +34,7 @@ export class LinksProcess {
   #timer: NodeJS.Timeout | undefined;
   #table: LinkTable = [];
   #isOpen = false;
-  #lastLine = 'no answer';
+  #lastLine = 'no response';
 
   constructor(options: LinksProcessOptions) {
     this.#options = options;
@@ -61,15 +61,15 @@ export class LinksProcess {
   }
 
   /** Replaces all rules; if `before` is given, only if these are still the current ones. */
-  async set(table: LinkTable, before?: LinkTable): Promise<LinksAnswer> {
+  async set(table: LinkTable, before?: LinkTable): Promise<LinksResponse> {
     const expected = before === undefined ? {} : { before };
-    const answer = await this.#ask({ do: 'set', links: table, ...expected });
-    if (answer?.ok === true) this.#table = table;
-    return answer ?? { ok: false, message: 'the links are being reopened: try again' };
+    const response = await this.#ask({ do: 'set', links: table, ...expected });
+    if (response?.ok === true) this.#table = table;
+    return response ?? { ok: false, message: 'the links are being reopened: try again' };
   }
 
   /** Resolves with `undefined` if the links are not open, or do not answer. */
-  show(): Promise<LinksAnswer | undefined> {
+  show(): Promise<LinksResponse | undefined> {
     return this.#isOpen ? this.#ask({ do: 'show' }) : Promise.resolve(undefined);
   }
 
@@ -116,11 +116,11 @@ export class LinksProcess {
       .catch((error: unknown) => this.#options.onEvent(`links: ${String(error)}`));
   }
 
-  async #ask(request: LinksRequest): Promise<LinksAnswer | undefined> {
+  async #ask(request: LinksRequest): Promise<LinksResponse | undefined> {
     const place = { folder: this.#options.folder, socket: 'links.sock' };
     try {
-      const answer = await askAt(place, request);
-      return answer === undefined ? undefined : linksAnswerSchema.parse(answer);
+      const response = await askAt(place, request);
+      return response === undefined ? undefined : linksResponseSchema.parse(response);
     } catch {
       // The process has ended in the meantime.
       return undefined;

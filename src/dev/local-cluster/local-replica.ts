@@ -63,7 +63,7 @@ export class LocalReplica extends ReplicaProcess {
   }
 }
 
-/** The launcher goes on when its disk is full. */
+/** The launcher continues when its disk is full. */
 function tryToWrite(id: number, events: ReplicaEvents, write: () => void): void {
   try {
     write();

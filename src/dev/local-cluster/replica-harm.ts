@@ -130,7 +130,7 @@ export class ReplicaHarm {
     }
   }
 
-  /** Returns a text about the restart, which is empty if none was needed. */
+  /** Returns a string about the restart, which is empty if none was needed. */
   async #startUnderShim(): Promise<string> {
     if (this.#shim !== undefined) return '';
     rmSync(this.#shimFolder, { recursive: true, force: true });

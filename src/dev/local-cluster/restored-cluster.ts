@@ -49,8 +49,8 @@ export async function joinOthers([first, ...others]: readonly ReplicaAddress[]):
 
 /** It is refused until both replicas are up, and then asked for again. */
 async function add(clientUrl: string, member: NewMember): Promise<void> {
-  const answer = await sendOnce(clientUrl, CLUSTER.memberAdd(member)).catch(() => undefined);
-  if (answer?.status === UNAUTHORIZED) {
+  const response = await sendOnce(clientUrl, CLUSTER.memberAdd(member)).catch(() => undefined);
+  if (response?.status === UNAUTHORIZED) {
     throw new Error(
       'the backup is of a cluster with tokens: add --fresh and --admin-token-file FILE',
     );

@@ -2,9 +2,9 @@
  * A cluster on this machine to which faults can be done, run by the launcher or by Docker Compose.
  */
 import type { CalledAs } from '../called-as.ts';
-import type { LinksAnswer, LinkTable } from '../links/link-rules.ts';
+import type { LinksResponse, LinkTable } from '../links/link-rules.ts';
 import { useCredentials } from '../processes/replica-requests.ts';
-import { askLauncher, type ControlAnswer, type ControlRequest, type Harm } from './control.ts';
+import { askLauncher, type ControlResponse, type ControlRequest, type Harm } from './control.ts';
 import { addressesOf, dataFolder, readShape } from './data-folder.ts';
 
 export type ProcessAction = 'kill' | 'restart' | 'pause' | 'resume';
@@ -32,7 +32,7 @@ export interface RunningCluster {
   /** What to type for this action of `fault` on this cluster. */
   faultCommand(action: string): string;
   replicas(): Promise<readonly RunningReplica[]>;
-  carryOut(action: ProcessAction, id: number): Promise<string>;
+  execute(action: ProcessAction, id: number): Promise<string>;
   harm(id: number, harm: Harm): Promise<string>;
   /**
    * Returns `undefined` if there was nothing to undo. Otherwise the replica may be down afterwards.
@@ -40,7 +40,7 @@ export interface RunningCluster {
   undoHarm(id: number): Promise<string | undefined>;
   peerAddresses(): Promise<readonly PeerAddress[]>;
   /** Returns `undefined` if the links are not open. */
-  links(): Promise<LinksAnswer | undefined>;
+  links(): Promise<LinksResponse | undefined>;
   /** To be called before a member gets the address of its link. */
   openLinks(): Promise<void>;
   /** Returns false, and does nothing, if the rules are no longer those in `before`. */
@@ -56,24 +56,24 @@ export function launcherCluster(data: string | undefined, calledAs: CalledAs): R
   const folder = dataFolder(data, calledAs);
   const options = data === undefined ? '' : ` --data ${data}`;
   let hasCredentials = false;
-  const ask = async (request: ControlRequest): Promise<ControlAnswer> => {
-    const answer = await askLauncher(folder, request);
-    if (answer === undefined) throw new Error(`the launcher of ${folder} has ended`);
-    if (!answer.ok) throw new Error(answer.message);
-    if (answer.credentials !== undefined && !hasCredentials) {
+  const ask = async (request: ControlRequest): Promise<ControlResponse> => {
+    const response = await askLauncher(folder, request);
+    if (response === undefined) throw new Error(`the launcher of ${folder} has ended`);
+    if (!response.ok) throw new Error(response.message);
+    if (response.credentials !== undefined && !hasCredentials) {
       hasCredentials = true;
-      useCredentials(answer.credentials, () =>
+      useCredentials(response.credentials, () =>
         console.error('the replicas need a token: start the cluster with its admin token'),
       );
     }
-    return answer;
+    return response;
   };
   return {
     faultCommand: (action) => `${calledAs.fault} ${action}${options}`,
     async replicas() {
       return (await ask({ do: 'status' })).replicas ?? [];
     },
-    async carryOut(action, id) {
+    async execute(action, id) {
       return (await ask({ do: action, replica: id })).message;
     },
     async harm(id, harm) {

@@ -45,7 +45,7 @@ export async function listenAt(
 }
 
 /**
- * Resolves with the answer as parsed JSON, not validated; with `undefined` if no process listens
+ * Resolves with the response as parsed JSON, not validated; with `undefined` if no process listens
  * there.
  */
 export async function askAt(place: SocketPlace, request: object): Promise<unknown> {

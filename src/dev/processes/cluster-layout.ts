@@ -14,7 +14,7 @@ export interface ReplicaPlan {
   readonly host: string;
   readonly clientPort: number;
   readonly peerPort: number;
-  /** Absent if the replica has no etcd port. */
+  /** Absent if the replica does not have an etcd port. */
   readonly etcdPort?: number | undefined;
   readonly clientUrl: string;
   /** Where its peers reach it: at a link, or at its peer port. */

@@ -82,7 +82,7 @@ export class ReplicaProcess {
   /** Throws if the cluster was created without `etcd`. */
   get etcdUrl(): string {
     const { etcdPort, host, id } = this.plan;
-    if (etcdPort === undefined) throw new Error(`replica ${id} has no etcd port`);
+    if (etcdPort === undefined) throw new Error(`replica ${id} does not have an etcd port`);
     return `http://${host}:${etcdPort}`;
   }
 

@@ -13,7 +13,7 @@ export interface WaitOptions {
 }
 
 /**
- * Resolves with the first answer that is not `undefined`. If `ask` throws, it is called again.
+ * Resolves with the first result that is not `undefined`. If `ask` throws, it is called again.
  * Rejects when the time is up.
  */
 export async function waitFor<T>(
@@ -29,13 +29,13 @@ export async function waitFor<T>(
       return undefined;
     }
   };
-  const answer = await poll(limitMs, askSafely, everyMs);
-  if (answer !== undefined) return answer;
+  const result = await poll(limitMs, askSafely, everyMs);
+  if (result !== undefined) return result;
   throw new Error(`no ${what} within ${limitMs} ms`, { cause: last });
 }
 
 /**
- * Resolves with the first answer that is neither `undefined` nor `false`, or with `undefined` when
+ * Resolves with the first result that is neither `undefined` nor `false`, or with `undefined` when
  * the time is up. If `ask` throws, `poll` rejects.
  */
 export async function poll<T>(
@@ -45,8 +45,8 @@ export async function poll<T>(
 ): Promise<T | undefined> {
   const endsAtMs = performance.now() + limitMs;
   for (;;) {
-    const answer = await ask();
-    if (answer !== undefined && answer !== false) return answer;
+    const result = await ask();
+    if (result !== undefined && result !== false) return result;
     if (performance.now() > endsAtMs) return undefined;
     await pause(everyMs);
   }
@@ -62,7 +62,7 @@ export async function withinMs<T>(
   ask: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const controller = new AbortController();
-  const abort = () => controller.abort(new Error(`no answer within ${limitMs} ms`));
+  const abort = () => controller.abort(new Error(`no response within ${limitMs} ms`));
   const timer = setTimeout(abort, limitMs);
   try {
     return await ask(controller.signal);

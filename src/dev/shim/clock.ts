@@ -79,7 +79,7 @@ export class ShimClocks {
   #read(): Record<ClockName, ClockError> {
     const index = this.#index();
     if (index === 0n) return { wall: HONEST, monotonic: HONEST };
-    const setting = this.#control.read(CLOCK_SETTING_BYTES, placeOf(index));
+    const setting = this.#control.read(CLOCK_SETTING_BYTES, settingOffset(index));
     const decode = (at: number): ClockError => ({
       offsetNs: setting.readBigInt64LE(at),
       sinceNs: setting.readBigInt64LE(at + 8),
@@ -98,7 +98,7 @@ export class ShimClocks {
       setting.writeBigInt64LE(excess, at * CLOCK_BYTES + 16);
     }
     const next = this.#index() + 1n;
-    this.#control.write(setting, placeOf(next));
+    this.#control.write(setting, settingOffset(next));
     const index = Buffer.alloc(INDEX_BYTES);
     index.writeBigUInt64LE(next);
     this.#control.write(index, CLOCK_AT);
@@ -106,6 +106,6 @@ export class ShimClocks {
 }
 
 /** Settings are written to changing places, so that no setting changes while it is read. */
-function placeOf(index: bigint): number {
+function settingOffset(index: bigint): number {
   return CLOCK_AT + (1 + (Number(index) % CLOCK_SETTINGS)) * CLOCK_SETTING_BYTES;
 }

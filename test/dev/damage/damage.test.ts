@@ -90,7 +90,7 @@ describe('damage', () => {
   });
 
   it('copies one part of the file over another', () => {
-    const { said, changed, left } = damaged({ what: 'copy', room: 'state' });
+    const { said, changed, left } = damaged({ what: 'copy', database: 'state' });
     expect(said).toMatch(/^\d+ bytes copied from \d+ to \d+ in state-2\//);
     expect(changed).toHaveLength(1);
     expect(left).toHaveLength(BYTES);
@@ -120,7 +120,7 @@ describe('damage', () => {
 
   it('throws if no file fits', () => {
     expect(() => damage(layOut(), { what: 'old', random: Math.random })).toThrow(
-      'no file for this damage',
+      'does not have a file for this damage',
     );
   });
 });

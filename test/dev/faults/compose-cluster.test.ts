@@ -218,7 +218,7 @@ test.each([
   'a container that is %s refuses to %s, where compose would silently do nothing',
   async (state, action, why) => {
     become(2, state);
-    await expect(composeCluster(CHECKOUT).carryOut(action, 2)).rejects.toThrow(why);
+    await expect(composeCluster(CHECKOUT).execute(action, 2)).rejects.toThrow(why);
     expect(calls()).toEqual(['compose ps --all --format json']);
   },
 );
@@ -230,8 +230,8 @@ test('faults of disks and files need a running replica', async () => {
       'replica 2 is not running',
     );
   }
-  await expect(composeCluster(CHECKOUT).carryOut('kill', 4)).rejects.toThrow(
-    'replica 4 has no container',
+  await expect(composeCluster(CHECKOUT).execute('kill', 4)).rejects.toThrow(
+    'replica 4 does not have a container',
   );
   expect(new Set(calls())).toEqual(new Set(['compose ps --all --format json']));
 });

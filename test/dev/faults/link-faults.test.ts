@@ -82,8 +82,8 @@ describe('the rules of a link fault', () => {
   });
 
   test.each<[LinkFault, RegExp]>([
-    [{ type: 'isolate', who: 6 }, /replica 6 is no member/],
-    [{ type: 'cut', from: 4, to: 'leader' }, /replica 4 has no link to itself/],
+    [{ type: 'isolate', who: 6 }, /replica 6 is not a member/],
+    [{ type: 'cut', from: 4, to: 'leader' }, /replica 4 does not have a link to itself/],
     [{ type: 'partition', sides: [IDS] }, /two sides/],
     [{ type: 'partition', sides: [[4], ['leader']] }, /replica 4 cannot be on two sides/],
   ])('%j is refused', (fault, why) => {

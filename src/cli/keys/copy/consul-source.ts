@@ -1,14 +1,14 @@
-/** Reads the KV store of a running Consul. It has no pages: one answer holds all keys of a prefix. */
+/** Reads the KV store of a running Consul. It has no pages: one response holds all keys of a prefix. */
 import { z } from 'zod';
 import { nodeFetch } from '../../../client/tls.ts';
 import { compareKeys, type Key } from '../../../kv/key.ts';
 import { CommandError, EXIT } from '../../../process/exit-status.ts';
 import { amount } from '../../progress.ts';
-import { connectionFailure, noAnswer } from './source-failure.ts';
+import { connectionFailure, noResponse } from './source-failure.ts';
 import type { Source, SourceKey, SourcePlace, SourceView } from './source.ts';
 
 /** Below the longest string that Node can hold. */
-const ANSWER_BYTES = 500_000_000;
+const RESPONSE_BYTES = 500_000_000;
 const PAGE_KEYS = 1000;
 
 const entriesSchema = z.array(
@@ -23,7 +23,7 @@ type Entry = z.infer<typeof entriesSchema>[number];
 /** The agent's own comes first. */
 const datacentersSchema = z.tuple([z.string()], z.string());
 
-interface Answer {
+interface ConsulResponse {
   readonly status: number;
   readonly headers: Headers;
   readonly text: string;
@@ -86,7 +86,7 @@ export class ConsulSource implements Source {
     return { entries: this.#parsed({ ...answer, text }, entriesSchema), headers };
   }
 
-  #parsed<T>({ status, text }: Answer, schema: z.ZodType<T>): T {
+  #parsed<T>({ status, text }: ConsulResponse, schema: z.ZodType<T>): T {
     const { origin } = this.#place.url;
     const says = `Consul at ${origin} answers ${status}: ${JSON.stringify(text.trim().slice(0, 200))}`;
     if (status === 401 || status === 403) {
@@ -101,8 +101,8 @@ export class ConsulSource implements Source {
     }
   }
 
-  /** The time limit is for a silence, not for the whole answer. */
-  async #get(path: string): Promise<Answer> {
+  /** The time limit is for a silence, not for the whole response. */
+  async #get(path: string): Promise<ConsulResponse> {
     const { timeoutMs, url } = this.#place;
     const silence = new AbortController();
     const timer = setTimeout(() => silence.abort(), timeoutMs);
@@ -114,7 +114,7 @@ export class ConsulSource implements Source {
       return { status: response.status, headers: response.headers, text };
     } catch (error) {
       if (error instanceof CommandError) throw error;
-      if (silence.signal.aborted) throw noAnswer('Consul', url, timeoutMs);
+      if (silence.signal.aborted) throw noResponse('Consul', url, timeoutMs);
       throw connectionFailure('Consul', url, error);
     } finally {
       clearTimeout(timer);
@@ -129,8 +129,8 @@ async function textOf({ body }: Response, onChunk: () => void): Promise<string> 
     onChunk();
     chunks.push(chunk);
     bytes += chunk.length;
-    if (bytes <= ANSWER_BYTES) continue;
-    const message = `the answer of Consul is above ${amount(ANSWER_BYTES, 'bytes')}`;
+    if (bytes <= RESPONSE_BYTES) continue;
+    const message = `the response of Consul is above ${amount(RESPONSE_BYTES, 'bytes')}`;
     throw new CommandError(EXIT.failed, message, ['copy a part at a time:  --prefix P']);
   }
   return Buffer.concat(chunks).toString();

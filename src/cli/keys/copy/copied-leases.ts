@@ -70,7 +70,7 @@ export class CopiedLeases {
     });
   }
 
-  /** Grants or renews each lease, and goes on renewing them. */
+  /** Grants or renews each lease, and continues to renew them. */
   async keepAlive(): Promise<void> {
     this.#renewing ??= this.#renewUntilClosed().catch((error: unknown) => {
       this.#failure = error;

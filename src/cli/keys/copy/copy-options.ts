@@ -1,6 +1,6 @@
 /** The options of `synod import` for a running source, and the source that they name. */
 import { UsageError } from '../../../process/exit-status.ts';
-import { readNamed } from '../../named-file.ts';
+import { readNamed } from '../../input.ts';
 import { readTlsFiles } from '../../tls-files.ts';
 import type { EtcdUser } from './etcd-source.ts';
 import type { Source, SourcePlace } from './source.ts';
@@ -31,19 +31,19 @@ export async function sourceOf(options: CopyOptions, timeoutMs: number): Promise
     if (fromTokenFile !== undefined) {
       throw new UsageError('--from-token-file is for Consul; etcd takes --from-user');
     }
-    const place = { ...placeOf('--from-etcd', fromEtcd, options), timeoutMs };
+    const place = { ...sourceAddress('--from-etcd', fromEtcd, options), timeoutMs };
     const { EtcdSource } = await import('./etcd-source.ts');
     return new EtcdSource(place, userOf(options));
   }
   if (fromUser !== undefined || fromPasswordFile !== undefined) {
     throw new UsageError('a user and a password are for etcd; Consul takes --from-token-file');
   }
-  const place = { ...placeOf('--from-consul', fromConsul ?? '', options), timeoutMs };
+  const place = { ...sourceAddress('--from-consul', fromConsul ?? '', options), timeoutMs };
   const { ConsulSource } = await import('./consul-source.ts');
   return new ConsulSource(place, fromTokenFile === undefined ? undefined : tokenIn(fromTokenFile));
 }
 
-function placeOf(
+function sourceAddress(
   option: string,
   text: string,
   options: CopyOptions,
@@ -76,5 +76,7 @@ function userOf({ fromPasswordFile: file, fromUser: name }: CopyOptions): EtcdUs
 function tokenIn(file: string): string {
   const token = readNamed('--from-token-file', file).trim();
   if (/^[!-~]+$/.test(token)) return token;
-  throw new UsageError(`--from-token-file: ${file} is no token file: a token is one word of ASCII`);
+  throw new UsageError(
+    `--from-token-file: ${file} is not a token file: a token is one word of ASCII`,
+  );
 }

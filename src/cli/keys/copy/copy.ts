@@ -154,7 +154,8 @@ class Copy {
     if (own > 0) out.note(`only in Synod, and left alone: ${keys(own)}`);
     if (skipped > 0) this.#list('too large, and left out', survey.named('tooLarge'));
     if (conflicts > 0) {
-      const what = 'not copied, because Synod has another value that is no copy from this source';
+      const what =
+        'not copied, because Synod has another value that is not a copy from this source';
       this.#list(what, [...survey.named('conflict'), 'replace them:  --overwrite']);
     }
     const counts = { written, deleted, unchanged, own, conflicts, skipped, leases };
@@ -183,7 +184,7 @@ class Copy {
     const hint =
       changed === 0
         ? 'no key was changed'
-        : `changed so far: ${keys(changed)}; repeat the command to go on`;
+        : `changed so far: ${keys(changed)}; repeat the command to continue`;
     return new CommandError(failure.status, failure.message, [...failure.hints, hint], failure);
   }
 }

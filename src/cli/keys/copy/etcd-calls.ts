@@ -9,7 +9,7 @@ import { unescape } from 'node:querystring';
 import protobuf from 'protobufjs';
 import type { JsonObject } from '../../../client/json.ts';
 import { destroySoon } from '../../../etcd/http2-teardown.ts';
-import { connectionFailure, noAnswer } from './source-failure.ts';
+import { connectionFailure, noResponse } from './source-failure.ts';
 import type { SourcePlace } from './source.ts';
 
 /** The fields that the copy needs. */
@@ -36,7 +36,7 @@ export type Method = keyof typeof SERVICES;
 
 /** A flag for compression, and the length of the message. */
 const FRAME_BYTES = 5;
-const ANSWER_BYTES = 64 * 1024 * 1024;
+const RESPONSE_BYTES = 64 * 1024 * 1024;
 const WINDOW_BYTES = 4 * 1024 * 1024;
 
 export const GRPC = {
@@ -47,7 +47,7 @@ export const GRPC = {
   unauthenticated: 16,
 } as const;
 
-/** etcd answered with an error, or with more than `ANSWER_BYTES`. */
+/** etcd answered with an error, or with more than `RESPONSE_BYTES`. */
 export class EtcdRefusal extends Error {
   override readonly name = 'EtcdRefusal';
   readonly code: number;
@@ -112,14 +112,16 @@ export class EtcdCalls {
         reject(error);
         destroySoon(stream);
       };
-      stream.setTimeout(timeoutMs, () => fail(noAnswer('etcd', url, timeoutMs)));
+      stream.setTimeout(timeoutMs, () => fail(noResponse('etcd', url, timeoutMs)));
       stream.on('response', (headers) => Object.assign(fields, headers));
       stream.on('trailers', (trailers) => Object.assign(fields, trailers));
       stream.on('data', (chunk: Buffer) => {
         chunks.push(chunk);
         bytes += chunk.length;
-        if (bytes <= ANSWER_BYTES) return;
-        fail(new EtcdRefusal(GRPC.resourceExhausted, `an answer is above ${ANSWER_BYTES} bytes`));
+        if (bytes <= RESPONSE_BYTES) return;
+        fail(
+          new EtcdRefusal(GRPC.resourceExhausted, `a response is above ${RESPONSE_BYTES} bytes`),
+        );
       });
       stream.on('error', (error) => fail(connectionFailure('etcd', url, error)));
       stream.on('close', () => {
@@ -137,6 +139,7 @@ export class EtcdCalls {
 function failureIn(fields: IncomingHttpHeaders, url: URL): Error | undefined {
   const { 'grpc-message': text = '', 'grpc-status': status } = fields;
   if (status === '0') return undefined;
-  if (status === undefined) return connectionFailure('etcd', url, new Error('no gRPC answer came'));
+  if (status === undefined)
+    return connectionFailure('etcd', url, new Error('no gRPC response came'));
   return new EtcdRefusal(Number(status), unescape(String(text)));
 }

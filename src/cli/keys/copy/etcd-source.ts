@@ -39,25 +39,25 @@ export class EtcdSource implements Source {
   async view(prefix: Key): Promise<SourceView> {
     const start = prefix === '' ? ZERO : prefix;
     const end = bytesOf(prefixEnd(prefix) ?? ZERO);
-    const answer = await this.#ask('Range', {
+    const response = await this.#ask('Range', {
       key: bytesOf(start),
       range_end: end,
       count_only: true,
     });
-    const header = objectOf(answer['header']);
+    const header = objectOf(response['header']);
     const revision = textIn(header, 'revision');
     return {
       origin: `etcd-${BigInt(textIn(header, 'cluster_id')).toString(16)}`,
       moment: `revision ${revision}`,
-      count: Number(answer['count']),
+      count: Number(response['count']),
       notes: [],
       pages: () => this.#pages(start, { range_end: end, revision }),
     };
   }
 
   async leases(): Promise<readonly string[]> {
-    const answer = await this.#ask('LeaseLeases', {});
-    return listIn(answer, 'leases').map((lease) => textIn(objectOf(lease), 'ID'));
+    const response = await this.#ask('LeaseLeases', {});
+    return listIn(response, 'leases').map((lease) => textIn(objectOf(lease), 'ID'));
   }
 
   async leaseTtlMs(id: string): Promise<number | undefined> {
@@ -73,11 +73,11 @@ export class EtcdSource implements Source {
     let start = first;
     let limit: number = PAGE.firstKeys;
     for (;;) {
-      const answer = await this.#page({ ...range, key: bytesOf(start) }, limit);
-      const keys = listIn(answer, 'kvs').map(sourceKeyOf);
+      const response = await this.#page({ ...range, key: bytesOf(start) }, limit);
+      const keys = listIn(response, 'kvs').map(sourceKeyOf);
       yield keys;
       const last = keys.at(-1);
-      if (answer['more'] !== true || last === undefined) return;
+      if (response['more'] !== true || last === undefined) return;
       start = last.key + ZERO;
       const bytes = keys.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
       const fitting = Math.ceil((keys.length * PAGE.aimBytes) / bytes);
@@ -85,7 +85,7 @@ export class EtcdSource implements Source {
     }
   }
 
-  /** Asks for fewer keys if the answer is too large. */
+  /** Asks for fewer keys if the response is too large. */
   async #page(range: JsonObject, limit: number): Promise<JsonObject> {
     try {
       return await this.#ask('Range', { ...range, limit });
@@ -114,8 +114,8 @@ export class EtcdSource implements Source {
   async #signIn(): Promise<void> {
     if (this.#user === undefined) return;
     this.#calls.token = undefined;
-    const answer = await this.#calls.call('Authenticate', { ...this.#user });
-    this.#calls.token = textIn(answer, 'token');
+    const response = await this.#calls.call('Authenticate', { ...this.#user });
+    this.#calls.token = textIn(response, 'token');
   }
 
   #explained(refusal: EtcdRefusal): Error {

@@ -21,14 +21,14 @@ export function connectionFailure(product: string, url: URL, error: unknown): Co
 function hintsFor(product: string, url: URL, code: string): readonly string[] {
   const certificate = 'it may want a client certificate:  --from-cert FILE --from-key FILE';
   if (NOT_THERE.test(code) || code === 'ERR_TLS_CERT_ALTNAME_INVALID') return [];
-  if (UNTRUSTED.test(code)) return ['name the authority that signed it:  --from-cacert FILE'];
+  if (UNTRUSTED.test(code)) return ['name the CA that signed it:  --from-cacert FILE'];
   if (NO_CERTIFICATE.test(code)) return [certificate];
   const isTls = url.protocol === 'https:';
   const scheme = `check that this is the client port of ${product}, and whether it needs ${isTls ? 'http' : 'https'}://`;
   return isTls ? [scheme, certificate] : [scheme];
 }
 
-export function noAnswer(product: string, url: URL, timeoutMs: number): CommandError {
+export function noResponse(product: string, url: URL, timeoutMs: number): CommandError {
   const message = `${product} at ${url.origin} did not answer within ${timeoutMs} ms`;
   return new CommandError(EXIT.notDone, message, ['give it more time:  --timeout 1m']);
 }

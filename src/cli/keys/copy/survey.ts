@@ -35,7 +35,7 @@ export class Survey {
     const { key, type } = finding;
     this.counts[type] += 1;
     if (this.counts[type] <= NAMED_KEYS) {
-      const name = type === 'tooLarge' ? `${nameOf(key)}: ${finding.why}` : nameOf(key);
+      const name = type === 'tooLarge' ? `${keyText(key)}: ${finding.why}` : keyText(key);
       this.#named.set(type, [...(this.#named.get(type) ?? []), name]);
     }
     if (type !== 'put' && type !== 'delete') return;
@@ -54,7 +54,7 @@ export class Survey {
   }
 }
 
-function nameOf(key: Key): string {
+function keyText(key: Key): string {
   const start = Buffer.from(key.slice(0, NAME_BYTES), 'latin1');
   const text = isUtf8(start)
     ? printable(start.toString())

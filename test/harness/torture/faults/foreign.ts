@@ -4,7 +4,7 @@
  * replicas must refuse them because of their content.
  */
 import type { KeyObject } from 'node:crypto';
-import type { LinkMessage } from '../../../../src/dev/links/links.ts';
+import type { LinkMessage } from '../../../../src/dev/links/link.ts';
 import { majorities } from '../../../../src/paxos/membership.ts';
 import { type Envelope, macKey, signFrame } from '../../../../src/transport/signed-frame.ts';
 import { encodeFetch } from '../../../../src/transport/messages/chosen-messages.ts';

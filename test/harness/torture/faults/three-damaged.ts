@@ -58,8 +58,8 @@ async function damageEach(context: FaultContext): Promise<void> {
   const [one, two, three] = context.random.shuffle(context.cluster.members());
   if (one === undefined || two === undefined || three === undefined) return;
   const places: readonly (readonly [TortureReplica, Damaging])[] = [
-    [one, { what: 'flip', room: 'log', files: ['journal', 'table'] }],
-    [two, { what: 'flip', room: 'state' }],
+    [one, { what: 'flip', database: 'log', files: ['journal', 'table'] }],
+    [two, { what: 'flip', database: 'state' }],
     [three, { what: 'zero', files: ['witness'] }],
   ];
   const affected = [one, two, three];
