@@ -112,7 +112,7 @@ async function linesUntil(answer: Response, part: string): Promise<readonly unkn
   throw new Error(`the stream ended without ${part}`);
 }
 
-it('clients of different replicas see one linearizable store', async () => {
+it('clients of different replicas see one linearizable store', { tags: 'long' }, async () => {
   const cluster = clusterOf();
   const load = new ClientLoad(clientsOf(cluster), '');
   await load.progress(OPERATIONS);

@@ -117,7 +117,7 @@ test('the client has types, and works without any package', () => {
   expect(run(process.execPath, program)).toEqual({ status: 0, output: 'function\n' });
 });
 
-test('publint and attw find no mistakes', () => {
+test('publint and attw find no mistakes', { tags: 'long' }, () => {
   const tools = path.resolve('node_modules', '.bin');
   const lint = run(path.join(tools, 'publint'), 'run', tarball, '--strict');
   expect(lint).toEqual({ status: 0, output: expect.stringContaining('All good!') });

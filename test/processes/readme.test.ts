@@ -135,7 +135,7 @@ describe('the README', () => {
     expect(await isReady(urlOf(1))).toBe(true);
   });
 
-  test('each file in config/ starts a replica', async () => {
+  test('each file in config/ starts a replica', { tags: 'long' }, async () => {
     const port = await freeBasePort();
     const folder = makeFolder();
     const members = IDS.map((id) => ({
@@ -160,21 +160,25 @@ describe('the README', () => {
     });
   });
 
-  test('the commands for Docker, here and in docs/guide/deployment.md, work with a fake docker', async () => {
-    const { folder, port, urlOf } = clusterOf();
-    const { env, calls } = fakeDocker(folder, port);
-    await fetch(`${urlOf(1)}/v1/kv/greeting`, { method: 'PUT', body: 'hello' });
-    const [, more = ''] =
-      /^```sh docker\n([^]*?)^```$/m.exec(readFileSync('docs/guide/deployment.md', 'utf8')) ?? [];
-    const own = linesOf(blocksOf('docker')[0]?.text ?? '');
-    expect(linesOf(more).filter((line) => own.includes(line))).toEqual(own);
-    for (const line of linesOf(more)) {
-      expect({ line, ...(await sh(line, env)) }).toMatchObject({ status: 0 });
-    }
-    expect(calls()[0]).toBe('compose up --wait');
-    expect(calls()).toContainEqual(expect.stringMatching(/^compose kill replica-[123]$/));
-    expect(calls().at(-1)).toBe('compose down');
-  });
+  test(
+    'the commands for Docker, here and in docs/guide/deployment.md, work with a fake docker',
+    { tags: 'long' },
+    async () => {
+      const { folder, port, urlOf } = clusterOf();
+      const { env, calls } = fakeDocker(folder, port);
+      await fetch(`${urlOf(1)}/v1/kv/greeting`, { method: 'PUT', body: 'hello' });
+      const [, more = ''] =
+        /^```sh docker\n([^]*?)^```$/m.exec(readFileSync('docs/guide/deployment.md', 'utf8')) ?? [];
+      const own = linesOf(blocksOf('docker')[0]?.text ?? '');
+      expect(linesOf(more).filter((line) => own.includes(line))).toEqual(own);
+      for (const line of linesOf(more)) {
+        expect({ line, ...(await sh(line, env)) }).toMatchObject({ status: 0 });
+      }
+      expect(calls()[0]).toBe('compose up --wait');
+      expect(calls()).toContainEqual(expect.stringMatching(/^compose kill replica-[123]$/));
+      expect(calls().at(-1)).toBe('compose down');
+    },
+  );
 
   test('the commands for checks exist', () => {
     const { scripts } = JSON.parse(readFileSync('package.json', 'utf8'));

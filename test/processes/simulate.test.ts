@@ -1,4 +1,8 @@
-/** The output and the exit status of `npm run simulate`. */
+/**
+ * The output and the exit status of `npm run simulate`.
+ *
+ * @module-tag long
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -13,7 +17,7 @@ const FORGETS_SEED: PlantedBug = {
   replace: 'this.#state = (Math.random() * 1e9) | 0;',
 };
 
-test('many seeds end with a summary and status 0', { tags: 'long' }, () => {
+test('many seeds end with a summary and status 0', () => {
   const ran = simulate(DIST, directory(), '--seeds', '12', '--from', '5', '--jobs', '2');
   expect(ran.stdout).toMatch(/^seeds +12, from 5 to 16$/m);
   expect(ran.stdout).toMatch(/^violations +0$/m);
@@ -24,7 +28,7 @@ test('many seeds end with a summary and status 0', { tags: 'long' }, () => {
   expect(ran.status).toBe(0);
 });
 
-test('--minutes runs as many seeds as fit', { tags: 'long' }, () => {
+test('--minutes runs as many seeds as fit', () => {
   const ran = simulate(DIST, directory(), '--minutes', '0.02', '--jobs', '1');
   expect(ran.stdout).toMatch(/^seeds +[1-9]\d*, from 1 to \d+$/m);
   expect(ran.status).toBe(0);
@@ -55,7 +59,7 @@ test('the trace of a seed can be printed, saved and replayed', () => {
   expect(again.status).toBe(0);
 });
 
-test('two runs of a seed that differ violate I26', { tags: 'long' }, () => {
+test('two runs of a seed that differ violate I26', () => {
   const dist = copyBuild([FORGETS_SEED], ['src', 'scripts', 'test']);
   const ran = simulate(dist, directory(), '--seed', '3');
   expect(ran.stdout).toContain('seed 3 VIOLATES I26: two runs of a seed are the same');

@@ -1,4 +1,8 @@
-/** Compares the checker with a slow one that tries every order, on many small histories. */
+/**
+ * Compares the checker with a slow one that tries every order, on many small histories.
+ *
+ * @module-tag long
+ */
 import { describe, expect, it } from 'vitest';
 import { attemptsOf } from '../attempt.ts';
 import type { HistoryEvent } from '../history.ts';

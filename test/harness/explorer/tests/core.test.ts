@@ -24,6 +24,11 @@ const STOP: CoreScope = { ...CALM, slots: 3, nextVoters: [1, 2] };
 const FOUR = { replicas: 4, nonVoting: [4], nextVoters: [1, 2, 3, 4] };
 const COMES_BACK: CoreScope = { ...ONE_SLOT, proposers: 1, campaigns: 2, crashes: 1 };
 
+function outcomeOf(scope: CoreScope) {
+  const report = explore(new CoreSystem(scope));
+  return { violation: report.violation, isClean: isClean(report), states: report.states };
+}
+
 describe('the core at small scope', () => {
   test.each([
     ['one slot', ONE_SLOT, 2_461],
@@ -31,16 +36,18 @@ describe('the core at small scope', () => {
     ['one slot, with one duplicated message', { ...ONE_SLOT, duplicates: 1 }, 15_091],
     ['one slot, one crash', { ...ONE_SLOT, crashes: 1 }, 34_026],
     ['one proposer that crashes and restarts', COMES_BACK, 1_155],
-    ['two slots', CALM, 89_910],
     ['a stop that removes a replica', { ...STOP, proposers: 1 }, 233],
     ['a stop that adds a replica', { ...STOP, ...FOUR, proposers: 1 }, 29_364],
-    ['a stop, and two proposers', STOP, 139_167],
     ['four slots, one proposer', { ...CALM, slots: 4, proposers: 1 }, 236],
   ])('%s', (_, scope, states) => {
-    const report = explore(new CoreSystem(scope));
-    expect(report.violation).toBeUndefined();
-    expect(isClean(report)).toBe(true);
-    expect(report.states).toBe(states);
+    expect(outcomeOf(scope)).toEqual({ violation: undefined, isClean: true, states });
+  });
+
+  test.each([
+    ['two slots', CALM, 89_910],
+    ['a stop, and two proposers', STOP, 139_167],
+  ])('%s', { tags: 'long' }, (_, scope, states) => {
+    expect(outcomeOf(scope)).toEqual({ violation: undefined, isClean: true, states });
   });
 
   test('nothing is reached if no replica campaigns', () => {

@@ -150,7 +150,7 @@ export const BALLOTS: readonly Mutant[] = [
         replace: '      const best = inherited.get(proposal.slot);\n      const slotIsOpen = true;',
       },
     ],
-    hints: [10],
+    hints: [3106],
   },
   {
     id: 'M06d',

@@ -205,7 +205,7 @@ export const COMPACTION: readonly Mutant[] = [
         replace: 'floor: recovered.floor,',
       },
     ],
-    hints: [139],
+    hints: [8762],
   },
   {
     id: 'O68',

@@ -44,7 +44,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '    role.ticks = 0;',
       },
     ],
-    hints: [183],
+    hints: [7889],
   },
   {
     id: 'M44a',
@@ -80,7 +80,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         ),
       },
     ],
-    hints: [97],
+    hints: [5187],
   },
   {
     id: 'M45a',
@@ -203,7 +203,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '  if (beat > 0) {',
       },
     ],
-    hints: [1063],
+    hints: [12646],
   },
   {
     id: 'O15',
@@ -231,7 +231,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '2 * core.limits.leaderTimeoutTicks',
       },
     ],
-    hints: [249],
+    hints: [1483],
   },
   {
     id: 'O127b',

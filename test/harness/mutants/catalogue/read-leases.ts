@@ -16,7 +16,7 @@ export const READ_LEASES: readonly Mutant[] = [
         replace: '!holdsLease(loop.core, this.#options.wallMs())',
       },
     ],
-    hints: [575],
+    hints: [204919],
   },
   {
     id: 'M56',

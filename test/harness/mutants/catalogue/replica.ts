@@ -76,7 +76,7 @@ export const REPLICA: readonly Mutant[] = [
         replace: "if (role.name !== 'leader') return;",
       },
     ],
-    hints: [314],
+    hints: [19093],
   },
   {
     id: 'O25',

@@ -14,7 +14,7 @@ export const STORAGE: readonly Mutant[] = [
         replace: 'return loop.commit.settledUpTo(store.appliedUpTo) >= 0;',
       },
     ],
-    hints: [103],
+    hints: [8002],
   },
   {
     id: 'O41',

@@ -5,6 +5,6 @@
 import { expect, test } from 'vitest';
 import { describePlantedBugs, QUICK_BUGS } from './planted-bugs.ts';
 
-test('the list of bugs to plant is complete', () => expect(QUICK_BUGS).toHaveLength(9));
+test('the list of bugs to plant is complete', () => expect(QUICK_BUGS).toHaveLength(4));
 
 describePlantedBugs(QUICK_BUGS);

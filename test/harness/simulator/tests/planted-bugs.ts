@@ -19,9 +19,9 @@ const FIRST = CATALOGUE.filter(
 );
 
 /**
- * One for each part of the protocol that one of the first few seeds finds. `npm test` plants these.
+ * Bugs in different parts of the protocol that the first few seeds find. `npm test` plants these.
  */
-const QUICK = ['M01', 'M14', 'M23a', 'M40', 'M49', 'M63', 'M69', 'M85', 'M107'];
+const QUICK = ['M01', 'M14', 'M23a', 'M49'];
 
 export const QUICK_BUGS = FIRST.filter(({ id }) => QUICK.includes(id));
 export const OTHER_BUGS = FIRST.filter(({ id }) => !QUICK.includes(id));

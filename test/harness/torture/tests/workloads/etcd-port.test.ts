@@ -1,4 +1,8 @@
-/** The checkers judge the etcd port too: they pass the real one, and report one that is wrong. */
+/**
+ * The checkers judge the etcd port too: they pass the real one, and report one that is wrong.
+ *
+ * @module-tag long
+ */
 import { expect, test } from 'vitest';
 import { checkPortUse } from '../../etcd/share.ts';
 import { workloadsOf } from '../../plan.ts';
@@ -80,7 +84,7 @@ test.each(['W1', 'W2', 'W6'])('%s reports a port that ignores comparisons', asyn
   expect(check?.result).toBe('failed');
 });
 
-test('reports a port that loses events', { tags: 'long' }, async () => {
+test('reports a port that loses events', async () => {
   const { check } = await run('W7', { share: 'all', wrong: losingEvents });
   expect(check?.findings.map(({ text }) => text)).toContainEqual(
     expect.stringMatching(/^missing: /),
