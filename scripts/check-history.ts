@@ -71,7 +71,7 @@ const DEFAULT_MEMORY_MIB = DEFAULT_SEARCH_LIMITS.maxMemoryBytes / BYTES_PER_MIB;
 const ABOUT =
   'Checks recorded histories and prints one line per file: FILE linearizable, FILE not linearizable, ' +
   'or FILE undecided: WHY if a limit was reached. For the models from "set" on it prints FILE passed ' +
-  'or FILE failed, and what was counted. docs/histories.md describes the formats.';
+  'or FILE failed, and what was counted. docs/internals/histories.md describes the formats.';
 const EPILOGUE = `Models:
   etcd-register  one register, in a Jepsen log
   kv             strings with put, append and get, in EDN

@@ -6,6 +6,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ORDER } from './imports.ts';
+import { readSources } from './source.ts';
 
 const PAGES = [
   ...readdirSync('.').filter((name) => /^(README.*|CONTRIBUTING)\.md$/.test(name)),
@@ -82,4 +83,12 @@ test('CONTRIBUTING lists the folders of src in the order in which they may impor
   const rows = readFileSync('CONTRIBUTING.md', 'utf8').matchAll(/^\| `(src\/\w+)` /gm);
   const folders = ORDER.filter((folder) => folder.startsWith('src/'));
   expect([...rows].map(([, folder]) => folder)).toEqual(folders);
+});
+
+test('messages and comments name pages that exist', () => {
+  const named = readSources('src', 'scripts', 'test/harness').flatMap(({ path, text }) =>
+    [...text.matchAll(/\bdocs\/[\w./-]+\.md/g)].map(([page]) => ({ path, page })),
+  );
+  expect(named.length).toBeGreaterThan(20);
+  expect(named.filter(({ page }) => !existsSync(page))).toEqual([]);
 });

@@ -14,7 +14,7 @@ const EPILOGUE = `A run of 60 minutes or 20000 seeds also fails if it misses a p
 code that a run of this length must reach.
 
 A failure is printed with the command that replays it. Then the simulator looks for the smallest
-version of it, shows it, and saves it under runs/simulate. docs/histories.md describes the format.
+version of it, shows it, and saves it under runs/simulate. docs/internals/histories.md describes the format.
 
 Exit status: 0 if all worlds passed, 1 if one failed or none was run, 2 if an option is wrong.`;
 
