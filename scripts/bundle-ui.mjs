@@ -1,5 +1,5 @@
 /**
- * Makes the page that every replica serves at `/ui/`, and the course as one file:
+ * Makes the web UI that every replica serves at `/ui/`, and the course as one file:
  *
  *   index.html         loads the others
  *   first-HASH.js      runs before the browser paints
@@ -29,8 +29,8 @@ export async function bundleUi({ plugins, target }) {
   ]);
 
   const page = await writePage(target, plugins);
-  const firstName = nameOf('first', 'js', first);
-  const styleName = nameOf('page', 'css', style);
+  const firstName = hashedName('first', 'js', first);
+  const styleName = hashedName('page', 'css', style);
   writeFileSync(path.join(target, firstName), first);
   writeFileSync(path.join(target, styleName), style);
   // The server takes the folder for whole when it has this file.
@@ -81,7 +81,7 @@ function readStyle() {
     .replaceAll(COMMENTS, '');
 }
 
-function nameOf(name, extension, text) {
+function hashedName(name, extension, text) {
   const hash = createHash('sha256').update(text).digest('hex').slice(0, HASH_LENGTH);
   return `${name}-${hash}.${extension}`;
 }

@@ -138,23 +138,23 @@ function nativePartIn(folder) {
 }
 
 /** Stands for the URL of a compiled module until it is known which bundled file asks for it. */
-function placeOf(file) {
-  return `PLACE_OF('${file}')`;
+function moduleUrlOf(file) {
+  return `MODULE_URL('${file}')`;
 }
 
 /**
- * Programs find each other by their places, as in `new URL('../main.js', import.meta.url)`. So bundled
+ * Programs find each other by their paths, as in `new URL('../main.js', import.meta.url)`. So bundled
  * code keeps the URL of its compiled module.
  */
-const keepPlaces = {
-  name: 'keep-places',
+const keepModuleUrls = {
+  name: 'keep-module-urls',
   transform(code, id) {
     const file = path.relative(ROOT, id).replace(/\.ts$/, '.js');
     if (!file.startsWith('src/') || !code.includes('import.meta.url')) return undefined;
-    return { code: code.replaceAll('import.meta.url', placeOf(file)) };
+    return { code: code.replaceAll('import.meta.url', moduleUrlOf(file)) };
   },
   renderChunk(code, { fileName }) {
-    return code.replaceAll(/PLACE_OF\(["'`](.+?)["'`]\)/g, (_, file) => {
+    return code.replaceAll(/MODULE_URL\(["'`](.+?)["'`]\)/g, (_, file) => {
       const way = path.posix.relative(path.posix.dirname(fileName), file);
       return `new URL('./${way}', import.meta.url).href`;
     });
@@ -231,8 +231,8 @@ async function bundlePrograms() {
     platform: 'node',
     plugins: [
       notePackages,
-      nativePartIn(`require('node:url').fileURLToPath(${placeOf('native')})`),
-      keepPlaces,
+      nativePartIn(`require('node:url').fileURLToPath(${moduleUrlOf('native')})`),
+      keepModuleUrls,
     ],
   });
   await programs.write({

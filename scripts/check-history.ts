@@ -170,7 +170,7 @@ function promised(reportOf: (events: readonly HistoryEvent[]) => Report): Check 
 
 /** Throws unless the file is UTF-8. A byte order mark is ignored. */
 function textOf(file: string): string {
-  const bytes = readFileSync(placeOf(file));
+  const bytes = readFileSync(pathOf(file));
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
   } catch (error) {
@@ -182,7 +182,7 @@ function textOf(file: string): string {
  * `npm run` changes to the directory of the package, so file names may be relative to the caller's
  * directory.
  */
-function placeOf(file: string): string {
+function pathOf(file: string): string {
   const { INIT_CWD: calledFrom } = process.env;
   if (existsSync(file) || calledFrom === undefined) return file;
   const other = path.resolve(calledFrom, file);

@@ -6,6 +6,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFileSync, type Stats, statSync } from 'node:fs';
 import { isPrivate } from '../config/secret.ts';
+import { messageOf } from '../config/unknown-values.ts';
 
 /** The settings of a port that name its files. */
 export interface CertificateFiles {
@@ -126,7 +127,7 @@ function reading<T>(setting: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    throw new Refusal(`${setting}: ${error instanceof Error ? error.message : 'cannot be read'}`);
+    throw new Refusal(`${setting}: ${messageOf(error)}`);
   }
 }
 

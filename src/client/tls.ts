@@ -12,7 +12,7 @@ import { type Fetch, unsent } from './attempt.ts';
 
 /** PEM texts. */
 export interface TlsOptions {
-  /** The authorities to trust, instead of those that Node knows. */
+  /** The CAs to trust, instead of those that Node knows. */
   readonly ca?: string | readonly string[] | undefined;
   /** The certificate of this client, and its key. */
   readonly cert?: string | undefined;

@@ -1,5 +1,6 @@
 /** Reads the text of a configuration file in any encoding that editors and shells use. */
 import { readFileSync, statSync } from 'node:fs';
+import { messageOf } from './unknown-values.ts';
 
 type FileText =
   | { readonly type: 'text'; readonly text: string }
@@ -26,7 +27,7 @@ export function readConfigText(file: string): FileText {
   try {
     bytes = readFileSync(file);
   } catch (error) {
-    return wrong(error instanceof Error ? error.message : 'cannot be read');
+    return wrong(messageOf(error));
   }
   if (bytes.length > MAX_CONFIG_FILE_BYTES) {
     return wrong(`is larger than ${MAX_CONFIG_FILE_BYTES} bytes: is this a configuration file?`);

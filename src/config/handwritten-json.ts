@@ -168,7 +168,7 @@ class JsonReader {
     if (this.#isAtEnd) return this.#refuseOpen(close, begin);
     const comma = this.#at;
     if (!this.#takes(',')) {
-      const { line } = this.#placeOf(begin);
+      const { line } = this.#positionOf(begin);
       const missing = `a comma is missing before this, or the ${close} that closes line ${line}`;
       return this.#refuse(this.#found(MISPLACED) ?? missing);
     }
@@ -217,7 +217,7 @@ class JsonReader {
   }
 
   #refuseOpen(close: '}' | ']', begin: number): never {
-    const { line, column } = this.#placeOf(begin);
+    const { line, column } = this.#positionOf(begin);
     const open = close === '}' ? '{' : '[';
     return this.#refuse(
       `the text ends here, but a ${close} is missing for the ${open} in line ${line}, column ` +
@@ -226,16 +226,16 @@ class JsonReader {
   }
 
   #refuseRepeated(path: readonly string[], earlier: number, at: number): never {
-    const lines = [earlier, at].map((place) => `line ${this.#placeOf(place).line}`);
+    const lines = [earlier, at].map((place) => `line ${this.#positionOf(place).line}`);
     throw new WrongJson(`${path.join('.')} is given twice, in ${lines.join(' and ')}: keep one`);
   }
 
   #refuse(problem: string): never {
-    const { line, column } = this.#placeOf(this.#at);
+    const { line, column } = this.#positionOf(this.#at);
     throw new WrongJson(`is not JSON: line ${line}, column ${column}: ${problem}`);
   }
 
-  #placeOf(at: number): { readonly line: number; readonly column: number } {
+  #positionOf(at: number): { readonly line: number; readonly column: number } {
     const lines = this.#text.slice(0, at).split(LINE_BREAK);
     const { firstLine = 1 } = this.#options;
     return { line: firstLine - 1 + lines.length, column: (lines.at(-1)?.length ?? 0) + 1 };

@@ -5,6 +5,7 @@
  * has no default. Errors never contain any part of it. Line breaks at the end are ignored.
  */
 import { closeSync, constants, fstatSync, openSync, readSync, type Stats } from 'node:fs';
+import { messageOf } from './unknown-values.ts';
 
 const MIN_SECRET_BYTES = 16;
 const MAX_SECRET_BYTES = 4096;
@@ -103,7 +104,7 @@ function readSecretFile(file: string, { setting }: SecretNames): SecretRead {
     // Otherwise a named pipe would be waited for.
     descriptor = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
   } catch (error) {
-    return refused(error instanceof Error ? error.message : `${file} cannot be read`);
+    return refused(messageOf(error));
   }
   try {
     // Checks the open file, because the path may refer to another one by now.
@@ -120,7 +121,7 @@ function readSecretFile(file: string, { setting }: SecretNames): SecretRead {
     const length = readSync(descriptor, bytes, 0, bytes.length, 0);
     return checked(`${setting}: ${file}`, bytes.subarray(0, length));
   } catch (error) {
-    return refused(error instanceof Error ? error.message : `${file} cannot be read`);
+    return refused(messageOf(error));
   } finally {
     closeSync(descriptor);
   }

@@ -91,7 +91,7 @@ export function buildHttpServer({ onTlsFailure, tls, ...options }: ServerOptions
     rewriteUrl: ({ url = '' }) => table.pathForRouter(url),
     // The routes have limits of their own for keys and names.
     routerOptions: { maxParamLength: context.limits.headerBytes },
-    // No plugin waits for anything, so a slow start is no reason to fail.
+    // No plugin waits for anything, so a slow start is not a reason to fail.
     pluginTimeout: 0,
     logger: false,
     schemaController: {

@@ -10,7 +10,7 @@ import { AddressBook, type FindAddresses } from './address-book.ts';
 import { HeartbeatLane } from './heartbeat-lane.ts';
 import { CHOSEN } from './messages/chosen-messages.ts';
 import { PeerDirectory, type Peer, type Self } from './peer-directory.ts';
-import { MessageSigner, type Received } from './message-signer.ts';
+import { MessageSigner, type VerifiedMessage } from './message-signer.ts';
 import { DEFAULT_LIMITS, type TransportLimits } from './limits.ts';
 import type { RefusedSender, Sender } from './incoming-stream.ts';
 import { isLoopback } from '../config/loopback.ts';
@@ -417,7 +417,7 @@ export class HttpNetwork implements Network {
     this.#addresses.noteHeard(new URL(peer.peerUrl).hostname, withFamily(address));
   }
 
-  #onReceived({ frame, body }: Received<StreamMessage>): void {
+  #onReceived({ frame, body }: VerifiedMessage<StreamMessage>): void {
     if (this.#isClosed) return;
     this.#directory.noteHeard(frame);
     if (body.type === 'hello') {

@@ -8,7 +8,7 @@ import type { Buffer } from 'node:buffer';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Incarnation } from '../paxos/membership.ts';
-import type { MessageSigner, Received } from './message-signer.ts';
+import type { MessageSigner, VerifiedMessage } from './message-signer.ts';
 import type { TransportLimits } from './limits.ts';
 import { LineSplitter } from './line-splitter.ts';
 import type { StreamMessage } from './messages/messages.ts';
@@ -25,7 +25,7 @@ export interface IncomingStreamOptions {
   readonly timers: Timers;
   /** Called for the first valid frame. */
   readonly onSender: (stream: IncomingStream, sender: Sender) => void;
-  readonly onReceived: (received: Received<StreamMessage>) => void;
+  readonly onReceived: (received: VerifiedMessage<StreamMessage>) => void;
   /** Called for an invalid frame, the first or a later one. `address` is the sender's. */
   readonly onRefused: (reason: RefusalReason, from: RefusedSender) => void;
   /** Called once, after everything else. */
@@ -53,7 +53,7 @@ export class IncomingStream {
   readonly #splitter = new LineSplitter();
   #sender: Sender | undefined;
   /** Messages that wait for the next turn of the event loop, in their order. */
-  #held: Received<StreamMessage>[] | undefined;
+  #held: VerifiedMessage<StreamMessage>[] | undefined;
   #ended = false;
   #silentPeriods = 0;
   #cancelTimer: () => void;
@@ -119,7 +119,7 @@ export class IncomingStream {
     for (const received of held) this.#options.onReceived(received);
   }
 
-  #onFrame(received: Received<StreamMessage> | RefusalReason): void {
+  #onFrame(received: VerifiedMessage<StreamMessage> | RefusalReason): void {
     if (typeof received === 'string') return this.#drop(received);
     const { id, incarnation } = this.#sender ?? this.#welcome(received);
     const { from, fromIncarnation } = received.frame;
@@ -135,7 +135,7 @@ export class IncomingStream {
     else this.#options.counters.count(reason);
   }
 
-  #welcome({ frame }: Received<StreamMessage>): Sender {
+  #welcome({ frame }: VerifiedMessage<StreamMessage>): Sender {
     const { response, onSender } = this.#options;
     const address = this.#address;
     const sender = { id: frame.from, incarnation: frame.fromIncarnation, address };

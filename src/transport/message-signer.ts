@@ -12,7 +12,7 @@ import type { StreamMessage } from './messages/messages.ts';
 import type { RefusalReason } from './refusal.ts';
 import { Malformed, typeOf } from './messages/json-checks.ts';
 
-export interface Received<Body> {
+export interface VerifiedMessage<Body> {
   readonly frame: Envelope;
   readonly body: Body;
 }
@@ -71,7 +71,7 @@ export class MessageSigner {
   }
 
   /** Verifies a message of a stream. */
-  verify(line: Buffer): Received<StreamMessage> | RefusalReason {
+  verify(line: Buffer): VerifiedMessage<StreamMessage> | RefusalReason {
     return this.verifyAs(line, parseMessage);
   }
 
@@ -79,7 +79,10 @@ export class MessageSigner {
    * `parse` must throw `Malformed` if the body is invalid. It is only called if the peer directory
    * lets the sender send this type of message to us.
    */
-  verifyAs<Body>(line: Buffer, parse: (body: unknown) => Body): Received<Body> | RefusalReason {
+  verifyAs<Body>(
+    line: Buffer,
+    parse: (body: unknown) => Body,
+  ): VerifiedMessage<Body> | RefusalReason {
     const verified = this.#keys.verify(line);
     if (typeof verified === 'string') return verified;
     const { frame, key } = verified;

@@ -24,7 +24,7 @@ import {
 import { speakTls } from '../certificates/tls-server.ts';
 import { isFromBrowser } from './browser-requests.ts';
 import { CHOSEN } from './messages/chosen-messages.ts';
-import type { MessageSigner, Received } from './message-signer.ts';
+import type { MessageSigner, VerifiedMessage } from './message-signer.ts';
 import { isBeat } from './heartbeat-lane.ts';
 import { IncomingStream, type RefusedSender, type Sender } from './incoming-stream.ts';
 import type { TransportLimits } from './limits.ts';
@@ -59,7 +59,7 @@ export interface PeerServerOptions {
   readonly counters: RefusalCounters;
   readonly limits: TransportLimits;
   readonly timers: Timers;
-  readonly onReceived: (received: Received<StreamMessage>) => void;
+  readonly onReceived: (received: VerifiedMessage<StreamMessage>) => void;
   readonly onRefused: (reason: RefusalReason, from: RefusedSender) => void;
   readonly tls: PortTls | undefined;
   /** A peer could not connect because of TLS. `why` follows its name in a sentence. */
@@ -256,7 +256,7 @@ export class PeerServer {
   }
 
   /** Once the sender's first stream has ended, a late heartbeat must not make it seem alive. */
-  #mayTakeLane({ body, frame }: Received<StreamMessage>): boolean {
+  #mayTakeLane({ body, frame }: VerifiedMessage<StreamMessage>): boolean {
     const sender = { id: frame.from, incarnation: frame.fromIncarnation };
     return isBeat(body) && this.#current.has(senderKey(sender));
   }

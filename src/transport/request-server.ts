@@ -2,7 +2,7 @@
 import { Buffer } from 'node:buffer';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ReplicaId } from '../paxos/ballot.ts';
-import type { MessageSigner, Received } from './message-signer.ts';
+import type { MessageSigner, VerifiedMessage } from './message-signer.ts';
 import { MAX_FRAMING_BYTES } from './signed-frame.ts';
 import type { TransportLimits } from './limits.ts';
 import { lineOf } from './line-splitter.ts';
@@ -67,7 +67,7 @@ export class RequestServer<Request, Response> {
 
   #respond(
     response: ServerResponse,
-    { frame, body }: Received<{ readonly nonce: string; readonly request: Request }>,
+    { frame, body }: VerifiedMessage<{ readonly nonce: string; readonly request: Request }>,
   ): void {
     const { limits, serve } = this.#options;
     if (this.#serving >= limits.fetchesServed) return this.#refuse(response, 'unavailable');

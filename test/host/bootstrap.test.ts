@@ -28,7 +28,7 @@ class Directory implements GenesisStore {
   }
 }
 
-interface Sent {
+interface SentMessage {
   readonly from: ReplicaId;
   readonly to: ReplicaId;
   readonly message: BootstrapMessage;
@@ -47,8 +47,8 @@ class Bench {
   readonly founded: string[] = [];
   readonly begun: ReplicaId[] = [];
   /** All messages that were ever sent, so that a test can repeat them. */
-  readonly sent: Sent[] = [];
-  readonly #waiting: Sent[] = [];
+  readonly sent: SentMessage[] = [];
+  readonly #waiting: SentMessage[] = [];
   /** The latest membership, as the working replicas know it. */
   membership: Membership | undefined;
   #drawn = 0;
@@ -103,7 +103,7 @@ class Bench {
   }
 
   /** Delivers the waiting messages and those that follow from them. Unwanted ones are lost. */
-  deliver(wanted: (sent: Sent) => boolean = () => true): void {
+  deliver(wanted: (sent: SentMessage) => boolean = () => true): void {
     for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {
       if (wanted(next)) this.replicas.get(next.to)?.receive(next.from, next.message);
     }

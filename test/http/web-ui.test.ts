@@ -62,7 +62,7 @@ async function getAs(accepted: string) {
   return { bytes, coding: response.headers.get('content-encoding') };
 }
 
-test('files are compressed as the client wishes', async () => {
+test('files are compressed as the client asks', async () => {
   const brotli = await getAs('gzip, deflate, br, zstd');
   expect(brotli.coding).toBe('br');
   expect(brotliDecompressSync(brotli.bytes).toString()).toBe(text);

@@ -59,7 +59,7 @@ test('elect outlasts an outage that is longer than its time limit, and lock does
   expect(await elect.ended).toMatchObject({ status: 0 });
 });
 
-test('commands go on with a token that is renewed first, and then written to its file', async () => {
+test('commands continue with a token that is renewed first, and then written to its file', async () => {
   const folder = makeFolder();
   const [adminTokenFile, file] = [path.join(folder, 'admin'), path.join(folder, 'web')];
   writeFileSync(adminTokenFile, `${'a'.repeat(43)}\n`, { mode: 0o600 });
@@ -105,7 +105,7 @@ function put(value: string): readonly string[] {
   return ['sh', '-c', `cd /; "$0" "$1" put b ${value}`, process.execPath, MAIN];
 }
 
-test('certificates reach an inner command, and a watch goes on with those of a new CA', async () => {
+test('certificates reach an inner command, and a watch continues with those of a new CA', async () => {
   const folder = makeFolder();
   const fileOf = (name: string): string => path.join(folder, name);
   const install = async (name: string): Promise<void> => {

@@ -15,8 +15,8 @@ import { storeAt, textsOf } from '../support/copy.ts';
 const TOKEN = '11111111-2222-3333-4444-555555555555';
 const MOST_FLAGS = '18446744073709551615';
 
-async function startConsul(authority: TestCa) {
-  const { caFile, certFile, keyFile } = await authority.certify();
+async function startConsul(ca: TestCa) {
+  const { caFile, certFile, keyFile } = await ca.certify();
   const [http, https, server, gossip] = await freePorts(4);
   const config = {
     bind_addr: '127.0.0.1',
@@ -30,7 +30,7 @@ async function startConsul(authority: TestCa) {
     primary_datacenter: 'dc1',
     acl: { enabled: true, default_policy: 'deny', tokens: { master: TOKEN, agent: TOKEN } },
   };
-  const file = path.join(authority.folder, 'consul.json');
+  const file = path.join(ca.folder, 'consul.json');
   writeFileSync(file, JSON.stringify(config));
   const options = { output: `${file}.log`, environment: bareEnvironment() };
   const child = startChild('consul', ['agent', '-dev', `-config-file=${file}`], options);
@@ -55,13 +55,13 @@ async function startConsul(authority: TestCa) {
 
 test('copies keys and flags from Consul, and catches up', async ({ skip }) => {
   skip(findProgram('consul') === undefined, 'consul is not installed');
-  const authority = await TestCa.create();
-  const { send, session, url } = await startConsul(authority);
+  const ca = await TestCa.create();
+  const { send, session, url } = await startConsul(ca);
   const { clientUrl } = (await startCluster({ replicas: 1 })).replica(1);
   const store = storeAt(clientUrl);
-  const { caFile, certFile, keyFile } = await authority.certify();
+  const { caFile, certFile, keyFile } = await ca.certify();
   const copyWith = (token: string, ...args: readonly string[]) => {
-    const file = path.join(authority.folder, 'token');
+    const file = path.join(ca.folder, 'token');
     writeFileSync(file, token);
     const tls = [`--from-cacert=${caFile}`, `--from-cert=${certFile}`, `--from-key=${keyFile}`];
     const source = [`--from-consul=${url}`, `--from-token-file=${file}`, ...tls];

@@ -90,7 +90,7 @@ test('a lease lives while the copy is held up, and ends when nobody renews it', 
   await waitFor(isGone, { what: 'end of the lease', limitMs: LIMIT_MS, everyMs: 200 });
 });
 
-test('goes on at a newer revision if etcd compacts between two writes', async () => {
+test('continues at a newer revision if etcd compacts between two writes', async () => {
   const { copyVia, etcd, store, url } = await startBoth({}, { limits: { valueBytes: 1_572_864 } });
   // Small values first, so that a page of many keys is too large. All is too much to hold.
   await etcd.putMany('a/', 200);
@@ -135,8 +135,8 @@ test('names keys and values that are too large, and writes nothing', async () =>
 });
 
 test('signs in over TLS, with a password or a certificate, and says what is missing', async () => {
-  const authority = await TestCa.create();
-  const [tls, own] = [await authority.certify(), await authority.certify({ name: 'root' })];
+  const ca = await TestCa.create();
+  const [tls, own] = [await ca.certify(), await ca.certify({ name: 'root' })];
   const { copy, etcd, folder, store } = await startBoth({ tls });
   const files = [`cacert=${own.caFile}`, `cert=${own.certFile}`, `key=${own.keyFile}`];
   const etcdctl = (line: string) =>

@@ -50,7 +50,7 @@ test('with 400 ms each way, a cluster is founded, serves, loses its leader and a
   await expectService(others, 'in the next epoch');
 });
 
-test('a leader stays in office while one proposal fills its links for seconds', async () => {
+test('a leader keeps its leadership while one proposal fills its links for seconds', async () => {
   const cluster = await startOn({ bytesPerSecond: 600_000 });
   const leader = await cluster.leader();
   const { ballot } = await statusOf(leader);

@@ -103,5 +103,5 @@ test('every replica asks for tokens, and a revoked one is refused and cut off', 
   third.start();
   const answer = async (): Promise<number | undefined> =>
     (await ask(third, 'GET', '/v1/cluster').catch(() => undefined))?.status;
-  expect(await waitFor(answer, { what: 'an answer of replica 3', limitMs: LIMIT_MS })).toBe(401);
+  expect(await waitFor(answer, { what: 'a response of replica 3', limitMs: LIMIT_MS })).toBe(401);
 });

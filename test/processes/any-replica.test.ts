@@ -25,7 +25,7 @@ it('a write at one replica can be read at once at every other', { tags: 'long' }
   }
 });
 
-it('each replica accepts each kind of request, and names itself in the answer', async () => {
+it('each replica accepts each kind of request, and names itself in the response', async () => {
   const cluster = clusterOf();
   const leader = await cluster.leader();
   for (const { id, clientUrl } of cluster.replicas) {

@@ -38,17 +38,15 @@ test('certs makes certificates, and --cacert, --cert and --key use them', async 
   const cluster = await startCluster({ replicas: 1, settings: { tls: { client } } });
   const url = cluster.replica(1).clientUrl.replace('http:', 'https:');
   const synod = new SynodCommand([url]);
-  const authority = ['--cacert', fileOf('ca.crt')];
+  const ca = ['--cacert', fileOf('ca.crt')];
   const own = ['--cert', fileOf('client.crt'), '--key', fileOf('client.key')];
-  expect(await synod.run(['put', 'a', 'b', ...authority, ...own])).toMatchObject({ status: 0 });
-  expect(await synod.run(['get', 'a', ...authority, ...own])).toMatchObject({ stdout: 'b' });
+  expect(await synod.run(['put', 'a', 'b', ...ca, ...own])).toMatchObject({ status: 0 });
+  expect(await synod.run(['get', 'a', ...ca, ...own])).toMatchObject({ stdout: 'b' });
   const untrusted = await synod.run(['get', 'a', ...own]);
   expect(untrusted.status).not.toBe(0);
   expect(untrusted.stderr).toContain('certificate');
-  expect(await synod.run(['get', 'a', ...authority, '--cert', fileOf('client.crt')])).toMatchObject(
-    {
-      status: 2,
-      stderr: expect.stringContaining('--key'),
-    },
-  );
+  expect(await synod.run(['get', 'a', ...ca, '--cert', fileOf('client.crt')])).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining('--key'),
+  });
 });

@@ -402,7 +402,7 @@ describe('what every command does', () => {
   });
 
   test(
-    'a replica that does not answer is passed over; without any, nothing was done',
+    'a replica that does not answer is skipped; without any, nothing was done',
     { tags: 'long' },
     async () => {
       const [first, second] = clusterOf().replicas.map(({ clientUrl }) => clientUrl);
@@ -440,7 +440,7 @@ describe('what every command does', () => {
   });
 });
 
-test('a write without an answer is reported as unknown, with the way to find out', async () => {
+test('a write without a response is reported as unknown, with the way to find out', async () => {
   const cluster = clusterOf();
   for (const replica of cluster.replicas) replica.pause();
   try {
@@ -476,7 +476,7 @@ test('status and health tell what is missing', { tags: 'long' }, async () => {
   expect(await synod('health')).toMatchObject({ status: 8 });
 });
 
-test('a watch goes on when the whole cluster was down', { tags: 'long' }, async () => {
+test('a watch continues when the whole cluster was down', { tags: 'long' }, async () => {
   const cluster = clusterOf();
   const watching = command().start(['watch', '--prefix', 'down/']);
   // The watch may begin after the first of these.

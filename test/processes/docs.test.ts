@@ -89,7 +89,7 @@ describe('on a local cluster, the commands of', () => {
   test.for(scripts)('%s', async ([page, blocks], { skip }) => {
     skip(!hasCurl, 'curl is missing');
     const { folder, port } = clusterOf();
-    // A page may kill the leader and go on with replica 2.
+    // A page may kill the leader and continue with replica 2.
     const leadership = `http://127.0.0.1:${port}/v1/cluster/leader`;
     const headers = { 'Content-Type': 'application/json' };
     await fetch(leadership, { method: 'POST', headers, body: '{"to":1}' });

@@ -11,7 +11,7 @@ import { type Child, type ExitStatus, startChild } from '../../src/dev/processes
 import { portRange } from '../../src/dev/processes/ports.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 
-interface Place {
+interface ClusterLocation {
   readonly folder: string;
   readonly whenOver?: WhenOver;
 }
@@ -88,7 +88,7 @@ export class LauncherProcess {
   readonly #child: Child;
   #output = '';
 
-  constructor(place: string | Place, ...args: readonly string[]) {
+  constructor(place: string | ClusterLocation, ...args: readonly string[]) {
     const { folder, whenOver = onTestFinished } =
       typeof place === 'string' ? { folder: place } : place;
     this.folder = folder;

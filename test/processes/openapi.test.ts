@@ -1,5 +1,5 @@
 /**
- * Compares the answers of a real cluster with `/openapi.json`. Other tests only use replicas in
+ * Compares the responses of a real cluster with `/openapi.json`. Other tests only use replicas in
  * memory.
  */
 import { expect, it } from 'vitest';
@@ -74,7 +74,7 @@ class Reading {
     }
   }
 
-  /** The differences between the answer and its documentation. */
+  /** The differences between the response and its documentation. */
   end(): readonly string[] {
     this.#abort.abort();
     const { headers, status } = this.#answer;

@@ -13,7 +13,7 @@ interface Packed {
 
 const MOST_BYTES = 4_000_000;
 const MOST_FILES = 150;
-/** Counted apart, because each view of the page is a script of its own. */
+/** Counted apart, because each view of the web UI is a script of its own. */
 const MOST_PAGE_FILES = 50;
 /** What a user of the package does not need. `fault` uses some parts of `torture`. */
 

@@ -39,7 +39,7 @@ it('a client that retries loses no operation in a rolling restart', async () => 
   expect(load.largestGapMs()).toBeLessThan(LARGEST_GAP_LIMIT_MS);
   console.log(
     `${load.answeredAtMs.length} writes, ${load.retries} of them tried again; ` +
-      `longest time without an answer: ${load.largestGapMs().toFixed(0)} ms`,
+      `longest time without a response: ${load.largestGapMs().toFixed(0)} ms`,
   );
 });
 

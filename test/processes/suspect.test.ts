@@ -43,7 +43,7 @@ describe('a replica that lost the end of its log while it was down', () => {
       limitMs: LIMIT_MS,
     });
     expect((await fetch(`${victim.clientUrl}/readyz`)).status).toBe(503);
-    // Without its vote, one other replica is no quorum: it can neither write nor readmit the
+    // Without its vote, one other replica is not a quorum: it can neither write nor readmit the
     // replica.
     const outcome = await clientOf(clients, leader).put('without a quorum', 'value');
     expect(outcome.type).not.toBe('ok');

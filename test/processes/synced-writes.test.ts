@@ -34,12 +34,12 @@ if (straceMissing) console.error('SKIPPED: strace is missing, so no synced write
 
 interface AnsweredPut {
   readonly text: string;
-  /** When the leader began to write the answer. */
+  /** When the leader began to write the response. */
   readonly answeredAt: number;
 }
 
 describe.skipIf(straceMissing)('an answered PUT', () => {
-  it('was synced to the logs of a quorum before its answer was sent', async () => {
+  it('was synced to the logs of a quorum before its response was sent', async () => {
     const counts = await countSyncs();
     expect(counts).toHaveLength(PUTS);
     expect(counts.filter((count) => count < QUORUM)).toEqual([]);
@@ -54,7 +54,7 @@ describe.skipIf(straceMissing)('an answered PUT', () => {
   });
 });
 
-/** For each PUT, how many replicas synced their log before its answer. */
+/** For each PUT, how many replicas synced their log before its response. */
 async function countSyncs(main?: string): Promise<readonly number[]> {
   const directory = mkdtempSync(join(tmpdir(), 'synod-synced-writes-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));

@@ -20,7 +20,7 @@ export interface RunOptions {
   readonly cwd?: string;
 }
 
-/** A command that goes on until it is stopped. */
+/** A command that continues until it is stopped. */
 export interface Running {
   readonly ended: Promise<Ended>;
   signal(name: NodeJS.Signals): void;

@@ -117,7 +117,7 @@ test(
   },
 );
 
-/** The name in the certificate that a port shows, and the answer to a request. */
+/** The name in the certificate that a port shows, and the response to a request. */
 function ask(port: number, ca: Buffer): Promise<{ readonly until: string; readonly text: string }> {
   return new Promise((resolve, reject) => {
     const sent = request({ host: '127.0.0.1', port, path: '/readyz?verbose', ca }, (response) => {

@@ -69,7 +69,7 @@ describe('the comparison finds that', () => {
 
 test.each<[string, Path, unknown]>([
   ['a higher limit', [...parameter, 'schema', 'maximum'], 20_000],
-  ['a new member of an answer', [...schemas, 'Lease', 'properties', 'more2'], { type: 'string' }],
+  ['a new field of a response', [...schemas, 'Lease', 'properties', 'more2'], { type: 'string' }],
   ['a member that may be left out', [...schemas, 'GrantLease', 'required'], []],
   ['a new route', ['paths', '/v1/new'], { get: { responses: {} } }],
   ['another description', [...schemas, 'Lease', 'description'], 'Another one.'],

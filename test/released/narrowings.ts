@@ -47,7 +47,7 @@ function entriesAt(json: Json, name: string): readonly (readonly [string, Json])
 }
 
 /** A part of a document that references can be resolved from. */
-class Place {
+class JsonLocation {
   readonly #document: Json;
   readonly json: Json;
   readonly #shapes: WeakMap<Json, readonly Shape[]>;
@@ -58,12 +58,12 @@ class Place {
     this.#shapes = shapes;
   }
 
-  at(json: Json | undefined): Place {
-    return new Place(this.#document, json ?? NOTHING, this.#shapes);
+  at(json: Json | undefined): JsonLocation {
+    return new JsonLocation(this.#document, json ?? NOTHING, this.#shapes);
   }
 
   /** The part itself, or the one that it refers to. */
-  get resolved(): Place {
+  get resolved(): JsonLocation {
     const { $ref } = this.json;
     return typeof $ref === 'string' ? this.at(this.#find($ref)).resolved : this;
   }
@@ -154,7 +154,7 @@ function common(left: readonly string[] | undefined, right: readonly string[]): 
 export function narrowings(before: Json, now: Json): readonly string[] {
   const found = new Set<string>();
   const compared = new Set<string>();
-  const [old, next] = [new Place(before, before), new Place(now, now)];
+  const [old, next] = [new JsonLocation(before, before), new JsonLocation(now, now)];
   for (const [path, methods] of entriesAt(before, 'paths')) {
     for (const method of Object.keys(methods)) {
       const where = `${method.toUpperCase()} ${path}`;
@@ -166,7 +166,7 @@ export function narrowings(before: Json, now: Json): readonly string[] {
   return [...found];
 
   function compareOperation(where: string, earlier: Json, later: Json): void {
-    const parametersOf = (operation: Json, from: Place) =>
+    const parametersOf = (operation: Json, from: JsonLocation) =>
       new Map(
         listAt(operation, 'parameters')
           .filter(isObject)
@@ -196,7 +196,7 @@ export function narrowings(before: Json, now: Json): readonly string[] {
     }
   }
 
-  function compareResponses(where: string, earlier: Place, later: Place): void {
+  function compareResponses(where: string, earlier: JsonLocation, later: JsonLocation): void {
     const [response, same] = [earlier.resolved.json, later.resolved.json];
     for (const [name, header] of entriesAt(response, 'headers')) {
       const other = objectAt(same, 'headers')[name];
@@ -229,7 +229,12 @@ export function narrowings(before: Json, now: Json): readonly string[] {
     for (const line of narrower(where, use, earlier, later)) found.add(line);
   }
 
-  function narrower(where: string, use: Use, was: Place, is: Place): readonly string[] {
+  function narrower(
+    where: string,
+    use: Use,
+    was: JsonLocation,
+    is: JsonLocation,
+  ): readonly string[] {
     const { name } = was;
     if (name === undefined || name !== is.name) return narrowerValue(where, use, was, is);
     // A schema with a name is compared once, under its name.
@@ -241,7 +246,12 @@ export function narrowings(before: Json, now: Json): readonly string[] {
   }
 
   /** Each earlier alternative must still match one of the later ones. */
-  function narrowerValue(where: string, use: Use, was: Place, is: Place): readonly string[] {
+  function narrowerValue(
+    where: string,
+    use: Use,
+    was: JsonLocation,
+    is: JsonLocation,
+  ): readonly string[] {
     const ways = is.shapes();
     return was.shapes().flatMap((shape) => {
       const tried = ways.map((way) => narrowerShape(where, use, shape, way));

@@ -20,7 +20,7 @@ import { Trace } from '../harness/simulator/trace/trace.ts';
 import { VirtualTime } from '../harness/simulator/time/virtual-time.ts';
 import type { PeerMessage } from '../../src/transport/messages/messages.ts';
 
-export interface Sent {
+export interface SentMessage {
   readonly from: ReplicaId;
   readonly to: ReplicaId;
   readonly message: PeerMessage;
@@ -30,7 +30,7 @@ export class CalmWorld {
   readonly time = new VirtualTime();
   readonly network: SimulatedNetwork;
   readonly replicas: readonly SimulatedReplica[];
-  readonly sent: Sent[] = [];
+  readonly sent: SentMessage[] = [];
   readonly ghost: Ghost;
   readonly #founders: number;
 

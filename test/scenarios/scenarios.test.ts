@@ -23,7 +23,7 @@ const DRAWING = /^```text (?!explore\n)(\S+)\n([^]*?)^```$/gm;
 
 const isWriting = process.env['SYNOD_GOLDEN'] === 'write';
 const ownNames = readdirSync(SCRIPTS).map((file) => basename(file, '.txt'));
-/** Those of the page, and those that only this folder has. */
+/** Those of the course, and those that only this folder has. */
 const names = [...STORIES.map(({ name }) => name), ...ownNames].toSorted();
 
 function script(name: string): string {

@@ -8,7 +8,7 @@ export function shapeOf(opened: Opened): string {
   const text = JSON.stringify(opened.state(), toPlainData);
   const rounds = [...text.matchAll(/"round":(\d+)/g)].map((match) => Number(match[1]));
   const highest = Math.max(...rounds);
-  // Round 0 is no ballot: it belongs to an acceptor that was never asked.
+  // Round 0 is not a ballot: it belongs to an acceptor that was never asked.
   return text.replaceAll(
     /"round":([1-9]\d*)/g,
     (_, round) => `"round":-${highest - Number(round)}`,

@@ -1,4 +1,4 @@
-/** A text in JSON, token by token. Every method throws `BadRequest` if the text is not valid. */
+/** JSON, token by token. Every method throws `BadRequest` if it is not valid. */
 import { BadRequest, type PartCount } from './part-count.ts';
 
 const BYTE_ORDER_MARK = '\xef\xbb\xbf';

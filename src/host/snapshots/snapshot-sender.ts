@@ -68,7 +68,7 @@ interface Sending {
 }
 
 /** The progress of one receiver, for an operator. */
-export interface Sent {
+export interface SnapshotProgress {
   readonly to: ReplicaId;
   readonly slot: Slot;
   readonly records: number;
@@ -94,7 +94,7 @@ export class SnapshotSender {
     this.#options = options;
   }
 
-  get sent(): readonly Sent[] {
+  get sent(): readonly SnapshotProgress[] {
     return Array.from(this.#sendings, ([to, { view, next }]) => {
       return { to, slot: view.slot, records: next.records, bytes: next.bytes };
     });

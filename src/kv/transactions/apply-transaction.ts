@@ -62,7 +62,7 @@ function tooManyScanned({ max }: ScanBudget) {
   return { type: 'tooManyScanned', max, actual: max + 1 } as const;
 }
 
-interface Surroundings {
+interface TransactionContext {
   readonly view: View;
   readonly context: ApplyContext;
   readonly limits: ApplyLimits;
@@ -81,12 +81,12 @@ interface Chosen {
 /** Does the actions of a transaction. A method returns `undefined` if it must be refused. */
 class Actions {
   readonly overlay: Overlay;
-  readonly #around: Surroundings;
+  readonly #around: TransactionContext;
   readonly #next: number;
   #resultBytes = 0;
   #refusal: KeptAnswer | undefined;
 
-  constructor(around: Surroundings) {
+  constructor(around: TransactionContext) {
     this.#around = around;
     this.overlay = new Overlay(around.view, around.limits.changedKeys);
     this.#next = around.context.revision + 1;

@@ -1,5 +1,5 @@
 /**
- * The page at `/ui/` in a real Chromium, with a real cluster behind it. A file of tests does this:
+ * The web UI at `/ui/` in a real Chromium, with a real cluster behind it. A file of tests does this:
  *
  *     const page = sharedPage();
  *     test.skipIf(!hasBrowser)('lists keys', async () => {
@@ -22,9 +22,9 @@ import { sharedCluster, type TestClusterOptions } from '../../support/cluster.ts
 import { axeFaults } from './axe.ts';
 
 const program = findBrowser();
-/** Tests of the page are skipped without one. */
+/** Tests of the web UI are skipped without one. */
 export const hasBrowser = program !== undefined;
-if (!hasBrowser) console.error('SKIPPED: there is no Chromium on the PATH to open the page in');
+if (!hasBrowser) console.error('SKIPPED: there is no Chromium on the PATH to open the web UI in');
 
 export interface Look {
   readonly language?: 'en' | 'zh-CN';

@@ -1,4 +1,4 @@
-/** Another client of the cluster behind the page. */
+/** Another client of the cluster behind the web UI. */
 import { onTestFinished } from 'vitest';
 import { type Client, connect } from '../../../src/client/client.ts';
 import type { UiPage } from './page.ts';

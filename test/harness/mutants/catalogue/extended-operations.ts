@@ -124,7 +124,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
   {
     id: 'O153',
     priority: 'P0',
-    title: "the store's count of leases does not pass over an id that a client has taken",
+    title: "the store's count of leases does not skip an id that a client has taken",
     expected: ['I12', 'I14'],
     mutations: [
       {
