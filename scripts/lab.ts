@@ -30,7 +30,8 @@ const reset = new StrictOption(
 const command = scriptCommand(
   'npm run lab --',
   'Tests your repair of a broken acceptor, proposer or learner, and explains what is still wrong. The ' +
-    'first run of a lab creates your file. Without a number, it lists the labs. See docs/learn/labs.md.',
+    'first run of a lab creates your file. Without a number, it lists the labs. ' +
+    'See docs/learn/labs.md.',
   'Exit status: 0 if your file passes, 1 if it does not, 2 if an option is wrong.',
 )
   .argument('[number]')

@@ -110,7 +110,8 @@ function addFault(program: StrictCommand, calledAs: CalledAs): void {
     summary: 'cause a fault in the cluster of "dev"',
     about:
       'It prints what it did and how to undo it. REPLICA, A and B are the number of a replica, or ' +
-      '"leader". In a checkout, scripts/fault does the same. See docs/internals/fault-injection.md.',
+      '"leader". In a checkout, scripts/fault does the same. ' +
+      'See docs/internals/fault-injection.md.',
     examples: [
       ['fault kill leader', ''],
       ['fault heal', 'repair everything'],

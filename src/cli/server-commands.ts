@@ -147,7 +147,7 @@ function addRecover(program: StrictCommand): void {
     summary: 'rebuild a cluster that lost most of its replicas',
     about:
       'It shows what is left, and changes nothing. With --write it makes a new cluster of one ' +
-      'replica from the best of it. docs/operations.md describes the whole procedure.',
+      'replica from the best of it. docs/guide/operations.md describes the whole procedure.',
     examples: [
       ['recover --dir /var/lib/synod', 'changes nothing yet'],
       ['recover --dir /var/lib/synod --write --config new-1.json', ''],

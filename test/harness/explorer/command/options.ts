@@ -54,7 +54,7 @@ function exploreCommand(): StrictCommand {
 that must be reached is not, 2 if an option is invalid, 3 if a limit ended the search.`,
   )
     .option('--model <name>', MODELS.join(', '), oneOf(MODELS), 'core')
-    .option('--text <file>', 'the text whose rules --model course follows', 'docs/paxos.md')
+    .option('--text <file>', 'the text whose rules --model course follows', 'docs/learn/paxos.md')
     .option('--paths', 'print a shortest path to everything that must be reached')
     .option('--max-states <N>', 'maximum number of states (default: 1000000000)', count)
     .option(
