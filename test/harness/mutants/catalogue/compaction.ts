@@ -69,7 +69,7 @@ export const COMPACTION: readonly Mutant[] = [
     id: 'M73b',
     priority: 'P0',
     title: 'a transferred state is not synced before it replaces the present one',
-    expected: ['I13', 'I18', 'meta record'],
+    expected: ['I13', 'I18', 'meta record', 'I12'],
     mutations: [
       {
         file: 'storage/state/snapshot-staging.ts',
@@ -82,7 +82,7 @@ export const COMPACTION: readonly Mutant[] = [
         replace: 'this.database.write([own, { key }], { sync: false }, (error) => {',
       },
     ],
-    hints: [226],
+    hints: [2396],
   },
   {
     id: 'O60',
@@ -284,7 +284,7 @@ export const COMPACTION: readonly Mutant[] = [
     id: 'O95',
     priority: 'P1',
     title: 'items that are read in order, for a page or a snapshot, are not checked',
-    expected: ['I12', 'I15', 'I21', 'L5'],
+    expected: ['I12', 'I15', 'I21', 'L5', 'I25'],
     mutations: [
       {
         file: 'storage/state/revision-view.ts',
@@ -297,6 +297,6 @@ export const COMPACTION: readonly Mutant[] = [
         replace: '  void [checkItem, currentKey, key];\n',
       },
     ],
-    hints: [19240],
+    hints: [1259],
   },
 ];

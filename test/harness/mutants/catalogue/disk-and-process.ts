@@ -26,7 +26,7 @@ export const DISK_AND_PROCESS: readonly Mutant[] = [
     id: 'M99b',
     priority: 'P0',
     title: 'a failed write of the log is tried again',
-    expected: ['I1', 'I4', 'I5', 'I6', 'I14'],
+    expected: ['I1', 'I4', 'I5', 'I6', 'I14', 'I19'],
     mutations: [
       {
         file: 'storage/log/acceptor-log.ts',
@@ -44,7 +44,7 @@ ${APPENDED}
     put();`,
       },
     ],
-    hints: [690],
+    hints: [2199],
   },
   {
     id: 'M100',

@@ -162,6 +162,6 @@ export const READS: readonly Mutant[] = [
         replace: '  return atMs === undefined ? undefined : { atMs: nowMs, upTo };',
       },
     ],
-    hints: [30],
+    hints: [5978],
   },
 ];

@@ -197,7 +197,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
     id: 'O105',
     priority: 'P0',
     title: 'history is deleted while a reader uses it',
-    expected: ['I12', 'I13', 'I15', 'I18', 'I23', 'L5'],
+    expected: ['I12', 'I13', 'I15', 'I18', 'I23', 'L5', 'I21'],
     mutations: [
       {
         file: 'storage/state/history-pruner.ts',
@@ -205,7 +205,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: ' || next > keepAbove + 2 ** 50)) break;',
       },
     ],
-    hints: [576],
+    hints: [592],
   },
   {
     id: 'O106',
