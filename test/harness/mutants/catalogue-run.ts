@@ -1,6 +1,6 @@
 /** Plants the bugs of the catalogue, looks for seeds that find them, and prints the table. */
 import { writeFile } from 'node:fs/promises';
-import { baselineProblem } from './baseline.ts';
+import { baselineProblem, type Worlds } from './baseline.ts';
 import { CATALOGUE, OMISSIONS } from './catalogue.ts';
 import { SearchPool, type Outcome } from './search-pool.ts';
 import type { Mutant } from './mutant.ts';
@@ -25,16 +25,27 @@ async function judge(
   copies: SourceCopies,
 ): Promise<number> {
   const first = seedRange(options.from, options.baseline);
-  const before = await baselineProblem(first, options, copies);
+  const before = await baselineProblem({ seeds: first }, options, copies);
   if (before !== undefined) return refuse(before);
   const rows = await search(mutants, options, copies);
   process.stdout.write(`${formatTable(rows)}\n`);
-  const killing = rows.flatMap(({ seed }) => (seed === undefined ? [] : [seed]));
-  const after = await baselineProblem([...new Set(killing)], options, copies);
-  if (after !== undefined) return refuse(after);
+  for (const worlds of killingWorlds(mutants, rows)) {
+    const after = await baselineProblem(worlds, options, copies);
+    if (after !== undefined) return refuse(after);
+  }
   await writeFiles(rows, options);
   if (options.isQuick) process.stdout.write(formatStaleHints(mutants, rows));
   return conclude(rows);
+}
+
+/** The seeds that found bugs, grouped by the plan that they ran with. */
+function killingWorlds(mutants: readonly Mutant[], rows: readonly Row[]): readonly Worlds[] {
+  const seedsByPlan = new Map<Mutant['plan'], Set<number>>();
+  for (const { id, plan } of mutants) {
+    const seed = rows.find((row) => row.id === id)?.seed;
+    if (seed !== undefined) seedsByPlan.set(plan, new Set(seedsByPlan.get(plan)).add(seed));
+  }
+  return [...seedsByPlan].map(([plan, seeds]) => ({ plan, seeds: [...seeds] }));
 }
 
 function selected(only: readonly string[] | undefined): readonly Mutant[] {

@@ -1,6 +1,7 @@
 /**
  * A planted bug: a small mistake in a copy of the source, and the invariants that should reveal it.
  */
+import type { Plan } from '../simulator/plan/plan.ts';
 
 /** Replaces one string, which must occur exactly once in the file. */
 export interface Mutation {
@@ -28,6 +29,8 @@ export interface Mutant {
    */
   readonly expected: readonly string[];
   readonly mutations: readonly Mutation[];
+  /** Replaces what the seeds draw, for a bug whose situation is too rare in the usual worlds. */
+  readonly plan?: Partial<Plan>;
   /**
    * Seeds that find the bug. They go stale when the simulator or the code that it runs behaves
    * differently; `--quick` then searches on, and prints the new ones.

@@ -98,7 +98,8 @@ class ActiveSearch {
   }
 
   async #runSeeds({ entry }: SourceCopy): Promise<void> {
-    const runner = new SeedRunner({ entry, seedMs: this.#options.seedMs });
+    const { plan } = this.search.mutant;
+    const runner = new SeedRunner({ entry, seedMs: this.#options.seedMs, plan });
     try {
       while (this.#problem === undefined) {
         const seed = this.search.take();

@@ -3,8 +3,10 @@
  * parent asks. A watchdog thread ends the process if it hangs.
  */
 import { Worker } from 'node:worker_threads';
+import type { Plan } from '../simulator/plan/plan.ts';
 import { failureOf, type SeedReport } from './verdict.ts';
 
+const plan: Partial<Plan> = JSON.parse(process.argv[3] ?? '{}');
 const changes = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
 const workerData = { changes, seedMs: Number(process.argv[2]) };
 new Worker(new URL('./watchdog.js', import.meta.url), { workerData }).unref();
@@ -16,7 +18,7 @@ process.send?.('ready');
 function run(seed: number): SeedReport {
   Atomics.add(changes, 0, 1);
   try {
-    new World({ seed }).run();
+    new World({ seed, plan }).run();
     return { seed, failure: undefined };
   } catch (error) {
     return { seed, failure: failureOf(error) };

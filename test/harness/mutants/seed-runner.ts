@@ -3,6 +3,7 @@
  * dies.
  */
 import { type ChildProcess, fork } from 'node:child_process';
+import type { Mutant } from './mutant.ts';
 import { PlantingError } from './source-copy.ts';
 import { processFailure, type SeedReport } from './verdict.ts';
 
@@ -18,6 +19,7 @@ export interface SeedRunnerOptions {
   readonly entry: string;
   /** The processor time after which a seed counts as hung. */
   readonly seedMs: number;
+  readonly plan?: Mutant['plan'];
 }
 
 const running = new Set<ChildProcess>();
@@ -67,7 +69,8 @@ class SeedProcess {
   constructor(options: SeedRunnerOptions) {
     this.#options = options;
     const execArgv = [`--max-old-space-size=${HEAP_MEGABYTES}`];
-    this.#child = fork(options.entry, [String(options.seedMs)], {
+    const args = [String(options.seedMs), JSON.stringify(options.plan ?? {})];
+    this.#child = fork(options.entry, args, {
       execArgv,
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });

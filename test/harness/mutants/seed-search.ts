@@ -12,7 +12,7 @@ export interface Kill extends Failure {
   readonly number: number;
 }
 
-export type SearchedMutant = Pick<Mutant, 'id' | 'expected'>;
+export type SearchedMutant = Pick<Mutant, 'id' | 'expected' | 'plan'>;
 
 export class SeedSearch {
   readonly mutant: SearchedMutant;

@@ -110,7 +110,8 @@ export const COMPACTION: readonly Mutant[] = [
         replace: '      sequence: sequence - 1,\n      checksum: Buffer.from(checksum),',
       },
     ],
-    hints: [198],
+    plan: { crashEveryMs: 150, awayMs: 5 },
+    hints: [1913],
   },
   {
     id: 'O62',

@@ -193,7 +193,8 @@ export const REPLICA: readonly Mutant[] = [
         replace: 'const durableUpTo = appliedUpTo;',
       },
     ],
-    hints: [300],
+    plan: { loss: 0.2, pullRefusal: 0.8, diskSlowness: 0.2, slowDiskMs: 300, cutEveryMs: 400 },
+    hints: [2113],
   },
   {
     id: 'O33',
