@@ -66,7 +66,7 @@ async function requestUntilDone(
   parts: RequestParts = {},
 ): Promise<KeyResponse> {
   let last = 'no response';
-  const answer = await poll(STEP_MS, async () => {
+  const response = await poll(STEP_MS, async () => {
     try {
       const received = await request(method, url, parts);
       last = `${received.status} ${received.body}`;
@@ -76,8 +76,8 @@ async function requestUntilDone(
       return undefined;
     }
   });
-  if (answer === undefined) throw new Error(`${method} ${url}: ${last}`);
-  return answer;
+  if (response === undefined) throw new Error(`${method} ${url}: ${last}`);
+  return response;
 }
 
 async function demo(cluster: RunningCluster): Promise<void> {

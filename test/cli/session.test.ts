@@ -37,7 +37,7 @@ test('a signal ends the command again once a lock is lost', async () => {
 
 const metrics: Send<string> = ({ maintenance }, call) => maintenance.metrics(call);
 
-test('a command that goes on for long finds the cluster again after an outage', async () => {
+test('a command that runs for long finds the cluster again after an outage', async () => {
   const server = createServer((_request, response) => response.end('here'));
   const listen = (port: number): Promise<number> =>
     new Promise((resolve) => {

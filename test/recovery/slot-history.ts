@@ -54,8 +54,8 @@ export const history: Arbitrary<SlotHistory> = record({
   left: flags,
   knows: flags,
   forgets: array(constantFrom(0, 0, 0, 0, 1, 2), { minLength: VOTERS, maxLength: VOTERS }),
-}).map(({ forgets, knows, left, phase2: wish, steps, voters }) => {
-  const phase2 = Math.min(wish, voters);
+}).map(({ forgets, knows, left, phase2: wanted, steps, voters }) => {
+  const phase2 = Math.min(wanted, voters);
   const quorums = { phase1: voters - phase2 + 1, phase2 };
   const slot = new Slot(voters, quorums);
   for (const [at, one] of steps.entries()) slot.run(at + 1, one);

@@ -13,7 +13,7 @@ const SETTLE_MS = 8_000;
 /** Several elections long. The first half gives the cluster time to notice the fault. */
 const OBSERVE_MS = 2_500;
 const TOO_SLOW =
-  'a leader can only be elected if answers arrive within the longest timeout: see docs/guide/configuration.md';
+  'a leader can only be elected if responses arrive within the longest timeout: see docs/guide/configuration.md';
 
 /** What a replica says about itself. One that does not answer is not ready, and hears nobody. */
 export interface Observation {

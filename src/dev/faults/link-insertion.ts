@@ -131,11 +131,11 @@ function misplaced({ members }: ClusterStatus, { addresses }: Site, route: Route
 }
 
 async function requestMove(leaderUrl: string, { id, ...address }: Move): Promise<string> {
-  const answer = await withinMs(REQUEST_MS, async (signal) => {
+  const response = await withinMs(REQUEST_MS, async (signal) => {
     const response = await sendOnce(leaderUrl, CLUSTER.memberUpdate(id, address), signal);
     return { status: response.status, text: await response.text() };
   }).catch((error: unknown) => ({ status: undefined, text: String(error) }));
-  const { status, text } = answer;
+  const { status, text } = response;
   const isOvertaken = status === 409 && OVERTAKEN.test(text);
   const isDone = status === undefined || status < 300;
   if (isDone || RETRIED_STATUSES.has(status) || isOvertaken) return text;

@@ -106,9 +106,9 @@ export class ExchangeRelay implements Relay {
 
   #ask(body: Buffer, split: boolean): boolean {
     const { request, response } = this.#options;
-    const cancel = this.#exchanges.ask(request, body, split, (answer) => {
+    const cancel = this.#exchanges.ask(request, body, split, (upstreamResponse) => {
       if (cancel !== undefined) this.#cancels.delete(cancel);
-      this.#onResponse(answer);
+      this.#onResponse(upstreamResponse);
     });
     if (cancel === undefined) response.destroy();
     else this.#cancels.add(cancel);
@@ -118,22 +118,22 @@ export class ExchangeRelay implements Relay {
   /** A copy may arrive long after the peer has gone; its response is ignored then. */
   #askAgain(body: Buffer, split: boolean): boolean {
     const { request } = this.#options;
-    const onResponse = (answer: ExchangeResponse | undefined): void => {
-      if (answer !== undefined) this.#onResponse(answer);
+    const onResponse = (upstreamResponse: ExchangeResponse | undefined): void => {
+      if (upstreamResponse !== undefined) this.#onResponse(upstreamResponse);
     };
     return this.#exchanges.ask(request, body, split, onResponse) !== undefined;
   }
 
-  #onResponse(answer: ExchangeResponse | undefined): void {
+  #onResponse(upstreamResponse: ExchangeResponse | undefined): void {
     if (this.#isOver) return;
-    if (answer === undefined) {
+    if (upstreamResponse === undefined) {
       if (this.#mayPass()) this.destroy();
       return;
     }
-    const { head, body } = answer;
-    if (this.#pair !== undefined && isMessage(answer)) {
+    const { head, body } = upstreamResponse;
+    if (this.#pair !== undefined && isMessage(upstreamResponse)) {
       this.#mayPass();
-      this.#pair.back.arrive(body, this.#responseOutlet(this.#pair.back, answer));
+      this.#pair.back.arrive(body, this.#responseOutlet(this.#pair.back, upstreamResponse));
     } else if (this.#mayPass()) {
       this.#respond(head, body, false);
     }

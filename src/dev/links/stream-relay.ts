@@ -125,30 +125,30 @@ export class StreamRelay implements Relay, Outlet {
     const upstream = openUpstream(target, request);
     this.#upstream = upstream;
     upstream.flushHeaders();
-    upstream.on('response', (answer) => this.#onResponse(answer));
+    upstream.on('response', (upstreamResponse) => this.#onResponse(upstreamResponse));
     upstream.on('drain', () => request.resume());
     upstream.on('socket', (socket) => socket.on('drain', () => request.resume()));
     upstream.on('error', () => this.#onUpstreamClosed());
     upstream.on('close', () => this.#onUpstreamClosed());
   }
 
-  #onResponse(answer: IncomingMessage): void {
+  #onResponse(upstreamResponse: IncomingMessage): void {
     const { response } = this.#options;
-    answer.on('error', () => this.#onUpstreamClosed());
-    answer.on('data', (bytes: Buffer) => {
+    upstreamResponse.on('error', () => this.#onUpstreamClosed());
+    upstreamResponse.on('data', (bytes: Buffer) => {
       if (!this.#mayPass() || response.destroyed || response.write(bytes)) return;
-      answer.pause();
+      upstreamResponse.pause();
     });
-    answer.on('end', () => {
+    upstreamResponse.on('end', () => {
       if (this.#mayPass()) response.end();
     });
-    response.on('drain', () => answer.resume());
+    response.on('drain', () => upstreamResponse.resume());
     if (!this.#mayPass() || response.destroyed) return;
-    passHead(answer, response);
+    passHead(upstreamResponse, response);
     response.flushHeaders();
     // Copies and injected lines may be of any type, so they take the peer's first stream.
     const takesAll = this.#options.request.url !== HEARTBEATS_PATH;
-    if (answer.statusCode === 200 && takesAll) this.#pair?.out.addStream(this);
+    if (upstreamResponse.statusCode === 200 && takesAll) this.#pair?.out.addStream(this);
   }
 
   /** For everything but messages. Notes if it does not pass. */
@@ -224,7 +224,7 @@ export class StreamRelay implements Relay, Outlet {
     this.#isUpstreamGone = true;
     this.#pair?.out.removeStream(this);
     const { request, response } = this.#options;
-    // A complete answer reaches the peer first, and closes the connection.
+    // A complete response reaches the peer first, and closes the connection.
     if (!this.#isPeerGone && response.writableEnded) return;
     if (this.#isPeerGone || this.#mayPass()) this.destroy();
     else request.resume();

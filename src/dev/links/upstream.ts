@@ -34,13 +34,13 @@ function upstreamHeaders(incoming: IncomingMessage, bodyBytes: number | undefine
 
 /** Passes on the status and headers of a response. `bodyBytes` as for `openUpstream`. */
 export function passHead(
-  answer: IncomingMessage,
+  upstreamResponse: IncomingMessage,
   response: ServerResponse,
   bodyBytes?: number,
 ): void {
   response.sendDate = false;
-  const headers = [...headersOf(answer, bodyBytes), 'Connection', 'close'];
-  response.writeHead(answer.statusCode ?? 0, answer.statusMessage, headers);
+  const headers = [...headersOf(upstreamResponse, bodyBytes), 'Connection', 'close'];
+  response.writeHead(upstreamResponse.statusCode ?? 0, upstreamResponse.statusMessage, headers);
 }
 
 function headersOf({ rawHeaders }: IncomingMessage, bodyBytes: number | undefined): string[] {
@@ -61,7 +61,7 @@ export interface ExchangeResponse {
 /**
  * Receives `undefined` if the connection ended without a response. Not called after a cancellation.
  */
-type OnResponse = (answer: ExchangeResponse | undefined) => void;
+type OnResponse = (upstreamResponse: ExchangeResponse | undefined) => void;
 
 /** The requests of one frame each, copies included, that one replica has not answered yet. */
 export class Exchanges {
@@ -77,8 +77,8 @@ export class Exchanges {
     if (this.#open.size >= MAX_EXCHANGES) return undefined;
     const upstream = openUpstream(this.#target, incoming, body.length);
     this.#open.add(upstream);
-    const finish = (answer: ExchangeResponse | undefined): void => {
-      if (this.#open.delete(upstream)) onResponse(answer);
+    const finish = (upstreamResponse: ExchangeResponse | undefined): void => {
+      if (this.#open.delete(upstream)) onResponse(upstreamResponse);
     };
     upstream.on('response', (head) => readWhole(head, (whole) => finish({ head, body: whole })));
     upstream.on('error', () => finish(undefined));

@@ -40,10 +40,10 @@ export function passesProbe(clientUrl: string): Promise<boolean> {
   }).catch(() => false);
 }
 
-/** Whether access control is on; `undefined` if the replica does not answer. */
+/** Whether access control is on; `undefined` if the replica does not response. */
 export async function needsToken(clientUrl: string): Promise<boolean | undefined> {
-  const answer = await askJson(clientUrl + AUTH.status().path, accessSchema);
-  return answer && (answer.enabled ?? (answer.code === 'unauthorized' || undefined));
+  const response = await askJson(clientUrl + AUTH.status().path, accessSchema);
+  return response && (response.enabled ?? (response.code === 'unauthorized' || undefined));
 }
 
 /**

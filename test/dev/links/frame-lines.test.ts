@@ -23,7 +23,7 @@ it('reads the sender and the type of a frame that a replica signed', () => {
   expect(bodyTypeOf(line)).toBe('chosenSlots');
 });
 
-it('finds no sender in a line that is no frame', () => {
+it('finds no sender in a line that is not a frame', () => {
   expect(senderOf(Buffer.from('{"from":1}'))).toBeUndefined();
   expect(senderOf(Buffer.from(frame(1, 2, 'hello').slice(1)))).toBeUndefined();
   expect(bodyTypeOf(Buffer.from('\n'))).toBe('');

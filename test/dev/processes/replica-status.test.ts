@@ -19,7 +19,7 @@ async function fakeReplica(isReady: boolean, reasons: readonly string[]): Promis
 test.each([
   { isReady: true, reasons: [], settled: true },
   { isReady: false, reasons: ['no leader is known'], settled: false },
-  { isReady: false, reasons: ['removed: since epoch 2 it is no member'], settled: true },
+  { isReady: false, reasons: ['removed: since epoch 2 it is not a member'], settled: true },
 ])(
   'a start waits for a replica unless it is ready or removed: $reasons',
   async ({ isReady, reasons, settled }) => {

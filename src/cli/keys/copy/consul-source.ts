@@ -78,12 +78,12 @@ export class ConsulSource implements Source {
     // Consul redirects a path with `//` or a dot segment, so the request stops before them.
     const plain = /^(?:(?!\.\.?(?:\/|$))[^/]+(?:\/|$))*/.exec(prefix)?.[0] ?? '';
     const path = Buffer.from(plain, 'latin1').toString().split('/').map(encodeURIComponent);
-    const answer = await this.#get(`/v1/kv/${path.join('/')}?recurse&consistent`);
-    const { headers, status } = answer;
+    const response = await this.#get(`/v1/kv/${path.join('/')}?recurse&consistent`);
+    const { headers, status } = response;
     if (status === 404 && headers.has('x-consul-index')) return { entries: [], headers };
     // Flags have 64 bits, which a number of JavaScript would round.
-    const text = answer.text.replaceAll(/"Flags":\s*(\d+)/g, '"Flags":"$1"');
-    return { entries: this.#parsed({ ...answer, text }, entriesSchema), headers };
+    const text = response.text.replaceAll(/"Flags":\s*(\d+)/g, '"Flags":"$1"');
+    return { entries: this.#parsed({ ...response, text }, entriesSchema), headers };
   }
 
   #parsed<T>({ status, text }: ConsulResponse, schema: z.ZodType<T>): T {

@@ -74,8 +74,8 @@ export class EtcdCalls {
     const asked = this.#messages.lookupType(`${method}Request`);
     const answered = this.#messages.lookupType(`${method}Response`);
     const path = `/etcdserverpb.${SERVICES[method]}/${method}`;
-    const answer = await this.#send(path, asked.encode(asked.fromObject(request)).finish());
-    return answered.toObject(answered.decode(answer), { longs: String, defaults: true });
+    const response = await this.#send(path, asked.encode(asked.fromObject(request)).finish());
+    return answered.toObject(answered.decode(response), { longs: String, defaults: true });
   }
 
   close(): void {
