@@ -40,7 +40,7 @@ export function passesProbe(clientUrl: string): Promise<boolean> {
   }).catch(() => false);
 }
 
-/** Whether access control is on; `undefined` if the replica does not response. */
+/** Whether access control is on; `undefined` if the replica does not answer. */
 export async function needsToken(clientUrl: string): Promise<boolean | undefined> {
   const response = await askJson(clientUrl + AUTH.status().path, accessSchema);
   return response && (response.enabled ?? (response.code === 'unauthorized' || undefined));
