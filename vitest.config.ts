@@ -1,5 +1,7 @@
 import { defineConfig } from 'vitest/config';
 
+const LONG_MS = 600_000;
+
 const common = {
   exclude: ['test/data/**', 'node_modules/**', 'dist/**'],
   testTimeout: 60_000,
@@ -8,7 +10,13 @@ const common = {
   // A worker keeps what it loaded: to load all anew for each file cost half of the time of `unit`.
   // So no module may remember what one file did; what a file must do once is a setup file.
   isolate: false,
-  tags: [{ name: 'long', description: 'run by `npm run test:long`, and not by `npm test`' }],
+  tags: [
+    {
+      name: 'long',
+      description: 'run by `npm run test:long`, and not by `npm test`',
+      timeout: LONG_MS,
+    },
+  ],
 };
 
 /**
@@ -75,8 +83,8 @@ export default defineConfig({
           globalSetup: ['test/processes/build.ts'],
           maxWorkers: 2,
           sequence: { groupOrder: 2 },
-          testTimeout: 600_000,
-          hookTimeout: 600_000,
+          testTimeout: LONG_MS,
+          hookTimeout: LONG_MS,
         },
       },
     ],

@@ -30,18 +30,15 @@ const COPIED = [
 const SOURCES = [
   'src/replica-process',
   'src/storage/database/batch-thread',
-  'src/recovery/restore',
-  'src/recovery/recover',
+  ...['cluster', 'fault', 'recover', 'restore'].map((name) => `src/cli/aliases/${name}`),
   'src/cli/main',
   'src/client/client',
   'src/ui/first-paint',
-  'src/dev/cluster',
-  'src/dev/demo',
   'src/dev/damage-data',
   'src/dev/draw-secret',
-  'src/dev/fault',
-  'src/cli/learn',
   'src/dev/links',
+  'scripts/simulate',
+  'test/harness/simulator/world',
 ];
 const ADVICE = 'npm ci --include=dev && npm run build';
 
