@@ -35,7 +35,8 @@ export const READ_LEASES: readonly Mutant[] = [
         replace: '  const untilMs = nowMs + countedMs(',
       },
     ],
-    hints: [2197],
+    plan: { pauseEveryMs: 400, pauseMs: 800, networkMs: 10 },
+    hints: [13127],
   },
   {
     id: 'M57a',
