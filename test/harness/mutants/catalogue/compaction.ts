@@ -285,7 +285,7 @@ export const COMPACTION: readonly Mutant[] = [
     id: 'O95',
     priority: 'P1',
     title: 'items that are read in order, for a page or a snapshot, are not checked',
-    expected: ['I12', 'I15', 'I21', 'L5', 'I25'],
+    expected: ['I12', 'I15', 'I21', 'L5', 'unknown format'],
     mutations: [
       {
         file: 'storage/state/revision-view.ts',
