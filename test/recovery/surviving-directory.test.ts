@@ -175,7 +175,7 @@ describe('a log', () => {
     const root = await directory();
     rmSync(join(root, 'log', 'CURRENT'));
     const before = contentOf(root);
-    expect(await problemsOf(root)).toEqual([expect.stringContaining('no CURRENT file')]);
+    expect(await problemsOf(root)).toEqual([expect.stringContaining('a CURRENT file')]);
     expect(await verdictsOf(root)).toEqual(['3 3 certain known', '4 4 possiblyChosen mayBe']);
     expect(contentOf(root)).toEqual(before);
   });

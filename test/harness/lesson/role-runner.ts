@@ -38,7 +38,7 @@ interface Machine {
 
 const MIN_TIMER_MS = 20;
 const MAX_TIMER_MS = 120;
-/** After this many timers without an answer, the proposer tries a new ballot. */
+/** After this many timers without an answer, the proposer gives up its first ballot. */
 const PATIENCE = 4;
 
 export class RoleRunner {
@@ -132,6 +132,7 @@ function proposerOf(id: number, acceptors: readonly number[], record: string | u
   const known = record === undefined ? undefined : proposerRecord.parse(JSON.parse(record));
   const proposer = newProposer(id, acceptors, known);
   let timers = 0;
+  let ballots = 1;
   return {
     message: (from, message) =>
       isToAcceptor(message) ? [] : stepProposer(proposer, { type: 'message', from, message }),
@@ -139,9 +140,13 @@ function proposerOf(id: number, acceptors: readonly number[], record: string | u
     timer: () => {
       if (proposer.value === undefined) return [];
       timers += 1;
-      const isLost = proposer.attempt.phase === 'preempted' || timers > PATIENCE;
-      if (isLost) timers = 0;
-      return stepProposer(proposer, { type: isLost ? 'campaign' : 'retransmit' });
+      // Each ballot waits longer. Otherwise, on a slow machine, proposers preempt each other for ever.
+      const isPreempted = proposer.attempt.phase === 'preempted';
+      if (timers < ballots * (isPreempted ? 1 : PATIENCE))
+        return isPreempted ? [] : stepProposer(proposer, { type: 'retransmit' });
+      timers = 0;
+      ballots += 1;
+      return stepProposer(proposer, { type: 'campaign' });
     },
   };
 }

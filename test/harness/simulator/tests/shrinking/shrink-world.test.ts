@@ -31,6 +31,8 @@ const MIN_CHOICES = 50;
 const MAX_EVENTS = 800;
 const MAX_SEED = 200;
 const MAX_RUNS = 4_000;
+/** That of long tests, which their tag does not give to hooks. */
+const LIMIT_MS = 600_000;
 
 type Modules = typeof caseModule & typeof shrinkModule;
 
@@ -53,7 +55,7 @@ beforeAll(async () => {
   const found = mutant.shrink({ seed: failingSeed(mutant) }, { run: runCase, isOver });
   if (found === undefined) throw new Error('a seed that failed passes');
   shrunk = found;
-});
+}, LIMIT_MS);
 
 function failingSeed(mutant: Modules): number {
   for (let seed = 1; seed <= MAX_SEED; seed += 1) {
