@@ -71,6 +71,14 @@ describe.skipIf(!existsSync('/proc/self') || !existsSync('/usr/bin/script'))(
       expect(await synod('lock', 'typed', '--wait', '0s', 'true')).toMatchObject({ status: 0 });
     });
 
+    test('running if synod is suspended just as the program starts', async () => {
+      const line = 'echo $$ > worker.pid; kill -TSTP $PPID; exec sleep 100';
+      const job = await startJob(url(), ['lock', 'suspended-early'], line);
+      await eventually(() => stateOf(job.pid) === 'T', 'synod suspended');
+      await eventually(() => stateOf(job.worker) === 'T', 'the worker suspended');
+      expect(stateOf(job.pid)).toBe('T');
+    });
+
     test('running while synod is suspended', async () => {
       const job = await startJob(url(), ['lock', 'suspended'], 'sh worker; echo');
       process.kill(job.pid, 'SIGTSTP');

@@ -44,7 +44,10 @@ export async function startJob(
   const closed = once(child, 'exit');
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += text));
-  await eventually(() => existsSync(path.join(cwd, 'worker.pid')), 'a worker');
+  await eventually(
+    () => existsSync(path.join(cwd, 'worker.pid')) && read('worker.pid') > 0,
+    'a worker',
+  );
   const [pid, worker] = [read('synod.pid'), read('worker.pid')];
   onTestFinished(async () => {
     for (const one of [pid, worker]) if (stateOf(one) !== '') process.kill(one, 'SIGKILL');

@@ -26,9 +26,12 @@ for signal in TERM KILL; do
 done`;
 
 export class ProcessFamily {
-  readonly child: ChildProcess;
   /** Then Ctrl-C reaches it without our help. Otherwise it has a process group of its own. */
-  readonly isForeground = process.stdin.isTTY;
+  static get isForeground(): boolean {
+    return process.stdin.isTTY;
+  }
+
+  readonly child: ChildProcess;
   readonly #mark = randomUUID();
   readonly #known = new Set<string>();
 
@@ -39,7 +42,7 @@ export class ProcessFamily {
     this.child = spawn(command, args, {
       env: { ...process.env, ...variables, [MARKS]: marks },
       stdio: [hasInput ? 'pipe' : 'inherit', 'inherit', 'inherit'],
-      detached: !this.isForeground,
+      detached: !ProcessFamily.isForeground,
     });
   }
 
@@ -86,7 +89,7 @@ export class ProcessFamily {
   /** As `kill` takes it. `undefined` if the program could not be started. */
   get #target(): number | undefined {
     const { pid } = this.child;
-    return pid === undefined || this.isForeground ? pid : -pid;
+    return pid === undefined || ProcessFamily.isForeground ? pid : -pid;
   }
 
   #find(): readonly Process[] {

@@ -78,13 +78,15 @@ class Run {
     const { environment, input, words } = program;
     this.#program = program;
     this.#out = out;
+    // Before the program starts, so that it never runs without this listener.
+    if (!ProcessFamily.isForeground) process.on('SIGTSTP', this.#suspend);
     this.#family = new ProcessFamily(words, environment, input !== undefined);
     this.#family.child.stdin?.on('error', () => undefined).end(input);
   }
 
   take(signal: NodeJS.Signals): void {
     if (ENDING.includes(signal)) this.#endedBy = signal;
-    const isTyped = this.#family.isForeground && (signal === 'SIGINT' || signal === 'SIGQUIT');
+    const isTyped = ProcessFamily.isForeground && (signal === 'SIGINT' || signal === 'SIGQUIT');
     if (signal === 'SIGTERM') {
       this.#terminate();
       if (this.#program.lost === undefined) this.#stop();
@@ -96,7 +98,6 @@ class Run {
     const dismissGuard = lost === undefined ? undefined : this.#family.guard(STOP_MS);
     if (lost?.aborted === true) this.#stop();
     lost?.addEventListener('abort', this.#stop);
-    if (!this.#family.isForeground) process.on('SIGTSTP', this.#suspend);
     try {
       const status = await this.#exit();
       // What a program leaves behind on purpose, such as a server that it started, stays.
