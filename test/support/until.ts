@@ -10,6 +10,10 @@ export async function until(isSo: Condition, limitMs = 5_000): Promise<void> {
 }
 
 /** For other processes and slow links. If the condition throws, it is asked again. */
-export async function eventually(isSo: Condition, what = String(isSo)): Promise<void> {
-  await waitFor(async () => (await isSo()) || undefined, { what, limitMs: 30_000 });
+export async function eventually(
+  isSo: Condition,
+  what = String(isSo),
+  limitMs = 30_000,
+): Promise<void> {
+  await waitFor(async () => (await isSo()) || undefined, { what, limitMs });
 }

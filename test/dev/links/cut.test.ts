@@ -1,7 +1,6 @@
 /** A link that is cut in one direction loses messages. In both, it behaves like a pulled cable. */
 import { afterEach, expect, it } from 'vitest';
-import { closeAll, FakePeer, frame, openSetting, type Setting } from './link-kit.ts';
-import { eventually } from '../../support/until.ts';
+import { closeAll, FakePeer, frame, openSetting, type Setting, soon } from './link-kit.ts';
 
 afterEach(closeAll);
 
@@ -19,14 +18,14 @@ it('loses messages in one direction only, and passes empty lines that keep the s
   peer.say('');
   other.say(frame(3, 2, 'accept'));
   replica.gotOf(0).response.write('\n');
-  await eventually(() => replica.gotOf(0).pieces.join('').endsWith('}}}\n\n'));
-  await eventually(() => replica.gotOf(1).pieces.join('').includes('accept'));
-  await eventually(() => peer.text === '\n');
+  await soon(() => replica.gotOf(0).pieces.join('').endsWith('}}}\n\n'));
+  await soon(() => replica.gotOf(1).pieces.join('').includes('accept'));
+  await soon(() => peer.text === '\n');
   expect(replica.gotOf(0).pieces.join('')).not.toContain('accept');
 
   links.setRules(1, 2, {});
   peer.say(frame(1, 2, 'status'));
-  await eventually(() => replica.gotOf(0).pieces.join('').includes('status'));
+  await soon(() => replica.gotOf(0).pieces.join('').includes('status'));
   expect(peer.isClosed).toBe(false);
   expect(links.counts()).toMatchObject({ lost: 1 });
 });
@@ -36,7 +35,7 @@ it('sends empty lines instead of lost messages', async () => {
   const peer = await FakePeer.linked(port, 1, 2);
   links.setRules(1, 2, { loss: 1 });
   const before = replica.gotOf(0).pieces.length;
-  await eventually(() => {
+  await soon(() => {
     peer.say(frame(1, 2, 'heartbeat'));
     return replica.gotOf(0).pieces.length > before;
   });
@@ -48,11 +47,11 @@ it('loses the hello, but passes the HTTP error of the replica that waits for it'
   replica.onRequest = () => {};
   links.setRules(1, 2, { cut: true });
   const peer = FakePeer.stream(port, 1, 2);
-  await eventually(() => replica.got.length === 1);
+  await soon(() => replica.got.length === 1);
   const { response } = replica.gotOf(0);
   response.writeHead(408, { connection: 'close' });
   response.end('tooSlow');
-  await eventually(() => peer.isAnswerWhole);
+  await soon(() => peer.isAnswerWhole);
   expect(peer.answer?.statusCode).toBe(408);
   expect(replica.lines).toEqual([]);
 });
@@ -76,9 +75,9 @@ it('passes nothing while both directions are cut, closes no connection, and link
   const asking = FakePeer.ask(port, '/paxos/v1/probe', frame(1, 2, 'probe'));
   // When this peer is linked, everything that was sent earlier has arrived.
   const other = await FakePeer.linked(port, 3, 2);
-  await eventually(() => heard.join() === 'hello,hello,accept,hello,probe,hello');
+  await soon(() => heard.join() === 'hello,hello,accept,hello,probe,hello');
   other.say(frame(3, 2, 'status'));
-  await eventually(() => replica.lines.length === 4);
+  await soon(() => replica.lines.length === 4);
   expect(replica.got).toHaveLength(3);
   expect(replica.got.map(({ isClosed }) => isClosed)).toEqual([false, false, false]);
   expect(replica.gotOf(0).pieces.join('')).toBe(`${frame(1, 2, 'hello')}\n`);
@@ -87,8 +86,8 @@ it('passes nothing while both directions are cut, closes no connection, and link
   );
 
   links.heal();
-  await eventually(() => [peer, late, asking].every((one) => one.isClosed));
-  await eventually(() => replica.gotOf(0).isClosed && replica.gotOf(1).isClosed);
+  await soon(() => [peer, late, asking].every((one) => one.isClosed));
+  await soon(() => replica.gotOf(0).isClosed && replica.gotOf(1).isClosed);
   expect(other.isClosed).toBe(false);
   await FakePeer.linked(port, 1, 2);
 });
@@ -101,7 +100,7 @@ it('keeps a connection on which nothing was sent while it was cut', async () => 
   links.setRules(1, 2, {});
   links.setRules(2, 1, {});
   peer.say(frame(1, 2, 'accept'));
-  await eventually(() => replica.lines.length === 2);
+  await soon(() => replica.lines.length === 2);
   expect(peer.isClosed).toBe(false);
 });
 
@@ -112,8 +111,8 @@ it('hides the end of a replica from its peer until one direction is restored', a
   cutBothWays(setting);
   await replica.close();
   const other = FakePeer.stream(port, 3, 2);
-  await eventually(() => other.isClosed);
+  await soon(() => other.isClosed);
   expect(peer.isClosed).toBe(false);
   links.setRules(2, 1, {});
-  await eventually(() => peer.isClosed);
+  await soon(() => peer.isClosed);
 });

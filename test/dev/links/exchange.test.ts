@@ -1,7 +1,6 @@
 /** Requests of one frame, with an answer of one frame. */
 import { afterEach, expect, it } from 'vitest';
-import { closeAll, FakePeer, frame, openSetting } from './link-kit.ts';
-import { eventually } from '../../support/until.ts';
+import { closeAll, FakePeer, frame, openSetting, soon } from './link-kit.ts';
 
 const ASKED = frame(1, 2, 'fetchChosen');
 const ANSWER = `${frame(2, 1, 'answer')}\n`;
@@ -19,7 +18,7 @@ it('passes the request and the answer unchanged, and shows both to watchers', as
   });
   for (const path of PATHS) {
     const peer = FakePeer.ask(port, path, ASKED);
-    await eventually(() => peer.isAnswerWhole && peer.isClosed);
+    await soon(() => peer.isAnswerWhole && peer.isClosed);
     expect(peer.text).toBe(ANSWER);
     expect(replica.got.at(-1)?.request.url).toBe(path);
   }
@@ -35,7 +34,7 @@ it('passes an HTTP error even if answers are lost', async () => {
     response.end('{"status":503,"reason":"unavailable"}');
   };
   const peer = FakePeer.ask(port, CHOSEN, ASKED);
-  await eventually(() => peer.isAnswerWhole);
+  await soon(() => peer.isAnswerWhole);
   expect(peer.answer?.statusCode).toBe(503);
   expect(peer.answer?.headers['retry-after']).toBe('1');
   expect(peer.text).toBe('{"status":503,"reason":"unavailable"}');
@@ -45,13 +44,13 @@ it('closes both connections when one of them breaks', async () => {
   const { replica, port } = await openSetting();
   replica.onRequest = ({ response }) => void response.destroy();
   const broken = FakePeer.ask(port, CHOSEN, ASKED);
-  await eventually(() => broken.isClosed);
+  await soon(() => broken.isClosed);
   expect(broken.answer).toBeUndefined();
   replica.onRequest = () => {};
   const leaving = FakePeer.ask(port, CHOSEN, ASKED);
-  await eventually(() => replica.got.length === 2);
+  await soon(() => replica.got.length === 2);
   leaving.outgoing.destroy();
-  await eventually(() => replica.gotOf(1).isClosed);
+  await soon(() => replica.gotOf(1).isClosed);
 });
 
 it('loses a request silently, and closes its connection when the links heal', async () => {
@@ -59,19 +58,19 @@ it('loses a request silently, and closes its connection when the links heal', as
   links.setRules(1, 2, { loss: 1 });
   const peer = FakePeer.ask(port, CHOSEN, ASKED);
   const gone = FakePeer.ask(port, CHOSEN, ASKED);
-  await eventually(() => links.counts()['lost'] === 2);
+  await soon(() => links.counts()['lost'] === 2);
   gone.outgoing.destroy();
-  await eventually(() => gone.isClosed);
+  await soon(() => gone.isClosed);
   expect([replica.got.length, peer.isClosed]).toEqual([0, false]);
   links.heal();
-  await eventually(() => peer.isClosed);
+  await soon(() => peer.isClosed);
 });
 
 it('loses an answer silently', async () => {
   const { links, replica, port } = await openSetting();
   links.setRules(2, 1, { cut: true });
   const peer = FakePeer.ask(port, CHOSEN, ASKED);
-  await eventually(() => links.counts()['lost'] === 1);
+  await soon(() => links.counts()['lost'] === 1);
   expect([replica.lines, peer.isClosed, peer.text]).toEqual([[ASKED], false, '']);
 });
 
@@ -79,8 +78,8 @@ it('sends a repeated request twice, and returns the first answer', async () => {
   const { links, replica, port } = await openSetting();
   links.setRules(1, 2, { duplication: 1 });
   const peer = FakePeer.ask(port, CHOSEN, ASKED);
-  await eventually(() => peer.isAnswerWhole && links.counts()['repeated'] === 1);
-  await eventually(() => replica.lines.length === 2);
+  await soon(() => peer.isAnswerWhole && links.counts()['repeated'] === 1);
+  await soon(() => replica.lines.length === 2);
   expect(peer.text).toBe(ANSWER);
 });
 
@@ -89,8 +88,8 @@ it('sends a late copy of a request after its peer has gone', async () => {
   links.setRules(1, 2, { duplication: 1, copies: { most: 1, lateMs: 300 } });
   const count = 10;
   const peers = Array.from({ length: count }, () => FakePeer.ask(port, CHOSEN, ASKED));
-  await eventually(() => peers.every((peer) => peer.isClosed && peer.isAnswerWhole));
-  await eventually(() => replica.lines.length === 2 * count);
+  await soon(() => peers.every((peer) => peer.isClosed && peer.isAnswerWhole));
+  await soon(() => replica.lines.length === 2 * count);
   expect(links.counts()['repeated']).toBe(count);
 });
 
@@ -99,7 +98,7 @@ it('delays the request and the answer, and sends them byte by byte', async () =>
   links.setRules(1, 2, { byteByByte: true, delayMs: [10, 20] });
   links.setRules(2, 1, { byteByByte: true, delayMs: [10, 20] });
   const peer = FakePeer.ask(port, CHOSEN, ASKED);
-  await eventually(() => peer.isAnswerWhole);
+  await soon(() => peer.isAnswerWhole);
   expect(links.counts()).toMatchObject({ passed: 2, delayed: 2 });
   expect(replica.lines).toEqual([ASKED]);
   expect(replica.gotOf(0).pieces.length).toBeGreaterThan(10);
@@ -111,7 +110,7 @@ it('damages the request and the answer', async () => {
   links.setRules(1, 2, { corruption: 1 });
   links.setRules(2, 1, { corruption: 1 });
   const peer = FakePeer.ask(port, CHOSEN, ASKED);
-  await eventually(() => peer.isAnswerWhole);
+  await soon(() => peer.isAnswerWhole);
   expect(links.counts()).toMatchObject({ passed: 2, damaged: 2 });
   expect(replica.lines).toHaveLength(1);
   expect(replica.lines).not.toEqual([ASKED]);
@@ -123,13 +122,13 @@ it('loses an answer while both directions are cut, and closes the connection aft
   const { links, replica, port } = await openSetting();
   replica.onRequest = () => {};
   const peer = FakePeer.ask(port, CHOSEN, ASKED);
-  await eventually(() => replica.lines.length === 1);
+  await soon(() => replica.lines.length === 1);
   links.setRules(1, 2, { cut: true });
   links.setRules(2, 1, { cut: true });
   replica.gotOf(0).response.end(ANSWER);
-  await eventually(() => links.counts()['lost'] === 1);
+  await soon(() => links.counts()['lost'] === 1);
   expect(peer.isClosed).toBe(false);
   links.setRules(1, 2, {});
-  await eventually(() => peer.isClosed);
+  await soon(() => peer.isClosed);
   expect(peer.answer).toBeUndefined();
 });

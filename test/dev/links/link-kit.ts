@@ -140,7 +140,7 @@ export class FakePeer {
 
   static async linked(port: number, from: number, to: number): Promise<FakePeer> {
     const peer = FakePeer.stream(port, from, to);
-    await eventually(() => peer.answer?.statusCode === 200, 'linked stream');
+    await soon(() => peer.answer?.statusCode === 200, 'linked stream');
     return peer;
   }
 
@@ -185,4 +185,10 @@ export async function openSetting(): Promise<Setting> {
   });
   closing.push(() => links.close());
   return { links, replica, port: links.portTo(2) };
+}
+
+const WAIT_MS = 20_000;
+
+export function soon(isSo: () => boolean, what = String(isSo)): Promise<void> {
+  return eventually(isSo, what, WAIT_MS);
 }

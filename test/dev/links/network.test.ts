@@ -10,7 +10,7 @@ import {
   openCluster,
   type Station,
 } from '../../transport/network-kit.ts';
-import { eventually } from '../../support/until.ts';
+import { soon } from './link-kit.ts';
 
 const HOST = '127.0.0.1';
 const QUICK = {
@@ -58,7 +58,7 @@ it('carries the messages and requests of replicas', async () => {
   const command = accept(1, Buffer.alloc(1_024, 7));
   one.network.send(2, command);
   two.network.send(1, heartbeat(5));
-  await eventually(() => two.messages.length === 1 && hears(one, 2, 5));
+  await soon(() => two.messages.length === 1 && hears(one, 2, 5));
   expect(two.messages).toEqual([command]);
   two.serveChosen = (_request, done) => done({ type: 'trimmed', floor: 7 });
   const answer = await new Promise((resolve) => {
@@ -74,17 +74,17 @@ it('keeps both streams open in a one-way cut, for longer than a stream may be si
   const before = cluster.stations.map(({ changes }) => changes.length);
   links.setRules(1, 2, { cut: true });
   const started = performance.now();
-  await eventually(() => {
+  await soon(() => {
     one.network.send(2, heartbeat(1));
     two.network.send(1, heartbeat(1));
     return performance.now() - started > 2 * SILENCE_MS;
   });
-  await eventually(() => hears(one, 2, 1));
+  await soon(() => hears(one, 2, 1));
   expect(two.messages).toEqual([]);
   expect(cluster.stations.map(({ changes }) => changes.length)).toEqual(before);
   links.heal();
   one.network.send(2, heartbeat(99));
-  await eventually(() => hears(two, 1, 99));
+  await soon(() => hears(two, 1, 99));
 });
 
 it('is noticed by both replicas when it is cut in both directions, and by both when it heals', async () => {
@@ -92,7 +92,7 @@ it('is noticed by both replicas when it is cut in both directions, and by both w
   const [one, two] = [cluster.station(1), cluster.station(2)];
   links.setRules(1, 2, { cut: true });
   links.setRules(2, 1, { cut: true });
-  await eventually(() => !one.network.isLinked(2) && !two.network.isLinked(1));
+  await soon(() => !one.network.isLinked(2) && !two.network.isLinked(1));
   expect(one.network.isLinked(3)).toBe(true);
   expect(two.network.isLinked(3)).toBe(true);
   links.heal();
@@ -107,7 +107,7 @@ it('lets the replica refuse each damaged message because of its MAC or its form'
   for (let n = 0; n < count; n += 1) one.network.send(2, heartbeat(n));
   const refused = (): number =>
     Object.values(two.network.refusals).reduce((sum, times) => sum + times, 0);
-  await eventually(() => refused() === count);
+  await soon(() => refused() === count);
   expect(two.messages).toEqual([]);
   expect(one.network.isLinked(2)).toBe(true);
 });
@@ -116,7 +116,7 @@ it('isolates a replica from all others, in both directions', async () => {
   const { cluster, links } = await linkedCluster();
   links.isolate(2);
   const [one, two, three] = [cluster.station(1), cluster.station(2), cluster.station(3)];
-  await eventually(() => !two.network.isLinked(1) && !two.network.isLinked(3));
-  await eventually(() => !one.network.isLinked(2) && !three.network.isLinked(2));
+  await soon(() => !two.network.isLinked(1) && !two.network.isLinked(3));
+  await soon(() => !one.network.isLinked(2) && !three.network.isLinked(2));
   expect([one.network.isLinked(3), three.network.isLinked(1)]).toEqual([true, true]);
 });
