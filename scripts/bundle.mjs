@@ -68,6 +68,7 @@ const STORIES = 'src/dev/stories';
 /** The source of a library in C. `fault` compiles it, to harm clocks and disks. */
 const SHIM = 'src/dev/shim';
 const DATABASE = path.join(ROOT, 'node_modules', 'classic-level');
+const XXHASH = path.join(ROOT, 'node_modules', 'xxhash-wasm');
 /** Node is not published for these systems. */
 const WITHOUT_NODE = /^android|-ia32$/;
 const NATIVE_PART = '\0native-part.cjs';
@@ -91,6 +92,7 @@ SOFTWARE.`;
 
 /** The folders of the packages whose code is bundled. */
 const packages = new Set([
+  XXHASH,
   DATABASE,
   path.join(DATABASE, 'deps', 'leveldb', 'leveldb-1.20'),
   path.join(DATABASE, 'deps', 'snappy', 'snappy'),
@@ -119,6 +121,16 @@ const onlyUndicisClient = {
     if (id !== '\0undici') return undefined;
     const file = path.join(ROOT, 'node_modules/undici/lib/dispatcher/client.js');
     return `export { default as Client } from ${JSON.stringify(file)};`;
+  },
+};
+
+/** The module that reads the WebAssembly of XXH64 from its package becomes one that contains it. */
+const inlineXxh64 = {
+  name: 'inline-xxh64',
+  load(id) {
+    if (inSource(id) !== 'storage/xxh64-code.ts') return undefined;
+    const code = readFileSync(path.join(XXHASH, 'workerd', 'xxhash.wasm'), 'base64');
+    return `export const xxh64Code = () => Buffer.from('${code}', 'base64');`;
   },
 };
 
@@ -185,6 +197,7 @@ async function bundleServer() {
     plugins: [
       notePackages,
       onlyUndicisClient,
+      inlineXxh64,
       nativePartIn("require('node:path').join(__dirname, '../native')"),
     ],
   });
@@ -207,7 +220,7 @@ async function bundleServer() {
   const thread = await rolldown({
     input: path.join(ROOT, 'src', `${BATCH_THREAD}.ts`),
     platform: 'node',
-    plugins: [nativePartIn("require('node:path').join(__dirname, '../../../native')")],
+    plugins: [inlineXxh64, nativePartIn("require('node:path').join(__dirname, '../../../native')")],
   });
   await thread.write({ ...output, entryFileNames: `${BATCH_THREAD}.js` });
   // Few processes load it.
@@ -232,6 +245,7 @@ async function bundlePrograms() {
     plugins: [
       notePackages,
       nativePartIn(`require('node:url').fileURLToPath(${moduleUrlOf('native')})`),
+      inlineXxh64,
       keepModuleUrls,
     ],
   });

@@ -26,6 +26,7 @@ import { mostConnectionsOf } from './config/connection-limit.ts';
 import { closePorts, exitInTime, killLater } from './process/forced-exit.ts';
 import { tuneV8 } from './process/v8-settings.ts';
 import { openServer, type Server, type ServerOptions } from './server.ts';
+import { loadXxh64 } from './storage/xxh64.ts';
 
 /** The longest time that an exit at once takes, even if the disk hangs. */
 const END_NOW_MS = 1800;
@@ -105,6 +106,12 @@ async function run(loaded: RunnableConfig, sources: ConfigSources): Promise<void
   const version = versionOfThis();
   const { client, peer } = config.listen;
   logger.info({ version, dataDir: config.dataDir, node: process.version }, 'starting');
+  try {
+    // Now, and not when the cluster level is raised: from then on, no older version could take over.
+    loadXxh64();
+  } catch (error) {
+    endNow(log, error, 'cannot start');
+  }
   if (secrets.secret === undefined)
     logger.warn('no secret is set: any process on this machine can pose as a peer');
   const mostConnections = mostConnectionsOf(config);

@@ -15,8 +15,9 @@ export function tuneV8(): void {
 }
 
 /**
- * undici's HTTP parser is the only WebAssembly here, and it has little to do. Optimizing it would
- * take 0.15 s of processor time and 25 MiB at each start. Set this before the first connection.
+ * undici's HTTP parser is WebAssembly, and it has little to do. Optimizing it would take 0.15 s of
+ * processor time and 25 MiB at each start. Set this before the first connection. The only other
+ * WebAssembly, storage/xxh64.ts, has itself optimized when it is loaded.
  */
 function leaveWebAssemblyUnoptimized(): void {
   setFlagsFromString('--no-wasm-tier-up');
