@@ -1,0 +1,225 @@
+/**
+ * All keys of the state in their order, each with its entry: a B+tree whose pages are outside V8's
+ * heap, where the garbage collector does not have to look at them.
+ *
+ * In every range, `start` is inclusive and `end` exclusive. Without `end`, the range includes the
+ * system keys.
+ */
+import { keyAfter } from '../../../kv/key-range.ts';
+import type { Key } from '../../../kv/key.ts';
+import type { IndexEntry } from './index-entry.ts';
+import { PageTree } from './page-tree.ts';
+import type { Page } from './page.ts';
+import { Probe, untagged } from './probe.ts';
+
+/** Returns `false` to stop. It may read the index, but must not change it. */
+export type Visit = (key: Key, entry: IndexEntry) => boolean;
+
+export interface ExportedPage {
+  readonly bytes: Uint8Array;
+  readonly last: Key;
+}
+
+/** A leaf is full before this. It bounds the children that a count adds up in each page. */
+const PAGE_ENTRIES = 256;
+
+/** Which entries a scan visits. */
+interface Filter {
+  /** `false` if no entry in or below the page is wanted. */
+  mayHave(page: Page): boolean;
+  wants(leaf: Page, index: number): boolean;
+}
+
+/** A bound that is `undefined` lies outside the page. */
+interface Bounds {
+  readonly start: Probe | undefined;
+  readonly end: Probe | undefined;
+}
+
+/** Gets the cells from `first` to before `end`, at least one. Returns `false` to stop. */
+type VisitLeaf = (leaf: Page, first: number, end: number) => boolean;
+
+const UNBOUNDED: Bounds = { start: undefined, end: undefined };
+
+const DELETED: Filter = {
+  mayHave: (page) => page.deleted > 0,
+  wants: (leaf, index) => leaf.isDeleted(index),
+};
+
+export class KeyIndex {
+  readonly #tree: PageTree;
+  /** The last lookup, since a put gets its key and then sets it. `#found` is as from `search`. */
+  readonly #probe = new Probe();
+  #sought: Key | undefined;
+  #leaf: Page | undefined;
+  #found = ~0;
+
+  /** `pageEntries`: the most keys in a page, at least 2. With few, few keys make a deep tree. */
+  constructor(options: { readonly pageEntries?: number } = {}) {
+    this.#tree = new PageTree(options.pageEntries ?? PAGE_ENTRIES);
+  }
+
+  /** Number of entries, with tombstones. */
+  get size(): number {
+    return this.live + (this.#tree.root?.deleted ?? 0);
+  }
+
+  get live(): number {
+    return this.#tree.root?.live ?? 0;
+  }
+
+  /** Of the pages in use. */
+  get bytes(): number {
+    return this.#tree.pool.usedBytes;
+  }
+
+  /** With the free pages, which are kept for later keys. */
+  get allocatedBytes(): number {
+    return this.#tree.pool.allocatedBytes;
+  }
+
+  get(key: Key): IndexEntry | undefined {
+    this.#seek(key);
+    return this.#found < 0 ? undefined : this.#leaf?.entry(this.#found);
+  }
+
+  set(key: Key, entry: IndexEntry): void {
+    this.#seek(key);
+    this.#probe.setEntry(entry);
+    this.#sought = undefined;
+    const tree = this.#tree;
+    const leaf = this.#leaf ?? tree.plant();
+    const found = this.#found;
+    const deleted = entry.isDeleted ? 1 : 0;
+    if (found < 0) {
+      tree.account(leaf, 1 - deleted, deleted, entry.revision);
+      tree.insert(leaf, ~found, this.#probe);
+    } else {
+      const change = deleted - (leaf.isDeleted(found) ? 1 : 0);
+      tree.account(leaf, 0 - change, change, entry.revision);
+      tree.replace(leaf, found, this.#probe);
+    }
+  }
+
+  /** Forgets the key. It leaves no tombstone. */
+  delete(key: Key): void {
+    this.#seek(key);
+    const leaf = this.#leaf;
+    if (leaf === undefined || this.#found < 0) return;
+    this.#sought = undefined;
+    const deleted = leaf.isDeleted(this.#found) ? 1 : 0;
+    this.#tree.account(leaf, deleted - 1, 0 - deleted, 0);
+    this.#tree.remove(leaf, this.#found);
+  }
+
+  /** Number of live entries in the range. It takes no longer for many than for few. */
+  count(start: Key, end: Key | undefined): number {
+    const upToEnd = end === undefined ? this.live : this.#liveBelow(end);
+    return Math.max(0, upToEnd - this.#liveBelow(start));
+  }
+
+  /** Visits the live entries, and the tombstones of deletes after `revision`. */
+  scan(start: Key, end: Key | undefined, revision: number, visit: Visit): void {
+    const filter: Filter = {
+      mayHave: (page) => page.live > 0 || page.highestRevision > revision,
+      wants: (leaf, index) => !leaf.isDeleted(index) || leaf.revision(index) > revision,
+    };
+    this.#scan(boundsOf(start, end), filter, visit);
+  }
+
+  /** Visits the entries that were written or deleted after `revision`. */
+  scanChanged(start: Key, end: Key | undefined, revision: number, visit: Visit): void {
+    const filter: Filter = {
+      mayHave: (page) => page.highestRevision > revision,
+      wants: (leaf, index) => leaf.revision(index) > revision,
+    };
+    this.#scan(boundsOf(start, end), filter, visit);
+  }
+
+  /** Visits the tombstones. */
+  scanDeleted(start: Key, visit: Visit): void {
+    this.#scan(boundsOf(start, undefined), DELETED, visit);
+  }
+
+  /**
+   * A copy of the next entries above `after`, at most a page of them. `undefined` if there are
+   * none. The index may change between two calls.
+   */
+  exportPage(after: Key | undefined): ExportedPage | undefined {
+    const { root } = this.#tree;
+    if (root === undefined) return undefined;
+    let exported: ExportedPage | undefined;
+    const bounds = after === undefined ? UNBOUNDED : boundsOf(keyAfter(after), undefined);
+    walk(root, bounds, undefined, (leaf, first, end) => {
+      exported = { bytes: leaf.export(first), last: leaf.key(end - 1) };
+      return false;
+    });
+    return exported;
+  }
+
+  /** Loads exported pages, in their order, into a new index. The caller has checked the bytes. */
+  appendPage(bytes: Uint8Array): void {
+    this.#sought = undefined;
+    this.#tree.append(bytes);
+  }
+
+  #seek(key: Key): void {
+    if (key === this.#sought) return;
+    this.#sought = key;
+    this.#leaf = this.#tree.leafOf(this.#probe.setKey(key));
+    this.#found = this.#leaf?.search(this.#probe) ?? ~0;
+  }
+
+  #liveBelow(key: Key): number {
+    let page = this.#tree.root;
+    if (page === undefined) return 0;
+    this.#sought = undefined;
+    const probe = this.#probe.setKey(key);
+    let live = 0;
+    while (page.children !== undefined) {
+      const position = page.position(probe);
+      for (let i = 0; i < position; i += 1) live += page.child(i).live;
+      page = page.child(position);
+    }
+    const position = page.position(probe);
+    if (page.deleted === 0) return live + position;
+    for (let i = 0; i < position; i += 1) if (!page.isDeleted(i)) live += 1;
+    return live;
+  }
+
+  #scan(bounds: Bounds, filter: Filter, visit: Visit): void {
+    const { root } = this.#tree;
+    if (root === undefined) return;
+    walk(root, bounds, filter, (leaf, first, end) => {
+      const prefix = leaf.prefix();
+      const head = prefix === '' ? undefined : untagged(prefix);
+      for (let i = first; i < end; i += 1) {
+        if (!filter.wants(leaf, i)) continue;
+        const key = head === undefined ? leaf.key(i) : head + leaf.suffix(i);
+        if (!visit(key, leaf.entry(i))) return false;
+      }
+      return true;
+    });
+  }
+}
+
+function boundsOf(start: Key, end: Key | undefined): Bounds {
+  return {
+    start: new Probe().setKey(start),
+    end: end === undefined ? undefined : new Probe().setKey(end),
+  };
+}
+
+/** Visits the leaves within the bounds, in their order. Returns `false` if it was stopped. */
+function walk(page: Page, bounds: Bounds, filter: Filter | undefined, visit: VisitLeaf): boolean {
+  if (filter?.mayHave(page) === false) return true;
+  const first = bounds.start === undefined ? 0 : page.position(bounds.start);
+  const last = bounds.end === undefined ? page.count : page.position(bounds.end);
+  if (page.children === undefined) return first >= last || visit(page, first, last);
+  for (let i = first; i <= last; i += 1) {
+    const start = i === first ? bounds.start : undefined;
+    const end = i === last ? bounds.end : undefined;
+    if (!walk(page.child(i), { start, end }, filter, visit)) return false;
+  }
+  return true;
+}

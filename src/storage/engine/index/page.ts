@@ -1,0 +1,312 @@
+/**
+ * One page of the B+tree: sorted cells without gaps between them.
+ *
+ *   prefix  cell 0  cell 1 ...  (free)  ... offset 2  offset 1  offset 0
+ *   a cell: length of the suffix (1 or 2 bytes)  suffix of the key  entry
+ *
+ * Offset i is where cell i begins, and a last one is where the cells end. The cells of a leaf have
+ * entries. Those of an inner page are only keys: key i is above all keys of child i, and not above
+ * any of child i + 1. Only this small object, one for about 100 keys, is on V8's heap.
+ */
+import type { Key } from '../../../kv/key.ts';
+import { assert } from '../../../paxos/assert.ts';
+import {
+  type Cell,
+  lengthBytes,
+  LONG_SUFFIX,
+  OFFSET_BYTES,
+  PAGE_BYTES,
+  prefixOf,
+} from './cells.ts';
+import type { EntryCodec } from './entry-codec.ts';
+import type { IndexEntry } from './index-entry.ts';
+import { type Probe, SHORT_BYTES, untagged } from './probe.ts';
+
+/** The memory of many pages. */
+export interface Slab {
+  readonly bytes: Buffer;
+  readonly view: DataView;
+  readonly codec: EntryCodec;
+}
+
+const COUNT_BYTES = 2;
+
+export class Page {
+  parent: Page | undefined = undefined;
+  /** `undefined` in a leaf. */
+  children: Page[] | undefined = undefined;
+  /** Number of cells. */
+  count = 0;
+  /** Entries in and below this page that are not tombstones, and those that are. */
+  live = 0;
+  deleted = 0;
+  /** No entry in or below this page has a higher revision. */
+  highestRevision = 0;
+  /** Where the next cell goes if keys arrive in ascending order. */
+  nextInRun = 0;
+  readonly #slab: Slab;
+  readonly #base: number;
+
+  constructor(slab: Slab, base: number) {
+    this.#slab = slab;
+    this.#base = base;
+  }
+
+  get usedBytes(): number {
+    return this.#offset(this.count) + (this.count + 1) * OFFSET_BYTES;
+  }
+
+  /** The index of the cell with the probe's key. If there is none, `~index` of where it belongs. */
+  search(probe: Probe): number {
+    const outside = this.#comparePrefix(probe);
+    if (outside !== 0) return outside < 0 ? ~0 : ~this.count;
+    const { bytes } = this.#slab;
+    const sought = probe.bytes;
+    const from = this.#offset(0);
+    const soughtLength = probe.keyEnd - from;
+    let low = 0;
+    let high = this.count;
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      const cell = this.#base + this.#offset(middle);
+      const length = this.#suffixLength(cell);
+      const at = cell + lengthBytes(length);
+      const most = Math.min(length, soughtLength);
+      let i = 0;
+      while (i < most && sought[from + i] === bytes[at + i]) i += 1;
+      const order =
+        i < most ? (sought[from + i] ?? 0) - (bytes[at + i] ?? 0) : soughtLength - length;
+      if (order === 0) return middle;
+      if (order < 0) high = middle;
+      else low = middle + 1;
+    }
+    return ~low;
+  }
+
+  /** The index of the first cell that is not below the probe, or of the child that covers it. */
+  position(probe: Probe): number {
+    const found = this.search(probe);
+    if (found < 0) return ~found;
+    return this.children === undefined ? found : found + 1;
+  }
+
+  child(index: number): Page {
+    const child = this.children?.[index];
+    assert(child !== undefined, 'a page of the index lacks a child');
+    return child;
+  }
+
+  /** Tagged, like the result of `taggedKey`. */
+  prefix(): string {
+    return this.#slab.bytes.toString('latin1', this.#base, this.#base + this.#offset(0));
+  }
+
+  suffix(index: number): string {
+    const cell = this.#base + this.#offset(index);
+    const length = this.#suffixLength(cell);
+    const at = cell + lengthBytes(length);
+    return this.#slab.bytes.toString('latin1', at, at + length);
+  }
+
+  taggedKey(index: number): string {
+    return this.prefix() + this.suffix(index);
+  }
+
+  key(index: number): Key {
+    return untagged(this.taggedKey(index));
+  }
+
+  entry(index: number): IndexEntry {
+    return this.#slab.codec.read(this.#entryAt(index));
+  }
+
+  isDeleted(index: number): boolean {
+    return this.#slab.codec.isDeleted(this.#entryAt(index));
+  }
+
+  revision(index: number): number {
+    return this.#slab.codec.revision(this.#entryAt(index));
+  }
+
+  /** Adds the probe as a cell. `false` if there is no room, or if its key lacks the prefix. */
+  insert(index: number, probe: Probe): boolean {
+    const isAtEdge = index === 0 || index === this.count;
+    if (isAtEdge && this.#comparePrefix(probe) !== 0) return false;
+    const from = this.#offset(0);
+    const suffixLength = probe.keyEnd - from;
+    const length = lengthBytes(suffixLength) + probe.end - from;
+    if (this.usedBytes + length + OFFSET_BYTES > PAGE_BYTES) return false;
+    this.#moveCells(index, length);
+    for (let i = this.count; i >= index; i -= 1) this.#setOffset(i + 1, this.#offset(i) + length);
+    this.count += 1;
+    this.#copy(probe, from, this.#writeLength(this.#base + this.#offset(index), suffixLength));
+    return true;
+  }
+
+  /** Gives a cell the probe's entry. `false` if there is no room. */
+  replace(index: number, probe: Probe): boolean {
+    const at = this.#entryAt(index);
+    const growth = probe.end - probe.keyEnd - (this.#base + this.#offset(index + 1) - at);
+    if (growth !== 0) {
+      if (this.usedBytes + growth > PAGE_BYTES) return false;
+      this.#moveCells(index + 1, growth);
+      for (let i = index + 1; i <= this.count; i += 1) this.#setOffset(i, this.#offset(i) + growth);
+    }
+    this.#copy(probe, probe.keyEnd, at);
+    return true;
+  }
+
+  remove(index: number): void {
+    const length = this.#offset(index + 1) - this.#offset(index);
+    this.#moveCells(index + 1, -length);
+    for (let i = index + 1; i < this.count; i += 1) {
+      this.#setOffset(i, this.#offset(i + 1) - length);
+    }
+    this.count -= 1;
+  }
+
+  cells(): Cell[] {
+    const base = this.#base;
+    const text = this.#slab.bytes.toString('latin1', base, base + this.#offset(this.count));
+    const prefix = text.slice(0, this.#offset(0));
+    const cells: Cell[] = [];
+    for (let i = 0; i < this.count; i += 1) {
+      const entryAt = this.#entryAt(i) - base;
+      const suffixAt = entryAt - this.#suffixLength(base + this.#offset(i));
+      const key = prefix + text.slice(suffixAt, entryAt);
+      cells.push({ key, entry: text.slice(entryAt, this.#offset(i + 1)) });
+    }
+    return cells;
+  }
+
+  /** Replaces all cells. The new ones must fit. */
+  fill(cells: readonly Cell[]): void {
+    const prefix = prefixOf(cells);
+    let at = this.#writeText(this.#base, prefix, 0);
+    this.count = 0;
+    for (const { entry, key } of cells) {
+      this.#setOffset(this.count, at - this.#base);
+      this.count += 1;
+      at = this.#writeLength(at, key.length - prefix.length);
+      at = this.#writeText(this.#writeText(at, key, prefix.length), entry, 0);
+    }
+    this.#setOffset(this.count, at - this.#base);
+    assert(this.usedBytes <= PAGE_BYTES, 'a page of the index overflows');
+  }
+
+  /** Works out the counts and the highest revision from the entries or the children. */
+  summarize(): void {
+    this.live = 0;
+    this.deleted = 0;
+    this.highestRevision = 0;
+    if (this.children !== undefined) {
+      for (const child of this.children) this.add(child.live, child.deleted, child.highestRevision);
+      return;
+    }
+    const { codec } = this.#slab;
+    for (let i = 0; i < this.count; i += 1) {
+      const at = this.#entryAt(i);
+      const deleted = codec.isDeleted(at) ? 1 : 0;
+      this.add(1 - deleted, deleted, codec.revision(at));
+    }
+  }
+
+  add(live: number, deleted: number, revision: number): void {
+    this.live += live;
+    this.deleted += deleted;
+    if (revision > this.highestRevision) this.highestRevision = revision;
+  }
+
+  /** A copy of the cells from `first` on: their number (2 bytes), then a page without free bytes. */
+  export(first: number): Uint8Array {
+    const { bytes } = this.#slab;
+    const base = this.#base;
+    const count = this.count - first;
+    const prefixLength = this.#offset(0);
+    const skipped = this.#offset(first) - prefixLength;
+    const copy = Buffer.allocUnsafe(COUNT_BYTES + this.usedBytes - skipped - first * OFFSET_BYTES);
+    const view = new DataView(copy.buffer, copy.byteOffset, copy.length);
+    view.setUint16(0, count, true);
+    bytes.copy(copy, COUNT_BYTES, base, base + prefixLength);
+    const cellsEnd = base + this.#offset(this.count);
+    bytes.copy(copy, COUNT_BYTES + prefixLength, base + this.#offset(first), cellsEnd);
+    for (let i = 0; i <= count; i += 1) {
+      view.setUint16(copy.length - (i + 1) * OFFSET_BYTES, this.#offset(first + i) - skipped, true);
+    }
+    return copy;
+  }
+
+  /** Takes the cells that `export` gave. */
+  load(copy: Uint8Array): void {
+    const count = (copy[0] ?? 0) | ((copy[1] ?? 0) << 8);
+    const offsetsBytes = (count + 1) * OFFSET_BYTES;
+    const cellsEnd = copy.length - offsetsBytes;
+    const isPage = count > 0 && cellsEnd > COUNT_BYTES && copy.length <= COUNT_BYTES + PAGE_BYTES;
+    assert(isPage, 'these bytes are not a page of the index');
+    this.#slab.bytes.set(copy.subarray(COUNT_BYTES, cellsEnd), this.#base);
+    this.#slab.bytes.set(copy.subarray(cellsEnd), this.#base + PAGE_BYTES - offsetsBytes);
+    this.count = count;
+    assert(COUNT_BYTES + this.usedBytes === copy.length, 'a page of the index has a wrong length');
+  }
+
+  /** 0 if the probe's key begins with the prefix. Otherwise negative if it is below all cells. */
+  #comparePrefix(probe: Probe): number {
+    const { bytes } = this.#slab;
+    const sought = probe.bytes;
+    const base = this.#base;
+    const length = this.#offset(0);
+    const most = Math.min(length, probe.keyEnd);
+    let i = 0;
+    while (i < most && sought[i] === bytes[base + i]) i += 1;
+    return i < most ? (sought[i] ?? 0) - (bytes[base + i] ?? 0) : most - length;
+  }
+
+  #offset(index: number): number {
+    return this.#slab.view.getUint16(this.#base + PAGE_BYTES - (index + 1) * OFFSET_BYTES, true);
+  }
+
+  #setOffset(index: number, offset: number): void {
+    this.#slab.view.setUint16(this.#base + PAGE_BYTES - (index + 1) * OFFSET_BYTES, offset, true);
+  }
+
+  #suffixLength(cell: number): number {
+    const { view } = this.#slab;
+    const first = view.getUint8(cell);
+    return first < LONG_SUFFIX ? first : ((first - LONG_SUFFIX) << 8) | view.getUint8(cell + 1);
+  }
+
+  #entryAt(index: number): number {
+    const cell = this.#base + this.#offset(index);
+    const length = this.#suffixLength(cell);
+    return cell + lengthBytes(length) + length;
+  }
+
+  /** Moves the bytes of the cells from `index` on. Their offsets are left to the caller. */
+  #moveCells(index: number, by: number): void {
+    if (index === this.count) return;
+    const from = this.#base + this.#offset(index);
+    this.#slab.bytes.copyWithin(from + by, from, this.#base + this.#offset(this.count));
+  }
+
+  #writeLength(at: number, length: number): number {
+    if (length < LONG_SUFFIX) this.#slab.view.setUint8(at, length);
+    else this.#slab.view.setUint16(at, (LONG_SUFFIX << 8) | length);
+    return at + lengthBytes(length);
+  }
+
+  #writeText(at: number, text: string, from: number): number {
+    const { bytes } = this.#slab;
+    const length = text.length - from;
+    if (length > SHORT_BYTES) bytes.write(text.slice(from), at, length, 'latin1');
+    else for (let i = 0; i < length; i += 1) bytes[at + i] = text.charCodeAt(from + i);
+    return at + length;
+  }
+
+  #copy(probe: Probe, from: number, to: number): void {
+    const { bytes } = this.#slab;
+    const source = probe.bytes;
+    const length = probe.end - from;
+    if (length > 2 * SHORT_BYTES) source.copy(bytes, to, from, probe.end);
+    else for (let i = 0; i < length; i += 1) bytes[to + i] = source[from + i] ?? 0;
+  }
+}

@@ -1,0 +1,66 @@
+/**
+ * Pages hold tagged keys: a byte that is 0 for a client's key and 1 for a system key, and then the
+ * key's bytes. Their byte order is the order of the keys. The tag costs nothing, since it is part
+ * of a page's common prefix.
+ */
+import { type Key, MAX_KEY_BYTES } from '../../../kv/key.ts';
+import { assert } from '../../../paxos/assert.ts';
+import type { Cell } from './cells.ts';
+import { EntryCodec, MAX_ENTRY_BYTES } from './entry-codec.ts';
+import type { IndexEntry } from './index-entry.ts';
+
+/** A system key may hold a client's key, a letter and a few numbers. */
+export const MAX_TAGGED_BYTES = MAX_KEY_BYTES + 64;
+
+const MAX_BYTE = 0xff;
+/** Up to this length, a loop is faster than a call into Node. */
+export const SHORT_BYTES = 40;
+
+/** The key, or the start of a key, that a tagged one stands for. */
+export function untagged(tagged: string): Key {
+  const tag = tagged.charCodeAt(0);
+  return tag === 0 ? tagged.slice(1) : String.fromCharCode(MAX_BYTE + tag) + tagged.slice(1);
+}
+
+/** A tagged key to search for, and after it the entry to store under it. It is used many times. */
+export class Probe {
+  readonly bytes = Buffer.allocUnsafe(MAX_TAGGED_BYTES + 1 + MAX_ENTRY_BYTES);
+  keyEnd = 0;
+  end = 0;
+  readonly #codec = new EntryCodec(
+    new DataView(this.bytes.buffer, this.bytes.byteOffset, this.bytes.length),
+  );
+
+  /** A bound may have any length. Cut to one byte more than any key has, it sorts the same. */
+  setKey(key: Key): this {
+    const { bytes } = this;
+    const tag = key.length === 0 ? 0 : Math.max(0, key.charCodeAt(0) - MAX_BYTE);
+    const from = tag === 0 ? 1 : 0;
+    const length = Math.min(key.length, MAX_TAGGED_BYTES + 1 - from);
+    if (length > SHORT_BYTES) bytes.write(key, from, length, 'latin1');
+    else for (let i = 0; i < length; i += 1) bytes[from + i] = key.charCodeAt(i);
+    bytes[0] = Math.min(tag, MAX_BYTE);
+    this.keyEnd = from + length;
+    this.end = this.keyEnd;
+    return this;
+  }
+
+  setTagged(tagged: string): this {
+    this.keyEnd = this.bytes.write(tagged, 'latin1');
+    this.end = this.keyEnd;
+    return this;
+  }
+
+  setEntry(entry: IndexEntry): void {
+    assert(this.keyEnd <= MAX_TAGGED_BYTES, 'a key is too long for the index');
+    this.end = this.#codec.write(this.keyEnd, entry);
+  }
+
+  toCell(): Cell {
+    const { bytes, end, keyEnd } = this;
+    return {
+      key: bytes.toString('latin1', 0, keyEnd),
+      entry: bytes.toString('latin1', keyEnd, end),
+    };
+  }
+}
