@@ -13,6 +13,7 @@ import type {
   WriteDone,
   WriteOptions,
 } from '../../src/storage/database/database.ts';
+import type { Files } from '../../src/storage/database/files.ts';
 import {
   type LevelDatabase,
   openLevelDatabase,
@@ -43,6 +44,19 @@ export class UnsyncedDatabase implements Database {
 
   constructor(database: Database) {
     this.#database = database;
+  }
+
+  get files(): Files {
+    const { files } = this.#database;
+    return {
+      list: (done) => files.list(done),
+      write: (name, position, parts, done) => files.write(name, position, parts, done),
+      sync: (_name, done) => this.defer(() => done(undefined)),
+      read: (ranges, done) => files.read(ranges, done),
+      readNow: (range) => files.readNow(range),
+      truncate: (name, length, done) => files.truncate(name, length, done),
+      remove: (name, done) => files.remove(name, done),
+    };
   }
 
   write(writes: Iterable<DatabaseWrite>, _options: WriteOptions, done: WriteDone): void {
@@ -90,7 +104,10 @@ export class MemoryDisk implements Disk {
   }
 
   loseAndOpen(random: Random): Promise<Database> {
-    this.#database.crash({ survives: () => random() >= 0.5 });
+    this.#database.crash({
+      survives: () => random() >= 0.5,
+      choose: (below) => Math.floor(random() * below),
+    });
     return this.open();
   }
 
@@ -149,6 +166,10 @@ class RecordingDatabase implements Database {
   constructor(database: Database, record: () => void) {
     this.#database = database;
     this.#record = record;
+  }
+
+  get files(): Files {
+    return this.#database.files;
   }
 
   write(writes: Iterable<DatabaseWrite>, options: WriteOptions, done: WriteDone): void {

@@ -9,6 +9,7 @@
  *
  * Neither side changes a key or value after passing it to the other.
  */
+import type { Files } from './files.ts';
 
 /** Deletes the key if there is no value. */
 export interface DatabaseWrite {
@@ -72,6 +73,8 @@ export interface Database {
    * the database was opened, and no checksum was wrong.
    */
   readonly isIntact?: boolean;
+  /** Plain files that are moved, copied and deleted with the database. */
+  readonly files: Files;
   /**
    * Applies all of the writes or none. If two of them have the same key, the later one wins. A
    * large batch takes several turns of the event loop, so its source must not change before `done`.

@@ -34,6 +34,8 @@ import {
 import { lockDatabase, isLockedError, LOCK } from './closed-database.ts';
 import { bytesAfter } from './scans.ts';
 import { checkTables } from './damage-check/damaged-tables.ts';
+import { DiskFiles } from './disk-files.ts';
+import { FILES_FOLDER } from './files.ts';
 import { asWriteError, StorageError } from './storage-error.ts';
 import { ThreadedBatch } from './threaded-batch.ts';
 
@@ -171,12 +173,14 @@ export class LevelDatabase implements Database {
   readonly #damageOf: DamageOf | undefined;
   readonly #batchThread: URL | undefined;
   readonly isIntact: boolean;
+  readonly files: DiskFiles;
 
   constructor(level: ByteLevel, { batchThread, damageOf }: LevelOptions = {}, isIntact = false) {
     this.#batchThread = batchThread;
     this.#level = level;
     this.#damageOf = damageOf;
     this.isIntact = isIntact;
+    this.files = new DiskFiles(join(level.location, FILES_FOLDER), (one) => this.#own(one));
   }
 
   write(writes: Iterable<DatabaseWrite>, options: WriteOptions, done: WriteDone): void {
@@ -224,6 +228,7 @@ export class LevelDatabase implements Database {
 
   async close(): Promise<void> {
     while (this.#underWay.size > 0) await Promise.allSettled(this.#underWay);
+    this.files.close();
     await this.#level.close();
   }
 

@@ -22,10 +22,8 @@ import {
   type WriteOptions,
 } from './database.ts';
 import { asBuffer } from './bytes.ts';
+import { type FileContents, type FilesCrash, MemoryFiles, type Operation } from './memory-files.ts';
 import { SortedByteMap } from './sorted-byte-map.ts';
-
-/** Deleting a range counts as a write. */
-export type Operation = 'write' | 'get' | 'scan';
 
 export interface MemoryDatabaseOptions {
   /** Runs a completion later, never during the call. By default in a microtask. */
@@ -34,7 +32,7 @@ export interface MemoryDatabaseOptions {
   readonly fail?: (operation: Operation) => Error | undefined;
 }
 
-export interface CrashOptions {
+export interface CrashOptions extends FilesCrash {
   /**
    * Called for each write that a crash may lose, in the order of the calls: a write that was not
    * synced, that failed or came after a failed one, or that was in progress. By default none
@@ -60,6 +58,7 @@ const MAX_UNSYNCED = 64;
 const NO_VALUE = new Uint8Array();
 
 export class MemoryDatabase implements Database {
+  readonly files: MemoryFiles;
   readonly #schedule: (complete: () => void) => void;
   readonly #fail: (operation: Operation) => Error | undefined;
   /** What reads see. */
@@ -75,6 +74,7 @@ export class MemoryDatabase implements Database {
   constructor(options: MemoryDatabaseOptions = {}) {
     this.#schedule = options.schedule ?? queueMicrotask;
     this.#fail = options.fail ?? (() => undefined);
+    this.files = new MemoryFiles({ complete: (run) => this.#complete(run), fail: this.#fail });
   }
 
   /** LevelDB would notice a flipped bit by the checksum of its table. */
@@ -176,6 +176,7 @@ export class MemoryDatabase implements Database {
   crash(options: CrashOptions = {}): void {
     const survives = options.survives ?? (() => false);
     this.#life += 1;
+    this.files.crash(options);
     let hasFailed = false;
     for (const entry of this.#journal) {
       hasFailed ||= entry.state === 'failed';
@@ -209,8 +210,12 @@ export class MemoryDatabase implements Database {
     return this.#durable.copy();
   }
 
-  /** Replaces the whole content with an older copy, or with nothing. Call it after a crash. */
-  replace(copy = new SortedByteMap()): void {
+  /**
+   * Replaces the whole content with an older copy, or with nothing. Call it after a crash. The
+   * files are those of `files.durableCopy`.
+   */
+  replace(copy = new SortedByteMap(), files?: FileContents): void {
+    this.files.replace(files);
     this.#life += 1;
     this.#journal = [];
     this.#durable = copy.copy();
@@ -218,6 +223,7 @@ export class MemoryDatabase implements Database {
   }
 
   close(): Promise<void> {
+    this.files.close();
     return Promise.resolve();
   }
 

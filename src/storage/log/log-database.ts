@@ -12,6 +12,7 @@ import type {
   ScanDone,
   WriteDone,
 } from '../database/database.ts';
+import type { Files } from '../database/files.ts';
 import { openLevelDatabase, staggeredBufferBytes } from '../database/level-database.ts';
 import { tidyStates } from '../state/state-directories.ts';
 import {
@@ -60,6 +61,15 @@ async function open(root: string): Promise<Database> {
 /** Stands in for a database that could not be opened. Every operation fails with the reason. */
 class UnreadableDatabase implements Database {
   readonly #error: StorageError;
+  readonly files: Files = {
+    list: (done) => this.defer(() => done(this.#error, new Map())),
+    write: (_name, _position, _parts, done) => this.defer(() => done(this.#error)),
+    sync: (_name, done) => this.defer(() => done(this.#error)),
+    read: (_ranges, done) => this.defer(() => done(this.#error, [])),
+    readNow: () => this.get(),
+    truncate: (_name, _length, done) => this.defer(() => done(this.#error)),
+    remove: (_name, done) => this.defer(() => done(this.#error)),
+  };
 
   constructor(error: StorageError) {
     this.#error = error;

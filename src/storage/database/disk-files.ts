@@ -1,0 +1,254 @@
+/** The files of a database on a real disk. */
+import { fdatasync, ftruncate, read, readSync, writev } from 'node:fs';
+import { mkdir, open, readdir, stat, unlink } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { messageOf } from '../../config/unknown-values.ts';
+import type { FileDone, FileRange, Files, ListDone, ReadDone } from './files.ts';
+import { type OpenFile, OpenFiles } from './open-files.ts';
+import { distribute, spansOf } from './read-spans.ts';
+import { DiskFullError, StorageError } from './storage-error.ts';
+
+/** libuv has four threads. One is left for the acceptor's log, and one for a flush of the state. */
+const MAX_READING_THREADS = 2;
+const OWNER_ONLY = 0o700;
+const NO_BYTES = Buffer.alloc(0);
+/** Node has no name for EDQUOT before version 22. */
+const FULL_DISK_CODES: ReadonlySet<unknown> = new Set([
+  'ENOSPC',
+  'EDQUOT',
+  'Unknown system error -122',
+]);
+
+const readAt = promisify(read);
+const writeAt = promisify(writev);
+const syncData = promisify(fdatasync);
+const setLength = promisify(ftruncate);
+
+export class DiskFiles implements Files {
+  readonly #folder: string;
+  readonly #own: (operation: Promise<void>) => void;
+  readonly #open: OpenFiles;
+  readonly #waitingReaders: (() => void)[] = [];
+  #readers = 0;
+  #hasFolder = false;
+  #isFolderDurable = false;
+  #failedSync: { readonly cause: unknown } | undefined;
+
+  /** `own` gets every operation, so that its caller can wait for them all before `close`. */
+  constructor(folder: string, own: (operation: Promise<void>) => void) {
+    this.#folder = folder;
+    this.#own = own;
+    this.#open = new OpenFiles(folder, own);
+  }
+
+  list(done: ListDone): void {
+    this.#finish(this.#list(), 'list the files', (error, sizes) => done(error, sizes ?? new Map()));
+  }
+
+  write(name: string, position: number, parts: readonly Uint8Array[], done: FileDone): void {
+    this.#finish(this.#write(name, position, parts), `write ${name}`, done);
+  }
+
+  sync(name: string, done: FileDone): void {
+    const synced = this.#open.use(name, false, (file) => this.#sync(file));
+    this.#finish(synced, `sync ${name}`, done);
+  }
+
+  read(ranges: readonly FileRange[], done: ReadDone): void {
+    this.#finish(this.#read(ranges), 'read a file', (error, parts) => done(error, parts ?? []));
+  }
+
+  readNow(range: FileRange): Buffer {
+    try {
+      return this.#open.useNow(range.name, ({ descriptor }) => readRangeNow(descriptor, range));
+    } catch (error) {
+      if (codeOf(error) === 'ENOENT') return NO_BYTES;
+      throw this.#errorOf(`read ${range.name}`, error);
+    }
+  }
+
+  truncate(name: string, length: number, done: FileDone): void {
+    const truncated = this.#open.use(name, false, async (file) => {
+      await setLength(file.descriptor, length);
+      await this.#sync(file);
+    });
+    this.#finish(truncated, `truncate ${name}`, done);
+  }
+
+  remove(name: string, done: FileDone): void {
+    this.#finish(this.#remove(name), `remove ${name}`, done);
+  }
+
+  /** No operation may be in progress. */
+  close(): void {
+    this.#open.closeAll();
+  }
+
+  async #list(): Promise<ReadonlyMap<string, number>> {
+    const sizes = new Map<string, number>();
+    for (const name of ((await unlessMissing(readdir(this.#folder))) ?? []).toSorted()) {
+      const status = await unlessMissing(stat(join(this.#folder, name)));
+      if (status !== undefined) sizes.set(name, status.size);
+    }
+    return sizes;
+  }
+
+  async #write(name: string, position: number, parts: readonly Uint8Array[]): Promise<void> {
+    if (!this.#hasFolder) await mkdir(this.#folder, { recursive: true, mode: OWNER_ONLY });
+    this.#hasFolder = true;
+    await this.#open.use(name, true, async (file) => {
+      // A disk that is nearly full takes a part of a write, and reports the error at the next one.
+      for (let at = position, left = partsAfter(parts, 0); left.length > 0;) {
+        const { bytesWritten } = await writeAt(file.descriptor, left, at);
+        if (bytesWritten === 0) throw new Error('the system wrote nothing');
+        at += bytesWritten;
+        left = partsAfter(left, bytesWritten);
+      }
+      file.unsyncedWrites += 1;
+    });
+  }
+
+  /** A name that an earlier process left may not be durable either. */
+  async #sync(file: OpenFile): Promise<void> {
+    const writes = file.unsyncedWrites;
+    await this.#syncOnce(() => syncData(file.descriptor));
+    file.unsyncedWrites = Math.max(0, file.unsyncedWrites - writes);
+    if (!file.isNameDurable) await this.#syncNames();
+    file.isNameDurable = true;
+  }
+
+  async #syncNames(): Promise<void> {
+    await this.#syncOnce(() => syncFolder(this.#folder));
+    if (!this.#isFolderDurable) await this.#syncOnce(() => syncFolder(dirname(this.#folder)));
+    this.#isFolderDurable = true;
+  }
+
+  /** A second attempt would succeed without writing what the first has lost. */
+  async #syncOnce(sync: () => Promise<void>): Promise<void> {
+    if (this.#failedSync !== undefined) throw this.#failedSync.cause;
+    try {
+      await sync();
+    } catch (cause) {
+      this.#failedSync = { cause };
+      throw cause;
+    }
+  }
+
+  async #remove(name: string): Promise<void> {
+    await unlessMissing(unlink(join(this.#folder, name)));
+    this.#open.forget(name);
+    if ((await unlessMissing(stat(this.#folder))) !== undefined) await this.#syncNames();
+  }
+
+  /** Each span waits for its own turn, so that a long call does not hold up a short one. */
+  async #read(ranges: readonly FileRange[]): Promise<readonly Buffer[]> {
+    const parts: Buffer[] = ranges.map(() => NO_BYTES);
+    const spans = spansOf(ranges).values();
+    const readSpans = async (): Promise<void> => {
+      for (const span of spans) distribute(span, await this.#readInTurn(span), parts);
+    };
+    const results = await Promise.allSettled(
+      Array.from({ length: MAX_READING_THREADS }, readSpans),
+    );
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
+    return parts;
+  }
+
+  async #readInTurn(range: FileRange): Promise<Buffer> {
+    if (this.#readers < MAX_READING_THREADS) this.#readers += 1;
+    else await new Promise<void>((resolve) => void this.#waitingReaders.push(resolve));
+    try {
+      const reading = this.#open.use(range.name, false, (file) =>
+        readRange(file.descriptor, range),
+      );
+      return (await unlessMissing(reading)) ?? NO_BYTES;
+    } finally {
+      const next = this.#waitingReaders.shift();
+      if (next === undefined) this.#readers -= 1;
+      else next();
+    }
+  }
+
+  /** An exception thrown by `done` is a bug of ours. Nothing catches it, so the process exits. */
+  #finish<T>(
+    operation: Promise<T>,
+    action: string,
+    done: (error: Error | undefined, result?: T) => void,
+  ): void {
+    this.#own(
+      operation.then(
+        (result) => done(undefined, result),
+        (cause: unknown) => done(this.#errorOf(action, cause)),
+      ),
+    );
+  }
+
+  #errorOf(action: string, cause: unknown): StorageError {
+    const problem = `cannot ${action} in ${this.#folder}: ${messageOf(cause)}`;
+    return FULL_DISK_CODES.has(codeOf(cause))
+      ? new DiskFullError(`the disk is full: ${problem}`, { cause })
+      : new StorageError(problem, { cause });
+  }
+}
+
+async function readRange(descriptor: number, { position, length }: FileRange): Promise<Buffer> {
+  const bytes = Buffer.allocUnsafe(length);
+  let filled = 0;
+  while (filled < length) {
+    const { bytesRead } = await readAt(
+      descriptor,
+      bytes,
+      filled,
+      length - filled,
+      position + filled,
+    );
+    if (bytesRead === 0) return bytes.subarray(0, filled);
+    filled += bytesRead;
+  }
+  return bytes;
+}
+
+function readRangeNow(descriptor: number, { position, length }: FileRange): Buffer {
+  const bytes = Buffer.allocUnsafe(length);
+  let filled = 0;
+  while (filled < length) {
+    const bytesRead = readSync(descriptor, bytes, filled, length - filled, position + filled);
+    if (bytesRead === 0) return bytes.subarray(0, filled);
+    filled += bytesRead;
+  }
+  return bytes;
+}
+
+/** What is left of the parts after their first `bytes`, without empty ones. */
+function partsAfter(parts: readonly Uint8Array[], bytes: number): Uint8Array[] {
+  const left: Uint8Array[] = [];
+  let skipped = bytes;
+  for (const part of parts) {
+    if (part.length > skipped) left.push(skipped === 0 ? part : part.subarray(skipped));
+    skipped = Math.max(0, skipped - part.length);
+  }
+  return left;
+}
+
+async function syncFolder(path: string): Promise<void> {
+  const folder = await open(path, 'r');
+  try {
+    await folder.sync();
+  } finally {
+    await folder.close();
+  }
+}
+
+async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
+  try {
+    return await operation;
+  } catch (error) {
+    if (codeOf(error) === 'ENOENT') return undefined;
+    throw error;
+  }
+}
+
+function codeOf(error: unknown): unknown {
+  return error instanceof Error && 'code' in error ? error.code : undefined;
+}

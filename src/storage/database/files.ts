@@ -1,0 +1,45 @@
+/**
+ * Plain files beside the records of a database. There are two implementations: disk-files.ts and
+ * memory-files.ts.
+ *
+ * A crash may do anything to bytes that were not synced: they may be missing, partly there, zeros
+ * or garbage, and a file that was never synced may be gone. Operations that are in progress at the
+ * same time take effect in any order. Once a sync has failed, every later one fails too (ATC'20).
+ *
+ * No callback runs during the call. A full disk is reported as a `DiskFullError`.
+ */
+
+/** The subfolder of a database that holds its files. The first write creates it. */
+export const FILES_FOLDER = 'segments';
+
+export interface FileRange {
+  readonly name: string;
+  readonly position: number;
+  readonly length: number;
+}
+
+export type FileDone = (error: Error | undefined) => void;
+export type ListDone = (error: Error | undefined, bytesByName: ReadonlyMap<string, number>) => void;
+export type ReadDone = (error: Error | undefined, parts: readonly Buffer[]) => void;
+
+export interface Files {
+  list(done: ListDone): void;
+  /**
+   * Creates the file if need be. Not durable until `sync`. The parts must not change before `done`.
+   * A write that fails may have written some of its bytes.
+   */
+  write(name: string, position: number, parts: readonly Uint8Array[], done: FileDone): void;
+  /** Makes the name of the file durable, and the writes that were done before this call. */
+  sync(name: string, done: FileDone): void;
+  /**
+   * The parts are in the order of the ranges. A part is shorter where its file ends, and empty if
+   * there is no such file. The caller may keep the buffers.
+   */
+  read(ranges: readonly FileRange[], done: ReadDone): void;
+  /** Like `read`, but blocks the event loop. Throws a `StorageError` if the disk fails. */
+  readNow(range: FileRange): Buffer;
+  /** Sets the length of a file that exists, and syncs it. */
+  truncate(name: string, length: number, done: FileDone): void;
+  /** Durable when done. To remove a missing file is no error. */
+  remove(name: string, done: FileDone): void;
+}
