@@ -1,6 +1,5 @@
 /** What pages, changes and the results of writes take of the memory budget. */
-import type { ChangedItem } from '../storage/state/change-reader.ts';
-import type { PageEntry } from '../storage/state/state-reader.ts';
+import type { ChangedItem, PageEntry } from '../storage/state/state.ts';
 import { ENTRY_BYTES } from './memory-budget.ts';
 import type { Operation } from '../kv/operation.ts';
 import type { Action } from '../kv/transactions/transaction.ts';

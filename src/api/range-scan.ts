@@ -6,7 +6,7 @@ import type { ItemPage, StoreReader } from '../host/api.ts';
 import { readableParts, type Rules } from '../kv/access/rules.ts';
 import type { KeyRange } from '../kv/key-range.ts';
 import type { Key } from '../kv/key.ts';
-import type { Page, PageDone, PageQuery } from '../storage/state/state-reader.ts';
+import type { Page, PageDone, PageQuery } from '../storage/state/state.ts';
 import type { Capacity } from './capacity.ts';
 import type { Deadline } from './deadline.ts';
 import { type Share, SMALL_BYTES } from './memory-budget.ts';

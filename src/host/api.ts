@@ -25,13 +25,16 @@ import type {
   MembershipOutcome,
   QuorumReport,
 } from '../transport/membership-request.ts';
-import type { ChangesDone, ChangesQuery } from '../storage/state/change-reader.ts';
 import type {
+  ChangesDone,
+  ChangesQuery,
   KeyHistoryDone,
   KeyHistoryEntry,
   KeyHistoryQuery,
-} from '../storage/state/key-history.ts';
-import type { Page, PageDone, PageQuery } from '../storage/state/state-reader.ts';
+  Page,
+  PageDone,
+  PageQuery,
+} from '../storage/state/state.ts';
 import type { Access } from './access.ts';
 import type { EventReader } from './event-feed.ts';
 import type { HeldLock } from './watches/lock-waits.ts';

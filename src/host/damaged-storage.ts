@@ -11,7 +11,7 @@ import { latestOf, type Membership } from '../paxos/membership.ts';
 import { SUSPECT_ADVICE } from '../replica/lost-writes.ts';
 import type { Replica } from '../replica/replica.ts';
 import { DamagedStateError, isLogDamage } from '../storage/database/storage-error.ts';
-import type { StateStore } from '../storage/state/state-store.ts';
+import type { State } from '../storage/state/state.ts';
 import { type HostOptions, runOrFail } from './host-options.ts';
 import { withoutKey } from './replica-events.ts';
 import type { ReplicaRun } from './replica-run.ts';
@@ -48,7 +48,7 @@ export class DamagedStorage {
   }
 
   /** `state` is the state that could be opened. Errors that are not damage end the process. */
-  repair(error: Error, state: StateStore | undefined): void {
+  repair(error: Error, state: State | undefined): void {
     if (error instanceof DamagedStateError) this.replaceState(error.message);
     else if (isLogDamage(error)) this.abandonLog(error.message, state);
     else this.#options.onFatal(error);
@@ -105,7 +105,7 @@ export class DamagedStorage {
   }
 
   /** Stops working on this log for good. It stays as it is until the replica is readmitted. */
-  abandonLog(reason: string, state: StateStore | undefined): void {
+  abandonLog(reason: string, state: State | undefined): void {
     const { directory, observe, run, useLatestMembership } = this.#options;
     directory.storeSuspicion(reason);
     observe({ type: 'suspect', reason });
@@ -120,7 +120,7 @@ export class DamagedStorage {
     if (membership !== undefined) this.#offerState(state, membership);
   }
 
-  #offerState(store: StateStore, membership: Membership): void {
+  #offerState(store: State, membership: Membership): void {
     const { run } = this.#options;
     this.#offered = new OfferedState({
       ...this.#options,
@@ -135,7 +135,7 @@ export class DamagedStorage {
 }
 
 export interface OfferedStateOptions extends HostOptions {
-  readonly store: StateStore;
+  readonly store: State;
   /** The latest membership that is known. */
   readonly membership: Membership;
   readonly snapshots: Snapshots;

@@ -14,7 +14,7 @@ import type {
   Scheduler,
   StepWatcher,
 } from '../replica/ports.ts';
-import type { StateStore } from '../storage/state/state-store.ts';
+import type { State } from '../storage/state/state.ts';
 import type { Network } from '../transport/network.ts';
 import type { AccessMemory } from './access.ts';
 import type { GenesisStore, InitialMember } from './bootstrap.ts';
@@ -25,7 +25,7 @@ import type { StagingArea } from './snapshots/snapshot-receiver.ts';
 export type StorageOpened = (
   error: Error | undefined,
   storage?: OpenedStorage,
-  state?: StateStore,
+  state?: State,
 ) => void;
 
 interface HostDirectory

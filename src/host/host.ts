@@ -44,7 +44,8 @@ import type {
   WriteDone,
   WriteOptions,
 } from '../replica/outcomes.ts';
-import type { KeySource } from '../storage/state/key-reader.ts';
+import { OldState } from '../storage/old-state/old-state.ts';
+import type { KeySource } from '../storage/old-state/key-reader.ts';
 import { type Access, KnownAccess } from './access.ts';
 import { openBackup } from './backup.ts';
 import { Bootstrap } from './bootstrap.ts';
@@ -217,7 +218,8 @@ export class Host implements ReplicaApi, NetworkHandlers {
   }
 
   keySource(): KeySource | undefined {
-    return this.replica?.store;
+    const store = this.replica?.store;
+    return store instanceof OldState ? store : undefined;
   }
 
   write(operation: Operation, options: WriteOptions, done: WriteDone): void {

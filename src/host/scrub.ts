@@ -1,32 +1,24 @@
 /**
- * Reads the whole state on the disk, and compares a sum of its records with the sum that was
- * written with them. This also reveals missing records, which no checksum of a single record could
- * show.
+ * Decides when the whole state on the disk is read and verified, and how fast.
  *
  * A scrub runs at each start, and the replica waits for it if it does not take long. A larger state
  * is served after a moment, because its scrub could not end in time anyway. The scrub repeats for as
- * long as the replica runs, because ordinary reads do not notice when LevelDB has lost a record.
+ * long as the replica runs, because ordinary reads do not notice when the disk has lost a record.
  * A small state takes at most one hundredth of the time. A state that takes longer than the longest
  * pause allows takes more.
  */
 import type { ScrubLimits } from '../replica/limits.ts';
 import type { Clock, Scheduler } from '../replica/ports.ts';
-import type { Entry } from '../storage/database/database.ts';
 import { DamagedStateError } from '../storage/database/storage-error.ts';
 import type { WatchScan } from '../storage/database/scans.ts';
-import { ContentSum } from '../storage/state/content-sum.ts';
-import { parseMeta } from '../storage/state/state-meta.ts';
-import { isCurrentItem, META_KEY } from '../storage/state/state-records.ts';
-import type { SizeCount } from '../storage/state/state-size.ts';
-import type { StateStore } from '../storage/state/state-store.ts';
-import type { StateView } from '../storage/state/state-view.ts';
+import type { ScrubPass, ScrubPiece, State } from '../storage/state/state.ts';
 import { type HostOptions, runOrFail } from './host-options.ts';
 
 /** The pause before the next pass is this many times as long as the last pass took. */
 const PAUSE_SHARE = 99;
 
 export interface ScrubOptions {
-  readonly store: Pick<StateStore, 'openView' | 'beginCount'>;
+  readonly store: Pick<State, 'openScrub'>;
   /** Size of the state on the disk; `undefined` if it is not known. */
   readonly stateBytes?: number | undefined;
   readonly clock: Clock;
@@ -46,7 +38,7 @@ export interface ScrubOptions {
 /** Starts a scrub whose callbacks end the process if they throw. */
 export function startScrub(
   options: HostOptions,
-  store: StateStore,
+  store: State,
   handlers: Pick<ScrubOptions, 'onServable' | 'onDamaged' | 'onFatal' | 'watchDisk'>,
   limits = options.limits.scrub,
 ): Scrub {
@@ -66,12 +58,8 @@ export function startScrub(
 }
 
 interface Pass {
-  readonly view: StateView;
-  readonly sum: ContentSum;
-  /** The first pass also counts the keys. */
-  readonly count: SizeCount | undefined;
+  readonly scrub: ScrubPass;
   readonly beganAtMs: number;
-  after: Uint8Array | undefined;
   /** Size of the records that were read. */
   bytes: number;
 }
@@ -110,7 +98,7 @@ export class Scrub {
   close(): void {
     this.#isOver = true;
     this.#stopTicks();
-    if (!this.#isReading) this.#closeView();
+    if (!this.#isReading) this.#closePass();
   }
 
   #tick(): void {
@@ -126,12 +114,11 @@ export class Scrub {
   }
 
   #begin(): void {
-    const view = viewOf(this.#options);
-    if (view instanceof DamagedStateError) return this.#damaged(view);
-    if (view === undefined) return this.#end();
+    const scrub = passOf(this.#options);
+    if (scrub instanceof DamagedStateError) return this.#damaged(scrub);
+    if (scrub === undefined) return this.#end();
     const beganAtMs = this.#options.clock.nowMs();
-    const count = this.#options.store.beginCount();
-    this.#pass = { view, sum: new ContentSum(), count, beganAtMs, after: undefined, bytes: 0 };
+    this.#pass = { scrub, beganAtMs, bytes: 0 };
     this.#read(this.#pass);
   }
 
@@ -139,26 +126,21 @@ export class Scrub {
     const { limits, onFatal } = this.#options;
     const maxBytes = (this.#isServable ? 1 : EARLY_PIECES) * limits.pieceBytes;
     this.#isReading = true;
-    pass.view.read(pass.after, maxBytes, (error, { entries }) => {
+    pass.scrub.read(maxBytes, (error, piece) => {
       this.#isReading = false;
-      if (this.#isOver) return this.#closeView();
+      if (this.#isOver) return this.#closePass();
       if (error instanceof DamagedStateError) return this.#damaged(error);
       if (error !== undefined) return onFatal(error);
-      this.#check(pass, entries);
+      this.#continue(pass, piece);
     });
   }
 
-  #check(pass: Pass, entries: readonly Entry[]): void {
-    const [key] = entries.at(-1) ?? [];
-    const isLast = key !== undefined && META_KEY.equals(key);
-    pass.after = key ?? pass.after;
-    // Before the replica serves requests, nothing else needs the time. LevelDB's thread reads the
-    // next piece while this one is added up.
-    if (!this.#isServable && !isLast) this.#read(pass);
-    const problem = problemIn(pass, entries);
-    if (problem !== undefined) return this.#damaged(problem);
-    if (isLast) this.#end();
-    else if (this.#isTooLarge(pass)) this.#serve();
+  #continue(pass: Pass, { bytes, isLast }: ScrubPiece): void {
+    if (isLast) return this.#end();
+    pass.bytes += bytes;
+    // Before the replica serves requests, nothing else needs the time.
+    if (!this.#isServable) this.#read(pass);
+    if (this.#isTooLarge(pass)) this.#serve();
   }
 
   /** Whether the state is so large that this pass would outlast the wait. */
@@ -172,8 +154,7 @@ export class Scrub {
     const { clock, limits, onWhole } = this.#options;
     const nowMs = clock.nowMs();
     const tookMs = nowMs - (this.#pass?.beganAtMs ?? nowMs);
-    this.#pass?.count?.end();
-    this.#closeView();
+    this.#closePass();
     onWhole();
     const pauseMs = Math.max(limits.leastPauseMs, PAUSE_SHARE * tookMs);
     this.#nextAtMs = nowMs + Math.min(limits.mostPauseMs, pauseMs);
@@ -192,47 +173,20 @@ export class Scrub {
     this.#options.onDamaged(error);
   }
 
-  #closeView(): void {
-    this.#pass?.view.close();
+  #closePass(): void {
+    this.#pass?.scrub.close();
     this.#pass = undefined;
   }
 }
 
 /**
- * `undefined` if there is no state yet. Opening a view reads the meta record, which may be damaged.
+ * `undefined` if there is no state yet. Opening a pass reads the meta record, which may be damaged.
  */
-function viewOf({ store, watchDisk }: ScrubOptions): StateView | DamagedStateError | undefined {
+function passOf({ store, watchDisk }: ScrubOptions): ScrubPass | DamagedStateError | undefined {
   try {
-    return store.openView(watchDisk);
+    return store.openScrub(watchDisk);
   } catch (error) {
     if (error instanceof DamagedStateError) return error;
     throw error;
   }
-}
-
-/** The view has verified each record. What is left to check is that they are all there. */
-function problemIn(pass: Pass, entries: readonly Entry[]): DamagedStateError | undefined {
-  try {
-    for (const [key, value] of entries) {
-      if (META_KEY.equals(key)) return sumProblem(pass.sum, value);
-      pass.bytes += key.length + value.length;
-      if (!isCurrentItem(key)) continue;
-      pass.sum.add(key, value);
-      pass.count?.add(key, value);
-    }
-    if (entries.length > 0) return undefined;
-    return new DamagedStateError("the state's meta record", 'it is missing');
-  } catch (error) {
-    if (error instanceof DamagedStateError) return error;
-    throw error;
-  }
-}
-
-function sumProblem(sum: ContentSum, stored: Uint8Array): DamagedStateError | undefined {
-  const { contentSum } = parseMeta(stored).meta;
-  if (contentSum === sum.hex) return undefined;
-  return new DamagedStateError(
-    'the state',
-    'its records do not add up to the stored sum; some are missing or were changed',
-  );
 }

@@ -18,7 +18,8 @@ import {
   type NewClusterOptions,
 } from '../storage/directory/new-cluster.ts';
 import type { StateMeta } from '../storage/state/state-meta.ts';
-import { openStateView, type StatePart, type StateView } from '../storage/state/state-view.ts';
+import type { StatePart, StateView } from '../storage/state/state-view.ts';
+import { openStateView } from '../storage/old-state/snapshot-view.ts';
 import { StorageError } from '../storage/database/storage-error.ts';
 import { commandOf, type Plan } from './plan.ts';
 import type { Closers } from './surviving-directory.ts';

@@ -14,14 +14,14 @@ import type { Database, DatabaseWrite } from '../storage/database/database.ts';
 import { REVISION_GAP, skipNumbers } from '../storage/directory/unused-numbers.ts';
 import {
   EMPTY_META,
+  META_KEY,
   readMeta,
   type StateIdentity,
   type StateMeta,
   writeMeta,
 } from '../storage/state/state-meta.ts';
-import { META_KEY } from '../storage/state/state-records.ts';
+import type { State } from '../storage/state/state.ts';
 import { openStateStore } from '../storage/state/state-recovery.ts';
-import type { StateStore } from '../storage/state/state-store.ts';
 import { RepeatedWrites } from './repeated-writes.ts';
 
 export interface ReplayOptions {
@@ -40,14 +40,14 @@ export async function openReplay(options: ReplayOptions): Promise<Replay> {
 
 export class Replay {
   readonly #options: ReplayOptions;
-  #store: StateStore;
+  #store: State;
   #applier: Applier;
   #repeated: RepeatedWrites | undefined;
   /** Resolves the call for the slot that is being applied. */
   #applied: () => void = () => undefined;
   #failed: (error: Error) => void = () => undefined;
 
-  constructor(options: ReplayOptions, store: StateStore) {
+  constructor(options: ReplayOptions, store: State) {
     this.#options = options;
     this.#store = store;
     this.#applier = this.#applierOf(store);
@@ -110,7 +110,7 @@ export class Replay {
     return new Promise((resolve, reject) => this.#store.flush(settle(resolve, reject)));
   }
 
-  #applierOf(store: StateStore): Applier {
+  #applierOf(store: State): Applier {
     return new Applier({
       store,
       access: readAccess(store),
@@ -134,7 +134,7 @@ export class Replay {
   }
 }
 
-function openStore({ database, identity }: ReplayOptions): Promise<StateStore> {
+function openStore({ database, identity }: ReplayOptions): Promise<State> {
   return new Promise((resolve, reject) => {
     openStateStore(database, identity, {}, (error, store) => {
       if (store === undefined) reject(error ?? new Error('the state did not open'));

@@ -8,7 +8,7 @@ import { ContentSum } from '../storage/state/content-sum.ts';
 import type { Database, DatabaseWrite } from '../storage/database/database.ts';
 import type { LevelDatabase } from '../storage/database/level-database.ts';
 import { scanRange } from '../storage/database/scans.ts';
-import { parseMeta, type StateIdentity, writeMeta } from '../storage/state/state-meta.ts';
+import { META_KEY, parseMeta, type StateIdentity, writeMeta } from '../storage/state/state-meta.ts';
 import {
   checkStateRecord,
   END_OF_HISTORY,
@@ -16,10 +16,9 @@ import {
   FIRST_ITEM_KEY,
   FIRST_OF_STATE,
   isCurrentItem,
-  META_KEY,
-} from '../storage/state/state-records.ts';
+} from '../storage/old-state/state-records.ts';
 import { caught, StorageError } from '../storage/database/storage-error.ts';
-import { wholeReads } from '../storage/state/whole-items.ts';
+import { wholeReads } from '../storage/old-state/whole-items.ts';
 import type { WholeState } from './surviving-state.ts';
 
 export interface DamagedState {

@@ -9,6 +9,7 @@ import { type LevelDatabase, openLevelDatabase } from '../storage/database/level
 import { removeDamage } from '../storage/database/damage-check/damaged-tables.ts';
 import {
   EMPTY_META,
+  META_KEY,
   parseMeta,
   readMeta,
   type StateIdentity,
@@ -19,13 +20,12 @@ import {
   END_OF_STATE,
   FIRST_OF_STATE,
   isCurrentItem,
-  META_KEY,
-} from '../storage/state/state-records.ts';
+} from '../storage/old-state/state-records.ts';
 import { DamagedStateError, StorageError } from '../storage/database/storage-error.ts';
 import { ContentSum } from '../storage/state/content-sum.ts';
 import type { Database, Entry } from '../storage/database/database.ts';
 import { scanRange } from '../storage/database/scans.ts';
-import { wholeReads } from '../storage/state/whole-items.ts';
+import { wholeReads } from '../storage/old-state/whole-items.ts';
 
 export interface WholeState {
   readonly database: LevelDatabase;

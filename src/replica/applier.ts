@@ -7,7 +7,7 @@
  * number of keys per turn of the loop, to leave time for heartbeats and reads. No change of the
  * slot is visible until the last step, and the next slot waits until then.
  */
-import type { KeysQuery } from '../storage/state/state-reader.ts';
+import type { KeysQuery } from '../storage/state/state.ts';
 import { isForbidden } from '../kv/access/access-check.ts';
 import { isAccessOperation } from '../kv/access/access-codec.ts';
 import { accessAfter, type AccessState } from '../kv/access/access-records.ts';

@@ -1,6 +1,6 @@
 /** What a replica does periodically: ticks of the core, deadlines, retries, and status messages. */
 import { isPhase2Quorum } from '../paxos/membership.ts';
-import type { StateStore } from '../storage/state/state-store.ts';
+import type { State } from '../storage/state/state.ts';
 import type { AccessBootstrap } from './access-bootstrap.ts';
 import type { DiskPressure } from './disk-pressure.ts';
 import { DiskProbe, type DiskSpeed, type DiskWaits } from './disk-stalls.ts';
@@ -35,7 +35,7 @@ export interface HousekeepingOptions {
   readonly diskPressure: DiskPressure;
   readonly expiry: Expiry;
   readonly accessBootstrap: AccessBootstrap;
-  readonly store: StateStore;
+  readonly store: State;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly limits: ReplicaLimits;

@@ -3,18 +3,18 @@ import type { Slot } from '../paxos/command.ts';
 import { type EpochHistory, resolveEpochs } from '../paxos/epoch-history.ts';
 import type { Membership } from '../paxos/membership.ts';
 import type { AcceptorLog, RecoveredLog } from '../storage/log/acceptor-log.ts';
-import type { StateStore } from '../storage/state/state-store.ts';
+import type { State } from '../storage/state/state.ts';
 
 export interface OpenedStorage {
   readonly log: AcceptorLog;
   readonly recovered: RecoveredLog;
-  readonly store: StateStore;
+  readonly store: State;
 }
 
 /** The epoch of this replica. The state names one, and the log may hold later stop commands. */
 export function findEpoch(
   genesis: Membership,
-  store: StateStore,
+  store: State,
   { chosenUpTo, proposals }: RecoveredLog,
 ): EpochHistory {
   const { membership = genesis, epochFrom } = store.epoch;

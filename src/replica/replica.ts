@@ -19,7 +19,7 @@ import {
 import { memberOf, type Membership } from '../paxos/membership.ts';
 import { DamagedStateError } from '../storage/database/storage-error.ts';
 import type { AcceptorLog } from '../storage/log/acceptor-log.ts';
-import type { StateStore } from '../storage/state/state-store.ts';
+import type { State } from '../storage/state/state.ts';
 import type { PeerMessage } from '../transport/messages/messages.ts';
 import type { ChosenResponse, ChosenRequest, KnownWrites } from '../transport/network.ts';
 import type { NotDoneReason, ReadGrant, ReadOptions, WriteDone, WriteOptions } from './outcomes.ts';
@@ -50,7 +50,7 @@ import { readableAt, serveChosen } from './serve-chosen.ts';
 import { StateFlusher } from './state-flusher.ts';
 
 export class Replica {
-  readonly store: StateStore;
+  readonly store: State;
   readonly peers: Peers;
   readonly divergence: Divergence;
   readonly diskPressure: DiskPressure;

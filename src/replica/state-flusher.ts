@@ -14,6 +14,7 @@ export interface FlushedStore {
   readonly appliedUpTo: Slot;
   readonly durablyApplied: Slot;
   readonly pendingBytes: number;
+  readonly flushFactor: number;
   readonly flushing: boolean;
   /** Whether flushes are needed although nothing was applied. */
   readonly isMoving: boolean;
@@ -88,7 +89,7 @@ export class StateFlusher {
     const { clock, limits, store } = this.#options;
     const isNeeded = store.isMoving || store.appliedUpTo !== store.durablyApplied;
     if (store.flushing || !isNeeded) return false;
-    if (store.pendingBytes >= limits.flushBytes) return true;
+    if (store.pendingBytes >= limits.flushBytes * store.flushFactor) return true;
     return clock.nowMs() - this.#flushedAtMs >= limits.flushMs;
   }
 

@@ -58,9 +58,11 @@ import type {
   ChangedItem,
   ChangesDone,
   ChangesQuery,
-} from '../../src/storage/state/change-reader.ts';
-import type { KeyHistoryDone, KeyHistoryQuery } from '../../src/storage/state/key-history.ts';
-import type { PageDone, PageQuery } from '../../src/storage/state/state-reader.ts';
+  KeyHistoryDone,
+  KeyHistoryQuery,
+  PageDone,
+  PageQuery,
+} from '../../src/storage/state/state.ts';
 
 const CHANGED_KEYS = 100;
 const MEMBERS = [1, 2, 3];

@@ -23,13 +23,8 @@ import {
   type LevelDatabase,
   openLevelDatabase,
 } from '../../src/storage/database/level-database.ts';
-import { parseMeta, writeMeta } from '../../src/storage/state/state-meta.ts';
-import {
-  currentKey,
-  decodeValue,
-  META_KEY,
-  sealItem,
-} from '../../src/storage/state/state-records.ts';
+import { META_KEY, parseMeta, writeMeta } from '../../src/storage/state/state-meta.ts';
+import { currentKey, decodeValue, sealItem } from '../../src/storage/old-state/state-records.ts';
 import { shortenFirstKey, tablesOf } from '../storage/database/damage-check/database-files.ts';
 import { clientOf, clientsOf, sharedCluster } from '../support/cluster.ts';
 

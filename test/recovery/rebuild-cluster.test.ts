@@ -16,8 +16,8 @@ import { planRecovery } from '../../src/recovery/plan.ts';
 import { openReplay } from '../../src/recovery/replay.ts';
 import { slotLines, summaryLines, survivorLines } from '../../src/recovery/report.ts';
 import { REVISION_GAP } from '../../src/storage/directory/unused-numbers.ts';
-import { currentKey } from '../../src/storage/state/state-records.ts';
-import type { StateStore } from '../../src/storage/state/state-store.ts';
+import { currentKey } from '../../src/storage/old-state/state-records.ts';
+import type { State } from '../../src/storage/state/state.ts';
 import { openLog, openState, write } from '../storage/calls.ts';
 import { textOf } from '../storage/records.ts';
 import {
@@ -55,7 +55,7 @@ async function recover(roots: readonly string[], pastLost = false, dataDir?: str
 }
 
 /** What a replica that starts on it would have. */
-function openNew<T>(dataDir: string, look: (store: StateStore) => T): Promise<T> {
+function openNew<T>(dataDir: string, look: (store: State) => T): Promise<T> {
   return withDirectory(dataDir, 7, async ({ genesis, incarnation, log, state }) => {
     expect(genesis?.clusterId).toBe(NEW_CLUSTER);
     const identity = { clusterId: NEW_CLUSTER, replicaId: 7, incarnation };
@@ -67,7 +67,7 @@ function openNew<T>(dataDir: string, look: (store: StateStore) => T): Promise<T>
 }
 
 const noop = (round: number): Command => ({ type: 'noop', timeMs: 1, ballot: ballot(round) });
-const valueOf = (store: StateStore, key: string) => textOf(store.item(key)?.value);
+const valueOf = (store: State, key: string) => textOf(store.item(key)?.value);
 
 describe('from one remaining directory', () => {
   test('everything is recovered with its revisions; new revisions start higher, in a later epoch', async () => {

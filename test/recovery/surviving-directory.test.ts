@@ -14,7 +14,7 @@ import { openScratch } from '../../src/recovery/scratch-directory.ts';
 import { judge } from '../../src/recovery/verdicts.ts';
 import { stateNumberText } from '../../src/storage/directory/directory-files.ts';
 import { slotKey } from '../../src/storage/log/log-records.ts';
-import { currentKey } from '../../src/storage/state/state-records.ts';
+import { currentKey } from '../../src/storage/old-state/state-records.ts';
 import { write } from '../storage/calls.ts';
 import {
   accepted,

@@ -1,7 +1,7 @@
 /**
  * Applying chosen slots: in order, atomically, and in small steps that leave time for other work.
  */
-import type { KeysQuery } from '../../src/storage/state/state-reader.ts';
+import type { KeysQuery } from '../../src/storage/state/state.ts';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { NO_ACCESS_CONTROL } from '../../src/kv/access/access-records.ts';

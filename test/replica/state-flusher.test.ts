@@ -25,6 +25,7 @@ class Bench extends LoopBench {
     pendingBytes: 0,
     flushing: false,
     isMoving: false,
+    flushFactor: 1,
     flush: (done: (error: Error | undefined) => void): void => {
       this.flushes += 1;
       this.store.flushing = true;

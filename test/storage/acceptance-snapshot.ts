@@ -10,9 +10,9 @@ import {
   nextDigest,
   type SnapshotChunk,
 } from '../../src/storage/state/snapshot-chunk.ts';
+import type { State } from '../../src/storage/state/state.ts';
+import { META_KEY } from '../../src/storage/state/state-meta.ts';
 import { type Added, openStaging, type Staging } from '../../src/storage/state/snapshot-staging.ts';
-import { META_KEY } from '../../src/storage/state/state-records.ts';
-import type { StateStore } from '../../src/storage/state/state-store.ts';
 import type { StateView } from '../../src/storage/state/state-view.ts';
 import { DamagedStateError } from '../../src/storage/database/storage-error.ts';
 import { flush, openState, page, write } from './calls.ts';
@@ -36,7 +36,7 @@ export function testSnapshot(makeDisk: () => Disk): void {
   describe('a snapshot', () => {
     let disks: Disk[];
     let source: Database;
-    let sender: StateStore;
+    let sender: State;
     let target: Database;
     let staging: Staging;
 
@@ -275,7 +275,7 @@ function openBegun(target: Database): Staging {
   return staging;
 }
 
-function viewOf(store: StateStore): StateView {
+function viewOf(store: State): StateView {
   const view = store.openView();
   if (view === undefined) throw new Error('there is no state');
   return view;
@@ -345,7 +345,7 @@ function finish(staging: Staging): Promise<boolean> {
   });
 }
 
-async function valuesOf(store: StateStore, revision: number): Promise<readonly string[]> {
+async function valuesOf(store: State, revision: number): Promise<readonly string[]> {
   const query = { start: '', end: undefined, revision, limit: 100, maxBytes: 1 << 20 };
   const answer = await page(store, query);
   if (answer.type !== 'page') throw new Error(answer.type);

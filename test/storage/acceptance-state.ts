@@ -1,16 +1,17 @@
 /** Requirements for the state on every database. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Database } from '../../src/storage/database/database.ts';
-import { currentKey, META_KEY } from '../../src/storage/state/state-records.ts';
+import { currentKey } from '../../src/storage/old-state/state-records.ts';
+import { META_KEY } from '../../src/storage/state/state-meta.ts';
+import type { State } from '../../src/storage/state/state.ts';
 import { flush, keys, openState, page, write } from './calls.ts';
-import type { StateStore } from '../../src/storage/state/state-store.ts';
 import type { Disk } from './disks.ts';
 import { ballot, IDENTITY, put, textOf } from './records.ts';
 import { seededRandom } from './random.ts';
 import { DamagedRecordError } from '../../src/storage/database/storage-error.ts';
 
 /** Three slots to apply one after another. */
-function changesOf(store: StateStore): (() => void)[] {
+function changesOf(store: State): (() => void)[] {
   return [
     () => store.apply({ slot: 1, timeMs: 10, ballot, revisions: [put('a', '1', 1)] }),
     () => store.apply({ slot: 2, timeMs: 11, revisions: [put('b', '2', 2), put('a', '3', 3)] }),

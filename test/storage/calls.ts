@@ -13,9 +13,9 @@ import type { TrimRequest } from '../../src/storage/log/trim-floor-keeper.ts';
 import type { LogIdentity } from '../../src/storage/log/log-records.ts';
 import { type LogOptions, openAcceptorLog } from '../../src/storage/log/log-recovery.ts';
 import type { StateIdentity } from '../../src/storage/state/state-meta.ts';
-import { openStateStore, type StateOptions } from '../../src/storage/state/state-recovery.ts';
-import type { StateStore } from '../../src/storage/state/state-store.ts';
-import type { Page, PageQuery } from '../../src/storage/state/state-reader.ts';
+import { openStateStore } from '../../src/storage/state/state-recovery.ts';
+import type { StateOptions } from '../../src/storage/state/state-options.ts';
+import type { Page, PageQuery, State } from '../../src/storage/state/state.ts';
 import type { TrimFloor } from '../../src/storage/log/trim-floor.ts';
 
 export function write(
@@ -101,7 +101,7 @@ export function openState(
   database: Database,
   identity: StateIdentity,
   options: StateOptions = {},
-): Promise<StateStore> {
+): Promise<State> {
   return new Promise((resolve, reject) => {
     openStateStore(database, identity, options, (error, store) => {
       if (store === undefined) reject(error ?? new Error('no store'));
@@ -110,19 +110,19 @@ export function openState(
   });
 }
 
-export function flush(store: StateStore): Promise<void> {
+export function flush(store: State): Promise<void> {
   return new Promise((resolve, reject) => {
     store.flush((error) => settle(error, resolve, reject));
   });
 }
 
-export function page(store: StateStore, query: PageQuery): Promise<Page> {
+export function page(store: State, query: PageQuery): Promise<Page> {
   return new Promise((resolve, reject) => {
     store.page(query, (error, page) => settle(error, () => resolve(page), reject));
   });
 }
 
-export function keys(store: StateStore, prefix: string, limit = 1000): Promise<readonly string[]> {
+export function keys(store: State, prefix: string, limit = 1000): Promise<readonly string[]> {
   return new Promise((resolve, reject) => {
     store.keys({ ...rangeOfPrefix(prefix), limit }, (error, keys) =>
       settle(error, () => resolve(keys), reject),

@@ -3,7 +3,7 @@
 import type { Command } from '../../src/paxos/command.ts';
 import type { LogRecord } from '../../src/paxos/effects.ts';
 import type { Membership } from '../../src/paxos/membership.ts';
-import type { RevisionWrites } from '../../src/storage/state/state-store.ts';
+import type { RevisionWrites } from '../../src/storage/state/state.ts';
 
 export const IDENTITY = {
   clusterId: '0123456789abcdef0123456789abcdef',

@@ -11,8 +11,8 @@
 import type { KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import { END_OF_KEYS, isSystemKey } from '../../kv/system-records.ts';
-import type { Change } from '../../storage/state/change-list.ts';
-import type { FirstKeys, KeySource } from '../../storage/state/key-reader.ts';
+import type { Change } from '../../storage/old-state/change-list.ts';
+import type { FirstKeys, KeySource } from '../../storage/old-state/key-reader.ts';
 import { KeyJournal } from './key-journal.ts';
 
 export interface CountLimits {

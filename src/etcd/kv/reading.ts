@@ -13,7 +13,7 @@ import type { Item } from '../../kv/item.ts';
 import { keyAfter } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import type { ReadOptions } from '../../replica/outcomes.ts';
-import type { PageEntry } from '../../storage/state/state-reader.ts';
+import type { PageEntry } from '../../storage/state/state.ts';
 import type { Call } from '../call.ts';
 import { Failure, FAILURES, ofServer } from '../failures.ts';
 

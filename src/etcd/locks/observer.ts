@@ -3,7 +3,7 @@
  * leader that comes and goes before the observer has looked again may be left out.
  */
 import type { Key } from '../../kv/key.ts';
-import type { PageEntry } from '../../storage/state/state-reader.ts';
+import type { PageEntry } from '../../storage/state/state.ts';
 import type { CallOf } from '../handlers.ts';
 import { keyValueOf } from '../keys.ts';
 import { awaitChange, readQueueWhenReady } from './queue-reader.ts';

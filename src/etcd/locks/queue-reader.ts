@@ -5,7 +5,7 @@ import type { Watched } from '../../host/watches/watch-index.ts';
 import type { WatchResult } from '../../host/watches/watches.ts';
 import { rangeOfPrefix } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
-import type { PageEntry } from '../../storage/state/state-reader.ts';
+import type { PageEntry } from '../../storage/state/state.ts';
 import type { Call } from '../call.ts';
 import { type Failure, FAILURES, notDone } from '../failures.ts';
 import { failureOf, scanOf } from '../kv/reading.ts';

@@ -1,5 +1,5 @@
 /** Changes of the store as etcd's events. */
-import type { ChangedItem } from '../../storage/state/change-reader.ts';
+import type { ChangedItem } from '../../storage/state/state.ts';
 import { bytesOf, keyValueOf } from '../keys.ts';
 import { EVENT_TYPE, type Outgoing } from '../protocol/messages.ts';
 

@@ -7,7 +7,7 @@ import { SMALL_BYTES } from '../../api/memory-budget.ts';
 import type { Resumable } from '../../api/resume-points.ts';
 import { memoryOfChanges } from '../../api/memory-estimates.ts';
 import type { Watch, WatchResult } from '../../host/watches/watches.ts';
-import type { ChangedItem } from '../../storage/state/change-reader.ts';
+import type { ChangedItem } from '../../storage/state/state.ts';
 import { FAILURES } from '../failures.ts';
 import type { Outgoing } from '../protocol/messages.ts';
 import { eventOf, fragmentsOf } from './events.ts';

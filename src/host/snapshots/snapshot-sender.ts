@@ -8,8 +8,8 @@ import { toError } from '../../config/unknown-values.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import {
-  encodeRecords,
   bytesOf,
+  encodeRecords,
   firstDigest,
   nextDigest,
 } from '../../storage/state/snapshot-chunk.ts';

@@ -6,7 +6,7 @@ import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Level } from '../../paxos/cluster-level.ts';
 import { type Incarnation, type Membership, memberOf } from '../../paxos/membership.ts';
-import type { StateStore } from '../../storage/state/state-store.ts';
+import type { State } from '../../storage/state/state.ts';
 import type { Network, SnapshotResponse, SnapshotRequest } from '../../transport/network.ts';
 import type { SnapshotTransfer } from '../api.ts';
 import type { SendingFact } from '../replica-events.ts';
@@ -68,7 +68,7 @@ export class Snapshots {
   }
 
   /** The store is open, so peers can fetch it. */
-  begin(membership: Membership, store: StateStore): void {
+  begin(membership: Membership, store: State): void {
     const { clock, drawId, limits, onFatal, onSending, onSent, watchDisk } = this.#options;
     this.#membership = membership;
     this.#joinedIn = membership.epoch;

@@ -1,7 +1,7 @@
 /** Finds the watches that a changed key concerns. */
 import { isInRange, keyAfter, type KeyRange, rangeOfPrefix } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
-import type { ChangedItem } from '../../storage/state/change-reader.ts';
+import type { ChangedItem } from '../../storage/state/state.ts';
 
 /** One key, all keys with a prefix, or all keys of a range. */
 export type Watched =

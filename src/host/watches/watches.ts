@@ -19,7 +19,7 @@ import {
   type Changes,
   type ChangesDone,
   type ChangesQuery,
-} from '../../storage/state/change-reader.ts';
+} from '../../storage/state/state.ts';
 import { rangeOfWatched, WatchIndex, type WatchOptions } from './watch-index.ts';
 
 export interface WatchedStore {

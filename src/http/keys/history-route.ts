@@ -4,7 +4,7 @@
 import type { HistoryEntry } from '../../host/api.ts';
 import type { Key } from '../../kv/key.ts';
 import type { Granted } from '../../replica/outcomes.ts';
-import type { KeyHistoryDone } from '../../storage/state/key-history.ts';
+import type { KeyHistoryDone } from '../../storage/state/state.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { compacted } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';

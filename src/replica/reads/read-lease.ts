@@ -9,7 +9,7 @@
  * suspended hides it.
  */
 import { holdsLease, maxUnnoticedPauseMs } from '../../paxos/read-lease.ts';
-import type { StateStore } from '../../storage/state/state-store.ts';
+import type { State } from '../../storage/state/state.ts';
 import type { Granted } from '../outcomes.ts';
 import type { Loop } from '../loop.ts';
 import type { ReplicaLimits } from '../limits.ts';
@@ -17,7 +17,7 @@ import type { Clock } from '../ports.ts';
 
 export interface ReadLeaseOptions {
   readonly loop: Pick<Loop, 'core' | 'input'>;
-  readonly store: Pick<StateStore, 'appliedUpTo' | 'revision'>;
+  readonly store: Pick<State, 'appliedUpTo' | 'revision'>;
   readonly clock: Clock;
   readonly wallMs: () => number;
   readonly limits: Pick<ReplicaLimits, 'core'>;

@@ -13,7 +13,7 @@ import { type Address, type Epoch, majorities, type Membership } from '../../pax
 import { openDataDirectory } from './data-directory.ts';
 import type { Database, DatabaseWrite, Entry } from '../database/database.ts';
 import { type StateMeta, writeMeta } from '../state/state-meta.ts';
-import { isCurrentItem } from '../state/state-records.ts';
+import { isCurrentItem } from '../old-state/state-records.ts';
 import { StorageError } from '../database/storage-error.ts';
 import { markFinished, refuseUnfinished, UNFINISHED } from './directory-marks.ts';
 import { compactAll, type FirstRevision, firstRevision, skipNumbers } from './unused-numbers.ts';

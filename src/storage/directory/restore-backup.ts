@@ -11,13 +11,8 @@ import {
   type NewClusterOptions,
   refuseNonEmpty,
 } from './new-cluster.ts';
-import { parseMeta, type StateMeta } from '../state/state-meta.ts';
-import {
-  checkStateRecord,
-  FIRST_ITEM_KEY,
-  isCurrentItem,
-  META_KEY,
-} from '../state/state-records.ts';
+import { META_KEY, parseMeta, type StateMeta } from '../state/state-meta.ts';
+import { checkStateRecord, FIRST_ITEM_KEY, isCurrentItem } from '../old-state/state-records.ts';
 import { StorageError } from '../database/storage-error.ts';
 
 export interface RestoreOptions extends Omit<NewClusterOptions, 'epoch' | 'nowMs'> {

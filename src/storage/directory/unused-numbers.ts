@@ -15,7 +15,7 @@ import { systemItem } from '../../kv/system-records.ts';
 import type { Database, DatabaseWrite } from '../database/database.ts';
 import { ContentSum } from '../state/content-sum.ts';
 import { metaAt, type StateMeta } from '../state/state-meta.ts';
-import { checkItem, currentKey, decodeValue, sealItem } from '../state/state-records.ts';
+import { checkItem, currentKey, decodeValue, sealItem } from '../old-state/state-records.ts';
 
 /** More revisions than the old cluster can have made unseen: 200,000 s at 5,000 writes a second. */
 export const REVISION_GAP = 1_000_000_000;

@@ -21,17 +21,15 @@ import {
   type SnapshotChunk,
   type SnapshotTotals,
 } from './snapshot-chunk.ts';
+import { META_KEY, openRecord, sealRecord } from './state-meta.ts';
 import { parseMeta, type StateIdentity, type StateMeta, writeMeta } from './state-meta.ts';
 import {
   checkStateRecord,
   END_OF_STATE,
   FIRST_OF_STATE,
   isCurrentItem,
-  META_KEY,
-  openRecord,
   PROGRESS_KEY,
-  sealRecord,
-} from './state-records.ts';
+} from '../old-state/state-records.ts';
 import { StorageError } from '../database/storage-error.ts';
 
 export interface SnapshotSource {

@@ -2,19 +2,24 @@
  * The meta record of the state: how far it has got. Written in the same batch as the changes it
  * covers.
  */
+import { crc32 } from 'node:zlib';
 import { z } from 'zod';
 import type { DeferredWrites } from '../../kv/deferred-writes.ts';
 import { decodeItem, encodeItem, type Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import { unprefixed, systemKey } from '../../kv/system-records.ts';
+import { assert } from '../../paxos/assert.ts';
 import { type Ballot, ZERO_BALLOT } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Membership } from '../../paxos/membership.ts';
 import { ContentSum } from './content-sum.ts';
+import { asBuffer, UINT32_BYTES } from '../database/bytes.ts';
 import type { DatabaseWrite } from '../database/database.ts';
 import { membershipSchema } from '../directory/membership-record.ts';
-import { META_KEY, openRecord, sealRecord } from './state-records.ts';
+import type { Noted, StateChange } from './state.ts';
 import { DamagedStateError, ForeignStateError } from '../database/storage-error.ts';
+
+export const META_KEY: Buffer = Buffer.from('m');
 
 /** See kv/deferred-writes.ts. Adds what the state's hash needs. */
 export interface WaitingWrites extends DeferredWrites {
@@ -37,7 +42,7 @@ export interface StateMeta {
   readonly oldestRevision: number;
   /** Total size of the superseded items that are kept. */
   readonly historyBytes: number;
-  /** Covers all current items (content-sum.ts). 32 hexadecimal digits. */
+  /** Covers all current items in 16 hexadecimal digits, or 32 in the old state. */
   readonly contentSum: string;
   /**
    * The slot at which this state was installed from a peer, or 0. The log need not have the slots
@@ -81,7 +86,7 @@ const schema = z.strictObject({
   epochFrom: count,
   oldestRevision: count,
   historyBytes: count,
-  contentSum: z.string().regex(/^[0-9a-f]{32}$/),
+  contentSum: z.string().regex(/^([0-9a-f]{16}){1,2}$/),
   base: count,
   waiting: z
     .strictObject({
@@ -92,6 +97,62 @@ const schema = z.strictObject({
     })
     .exactOptional(),
 });
+
+/** Leaves the content sum and the figures of the history as they are. */
+export function metaAfter(last: StateMeta, change: StateChange): StateMeta {
+  const { ballot, membership, noted, revisions, slot, timeMs } = change;
+  const { waiting: before, ...meta } = last;
+  let { revision } = meta;
+  for (const step of revisions) {
+    assert(step.revision === revision + 1, 'revisions have no gaps');
+    revision = step.revision;
+  }
+  const waiting = waitingAfter(revisions.length === 0 ? before : undefined, noted, revision);
+  return {
+    ...meta,
+    ...(waiting === undefined ? {} : { waiting }),
+    appliedUpTo: slot,
+    revision,
+    timeMs: Math.max(timeMs, last.timeMs),
+    ballot: ballot ?? last.ballot,
+    membership: membership ?? last.membership,
+    epochFrom: membership === undefined ? last.epochFrom : slot + 1,
+  };
+}
+
+const GONE = new Uint8Array();
+
+function waitingAfter(
+  before: WaitingWrites | undefined,
+  noted: Noted | undefined,
+  revision: number,
+): WaitingWrites | undefined {
+  if (noted === undefined || noted.writes.length === 0) return before;
+  const writes = new Map(before?.writes);
+  const sum = new ContentSum(before?.sum);
+  for (const { item, key } of noted.writes) {
+    assert(
+      item === undefined || item.revision === revision + 1,
+      'a waiting write has the next revision',
+    );
+    writes.set(key, item);
+    sum.add(summedKey(key), item === undefined ? GONE : encodeItem(item));
+  }
+  return { answers: (before?.answers ?? 0) + noted.answers, sum: sum.hex, writes };
+}
+
+/** A system key as the old state spells it. The sum must not change when a state moves. */
+function summedKey(key: Key): Buffer {
+  return Buffer.from(`j${unprefixed(key).replaceAll('\0', '\0\xff')}\0\x01\xff`, 'latin1');
+}
+
+/** What the state's hash covers besides the content. */
+export function hashedMeta(meta: StateMeta): Buffer {
+  const { ballot, epochFrom, membership, revision, timeMs, waiting } = meta;
+  const waits = waiting === undefined ? [] : [waiting.sum];
+  const said = [revision, timeMs, ballot, membership?.epoch ?? 0, epochFrom, ...waits];
+  return Buffer.from(JSON.stringify(said));
+}
 
 /** The same state at a higher revision. Writes that wait for the next revision get its number. */
 export function metaAt(meta: StateMeta, revision: number): StateMeta {
@@ -161,4 +222,22 @@ export function readMeta(identity: StateIdentity, stored: Uint8Array): StateMeta
     incarnation === identity.incarnation;
   if (isOurs) return meta;
   throw new ForeignStateError(replicaId, incarnation, clusterId);
+}
+
+/** The value of a record: a checksum followed by `content`. */
+export function sealRecord(recordKey: Uint8Array, content: Uint8Array): Buffer {
+  const value = Buffer.allocUnsafe(UINT32_BYTES + content.length);
+  value.writeUInt32BE(crc32(content, crc32(recordKey)), 0);
+  value.set(content, UINT32_BYTES);
+  return value;
+}
+
+/** Returns the content as a view of the value. Throws a `DamagedStateError`. */
+export function openRecord(recordKey: Uint8Array, stored: Uint8Array, record: string): Buffer {
+  const value = asBuffer(stored);
+  const content = value.subarray(UINT32_BYTES);
+  if (value.length < UINT32_BYTES || crc32(content, crc32(recordKey)) !== value.readUInt32BE(0)) {
+    throw new DamagedStateError(record, 'its checksum is wrong');
+  }
+  return content;
 }

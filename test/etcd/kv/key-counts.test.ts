@@ -5,14 +5,14 @@ import { COUNT_LIMITS, type CountLimits, KeyCounts } from '../../../src/etcd/kv/
 import { isInRange, type KeyRange } from '../../../src/kv/key-range.ts';
 import { systemKey } from '../../../src/kv/system-records.ts';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
-import { openStateStore } from '../../../src/storage/state/state-recovery.ts';
-import type { StateStore } from '../../../src/storage/state/state-store.ts';
+import { openOldState } from '../../../src/storage/old-state/open-old-state.ts';
+import type { OldState } from '../../../src/storage/old-state/old-state.ts';
 import { IDENTITY } from '../../storage/records.ts';
 
 /** A store whose disk works only when it is told to, and the keys that it had at each revision. */
 class CountedStore {
   readonly keysAt: ReadonlySet<string>[] = [new Set()];
-  readonly store: StateStore;
+  readonly store: OldState;
   scans = 0;
   readonly #waiting: (() => void)[] = [];
 
@@ -21,8 +21,8 @@ class CountedStore {
       schedule: (complete) => void this.#waiting.push(complete),
       fail: (operation) => void (this.scans += operation === 'scan' ? 1 : 0),
     });
-    const opened: (StateStore | undefined)[] = [];
-    openStateStore(database, IDENTITY, { joinedWrites: 4 }, (_error, store) => opened.push(store));
+    const opened: (OldState | undefined)[] = [];
+    openOldState(database, IDENTITY, { joinedWrites: 4 }, (_error, store) => opened.push(store));
     this.work(Infinity);
     if (opened[0] === undefined) throw new Error('the store did not open');
     this.store = opened[0];

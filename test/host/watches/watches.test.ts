@@ -1,10 +1,6 @@
 import { expect, test } from 'vitest';
 import { type Watch, Watches, type WatchResult } from '../../../src/host/watches/watches.ts';
-import type {
-  Changes,
-  ChangesDone,
-  ChangesQuery,
-} from '../../../src/storage/state/change-reader.ts';
+import type { Changes, ChangesDone, ChangesQuery } from '../../../src/storage/state/state.ts';
 
 const MOST_TURNS = 1_000;
 

@@ -8,13 +8,12 @@ import { inputStream } from '../../../src/storage/directory/input-stream.ts';
 import { checkBackup } from '../../../src/storage/directory/restore-backup.ts';
 import { BackupWriter } from '../../../src/storage/state/backup-file.ts';
 import { ContentSum } from '../../../src/storage/state/content-sum.ts';
-import { EMPTY_META, writeMeta } from '../../../src/storage/state/state-meta.ts';
+import { EMPTY_META, sealRecord, writeMeta } from '../../../src/storage/state/state-meta.ts';
 import {
   currentKey,
   isCurrentItem,
-  sealRecord,
   supersededKey,
-} from '../../../src/storage/state/state-records.ts';
+} from '../../../src/storage/old-state/state-records.ts';
 
 const HEAD = { clusterId: 'c'.repeat(32), epoch: 3, slot: 90, revision: 80 };
 

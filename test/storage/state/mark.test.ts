@@ -22,7 +22,7 @@ test('the mark is in the hash', async () => {
 
 test('nothing else tells these two states apart (O212)', async () => {
   const bug = {
-    file: 'storage/state/state-store.ts',
+    file: 'storage/state/state-meta.ts',
     find: 'timeMs, ballot, membership?.epoch',
     replace: 'timeMs, membership?.epoch',
   };

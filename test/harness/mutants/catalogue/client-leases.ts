@@ -143,7 +143,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     expected: ['I23'],
     mutations: [
       {
-        file: 'storage/state/change-list.ts',
+        file: 'storage/old-state/change-list.ts',
         find: '(isExpired ? EXPIRES : 0)',
         replace: '0 * Number(isExpired)',
       },

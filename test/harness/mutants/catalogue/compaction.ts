@@ -163,12 +163,12 @@ export const COMPACTION: readonly Mutant[] = [
     expected: ['I12', 'I13', 'I18', 'L1', 'L5'],
     mutations: [
       {
-        file: 'storage/state/revision-view.ts',
+        file: 'storage/old-state/revision-view.ts',
         find: '    if (supersededAt <= this.revision) return',
         replace: '    if (supersededAt !== CURRENT) return',
       },
       {
-        file: 'storage/state/revision-view.ts',
+        file: 'storage/old-state/revision-view.ts',
         find: 'const isThere = decodeValue(value).revision <= this.revision;',
         replace: 'const isThere = decodeValue(value).revision > 0;',
       },
@@ -288,12 +288,12 @@ export const COMPACTION: readonly Mutant[] = [
     expected: ['I12', 'I15', 'I21', 'L5', 'unknown format'],
     mutations: [
       {
-        file: 'storage/state/revision-view.ts',
+        file: 'storage/old-state/revision-view.ts',
         find: '    checkStateRecord([recordKey, value]);\n    if (supersededAt',
         replace: '    if (supersededAt',
       },
       {
-        file: 'storage/state/item-reader.ts',
+        file: 'storage/old-state/item-reader.ts',
         find: '  if (candidate !== undefined) checkItem(currentKey(key), key, candidate.value);\n',
         replace: '  void [checkItem, currentKey, key];\n',
       },

@@ -72,7 +72,7 @@ ${APPENDED}
     expected: ['I12', 'I14', 'I15', 'I16', 'malformed'],
     mutations: [
       {
-        file: 'storage/state/packed-items.ts',
+        file: 'storage/old-state/packed-items.ts',
         find: 'bytes.set(value, ',
         replace:
           'bytes.set(Buffer.from(new TextDecoder().decode(value)).subarray(0, value.length), ',

@@ -91,11 +91,11 @@ export const EPOCHS: readonly Mutant[] = [
     expected: ['I20'],
     mutations: [
       {
-        file: 'storage/state/state-store.ts',
-        find: '      membership: membership ?? this.#meta.membership,',
+        file: 'storage/state/state-meta.ts',
+        find: '    membership: membership ?? last.membership,',
         replace: `      membership:
         membership === undefined
-          ? this.#meta.membership
+          ? last.membership
           : {
               ...membership,
               members: membership.members.map((one) => ({ ...one, role: 'voter' as const })),

@@ -52,7 +52,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
     expected: ['I29'],
     mutations: [
       {
-        file: 'storage/state/state-store.ts',
+        file: 'storage/old-state/old-state.ts',
         find: `    this.#compactedRevision = this.#readCompaction();
   }
 
@@ -72,7 +72,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
     expected: ['I29'],
     mutations: [
       {
-        file: 'storage/state/state-store.ts',
+        file: 'storage/old-state/old-state.ts',
         find: 'this.waiting.writes.get(COMPACTION_KEY) ?? this.item(COMPACTION_KEY)',
         replace: 'this.item(COMPACTION_KEY)',
       },
@@ -86,7 +86,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
     expected: ['I29'],
     mutations: [
       {
-        file: 'storage/state/state-reader.ts',
+        file: 'storage/old-state/state-reader.ts',
         find: 'else if (revision < this.compactedRevision)',
         replace: 'else if (revision < 0)',
       },
@@ -114,7 +114,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
     expected: ['I29'],
     mutations: [
       {
-        file: 'storage/state/history-pruner.ts',
+        file: 'storage/old-state/history-pruner.ts',
         find: 'change < now.compactedRevision &&',
         replace: 'change <= now.compactedRevision + 1 &&',
       },

@@ -17,7 +17,7 @@ export const STATE: readonly Mutant[] = [
     expected: ['I12', 'I13', 'I14'],
     mutations: [
       {
-        file: 'storage/state/state-store.ts',
+        file: 'storage/old-state/old-state.ts',
         find: FLUSH,
         replace: `    const all = [...writes];
     const position = all.slice(-1);
@@ -35,7 +35,7 @@ ${FLUSH.replace('writes,', 'position,')}
     expected: ['I12', 'I13', 'I14', 'meta record'],
     mutations: [
       {
-        file: 'storage/state/state-store.ts',
+        file: 'storage/old-state/old-state.ts',
         find: FLUSH,
         replace: `    const all = [...writes];
     const position = all.slice(-1);
@@ -98,15 +98,15 @@ ${FLUSH.replace('writes,', 'items,')}
     expected: ['I12', 'I13'],
     mutations: [
       {
-        file: 'storage/state/state-store.ts',
+        file: 'storage/old-state/old-state.ts',
         find: 'layered ?? this.#cache.get(key) ?? this.#read(key)',
         replace: 'layered ?? this.#cache.get(key) ?? ABSENT',
       },
       {
-        file: 'storage/state/state-store.ts',
-        find: 'export class StateStore extends StateReader {',
+        file: 'storage/old-state/old-state.ts',
+        find: 'export class OldState extends StateReader implements State {',
         replace:
-          'const ABSENT: Held = heldOf(undefined);\n\nexport class StateStore extends StateReader {',
+          'const ABSENT: Held = heldOf(undefined);\n\nexport class OldState extends StateReader implements State {',
       },
     ],
     hints: [3],

@@ -45,7 +45,7 @@ export const STORAGE: readonly Mutant[] = [
       {
         file: 'replica/replica.ts',
         find: 'export class Replica {',
-        replace: `function decided(operation: Operation, store: StateStore): Operation {
+        replace: `function decided(operation: Operation, store: State): Operation {
   if (operation.type !== 'put' || !isMet(operation.condition, store.item(operation.key))) {
     return operation;
   }
@@ -119,7 +119,7 @@ export class Replica {`,
     expected: ['I12', 'I14', 'I15', 'I16'],
     mutations: [
       {
-        file: 'storage/state/state-store.ts',
+        file: 'storage/old-state/old-state.ts',
         find: '          this.#cache.put(write.key, this.#held(write.key));\n',
         replace: '',
       },
@@ -133,7 +133,7 @@ export class Replica {`,
     expected: ['I12'],
     mutations: [
       {
-        file: 'storage/state/state-layer.ts',
+        file: 'storage/old-state/state-layer.ts',
         find: 'const current = { stored, whole, item: undefined, digest };',
         replace:
           'const current = { stored, whole, item: undefined, digest: before.digest ?? digest };',
@@ -148,7 +148,7 @@ export class Replica {`,
     expected: ['I12', 'I13', 'I14', 'I15', 'I16'],
     mutations: [
       {
-        file: 'storage/state/state-store.ts',
+        file: 'storage/old-state/old-state.ts',
         find: 'if (heldIn(this.#pending, key) === undefined) this.#cache.put(key, current);',
         replace: '',
       },
@@ -162,7 +162,7 @@ export class Replica {`,
     expected: ['I12', 'I13', 'I14', 'I15', 'I16'],
     mutations: [
       {
-        file: 'storage/state/state-store.ts',
+        file: 'storage/old-state/old-state.ts',
         find: 'if (heldIn(this.#pending, key) === undefined) this.#cache.put(key, current);',
         replace: 'this.#cache.put(key, current);',
       },
@@ -208,7 +208,7 @@ export class Replica {`,
     expected: ['I12', 'I13'],
     mutations: [
       {
-        file: 'storage/state/state-store.ts',
+        file: 'storage/old-state/old-state.ts',
         find: '    const meta = writeMeta(this.#identity, this.#meta);',
         replace: `    const { contentSum } = this.#durable ?? this.#meta;
     const meta = writeMeta(this.#identity, { ...this.#meta, contentSum });`,

@@ -15,7 +15,7 @@ import type {
   ReadOptions,
   WriteOutcome,
 } from '../../../../src/replica/outcomes.ts';
-import type { PageQuery } from '../../../../src/storage/state/state-reader.ts';
+import type { PageQuery } from '../../../../src/storage/state/state.ts';
 import type { Ghost } from '../ghost/ghost.ts';
 import { check, violate } from '../ghost/invariant.ts';
 import { pageAnswered, readAnswered, writeAnswered } from '../probes/client-probes.ts';

@@ -8,7 +8,7 @@ import type { Item } from '../../../../src/kv/item.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';
 import type { Granted, WriteOutcome } from '../../../../src/replica/outcomes.ts';
-import type { Page, PageQuery } from '../../../../src/storage/state/state-reader.ts';
+import type { Page, PageQuery } from '../../../../src/storage/state/state.ts';
 import type { Ghost } from '../ghost/ghost.ts';
 import { violate } from '../ghost/invariant.ts';
 import type { Plan } from '../plan/plan.ts';

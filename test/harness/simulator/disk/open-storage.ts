@@ -7,7 +7,8 @@ import {
   type LogOptions,
   openAcceptorLog,
 } from '../../../../src/storage/log/log-recovery.ts';
-import { openStateStore, type StateOptions } from '../../../../src/storage/state/state-recovery.ts';
+import { openStateStore } from '../../../../src/storage/state/state-recovery.ts';
+import type { StateOptions } from '../../../../src/storage/state/state-options.ts';
 import { StorageError } from '../../../../src/storage/database/storage-error.ts';
 import type { SimulatedDisk } from './simulated-disk.ts';
 

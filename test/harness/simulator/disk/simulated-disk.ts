@@ -23,8 +23,7 @@ import {
 } from '../../../../src/storage/database/storage-error.ts';
 import { MAX_EPOCH, slotKey, slotOfKey } from '../../../../src/storage/log/log-records.ts';
 import { MemoryWitness } from '../../../../src/storage/log/memory-witness.ts';
-import { parseMeta } from '../../../../src/storage/state/state-meta.ts';
-import { META_KEY } from '../../../../src/storage/state/state-records.ts';
+import { META_KEY, parseMeta } from '../../../../src/storage/state/state-meta.ts';
 import type { Choices } from '../choices.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Random, RandomStreams } from '../random.ts';

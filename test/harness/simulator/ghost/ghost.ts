@@ -14,7 +14,7 @@ import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from '../../../../src/repl
 import type { Clock, ReplicaEvent, StepWatcher } from '../../../../src/replica/ports.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
 import { caught, DamagedStateError } from '../../../../src/storage/database/storage-error.ts';
-import type { StateStore } from '../../../../src/storage/state/state-store.ts';
+import type { State } from '../../../../src/storage/state/state.ts';
 import type { PeerMessage } from '../../../../src/transport/messages/messages.ts';
 import { ReplicaProbes } from '../probes/replica-probes.ts';
 import { StepProbes } from '../probes/core-probes.ts';
@@ -246,7 +246,7 @@ export class Ghost {
    * I12: checks everything that the store shows now. Long values come from the disk, so a store that
    * the world has damaged may report that instead. It must never show a wrong item.
    */
-  inspect(id: ReplicaId, store: StateStore): void {
+  inspect(id: ReplicaId, store: State): void {
     const error = caught(() => this.#states.inspect(id, store));
     if (error instanceof DamagedStateError && this.hasDamagedState(id)) return;
     if (error !== undefined) throw error;

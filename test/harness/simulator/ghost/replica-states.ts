@@ -8,7 +8,7 @@ import { isSystemKey } from '../../../../src/kv/system-records.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';
 import type { AcceptorLog } from '../../../../src/storage/log/acceptor-log.ts';
-import type { StateChange, StateStore } from '../../../../src/storage/state/state-store.ts';
+import type { State, StateChange } from '../../../../src/storage/state/state.ts';
 import {
   caught,
   DamagedRecordError,
@@ -72,7 +72,7 @@ export class ReplicaStates {
   }
 
   /** I13, I18: the storage with which a replica starts. */
-  opened(id: ReplicaId, store: StateStore, log: HeldLog): void {
+  opened(id: ReplicaId, store: State, log: HeldLog): void {
     const { durablyApplied } = store;
     const state: ReplicaState = {
       appliedUpTo: durablyApplied,
@@ -105,14 +105,14 @@ export class ReplicaStates {
   }
 
   /** I12: the hash that replicas exchange depends only on the content. */
-  #checkHash(id: ReplicaId, { appliedUpTo, hash }: StateStore): void {
+  #checkHash(id: ReplicaId, { appliedUpTo, hash }: State): void {
     const first = this.#hashes.get(appliedUpTo);
     if (first === undefined) this.#hashes.set(appliedUpTo, hash);
     else if (first !== hash)
       violate('I12: all replicas have the same state hash after a slot', where(id, appliedUpTo));
   }
 
-  #checkCompaction(id: ReplicaId, { appliedUpTo, compactedRevision }: StateStore): void {
+  #checkCompaction(id: ReplicaId, { appliedUpTo, compactedRevision }: State): void {
     const expected = this.#log.resultOf(appliedUpTo)?.compactedRevision ?? compactedRevision;
     if (compactedRevision === expected) return;
     const text = `${compactedRevision} instead of ${expected}, ${where(id, appliedUpTo)}`;
@@ -120,14 +120,14 @@ export class ReplicaStates {
   }
 
   /** I12: checks everything that the store shows now. */
-  inspect(id: ReplicaId, store: StateStore): void {
+  inspect(id: ReplicaId, store: State): void {
     const state: Content = { hash: EMPTY_HASH, items: new Map() };
     for (const key of this.#log.model.keys) put(state, key, store.item(key));
     if (this.#isWhole(store, state.hash)) return;
     violate('I12: a store shows the state after its last slot', where(id, store.appliedUpTo));
   }
 
-  #isWhole(store: StateStore, hash: ContentHash): boolean {
+  #isWhole(store: State, hash: ContentHash): boolean {
     const result = this.#log.resultOf(store.appliedUpTo);
     return result !== undefined && isAt(store, result) && isSameHash(hash, result.hash);
   }
@@ -187,7 +187,7 @@ export class ReplicaStates {
   }
 
   /** I12: call after the store has applied a slot. */
-  afterApply(id: ReplicaId, store: StateStore): void {
+  afterApply(id: ReplicaId, store: State): void {
     this.#checkHash(id, store);
     this.#checkCompaction(id, store);
     const result = this.#log.resultOf(store.appliedUpTo);
@@ -199,7 +199,7 @@ export class ReplicaStates {
   }
 }
 
-function isAt(store: StateStore, result: SlotResult): boolean {
+function isAt(store: State, result: SlotResult): boolean {
   return (
     store.appliedUpTo === result.slot &&
     store.revision === result.revision &&

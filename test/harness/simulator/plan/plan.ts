@@ -6,7 +6,7 @@
  */
 import type { QuorumSizes } from '../../../../src/paxos/membership.ts';
 import type { ReplicaLimits } from '../../../../src/replica/limits.ts';
-import type { StateOptions } from '../../../../src/storage/state/state-recovery.ts';
+import type { StateOptions } from '../../../../src/storage/state/state-options.ts';
 import type { ReleasedVersion } from '../replica/released-shapes.ts';
 
 export interface Plan

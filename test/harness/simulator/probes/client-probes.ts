@@ -8,7 +8,7 @@ import type {
   ReadOptions,
   WriteOutcome,
 } from '../../../../src/replica/outcomes.ts';
-import type { Page } from '../../../../src/storage/state/state-reader.ts';
+import type { Page } from '../../../../src/storage/state/state.ts';
 import type { ProbeName, Probes } from './probes.ts';
 
 const REFUSALS: { readonly [Reason in NotDoneReason]: ProbeName } = {

@@ -8,7 +8,7 @@ import type { Command } from '../../../../src/paxos/command.ts';
 import { DamagedStateError } from '../../../../src/storage/database/storage-error.ts';
 import type { RecoveredLog } from '../../../../src/storage/log/acceptor-log.ts';
 import { decodeRecords } from '../../../../src/storage/state/snapshot-chunk.ts';
-import { META_KEY, openRecord } from '../../../../src/storage/state/state-records.ts';
+import { META_KEY, openRecord } from '../../../../src/storage/state/state-meta.ts';
 import type { PeerMessage } from '../../../../src/transport/messages/messages.ts';
 import type { ChosenResponse, SnapshotResponse } from '../../../../src/transport/network.ts';
 import { violate } from '../ghost/invariant.ts';

@@ -11,7 +11,7 @@ import type { Membership } from '../../../../src/paxos/membership.ts';
 import { firstVersionOf } from '../../../../src/replica/membership/level-versions.ts';
 import type { OpenedStorage } from '../../../../src/replica/opened-storage.ts';
 import { DiskFullError } from '../../../../src/storage/database/storage-error.ts';
-import { META_KEY } from '../../../../src/storage/state/state-records.ts';
+import { META_KEY } from '../../../../src/storage/state/state-meta.ts';
 import { PeerDirectory } from '../../../../src/transport/peer-directory.ts';
 import type { Choices } from '../choices.ts';
 import { DiskDamage } from '../disk/disk-damage.ts';

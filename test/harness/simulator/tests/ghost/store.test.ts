@@ -9,7 +9,7 @@ import type { Operation } from '../../../../../src/kv/operation.ts';
 import type { AcceptorLog } from '../../../../../src/storage/log/acceptor-log.ts';
 import { MemoryDatabase } from '../../../../../src/storage/database/memory-database.ts';
 import { openStateStore } from '../../../../../src/storage/state/state-recovery.ts';
-import type { StateChange, StateStore } from '../../../../../src/storage/state/state-store.ts';
+import type { State, StateChange } from '../../../../../src/storage/state/state.ts';
 import { ChosenLog } from '../../ghost/chosen-log.ts';
 import { Proposals } from '../../ghost/proposals.ts';
 import { ReplicaStates } from '../../ghost/replica-states.ts';
@@ -32,8 +32,8 @@ class Disk {
   });
   readonly #queue: (() => void)[] = [];
 
-  open(): StateStore {
-    let opened: StateStore | undefined;
+  open(): State {
+    let opened: State | undefined;
     openStateStore(this.database, IDENTITY, {}, (_, store) => {
       opened = store;
     });
@@ -68,7 +68,7 @@ class Story {
     return { slot, timeMs, revisions };
   }
 
-  open(store: StateStore): void {
+  open(store: State): void {
     const log: Pick<AcceptorLog, 'get' | 'floor'> = {
       floor: 0,
       get: (slot) => this.held.get(slot),
@@ -77,14 +77,14 @@ class Story {
   }
 
   /** Applies a change between the two calls of the ghost. */
-  apply(store: StateStore, change: StateChange): void {
+  apply(store: State, change: StateChange): void {
     this.states.beforeApply(1, change);
     store.apply(change);
     this.states.afterApply(1, store);
   }
 }
 
-function twoSlots(): { story: Story; disk: Disk; store: StateStore } {
+function twoSlots(): { story: Story; disk: Disk; store: State } {
   const story = new Story();
   story.choose(1, putOf('k1', 'a'));
   story.choose(2, putOf('k1', 'b'), putOf('k2', 'c'));

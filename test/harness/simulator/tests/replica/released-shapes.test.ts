@@ -4,7 +4,7 @@ import { encodeBatch } from '../../../../../src/kv/batch-codec.ts';
 import { encodeCommand } from '../../../../../src/kv/command-codec.ts';
 import type { Membership } from '../../../../../src/paxos/membership.ts';
 import type { Accept, Heartbeat } from '../../../../../src/paxos/messages.ts';
-import { META_KEY, sealRecord } from '../../../../../src/storage/state/state-records.ts';
+import { META_KEY, sealRecord } from '../../../../../src/storage/state/state-meta.ts';
 import { EMPTY_META } from '../../../../../src/storage/state/state-meta.ts';
 import { ReleasedReader } from '../../replica/released-reader.ts';
 import { unknownIn } from '../../replica/released-shapes.ts';

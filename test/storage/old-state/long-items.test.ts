@@ -8,9 +8,9 @@ import type {
 } from '../../../src/storage/database/database.ts';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
 import { DamagedStateError } from '../../../src/storage/database/storage-error.ts';
-import { LONG_ITEM_RANGE } from '../../../src/storage/state/long-items.ts';
-import { currentKey } from '../../../src/storage/state/state-records.ts';
-import type { StateStore } from '../../../src/storage/state/state-store.ts';
+import { LONG_ITEM_RANGE } from '../../../src/storage/old-state/long-items.ts';
+import { currentKey } from '../../../src/storage/old-state/state-records.ts';
+import type { State } from '../../../src/storage/state/state.ts';
 import { flush, openState, page, scan, write } from '../calls.ts';
 import { IDENTITY } from '../records.ts';
 
@@ -35,7 +35,7 @@ class CountingDatabase extends MemoryDatabase {
   }
 }
 
-function replace(store: StateStore, key: string, text: string): Item | undefined {
+function replace(store: State, key: string, text: string): Item | undefined {
   const before = store.itemToReplace(key);
   const revision = store.revision + 1;
   const item = {

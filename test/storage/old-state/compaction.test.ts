@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { applyCompact } from '../../../src/kv/revisions.ts';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
-import type { StateStore } from '../../../src/storage/state/state-store.ts';
+import type { State } from '../../../src/storage/state/state.ts';
 import { flush, openState, page, scan } from '../calls.ts';
 import { IDENTITY, put } from '../records.ts';
 
@@ -11,7 +11,7 @@ const COMPACTED = 6;
 
 describe('a compaction', () => {
   let database: MemoryDatabase;
-  let store: StateStore;
+  let store: State;
 
   beforeEach(async () => {
     database = new MemoryDatabase();

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import type { Item } from '../../../src/kv/item.ts';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
-import { LONG_ITEM_RANGE } from '../../../src/storage/state/long-items.ts';
-import { openStateStore, type StateOptions } from '../../../src/storage/state/state-recovery.ts';
-import type { StateStore } from '../../../src/storage/state/state-store.ts';
-import type { Page } from '../../../src/storage/state/state-reader.ts';
+import { LONG_ITEM_RANGE } from '../../../src/storage/old-state/long-items.ts';
+import { openStateStore } from '../../../src/storage/state/state-recovery.ts';
+import type { StateOptions } from '../../../src/storage/state/state-options.ts';
+import type { Page, State } from '../../../src/storage/state/state.ts';
 import type { Pausable } from '../../../src/kv/pausable.ts';
 import { isSystemKey, systemKey } from '../../../src/kv/system-records.ts';
 import { problemInLongItems } from '../../harness/simulator/ghost/long-items.ts';
@@ -100,7 +100,7 @@ export class Run {
   readonly #database = new MemoryDatabase({ schedule: (run) => this.#waiting.push(run) });
   readonly #options: StateOptions;
   readonly #historyMs: number;
-  #store: StateStore | undefined;
+  #store: State | undefined;
   /** A slot that is being applied, which nobody may see yet, and the model's result for it. */
   #applying: { readonly steps: Pausable<void>; readonly end: () => void } | undefined;
   /** Number of slots that were interrupted by another step. */
@@ -132,7 +132,7 @@ export class Run {
     this.#reopen();
   }
 
-  get store(): StateStore {
+  get store(): State {
     if (this.#store === undefined) throw new Error('not open');
     return this.#store;
   }

@@ -30,11 +30,10 @@ import {
   currentKey,
   historyListKey,
   LAST_PLACE,
-  openRecord,
   revisionOfList,
-  sealRecord,
   supersededKey,
 } from './state-records.ts';
+import { openRecord, sealRecord } from '../state/state-meta.ts';
 
 /** What happened to one key at one revision. */
 export interface Change {

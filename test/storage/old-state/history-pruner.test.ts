@@ -1,8 +1,8 @@
 /** Limits of the history: revisions, bytes and age. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
-import type { StateOptions } from '../../../src/storage/state/state-recovery.ts';
-import type { StateStore } from '../../../src/storage/state/state-store.ts';
+import type { StateOptions } from '../../../src/storage/state/state-options.ts';
+import type { State } from '../../../src/storage/state/state.ts';
 import { flush, openState, page, scan } from '../calls.ts';
 import { IDENTITY, put } from '../records.ts';
 
@@ -14,7 +14,7 @@ const LAG = 4;
 
 describe('history', () => {
   let database: MemoryDatabase;
-  let store: StateStore;
+  let store: State;
   let slot: number;
 
   beforeEach(() => {

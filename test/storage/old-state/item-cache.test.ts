@@ -4,10 +4,10 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { configSchema } from '../../../src/config/settings-schema.ts';
 import { systemKey } from '../../../src/kv/system-records.ts';
-import { ItemCache } from '../../../src/storage/state/item-cache.ts';
-import { sealHead } from '../../../src/storage/state/long-items.ts';
-import { type Held, heldOf } from '../../../src/storage/state/state-layer.ts';
-import { currentKey, sealItem } from '../../../src/storage/state/state-records.ts';
+import { ItemCache } from '../../../src/storage/old-state/item-cache.ts';
+import { sealHead } from '../../../src/storage/old-state/long-items.ts';
+import { type Held, heldOf } from '../../../src/storage/old-state/state-layer.ts';
+import { currentKey, sealItem } from '../../../src/storage/old-state/state-records.ts';
 import { bytes, textOf } from '../records.ts';
 
 function held(text?: string): Held {

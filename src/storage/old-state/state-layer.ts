@@ -8,7 +8,7 @@ import type { Key } from '../../kv/key.ts';
 import { END_OF_KEYS, isSystemKey } from '../../kv/system-records.ts';
 import { assert } from '../../paxos/assert.ts';
 import type { Change } from './change-list.ts';
-import { type ContentSum, type Digest, digestOf } from './content-sum.ts';
+import { type ContentSum, type Digest, digestOf } from '../state/content-sum.ts';
 import type { DatabaseWrite } from '../database/database.ts';
 import {
   digestInHead,
@@ -19,7 +19,7 @@ import {
   wholeLength,
 } from './long-items.ts';
 import { currentKey, decodeValue, sealItem, supersededKey } from './state-records.ts';
-import type { Size } from './state-size.ts';
+import type { Size } from '../state/state.ts';
 import type { ReadableDatabase } from '../database/scans.ts';
 
 /** An item, as it is stored. */

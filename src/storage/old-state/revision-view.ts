@@ -12,7 +12,13 @@ import type { Slot } from '../../paxos/command.ts';
 import type { Epoch } from '../../paxos/membership.ts';
 import type { Entry } from '../database/database.ts';
 import { bytesAfter, type ReadableDatabase } from '../database/scans.ts';
-import { type StateIdentity, type StateMeta, readMeta, writeMeta } from './state-meta.ts';
+import {
+  META_KEY,
+  readMeta,
+  type StateIdentity,
+  type StateMeta,
+  writeMeta,
+} from '../state/state-meta.ts';
 import {
   checkStateRecord,
   CURRENT,
@@ -20,11 +26,10 @@ import {
   decodeValue,
   END_OF_SYSTEM,
   FIRST_OF_STATE,
-  META_KEY,
   itemPlaceOf,
   revisionOfList,
 } from './state-records.ts';
-import type { PartDone, StateView } from './state-view.ts';
+import type { PartDone, StateView } from '../state/state-view.ts';
 import { caught, DamagedStateError, StorageError } from '../database/storage-error.ts';
 
 /** How much is read in one step. */

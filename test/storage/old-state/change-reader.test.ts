@@ -1,9 +1,8 @@
 import { expect, test } from 'vitest';
 import { rangeOfPrefix } from '../../../src/kv/key-range.ts';
-import type { Changes } from '../../../src/storage/state/change-reader.ts';
+import type { Changes, State } from '../../../src/storage/state/state.ts';
 import type { ScanDone, ScanRange } from '../../../src/storage/database/database.ts';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
-import type { StateStore } from '../../../src/storage/state/state-store.ts';
 import { flush, openState } from '../calls.ts';
 import { IDENTITY, put, textOf } from '../records.ts';
 
@@ -18,7 +17,7 @@ class CountingDatabase extends MemoryDatabase {
   }
 }
 
-function changesOf(store: StateStore): Promise<Changes> {
+function changesOf(store: State): Promise<Changes> {
   const query = { after: 0, range: rangeOfPrefix(''), withBefore: true };
   return new Promise((resolve, reject) => {
     store.changes({ ...query, limit: 1_000, maxBytes: 1 << 20 }, (error, changes) => {

@@ -17,7 +17,7 @@
 import { crc32 } from 'node:zlib';
 import { decodeItem, encodeItem, type Item } from '../../kv/item.ts';
 import { asBuffer, UINT32_BYTES, UINT64_BYTES, writeUint64 } from '../database/bytes.ts';
-import { type Digest, DIGEST_WORDS } from './content-sum.ts';
+import { type Digest, DIGEST_WORDS } from '../state/content-sum.ts';
 import { shortCrc32 } from './short-crc32.ts';
 
 /** For shorter records, a second one costs more than the copies that it saves. */

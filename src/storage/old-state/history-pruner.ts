@@ -8,7 +8,7 @@
 import { OpenList } from './change-list.ts';
 import type { Database, DatabaseWrite, Entry } from '../database/database.ts';
 import { bytesAfter } from '../database/scans.ts';
-import { HistoryAges } from './history-ages.ts';
+import { HistoryAges } from '../state/history-ages.ts';
 import { END_OF_HISTORY, continuesInNextList, historyListKey } from './state-records.ts';
 import { StorageError } from '../database/storage-error.ts';
 

@@ -2,10 +2,10 @@ import { crc32 } from 'node:zlib';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { systemKey } from '../../../src/kv/system-records.ts';
-import { changeListWrites, OpenList } from '../../../src/storage/state/change-list.ts';
-import { longItemKey } from '../../../src/storage/state/long-items.ts';
-import { shortCrc32 } from '../../../src/storage/state/short-crc32.ts';
-import { currentKey, supersededKey } from '../../../src/storage/state/state-records.ts';
+import { changeListWrites, OpenList } from '../../../src/storage/old-state/change-list.ts';
+import { longItemKey } from '../../../src/storage/old-state/long-items.ts';
+import { shortCrc32 } from '../../../src/storage/old-state/short-crc32.ts';
+import { currentKey, supersededKey } from '../../../src/storage/old-state/state-records.ts';
 
 const name = fc
   .uint8Array({ minLength: 1, maxLength: 30 })

@@ -4,9 +4,8 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Write } from '../../../src/kv/apply-context.ts';
 import { runToEnd } from '../../../src/kv/pausable.ts';
-import type { Changes } from '../../../src/storage/state/change-reader.ts';
+import type { Changes, State } from '../../../src/storage/state/state.ts';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
-import type { StateStore } from '../../../src/storage/state/state-store.ts';
 import { flush, keys, openState, page } from '../calls.ts';
 import { IDENTITY, put, textOf } from '../records.ts';
 import { seededRandom } from '../random.ts';
@@ -25,7 +24,7 @@ function putAll(revision: number, value: string): readonly Write[] {
 
 describe('a slot that changes thousands of keys', () => {
   let database: MemoryDatabase;
-  let store: StateStore;
+  let store: State;
 
   beforeEach(async () => {
     database = new MemoryDatabase({ schedule: (run) => setImmediate(run) });

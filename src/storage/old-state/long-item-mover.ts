@@ -16,11 +16,10 @@ import {
   currentKey,
   END_OF_SYSTEM,
   FIRST_ITEM_KEY,
-  MOVED_KEY,
-  openRecord,
   itemPlaceOf,
-  sealRecord,
+  MOVED_KEY,
 } from './state-records.ts';
+import { openRecord, sealRecord } from '../state/state-meta.ts';
 
 /** How much is read after one flush. */
 const STEP_RECORDS = 1_000;

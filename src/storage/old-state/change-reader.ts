@@ -4,7 +4,7 @@
  * are returned together.
  */
 import type { Item } from '../../kv/item.ts';
-import { isInRange, type KeyRange } from '../../kv/key-range.ts';
+import { isInRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import type { Pausable } from '../../kv/pausable.ts';
 import { type Change, OpenList } from './change-list.ts';
@@ -21,49 +21,11 @@ import {
   supersededKey,
 } from './state-records.ts';
 import { changesOf, type StateSource } from './state-layer.ts';
+import type { ChangedItem, ChangesDone, ChangesQuery } from '../state/state.ts';
 import { revisionOf } from './long-items.ts';
 import { readWhole } from './whole-items.ts';
-import { inTurns } from './event-loop-turns.ts';
+import { inTurns } from '../state/event-loop-turns.ts';
 import { caught, DamagedStateError, StorageError } from '../database/storage-error.ts';
-
-export interface ChangedItem {
-  readonly revision: number;
-  readonly key: Key;
-  /** The item after the change, or `undefined` if it was deleted. */
-  readonly item: Item | undefined;
-  /** The item before the change. `undefined` if there was none, or if it was not asked for. */
-  readonly before: Item | undefined;
-  /** Deleted because it expired. */
-  readonly isExpired: boolean;
-}
-
-/** Size of the values, both new and previous. */
-export function bytesOf(changes: readonly ChangedItem[]): number {
-  let bytes = 0;
-  for (const { before, item } of changes) {
-    bytes += (item?.value.length ?? 0) + (before?.value.length ?? 0);
-  }
-  return bytes;
-}
-
-export interface ChangesQuery {
-  /** Only changes of higher revisions are returned. */
-  readonly after: number;
-  readonly range: KeyRange;
-  /** Whether to include the items that the keys held before. */
-  readonly withBefore: boolean;
-  /** Once this many changes or bytes were read, no further revision is started. */
-  readonly limit: number;
-  readonly maxBytes: number;
-}
-
-export type Changes =
-  /** All changes in the range up to revision `upTo`, which is at most the state's. */
-  | { readonly type: 'changes'; readonly changes: readonly ChangedItem[]; readonly upTo: number }
-  /** Some of the changes have been deleted, perhaps while they were being read. */
-  | { readonly type: 'compacted'; readonly oldestRevision: number };
-
-export type ChangesDone = (error: Error | undefined, changes: Changes) => void;
 
 const LISTS = 16;
 const LIST_BYTES = 512 * 1024;

@@ -6,20 +6,22 @@ import type { Item } from '../../kv/item.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import { assert } from '../../paxos/assert.ts';
-import { type ChangesDone, type ChangesQuery, readChanges } from './change-reader.ts';
-import { type KeyHistoryDone, type KeyHistoryQuery, readKeyHistory } from './key-history.ts';
+import { readChanges } from './change-reader.ts';
+import type { ChangesDone, ChangesQuery, KeyHistoryDone, KeyHistoryQuery } from '../state/state.ts';
+import { readKeyHistory } from './key-history.ts';
+import type {
+  CountDone,
+  KeysDone,
+  KeysQuery,
+  PageDone,
+  PageEntry,
+  PageQuery,
+} from '../state/state.ts';
 import { readItems } from './item-reader.ts';
 import { type FirstKeysDone, type KeySource, readFirstKeys } from './key-reader.ts';
 import type { StateSource } from './state-layer.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
-import { type WatchScan, watchedScans } from '../database/scans.ts';
-
-export interface KeysQuery extends KeyRange {
-  readonly limit: number;
-  readonly watchScan?: WatchScan | undefined;
-}
-
-export type KeysDone = (error: Error | undefined, keys: readonly Key[]) => void;
+import { watchedScans } from '../database/scans.ts';
 
 export abstract class StateReader implements KeySource {
   /** Called when a read finds a damaged record. */
@@ -57,6 +59,17 @@ export abstract class StateReader implements KeySource {
       if (error !== undefined) return done(error, []);
       if (outcome === 'compacted') return this.keys({ watchScan, ...range }, done);
       done(undefined, keys);
+    });
+  }
+
+  /** Reads the whole range, because nothing knows the number. */
+  count({ end, start }: KeyRange, revision: number, done: CountDone): void {
+    if (revision < this.compactedRevision) return done(undefined, 'compacted');
+    let count = 0;
+    const take = (): boolean => (count += 1) > 0;
+    readItems(this.#source, { start, end, revision }, Infinity, take, (error, outcome) => {
+      if (error instanceof DamagedStateError) this.onDamage(error);
+      done(error, outcome === 'read' ? count : outcome);
     });
   }
 
@@ -116,34 +129,3 @@ export abstract class StateReader implements KeySource {
     });
   }
 }
-
-/** Asks for a page of current or former items in key order. */
-export interface PageQuery {
-  /** Inclusive. */
-  readonly start: Key;
-  /** Exclusive; `undefined`: the end of all keys. */
-  readonly end: Key | undefined;
-  readonly revision: number;
-  readonly limit: number;
-  /** Limits the size of keys and values. The first item is returned whatever its size. */
-  readonly maxBytes: number;
-}
-
-export interface PageEntry {
-  readonly key: Key;
-  readonly item: Item;
-}
-
-export type Page =
-  /** `next`: the first key that did not fit, or `undefined` at the end. */
-  | {
-      readonly type: 'page';
-      readonly entries: readonly PageEntry[];
-      readonly next: Key | undefined;
-    }
-  /** The history of this revision is deleted, perhaps while the page was being read. */
-  | { readonly type: 'compacted'; readonly oldestRevision: number }
-  /** The revision is higher than the state's. */
-  | { readonly type: 'ahead'; readonly revision: number };
-
-export type PageDone = (error: Error | undefined, page: Page) => void;

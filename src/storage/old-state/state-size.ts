@@ -3,13 +3,8 @@
  * once, while the first scrub reads the state anyway, and then follow each change.
  */
 import { isSystemKey } from '../../kv/system-records.ts';
+import type { Size } from '../state/state.ts';
 import { itemPlaceOf } from './state-records.ts';
-
-/** `bytes`: of the keys and the records of their current items. Negative for a state that shrank. */
-export interface Size {
-  keys: number;
-  bytes: number;
-}
 
 /** Takes the current items of the durable state as it was when the count began. */
 export interface SizeCount {

@@ -7,6 +7,12 @@ import type { Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import type { Entry } from '../database/database.ts';
 import { bytesAfter, type ReadableDatabase } from '../database/scans.ts';
+import type {
+  KeyHistoryDone,
+  KeyHistoryEntry,
+  KeyHistoryPage,
+  KeyHistoryQuery,
+} from '../state/state.ts';
 import { revisionInHead } from './long-items.ts';
 import type { ItemRecord, StateLayer, StateSource } from './state-layer.ts';
 import {
@@ -20,29 +26,6 @@ import {
 } from './state-records.ts';
 import { caught, StorageError } from '../database/storage-error.ts';
 import { readWhole } from './whole-items.ts';
-
-export interface KeyHistoryQuery {
-  readonly key: Key;
-  /** Return entries older than this revision. Infinity starts with the newest. */
-  readonly below: number;
-  readonly limit: number;
-  /** Limits the size of the values. The first entry is returned whatever its size. */
-  readonly maxBytes: number;
-}
-
-/** An item that the key held. Without an item, the key was deleted at this revision. */
-export interface KeyHistoryEntry {
-  readonly revision: number;
-  readonly item: Item | undefined;
-}
-
-/** `more`: there are older entries that did not fit. */
-export interface KeyHistoryPage {
-  readonly entries: readonly KeyHistoryEntry[];
-  readonly more: boolean;
-}
-
-export type KeyHistoryDone = (error: Error | undefined, page: KeyHistoryPage) => void;
 
 const NOTHING: KeyHistoryPage = { entries: [], more: false };
 

@@ -1,5 +1,5 @@
 /**
- * The key-value state. Reads go through these layers, newest first:
+ * The state in LevelDB, as clusters below level 4 keep it. Reads go through these layers, newest first:
  *
  *   pending     applied since the last flush started; a long slot has a layer of its own
  *   in flight   being written by the current flush
@@ -12,16 +12,15 @@
  */
 import type { Write } from '../../kv/apply-context.ts';
 import { type DeferredWrites, NO_DEFERRED_WRITES } from '../../kv/deferred-writes.ts';
-import { encodeItem, type Item, unreadItem, valueLength } from '../../kv/item.ts';
+import { type Item, unreadItem, valueLength } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import { type Pausable, runToEnd } from '../../kv/pausable.ts';
 import { compactedRevisionIn, COMPACTION_KEY } from '../../kv/revisions.ts';
 import { assert } from '../../paxos/assert.ts';
 import type { Ballot } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
-import type { Membership } from '../../paxos/membership.ts';
 import { changeListWrites } from './change-list.ts';
-import { ContentSum } from './content-sum.ts';
+import { ContentSum } from '../state/content-sum.ts';
 import type { Database, DatabaseWrite } from '../database/database.ts';
 import type { HistoryPruner } from './history-pruner.ts';
 import { ItemCache } from './item-cache.ts';
@@ -31,44 +30,22 @@ import type { LongItemMover } from './long-item-mover.ts';
 import { RevisionView } from './revision-view.ts';
 import {
   EMPTY_META,
+  hashedMeta,
+  META_KEY,
+  metaAfter,
   type StateIdentity,
   type StateMeta,
-  type WaitingWrites,
   writeMeta,
-} from './state-meta.ts';
+} from '../state/state-meta.ts';
 import { StateReader } from './state-reader.ts';
-import { type Size, type SizeCount, StateSize } from './state-size.ts';
-import type { StateView } from './state-view.ts';
-import { checkStored, currentKey, decodeValue, META_KEY } from './state-records.ts';
+import { OldScrub } from './old-scrub.ts';
+import type { RevisionWrites, ScrubPass, Size, State, StateChange } from '../state/state.ts';
+import { StateSize } from './state-size.ts';
+import type { StateView } from '../state/state-view.ts';
+import { checkStored, currentKey, decodeValue } from './state-records.ts';
 import { readWhole, wholeItems } from './whole-items.ts';
-import { inTurns, TURN_BYTES } from './event-loop-turns.ts';
+import { inTurns, TURN_BYTES } from '../state/event-loop-turns.ts';
 import { type ReadableDatabase, type WatchScan, watchedScans } from '../database/scans.ts';
-
-/** What one slot changes. */
-export interface StateChange {
-  readonly slot: Slot;
-  readonly timeMs: number;
-  /** The ballot of the mark after the slot. Absent if it stays the same. */
-  readonly ballot?: Ballot;
-  /** For a stop. */
-  readonly membership?: Membership;
-  /** One for each command that changed something, in ascending order. */
-  readonly revisions: readonly RevisionWrites[];
-  /** What was noted after the last revision without making a new one (kv/deferred-writes.ts). */
-  readonly noted?: Noted;
-  /** Whether a command of the slot is a compaction. */
-  readonly isCompaction?: boolean;
-}
-
-export interface Noted {
-  readonly answers: number;
-  readonly writes: readonly Write[];
-}
-
-export interface RevisionWrites {
-  readonly revision: number;
-  readonly writes: readonly Write[];
-}
 
 export interface StateLimits {
   readonly cacheBytes: number;
@@ -90,7 +67,6 @@ export interface StateWork {
   readonly mover: LongItemMover;
 }
 
-const GONE = new Uint8Array();
 /** For a layer that only short slots write to. */
 const CACHED = { isCached: true } as const;
 
@@ -100,7 +76,9 @@ interface SlotChanges {
   readonly sum: ContentSum;
 }
 
-export class StateStore extends StateReader {
+export class OldState extends StateReader implements State {
+  readonly memoryBytes = 0;
+  readonly flushFactor = 1;
   readonly #database: Database;
   /** The same database, for readers who need whole items. */
   readonly #whole: ReadableDatabase;
@@ -188,11 +166,8 @@ export class StateStore extends StateReader {
 
   /** A hash of the whole applied state. Equal on all replicas that have applied the same slots. */
   get hash(): string {
-    const { ballot, epochFrom, membership, revision, timeMs, waiting } = this.#meta;
     const whole = this.#sum.copy();
-    const waits = waiting === undefined ? [] : [waiting.sum];
-    const said = [revision, timeMs, ballot, membership?.epoch ?? 0, epochFrom, ...waits];
-    whole.add(META_KEY, Buffer.from(JSON.stringify(said)));
+    whole.add(META_KEY, hashedMeta(this.#meta));
     return whole.hex;
   }
 
@@ -203,11 +178,6 @@ export class StateStore extends StateReader {
   /** `undefined` until the state has been counted. */
   get size(): Size | undefined {
     return this.#size.with([...this.#inFlight, ...this.#pending].map(({ growth }) => growth));
-  }
-
-  /** Call it together with `openView`. `undefined` if the state has been counted already. */
-  beginCount(): SizeCount | undefined {
-    return this.#size.beginCount();
   }
 
   /** Size of the superseded items that are kept, as of the last flush. */
@@ -253,6 +223,14 @@ export class StateStore extends StateReader {
     });
   }
 
+  isInMemory(): boolean {
+    return true;
+  }
+
+  load(_: readonly Key[], done: (error: Error | undefined) => void): void {
+    done(undefined);
+  }
+
   apply(change: StateChange): void {
     runToEnd(this.applySteps(change));
   }
@@ -287,7 +265,7 @@ export class StateStore extends StateReader {
       this.#sum = draft.sum;
       this.#isDrafting = false;
     }
-    this.#meta = this.#metaAfter(change);
+    this.#meta = metaAfter(this.#meta, change);
     if (change.isCompaction === true) this.#compactedRevision = this.#readCompaction();
     this.onChanges?.(this.#newest.changesAfter(before));
   }
@@ -317,26 +295,6 @@ export class StateStore extends StateReader {
     return all;
   }
 
-  #metaAfter({ ballot, membership, noted, revisions, slot, timeMs }: StateChange): StateMeta {
-    const { waiting: before, ...meta } = this.#meta;
-    let { revision } = meta;
-    for (const step of revisions) {
-      assert(step.revision === revision + 1, 'revisions have no gaps');
-      revision = step.revision;
-    }
-    const waiting = waitingAfter(revisions.length === 0 ? before : undefined, noted, revision);
-    return {
-      ...meta,
-      ...(waiting === undefined ? {} : { waiting }),
-      appliedUpTo: slot,
-      revision,
-      timeMs: Math.max(timeMs, this.#meta.timeMs),
-      ballot: ballot ?? this.#meta.ballot,
-      membership: membership ?? this.#meta.membership,
-      epochFrom: membership === undefined ? this.#meta.epochFrom : slot + 1,
-    };
-  }
-
   get #newest(): StateLayer {
     const layer = this.#pending.at(-1);
     assert(layer !== undefined, 'there is always a pending layer');
@@ -357,6 +315,11 @@ export class StateStore extends StateReader {
     const onClosed = this.#history.keepAbove(oldestRevision);
     const database = watchedScans(this.#whole, watchScan);
     return new RevisionView({ database, identity: this.#identity, meta, onClosed });
+  }
+
+  openScrub(watchScan?: WatchScan): ScrubPass | undefined {
+    const view = this.openView(watchScan);
+    return view === undefined ? undefined : new OldScrub(view, this.#size.beginCount());
   }
 
   /** Only one flush at a time. Nothing may follow after an error. */
@@ -499,25 +462,6 @@ function putInto(
     'an item has the revision that wrote it',
   );
   return layer.put(write, before, revision, sum);
-}
-
-function waitingAfter(
-  before: WaitingWrites | undefined,
-  noted: Noted | undefined,
-  revision: number,
-): WaitingWrites | undefined {
-  if (noted === undefined || noted.writes.length === 0) return before;
-  const writes = new Map(before?.writes);
-  const sum = new ContentSum(before?.sum);
-  for (const { item, key } of noted.writes) {
-    assert(
-      item === undefined || item.revision === revision + 1,
-      'a waiting write has the next revision',
-    );
-    writes.set(key, item);
-    sum.add(currentKey(key), item === undefined ? GONE : encodeItem(item));
-  }
-  return { answers: (before?.answers ?? 0) + noted.answers, sum: sum.hex, writes };
 }
 
 function heldIn(layers: readonly StateLayer[], key: Key): Held | undefined {

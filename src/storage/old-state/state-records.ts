@@ -34,6 +34,7 @@ import {
 } from '../database/bytes.ts';
 import type { Entry } from '../database/database.ts';
 import { caught, DamagedStateError } from '../database/storage-error.ts';
+import { openRecord } from '../state/state-meta.ts';
 import { isHead } from './long-items.ts';
 import { shortCrc32 } from './short-crc32.ts';
 
@@ -63,7 +64,6 @@ const END_OF_KEY = Buffer.of(0x00, 0x01);
 const END_OF_KEY_BYTES = 2;
 const CHECK_BYTES = UINT32_BYTES;
 
-export const META_KEY: Buffer = Buffer.of(META_TAG);
 export const PROGRESS_KEY: Buffer = Buffer.of(PROGRESS_TAG);
 export const MOVED_KEY: Buffer = Buffer.of(MOVED_TAG);
 /** The range of a snapshot. The meta record is the last one in it. */
@@ -215,21 +215,6 @@ export function hasHead([recordKey, value]: Entry): boolean {
     checkStored(currentKey(key), key, value);
   });
   return damage === undefined;
-}
-
-/** The value of a record: a checksum followed by `content`. */
-export function sealRecord(recordKey: Uint8Array, content: Uint8Array): Buffer {
-  const value = Buffer.allocUnsafe(CHECK_BYTES + content.length);
-  value.writeUInt32BE(crc32(content, shortCrc32(recordKey, recordKey.length)), 0);
-  value.set(content, CHECK_BYTES);
-  return value;
-}
-
-/** Returns the content as a view of the value. Throws a `DamagedStateError`. */
-export function openRecord(recordKey: Uint8Array, stored: Uint8Array, record: string): Buffer {
-  const value = asBuffer(stored);
-  if (!isSealed(recordKey, value)) throw new DamagedStateError(record, 'its checksum is wrong');
-  return value.subarray(CHECK_BYTES);
 }
 
 function isSealed(recordKey: Uint8Array, value: Buffer): boolean {

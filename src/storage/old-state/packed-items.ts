@@ -12,7 +12,7 @@
 import { randomInt } from 'node:crypto';
 import type { Key } from '../../kv/key.ts';
 import { isSystemKey } from '../../kv/system-records.ts';
-import { type Digest, DIGEST_WORDS } from './content-sum.ts';
+import { type Digest, DIGEST_WORDS } from '../state/content-sum.ts';
 import { type Held, heldOf } from './state-layer.ts';
 
 const WORD_BYTES = 4;

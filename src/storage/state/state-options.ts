@@ -1,0 +1,37 @@
+/** The settings of a state, and their defaults. */
+
+export interface StateOptions {
+  /** Memory for cached items, not counting changes that are not flushed yet. */
+  readonly cacheBytes?: number;
+  /** Superseded items are kept for this long, in cluster time, unless there are too many. */
+  readonly historyMs?: number;
+  /** Maximum number of revisions kept. */
+  readonly historyRevisions?: number;
+  /** Maximum size of the superseded items kept. */
+  readonly historyBytes?: number;
+  /** How many changes one flush removes from the history. More if it adds more itself. */
+  readonly historyDeletions?: number;
+  /** A change list ends with the change that brings it to this size (change-list.ts). */
+  readonly changeListBytes?: number;
+  /** A slot with more writes than this is applied in steps. */
+  readonly joinedWrites?: number;
+  /**
+   * Items whose record has at least this size get a second one (long-items.ts). Called when a flush
+   * ends, so a cluster's new level can change it. By default there are none.
+   */
+  readonly longBytes?: () => number;
+}
+
+export function withDefaults(options: StateOptions): Required<StateOptions> {
+  return {
+    // Enough for 100,000 items of 256 bytes.
+    cacheBytes: options.cacheBytes ?? 48 * 1024 * 1024,
+    historyMs: options.historyMs ?? 5 * 60 * 1000,
+    historyRevisions: options.historyRevisions ?? 10_000_000,
+    historyBytes: options.historyBytes ?? 1024 * 1024 * 1024,
+    historyDeletions: options.historyDeletions ?? 2000,
+    changeListBytes: options.changeListBytes ?? 256 * 1024,
+    joinedWrites: options.joinedWrites ?? 1_000,
+    longBytes: options.longBytes ?? (() => Number.POSITIVE_INFINITY),
+  };
+}

@@ -1,0 +1,245 @@
+/**
+ * The key-value state with its history, as the rest of the server sees it. The engine (../engine)
+ * and the old state (../old-state) implement it.
+ *
+ * `apply` changes only memory. `flush` makes everything that was applied durable, together with the
+ * slot that the state has reached. After a crash the state therefore matches a prefix of the log,
+ * and the slots after it are applied again. A read may call `done` before it returns.
+ */
+import type { Write } from '../../kv/apply-context.ts';
+import type { DeferredWrites } from '../../kv/deferred-writes.ts';
+import type { Item } from '../../kv/item.ts';
+import type { KeyRange } from '../../kv/key-range.ts';
+import type { Key } from '../../kv/key.ts';
+import type { Pausable } from '../../kv/pausable.ts';
+import type { Ballot } from '../../paxos/ballot.ts';
+import type { Slot } from '../../paxos/command.ts';
+import type { Membership } from '../../paxos/membership.ts';
+import type { WatchScan } from '../database/scans.ts';
+import type { DamagedStateError } from '../database/storage-error.ts';
+import type { StateView } from './state-view.ts';
+
+export interface State {
+  /** Called when a read finds a damaged record. */
+  onDamage: (error: DamagedStateError) => void;
+  readonly appliedUpTo: Slot;
+  /** What `appliedUpTo` would be after a crash. */
+  readonly durablyApplied: Slot;
+  /** The slot at which this state was installed from a peer, or 0. */
+  readonly base: Slot;
+  readonly revision: number;
+  /** Changes after this revision are in memory. */
+  readonly flushedRevision: number;
+  /** The lowest revision that can be read. */
+  readonly oldestRevision: number;
+  /** The revision of the last compaction that a client asked for (kv/revisions.ts), or 0. */
+  readonly compactedRevision: number;
+  /** Cluster time: the highest timestamp of any applied slot, so it never decreases. */
+  readonly timeMs: number;
+  readonly ballot: Ballot;
+  /** For the slot after `appliedUpTo`. */
+  readonly epoch: { readonly membership: Membership | undefined; readonly epochFrom: Slot };
+  /** System writes that wait for the next revision. `item` does not include them. */
+  readonly waiting: DeferredWrites;
+  /**
+   * A hash of the whole applied state. Equal on all replicas that have applied the same slots to
+   * the same kind of state. The engine's has 16 hexadecimal digits, the old state's 32.
+   */
+  readonly hash: string;
+  /** `undefined` until the first scrub has counted an old state. */
+  readonly size: Size | undefined;
+  /** Size of the superseded items that are kept, as of the last flush. */
+  readonly historyBytes: number;
+  /** Approximate memory that the next flush will free. */
+  readonly pendingBytes: number;
+  /** Memory of the index. The old state has none. */
+  readonly memoryBytes: number;
+  /** A flush is due when this many times `flushBytes` (replica/limits.ts) are pending. */
+  readonly flushFactor: number;
+  /** Whether flushes are needed although nothing was applied. */
+  readonly isMoving: boolean;
+  readonly flushing: boolean;
+
+  /** Changes up to this revision are gone, or have used up half of a limit of the history. */
+  agingRevision(nowMs: number): number;
+  /** Reads the disk if it must. Throws a `DamagedRecordError` instead of returning a wrong item. */
+  item(key: Key): Item | undefined;
+  /** Like `item`, but may read the value only when it is used (kv/item.ts). */
+  itemToReplace(key: Key): Item | undefined;
+  /** False if `load` should come before `item`. */
+  isInMemory(key: Key): boolean;
+  /** Brings the items into memory without blocking. */
+  load(keys: readonly Key[], done: (error: Error | undefined) => void): void;
+  /** Current keys of the range in order, as of the call, including changes not yet flushed. */
+  keys(query: KeysQuery, done: KeysDone): void;
+  /** Counts the clients' keys of the range as of the revision, which is at most the state's. */
+  count(range: KeyRange, revision: number, done: CountDone): void;
+  /** Reads as of `query.revision`, whatever is applied, flushed or deleted meanwhile. */
+  page(query: PageQuery, done: PageDone): void;
+  /**
+   * For changes after `flushedRevision`, calls `done` before it returns, unless there are
+   * thousands.
+   */
+  changes(query: ChangesQuery, done: ChangesDone): void;
+  /** The history of a key, newest first. */
+  keyHistory(query: KeyHistoryQuery, done: KeyHistoryDone): void;
+
+  apply(change: StateChange): void;
+  /**
+   * Like `apply`, but in steps. Reads, flushes and hashes in between still see the state before
+   * the slot.
+   */
+  applySteps(change: StateChange): Pausable<void>;
+  /** Only one flush at a time. Nothing may follow after an error. */
+  flush(done: (error: Error | undefined) => void): void;
+  /** The durable state with its history, or `undefined` if nothing is durable. Must be closed. */
+  openView(watchScan?: WatchScan): StateView | undefined;
+  /** `undefined` if nothing is durable. Must be closed. Throws a `DamagedStateError`. */
+  openScrub(watchScan?: WatchScan): ScrubPass | undefined;
+}
+
+/** Verifies the whole durable state, piece by piece. */
+export interface ScrubPass {
+  /** The error is a `DamagedStateError` if something is damaged or missing. */
+  read(maxBytes: number, done: (error: Error | undefined, piece: ScrubPiece) => void): void;
+  close(): void;
+}
+
+export interface ScrubPiece {
+  readonly bytes: number;
+  readonly isLast: boolean;
+}
+
+/** `bytes`: of the clients' keys and their current items. Negative for a state that shrank. */
+export interface Size {
+  keys: number;
+  bytes: number;
+}
+
+export type CountDone = (error: Error | undefined, count: number | 'compacted') => void;
+
+/** What one slot changes. */
+export interface StateChange {
+  readonly slot: Slot;
+  readonly timeMs: number;
+  /** The ballot of the mark after the slot. Absent if it stays the same. */
+  readonly ballot?: Ballot;
+  /** For a stop. */
+  readonly membership?: Membership;
+  /** One for each command that changed something, in ascending order. */
+  readonly revisions: readonly RevisionWrites[];
+  /** What was noted after the last revision without making a new one (kv/deferred-writes.ts). */
+  readonly noted?: Noted;
+  /** Whether a command of the slot is a compaction. */
+  readonly isCompaction?: boolean;
+}
+
+export interface Noted {
+  readonly answers: number;
+  readonly writes: readonly Write[];
+}
+
+export interface RevisionWrites {
+  readonly revision: number;
+  readonly writes: readonly Write[];
+}
+
+export interface KeysQuery extends KeyRange {
+  readonly limit: number;
+  readonly watchScan?: WatchScan | undefined;
+}
+
+export type KeysDone = (error: Error | undefined, keys: readonly Key[]) => void;
+
+/** Asks for a page of current or former items in key order. */
+export interface PageQuery {
+  /** Inclusive. */
+  readonly start: Key;
+  /** Exclusive; `undefined`: the end of all keys. */
+  readonly end: Key | undefined;
+  readonly revision: number;
+  readonly limit: number;
+  /** Limits the size of keys and values. The first item is returned whatever its size. */
+  readonly maxBytes: number;
+}
+
+export interface PageEntry {
+  readonly key: Key;
+  readonly item: Item;
+}
+
+export type Page =
+  /** `next`: the first key that did not fit, or `undefined` at the end. */
+  | {
+      readonly type: 'page';
+      readonly entries: readonly PageEntry[];
+      readonly next: Key | undefined;
+    }
+  /** The history of this revision is deleted, perhaps while the page was being read. */
+  | { readonly type: 'compacted'; readonly oldestRevision: number }
+  /** The revision is higher than the state's. */
+  | { readonly type: 'ahead'; readonly revision: number };
+
+export type PageDone = (error: Error | undefined, page: Page) => void;
+
+export interface ChangedItem {
+  readonly revision: number;
+  readonly key: Key;
+  /** The item after the change, or `undefined` if it was deleted. */
+  readonly item: Item | undefined;
+  /** The item before the change. `undefined` if there was none, or if it was not asked for. */
+  readonly before: Item | undefined;
+  /** Deleted because it expired. */
+  readonly isExpired: boolean;
+}
+
+/** Size of the values, both new and previous. */
+export function bytesOf(changes: readonly ChangedItem[]): number {
+  let bytes = 0;
+  for (const { before, item } of changes) {
+    bytes += (item?.value.length ?? 0) + (before?.value.length ?? 0);
+  }
+  return bytes;
+}
+
+export interface ChangesQuery {
+  /** Only changes of higher revisions are returned. */
+  readonly after: number;
+  readonly range: KeyRange;
+  /** Whether to include the items that the keys held before. */
+  readonly withBefore: boolean;
+  /** Once this many changes or bytes were read, no further revision is started. */
+  readonly limit: number;
+  readonly maxBytes: number;
+}
+
+export type Changes =
+  /** All changes in the range up to revision `upTo`, which is at most the state's. */
+  | { readonly type: 'changes'; readonly changes: readonly ChangedItem[]; readonly upTo: number }
+  /** Some of the changes have been deleted, perhaps while they were being read. */
+  | { readonly type: 'compacted'; readonly oldestRevision: number };
+
+export type ChangesDone = (error: Error | undefined, changes: Changes) => void;
+
+export interface KeyHistoryQuery {
+  readonly key: Key;
+  /** Return entries older than this revision. Infinity starts with the newest. */
+  readonly below: number;
+  readonly limit: number;
+  /** Limits the size of the values. The first entry is returned whatever its size. */
+  readonly maxBytes: number;
+}
+
+/** An item that the key held. Without an item, the key was deleted at this revision. */
+export interface KeyHistoryEntry {
+  readonly revision: number;
+  readonly item: Item | undefined;
+}
+
+/** `more`: there are older entries that did not fit. */
+export interface KeyHistoryPage {
+  readonly entries: readonly KeyHistoryEntry[];
+  readonly more: boolean;
+}
+
+export type KeyHistoryDone = (error: Error | undefined, page: KeyHistoryPage) => void;
