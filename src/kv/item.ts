@@ -25,40 +25,58 @@ export interface Item {
   readonly lifetime?: Lifetime | undefined;
 }
 
-/** Sizes of the values of items that `unreadItem` made. */
-const unreadBytes = new WeakMap<Item, number>();
+/** What is known about an item without reading it. */
+export interface ItemFacts extends Omit<Item, 'value' | 'contentType'> {
+  readonly contentType?: string;
+}
 
 /**
- * An item whose value is read from the disk whenever it is used. Most writes need only the rest of the
- * item that they replace. Use it at once: later, the value may be deleted.
+ * An item whose value is read from the disk whenever it is used, and so is its content type unless
+ * the facts have it. Most writes need only the rest of the item that they replace. Use it at once:
+ * later, the value may be deleted. To copy it, call `readItem`: spreading it would lose the value.
  */
-export function unreadItem(
-  rest: Omit<Item, 'value'>,
-  bytes: number,
-  readValue: () => Uint8Array,
-): Item {
-  const item = Object.defineProperty({ ...rest, value: NO_BYTES }, 'value', {
-    get: readValue,
-    enumerable: true,
-  });
-  unreadBytes.set(item, bytes);
-  return item;
+export class UnreadItem implements Item {
+  readonly createRevision: number;
+  readonly revision: number;
+  readonly version: number;
+  readonly lifetime: Lifetime | undefined;
+  readonly valueBytes: number;
+  readonly read: () => Item;
+  readonly #contentType: string | undefined;
+
+  constructor(facts: ItemFacts, valueBytes: number, read: () => Item) {
+    this.createRevision = facts.createRevision;
+    this.revision = facts.revision;
+    this.version = facts.version;
+    this.lifetime = facts.lifetime;
+    this.valueBytes = valueBytes;
+    this.read = read;
+    this.#contentType = facts.contentType;
+  }
+
+  get value(): Uint8Array {
+    return this.valueBytes === 0 ? NO_BYTES : this.read().value;
+  }
+
+  get contentType(): string {
+    return this.#contentType ?? this.read().contentType;
+  }
 }
 
 /** Size of the item's value. Does not read it. */
 export function valueLength(item: Item | undefined): number {
   if (item === undefined) return 0;
-  return unreadBytes.get(item) ?? item.value.length;
+  return item instanceof UnreadItem ? item.valueBytes : item.value.length;
 }
 
 /** The same item, which can be kept. */
 export function readItem(item: Item): Item {
-  return unreadBytes.has(item) ? { ...item } : item;
+  return item instanceof UnreadItem ? item.read() : item;
 }
 
-/** The same item with an empty value, which can be kept. Does not read the value. */
-export function withoutValue(item: Item): Item {
-  const { contentType, createRevision, lifetime, revision, version } = item;
+/** The same item with an empty value, which can be kept. */
+export function withoutValue(item: Item, contentType = item.contentType): Item {
+  const { createRevision, lifetime, revision, version } = item;
   const rest = { value: NO_BYTES, contentType, createRevision, revision, version };
   return lifetime === undefined ? rest : { ...rest, lifetime };
 }

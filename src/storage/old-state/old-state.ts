@@ -12,7 +12,7 @@
  */
 import type { Write } from '../../kv/apply-context.ts';
 import { type DeferredWrites, NO_DEFERRED_WRITES } from '../../kv/deferred-writes.ts';
-import { type Item, unreadItem, valueLength } from '../../kv/item.ts';
+import { type Item, UnreadItem, valueLength } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import { type Pausable, runToEnd } from '../../kv/pausable.ts';
 import { compactedRevisionIn, COMPACTION_KEY } from '../../kv/revisions.ts';
@@ -217,9 +217,8 @@ export class OldState extends StateReader implements State {
     const held = this.#held(key);
     const { stored, whole } = held;
     if (stored === undefined || whole !== undefined) return itemOf(held);
-    const { value: _, ...rest } = itemInHead(stored);
-    return unreadItem(rest, valueLengthIn(stored), () => {
-      return decodeValue(readWhole(this.#database, key, { stored, whole })).value;
+    return new UnreadItem(itemInHead(stored), valueLengthIn(stored), () => {
+      return decodeValue(readWhole(this.#database, key, { stored, whole }));
     });
   }
 
