@@ -4,8 +4,8 @@ import { z } from 'zod';
 import type { Config } from './settings-schema.ts';
 
 /**
- * Files that clients cannot use: 1,000 tables of LevelDB, 1,024 connections of peers, connections
- * that are being closed, and a margin. If the limit is low, half of it is reserved.
+ * Files that clients cannot use: 1,000 tables of LevelDB, 256 segments, 1,024 connections of peers,
+ * connections that are being closed, and a margin. If the limit is low, half of it is reserved.
  */
 const RESERVED_FILES = 4_096;
 /** Only Linux has this file. */

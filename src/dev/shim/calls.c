@@ -105,6 +105,17 @@ ssize_t pwritev64(int fd, const struct iovec *parts, int count, off_t place) {
           (REAL(ssize_t, pwritev64, int, const struct iovec *, int, off_t)(fd, parts, count, place)))
 }
 
+int ftruncate64(int fd, off_t length) {
+  int file = file_of(fd);
+  if (file == NO_FILE) return REAL(int, ftruncate64, int, off_t)(fd, length);
+  struct effect effect = apply_rules(ON_WRITE, path_of(file), NULL);
+  if (effect.error) return -1;
+  int result = REAL(int, ftruncate64, int, off_t)(fd, length);
+  if (result == 0) truncated(file, length);
+  finish_call(effect);
+  return result;
+}
+
 #define READING(fd, call)                                           \
   int file = file_of(fd);                                           \
   if (file == NO_FILE) return call;                                 \

@@ -135,6 +135,12 @@ void written(int index, off_t at, off_t end) {
   file->last_end = (uint64_t)end;
 }
 
+/* What is written beyond the new length is not synced, even if the bytes that it replaces were. */
+void truncated(int index, off_t length) {
+  struct file *file = file_at(index);
+  if (file->synced > (uint64_t)length) file->synced = (uint64_t)length;
+}
+
 off_t size_when_written(int file) { return (off_t)file_at(file)->last_end; }
 
 struct mark before_sync(int fd) {

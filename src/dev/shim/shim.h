@@ -54,6 +54,7 @@ void opened(int fd, const char *path, int is_new);
 void closed(int fd);
 void about_to_write(int file, int fd, off_t at, size_t bytes);
 void written(int file, off_t at, off_t end);
+void truncated(int file, off_t length);
 off_t size_when_written(int file);
 struct mark {
   off_t size;

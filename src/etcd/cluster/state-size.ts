@@ -21,10 +21,16 @@ async function measure(dataDir: string): Promise<number> {
   let bytes = 0;
   for (const name of await namesIn(dataDir)) {
     if (stateNumberOf(name) === undefined) continue;
-    for (const file of await namesIn(join(dataDir, name))) {
-      const found = await stat(join(dataDir, name, file)).catch(() => undefined);
-      bytes += found?.size ?? 0;
-    }
+    bytes += await bytesIn(join(dataDir, name));
+  }
+  return bytes;
+}
+
+async function bytesIn(folder: string): Promise<number> {
+  let bytes = 0;
+  for (const name of await namesIn(folder)) {
+    const found = await stat(join(folder, name)).catch(() => undefined);
+    bytes += found?.isDirectory() === true ? await bytesIn(join(folder, name)) : (found?.size ?? 0);
   }
   return bytes;
 }

@@ -176,12 +176,12 @@ export class DiskFiles implements Files {
     action: string,
     done: (error: Error | undefined, result?: T) => void,
   ): void {
-    this.#own(
-      operation.then(
-        (result) => done(undefined, result),
-        (cause: unknown) => done(this.#errorOf(action, cause)),
-      ),
-    );
+    const report = async (): Promise<void> => {
+      const [outcome] = await Promise.allSettled([operation]);
+      if (outcome.status === 'fulfilled') done(undefined, outcome.value);
+      else done(this.#errorOf(action, outcome.reason));
+    };
+    this.#own(report());
   }
 
   #errorOf(action: string, cause: unknown): StorageError {

@@ -173,9 +173,10 @@ async function openLocked(
 function sizeOfState(root: string): number {
   const numbers = readdirSync(root).flatMap((name) => stateNumberOf(name) ?? []);
   const folder = join(root, stateNameOf(Math.min(...numbers)));
-  const files = readdirSync(folder).map((name) => join(folder, name));
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' });
   return files.reduce((sum, file) => {
-    return sum + (statSync(file, { throwIfNoEntry: false })?.size ?? 0);
+    const found = statSync(join(folder, file), { throwIfNoEntry: false });
+    return sum + (found?.isFile() === true ? found.size : 0);
   }, 0);
 }
 

@@ -40,6 +40,21 @@ describe.skipIf(isMissing)('a power cut', () => {
     expect(under.shim.cutPower(ALL)).toMatch(/^0 bytes of 0 files and 0/);
   });
 
+  it('loses what was written to a file in a subfolder after it was truncated', async () => {
+    const under = shimmed();
+    await under.run(`
+      fs.mkdirSync(data + '/segments');
+      const file = fs.openSync(data + '/segments/a', 'w+');
+      fs.writevSync(file, [Buffer.from('synced, '), Buffer.from('then cut off')], 0);
+      fs.fdatasyncSync(file);
+      fs.ftruncateSync(file, 6);
+      fs.writevSync(file, [Buffer.from(' and'), Buffer.from(' not')], 6);
+      ${KILL}`);
+    expect(text(under, 'segments/a')).toBe('synced and not');
+    under.shim.cutPower(ALL);
+    expect(text(under, 'segments/a')).toBe('synced');
+  });
+
   it('loses data that a lying disk reported as synced', async () => {
     const under = shimmed();
     const script = `

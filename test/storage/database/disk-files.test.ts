@@ -1,0 +1,111 @@
+/** What only files on a real disk have: a folder, descriptors, threads and system errors. */
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
+import { readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import {
+  type LevelDatabase,
+  openLevelDatabase,
+} from '../../../src/storage/database/level-database.ts';
+import { spansOf } from '../../../src/storage/database/read-spans.ts';
+import { DiskFullError, StorageError } from '../../../src/storage/database/storage-error.ts';
+import { change, list, read, whole } from '../file-calls.ts';
+import { bytes } from '../records.ts';
+
+const isLinux = process.platform === 'linux';
+let root: string;
+let folder: string;
+let database: LevelDatabase;
+
+beforeEach(async () => {
+  root = mkdtempSync(join(tmpdir(), 'synod-files-'));
+  folder = join(root, 'segments');
+  database = await openLevelDatabase(root);
+});
+afterEach(async () => {
+  await database.close();
+  rmSync(root, { recursive: true });
+});
+
+function write(name: string): Promise<void> {
+  return change((done) => database.files.write(name, 0, [bytes(name)], done));
+}
+
+function openFiles(): number {
+  const links = readdirSync('/proc/self/fd').map((name) => `/proc/self/fd/${name}`);
+  return links.filter((link) => existsSync(link) && readlinkSync(link).startsWith(folder)).length;
+}
+
+it('makes its folder only for a write, which the check for damage then leaves alone', async () => {
+  await list(database.files);
+  await whole(database.files, 'a');
+  await change((done) => database.files.remove('a', done));
+  expect(existsSync(folder)).toBe(false);
+  await write('000009.ldb');
+  await write('000009.log');
+  await database.close();
+  database = await openLevelDatabase(root, { isStrict: true });
+  expect(database.isIntact).toBe(true);
+  expect(await list(database.files)).toEqual({ '000009.ldb': 10, '000009.log': 10 });
+});
+
+it('closes after what is in progress, and after what that starts', async () => {
+  const { files } = database;
+  const results: unknown[] = [];
+  files.write('a', 0, [bytes('late')], () => files.sync('a', (error) => results.push(error)));
+  await database.close();
+  expect(results).toEqual([undefined]);
+  expect(readFileSync(join(folder, 'a'), 'utf8')).toBe('late');
+});
+
+it.runIf(isLinux)('keeps a bounded number of files open, and none after closing', async () => {
+  const names = Array.from({ length: 600 }, (_, at) => String(at));
+  mkdirSync(folder);
+  for (const name of names) writeFileSync(join(folder, name), name);
+  const ranges = names.map((name) => ({ name, position: 0, length: 9 }));
+  expect((await read(database.files, ranges)).map(String)).toEqual(names);
+  await expect.poll(openFiles).toBe(256);
+  await database.close();
+  expect(openFiles()).toBe(0);
+});
+
+it('lets a short read pass a long one', async () => {
+  await write('a');
+  const far = Array.from({ length: 300 }, (_, at) => ({
+    name: 'a',
+    position: at << 20,
+    length: 1,
+  }));
+  expect(await Promise.race([read(database.files, far), whole(database.files, 'a')])).toBe('a');
+});
+
+it('reads ranges that are close to each other with one system call', () => {
+  const near = Array.from({ length: 300 }, (_, at) => ({
+    name: 'a',
+    position: 999 * at,
+    length: 9,
+  }));
+  const others = [
+    { name: 'b', position: 0, length: 9 },
+    { name: 'a', position: 400_000, length: 9 },
+  ];
+  const spans = spansOf([...others, ...near.toReversed()]);
+  expect(spans.map(({ members }) => members.length)).toEqual([300, 1, 1]);
+});
+
+it.runIf(isLinux)('reports a full disk as such, and a failed sync for good', async () => {
+  await write('a');
+  symlinkSync('/dev/full', join(folder, 'full'));
+  await expect(write('full')).rejects.toThrow(DiskFullError);
+  await expect(change((done) => database.files.sync('full', done))).rejects.toThrow(/EINVAL/);
+  await expect(change((done) => database.files.sync('a', done))).rejects.toThrow(/EINVAL/);
+});
+
+it('names the file that cannot be read', async () => {
+  mkdirSync(join(folder, 'odd'), { recursive: true });
+  await expect(whole(database.files, 'odd')).rejects.toThrow(/segments.odd/);
+  expect(() => database.files.readNow({ name: 'odd', position: 0, length: 1 })).toThrow(
+    StorageError,
+  );
+});
