@@ -8,7 +8,7 @@ import { addressesOf } from '../../src/dev/local-cluster/data-folder.ts';
 import { commandOf } from '../../src/dev/local-cluster/orphans.ts';
 import { portsInUse } from '../../src/dev/local-cluster/ports-in-use.ts';
 import { type Child, type ExitStatus, startChild } from '../../src/dev/processes/child.ts';
-import { portRange } from '../../src/dev/processes/ports.ts';
+import { LOWEST_PORT, reservePort } from '../../src/dev/processes/ports.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 
 interface ClusterLocation {
@@ -19,6 +19,10 @@ interface ClusterLocation {
 const READY_LIMIT_MS = 60_000;
 const STOP_LIMIT_MS = 20_000;
 const PORTS_OF_A_CLUSTER = 100;
+/** Their ports lie below those that `freePorts` hands out one by one. */
+const CLUSTERS = 100;
+/** The base ports that this worker has reserved, and may use again. */
+const reserved = new Set<number>();
 
 export interface Ended {
   readonly status: number | null;
@@ -54,10 +58,10 @@ type WhenOver = (end: () => Promise<void> | void) => void;
 
 /** A base port for up to nine replicas whose ports are all free. */
 export async function freeBasePort(): Promise<number> {
-  const { first, count } = portRange();
-  const clusters = Math.floor(count / PORTS_OF_A_CLUSTER);
   for (;;) {
-    const port = first + Math.floor(Math.random() * clusters) * PORTS_OF_A_CLUSTER;
+    const port = LOWEST_PORT - (1 + Math.floor(Math.random() * CLUSTERS)) * PORTS_OF_A_CLUSTER;
+    if (!reserved.has(port) && !(await reservePort(port))) continue;
+    reserved.add(port);
     if ((await portsInUse(addressesOf({ replicas: 9, port }))).length === 0) return port;
   }
 }
