@@ -8,18 +8,10 @@
 import { OpenList } from './change-list.ts';
 import type { Database, DatabaseWrite, Entry } from '../database/database.ts';
 import { bytesAfter } from '../database/scans.ts';
+import { COMPACTED_MS, type HistoryLimits, SMALL_HISTORY_BYTES } from '../state/state-options.ts';
 import { HistoryAges } from '../state/history-ages.ts';
 import { END_OF_HISTORY, continuesInNextList, historyListKey } from './state-records.ts';
 import { StorageError } from '../database/storage-error.ts';
-
-/** History beyond any of these limits may be deleted. */
-export interface HistoryLimits {
-  /** Age, in cluster time. */
-  readonly historyMs: number;
-  readonly historyRevisions: number;
-  /** Total size of superseded items. */
-  readonly historyBytes: number;
-}
 
 /** The store at the time of a flush. */
 export interface HistoryNow {
@@ -52,11 +44,6 @@ interface ListPart {
 /** Limits for the lists kept in memory. */
 const MAX_OPEN_LISTS = 64;
 const MAX_OPEN_BYTES = 512 * 1024;
-
-/** Compacted changes stay this long after they were made, so that open watches still report them. */
-const COMPACTED_MS = 5_000;
-/** A history up to this size is worth more than the disk space that it takes. */
-const SMALL_HISTORY_BYTES = 16 * 1024 * 1024;
 
 export class HistoryPruner {
   readonly #database: Database;

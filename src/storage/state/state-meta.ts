@@ -215,13 +215,18 @@ export function parseMeta(stored: Uint8Array): {
  */
 export function readMeta(identity: StateIdentity, stored: Uint8Array): StateMeta {
   const { identity: found, meta } = parseMeta(stored);
+  checkOwner(identity, found);
+  return meta;
+}
+
+/** Throws a `ForeignStateError` if the state that was found belongs to another replica. */
+export function checkOwner(identity: StateIdentity, found: StateIdentity): void {
   const { clusterId, replicaId, incarnation } = found;
   const isOurs =
     clusterId === identity.clusterId &&
     replicaId === identity.replicaId &&
     incarnation === identity.incarnation;
-  if (isOurs) return meta;
-  throw new ForeignStateError(replicaId, incarnation, clusterId);
+  if (!isOurs) throw new ForeignStateError(replicaId, incarnation, clusterId);
 }
 
 /** The value of a record: a checksum followed by `content`. */

@@ -35,3 +35,17 @@ export function withDefaults(options: StateOptions): Required<StateOptions> {
     longBytes: options.longBytes ?? (() => Number.POSITIVE_INFINITY),
   };
 }
+
+/** History beyond any of these limits may be deleted. */
+export interface HistoryLimits {
+  /** Age, in cluster time. */
+  readonly historyMs: number;
+  readonly historyRevisions: number;
+  /** Total size of superseded items. */
+  readonly historyBytes: number;
+}
+
+/** Compacted changes stay this long after they were made, so that open watches still report them. */
+export const COMPACTED_MS = 5_000;
+/** A history up to this size is worth more than the disk space that it takes. */
+export const SMALL_HISTORY_BYTES = 16 * 1024 * 1024;

@@ -1,0 +1,172 @@
+/**
+ * The keys and their records. Every change is one record appended to a segment, and one entry of the
+ * index replaced. It reads nothing: the entry has all that is needed of the record before.
+ */
+import type { Write } from '../../kv/apply-context.ts';
+import type { Item } from '../../kv/item.ts';
+import type { Key } from '../../kv/key.ts';
+import { isSystemKey } from '../../kv/system-records.ts';
+import { assert } from '../../paxos/assert.ts';
+import type { Size } from '../state/state.ts';
+import { xxh64 } from '../xxh64.ts';
+import type { History } from './history.ts';
+import type { IndexEntry, Jump } from './index/index-entry.ts';
+import type { KeyIndex } from './index/key-index.ts';
+import {
+  CHANGE,
+  type Content,
+  entryOf,
+  EXPIRED,
+  linksAfter,
+  maxLength,
+  NO_LINKS,
+  REBORN,
+  type StoredRecord,
+  writeRecord,
+} from './record.ts';
+import type { RecordCache } from './record-cache.ts';
+import { RecordReader } from './record-reader.ts';
+import type { Segment, Segments } from './segments.ts';
+
+/** What the contents are at one moment. */
+export interface Totals {
+  /** The place of the next record. */
+  readonly end: number;
+  readonly segments: readonly Segment[];
+  readonly size: Size;
+  /** The sum of the digests of all current items, modulo 2^64: 16 hexadecimal digits. */
+  readonly contentSum: string;
+}
+
+export const EMPTY_SUM = '0'.repeat(16);
+const WORD = 2 ** 32;
+/** Longer system records are read from the disk when they are needed. */
+const CACHED_SYSTEM_BYTES = 4096;
+
+export class Contents {
+  readonly index: KeyIndex;
+  readonly segments: Segments;
+  readonly history: History;
+  readonly reader: RecordReader;
+  readonly #cache: RecordCache;
+  readonly #size: Size;
+  /** The content sum: its low word, and its high word. */
+  readonly #sum = new Uint32Array(2);
+  /** How many bytes of changes, and how many deletions, were appended since it was opened. */
+  readonly appended = { bytes: 0, deletions: 0 };
+
+  constructor(
+    parts: Pick<Contents, 'index' | 'segments' | 'history'> & { readonly cache: RecordCache },
+    { contentSum, size }: Pick<Totals, 'contentSum' | 'size'>,
+  ) {
+    this.index = parts.index;
+    this.segments = parts.segments;
+    this.history = parts.history;
+    this.#cache = parts.cache;
+    this.reader = new RecordReader(parts.segments, parts.cache);
+    this.#size = { ...size };
+    this.#sum.set([contentSum.slice(8), contentSum.slice(0, 8)].map((word) => parseInt(word, 16)));
+  }
+
+  get size(): Size {
+    return { ...this.#size };
+  }
+
+  get contentSum(): string {
+    return hexOf(this.#sum);
+  }
+
+  /** A point up to which a flush may write. */
+  cut(): Totals {
+    this.history.closeMark();
+    const segments = this.segments.all.map((segment) => ({ ...segment }));
+    return { end: this.segments.end, segments, size: this.size, contentSum: this.contentSum };
+  }
+
+  /** Returns the size of the record. To delete a key that does not exist changes nothing. */
+  change({ isExpired, item, key }: Write, revision: number, timeMs: number): number {
+    const { oldestRevision } = this.history;
+    const found = this.index.get(key);
+    // Such a tombstone waits to be swept, and its segment may be gone.
+    const before =
+      found?.isDeleted === true && found.revision <= oldestRevision ? undefined : found;
+    const isReplacing = before !== undefined && !before.isDeleted;
+    const createRevision =
+      item?.createRevision ?? (isReplacing ? before.createRevision : undefined);
+    if (createRevision === undefined) return 0;
+    assert(
+      item === undefined || item.revision === revision,
+      'an item has the revision that wrote it',
+    );
+    const isReborn = before !== undefined && (before.isDeleted || before.isReborn);
+    const role = CHANGE | (isExpired === true ? EXPIRED : 0) | (isReborn ? REBORN : 0);
+    const links = before === undefined ? NO_LINKS : linksAfter(before, oldestRevision);
+    const record = this.#append({ key, revision, createRevision, item }, role, links, before);
+    const segment = this.segments.holding(record.place);
+    segment.lastRevision = revision;
+    if (before !== undefined) this.segments.holding(before.place).lastSuperseded = revision;
+    this.history.add(record, segment, timeMs, isReplacing ? before.length : 0);
+    this.appended.bytes += record.length;
+    if (item === undefined) this.appended.deletions += 1;
+    return record.length;
+  }
+
+  /**
+   * Appends an item that is older than the history: one that is imported, or a current one that is
+   * moved out of its segment. That is no change, and nothing before it can be asked for.
+   */
+  keep(key: Key, item: Item): void {
+    const { createRevision, revision } = item;
+    const before = this.index.get(key);
+    const record = this.#append({ key, revision, createRevision, item }, 0, NO_LINKS, before);
+    if (before === undefined) this.appended.bytes += record.length;
+  }
+
+  #append(
+    content: Content,
+    role: number,
+    links: readonly Jump[],
+    before: IndexEntry | undefined,
+  ): StoredRecord {
+    const { key } = content;
+    const record = writeRecord(this.segments.room(maxLength(content)), content, role, links);
+    const { at, bytes, length, place } = record;
+    this.segments.appended(length);
+    const entry = entryOf(record);
+    this.index.set(key, entry);
+    this.#count(key, entry, 1);
+    if (before !== undefined) this.#count(key, before, -1);
+    // The state machine is likely to need its own records again, and cannot always wait for them.
+    if (isSystemKey(key) && !entry.isDeleted && length <= CACHED_SYSTEM_BYTES) {
+      this.#cache.add(place, bytes.subarray(at, at + length));
+    }
+    return record;
+  }
+
+  #count(key: Key, entry: IndexEntry, sign: 1 | -1): void {
+    if (entry.isDeleted) return;
+    this.segments.holding(entry.place).liveBytes += sign * entry.length;
+    addTo(this.#sum, sign * (entry.digestLow >>> 0), sign * entry.digestHigh);
+    if (isSystemKey(key)) return;
+    this.#size.keys += sign;
+    this.#size.bytes += sign * (key.length + entry.valueBytes);
+  }
+}
+
+/** A hash of all items, whose sum is `contentSum`, and of what else describes the state. */
+export function stateHash(contentSum: string, meta: Uint8Array): string {
+  const bytes = Buffer.concat([Buffer.from(contentSum, 'hex'), meta]);
+  const digest = new Int32Array(2);
+  xxh64(bytes, 0, bytes.length, digest);
+  return hexOf(new Uint32Array(digest));
+}
+
+function addTo(sum: Uint32Array, low: number, high: number): void {
+  const lowSum = (sum[0] ?? 0) + low;
+  sum[0] = lowSum;
+  sum[1] = (sum[1] ?? 0) + high + Math.floor(lowSum / WORD);
+}
+
+function hexOf([low = 0, high = 0]: Uint32Array): string {
+  return high.toString(16).padStart(8, '0') + low.toString(16).padStart(8, '0');
+}

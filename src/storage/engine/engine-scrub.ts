@@ -1,0 +1,94 @@
+/**
+ * Reads and verifies everything that a head names. Each record is bound to its place, and the head
+ * has the length of each file, so nothing can be missing unnoticed.
+ */
+import type { Database } from '../database/database.ts';
+import type { WatchScan } from '../database/scans.ts';
+import { DamagedStateError } from '../database/storage-error.ts';
+import type { ScrubPass } from '../state/state.ts';
+import { readFrame } from './checkpoint.ts';
+import type { Flusher } from './flusher.ts';
+import { HEAD_NAME, readHead } from './head.ts';
+import type { Readers } from './readers.ts';
+import { type Segment, segmentName, type Segments } from './segments.ts';
+import { resultOf, type Task } from './task.ts';
+
+interface ScrubParts {
+  readonly database: Database;
+  readonly segments: Segments;
+  readonly readers: Readers;
+  readonly flusher: Pick<Flusher, 'head'>;
+}
+
+interface Piece {
+  readonly bytes: number;
+  readonly isLast: boolean;
+}
+
+const ignore = (): void => undefined;
+
+/** It pins nothing, and skips what is removed while it runs. */
+export class EngineScrub implements ScrubPass {
+  readonly #parts: ScrubParts;
+  readonly #watchRead: WatchScan | undefined;
+  /** Records from here on were written after the pass began. */
+  readonly #end: number;
+  readonly #checkpointFrom: number;
+  #place = 0;
+  #position = 0;
+
+  constructor(parts: ScrubParts, watchRead?: WatchScan) {
+    this.#parts = parts;
+    this.#watchRead = watchRead;
+    this.#end = parts.flusher.head.end;
+    this.#checkpointFrom = parts.flusher.head.checkpoint.from;
+  }
+
+  read(maxBytes: number, done: (error: Error | undefined, piece: Piece) => void): void {
+    this.#parts.readers.run(
+      this.#piece(maxBytes),
+      (outcome) => {
+        if ('error' in outcome) done(outcome.error, { bytes: 0, isLast: true });
+        else done(undefined, outcome.result);
+      },
+      this.#watchRead,
+    );
+  }
+
+  close(): void {}
+
+  *#piece(maxBytes: number): Task<Piece> {
+    const { database, flusher, segments } = this.#parts;
+    const { head } = flusher;
+    const segment = head.segments.find(({ length, place }) => place + length > this.#place);
+    const from = Math.max(this.#place, segment?.place ?? this.#end);
+    if (segment !== undefined && from < this.#end) {
+      const end = Math.min(this.#end, segment.place + segment.length);
+      this.#place = yield* segments.scan(from, end, maxBytes, ignore);
+      return { bytes: this.#place - from, isLast: false };
+    }
+    const position = this.#position;
+    if (head.checkpoint.from === this.#checkpointFrom && position < head.checkpoint.bytes) {
+      this.#position = yield* readFrame(head.checkpoint, position, ignore);
+      return { bytes: this.#position - position, isLast: false };
+    }
+    // A file that somebody has removed can still be read as long as it is open.
+    checkFiles(head.segments, yield* resultOf((done) => database.files.list(done)));
+    if (readHead(database) === undefined) throw new DamagedStateError(HEAD_NAME, 'it is missing');
+    return { bytes: 0, isLast: true };
+  }
+}
+
+/** Throws a `DamagedStateError`. */
+export function checkFiles(
+  segments: readonly Segment[],
+  bytesByName: ReadonlyMap<string, number>,
+): void {
+  for (const segment of segments) {
+    const name = segmentName(segment);
+    const bytes = bytesByName.get(name);
+    if (bytes !== undefined && bytes >= segment.length) continue;
+    const problem = bytes === undefined ? 'it is missing' : 'it ends too early';
+    throw new DamagedStateError(`the state's file ${name}`, problem);
+  }
+}

@@ -1,0 +1,223 @@
+/**
+ * The engine's state as a stream of entries in ascending order, for snapshots and backups:
+ *
+ *   'a'                 says that this is such a stream
+ *   'b' 0|1 key         digest, content: a client's or a system item, as of the oldest revision
+ *   'c' place (8)       digest, cluster time (8), role (1), digest, content: a later change
+ *   'm'                 the meta record
+ *
+ * The first digest of a change covers all after it. The place only keeps the changes in order.
+ */
+import type { Write } from '../../kv/apply-context.ts';
+import type { Item } from '../../kv/item.ts';
+import type { Key } from '../../kv/key.ts';
+import { isSystemKey, systemKey, unprefixed } from '../../kv/system-records.ts';
+import type { Slot } from '../../paxos/command.ts';
+import type { Epoch } from '../../paxos/membership.ts';
+import { asBuffer, readUint64, UINT64_BYTES, writeUint64 } from '../database/bytes.ts';
+import type { Entry } from '../database/database.ts';
+import type { WatchScan } from '../database/scans.ts';
+import { DamagedStateError } from '../database/storage-error.ts';
+import { META_KEY, writeMeta } from '../state/state-meta.ts';
+import type { PartDone, StatePart, StateView } from '../state/state-view.ts';
+import { visitChanges } from './change-feed.ts';
+import type { Contents } from './contents.ts';
+import type { Head } from './head.ts';
+import { itemsAt } from './key-reads.ts';
+import type { Readers } from './readers.ts';
+import {
+  type Content,
+  DIGEST_BYTES,
+  EXPIRED,
+  hasDigest,
+  portableParts,
+  readContent,
+  type StoredRecord,
+  writeDigest,
+} from './record.ts';
+import { BATCH_RECORDS } from './record-reader.ts';
+import { NEXT_TURN, type Task } from './task.ts';
+
+const FIRST_TAG = 0x61;
+const ITEM_TAG = 0x62;
+const CHANGE_TAG = 0x63;
+const ROLE_AT = DIGEST_BYTES + UINT64_BYTES;
+const CHANGE_PREFIX_BYTES = ROLE_AT + 1;
+const NOTHING: StatePart = { entries: [], more: false };
+
+/** What takes the entries of a stream. */
+export interface Importer {
+  importItem(key: Key, item: Item): void;
+  importChange(change: Write & { readonly revision: number }, timeMs: number): void;
+}
+
+export function isEngineStream(firstKey: Uint8Array): boolean {
+  return firstKey.length === 1 && firstKey[0] === FIRST_TAG;
+}
+
+/** For any entry but the meta record. Throws a `DamagedStateError`. */
+export function checkEntry(entry: Entry): void {
+  importEntry({ importItem: () => undefined, importChange: () => undefined }, entry);
+}
+
+/** For any entry but the meta record. Throws a `DamagedStateError`. */
+export function importEntry(importer: Importer, [entryKey, stored]: Entry): void {
+  const value = asBuffer(stored);
+  if (isEngineStream(entryKey) && value.length === 0) return;
+  if (entryKey[0] === ITEM_TAG) {
+    const { item, key } = contentIn(value, 0);
+    if (item === undefined || !itemKey(key).equals(entryKey)) throw damaged('it has the wrong key');
+    importer.importItem(key, item);
+  } else if (entryKey[0] === CHANGE_TAG && entryKey.length === 1 + UINT64_BYTES) {
+    const { item, key, revision } = contentIn(value, CHANGE_PREFIX_BYTES);
+    const isExpired = value[ROLE_AT] === EXPIRED;
+    importer.importChange({ key, item, isExpired, revision }, value.readDoubleBE(DIGEST_BYTES));
+  } else {
+    throw damaged('its key is that of no record');
+  }
+}
+
+function contentIn(value: Buffer, digestAt: number): Content {
+  const contentAt = digestAt + DIGEST_BYTES;
+  const isWhole = value.length > contentAt && hasDigest(value, 0, DIGEST_BYTES, value.length);
+  if (!isWhole) throw damaged('its checksum is wrong');
+  return readContent(value, contentAt, value.length);
+}
+
+function damaged(problem: string): DamagedStateError {
+  return new DamagedStateError('a record of the state', problem);
+}
+
+function itemKey(key: Key): Buffer {
+  const name = Buffer.from(unprefixed(key), 'latin1');
+  return Buffer.concat([Buffer.of(ITEM_TAG, Number(isSystemKey(key))), name]);
+}
+
+/** The lowest key above that of an item's entry. */
+function keyAfter(entryKey: Buffer): Key {
+  const name = `${entryKey.toString('latin1', 2)}\0`;
+  return entryKey[1] === 0 ? name : systemKey(name);
+}
+
+function changeEntry(record: StoredRecord, timeMs: number): Entry {
+  const key = Buffer.alloc(1 + UINT64_BYTES, CHANGE_TAG);
+  writeUint64(key, record.place, 1);
+  const value = Buffer.concat([Buffer.alloc(CHANGE_PREFIX_BYTES), ...portableParts(record)]);
+  value.writeDoubleBE(timeMs, DIGEST_BYTES);
+  value[ROLE_AT] = record.role & EXPIRED;
+  writeDigest(value);
+  return [key, value];
+}
+
+/** Collects entries up to a size, and at least one. */
+class Part {
+  readonly entries: Entry[] = [];
+  left: number;
+
+  constructor(maxBytes: number) {
+    this.left = maxBytes;
+  }
+
+  /** Returns false if there is no room. */
+  add(entry: Entry): boolean {
+    this.left -= entry[0].length + entry[1].length;
+    if (this.left < 0 && this.entries.length > 0) return false;
+    this.entries.push(entry);
+    return true;
+  }
+}
+
+/** The state of a head. The history stays as it is until the view is closed. */
+export class EngineView implements StateView {
+  readonly slot: Slot;
+  readonly epoch: Epoch;
+  readonly revision: number;
+  readonly #contents: Contents;
+  readonly #readers: Readers;
+  readonly #watchRead: WatchScan | undefined;
+  readonly #oldestRevision: number;
+  readonly #meta: Entry;
+  readonly #release: () => void;
+  #reads = 0;
+  #isClosed = false;
+
+  constructor(contents: Contents, readers: Readers, head: Head, watchRead?: WatchScan) {
+    const { appliedUpTo, membership, revision } = head.meta;
+    this.slot = appliedUpTo;
+    this.epoch = membership?.epoch ?? 1;
+    this.revision = revision;
+    this.#contents = contents;
+    this.#readers = readers;
+    this.#watchRead = watchRead;
+    const { oldestRevision } = contents.history;
+    this.#oldestRevision = oldestRevision;
+    const { key, value = Buffer.of() } = writeMeta(head.identity, { ...head.meta, oldestRevision });
+    this.#meta = [key, value];
+    this.#release = contents.history.keep();
+  }
+
+  read(after: Uint8Array | undefined, maxBytes: number, done: PartDone): void {
+    this.#reads += 1;
+    const task = this.#part(after === undefined ? undefined : asBuffer(after), new Part(maxBytes));
+    this.#readers.run(
+      task,
+      (outcome) => {
+        this.#reads -= 1;
+        if (this.#isClosed) this.close();
+        if ('error' in outcome) done(outcome.error, NOTHING);
+        else done(undefined, outcome.result);
+      },
+      this.#watchRead,
+    );
+  }
+
+  /** Reads in progress are completed first. */
+  close(): void {
+    this.#isClosed = true;
+    if (this.#reads === 0) this.#release();
+  }
+
+  *#part(after: Buffer | undefined, part: Part): Task<StatePart> {
+    // A caller that asks for the next part in its callback must not keep the event loop.
+    yield NEXT_TURN;
+    // A peer may ask for more after the last record.
+    if (after !== undefined && META_KEY.equals(after)) return NOTHING;
+    if (after === undefined) part.add([Buffer.of(FIRST_TAG), Buffer.of()]);
+    const isInChanges = after?.[0] === CHANGE_TAG && after.length === 1 + UINT64_BYTES;
+    const start = after?.[0] === ITEM_TAG ? keyAfter(after) : '';
+    const hasRoom = isInChanges
+      ? yield* this.#addChanges(readUint64(after, 1) + 1, part)
+      : (yield* this.#addItems(start, part)) && (yield* this.#addChanges(0, part));
+    if (hasRoom) part.entries.push(this.#meta);
+    return { entries: part.entries, more: !hasRoom };
+  }
+
+  *#addItems(from: Key, part: Part): Task<boolean> {
+    for (let start = from; ; yield NEXT_TURN) {
+      const limits = { limit: BATCH_RECORDS, maxBytes: Math.max(0, part.left) };
+      const range = { start, end: undefined };
+      const { next, records } = yield* itemsAt(this.#contents, range, this.#oldestRevision, limits);
+      const add = (it: StoredRecord): boolean =>
+        part.add([itemKey(it.key), Buffer.concat(portableParts(it))]);
+      if (!records.every(add)) return false;
+      if (next === undefined) return true;
+      start = next;
+    }
+  }
+
+  *#addChanges(from: number, part: Part): Task<boolean> {
+    const after = this.#oldestRevision;
+    for (let place = from; ; yield NEXT_TURN) {
+      const mark = this.#contents.history.markAfter(after, place);
+      if (mark === undefined) return true;
+      const end = mark.place + mark.length;
+      let isPast = false;
+      const isWhole = yield* visitChanges(this.#contents, mark, after, (record) => {
+        isPast = record.revision > this.revision;
+        return !isPast && (record.place < place || part.add(changeEntry(record, mark.timeMs)));
+      });
+      if (!isWhole) return isPast;
+      place = end;
+    }
+  }
+}

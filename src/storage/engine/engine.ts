@@ -1,0 +1,356 @@
+/**
+ * The key-value state from cluster level 4 on. Records are appended once to segments, where the same
+ * copy is the current value, the history, and the feed of watches. An ordered index in memory names
+ * the newest record of each key. docs/internals/state-engine.md has the whole design.
+ *
+ * `applySteps` changes only memory, and `flush` makes that durable together with the slot that the
+ * state has reached. After a crash the state therefore matches a prefix of the log.
+ */
+import type { Write } from '../../kv/apply-context.ts';
+import { type DeferredWrites, NO_DEFERRED_WRITES } from '../../kv/deferred-writes.ts';
+import { type Item, UnreadItem } from '../../kv/item.ts';
+import type { KeyRange } from '../../kv/key-range.ts';
+import type { Key } from '../../kv/key.ts';
+import { Pace, type Pausable, runToEnd } from '../../kv/pausable.ts';
+import { compactedRevisionIn, COMPACTION_KEY } from '../../kv/revisions.ts';
+import { assert } from '../../paxos/assert.ts';
+import type { Ballot } from '../../paxos/ballot.ts';
+import type { Slot } from '../../paxos/command.ts';
+import type { Database } from '../database/database.ts';
+import type { WatchScan } from '../database/scans.ts';
+import type { DamagedStateError } from '../database/storage-error.ts';
+import { TURN_BYTES } from '../state/event-loop-turns.ts';
+import { hashedMeta, metaAfter, type StateMeta } from '../state/state-meta.ts';
+import type { StateView } from '../state/state-view.ts';
+import type {
+  ChangesDone,
+  ChangesQuery,
+  CountDone,
+  KeyHistoryDone,
+  KeyHistoryQuery,
+  KeysDone,
+  KeysQuery,
+  PageDone,
+  PageQuery,
+  ScrubPass,
+  Size,
+  State,
+  StateChange,
+} from '../state/state.ts';
+import { readChanges } from './change-feed.ts';
+import { type Contents, stateHash, type Totals } from './contents.ts';
+import { EngineScrub } from './engine-scrub.ts';
+import { EngineView, type Importer } from './engine-stream.ts';
+import { Flusher, type FlushLimits } from './flusher.ts';
+import type { Head } from './head.ts';
+import type { IndexEntry } from './index/index-entry.ts';
+import { countKeys, readKeyHistory, readKeys, readPage } from './key-reads.ts';
+import { Readers } from './readers.ts';
+import { BATCH_RECORDS } from './record-reader.ts';
+import { errorOf, NEXT_TURN, run, runNow, type Task } from './task.ts';
+
+interface EngineLimits extends FlushLimits {
+  /** A slot with more writes than this is applied in steps. */
+  readonly joinedWrites: number;
+}
+
+export class Engine implements State, Importer {
+  /** A flush costs two syncs, however little it writes, and takes no long turn however much. */
+  readonly flushFactor = 10;
+  onDamage: (error: DamagedStateError) => void = () => undefined;
+  /** While it is set, the engine is being filled and is not a state. Each flush stores it. */
+  progress: string | undefined;
+  readonly #database: Database;
+  readonly #contents: Contents;
+  readonly #limits: EngineLimits;
+  readonly #readers: Readers;
+  readonly #flusher: Flusher;
+  #meta: StateMeta;
+  /**
+   * The contents before the long slot that is being applied. Its records are in the index already,
+   * but their revision is above the state's, so readers pass them as they pass any later change.
+   */
+  #beforeSlot: Totals | undefined;
+  /** Up to this place, flushes have taken the records. */
+  #taken: number;
+  #compactedRevision: number;
+  #state: 'ready' | 'flushing' | 'failed' = 'ready';
+
+  /** Throws a `StorageError` if the record of the last compaction cannot be read. */
+  constructor(
+    database: Database,
+    contents: Contents,
+    limits: EngineLimits,
+    { head, isStored }: { readonly head: Head; readonly isStored: boolean },
+  ) {
+    this.#database = database;
+    this.#contents = contents;
+    this.#limits = limits;
+    this.#readers = new Readers(database, (error) => this.onDamage(error));
+    const parts = { database, contents, readers: this.#readers };
+    this.#flusher = new Flusher(parts, limits, head, isStored);
+    this.#meta = head.meta;
+    this.#taken = head.end;
+    this.progress = head.progress;
+    this.#compactedRevision = head.progress === undefined ? this.#readCompaction() : 0;
+  }
+
+  get appliedUpTo(): Slot {
+    return this.#meta.appliedUpTo;
+  }
+
+  get durablyApplied(): Slot {
+    return this.#flusher.head.meta.appliedUpTo;
+  }
+
+  get base(): Slot {
+    return this.#meta.base;
+  }
+
+  get revision(): number {
+    return this.#meta.revision;
+  }
+
+  get flushedRevision(): number {
+    return this.#flusher.head.meta.revision;
+  }
+
+  get compactedRevision(): number {
+    return this.#compactedRevision;
+  }
+
+  get oldestRevision(): number {
+    return Math.max(this.#contents.history.oldestRevision, this.#compactedRevision);
+  }
+
+  get timeMs(): number {
+    return this.#meta.timeMs;
+  }
+
+  get ballot(): Ballot {
+    return this.#meta.ballot;
+  }
+
+  get epoch(): Pick<StateMeta, 'membership' | 'epochFrom'> {
+    return this.#meta;
+  }
+
+  get waiting(): DeferredWrites {
+    return this.#meta.waiting ?? NO_DEFERRED_WRITES;
+  }
+
+  get contentSum(): string {
+    return (this.#beforeSlot ?? this.#contents).contentSum;
+  }
+
+  get hash(): string {
+    return stateHash(this.contentSum, hashedMeta(this.#meta));
+  }
+
+  get size(): Size {
+    return (this.#beforeSlot ?? this.#contents).size;
+  }
+
+  get historyBytes(): number {
+    return this.#contents.history.bytes;
+  }
+
+  get memoryBytes(): number {
+    return this.#contents.index.bytes;
+  }
+
+  get pendingBytes(): number {
+    return this.#contents.segments.end - this.#taken;
+  }
+
+  get isMoving(): boolean {
+    return this.#flusher.hasWork;
+  }
+
+  get flushing(): boolean {
+    return this.#state === 'flushing';
+  }
+
+  agingRevision(nowMs: number): number {
+    const aging = this.#contents.history.agingUpTo(nowMs, this.revision);
+    return Math.max(aging, this.#compactedRevision - 1);
+  }
+
+  item(key: Key): Item | undefined {
+    const entry = this.#entryToRead(key);
+    return entry === undefined ? undefined : this.#itemOf(entry);
+  }
+
+  itemToReplace(key: Key): Item | undefined {
+    const entry = this.#entryToRead(key);
+    if (entry === undefined) return undefined;
+    if (entry.revision > this.revision) return this.#itemOf(entry);
+    return new UnreadItem(entry, entry.valueBytes, () => {
+      const item = this.#itemOf(entry);
+      assert(item !== undefined, 'a key that exists has an item');
+      return item;
+    });
+  }
+
+  isInMemory(key: Key): boolean {
+    const entry = this.#entryToRead(key);
+    if (entry === undefined) return true;
+    return entry.revision <= this.revision && this.#contents.reader.isInMemory(entry);
+  }
+
+  load(keys: readonly Key[], done: (error: Error | undefined) => void): void {
+    this.#readers.read(this.#loading(keys), undefined, done);
+  }
+
+  *#loading(keys: readonly Key[]): Task<undefined> {
+    for (let at = 0; at < keys.length; at += BATCH_RECORDS) {
+      if (at > 0) yield NEXT_TURN;
+      for (let left = keys.slice(at, at + BATCH_RECORDS); left.length > 0;) {
+        left = left.filter((key) => !this.isInMemory(key));
+        const entries = left.flatMap((key) => this.#entryToRead(key) ?? []);
+        const read = yield* this.#contents.reader.versionsAt(entries, this.revision);
+        left = left.slice(read.length);
+      }
+    }
+    return undefined;
+  }
+
+  /** `undefined` if the index tells that the key does not exist. */
+  #entryToRead(key: Key): IndexEntry | undefined {
+    const entry = this.#contents.index.get(key);
+    return entry?.isDeleted === true && entry.revision <= this.revision ? undefined : entry;
+  }
+
+  /** Blocks if the item is not in memory. Throws a `StorageError`. */
+  #itemOf(entry: IndexEntry): Item | undefined {
+    const { reader } = this.#contents;
+    const current = entry.revision <= this.revision ? reader.fromMemory(entry) : undefined;
+    return (current ?? runNow(this.#database, reader.versionsAt([entry], this.revision))[0])?.item;
+  }
+
+  keys(query: KeysQuery, done: KeysDone): void {
+    assert(query.limit > 0, 'a limit of keys is at least 1');
+    this.#readers.run(
+      readKeys(this.#contents, query, this.revision),
+      (outcome) => {
+        if ('error' in outcome) done(outcome.error, []);
+        else if (outcome.result === 'compacted') this.keys(query, done);
+        else done(undefined, outcome.result);
+      },
+      query.watchScan,
+    );
+  }
+
+  page(query: PageQuery, done: PageDone): void {
+    const { revision } = this;
+    if (query.revision > revision) return done(undefined, { type: 'ahead', revision });
+    const compacted = (error: Error | undefined): void => {
+      done(error, { type: 'compacted', oldestRevision: this.oldestRevision });
+    };
+    if (query.revision < this.oldestRevision) return compacted(undefined);
+    this.#readers.read(readPage(this.#contents, query), 'compacted', (error, page) => {
+      if (page === 'compacted') compacted(error);
+      else done(error, page);
+    });
+  }
+
+  count(range: KeyRange, revision: number, done: CountDone): void {
+    if (revision < this.oldestRevision) return done(undefined, 'compacted');
+    this.#readers.read(countKeys(this.#contents, range, revision), 'compacted', done);
+  }
+
+  changes(query: ChangesQuery, done: ChangesDone): void {
+    const task = readChanges(this.#contents, query, this.revision);
+    this.#readers.read(task, 'compacted', (error, changes) => {
+      const { oldestRevision } = this.#contents.history;
+      done(error, changes === 'compacted' ? { type: 'compacted', oldestRevision } : changes);
+    });
+  }
+
+  keyHistory(query: KeyHistoryQuery, done: KeyHistoryDone): void {
+    const task = readKeyHistory(this.#contents, query, this);
+    this.#readers.read(task, { entries: [], more: false }, done);
+  }
+
+  openView(watchScan?: WatchScan): StateView | undefined {
+    if (this.durablyApplied === 0) return undefined;
+    return new EngineView(this.#contents, this.#readers, this.#flusher.head, watchScan);
+  }
+
+  openScrub(watchScan?: WatchScan): ScrubPass | undefined {
+    if (this.durablyApplied === 0) return undefined;
+    const { segments } = this.#contents;
+    const parts = { database: this.#database, readers: this.#readers, flusher: this.#flusher };
+    return new EngineScrub({ ...parts, segments }, watchScan);
+  }
+
+  apply(change: StateChange): void {
+    runToEnd(this.applySteps(change));
+  }
+
+  *applySteps(change: StateChange): Pausable<void> {
+    assert(change.slot === this.appliedUpTo + 1, 'slots are applied in order');
+    const meta = metaAfter(this.#meta, change);
+    const isLong = isLongSlot(change, this.#limits.joinedWrites);
+    if (isLong) this.#beforeSlot = this.#contents.cut();
+    const pace = new Pace();
+    for (const { revision, writes } of change.revisions) {
+      for (const write of writes) {
+        pace.add(this.#contents.change(write, revision, meta.timeMs));
+        if (isLong && pace.isPauseDue) yield pace.take();
+      }
+    }
+    this.#beforeSlot = undefined;
+    this.#meta = meta;
+    if (change.isCompaction === true) this.#compactedRevision = this.#readCompaction();
+  }
+
+  #readCompaction(): number {
+    const item = this.waiting.writes.get(COMPACTION_KEY) ?? this.item(COMPACTION_KEY);
+    return item === undefined ? 0 : compactedRevisionIn(item);
+  }
+
+  flush(done: (error: Error | undefined) => void): void {
+    assert(this.#state === 'ready', `a flush while the state is ${this.#state}`);
+    this.#state = 'flushing';
+    const totals = this.#beforeSlot ?? this.#contents.cut();
+    this.#taken = totals.end;
+    const { compactedRevision, progress } = this;
+    const task = this.#flusher.flush({ totals, meta: this.#meta, compactedRevision, progress });
+    run(this.#database, task, (outcome) => {
+      const error = errorOf(outcome);
+      this.#state = error === undefined ? 'ready' : 'failed';
+      done(error);
+    });
+  }
+
+  /** First come the items, system keys too, as of the oldest revision of the history. */
+  importItem(key: Key, item: Item): void {
+    this.#contents.keep(key, item);
+  }
+
+  /** Then come the later changes, ascending by revision. */
+  importChange(change: Write & { readonly revision: number }, timeMs: number): void {
+    this.#contents.change(change, change.revision, timeMs);
+  }
+
+  /** The engine is a state from now on, and on the disk after its next flush. */
+  endImport(meta: StateMeta): void {
+    this.progress = undefined;
+    this.#meta = meta;
+    this.#contents.history.oldestRevision = meta.oldestRevision;
+    this.#compactedRevision = this.#readCompaction();
+  }
+}
+
+/** Whether the slot does not fit into one turn of the event loop. */
+function isLongSlot({ revisions }: StateChange, maxWrites: number): boolean {
+  let count = 0;
+  let bytes = 0;
+  for (const { writes } of revisions) {
+    count += writes.length;
+    if (count > maxWrites) return true;
+    for (const { item } of writes) bytes += item?.value.length ?? 0;
+  }
+  return bytes > TURN_BYTES;
+}

@@ -1,0 +1,201 @@
+/**
+ * Knows where in the segments the changes of each revision are, and decides how far back the
+ * history goes. Changes that follow each other in a segment share a mark. Each mark is a record of
+ * the database:
+ *
+ *   'f' place (8)    length  revision  cluster time  size of what was superseded (8 each)
+ */
+import { readUint64, UINT64_BYTES, writeUint64 } from '../database/bytes.ts';
+import type { Database, DatabaseWrite, Entry } from '../database/database.ts';
+import { scanRange } from '../database/scans.ts';
+import { HistoryAges } from '../state/history-ages.ts';
+import { openRecord, sealRecord, type StateMeta } from '../state/state-meta.ts';
+import { COMPACTED_MS, type HistoryLimits, SMALL_HISTORY_BYTES } from '../state/state-options.ts';
+import type { Segment } from './segments.ts';
+import type { StoredRecord } from './record.ts';
+import type { Task } from './task.ts';
+
+export interface Mark {
+  readonly place: number;
+  length: number;
+  /** Of its last change. The next mark may have more changes of this revision. */
+  revision: number;
+  timeMs: number;
+  /** Size of the records that its changes superseded. */
+  superseded: number;
+}
+
+/** The state at the time of a flush. */
+interface Now extends Pick<StateMeta, 'revision' | 'timeMs'> {
+  /** Clients have discarded the history below this revision. */
+  readonly compactedRevision: number;
+  /** The revision of the last flush. What came after it is not history yet. */
+  readonly flushedRevision: number;
+}
+
+const MARK_TAG = 0x66;
+export const MARK_KEYS = { gte: Buffer.of(MARK_TAG), lt: Buffer.of(MARK_TAG + 1) } as const;
+
+export class History {
+  readonly #limits: HistoryLimits & { readonly markBytes: number };
+  readonly #ages: HistoryAges;
+  /** Ascending. The first `#stored` of them are in the database. */
+  readonly #marks: Mark[];
+  #stored: number;
+  /** Takes the next change, if that follows it at once. */
+  #open: Mark | undefined;
+  readonly #kept = new Set<{ readonly revision: number }>();
+  /** Size of the records that the stored marks have superseded. */
+  #bytes = 0;
+  /** Reads at lower revisions, and the changes up to this one, are no longer possible. */
+  oldestRevision: number;
+
+  constructor(
+    limits: HistoryLimits & { readonly markBytes: number },
+    marks: Mark[],
+    oldestRevision: number,
+  ) {
+    this.#limits = limits;
+    this.#ages = new HistoryAges(limits);
+    this.#marks = marks;
+    this.#stored = marks.length;
+    this.oldestRevision = oldestRevision;
+    for (const mark of marks) this.#count(mark);
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  get storedMarks(): number {
+    return this.#stored;
+  }
+
+  /** Changes up to the result are gone, or have used up half of a limit. */
+  agingUpTo(nowMs: number, revision: number): number {
+    const byNumber = revision - Math.ceil(this.#limits.historyRevisions / 2);
+    return Math.max(this.oldestRevision, this.#ages.agingUpTo(nowMs), byNumber);
+  }
+
+  /** `superseded`: the size of the record that the change has replaced. */
+  add(change: StoredRecord, segment: Segment, timeMs: number, superseded: number): void {
+    const { length, place, revision } = change;
+    let mark = this.#open;
+    const isNext = mark !== undefined && mark.place + mark.length === place;
+    if (mark === undefined || !isNext || segment.place === place) {
+      mark = { place, length: 0, revision, timeMs, superseded: 0 };
+      this.#marks.push(mark);
+    }
+    mark.length += length;
+    mark.revision = revision;
+    mark.timeMs = timeMs;
+    mark.superseded += superseded;
+    this.#open = mark.length < this.#limits.markBytes ? mark : undefined;
+  }
+
+  /** The next change begins a new mark, so that no mark is written in part. */
+  closeMark(): void {
+    this.#open = undefined;
+  }
+
+  /** The first mark that has a change above the revision, and at or after the place. */
+  markAfter(revision: number, place: number): Mark | undefined {
+    let low = 0;
+    let high = this.#marks.length;
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      const mark = this.#marks[middle];
+      const isAfter = mark !== undefined && mark.revision > revision;
+      if (isAfter && mark.place + mark.length > place) high = middle;
+      else low = middle + 1;
+    }
+    return this.#marks[low];
+  }
+
+  /** Keeps the history as it is until the returned function is called. */
+  keep(): () => void {
+    const kept = { revision: this.oldestRevision };
+    this.#kept.add(kept);
+    return () => {
+      this.#kept.delete(kept);
+    };
+  }
+
+  /** The records of the new marks before the place `end`. */
+  store(end: number): readonly DatabaseWrite[] {
+    const marks = this.#marks.slice(this.#stored).filter(({ place }) => place < end);
+    this.#stored += marks.length;
+    for (const mark of marks) this.#count(mark);
+    return marks.map(markWrite);
+  }
+
+  #count({ revision, superseded, timeMs }: Mark): void {
+    this.#bytes += superseded;
+    this.#ages.add(timeMs, revision, superseded);
+  }
+
+  /** Raises `oldestRevision` as far as the limits ask. Returns the deletions of the marks below it. */
+  age(now: Now): readonly DatabaseWrite[] {
+    const kept = Array.from(this.#kept, ({ revision }) => revision);
+    const due = Math.min(this.#dueUpTo(now), now.flushedRevision, ...kept);
+    this.oldestRevision = Math.max(this.oldestRevision, due);
+    const young = this.#marks.findIndex(({ revision }) => revision > this.oldestRevision);
+    const gone = this.#marks.splice(0, young < 0 ? this.#stored : Math.min(young, this.#stored));
+    this.#stored -= gone.length;
+    for (const { superseded } of gone) this.#bytes -= superseded;
+    return gone.map(({ place }) => ({ key: markKey(place) }));
+  }
+
+  #dueUpTo({ compactedRevision, revision, timeMs }: Now): number {
+    const { historyBytes, historyMs, historyRevisions } = this.#limits;
+    let due = Math.max(this.oldestRevision, revision - historyRevisions);
+    let bytes = this.#bytes;
+    for (const [at, mark] of this.#marks.entries()) {
+      const ageMs = timeMs - mark.timeMs;
+      // etcd's Go client resumes a watch with the last revision that it was told, not after it. While
+      // nothing changes there is no newer one to tell, so a revision ages only from the next one on.
+      const nextAgeMs = timeMs - (this.#marks[at + 1]?.timeMs ?? timeMs);
+      const isSpared = bytes <= SMALL_HISTORY_BYTES && nextAgeMs <= historyMs;
+      if (ageMs > historyMs) due = Math.max(due, mark.revision - Number(isSpared));
+      if (ageMs > COMPACTED_MS) due = Math.max(due, Math.min(mark.revision, compactedRevision - 1));
+      if (bytes > historyBytes) due = Math.max(due, mark.revision);
+      if (mark.revision > due) break;
+      bytes -= mark.superseded;
+    }
+    return due;
+  }
+}
+
+function markKey(place: number): Buffer {
+  const key = Buffer.alloc(1 + UINT64_BYTES, MARK_TAG);
+  writeUint64(key, place, 1);
+  return key;
+}
+
+function markWrite({ length, place, revision, superseded, timeMs }: Mark): DatabaseWrite {
+  const key = markKey(place);
+  const content = Buffer.allocUnsafe(4 * UINT64_BYTES);
+  for (const [at, number] of [length, revision, timeMs, superseded].entries()) {
+    content.writeDoubleBE(number, at * UINT64_BYTES);
+  }
+  return { key, value: sealRecord(key, content) };
+}
+
+export function* readMarks(database: Database): Task<Mark[]> {
+  const marks: Mark[] = [];
+  const take = ([key, value]: Entry): boolean => {
+    const content = openRecord(key, value, "a mark of the state's history");
+    const field = (at: number): number => content.readDoubleBE(at * UINT64_BYTES);
+    const place = readUint64(Buffer.from(key), 1);
+    marks.push({
+      place,
+      length: field(0),
+      revision: field(1),
+      timeMs: field(2),
+      superseded: field(3),
+    });
+    return true;
+  };
+  yield (done) => scanRange(database, MARK_KEYS, take, done);
+  return marks;
+}

@@ -1,0 +1,190 @@
+/**
+ * Reads keys as of a revision. The index has the newest record of each key, which is the right one
+ * unless the key has changed since. Only then are older records needed. A read goes in batches, and
+ * the index may change between them: whatever it gains is newer than the revision, and whatever it
+ * loses is older than the history.
+ */
+import type { KeyRange } from '../../kv/key-range.ts';
+import type { Key } from '../../kv/key.ts';
+import { END_OF_KEYS } from '../../kv/system-records.ts';
+import type {
+  KeyHistoryEntry,
+  KeyHistoryPage,
+  KeyHistoryQuery,
+  Page,
+  PageEntry,
+  PageQuery,
+} from '../state/state.ts';
+import type { Contents } from './contents.ts';
+import type { IndexEntry } from './index/index-entry.ts';
+import type { StoredRecord } from './record.ts';
+import { BATCH_RECORDS } from './record-reader.ts';
+import { NEXT_TURN, type Task } from './task.ts';
+
+/** How many entries of the index are looked at in one turn, if no record is read. */
+const TURN_ENTRIES = 4096;
+
+/** Some entries of the index, and the key at which to go on. */
+interface Found {
+  readonly keys: Key[];
+  readonly entries: IndexEntry[];
+  next: Key | undefined;
+}
+
+/** Whether the key existed at the revision. `undefined` if only its older records can tell. */
+function existedAt(entry: IndexEntry, revision: number): boolean | undefined {
+  if (entry.revision <= revision) return !entry.isDeleted;
+  if (entry.createRevision <= revision) return true;
+  return entry.isReborn ? undefined : false;
+}
+
+/** The keys that may have existed, among the next `limit` entries. No `end`: system keys too. */
+function candidates(
+  { index }: Contents,
+  { end, start }: KeyRange,
+  revision: number,
+  limit: number,
+  maxBytes = Number.POSITIVE_INFINITY,
+): Found {
+  const found: Found = { keys: [], entries: [], next: undefined };
+  let seen = 0;
+  let bytes = 0;
+  index.scan(start, end, revision, (key, entry) => {
+    seen += 1;
+    if (found.keys.length === limit || bytes > maxBytes || seen > TURN_ENTRIES) found.next = key;
+    else if (existedAt(entry, revision) !== false) {
+      found.keys.push(key);
+      found.entries.push(entry);
+      bytes += entry.valueBytes;
+    }
+    return found.next === undefined;
+  });
+  return found;
+}
+
+/**
+ * The records of the next items of the range, perhaps none. Without an `end`, the range includes the
+ * system keys. The revision must be within the history.
+ */
+export function* itemsAt(
+  contents: Contents,
+  range: KeyRange,
+  revision: number,
+  limits: { readonly limit: number; readonly maxBytes: number },
+): Task<{ readonly records: readonly StoredRecord[]; readonly next: Key | undefined }> {
+  const limit = Math.min(limits.limit, BATCH_RECORDS);
+  const { entries, keys, next } = candidates(contents, range, revision, limit, limits.maxBytes);
+  const versions = yield* contents.reader.versionsAt(entries, revision);
+  const records = versions.filter((record): record is StoredRecord => record?.item !== undefined);
+  return { records, next: keys[versions.length] ?? next };
+}
+
+export function* readPage(contents: Contents, query: PageQuery): Task<Page | 'compacted'> {
+  const { end = END_OF_KEYS, limit, maxBytes, revision } = query;
+  const entries: PageEntry[] = [];
+  let bytes = 0;
+  for (let { start } = query; revision >= contents.history.oldestRevision; yield NEXT_TURN) {
+    const left = { limit: limit + 1 - entries.length, maxBytes: Math.max(0, maxBytes - bytes) };
+    const { next, records } = yield* itemsAt(contents, { start, end }, revision, left);
+    for (const { item, key } of records) {
+      if (item === undefined) continue;
+      bytes += key.length + item.value.length;
+      const hasRoom = entries.length < limit && (bytes <= maxBytes || entries.length === 0);
+      if (!hasRoom) return { type: 'page', entries, next: key };
+      entries.push({ key, item });
+    }
+    if (next === undefined) return { type: 'page', entries, next };
+    start = next;
+  }
+  return 'compacted';
+}
+
+/** Which of these keys existed at the revision. */
+function* whichExisted(
+  { reader }: Contents,
+  entries: readonly IndexEntry[],
+  revision: number,
+): Task<readonly boolean[]> {
+  const known = entries.map((entry) => existedAt(entry, revision));
+  const unknown = entries.filter((_, at) => known[at] === undefined);
+  const read: boolean[] = [];
+  while (read.length < unknown.length) {
+    if (read.length > 0) yield NEXT_TURN;
+    const batch = unknown.slice(read.length, read.length + BATCH_RECORDS);
+    for (const record of yield* reader.versionsAt(batch, revision)) {
+      read.push(record?.item !== undefined);
+    }
+  }
+  read.reverse();
+  return known.map((existed) => existed ?? read.pop() === true);
+}
+
+export function* readKeys(
+  contents: Contents,
+  query: KeyRange & { readonly limit: number },
+  revision: number,
+): Task<readonly Key[] | 'compacted'> {
+  const { end = END_OF_KEYS, limit } = query;
+  const keys: Key[] = [];
+  for (let { start } = query; revision >= contents.history.oldestRevision; yield NEXT_TURN) {
+    const found = candidates(contents, { start, end }, revision, limit - keys.length);
+    const existed = yield* whichExisted(contents, found.entries, revision);
+    for (const [at, key] of found.keys.entries()) if (existed[at] === true) keys.push(key);
+    if (found.next === undefined || keys.length === limit) return keys;
+    start = found.next;
+  }
+  return 'compacted';
+}
+
+/** The index knows how many keys there are now. Those that changed since the revision correct that. */
+export function* countKeys(
+  contents: Contents,
+  range: KeyRange,
+  revision: number,
+): Task<number | 'compacted'> {
+  const { history, index } = contents;
+  const { end = END_OF_KEYS } = range;
+  let count = 0;
+  for (let { start } = range; revision >= history.oldestRevision; yield NEXT_TURN) {
+    const changed: Found = { keys: [], entries: [], next: undefined };
+    index.scanChanged(start, end, revision, (key, entry) => {
+      if (changed.entries.length === TURN_ENTRIES) changed.next = key;
+      else changed.entries.push(entry);
+      return changed.next === undefined;
+    });
+    const { entries, next } = changed;
+    count += index.count(start, next ?? end) - entries.filter(({ isDeleted }) => !isDeleted).length;
+    count += (yield* whichExisted(contents, entries, revision)).filter(Boolean).length;
+    if (next === undefined) return count;
+    start = next;
+  }
+  return 'compacted';
+}
+
+/** The versions of a key, newest first, that it had at any of these revisions. */
+export function* readKeyHistory(
+  { index, reader }: Contents,
+  { below, key, limit, maxBytes }: KeyHistoryQuery,
+  { oldestRevision, revision }: { readonly oldestRevision: number; readonly revision: number },
+): Task<KeyHistoryPage> {
+  const entries: KeyHistoryEntry[] = [];
+  const newest = index.get(key);
+  if (newest === undefined || (newest.isDeleted && newest.revision <= oldestRevision)) {
+    return { entries, more: false };
+  }
+  const from = Math.max(oldestRevision, Math.min(below - 1, revision));
+  let [record] = yield* reader.versionsAt([newest], from);
+  let bytes = 0;
+  while (record !== undefined && record.revision < below) {
+    const { item, links } = record;
+    const isOldest = record.revision <= oldestRevision;
+    if (isOldest && item === undefined) break;
+    bytes += item?.value.length ?? 0;
+    const hasRoom = entries.length < limit && (bytes <= maxBytes || entries.length === 0);
+    if (!hasRoom) return { entries, more: true };
+    entries.push({ revision: record.revision, item });
+    if (entries.length % BATCH_RECORDS === 0) yield NEXT_TURN;
+    [record] = yield* reader.batch(isOldest ? [] : links.slice(0, 1));
+  }
+  return { entries, more: false };
+}

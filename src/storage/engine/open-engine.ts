@@ -1,0 +1,146 @@
+/** Opens the engine of a database: cuts off what the last flush left torn, and rebuilds the index. */
+import type { Database } from '../database/database.ts';
+import { scanRange } from '../database/scans.ts';
+import { DamagedStateError } from '../database/storage-error.ts';
+import { checkOwner, type StateIdentity } from '../state/state-meta.ts';
+import { type StateOptions, withDefaults } from '../state/state-options.ts';
+import { checkpointName, readFrame } from './checkpoint.ts';
+import { Contents } from './contents.ts';
+import { Engine } from './engine.ts';
+import { checkFiles } from './engine-scrub.ts';
+import { emptyHead, type Head, HEAD_KEY, HEAD_NAME, readHead } from './head.ts';
+import { History, MARK_KEYS, readMarks } from './history.ts';
+import { KeyIndex } from './index/key-index.ts';
+import { entryOf, type StoredRecord } from './record.ts';
+import { RecordCache } from './record-cache.ts';
+import { segmentName, Segments } from './segments.ts';
+import { errorOf, resultOf, run, type Task } from './task.ts';
+
+/** Simulations and tests make these tiny. */
+export interface EngineOptions {
+  /** The size of a segment of a large state. A small state has a sixteenth of it. */
+  readonly segmentBytes?: number;
+  /** A checkpoint is begun after at least so many bytes were appended. */
+  readonly checkpointBytes?: number;
+  /** The history is found, and aged, in pieces of this size. */
+  readonly markBytes?: number;
+  /** How much of a checkpoint, and of cleaning, a flush does at least. */
+  readonly workBytes?: number;
+  /** The most entries in a page of the index. */
+  readonly pageEntries?: number;
+}
+
+const MIB = 1024 * 1024;
+const DEFAULTS = {
+  segmentBytes: 64 * MIB,
+  checkpointBytes: 16 * MIB,
+  markBytes: 64 * 1024,
+  workBytes: 4 * MIB,
+} as const;
+
+/** Throws a `StorageError`. */
+export function engineStatus(database: Pick<Database, 'get'>): 'none' | 'importing' | 'complete' {
+  const head = readHead(database);
+  if (head === undefined) return 'none';
+  return head.progress === undefined ? 'complete' : 'importing';
+}
+
+/** A database without a head and without files has a new state at slot 0. */
+export function openEngine(
+  database: Database,
+  identity: StateIdentity,
+  options: StateOptions & EngineOptions,
+  done: (error: Error | undefined, engine?: Engine) => void,
+): void {
+  run(database, opening(database, identity, options), (outcome) => {
+    if ('error' in outcome) done(outcome.error);
+    else done(undefined, outcome.result);
+  });
+}
+
+function* opening(
+  database: Database,
+  identity: StateIdentity,
+  options: StateOptions & EngineOptions,
+): Task<Engine> {
+  const limits = { ...DEFAULTS, ...options, ...withDefaults(options) };
+  const files = yield* listFiles(database);
+  const stored = readHead(database);
+  if (stored === undefined && files.size > 0) {
+    throw new DamagedStateError(HEAD_NAME, 'it is missing, though there are segments');
+  }
+  const head = stored ?? emptyHead(identity);
+  checkOwner(identity, head.identity);
+  checkFiles(head.segments, files);
+  const marks = yield* readMarks(database);
+  if (marks.length !== head.marks) {
+    const problem = `${marks.length} are there instead of ${head.marks}`;
+    throw new DamagedStateError("the marks of the state's history", problem);
+  }
+  const segments = new Segments(database.files, limits.segmentBytes, head.segments, head.end);
+  const index = new KeyIndex(options);
+  yield* rebuildIndex(index, segments, head);
+  yield* cutTornEnds(database, head, files);
+  const history = new History(limits, marks, head.meta.oldestRevision);
+  const parts = { index, segments, history, cache: new RecordCache(limits.cacheBytes) };
+  const contents = new Contents(parts, { size: head.size, contentSum: head.meta.contentSum });
+  return new Engine(database, contents, limits, { head, isStored: stored !== undefined });
+}
+
+function* rebuildIndex(index: KeyIndex, segments: Segments, { checkpoint }: Head): Task<void> {
+  for (let position = 0; position < checkpoint.bytes;) {
+    position = yield* readFrame(checkpoint, position, (page) => index.appendPage(page));
+  }
+  const replay = (record: StoredRecord): void => index.set(record.key, entryOf(record));
+  for (const { length, place } of segments.all) {
+    const end = place + length;
+    for (let from = Math.max(place, checkpoint.from); from < end;) {
+      from = yield* segments.scan(from, end, MIB, replay);
+    }
+  }
+}
+
+/** Later records take the places of torn ones, which must never be read instead of them. */
+function* cutTornEnds(
+  { files }: Database,
+  head: Head,
+  bytesByName: ReadonlyMap<string, number>,
+): Task<void> {
+  const lengths = new Map(head.segments.map((segment) => [segmentName(segment), segment.length]));
+  if (head.checkpoint.bytes > 0)
+    lengths.set(checkpointName(head.checkpoint), head.checkpoint.bytes);
+  for (const [name, bytes] of bytesByName) {
+    const length = lengths.get(name);
+    if (length === undefined) yield (done) => files.remove(name, done);
+    else if (bytes > length) yield (done) => files.truncate(name, length, done);
+  }
+}
+
+/** Removes an engine that was being filled. The head goes last, so a crash leaves no orphans. */
+export function discardEngine(database: Database, done: (error: Error | undefined) => void): void {
+  run(database, discarding(database), (outcome) => done(errorOf(outcome)));
+}
+
+function* discarding(database: Database): Task<void> {
+  for (const name of (yield* listFiles(database)).keys()) {
+    yield (done) => database.files.remove(name, done);
+  }
+  const keys = [HEAD_KEY, ...(yield* markKeys(database))];
+  yield (done) =>
+    database.write(
+      keys.map((key) => ({ key })),
+      { sync: true },
+      done,
+    );
+}
+
+function* markKeys(database: Database): Task<readonly Uint8Array[]> {
+  const keys: Uint8Array[] = [];
+  const range = { ...MARK_KEYS, keysOnly: true };
+  yield (done) => scanRange(database, range, ([key]) => keys.push(key) > 0, done);
+  return keys;
+}
+
+function listFiles({ files }: Database): Task<ReadonlyMap<string, number>> {
+  return resultOf((done) => files.list(done));
+}

@@ -1,0 +1,98 @@
+/** Finds records, in memory or on the disk, and follows their links back to older versions. */
+import { damagedRecord, readRecord, type Span, type StoredRecord } from './record.ts';
+import type { RecordCache } from './record-cache.ts';
+import type { Segments } from './segments.ts';
+import { NEXT_TURN, type Task } from './task.ts';
+
+/** Where a record is, and the revision that it must have. */
+export interface Pointer extends Span {
+  readonly revision: number;
+}
+
+/** How much is read at once, and in one turn of the event loop. */
+export const BATCH_RECORDS = 256;
+export const BATCH_BYTES = 1024 * 1024;
+/** How many steps back are taken in one turn. */
+const TURN_STEPS = 4;
+
+/** Every record that it returns is verified, and has memory of its own. */
+export class RecordReader {
+  readonly #segments: Segments;
+  readonly #cache: RecordCache;
+
+  constructor(segments: Segments, cache: RecordCache) {
+    this.#segments = segments;
+    this.#cache = cache;
+  }
+
+  isInMemory({ place }: Span): boolean {
+    return this.#segments.isInMemory(place) || this.#cache.has(place);
+  }
+
+  fromMemory(pointer: Pointer): StoredRecord | undefined {
+    const isUnwritten = this.#segments.isInMemory(pointer.place);
+    const bytes = isUnwritten ? this.#segments.peek(pointer) : this.#cache.peek(pointer);
+    return bytes === undefined ? undefined : recordOf(pointer, bytes);
+  }
+
+  /** The records of the first pointers: as many as fit into a batch, and at least one. */
+  *batch(pointers: readonly Pointer[]): Task<readonly StoredRecord[]> {
+    const batch = pointers.slice(0, countOfBatch(pointers));
+    const found = batch.map((pointer) => this.fromMemory(pointer));
+    const missing = batch.filter((_, at) => found[at] === undefined);
+    const parts = missing.length === 0 ? [] : (yield* this.#segments.read(missing)).toReversed();
+    return batch.map((pointer, at) => found[at] ?? this.#cached(pointer, parts.pop()));
+  }
+
+  #cached(pointer: Pointer, bytes: Buffer = Buffer.of()): StoredRecord {
+    const record = recordOf(pointer, bytes);
+    this.#cache.add(pointer.place, bytes);
+    return record;
+  }
+
+  /**
+   * For the newest records of some keys, the records that those keys had at the revision, or
+   * `undefined` for a key that had none. The result covers as many of the first keys as fit into a
+   * batch, and at least one. The revision must be within the history.
+   */
+  *versionsAt(
+    newest: readonly Pointer[],
+    revision: number,
+  ): Task<readonly (StoredRecord | undefined)[]> {
+    let versions: (StoredRecord | undefined)[] = newest.map(() => undefined);
+    let open = [...newest.entries()];
+    for (let steps = 1; open.length > 0; steps += 1) {
+      if (steps % TURN_STEPS === 0) yield NEXT_TURN;
+      const records = yield* this.batch(open.map(([, pointer]) => pointer));
+      versions = versions.slice(0, open[records.length]?.[0]);
+      open = open.flatMap(([number], at) => {
+        const record = records[at];
+        if (record === undefined) return [];
+        if (record.revision <= revision) versions[number] = record;
+        const link = record.revision <= revision ? undefined : linkToward(record, revision);
+        return link === undefined ? [] : [[number, link] satisfies [number, Pointer]];
+      });
+    }
+    return versions;
+  }
+}
+
+/** The longest step back that does not pass the key's record at this revision. */
+function linkToward({ links }: StoredRecord, revision: number): Pointer | undefined {
+  return links.findLast((link) => link.revision > revision) ?? links[0];
+}
+
+function countOfBatch(spans: readonly Span[]): number {
+  let bytes = 0;
+  const over = spans.findIndex(({ length }, at) => {
+    bytes += length;
+    return at === BATCH_RECORDS || (at > 0 && bytes > BATCH_BYTES);
+  });
+  return over < 0 ? spans.length : over;
+}
+
+function recordOf({ length, place, revision }: Pointer, bytes: Buffer): StoredRecord {
+  const record = readRecord(Buffer.from(bytes), 0, place);
+  if (record.length === length && record.revision === revision) return record;
+  throw damagedRecord(place, `it is not the one of revision ${revision}`);
+}

@@ -1,0 +1,346 @@
+/**
+ * The bytes of a record in a segment. Numbers without a size are counts as in kv/bytes.ts.
+ *
+ *   header   length (4)  check (4)  digest (8)  role (1)  size of the links (1)  links
+ *   link     distance back  length  distance in revisions  level (1)
+ *   content  shape (1)  revision  createRevision  key
+ *            and unless the key is deleted:  version  [lifetime]  content type  value
+ *
+ * The content is the same on every replica. The digest is its XXH64, which is both its checksum and
+ * its part of the state's content sum. The header is this replica's own. `check` covers the header
+ * and the place of the record, so a record that is read from the wrong place is refused.
+ */
+import { countLength } from '../../kv/bytes.ts';
+import type { Item } from '../../kv/item.ts';
+import type { Key } from '../../kv/key.ts';
+import type { Lifetime } from '../../kv/lifetime.ts';
+import { isSystemKey, systemKey, unprefixed } from '../../kv/system-records.ts';
+import { writeByteString } from '../database/bytes.ts';
+import { DamagedStateError } from '../database/storage-error.ts';
+import { xxh64 } from '../xxh64.ts';
+import type { IndexEntry, Jump } from './index/index-entry.ts';
+
+/** `place`: how many bytes were appended before it, to all segments together. */
+export interface Span {
+  readonly place: number;
+  readonly length: number;
+}
+
+/** Bits of a record's role. Without `CHANGE` it was moved or imported, and is no event. */
+export const CHANGE = 1;
+export const EXPIRED = 2;
+/** The key was deleted and created again, so it may have existed before its `createRevision`. */
+export const REBORN = 4;
+
+/** What is known about a key at one revision. Without an item, that revision deleted it. */
+export interface Content {
+  readonly key: Key;
+  readonly revision: number;
+  readonly createRevision: number;
+  /** Its value is a view of the bytes that were read. */
+  readonly item: Item | undefined;
+}
+
+export interface StoredRecord extends Span, Content {
+  readonly role: number;
+  /** The key's record before this one, and then some that are further back (see `linksAfter`). */
+  readonly links: readonly Jump[];
+  readonly digestLow: number;
+  readonly digestHigh: number;
+  /** The record begins at `at` within `bytes`. */
+  readonly bytes: Buffer;
+  readonly at: number;
+}
+
+export const DIGEST_BYTES = 8;
+const CHECK_AT = 4;
+const DIGEST_AT = 8;
+const ROLE_AT = 16;
+const LINK_BYTES_AT = 17;
+export const HEADER_BYTES = 18;
+
+/** Bits of the shape. */
+const SYSTEM = 1;
+const DELETED = 2;
+const LEASED = 4;
+const TIMED = 8;
+
+/** These content types are written as their position here. Part of the format. */
+const NUMBERED_TYPES: readonly string[] = [
+  '',
+  'application/octet-stream',
+  'application/json',
+  'text/plain',
+];
+
+const MAX_LEVEL = 7;
+const LEVEL_BITS = 4;
+const MAX_COUNT_BYTES = countLength(Number.MAX_SAFE_INTEGER);
+const MAX_OVERHEAD_BYTES =
+  HEADER_BYTES + (MAX_LEVEL + 1) * (3 * MAX_COUNT_BYTES + 1) + 1 + 6 * MAX_COUNT_BYTES;
+export const NO_LINKS: readonly Jump[] = [];
+
+const digest = new Int32Array(2);
+
+/**
+ * The links of the record that follows `before`. They form a skip list through the versions of a
+ * key: one record in 16 has level 1 or more, one in 256 level 2 or more, and so on, as its digest
+ * decides. A record links to its predecessor, and to each earlier record that is higher than all
+ * after it. So a version among a million is found in about 80 reads.
+ */
+export function linksAfter(before: IndexEntry, oldestRevision: number): readonly Jump[] {
+  const { digestLow, length, place, revision } = before;
+  const zeros = digestLow === 0 ? 32 : 31 - Math.clz32(digestLow & -digestLow);
+  const level = Math.min(MAX_LEVEL, Math.floor(zeros / LEVEL_BITS));
+  const links = [{ place, length, revision, level }];
+  for (const jump of before.jumps) {
+    if (jump.level > level && jump.revision > oldestRevision) links.push(jump);
+  }
+  return links;
+}
+
+/** What the index keeps of a record's links: those that the next record may inherit. */
+function jumpsOf(links: readonly Jump[]): readonly Jump[] {
+  if (links[0]?.level !== 0) return links;
+  return links.length === 1 ? NO_LINKS : links.slice(1);
+}
+
+/** What the index knows about a key whose newest record is this one. */
+export function entryOf(record: StoredRecord): IndexEntry {
+  const { item } = record;
+  return {
+    place: record.place,
+    length: record.length,
+    valueBytes: item === undefined ? 0 : item.value.length,
+    revision: record.revision,
+    createRevision: record.createRevision,
+    version: item === undefined ? 0 : item.version,
+    digestLow: record.digestLow,
+    digestHigh: record.digestHigh,
+    isDeleted: item === undefined,
+    isReborn: (record.role & REBORN) !== 0,
+    lifetime: item?.lifetime,
+    jumps: jumpsOf(record.links),
+  };
+}
+
+/** The record of this content is no longer than this. */
+export function maxLength({ item, key }: Content): number {
+  const itemBytes = item === undefined ? 0 : item.contentType.length + item.value.length;
+  return MAX_OVERHEAD_BYTES + key.length + itemBytes;
+}
+
+/** Where the next record goes. */
+export interface Room {
+  readonly bytes: Buffer;
+  readonly at: number;
+  readonly place: number;
+}
+
+export function writeRecord(
+  { at, bytes, place }: Room,
+  content: Content,
+  role: number,
+  links: readonly Jump[],
+): StoredRecord {
+  const { createRevision, item, key, revision } = content;
+  let contentAt = at + HEADER_BYTES;
+  for (const link of links) {
+    contentAt = writeCount(bytes, contentAt, place - link.place);
+    contentAt = writeCount(bytes, contentAt, link.length);
+    contentAt = writeCount(bytes, contentAt, revision - link.revision);
+    contentAt = writeCount(bytes, contentAt, link.level);
+  }
+  const end = writeContent(bytes, contentAt, content);
+  const length = end - at;
+  xxh64(bytes, contentAt, end, digest);
+  const digestLow = digest[0] ?? 0;
+  const digestHigh = digest[1] ?? 0;
+  writeWord(bytes, at, length);
+  writeWord(bytes, at + DIGEST_AT, digestLow);
+  writeWord(bytes, at + DIGEST_AT + 4, digestHigh);
+  bytes[at + ROLE_AT] = role;
+  bytes[at + LINK_BYTES_AT] = contentAt - at - HEADER_BYTES;
+  writeWord(bytes, at + CHECK_AT, checkOf(bytes, at, contentAt, place));
+  // oxfmt-ignore
+  return { place, length, key, revision, createRevision, item, role, links, digestLow, digestHigh, bytes, at };
+}
+
+function writeContent(bytes: Buffer, from: number, content: Content): number {
+  const { createRevision, item, key, revision } = content;
+  const lifetime = item?.lifetime;
+  const limit = lifetime === undefined ? 0 : lifetime.type === 'lease' ? LEASED : TIMED;
+  bytes[from] = (isSystemKey(key) ? SYSTEM : 0) | (item === undefined ? DELETED : limit);
+  const name = unprefixed(key);
+  let at = writeCount(bytes, writeCount(bytes, from + 1, revision), createRevision);
+  at = writeByteString(bytes, name, writeCount(bytes, at, name.length));
+  if (item === undefined) return at;
+  at = writeCount(bytes, at, item.version);
+  if (lifetime !== undefined) {
+    at = writeCount(bytes, at, lifetime.type === 'lease' ? lifetime.lease : lifetime.untilMs);
+  }
+  const { contentType, value } = item;
+  const number = NUMBERED_TYPES.indexOf(contentType);
+  at = writeCount(bytes, at, number < 0 ? NUMBERED_TYPES.length + contentType.length : number);
+  if (number < 0) at = writeByteString(bytes, contentType, at);
+  bytes.set(value, at);
+  return at + value.length;
+}
+
+/** The length that a record claims. Needs `HEADER_BYTES`, and verifies nothing. */
+export function lengthAt(bytes: Buffer, at: number): number {
+  return readWord(bytes, at) >>> 0;
+}
+
+/** Verifies nothing, so only for a record that never left memory. */
+export function revisionAt(bytes: Buffer, at: number): number {
+  return new Cursor(bytes, contentStart(bytes, at) + 1).count();
+}
+
+/** Verifies all of it. Throws a `DamagedStateError`. */
+export function readRecord(bytes: Buffer, at: number, place: number): StoredRecord {
+  const length = lengthAt(bytes, at);
+  const contentAt = contentStart(bytes, at);
+  const end = at + length;
+  if (end > bytes.length || contentAt >= end) throw damagedRecord(place, 'its length is wrong');
+  if (readWord(bytes, at + CHECK_AT) !== checkOf(bytes, at, contentAt, place)) {
+    throw damagedRecord(place, 'its header is damaged, or it belongs elsewhere');
+  }
+  if (!hasDigest(bytes, at + DIGEST_AT, contentAt, end)) {
+    throw damagedRecord(place, 'its checksum is wrong');
+  }
+  const { createRevision, item, key, revision } = readContent(bytes, contentAt, end);
+  const links = readLinks(new Cursor(bytes, at + HEADER_BYTES), contentAt, place, revision);
+  const role = bytes[at + ROLE_AT] ?? 0;
+  const digestLow = readWord(bytes, at + DIGEST_AT);
+  const digestHigh = readWord(bytes, at + DIGEST_AT + 4);
+  // oxfmt-ignore
+  return { place, length, key, revision, createRevision, item, role, links, digestLow, digestHigh, bytes, at };
+}
+
+function readLinks(cursor: Cursor, end: number, place: number, revision: number): readonly Jump[] {
+  if (cursor.at === end) return NO_LINKS;
+  const links: Jump[] = [];
+  while (cursor.at < end) {
+    links.push({
+      place: place - cursor.count(),
+      length: cursor.count(),
+      revision: revision - cursor.count(),
+      level: cursor.count(),
+    });
+  }
+  return links;
+}
+
+/** Only for bytes whose digest was verified. */
+export function readContent(bytes: Buffer, from: number, end: number): Content {
+  const cursor = new Cursor(bytes, from);
+  const shape = cursor.count();
+  const revision = cursor.count();
+  const createRevision = cursor.count();
+  const name = cursor.string(cursor.count());
+  const key = (shape & SYSTEM) === 0 ? name : systemKey(name);
+  if ((shape & DELETED) !== 0) return { key, revision, createRevision, item: undefined };
+  const version = cursor.count();
+  let lifetime: Lifetime | undefined;
+  if ((shape & LEASED) !== 0) lifetime = { type: 'lease', lease: cursor.count() };
+  else if ((shape & TIMED) !== 0) lifetime = { type: 'until', untilMs: cursor.count() };
+  const number = cursor.count();
+  const contentType = NUMBERED_TYPES[number] ?? cursor.string(number - NUMBERED_TYPES.length);
+  const value = new Uint8Array(bytes.buffer, bytes.byteOffset + cursor.at, end - cursor.at);
+  const lasting = { value, contentType, createRevision, revision, version };
+  const item = lifetime === undefined ? lasting : { ...lasting, lifetime };
+  return { key, revision, createRevision, item };
+}
+
+/** The digest and the content of a record: what another replica needs of it. */
+export function portableParts({ at, bytes, length }: StoredRecord): readonly Buffer[] {
+  const content = bytes.subarray(contentStart(bytes, at), at + length);
+  return [bytes.subarray(at + DIGEST_AT, at + DIGEST_AT + DIGEST_BYTES), content];
+}
+
+/** Whether the digest at `digestAt` is that of the bytes from `start` up to `end`. */
+export function hasDigest(bytes: Buffer, digestAt: number, start: number, end: number): boolean {
+  xxh64(bytes, start, end, digest);
+  return digest[0] === readWord(bytes, digestAt) && digest[1] === readWord(bytes, digestAt + 4);
+}
+
+/** Writes the digest of everything after it at the beginning of the bytes. */
+export function writeDigest(bytes: Buffer): void {
+  xxh64(bytes, DIGEST_BYTES, bytes.length, digest);
+  writeWord(bytes, 0, digest[0] ?? 0);
+  writeWord(bytes, 4, digest[1] ?? 0);
+}
+
+export function damagedRecord(place: number, problem: string): DamagedStateError {
+  return new DamagedStateError(`the state's record at byte ${place} of its segments`, problem);
+}
+
+function contentStart(bytes: Buffer, at: number): number {
+  return at + HEADER_BYTES + (bytes[at + LINK_BYTES_AT] ?? 0);
+}
+
+const FNV_OFFSET = 0x811c9dc5;
+const FNV_PRIME = 0x01000193;
+
+/** FNV-1a. For so few bytes, a call into WebAssembly would cost more than the sum. */
+function checkOf(bytes: Buffer, at: number, contentAt: number, place: number): number {
+  let check = Math.imul(FNV_OFFSET ^ place, FNV_PRIME);
+  check = Math.imul(check ^ (place / 2 ** 32), FNV_PRIME);
+  check = Math.imul(check ^ readWord(bytes, at), FNV_PRIME);
+  for (let i = at + DIGEST_AT; i < contentAt; i += 1) {
+    check = Math.imul(check ^ (bytes[i] ?? 0), FNV_PRIME);
+  }
+  return check;
+}
+
+function writeWord(bytes: Buffer, at: number, word: number): void {
+  bytes[at] = word;
+  bytes[at + 1] = word >> 8;
+  bytes[at + 2] = word >> 16;
+  bytes[at + 3] = word >> 24;
+}
+
+function readWord(bytes: Buffer, at: number): number {
+  const low = (bytes[at] ?? 0) | ((bytes[at + 1] ?? 0) << 8);
+  return low | ((bytes[at + 2] ?? 0) << 16) | ((bytes[at + 3] ?? 0) << 24);
+}
+
+const MORE = 0x80;
+
+function writeCount(bytes: Buffer, from: number, count: number): number {
+  let at = from;
+  let rest = count;
+  for (; rest >= MORE; rest = Math.floor(rest / MORE)) {
+    bytes[at] = rest | MORE;
+    at += 1;
+  }
+  bytes[at] = rest;
+  return at + 1;
+}
+
+/** Unlike a `ByteReader` it trusts its bytes, whose checksum is verified. */
+class Cursor {
+  readonly #bytes: Buffer;
+  at: number;
+
+  constructor(bytes: Buffer, at: number) {
+    this.#bytes = bytes;
+    this.at = at;
+  }
+
+  count(): number {
+    let count = 0;
+    for (let scale = 1; ; scale *= MORE) {
+      const byte = this.#bytes[this.at] ?? 0;
+      this.at += 1;
+      count += (byte & ~MORE) * scale;
+      if (byte < MORE) return count;
+    }
+  }
+
+  string(length: number): string {
+    this.at += length;
+    return this.#bytes.toString('latin1', this.at - length, this.at);
+  }
+}

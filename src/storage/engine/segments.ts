@@ -1,0 +1,252 @@
+/**
+ * The files to which records are appended. Together they form one range of bytes that only grows, so
+ * a record's place is one number, and no place is used twice. A segment is named after its first
+ * place. What is not written yet stays in memory, and is read from there.
+ */
+import { assert } from '../../paxos/assert.ts';
+import type { FileRange, Files } from '../database/files.ts';
+import {
+  damagedRecord,
+  HEADER_BYTES,
+  lengthAt,
+  readRecord,
+  type Room,
+  type Span,
+  type StoredRecord,
+} from './record.ts';
+import type { Task } from './task.ts';
+
+export interface Segment {
+  readonly place: number;
+  length: number;
+  /** Size of the records that are current items. */
+  liveBytes: number;
+  /** The last revision that has its change here. */
+  lastRevision: number;
+  /** The last revision that superseded a record here. Reads below it may need that record. */
+  lastSuperseded: number;
+}
+
+/** A part of a segment in memory. */
+interface Chunk {
+  readonly place: number;
+  readonly bytes: Buffer;
+  length: number;
+}
+
+const CHUNK_BYTES = 1024 * 1024;
+/** Kept for the next flush. The garbage collector would be slow to give them back. */
+const SPARE_CHUNKS = 8;
+/** A small state has small segments, so that little of its disk waits for a segment to be full. */
+const SEGMENT_SHARE = 16;
+/** Records that are this close to each other are read together. */
+const GAP_BYTES = 8 * 1024;
+const PLACE_DIGITS = 14;
+
+export function segmentName({ place }: Pick<Segment, 'place'>): string {
+  return `${place.toString(16).padStart(PLACE_DIGITS, '0')}.segment`;
+}
+
+export class Segments {
+  readonly #files: Files;
+  readonly #maxBytes: number;
+  readonly #chunkBytes: number;
+  /** Ascending. There are gaps where segments were removed. */
+  readonly #all: Segment[];
+  /** Takes the next record, if it has room. */
+  #open: Segment | undefined;
+  #openUpTo = 0;
+  #chunks: Chunk[] = [];
+  readonly #spare: Buffer[] = [];
+  #end: number;
+  #written: number;
+
+  constructor(files: Files, maxBytes: number, all: readonly Segment[], end: number) {
+    this.#files = files;
+    this.#maxBytes = maxBytes;
+    this.#chunkBytes = Math.min(CHUNK_BYTES, maxBytes);
+    this.#all = all.map((segment) => ({ ...segment }));
+    this.#end = end;
+    this.#written = end;
+    const last = this.#all.at(-1);
+    if (last !== undefined && last.place + last.length === end) this.#appendTo(last);
+  }
+
+  get all(): readonly Segment[] {
+    return this.#all;
+  }
+
+  /** The place of the next record. */
+  get end(): number {
+    return this.#end;
+  }
+
+  /** Everything before this place is durable. */
+  get written(): number {
+    return this.#written;
+  }
+
+  get open(): Segment | undefined {
+    return this.#open;
+  }
+
+  /** The size from which a segment may be full. */
+  get leastBytes(): number {
+    return this.#maxBytes / SEGMENT_SHARE;
+  }
+
+  /** The next record begins a new segment. */
+  seal(): void {
+    this.#open = undefined;
+  }
+
+  /** Room for a record of at most `length` bytes. Call `appended` when it is there. */
+  room(length: number): Room {
+    const place = this.#end;
+    let chunk = this.#chunks.at(-1);
+    if (this.#open === undefined || this.#open.length >= this.#openUpTo) {
+      const segment = { place, length: 0, liveBytes: 0, lastRevision: 0, lastSuperseded: 0 };
+      this.#all.push(segment);
+      this.#appendTo(segment);
+      chunk = undefined;
+    }
+    if (chunk === undefined || chunk.length + length > chunk.bytes.length) {
+      const spare = length <= this.#chunkBytes ? this.#spare.pop() : undefined;
+      const bytes = spare ?? Buffer.allocUnsafeSlow(Math.max(length, this.#chunkBytes));
+      chunk = { place, bytes, length: 0 };
+      this.#chunks.push(chunk);
+    }
+    return { bytes: chunk.bytes, at: chunk.length, place };
+  }
+
+  /** Returns the segment that took the record. */
+  appended(length: number): Segment {
+    const chunk = this.#chunks.at(-1);
+    assert(chunk !== undefined && this.#open !== undefined, 'room was made for the record');
+    chunk.length += length;
+    this.#open.length += length;
+    this.#end += length;
+    return this.#open;
+  }
+
+  #appendTo(segment: Segment): void {
+    const share = this.#all.reduce((bytes, { length }) => bytes + length, 0) / SEGMENT_SHARE;
+    this.#open = segment;
+    this.#openUpTo = Math.min(this.#maxBytes, Math.max(this.leastBytes, share));
+  }
+
+  /** Throws a `DamagedStateError` if there is none. */
+  holding(place: number): Segment {
+    const segment = this.#all[lastFrom(this.#all, place)];
+    if (segment !== undefined && place < segment.place + segment.length) return segment;
+    throw damagedRecord(place, 'its segment is missing');
+  }
+
+  isInMemory(place: number): boolean {
+    return place >= (this.#chunks[0]?.place ?? this.#end);
+  }
+
+  /** Only if `isInMemory`. The bytes may be overwritten after this turn of the event loop. */
+  peek({ length, place }: Span): Buffer {
+    const parts = this.#partsOf(place, place + length);
+    return parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts);
+  }
+
+  #partsOf(from: number, to: number): Buffer[] {
+    const parts: Buffer[] = [];
+    for (let at = lastFrom(this.#chunks, from); ; at += 1) {
+      const chunk = this.#chunks[at];
+      if (chunk === undefined || chunk.place >= to) return parts;
+      const { bytes, length, place } = chunk;
+      parts.push(bytes.subarray(Math.max(0, from - place), Math.min(length, to - place)));
+    }
+  }
+
+  /** Makes everything before the place `end` durable. */
+  *write(end: number): Task<void> {
+    while (this.#written < end) {
+      const from = this.#written;
+      const segment = this.holding(from);
+      const name = segmentName(segment);
+      const to = Math.min(end, segment.place + segment.length);
+      yield (done) => this.#files.write(name, from - segment.place, this.#partsOf(from, to), done);
+      yield (done) => this.#files.sync(name, done);
+      this.#written = to;
+    }
+    const free = this.#chunks.filter(({ length, place }) => place + length <= end);
+    this.#chunks = this.#chunks.slice(free.length);
+    for (const { bytes } of free) {
+      const isSpare = bytes.length === this.#chunkBytes && this.#spare.length < SPARE_CHUNKS;
+      if (isSpare) this.#spare.push(bytes);
+    }
+  }
+
+  /** Reads written spans from the disk. The result is in the order of the spans. */
+  *read(spans: readonly Span[]): Task<readonly Buffer[]> {
+    const ranges: { -readonly [Field in keyof FileRange]: FileRange[Field] }[] = [];
+    const slices: { readonly range: number; readonly at: number }[] = [];
+    let last: Segment | undefined;
+    const byPlace = [...spans.entries()].toSorted(([, a], [, b]) => a.place - b.place);
+    for (const [number, { length, place }] of byPlace) {
+      const segment = this.holding(place);
+      const position = place - segment.place;
+      let range = segment === last ? ranges.at(-1) : undefined;
+      if (range === undefined || position > range.position + range.length + GAP_BYTES) {
+        range = { name: segmentName(segment), position, length };
+        ranges.push(range);
+      }
+      range.length = Math.max(range.length, position + length - range.position);
+      slices[number] = { range: ranges.length - 1, at: position - range.position };
+      last = segment;
+    }
+    const parts = yield ranges;
+    return spans.map(({ length, place }, number) => {
+      const { at = 0, range = 0 } = slices[number] ?? {};
+      const bytes = parts[range]?.subarray(at, at + length);
+      if (bytes?.length !== length) throw damagedRecord(place, 'its segment ends too early');
+      return bytes;
+    });
+  }
+
+  /**
+   * Reads about `maxBytes` of the written records between two places of one segment, and at least
+   * one. Returns the place after the last one that it has visited.
+   */
+  *scan(
+    from: number,
+    end: number,
+    maxBytes: number,
+    visit: (record: StoredRecord) => void,
+  ): Task<number> {
+    const length = Math.min(end - from, Math.max(HEADER_BYTES, maxBytes));
+    let [bytes = Buffer.of()] = yield* this.read([{ place: from, length }]);
+    const firstLength = Math.min(end - from, lengthAt(bytes, 0));
+    if (firstLength > length)
+      [bytes = bytes] = yield* this.read([{ place: from, length: firstLength }]);
+    let at = 0;
+    do {
+      const record = readRecord(bytes, at, from + at);
+      visit(record);
+      at += record.length;
+    } while (at + HEADER_BYTES <= bytes.length && at + lengthAt(bytes, at) <= bytes.length);
+    return from + at;
+  }
+
+  /** Nothing durable may name it any more, and no read may still want it. */
+  *remove(segment: Segment): Task<void> {
+    this.#all.splice(this.#all.indexOf(segment), 1);
+    yield (done) => this.#files.remove(segmentName(segment), done);
+  }
+}
+
+/** The position of the last one that begins at this place or before it, or else 0. */
+function lastFrom(ascending: readonly { readonly place: number }[], place: number): number {
+  let low = 0;
+  let high = ascending.length - 1;
+  while (low < high) {
+    const middle = (low + high + 1) >> 1;
+    if ((ascending[middle]?.place ?? 0) <= place) low = middle;
+    else high = middle - 1;
+  }
+  return low;
+}

@@ -1,0 +1,74 @@
+/**
+ * The engine's work is written as generators that yield whatever they must wait for. Unlike an async
+ * function, one that needs nothing from the disk ends in the call that started it, and a simulation
+ * decides when each wait ends.
+ */
+import { assert } from '../../paxos/assert.ts';
+import type { Database, WriteDone } from '../database/database.ts';
+import type { FileRange } from '../database/files.ts';
+import type { WatchScan } from '../database/scans.ts';
+import { caught, StorageError } from '../database/storage-error.ts';
+
+/** Ranges of files to read, whose bytes the `yield` returns, or any other operation to start. */
+type Wait = readonly FileRange[] | ((done: WriteDone) => void);
+
+export type Task<Result> = Generator<Wait, Result, readonly Buffer[]>;
+
+/** Yield it to go on in a later turn of the event loop. */
+export const NEXT_TURN: readonly FileRange[] = [];
+
+export type Outcome<Result> = { readonly error: Error } | { readonly result: Result };
+
+export type Disk = Pick<Database, 'defer' | 'files'>;
+
+/** Calls `done` before it returns if the task waits for nothing. Any error ends the task. */
+export function run<Result>(
+  disk: Disk,
+  task: Task<Result>,
+  done: (outcome: Outcome<Result>) => void,
+  watchRead?: WatchScan,
+): void {
+  const resume = (error?: Error, parts: readonly Buffer[] = []): void => {
+    const step = error ?? caught(() => task.next(parts));
+    if (step instanceof Error) return done({ error: step });
+    if (step.done === true) return done({ result: step.value });
+    if (typeof step.value === 'function') return step.value((failure) => resume(failure));
+    if (step.value.length === 0) return disk.defer(() => resume());
+    const unwatch = watchRead?.();
+    disk.files.read(step.value, (failure, read) => {
+      unwatch?.();
+      resume(failure, read);
+    });
+  };
+  resume();
+}
+
+/** Blocks while it reads. Only for a task that does nothing else. Throws a `StorageError`. */
+export function runNow<Result>({ files }: Disk, task: Task<Result>): Result {
+  let step = task.next([]);
+  while (step.done !== true) {
+    assert(typeof step.value !== 'function', 'a task that blocks only reads');
+    step = task.next(step.value.map((range) => files.readNow(range)));
+  }
+  return step.value;
+}
+
+/** Waits for an operation that has a result. */
+export function* resultOf<Result>(
+  start: (done: (error: Error | undefined, result: Result) => void) => void,
+): Task<Result> {
+  const results: Result[] = [];
+  yield (done) => {
+    start((error, result) => {
+      results.push(result);
+      done(error);
+    });
+  };
+  const [result] = results;
+  if (result === undefined) throw new StorageError('an operation of the disk had no result');
+  return result;
+}
+
+export function errorOf(outcome: Outcome<unknown>): Error | undefined {
+  return 'error' in outcome ? outcome.error : undefined;
+}
