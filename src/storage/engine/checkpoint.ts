@@ -4,7 +4,7 @@
  * replays all records from the place at which the checkpoint was begun, and each of them replaces
  * the whole entry of its key.
  *
- *   frame  digest (8)  `from` (8)  position in the file (8)  length (4)  pages
+ *   frame  digest (8)  number (8)  position in the file (8)  length (4)  pages
  *   page   length (4)  bytes (index/key-index.ts)
  */
 import type { Key } from '../../kv/key.ts';
@@ -16,13 +16,15 @@ import { DIGEST_BYTES, hasDigest, writeDigest } from './record.ts';
 import type { Task } from './task.ts';
 
 export interface Checkpoint {
+  /** One more than that of the checkpoint before it. */
+  readonly number: number;
   /** The records from this place on may be missing in it. */
   readonly from: number;
   readonly bytes: number;
 }
 
 /** An index without entries needs no file. */
-export const NO_CHECKPOINT: Checkpoint = { from: 0, bytes: 0 };
+export const NO_CHECKPOINT: Checkpoint = { number: 0, from: 0, bytes: 0 };
 
 const POSITION_AT = DIGEST_BYTES + UINT64_BYTES;
 const LENGTH_AT = POSITION_AT + UINT64_BYTES;
@@ -30,18 +32,20 @@ const PAGES_AT = LENGTH_AT + UINT32_BYTES;
 /** A frame is made in one turn of the event loop. */
 const FRAME_BYTES = 512 * 1024;
 
-export function checkpointName({ from }: Checkpoint): string {
-  return `${from.toString(16)}.checkpoint`;
+export function checkpointName({ number }: Checkpoint): string {
+  return `${number}.checkpoint`;
 }
 
 export class CheckpointWriter implements Checkpoint {
+  readonly number: number;
   readonly from: number;
   bytes = 0;
   readonly #files: Files;
   readonly #index: KeyIndex;
   #after: Key | undefined;
 
-  constructor(files: Files, index: KeyIndex, from: number) {
+  constructor(files: Files, index: KeyIndex, { from, number }: Omit<Checkpoint, 'bytes'>) {
+    this.number = number;
     this.#files = files;
     this.#index = index;
     this.from = from;
@@ -76,7 +80,7 @@ export class CheckpointWriter implements Checkpoint {
     } while (length < maxBytes);
     if (pages.length === 0) return undefined;
     const frame = Buffer.allocUnsafe(length);
-    writeUint64(frame, this.bytes, writeUint64(frame, this.from, DIGEST_BYTES));
+    writeUint64(frame, this.bytes, writeUint64(frame, this.number, DIGEST_BYTES));
     let at = frame.writeUInt32BE(length, LENGTH_AT);
     for (const page of pages) {
       at = frame.writeUInt32BE(page.length, at);
@@ -105,7 +109,7 @@ export function* readFrame(
   const [frame] = yield [{ name, position, length }];
   if (frame?.length !== length) throw damaged('the file ends too early');
   if (!hasDigest(frame, 0, DIGEST_BYTES, length)) throw damaged('its checksum is wrong');
-  const isOurs = readUint64(frame, DIGEST_BYTES) === checkpoint.from;
+  const isOurs = readUint64(frame, DIGEST_BYTES) === checkpoint.number;
   if (!isOurs || readUint64(frame, POSITION_AT) !== position) throw damaged('it belongs elsewhere');
   for (let at = PAGES_AT; at < length;) {
     const end = at + UINT32_BYTES + frame.readUInt32BE(at);

@@ -33,7 +33,7 @@ export class EngineScrub implements ScrubPass {
   readonly #watchRead: WatchScan | undefined;
   /** Records from here on were written after the pass began. */
   readonly #end: number;
-  readonly #checkpointFrom: number;
+  readonly #checkpointNumber: number;
   #place = 0;
   #position = 0;
 
@@ -41,7 +41,7 @@ export class EngineScrub implements ScrubPass {
     this.#parts = parts;
     this.#watchRead = watchRead;
     this.#end = parts.flusher.head.end;
-    this.#checkpointFrom = parts.flusher.head.checkpoint.from;
+    this.#checkpointNumber = parts.flusher.head.checkpoint.number;
   }
 
   read(maxBytes: number, done: (error: Error | undefined, piece: Piece) => void): void {
@@ -68,7 +68,7 @@ export class EngineScrub implements ScrubPass {
       return { bytes: this.#place - from, isLast: false };
     }
     const position = this.#position;
-    if (head.checkpoint.from === this.#checkpointFrom && position < head.checkpoint.bytes) {
+    if (head.checkpoint.number === this.#checkpointNumber && position < head.checkpoint.bytes) {
       this.#position = yield* readFrame(head.checkpoint, position, ignore);
       return { bytes: this.#position - position, isLast: false };
     }

@@ -11,7 +11,7 @@ import { type DeferredWrites, NO_DEFERRED_WRITES } from '../../kv/deferred-write
 import { type Item, UnreadItem } from '../../kv/item.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
-import { Pace, type Pausable, runToEnd } from '../../kv/pausable.ts';
+import { type Pausable, runToEnd } from '../../kv/pausable.ts';
 import { compactedRevisionIn, COMPACTION_KEY } from '../../kv/revisions.ts';
 import { assert } from '../../paxos/assert.ts';
 import type { Ballot } from '../../paxos/ballot.ts';
@@ -293,11 +293,10 @@ export class Engine implements State, Importer {
     const meta = metaAfter(this.#meta, change);
     const isLong = isLongSlot(change, this.#limits.joinedWrites);
     if (isLong) this.#beforeSlot = this.#contents.cut();
-    const pace = new Pace();
     for (const { revision, writes } of change.revisions) {
       for (const write of writes) {
-        pace.add(this.#contents.change(write, revision, meta.timeMs));
-        if (isLong && pace.isPauseDue) yield pace.take();
+        const bytes = this.#contents.change(write, revision, meta.timeMs);
+        if (isLong) yield bytes;
       }
     }
     this.#beforeSlot = undefined;

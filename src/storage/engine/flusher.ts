@@ -32,7 +32,7 @@ export interface Flush {
 const WORK_FACTOR = 4;
 /** To look at a tombstone costs as much as this many bytes of other upkeep. */
 const TOMBSTONE_BYTES = 1024;
-/** A start replays about this much of the index's size. To replay takes far longer than to load. */
+/** A start replays about this much of a checkpoint's size. To replay takes far longer than to load. */
 const REPLAYED_SHARE = 1 / 2;
 
 export class Flusher {
@@ -180,23 +180,28 @@ export class Flusher {
     yield* this.#cleaner.sweep(tombstones, this.#head.meta.revision);
     yield* this.#cleaner.clean(bytes);
     if (this.#isCheckpointDue()) {
-      this.#writer = new CheckpointWriter(this.#database.files, index, segments.end);
+      const next = { number: this.#head.checkpoint.number + 1, from: segments.end };
+      this.#writer = new CheckpointWriter(this.#database.files, index, next);
     }
     const writer = this.#writer;
     if (writer === undefined || !(yield* writer.write(bytes))) return;
-    this.#complete = { checkpoint: { from: writer.from, bytes: writer.bytes }, end: segments.end };
+    const checkpoint = { number: writer.number, from: writer.from, bytes: writer.bytes };
+    this.#complete = { checkpoint, end: segments.end };
     this.#writer = undefined;
   }
 
   #isCheckpointDue(): boolean {
     if (this.#writer !== undefined || this.#complete !== undefined) return false;
     const { index, segments } = this.#contents;
-    const { from } = this.#head.checkpoint;
-    const indexBytes = REPLAYED_SHARE * index.bytes;
-    if (segments.end - from >= Math.max(this.#limits.checkpointBytes, indexBytes)) return true;
-    // A segment that is kept only to be replayed frees more than a small checkpoint takes.
+    const { bytes, from } = this.#head.checkpoint;
+    const { checkpointBytes } = this.#limits;
+    const worthIt = REPLAYED_SHARE * bytes;
+    if (segments.end - from >= Math.max(checkpointBytes, worthIt)) return true;
+    // Most keys of the last checkpoint are gone.
+    if (worthIt > Math.max(checkpointBytes, index.bytes)) return true;
+    // A segment is kept only to be replayed.
     const waiting = segments.all.filter((it) => it.place + it.length > from && this.#isDead(it));
-    return waiting.some(({ length }) => length >= indexBytes);
+    return waiting.some(({ length }) => length >= worthIt);
   }
 
   #isWorkLeft(): boolean {

@@ -50,7 +50,7 @@ const schema = z.strictObject({
       lastSuperseded: count,
     }),
   ),
-  checkpoint: z.strictObject({ from: count, bytes: count }),
+  checkpoint: z.strictObject({ number: count, from: count, bytes: count }),
   marks: count,
   size: z.strictObject({ keys: count, bytes: count }),
   progress: z.string().optional(),

@@ -1,6 +1,10 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Run } from './random-run.ts';
+import { LONG_ITEM_RANGE } from '../../../src/storage/old-state/long-items.ts';
+import { openOldState } from '../../../src/storage/old-state/open-old-state.ts';
+import { problemInLongItems } from '../../harness/simulator/ghost/long-items.ts';
+import { IDENTITY } from '../records.ts';
+import { Run } from '../state/random-run.ts';
 
 describe('the state store against a plain model', () => {
   it('agrees at every kept revision while it flushes, prunes and crashes', () => {
@@ -16,7 +20,23 @@ describe('the state store against a plain model', () => {
     });
     fc.assert(
       fc.property(fc.nat(), options, (seed, chosen) => {
-        const run = new Run(seed, chosen);
+        // Until the run raises the level, no item is long.
+        let longBytes = Number.POSITIVE_INFINITY;
+        const run = new Run(seed, {
+          historyMs: chosen.historyMs,
+          open(database, done) {
+            openOldState(database, IDENTITY, { ...chosen, longBytes: () => longBytes }, done);
+          },
+          act() {
+            longBytes = chosen.longItemBytes;
+          },
+          inspect(database) {
+            const content = database.durableCopy();
+            expect(problemInLongItems(content)).toBeUndefined();
+            const { gte, lt } = LONG_ITEM_RANGE;
+            told.longItems += [...content.range(gte, lt, false)].length;
+          },
+        });
         for (let steps = 0; steps < 400; steps += 1) run.step();
         run.drain();
         seen.pagesRead += run.pagesRead;
@@ -26,7 +46,6 @@ describe('the state store against a plain model', () => {
         told.changesRead += run.changesRead;
         told.changesCompacted += run.changesCompacted;
         told.historyRead += run.historyRead;
-        told.longItems += run.longItems;
         if (run.store.oldestRevision > 0) seen.forgot += 1;
       }),
       { numRuns: 150 },

@@ -2,14 +2,10 @@
 import assert from 'node:assert/strict';
 import type { Item } from '../../../src/kv/item.ts';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
-import { LONG_ITEM_RANGE } from '../../../src/storage/old-state/long-items.ts';
-import { openStateStore } from '../../../src/storage/state/state-recovery.ts';
-import type { StateOptions } from '../../../src/storage/state/state-options.ts';
 import type { Page, State } from '../../../src/storage/state/state.ts';
 import type { Pausable } from '../../../src/kv/pausable.ts';
 import { isSystemKey, systemKey } from '../../../src/kv/system-records.ts';
-import { problemInLongItems } from '../../harness/simulator/ghost/long-items.ts';
-import { IDENTITY, textOf } from '../records.ts';
+import { textOf } from '../records.ts';
 import { seededRandom } from '../random.ts';
 
 /** Revision, key, and the texts of the new and the previous item. */
@@ -89,6 +85,16 @@ class Model {
 const ENDS = ['', 'a', 'a\0', 'a\0\x01', 'a\xff', 'aa', 'b', '\0', '\xff'];
 const KEYS = [...ENDS.map((end) => `k${end}`), systemKey('k'), systemKey('a\0\x01')];
 
+/** The kind of state that a run tests. */
+export interface Subject {
+  readonly historyMs: number;
+  open(database: MemoryDatabase, done: (error: Error | undefined, store?: State) => void): void;
+  /** A rare step of its own. */
+  act(store: State): void;
+  /** Looks at the disk after a crash. */
+  inspect(database: MemoryDatabase): void;
+}
+
 /**
  * A store on a database whose completions wait until the run picks them. Each step of the run
  * completes one of them.
@@ -98,8 +104,7 @@ export class Run {
   readonly #random: () => number;
   readonly #waiting: (() => void)[] = [];
   readonly #database = new MemoryDatabase({ schedule: (run) => this.#waiting.push(run) });
-  readonly #options: StateOptions;
-  readonly #historyMs: number;
+  readonly #subject: Subject;
   #store: State | undefined;
   /** A slot that is being applied, which nobody may see yet, and the model's result for it. */
   #applying: { readonly steps: Pausable<void>; readonly end: () => void } | undefined;
@@ -111,24 +116,11 @@ export class Run {
   changesCompacted = 0;
   historyRead = 0;
   crashes = 0;
-  /** Long items seen on the disk. */
-  longItems = 0;
-  /** Until the run raises the level, no item is long. */
-  #isRaised = false;
+  counted = 0;
 
-  /** `longItemBytes`: the size from which on items get a second record, once the level is raised. */
-  constructor(
-    seed: number,
-    options: Omit<StateOptions, 'longBytes'> & {
-      readonly historyMs: number;
-      readonly longItemBytes: number;
-    },
-  ) {
-    this.#historyMs = options.historyMs;
+  constructor(seed: number, subject: Subject) {
+    this.#subject = subject;
     this.#random = seededRandom(seed);
-    const longBytes = (): number =>
-      this.#isRaised ? options.longItemBytes : Number.POSITIVE_INFINITY;
-    this.#options = { ...options, longBytes };
     this.#reopen();
   }
 
@@ -146,8 +138,9 @@ export class Run {
     else if (choice < 0.75) this.#changes();
     else if (choice < 0.8) this.#keyHistory();
     else if (choice < 0.81) this.#crash();
-    else if (choice < 0.82) this.#isRaised = true;
-    else this.#complete();
+    else if (choice < 0.82) this.#subject.act(this.store);
+    else if (choice < 0.84) this.#count();
+    else for (let count = 1 / (1.01 - this.#random()); count >= 1; count -= 1) this.#complete();
     this.#checkItem();
     this.#checkHistory();
   }
@@ -316,6 +309,18 @@ export class Run {
     });
   }
 
+  #count(): void {
+    const revision = Math.max(0, this.model.revision - Math.floor(this.#random() * 12));
+    const range = { start: this.#bound(), end: this.#random() < 0.5 ? undefined : this.#bound() };
+    const { entries } = this.model.page(revision, range.start, range.end, KEYS.length);
+    this.store.count(range, revision, (error, count) => {
+      failWith(error);
+      if (count === 'compacted') return assert.ok(revision < this.store.oldestRevision);
+      assert.equal(count, entries.length);
+      this.counted += count;
+    });
+  }
+
   #checkItem(): void {
     const key = this.#key();
     const expected = this.model.newest.get(key);
@@ -333,7 +338,7 @@ export class Run {
     const { oldestRevision, timeMs } = this.store;
     if (oldestRevision === 0) return;
     const slot = this.model.revisions.findIndex((revision) => revision >= oldestRevision);
-    assert.ok(timeMs - timeOf(slot) > this.#historyMs, 'deleted too early');
+    assert.ok(timeMs - timeOf(slot) > this.#subject.historyMs, 'deleted too early');
   }
 
   /**
@@ -343,8 +348,11 @@ export class Run {
     const { durablyApplied, appliedUpTo } = this.store;
     this.#waiting.length = 0;
     this.#applying = undefined;
-    this.#database.crash({ survives: () => this.#random() < 0.5 });
-    this.#checkLongItems();
+    this.#database.crash({
+      survives: () => this.#random() < 0.5,
+      choose: (below) => Math.floor(this.#random() * below),
+    });
+    this.#subject.inspect(this.#database);
     this.#reopen();
     assert.ok(this.store.appliedUpTo >= durablyApplied);
     assert.ok(this.store.appliedUpTo <= appliedUpTo);
@@ -357,15 +365,8 @@ export class Run {
     this.crashes += 1;
   }
 
-  #checkLongItems(): void {
-    const content = this.#database.durableCopy();
-    assert.equal(problemInLongItems(content), undefined);
-    const { gte, lt } = LONG_ITEM_RANGE;
-    this.longItems += [...content.range(gte, lt, false)].length;
-  }
-
   #reopen(): void {
-    openStateStore(this.#database, IDENTITY, this.#options, (error, store) => {
+    this.#subject.open(this.#database, (error, store) => {
       failWith(error);
       this.#store = store;
     });

@@ -1,0 +1,209 @@
+import { describe, expect, it, vi } from 'vitest';
+import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { DamagedStateError } from '../../../src/storage/database/storage-error.ts';
+import { HEAD_KEY } from '../../../src/storage/engine/head.ts';
+import { discardEngine, engineStatus } from '../../../src/storage/engine/open-engine.ts';
+import type { Changes, State } from '../../../src/storage/state/state.ts';
+import { flush, page, write as writeRecords } from '../calls.ts';
+import { textOf } from '../records.ts';
+import { called, open, scrub, settle, write } from './engines.ts';
+
+const ALL = { start: '', end: undefined };
+const SMALL = { segmentBytes: 8192, checkpointBytes: 4096, workBytes: 2048, markBytes: 256 };
+
+function diskBytes(database: MemoryDatabase): number {
+  return [...database.files.sizes.values()].reduce((sum, bytes) => sum + bytes, 0);
+}
+
+function numbered(count: number, text: string | undefined): Record<string, string | undefined> {
+  return Object.fromEntries(Array.from({ length: count }, (_, at) => [`key/${at}`, text]));
+}
+
+function changesAfter(store: State, after: number): Promise<Changes> {
+  const query = { after, range: ALL, withBefore: true, limit: 10, maxBytes: 1000 };
+  return called((done) => store.changes(query, done));
+}
+
+describe('what the engine reads', () => {
+  it('is nothing for a put, a delete or a count', async () => {
+    const database = new MemoryDatabase();
+    const store = await open(database);
+    write(store, numbered(100, 'old'));
+    await settle(store);
+    const reads = [vi.spyOn(database.files, 'read'), vi.spyOn(database.files, 'readNow')];
+    write(store, { 'key/1': 'new', 'key/2': undefined, other: 'new' });
+    expect(await called((done) => store.count(ALL, 1, done))).toBe(100);
+    expect(await called((done) => store.count({ start: 'key/', end: 'l' }, 2, done))).toBe(99);
+    for (const read of reads) expect(read).not.toHaveBeenCalled();
+  });
+
+  it('is a few records for an old version of a busy key', async () => {
+    const database = new MemoryDatabase();
+    const store = await open(database);
+    for (let at = 1; at <= 20_000; at += 1) write(store, { lock: at % 2 ? `${at}` : undefined });
+    await settle(store);
+    const read = vi.spyOn(database.files, 'read');
+    for (const revision of [1, 4_321, 19_001]) {
+      read.mockClear();
+      const found = await page(store, { ...ALL, revision, limit: 1, maxBytes: 1 });
+      expect(found.type === 'page' && textOf(found.entries[0]?.item.value)).toBe(`${revision}`);
+      expect(read.mock.calls.length).toBeLessThan(150);
+    }
+  });
+
+  it('does not block after `load`', async () => {
+    const database = new MemoryDatabase();
+    const store = await open(database, { cacheBytes: 4_000_000 });
+    write(store, numbered(600, 'value'));
+    await settle(store);
+    const keys = Object.keys(numbered(601, ''));
+    expect(keys.filter((key) => store.isInMemory(key))).toEqual(['key/600']);
+    await called((done) => store.load(keys, done));
+    const readNow = vi.spyOn(database.files, 'readNow');
+    expect(keys.filter((key) => textOf(store.item(key)?.value) === 'value')).toHaveLength(600);
+    expect(readNow).not.toHaveBeenCalled();
+  });
+
+  it('is all of a revision, however many keys it changed', async () => {
+    const store = await open(new MemoryDatabase());
+    write(store, numbered(10_000, 'x'.repeat(200)));
+    write(store, numbered(10_000, undefined));
+    write(store, { later: 'y' });
+    await settle(store);
+    const found = await changesAfter(store, 1);
+    expect(found).toMatchObject({ upTo: 2, changes: { length: 10_000 } });
+    const before =
+      found.type === 'changes' ? found.changes.map((it) => it.before?.value.length) : [];
+    expect(new Set(before)).toEqual(new Set([200]));
+    expect(await called((done) => store.count(ALL, 1, done))).toBe(10_000);
+  });
+});
+
+describe('upkeep', () => {
+  it('keeps disk and memory level under endless overwrites and deletions', async () => {
+    const database = new MemoryDatabase();
+    const store = await open(database, { ...SMALL, historyRevisions: 50 });
+    const sizes: { disk: number; memory: number }[] = [];
+    for (let at = 0; at < 12_000; at += 1) {
+      // One key in a hundred stays as it is for long, so that no segment dies by itself.
+      const key = at % 100 === 0 ? `cold/${at % 3000}` : `hot/${at % 7}`;
+      write(store, { [key]: 'x'.repeat(50), [`job/${at}`]: 'new', [`job/${at - 3}`]: undefined });
+      if (at % 10 === 0) await flush(store);
+      sizes.push({ disk: diskBytes(database), memory: store.memoryBytes });
+    }
+    const most = (of: typeof sizes, what: 'disk' | 'memory') =>
+      Math.max(...of.map((it) => it[what]));
+    expect(most(sizes.slice(8000), 'disk')).toBeLessThan(1.2 * most(sizes.slice(0, 4000), 'disk'));
+    expect(most(sizes, 'disk')).toBeLessThan(60_000);
+    expect(most(sizes.slice(8000), 'memory')).toBeLessThanOrEqual(
+      most(sizes.slice(0, 4000), 'memory'),
+    );
+    await settle(store);
+    expect((await open(database)).hash).toBe(store.hash);
+  });
+
+  it('gives back disk and memory when the keys are deleted', async () => {
+    const database = new MemoryDatabase();
+    const store = await open(database, { ...SMALL, historyRevisions: 1 });
+    write(store, numbered(5_000, 'x'.repeat(100)));
+    const full = store.memoryBytes;
+    write(store, numbered(5_000, undefined));
+    write(store, { last: 'one' });
+    await settle(store);
+    // What may stay is one segment, and a checkpoint of up to twice the smallest index.
+    expect(diskBytes(database)).toBeLessThan(SMALL.segmentBytes + 2 * store.memoryBytes);
+    expect(store.memoryBytes).toBeLessThan(full / 10);
+    expect((await open(database)).size).toEqual({ keys: 1, bytes: 7 });
+  });
+
+  it('keeps the history of an open view, and no longer', async () => {
+    const store = await open(new MemoryDatabase(), { ...SMALL, historyRevisions: 1 });
+    write(store, { key: 'first' });
+    await settle(store);
+    const view = store.openView();
+    for (let at = 0; at < 10; at += 1) write(store, { key: 'later' });
+    await settle(store);
+    expect(store.oldestRevision).toBe(0);
+    view?.close();
+    await settle(store);
+    expect(store.oldestRevision).toBe(10);
+  });
+
+  it('ages the history by its size', async () => {
+    const store = await open(new MemoryDatabase(), { ...SMALL, historyBytes: 2_000 });
+    for (let at = 0; at < 100; at += 1) write(store, { key: 'x'.repeat(100) });
+    await settle(store);
+    expect(store.historyBytes).toBeGreaterThan(1_500);
+    expect(store.historyBytes).toBeLessThanOrEqual(2_000);
+    expect((await changesAfter(store, store.oldestRevision - 1)).type).toBe('compacted');
+    expect((await changesAfter(store, store.oldestRevision)).type).toBe('changes');
+  });
+});
+
+describe('damage', () => {
+  async function filled(): Promise<{ database: MemoryDatabase; store: State }> {
+    const database = new MemoryDatabase();
+    const store = await open(database, { ...SMALL, checkpointBytes: 300 });
+    for (let at = 0; at < 12; at += 1) write(store, { [`key/${at % 5}`]: `value ${at}` });
+    await settle(store);
+    return { database, store };
+  }
+
+  it('is found by the scrub in every byte of every file', async () => {
+    const { database, store } = await filled();
+    const files = database.files.durableCopy();
+    expect([...files.keys()].join()).toMatch(/segment.*checkpoint|checkpoint.*segment/);
+    for (const [name, content] of files) {
+      for (const [at, byte] of content.entries()) {
+        database.files.damage(name, at, Buffer.of(byte ^ (1 << (at % 8))));
+        await expect(called((done) => scrub(store, done))).rejects.toThrow(DamagedStateError);
+        database.files.damage(name, at, Buffer.of(byte));
+      }
+    }
+    await called((done) => scrub(store, done));
+  });
+
+  it('includes a whole record in the place of another', async () => {
+    const database = new MemoryDatabase();
+    const store = await open(database);
+    write(store, { a: 'one', b: 'two' });
+    await settle(store);
+    const [[name, content] = ['', Buffer.of()]] = database.files.durableCopy();
+    database.files.damage(name, 0, content.subarray(content.length / 2));
+    expect(() => store.item('a')).toThrow(/belongs elsewhere/);
+    store.onDamage = vi.fn<State['onDamage']>();
+    await expect(called((done) => store.load(['a'], done))).rejects.toThrow(DamagedStateError);
+    expect(store.onDamage).toHaveBeenCalledOnce();
+  });
+
+  it('is found at the start if a file is missing or short, or the head or a mark is lost', async () => {
+    const { database } = await filled();
+    const files = database.files.durableCopy();
+    for (const [name, content] of files) {
+      database.files.replace(new Map([...files].filter(([other]) => other !== name)));
+      await expect(open(database)).rejects.toThrow(DamagedStateError);
+      database.files.replace(new Map(files).set(name, content.subarray(0, -1)));
+      await expect(open(database)).rejects.toThrow(DamagedStateError);
+    }
+    database.files.replace(files);
+    await open(database);
+    await writeRecords(database, [{ key: Buffer.from('f\0\0\0\0\0\0\0\0') }]);
+    await expect(open(database)).rejects.toThrow(/marks/);
+    await writeRecords(database, [{ key: HEAD_KEY }]);
+    await expect(open(database)).rejects.toThrow(/head: it is missing/);
+  });
+});
+
+it('an engine that is being filled is not a state, continues, and can be discarded', async () => {
+  const database = new MemoryDatabase();
+  const engine = await open(database);
+  const item = { value: Buffer.of(1), contentType: '', createRevision: 1, revision: 1, version: 1 };
+  engine.progress = 'after a';
+  engine.importChange({ key: 'a', item, revision: 1 }, 0);
+  await flush(engine);
+  expect(engineStatus(database)).toBe('importing');
+  expect(await open(database)).toMatchObject({ progress: 'after a', size: { keys: 1 } });
+  await called((done) => discardEngine(database, done));
+  expect(engineStatus(database)).toBe('none');
+  expect((await open(database)).size.keys).toBe(0);
+});
