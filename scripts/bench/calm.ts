@@ -18,7 +18,7 @@ import {
   type Writer,
   type Written,
 } from './plain-writes.ts';
-import { startSynod, throughEtcdPort } from './synod.ts';
+import { startSynod } from './synod.ts';
 import type { System, SystemReplica } from './system.ts';
 
 type Program = 'synod' | 'etcd';
@@ -103,11 +103,11 @@ async function measure(
   { folder, part, program }: { program: Program; part: CalmPart; folder: string },
   observe: (subject: Subject) => Promise<Observed>,
 ): Promise<CalmResult> {
-  const { etcdPorts, system } = await start(program, folder, part === 'cut');
+  const system = await start(program, folder, part === 'cut');
   try {
     const writes = new PlainWrites(PARTS[part].largeEveryMs);
     const connect = (): readonly Writer[] => [
-      ...etcdPorts.replicas().map(({ clientUrl, id }) => grpcWriter(id, clientUrl)),
+      ...system.replicas().map(({ etcdUrl, id }) => grpcWriter(id, etcdUrl)),
       ...(program === 'synod' ? system.replicas() : []).map(({ clientUrl, id }) =>
         httpWriter(id, clientUrl),
       ),
@@ -127,7 +127,7 @@ async function measure(
       errors,
       pausesMs,
       elections: (await termOf(system)) - firstTerm,
-      ...(await writes.fates((await etcdPorts.leader()).clientUrl)),
+      ...(await writes.fates((await system.leader()).etcdUrl)),
     };
   } finally {
     // Nothing is needed of it any more, and a graceful end takes seconds.
@@ -136,14 +136,14 @@ async function measure(
   }
 }
 
-async function start(program: Program, directory: string, hasLinks: boolean) {
-  if (program === 'etcd') {
-    const system = await startEtcd(REPLICAS, directory, { hasLinks, hasDefaultQuota: true });
-    return { system, etcdPorts: system };
-  }
-  const linkHost = hasLinks ? '127.0.0.1' : undefined;
-  const system = await startSynod({ replicas: REPLICAS, directory, etcd: true, linkHost });
-  return { system, etcdPorts: throughEtcdPort(system) };
+function start(program: Program, directory: string, hasLinks: boolean): Promise<System> {
+  if (program === 'etcd')
+    return startEtcd(REPLICAS, directory, { hasLinks, hasDefaultQuota: true });
+  return startSynod({
+    replicas: REPLICAS,
+    directory,
+    linkHost: hasLinks ? '127.0.0.1' : undefined,
+  });
 }
 
 function termOf(system: System): Promise<number> {

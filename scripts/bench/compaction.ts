@@ -5,17 +5,15 @@
 import { readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { applyLoad, type Generator, type LoadResult } from './load.ts';
+import { applyLoad, fill, type LoadResult } from './load.ts';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
-import { fillSynod, type SynodSystem } from './synod.ts';
+import type { SynodSystem } from './synod.ts';
 import { anonymousMiB, residentMiB } from '../../test/harness/processes/process-usage.ts';
 
 export interface CompactionPlan {
   readonly keys: number;
   readonly valueBytes: number;
   readonly seconds: number;
-  readonly generator: Generator;
-  readonly fillConnections: number;
   /** The total time of the rewrites. */
   readonly rewriteMinutes: number;
   /** The size of the values in the snapshot. */
@@ -41,7 +39,7 @@ export interface SnapshotCost {
   readonly during: readonly LoadResult[];
 }
 
-const CONNECTIONS = 64;
+const CLIENTS = 64;
 const READY_LIMIT_MS = 3_600_000;
 /**
  * Long enough to write the data quickly, and short enough to compare puts with other measurements.
@@ -54,7 +52,7 @@ export async function measureRewrites(
   system: SynodSystem,
   plan: CompactionPlan,
 ): Promise<readonly Rewrites[]> {
-  await fillSynod(await system.leader(), { ...plan, connections: plan.fillConnections });
+  await fill((await system.leader()).etcdUrl, { ...plan, keyShape: 'short' });
   const samples: Rewrites[] = [];
   for (let minute = 1; minute <= plan.rewriteMinutes; minute += 1) {
     const { p99Ms, perSecond } = await puts(system, { ...plan, seconds: 60 });
@@ -85,7 +83,7 @@ export async function measureSnapshot(
 ): Promise<SnapshotCost> {
   const keys = Math.ceil((plan.snapshotMiB * BYTES_OF_MIB) / SNAPSHOT_VALUE_BYTES);
   const load = { ...plan, keys, valueBytes: SNAPSHOT_VALUE_BYTES };
-  await fillSynod(await system.leader(), { ...load, connections: plan.fillConnections });
+  await fill((await system.leader()).etcdUrl, { ...load, keyShape: 'short' });
   const before = await puts(system, load);
   const follower = await loseState(system);
   const startedAtMs = performance.now();
@@ -125,10 +123,9 @@ async function isPulling(follower: ReplicaProcess): Promise<boolean> {
 }
 
 async function puts(system: SynodSystem, plan: CompactionPlan): Promise<LoadResult> {
-  const { clientUrl: url } = await system.leader();
-  const { generator, keys, seconds, valueBytes } = plan;
-  const spec = { system: 'synod', operation: 'put', url, connections: CONNECTIONS } as const;
-  return applyLoad(generator, { ...spec, seconds, keys, valueBytes });
+  const { etcdUrl: url } = await system.leader();
+  const load = { api: 'grpc', operation: 'put', keyShape: 'short', clients: CLIENTS } as const;
+  return applyLoad({ ...plan, ...load, url });
 }
 
 /** The size of all files in MiB. Files that are deleted in the meantime do not count. */

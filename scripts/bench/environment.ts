@@ -13,7 +13,6 @@ export interface Environment {
   readonly disk: string;
   readonly node: string;
   readonly etcd: string | undefined;
-  readonly wrk: string | undefined;
   readonly commit: string;
   readonly started: string;
 }
@@ -31,7 +30,6 @@ export function describeEnvironment(directory: string): Environment {
     disk: diskOf(directory),
     node: process.version,
     etcd: firstLine('etcd', ['--version'])?.replace('etcd Version: ', ''),
-    wrk: firstLine('wrk', ['--version'])?.replace(/ \[.*/, ''),
     commit: commitOfTree(),
     started: new Date().toISOString(),
   };
@@ -41,12 +39,7 @@ export function describeEnvironment(directory: string): Environment {
 function firstLine(program: string, args: readonly string[]): string | undefined {
   try {
     return output(program, args).split('\n')[0];
-  } catch (error) {
-    // wrk prints its version and then exits with status 1.
-    if (typeof error === 'object' && error !== null && 'stdout' in error && 'status' in error) {
-      const text = String(error.stdout);
-      return error.status === null || text === '' ? undefined : text.split('\n')[0];
-    }
+  } catch {
     return undefined;
   }
 }

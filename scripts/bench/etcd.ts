@@ -2,7 +2,6 @@
  * An etcd cluster on this machine. Its settings are the defaults, so it syncs every write, except
  * that it may keep more history.
  */
-import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -11,17 +10,13 @@ import { z } from 'zod';
 import { type Child, startChild } from '../../src/dev/processes/child.ts';
 import { freePorts } from '../../src/dev/processes/ports.ts';
 import { EtcdLinks } from './etcd-links.ts';
-import { PUTS_PER_TRANSACTION } from './load.ts';
 import { stopAll, type System, type SystemReplica } from './system.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 
 const STATUS_LIMIT_MS = 1_000;
 const LEADER_LIMIT_MS = 20_000;
-/** A transaction of etcd has at most 1.5 MiB. */
-const BYTES_PER_TRANSACTION = 1024 * 1024;
 /** Large values would exceed the default of 2 GiB within some rounds. */
 const HISTORY_BYTES = 8 * 1024 ** 3;
-const FILLERS = 16;
 
 const STATUS = z.object({
   header: z.object({ member_id: z.string() }),
@@ -33,6 +28,7 @@ interface Member {
   readonly id: number;
   readonly args: readonly string[];
   readonly clientUrl: string;
+  readonly etcdUrl: string;
   readonly logFile: string;
   child: Child;
 }
@@ -65,7 +61,8 @@ export async function startEtcd(
     args.push('--initial-cluster', initial.join(','), '--log-level', 'error');
     if (!hasDefaultQuota) args.push('--quota-backend-bytes', String(HISTORY_BYTES));
     const logFile = join(directory, `m${id}.log`);
-    return { id, args, clientUrl, logFile, child: startChild('etcd', args, { output: logFile }) };
+    const child = startChild('etcd', args, { output: logFile });
+    return { id, args, clientUrl, etcdUrl: clientUrl, logFile, child };
   });
   const memberIds = new Map<number, string>();
   const system = systemOf(members, links, (id) => memberIds.get(id) ?? '0');
@@ -149,34 +146,6 @@ async function ask(member: SystemReplica): Promise<z.infer<typeof STATUS> | unde
   } catch {
     return undefined;
   }
-}
-
-/** Writes the keys in transactions of up to 100 puts. */
-export async function fillEtcd(
-  leader: SystemReplica,
-  fill: { keys: number; valueBytes: number; key: (n: number) => string },
-): Promise<void> {
-  const { keys, valueBytes } = fill;
-  const most = Math.floor(BYTES_PER_TRANSACTION / valueBytes);
-  const puts = Math.max(1, Math.min(PUTS_PER_TRANSACTION, most));
-  let next = 0;
-  const filler = async (): Promise<void> => {
-    while (next < keys) {
-      const first = next;
-      next += puts;
-      const numbers = range(Math.min(puts, keys - first));
-      const success = numbers.map((n) => ({
-        requestPut: {
-          key: base64(fill.key(first + n - 1)),
-          value: randomBytes(valueBytes).toString('base64'),
-        },
-      }));
-      const response = await post(leader.clientUrl, '/v3/kv/txn', { success }, LEADER_LIMIT_MS);
-      if (!response.ok) throw new Error(`etcd txn: ${response.status} ${await response.text()}`);
-      await response.arrayBuffer();
-    }
-  };
-  await Promise.all(range(FILLERS).map(filler));
 }
 
 async function post(url: string, path: string, body: object, limitMs: number): Promise<Response> {

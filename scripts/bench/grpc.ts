@@ -20,6 +20,8 @@ const INITIAL_WINDOW = 0x4;
 
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 const FRAME_HEAD_BYTES = 9;
+/** A flag for compression, and the length of the message. */
+const PREFIX_BYTES = 5;
 /** The limits of a server that has not announced others. */
 const FRAME_BYTES = 16_384;
 const WINDOW_BYTES = 65_535;
@@ -65,9 +67,9 @@ export class GrpcConnection {
   call(message: Buffer, onEnd: (isOk: boolean) => void, onData?: (bytes: Buffer) => void): void {
     const id = this.#nextId;
     this.#nextId += 2;
-    const prefix = Buffer.alloc(5);
-    prefix.writeUInt32BE(message.length, 1);
-    const unsent = Buffer.concat([prefix, message]);
+    const unsent = Buffer.allocUnsafe(PREFIX_BYTES + message.length);
+    unsent.writeUIntBE(message.length, 0, PREFIX_BYTES);
+    unsent.set(message, PREFIX_BYTES);
     const call: Call = { onEnd, onData, unsent, credit: 0, isAnswered: false };
     this.#calls.set(id, call);
     this.#write(frame(HEADERS, END_HEADERS, id, this.#headers));
@@ -167,24 +169,8 @@ export class GrpcConnection {
   }
 }
 
-/** A `PutRequest` of etcd, or its `RangeRequest` for one key if there is no value. */
-export function etcdMessage(key: Buffer, value?: Buffer): Buffer {
-  const parts = [bytesField(1, key.length), key];
-  if (value !== undefined) parts.push(bytesField(2, value.length), value);
-  return Buffer.concat(parts);
-}
-
-/** A `TxnRequest` of etcd without conditions, made of messages with a put each. */
-export function etcdTransaction(puts: readonly Buffer[]): Buffer {
-  const parts = puts.flatMap((put) => {
-    const action = bytesField(2, put.length);
-    return [bytesField(2, action.length + put.length), action, put];
-  });
-  return Buffer.concat(parts);
-}
-
 /** The start of a Protocol Buffers field of bytes: its number and type, and its length. */
-function bytesField(number: number, length: number): Buffer {
+export function bytesField(number: number, length: number): Buffer {
   const bytes = [number * 8 + 2];
   let rest = length;
   for (; rest > 127; rest = Math.floor(rest / 128)) bytes.push((rest % 128) + 128);
@@ -197,7 +183,7 @@ function frame(type: number, flags: number, id: number, payload: Buffer): Buffer
   bytes.writeUInt8(type, 3);
   bytes.writeUInt8(flags, 4);
   bytes.writeUInt32BE(id, 5);
-  payload.copy(bytes, FRAME_HEAD_BYTES);
+  bytes.set(payload, FRAME_HEAD_BYTES);
   return bytes;
 }
 

@@ -1,8 +1,7 @@
 /** The processor time that clusters use while no client asks for anything. */
 import { setTimeout as pause } from 'node:timers/promises';
 
-import { processorSeconds } from '../../test/harness/processes/process-usage.ts';
-import type { System } from './system.ts';
+import { processorMs, type System } from './system.ts';
 
 export interface IdleCost {
   readonly system: System['name'];
@@ -24,13 +23,9 @@ export async function measureIdle(
 }
 
 async function idleRound(system: System, seconds: number): Promise<IdleCost> {
-  const beforeMs = usedMs(system);
+  const beforeMs = processorMs(system);
   await pause(seconds * 1_000);
-  return { system: system.name, msPerSecond: (usedMs(system) - beforeMs) / seconds };
-}
-
-function usedMs(system: System): number {
-  return system.replicas().reduce((sum, { child }) => sum + 1_000 * processorSeconds(child.pid), 0);
+  return { system: system.name, msPerSecond: (processorMs(system) - beforeMs) / seconds };
 }
 
 /** The figures of one system, one for each round. */

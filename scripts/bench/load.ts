@@ -1,194 +1,148 @@
 /**
- * Runs a load generator: `wrk`, or the built-in one. Both send the same requests, with evenly drawn
- * keys. Each client sends its next request when the previous one is answered. Only the built-in
- * generator knows gRPC and transactions.
+ * The load generator, the same for every system. Each client sends its next request when the last
+ * one is answered. Over HTTP, each client has a connection. Over gRPC, the clients share a few, as
+ * those of one application do: this takes the least processor time, in etcd as well.
  */
-import { execFile } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
+import { connect, type Socket } from 'node:net';
 
-import type { SystemName } from './system.ts';
+import { GrpcConnection } from './grpc.ts';
+import { LatencyCounts } from './latency.ts';
+import { type Data, keysPerRequest, requestsOf, type RequestSpec } from './requests.ts';
+import { ResponseReader } from './response-reader.ts';
 
-export interface LoadSpec {
-  readonly system: SystemName;
-  /**
-   * `transaction` puts `PUTS_PER_TRANSACTION` keys at once. `fill` puts each key once, in order, and
-   * ignores `seconds`.
-   */
-  readonly operation: 'put' | 'get' | 'transaction' | 'fill';
+export interface LoadSpec extends Omit<RequestSpec, 'host'> {
   readonly url: string;
-  /** The number of clients. Those of gRPC share connections. */
-  readonly connections: number;
+  readonly clients: number;
+  /** A `fill` ends earlier, when it has put all keys. */
   readonly seconds: number;
-  readonly keys: number;
-  readonly valueBytes: number;
 }
 
 export interface LoadResult {
-  /** A transaction counts as the puts in it, here and in the rates. */
+  /** Those that succeeded. A transaction counts as the puts in it, here and in the rate. */
   readonly requests: number;
   readonly perSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
-  readonly maxMs: number;
-  /** Responses with a status other than 2xx, and broken connections. */
+  /** Errors, and requests whose connection ended or stayed silent. */
   readonly failures: number;
-  /** The generator's own processor time for each request, in microseconds. */
-  readonly generatorUs: number;
 }
 
-export type Generator = 'wrk' | 'own';
+/** Sends a request, and says whether it succeeded. */
+type Send = (request: Buffer, onEnd: (isOk: boolean) => void) => void;
 
-/** Keys have 12 characters, so that their base64 needs no padding. */
-export const KEY_PREFIX = 'k';
-export const KEY_DIGITS = 11;
-
-/** etcd allows 128 operations. */
-export const PUTS_PER_TRANSACTION = 100;
-
-/** Values are slices of this many random bytes, too many for a block of the store to compress. */
-export const POOL_BYTES = 3 * 1024 * 1024;
-
-const START_LIMIT_S = 30;
-const FILL_LIMIT_S = 3_600;
-const OUTPUT_LIMIT_BYTES = 1024 * 1024;
 const MS_PER_S = 1_000;
+const US_PER_MS = 1_000;
+const GRPC_CONNECTIONS = 4;
+const GRPC_METHODS = { get: 'Range', put: 'Put', fill: 'Txn', transaction: 'Txn' } as const;
+const FILL_CLIENTS = 16;
+/** How long the last responses may take. */
+const END_LIMIT_MS = 30_000;
+const FILL_LIMIT_S = 7_200;
+/** All connections over HTTP read into this, one after the other. */
+const READ_BUFFER = Buffer.alloc(256 * 1024);
 
-const run = promisify(execFile);
-
-export async function applyLoad(generator: Generator, spec: LoadSpec): Promise<LoadResult> {
-  const isKnownToWrk = spec.operation === 'put' || spec.operation === 'get';
-  const canUseWrk = isKnownToWrk && spec.system !== 'etcd-grpc';
-  return generator === 'wrk' && canUseWrk ? withWrk(spec) : withBuiltIn(spec);
+export function applyLoad(spec: LoadSpec): Promise<LoadResult> {
+  return new Run(spec).toEnd();
 }
 
-async function withBuiltIn(spec: LoadSpec): Promise<LoadResult> {
-  const extension = import.meta.url.slice(import.meta.url.lastIndexOf('.'));
-  const module = fileURLToPath(new URL(`./generator${extension}`, import.meta.url));
-  const limitS = spec.operation === 'fill' ? FILL_LIMIT_S : spec.seconds + START_LIMIT_S;
-  const { stdout } = await run(process.execPath, [module, JSON.stringify(spec)], {
-    timeout: limitS * MS_PER_S,
-    maxBuffer: OUTPUT_LIMIT_BYTES,
-  });
-  return resultOf(stdout);
+/** Puts each key once. `url` speaks etcd's API. */
+export async function fill(url: string, data: Data): Promise<LoadResult> {
+  const spec = { url, clients: FILL_CLIENTS, seconds: FILL_LIMIT_S };
+  const result = await applyLoad({ ...data, ...spec, api: 'grpc', operation: 'fill' });
+  if (result.failures === 0 && result.requests >= data.keys) return result;
+  throw new Error(`only ${result.requests} of ${data.keys} keys were written at ${url}`);
 }
 
-async function withWrk(spec: LoadSpec): Promise<LoadResult> {
-  const directory = mkdtempSync(join(tmpdir(), 'synod-bench-wrk-'));
-  try {
-    const script = join(directory, 'requests.lua');
-    const pool = join(directory, 'pool');
-    const bytes = randomBytes(POOL_BYTES);
-    writeFileSync(pool, spec.system === 'etcd' ? bytes.toString('base64') : bytes);
-    writeFileSync(script, wrkScript(spec, pool));
-    const args = ['-t1', `-c${spec.connections}`, `-d${spec.seconds}s`, '-s', script, spec.url];
-    const { stdout } = await run('wrk', ['--timeout', '10s', ...args], {
-      timeout: (spec.seconds + START_LIMIT_S) * MS_PER_S,
-      maxBuffer: OUTPUT_LIMIT_BYTES,
+class Run {
+  readonly #spec: LoadSpec;
+  readonly #url: URL;
+  readonly #nextRequest: () => Buffer;
+  readonly #latencies = new LatencyCounts();
+  readonly #sockets: Socket[] = [];
+  #requestsLeft: number;
+  #failures = 0;
+
+  constructor(spec: LoadSpec) {
+    this.#spec = spec;
+    this.#url = new URL(spec.url);
+    this.#nextRequest = requestsOf({ ...spec, host: this.#url.host });
+    this.#requestsLeft = spec.operation === 'fill' ? spec.keys / keysPerRequest(spec) : Infinity;
+  }
+
+  async toEnd(): Promise<LoadResult> {
+    const { api, clients, seconds } = this.#spec;
+    const startedMs = performance.now();
+    const hangUp = (): void => this.#sockets.forEach((socket) => socket.destroy());
+    const timers = [
+      setTimeout(() => (this.#requestsLeft = 0), seconds * MS_PER_S),
+      setTimeout(hangUp, seconds * MS_PER_S + END_LIMIT_MS),
+    ];
+    const connections = api === 'grpc' ? Math.min(clients, GRPC_CONNECTIONS) : clients;
+    await Promise.all(
+      Array.from({ length: connections }, (_, at) =>
+        this.#runConnection(Math.ceil((clients - at) / connections)),
+      ),
+    );
+    for (const timer of timers) clearTimeout(timer);
+    const requests = this.#latencies.count * keysPerRequest(this.#spec);
+    return {
+      requests,
+      perSecond: (requests * MS_PER_S) / (performance.now() - startedMs),
+      p50Ms: this.#latencies.percentileMs(50),
+      p99Ms: this.#latencies.percentileMs(99),
+      failures: this.#failures,
+    };
+  }
+
+  async #runConnection(clients: number): Promise<void> {
+    const { socket, send } = this.#spec.api === 'grpc' ? this.#overGrpc() : this.#overHttp();
+    this.#sockets.push(socket);
+    let waiting = clients;
+    const next = (): void => {
+      if (this.#requestsLeft <= 0) {
+        waiting -= 1;
+        if (waiting === 0) socket.destroy();
+        return;
+      }
+      this.#requestsLeft -= 1;
+      const request = this.#nextRequest();
+      const sentAtMs = performance.now();
+      send(request, (isOk) => {
+        if (isOk) this.#latencies.add((performance.now() - sentAtMs) * US_PER_MS);
+        else this.#failures += 1;
+        next();
+      });
+    };
+    socket.on('connect', () => {
+      for (let client = 0; client < clients; client += 1) next();
     });
-    return resultOf(stdout);
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
+    socket.on('error', (error) => console.error(`${this.#url.host}: ${error.message}`));
+    await new Promise((resolve) => socket.on('close', resolve));
+    this.#failures += waiting;
   }
-}
 
-/** The last line of both generators is JSON. */
-function resultOf(output: string): LoadResult {
-  const line = output.trim().split('\n').at(-1) ?? '';
-  const parsed: unknown = JSON.parse(line);
-  if (typeof parsed !== 'object' || parsed === null) throw new Error(`no result in: ${output}`);
-  const numbers = new Map<string, unknown>(Object.entries(parsed));
-  const take = (name: keyof LoadResult): number => {
-    const value = numbers.get(name);
-    if (typeof value !== 'number') throw new Error(`no ${name} in: ${line}`);
-    return value;
-  };
-  return {
-    requests: take('requests'),
-    perSecond: take('perSecond'),
-    p50Ms: take('p50Ms'),
-    p99Ms: take('p99Ms'),
-    maxMs: take('maxMs'),
-    failures: take('failures'),
-    generatorUs: take('generatorUs'),
-  };
-}
-
-/** The Lua script with which `wrk` sends the requests and prints its result as one line of JSON. */
-function wrkScript(spec: LoadSpec, poolFile: string): string {
-  return `
-local keys, valueBytes, poolBytes = ${spec.keys}, ${spec.valueBytes}, ${POOL_BYTES}
-local file = assert(io.open(${JSON.stringify(poolFile)}, 'rb'))
-local pool = file:read('*a')
-file:close()
-${spec.system === 'etcd' ? etcdRequests(spec) : synodRequests(spec)}
-function init(args)
-  math.randomseed(os.time())
-end
-
-function done(summary, latency, requests)
-  local errors = summary.errors
-  local failed = errors.connect + errors.read + errors.write + errors.status + errors.timeout
-  local count = math.max(summary.requests, 1)
-  print(string.format(
-    '{"requests":%d,"perSecond":%.1f,"p50Ms":%.4f,"p99Ms":%.4f,"maxMs":%.3f,"failures":%d,"generatorUs":%.2f}',
-    summary.requests, summary.requests * 1e6 / summary.duration, latency:percentile(50) / 1e3,
-    latency:percentile(99) / 1e3, latency.max / 1e3, failed, os.clock() * 1e6 / count))
-end
-`;
-}
-
-function synodRequests(spec: LoadSpec): string {
-  const path = `string.format('/v1/kv/${KEY_PREFIX}%0${KEY_DIGITS}d', math.random(0, keys - 1))`;
-  if (spec.operation === 'get') {
-    return `function request() return wrk.format('GET', ${path}) end`;
+  #overGrpc(): { socket: Socket; send: Send } {
+    const { host, hostname, port } = this.#url;
+    const method = `/etcdserverpb.KV/${GRPC_METHODS[this.#spec.operation]}`;
+    const socket = connect({ host: hostname, port: Number(port), noDelay: true });
+    const connection = new GrpcConnection(socket, { host, method });
+    return { socket, send: (request, onEnd) => connection.call(request, onEnd) };
   }
-  return `
-local headers = { ['Content-Type'] = 'application/octet-stream' }
-function request()
-  local at = math.random(1, poolBytes - valueBytes)
-  return wrk.format('PUT', ${path}, headers, string.sub(pool, at, at + valueBytes - 1))
-end`;
-}
 
-/** Cuts values from the base64 of random bytes: groups of 4 characters, and then the rest. */
-function etcdRequests(spec: LoadSpec): string {
-  const route = spec.operation === 'get' ? 'range' : 'put';
-  const rest = ['', 'Zg==', 'Zm8='][spec.valueBytes % 3] ?? '';
-  return `
-local digits = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
-local function base64(text)
-  return (text:gsub('...', function(three)
-    local a, b, c = three:byte(1, 3)
-    local n = a * 65536 + b * 256 + c
-    local out = ''
-    for shift = 18, 0, -6 do
-      local i = math.floor(n / 2 ^ shift) % 64 + 1
-      out = out .. digits:sub(i, i)
-    end
-    return out
-  end))
-end
-local groups = math.floor(valueBytes / 3)
-local last = math.floor(#pool / 4) - groups
-local headers = { ['Content-Type'] = 'application/json' }
-local names = {}
-function request()
-  local n = math.random(0, keys - 1)
-  local key = names[n]
-  if key == nil then
-    key = base64(string.format('${KEY_PREFIX}%0${KEY_DIGITS}d', n))
-    names[n] = key
-  end
-  local body = '{"key":"' .. key .. '"'
-  if '${route}' == 'put' then
-    local at = math.random(0, last - 1) * 4
-    body = body .. ',"value":"' .. string.sub(pool, at + 1, at + groups * 4) .. '${rest}"'
-  end
-  return wrk.format('POST', '/v3/kv/${route}', headers, body .. '}')
-end`;
+  #overHttp(): { socket: Socket; send: Send } {
+    const { hostname, port } = this.#url;
+    let onResponse: ((isOk: boolean) => void) | undefined;
+    const reader = new ResponseReader((status) => onResponse?.(status >= 200 && status <= 299));
+    const callback = (length: number): boolean => {
+      reader.take(READ_BUFFER.subarray(0, length));
+      return true;
+    };
+    const onread = { buffer: READ_BUFFER, callback };
+    const socket = connect({ host: hostname, port: Number(port), noDelay: true, onread });
+    const send: Send = (request, onEnd) => {
+      onResponse = onEnd;
+      socket.write(request);
+    };
+    return { socket, send };
+  }
 }

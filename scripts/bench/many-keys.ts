@@ -1,59 +1,40 @@
 /** The effect of millions of keys on the rate of puts, the leader's memory, and restarts. */
-import { applyLoad, type Generator, type LoadResult } from './load.ts';
-import { type RestartTimes, timeRestarts } from './restart.ts';
-import { fillSynod, type SynodSystem } from './synod.ts';
-import { residentMiB } from '../../test/harness/processes/process-usage.ts';
+import { median } from './latency.ts';
+import { loadText } from './load-table.ts';
+import { timeFollowerRestarts } from './restart.ts';
+import { type Contestant, runRounds, type RoundsPlan, type Sample } from './rounds.ts';
+import { linesNamed } from './rows.ts';
+import { leaderMiB } from './system.ts';
 
 export interface ManyKeys {
-  readonly fewKeys: number;
-  readonly manyKeys: number;
-  readonly few: LoadResult;
-  readonly many: LoadResult;
-  readonly fewMiB: number;
-  readonly manyMiB: number;
-  readonly fillPerSecond: number;
-  readonly slots: number;
-  readonly restarts: readonly RestartTimes[];
-}
-
-export interface ManyKeysPlan {
   readonly keys: number;
-  readonly manyKeys: number;
-  readonly valueBytes: number;
-  readonly seconds: number;
-  readonly generator: Generator;
-  readonly fillConnections: number;
+  /** The rival is a cluster with few keys. */
+  readonly samples: readonly Sample[];
+  /** The higher one of before and after the rounds. */
+  readonly leaderMiB: number;
+  readonly restartsMs: readonly number[];
 }
 
-const CONNECTIONS = 64;
-
-export async function measureManyKeys(system: SynodSystem, plan: ManyKeysPlan): Promise<ManyKeys> {
-  const { keys: fewKeys, manyKeys } = plan;
-  await fill(system, plan, fewKeys);
-  const few = await puts(system, plan, fewKeys);
-  const fewMiB = await leaderMiB(system);
-  const filled = await fill(system, plan, manyKeys);
-  const many = await puts(system, plan, manyKeys);
-  const manyMiB = await leaderMiB(system);
-  const leader = await system.cluster.leader();
-  const slots = (await leader.status())?.chosenUpTo ?? Number.NaN;
-  const restarts = await timeRestarts(system);
-  const fillPerSecond = filled.perSecond;
-  return { fewKeys, manyKeys, few, many, fewMiB, manyMiB, fillPerSecond, slots, restarts };
+export async function measureManyKeys(
+  many: Contestant,
+  few: Contestant,
+  plan: Omit<RoundsPlan, 'lines'>,
+): Promise<ManyKeys> {
+  const loadedMiB = await leaderMiB(many.system);
+  const samples = await runRounds([many, few], { ...plan, lines: linesNamed(['put-64/grpc']) });
+  return {
+    keys: many.data.keys,
+    samples,
+    leaderMiB: Math.max(loadedMiB, await leaderMiB(many.system)),
+    restartsMs: (await timeFollowerRestarts(many.system)).timesMs,
+  };
 }
 
-async function fill(system: SynodSystem, plan: ManyKeysPlan, keys: number): Promise<LoadResult> {
-  const { valueBytes, fillConnections: connections } = plan;
-  return fillSynod(await system.leader(), { keys, valueBytes, connections });
-}
-
-async function puts(system: SynodSystem, plan: ManyKeysPlan, keys: number): Promise<LoadResult> {
-  const { clientUrl: url } = await system.leader();
-  const { generator, seconds, valueBytes } = plan;
-  const spec = { system: 'synod', operation: 'put', url, connections: CONNECTIONS } as const;
-  return applyLoad(generator, { ...spec, seconds, keys, valueBytes });
-}
-
-async function leaderMiB(system: SynodSystem): Promise<number> {
-  return residentMiB((await system.leader()).child.pid);
+export function manyKeysText(many: ManyKeys): string {
+  const keys = `${many.keys.toLocaleString('en-US')} keys`;
+  return (
+    `${loadText(many.samples, keys, 'few keys')}\n\n` +
+    `With ${keys}, the leader has ${many.leaderMiB.toFixed(0)} MiB, and a follower is ready ` +
+    `${median(many.restartsMs).toFixed(0)} ms after its restart.`
+  );
 }

@@ -3,35 +3,35 @@ import { InvalidArgumentError } from 'commander';
 import { listOf, oneOf, wholeNumber } from '../../src/process/command-line/option-values.ts';
 import { parseCommandLine, scriptCommand } from '../../src/process/command-line/program-run.ts';
 import type { StrictCommand } from '../../src/process/command-line/strict-command.ts';
+import { CHECK_LOADS, type CheckPlan } from './etcdctl-checks.ts';
+import { linesNamed, ROWS } from './rows.ts';
 import { SYSTEM_NAMES, type SystemName } from './system.ts';
 
 const MEASURES = [
   'load',
+  'idle',
   'restart',
-  'five',
-  'transactions',
+  'restart-all',
+  'datascale',
+  'perf',
   'failover',
   'calm',
-  'sizes',
-  'cost',
-  'idle',
   'many',
   'rewrites',
   'snapshot',
   'watchers',
   'stream',
   'turns',
-  'etcd-port',
   'paging',
 ] as const;
-/** The others take long, so they need `--only`. */
-const USUAL_MEASURES = ['load', 'restart', 'five', 'transactions', 'failover'] as const;
-/** If nothing else is measured, there are fewer and shorter rounds. */
-const PORT_MEASURES: ReadonlySet<Measure> = new Set(['etcd-port', 'paging']);
-type Measure = (typeof MEASURES)[number];
+/** The others need `--only`. */
+const USUAL_MEASURES = ['load', 'idle', 'restart', 'datascale', 'perf'] as const;
+export type Measure = (typeof MEASURES)[number];
 
 /** The options that only some measures use. */
 const MEASURES_OF_OPTION: Readonly<Record<string, readonly Measure[]>> = {
+  load: ['load'],
+  'check-load': ['datascale', 'perf'],
   failovers: ['failover', 'calm'],
   calm: ['calm'],
   'many-keys': ['many'],
@@ -45,22 +45,19 @@ const MEASURES_OF_OPTION: Readonly<Record<string, readonly Measure[]>> = {
 const CALM_PARTS = ['killed', 'frozen', 'cut', 'stop', 'transfer', 'busy'] as const;
 export type CalmPart = (typeof CALM_PARTS)[number];
 
-export interface BenchOptions {
-  readonly rounds: number;
+export interface BenchOptions extends CheckPlan {
   readonly seconds: number;
   readonly keys: number;
   readonly valueBytes: number;
-  readonly connections: readonly number[];
-  readonly operations: readonly ('put' | 'get')[];
+  /** The names of rows, or of their lines. */
+  readonly load: readonly string[];
   readonly measures: readonly Measure[];
-  readonly generator: 'auto' | 'wrk' | 'own';
   readonly systems: readonly SystemName[];
   readonly failovers: number;
   readonly calmParts: readonly CalmPart[];
   /** For the measure `many`. */
   readonly manyKeys: number;
-  readonly fillConnections: number;
-  /** The folder of another build. If given, only the comparison with it is measured. */
+  /** The folder of another build. If given, only `load` is measured, and it takes etcd's place. */
   readonly against: string | undefined;
   /** For the measures `rewrites` and `snapshot`. */
   readonly rewriteMinutes: number;
@@ -77,8 +74,8 @@ export interface BenchOptions {
 /** What commander gives: each of these has a default, or may be `undefined`. */
 interface Flags
   extends
-    Omit<BenchOptions, 'measures' | 'calmParts' | 'snapshotMiB' | Scaled>,
-    Partial<Pick<BenchOptions, Scaled>> {
+    Omit<BenchOptions, 'measures' | 'calmParts' | 'snapshotMiB' | 'load' | Scaled>,
+    Partial<Pick<BenchOptions, 'load' | Scaled>> {
   readonly only: readonly Measure[];
   readonly calm: readonly CalmPart[];
   readonly snapshotMib: number;
@@ -90,25 +87,26 @@ type Scaled = 'rounds' | 'seconds' | 'keys' | 'failovers';
 const QUICK = { rounds: 2, seconds: 2, keys: 10_000, failovers: 3 };
 const ABOUT =
   'Measures a cluster of Synod on this machine, and one of etcd under the same load if etcd is ' +
-  'installed: over its HTTP gateway, and over gRPC.';
+  'installed.';
 const EPILOGUE = `Measures:
-  load          puts and gets, with three replicas
-  restart       restarts after SIGKILL
-  five          puts with five replicas
-  transactions  puts in transactions of 100, by 16 clients
+  load          the main table, and the leader's memory
+  idle          processor time of three replicas without clients
+  restart       a follower, restarted after SIGKILL
+  restart-all   all replicas, restarted after SIGKILL
+  datascale     etcdctl check datascale
+  perf          etcdctl check perf
   failover      time without writes after the leader is lost
   calm          errors and pauses of plain clients: leader changes, a busy machine
-  sizes         puts of 16 B, 256 B, 4 KiB and 64 KiB, by 64 clients
-  cost          processor time of a put, by replica and thread, with 64 and 256 clients
-  idle          processor time of three replicas without clients
-  many          Synod with many keys
+  many          Synod with many keys, beside Synod with few
   rewrites      disk and memory while keys are overwritten
   snapshot      puts while a replica receives a snapshot
   watchers      many watchers at one replica
   stream        reading all keys as lines
   turns         the longest turn of the event loop, for every kind of request
-  etcd-port     puts, gets and watches through Synod's etcd port, over gRPC and JSON
-  paging        all keys in pages of 500 through that port, with their count`;
+  paging        all keys in pages of 500 over gRPC, with their count
+
+Rows of "load":
+${ROWS.map(({ apis, label, name }) => `  ${name.padEnd(16)}${label} (${apis.join(', ')})`).join('\n')}`;
 
 function benchCommand(): StrictCommand {
   const count = wholeNumber();
@@ -122,33 +120,24 @@ function benchCommand(): StrictCommand {
     .option('--quick', '2 rounds of 2 s, 10,000 keys, 3 failovers of each kind')
     .option(
       '--rounds <N>',
-      'rounds in which the systems take turns (default: 5; 3 for only etcd-port, paging or calm)',
+      'rounds in which the systems take turns (default: 5; 3 for only calm)',
       count,
     )
-    .option(
-      '--seconds <N>',
-      'length of one measurement (default: 8; 4 for only etcd-port and paging; 120 for only calm)',
-      count,
-    )
+    .option('--seconds <N>', 'length of one measurement (default: 8; 120 for only calm)', count)
     .option('--keys <N>', 'number of keys (default: 100000)', count)
     .option('--value-bytes <N>', 'size of a value', count, 256)
-    .option('--connections <list>', 'numbers of clients', listOf(count), [1, 64, 256])
-    .option('--operations <list>', 'what the clients do', listOf(oneOf(['put', 'get'])), [
-      'put',
-      'get',
-    ])
+    .option(
+      '--load <list>',
+      'rows of "load", over all their APIs or over one: put-64,txn/grpc (default: all)',
+      listOf(loadName),
+    )
     .option(
       '--systems <list>',
-      'etcd is measured over HTTP; both need etcd on the PATH',
+      'etcd is measured if it is on the PATH',
       listOf(oneOf(SYSTEM_NAMES)),
       SYSTEM_NAMES,
     )
-    .option(
-      '--generator <name>',
-      'load generator: wrk, own, or auto, which is wrk if it is on the PATH; gRPC always uses own',
-      oneOf(['auto', 'wrk', 'own']),
-      'auto',
-    )
+    .option('--check-load <size>', 'the --load of "datascale" and "perf"', oneOf(CHECK_LOADS), 's')
     .option(
       '--failovers <N>',
       'repetitions of each kind of failover (default: 10; 20 for only calm)',
@@ -171,33 +160,31 @@ function benchCommand(): StrictCommand {
       patternOf,
     )
     .option(
-      '--fill-connections <N>',
-      "clients that write Synod's keys first; fewer clients fill more slots",
-      count,
-      128,
+      '--against <dir>',
+      'only measure "load", beside the build in this checkout instead of etcd',
     )
-    .option('--against <dir>', 'only compare puts and gets with the build in this checkout')
     .option('--directory <dir>', 'folder for the data (default: a new temporary folder)')
     .option('--json <file>', 'file for the report (default: runs/bench-TIME.json)');
 }
 
 export function parseOptions(args: readonly string[]): BenchOptions {
   const command = benchCommand();
-  const {
-    calm,
-    only: measures,
-    quick,
-    snapshotMib,
-    ...rest
-  } = parseCommandLine(command, args).opts<Flags>();
+  const { calm, only, quick, snapshotMib, ...rest } = parseCommandLine(command, args).opts<Flags>();
   const isAgainst = rest.against !== undefined;
   if (isAgainst) command.refuseUnused((name) => name === 'only', 'with --against');
+  const measures: readonly Measure[] = isAgainst ? ['load'] : only;
   for (const [option, needed] of Object.entries(MEASURES_OF_OPTION)) {
-    if (!isAgainst && needed.some((one) => measures.includes(one))) continue;
+    if (needed.some((one) => measures.includes(one))) continue;
     command.refuseUnused((name) => name === option, `without --only ${needed.join(' or ')}`);
   }
   const usual = quick === true ? QUICK : usualFor(measures);
-  return { ...usual, ...rest, measures, calmParts: calm, snapshotMiB: snapshotMib };
+  const load = ROWS.map(({ name }) => name);
+  return { ...usual, load, ...rest, measures, calmParts: calm, snapshotMiB: snapshotMib };
+}
+
+function loadName(text: string): string {
+  if (linesNamed([text]).length > 0) return text;
+  throw new InvalidArgumentError('It must name rows that --help lists, such as put-64,txn/grpc.');
 }
 
 function patternOf(text: string): RegExp {
@@ -212,6 +199,5 @@ function usualFor(measures: readonly Measure[]): Record<Scaled, number> {
   const keys = 100_000;
   if (measures.every((one) => one === 'calm'))
     return { rounds: 3, seconds: 120, keys, failovers: 20 };
-  const isPort = measures.every((one) => PORT_MEASURES.has(one));
-  return { rounds: isPort ? 3 : 5, seconds: isPort ? 4 : 8, keys, failovers: 10 };
+  return { rounds: 5, seconds: 8, keys, failovers: 10 };
 }

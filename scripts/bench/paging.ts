@@ -7,8 +7,8 @@ import { z } from 'zod';
 import { GrpcWire } from '../../test/harness/etcd-wire/grpc-wire.ts';
 import { endOfPrefix, toBytes, toText, type Wire } from '../../test/harness/etcd-wire/wire.ts';
 import { median } from './latency.ts';
-import { KEY_DIGITS, KEY_PREFIX } from './load.ts';
 import { table } from './markdown.ts';
+import { KEY_SHAPES, prefixOf } from './requests.ts';
 import type { System } from './system.ts';
 
 export interface Paging {
@@ -24,6 +24,7 @@ export interface PagingPlan {
   readonly keys: number;
 }
 
+const KEY_PREFIX = prefixOf('short');
 const PAGE_KEYS = 500;
 const PAGE_LIMIT_MS = 30_000;
 const SYSTEMS = { synod: 'Synod', etcd: 'etcd' } as const;
@@ -35,7 +36,6 @@ const pageSchema = z.object({
   more: z.boolean().default(false),
 });
 
-/** The `clientUrl` of each replica must speak etcd's API. */
 export async function measurePaging(
   systems: readonly System[],
   { keys, rounds }: PagingPlan,
@@ -44,7 +44,7 @@ export async function measurePaging(
   for (let round = 1; round <= rounds; round += 1) {
     for (const system of round % 2 === 1 ? systems : systems.toReversed()) {
       const leader = await system.leader();
-      const wire = new GrpcWire(leader.clientUrl);
+      const wire = new GrpcWire(leader.etcdUrl);
       const pagesMs = await readAll(wire, keys);
       await wire.close();
       all.push({ round, system: system.name, keys, pagesMs });
@@ -57,7 +57,7 @@ export async function measurePaging(
 /** Throws unless each page has the keys and the count that it must have. */
 async function readAll(wire: Wire, keys: number): Promise<readonly number[]> {
   // A put opens the connection. It also makes a new revision, of which no count is known yet.
-  await responseTo(wire, 'put', { key: toBytes(KEY_PREFIX + '0'.repeat(KEY_DIGITS)), value: '' });
+  await responseTo(wire, 'put', { key: toBytes(KEY_SHAPES.short.replaceAll('#', '0')), value: '' });
   const pagesMs: number[] = [];
   const range = { range_end: endOfPrefix(KEY_PREFIX), limit: PAGE_KEYS };
   let from: { key: string; revision?: string } = { key: toBytes(KEY_PREFIX) };

@@ -2,26 +2,20 @@
  * Watchers of one prefix over etcd's API, and puts that keep them busy. The watchers only count
  * their events, so that they take little processor time from the servers.
  */
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { encodeRequest, RPCS } from '../../test/harness/etcd-wire/rpcs.ts';
-import { endOfPrefix, type EtcdApi, toBytes } from '../../test/harness/etcd-wire/wire.ts';
+import { endOfPrefix, toBytes } from '../../test/harness/etcd-wire/wire.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
-import { etcdMessage, GrpcConnection } from './grpc.ts';
-import { POOL_BYTES } from './load.ts';
+import { bytesField, GrpcConnection } from './grpc.ts';
+import type { LoadResult, LoadSpec } from './load.ts';
+import { drawValue } from './requests.ts';
 
-export interface WatchLoad {
-  readonly api: EtcdApi;
-  readonly url: string;
-  readonly seconds: number;
-  readonly valueBytes: number;
-}
+type WatchLoad = Omit<LoadSpec, 'operation'>;
 
-export const PORT_WATCHERS = 100;
 /** How many puts may be on their way to the slowest watcher. */
 const OPEN_PUTS = 16;
 const GRPC_CONNECTIONS = 4;
@@ -52,7 +46,6 @@ export class Occurrences {
 
 export class PortWatchers {
   readonly #load: WatchLoad;
-  readonly #pool = randomBytes(POOL_BYTES);
   readonly #connections: { destroy(): void }[] = [];
   /** The events of each watcher whose watch was created. */
   readonly #watchers = new Set<Occurrences>();
@@ -67,33 +60,41 @@ export class PortWatchers {
     this.#writer = this.#connect(RPCS.put.grpcPath);
   }
 
-  /** Resolves when all watches are created. */
-  async open(): Promise<void> {
-    if (this.#load.api === 'grpc') this.#watchOverGrpc();
-    else await Promise.all(Array.from({ length: PORT_WATCHERS }, () => this.#watchOverJson()));
-    await this.#until('creation of all watches', () => this.#watchers.size === PORT_WATCHERS);
+  /** Each delivered event counts as a request. Throws unless each watcher got one for each put. */
+  async run(): Promise<LoadResult> {
+    try {
+      await this.#open();
+      const startedMs = performance.now();
+      await this.#deliver();
+      const requests = this.#puts * this.#load.clients;
+      const perSecond = (requests * MS_PER_S) / (performance.now() - startedMs);
+      return { requests, perSecond, p50Ms: Number.NaN, p99Ms: Number.NaN, failures: 0 };
+    } finally {
+      for (const connection of this.#connections) connection.destroy();
+    }
   }
 
-  /** Returns the number of events. Throws unless each watcher got one for each put. */
-  async deliver(): Promise<number> {
+  async #open(): Promise<void> {
+    const { api, clients } = this.#load;
+    if (api === 'grpc') this.#watchOverGrpc();
+    else await Promise.all(Array.from({ length: clients }, () => this.#watchOverJson()));
+    await this.#until('creation of all watches', () => this.#watchers.size === clients);
+  }
+
+  async #deliver(): Promise<void> {
     this.#isPutting = true;
     this.#putMore();
     await sleep(this.#load.seconds * MS_PER_S);
     this.#isPutting = false;
     const isComplete = () => [...this.#watchers].every(({ count }) => count === this.#puts);
     await this.#until(`${this.#puts} events at each watcher`, isComplete);
-    return this.#puts * PORT_WATCHERS;
-  }
-
-  close(): void {
-    for (const connection of this.#connections) connection.destroy();
   }
 
   #watchOverGrpc(): void {
     const message = Buffer.from(encodeRequest('watch', CREATE));
     for (let number = 0; number < GRPC_CONNECTIONS; number += 1) {
       const connection = this.#connect(RPCS.watch.grpcPath);
-      for (let at = number; at < PORT_WATCHERS; at += GRPC_CONNECTIONS) {
+      for (let at = number; at < this.#load.clients; at += GRPC_CONNECTIONS) {
         connection.call(message, () => this.#fail('a watch ended'), this.#counting(PREFIX));
       }
     }
@@ -127,9 +128,14 @@ export class PortWatchers {
     const { valueBytes } = this.#load;
     const delivered = Math.min(...[...this.#watchers].map(({ count }) => count));
     for (; this.#puts < delivered + OPEN_PUTS; this.#puts += 1) {
-      const at = Math.floor(Math.random() * (POOL_BYTES - valueBytes));
       const key = Buffer.from(`${PREFIX}${this.#puts % KEYS}`);
-      this.#writer.call(etcdMessage(key, this.#pool.subarray(at, at + valueBytes)), (isOk) => {
+      const put = [
+        bytesField(1, key.length),
+        key,
+        bytesField(2, valueBytes),
+        drawValue(valueBytes),
+      ];
+      this.#writer.call(Buffer.concat(put), (isOk) => {
         if (!isOk) this.#fail('a put failed');
       });
     }

@@ -20,13 +20,14 @@ export class ResponseReader {
     this.#onResponse = onResponse;
   }
 
+  /** Keeps no reference to `bytes`. */
   take(bytes: Buffer): void {
     let rest = this.#kept === undefined ? bytes : Buffer.concat([this.#kept, bytes]);
     this.#kept = undefined;
     while (rest.length > 0) {
       const after = this.#step(rest);
       if (after === undefined) {
-        this.#kept = rest;
+        this.#kept = Buffer.from(rest);
         return;
       }
       rest = after;

@@ -14,21 +14,19 @@ const LIMIT_MS = 120_000;
 const ATTEMPT_LIMIT_MS = 500;
 const BETWEEN_ATTEMPTS_MS = 5;
 
-export async function timeRestarts(system: System): Promise<readonly RestartTimes[]> {
-  const one: number[] = [];
-  const ready: number[] = [];
-  const write: number[] = [];
-  for (let repeat = 0; repeat < REPEATS; repeat += 1) {
-    one.push(await restartFollower(system));
-    const all = await restartAll(system);
-    ready.push(all.readyMs);
-    write.push(all.writeMs);
-  }
+export async function timeFollowerRestarts(system: System): Promise<RestartTimes> {
+  const timesMs: number[] = [];
+  for (let repeat = 0; repeat < REPEATS; repeat += 1) timesMs.push(await restartFollower(system));
+  return { system: system.name, what: 'one follower, to ready', timesMs };
+}
+
+export async function timeClusterRestarts(system: System): Promise<readonly RestartTimes[]> {
+  const all: { readyMs: number; writeMs: number }[] = [];
+  for (let repeat = 0; repeat < REPEATS; repeat += 1) all.push(await restartAll(system));
   const { name } = system;
   return [
-    { system: name, what: 'one follower, to ready', timesMs: one },
-    { system: name, what: 'all at once, to ready', timesMs: ready },
-    { system: name, what: 'all at once, to a write', timesMs: write },
+    { system: name, what: 'all at once, to ready', timesMs: all.map(({ readyMs }) => readyMs) },
+    { system: name, what: 'all at once, to a write', timesMs: all.map(({ writeMs }) => writeMs) },
   ];
 }
 

@@ -1,114 +1,155 @@
-/** Puts the systems under the same load, one after the other, for several rounds. */
-import { applyLoad, type Generator, type LoadResult } from './load.ts';
-import { type ProcessorTime, processorTime, timePerRequest } from './processor-time.ts';
-import { residentMiB } from '../../test/harness/processes/process-usage.ts';
-import { type System } from './system.ts';
+/** Puts two systems under the same load, one after the other, for several rounds. */
+import { setTimeout as pause } from 'node:timers/promises';
 
-export interface LoadCase {
-  readonly operation: 'put' | 'get' | 'transaction';
-  readonly connections: number;
+import { processorSeconds } from '../../test/harness/processes/process-usage.ts';
+import { deleteAll } from './deletion.ts';
+import { applyLoad, fill, type LoadResult } from './load.ts';
+import { PortWatchers } from './port-watchers.ts';
+import type { Api, Data } from './requests.ts';
+import type { Line } from './rows.ts';
+import { processorMs, type System } from './system.ts';
+
+export interface Contestant {
+  readonly label: string;
+  /** The rival is what Synod is compared with: etcd, or another cluster of Synod. */
+  readonly isRival: boolean;
+  readonly system: System;
+  readonly data: Data;
 }
 
-export interface Sample extends LoadCase {
+export interface Sample extends LoadResult {
+  readonly row: string;
+  readonly api: Api;
+  readonly isRival: boolean;
   readonly round: number;
-  readonly system: System['name'];
-  readonly replicas: number;
-  readonly result: LoadResult;
-  /** The leader's processor time for each request, in microseconds. */
+  /** Processor time for each request, in microseconds. */
   readonly leaderUs: number;
-  /** The same of all replicas together. */
   readonly allUs: number;
-  /** The same of each replica, by thread. The leader comes first. */
-  readonly replicasUs: readonly ProcessorTime[];
-}
-
-export interface Memory {
-  readonly system: System['name'];
-  readonly when: 'loaded' | 'after the rounds';
-  readonly leaderMiB: number;
+  readonly generatorUs: number;
 }
 
 export interface RoundsPlan {
-  readonly systems: readonly System[];
-  readonly cases: readonly LoadCase[];
+  readonly lines: readonly Line[];
   readonly rounds: number;
   readonly seconds: number;
-  readonly keys: number;
-  readonly valueBytes: number;
-  readonly generator: Generator;
 }
 
-const WARM_UP_S = 3;
-const WARM_UP_CONNECTIONS = 64;
+interface Heat extends Line {
+  readonly contestant: Contestant;
+}
 
-export async function runRounds(plan: RoundsPlan): Promise<readonly Sample[]> {
-  const operations = new Set(plan.cases.map(({ operation }) => operation));
-  for (const system of plan.systems) {
-    for (const operation of operations) {
-      const warmUp = { operation, connections: WARM_UP_CONNECTIONS };
-      await measure(system, warmUp, { ...plan, seconds: Math.min(WARM_UP_S, plan.seconds) }, 0);
-    }
-  }
+const WARM_UP_S = 2;
+const US_PER_MS = 1_000;
+const US_PER_S = 1_000_000;
+/** A cluster is at rest when it uses at most this share of a core for a step. */
+const REST = { share: 0.3, stepMs: 100, steps: 20 };
+
+export async function runRounds(
+  contestants: readonly Contestant[],
+  { lines, rounds, seconds }: RoundsPlan,
+): Promise<readonly Sample[]> {
+  const rows = [...new Set(lines.map(({ row }) => row))].map((row) => {
+    const apis = lines.filter((line) => line.row === row).map(({ api }) => api);
+    return contestants.flatMap((contestant) => {
+      const hasV1 = contestant.system.name === 'synod';
+      const own = new Set(apis.map((api) => (api === 'v1' && !hasV1 ? 'grpc' : api)));
+      return [...own].map((api): Heat => ({ row, api, contestant }));
+    });
+  });
+  await warmUp(rows.flat(), Math.min(WARM_UP_S, seconds));
   const samples: Sample[] = [];
-  for (let round = 1; round <= plan.rounds; round += 1) {
+  for (let round = 1; round <= rounds; round += 1) {
     // The systems take turns at being measured first.
-    const order = round % 2 === 1 ? plan.systems : plan.systems.toReversed();
-    for (const one of plan.cases) {
-      for (const system of order) {
-        const sample = await measure(system, one, plan, round);
-        samples.push(sample);
-        console.log(lineOf(sample));
-      }
+    for (const heat of rows.flatMap((heats) => (round % 2 === 1 ? heats : heats.toReversed()))) {
+      const sample = { ...(await measure(heat, seconds)), round };
+      samples.push(sample);
+      console.log(progressOf(heat.contestant, sample));
     }
   }
   return samples;
 }
 
-async function measure(
-  system: System,
-  one: LoadCase,
-  plan: RoundsPlan,
-  round: number,
-): Promise<Sample> {
+/** Sends each kind of request once, with the most clients. */
+async function warmUp(heats: readonly Heat[], seconds: number): Promise<void> {
+  const kinds = heats
+    .filter(({ row }) => row.operation !== 'delete')
+    .toSorted((a, b) => a.row.clients - b.row.clients)
+    .map((heat) => [`${heat.contestant.label} ${heat.row.operation} ${heat.api}`, heat] as const);
+  for (const heat of new Map(kinds).values()) await measure(heat, seconds);
+}
+
+/** The processor time includes what the cluster still does for the requests after the last one. */
+async function measure(heat: Heat, seconds: number): Promise<Omit<Sample, 'round'>> {
+  const { api, row } = heat;
+  const { isRival, system } = heat.contestant;
   const leader = await system.leader();
-  const followers = system.replicas().filter(({ id }) => id !== leader.id);
-  const pids = [leader, ...followers].map(({ child }) => child.pid);
-  const before = pids.map((pid) => ({ pid, time: processorTime(pid) }));
-  const result = await applyLoad(plan.generator, {
-    system: system.name,
-    url: leader.clientUrl,
-    seconds: plan.seconds,
-    keys: plan.keys,
-    valueBytes: plan.valueBytes,
-    ...one,
-  });
-  const replicasUs = before.map(({ pid, time }) =>
-    timePerRequest(time, processorTime(pid), result.requests),
-  );
-  const leaderUs = replicasUs[0]?.total ?? Number.NaN;
-  const allUs = replicasUs.reduce((sum, { total }) => sum + total, 0);
-  const measured = { result, leaderUs, allUs, replicasUs };
-  return { ...one, round, system: system.name, replicas: pids.length, ...measured };
+  const [allMs, leaderS] = [processorMs(system), processorSeconds(leader.child.pid)];
+  const before = process.cpuUsage();
+  const result = await load(heat, api === 'v1' ? leader.clientUrl : leader.etcdUrl, seconds);
+  const generator = process.cpuUsage(before);
+  await comeToRest(system);
+  const costs = {
+    allUs: ((processorMs(system) - allMs) * US_PER_MS) / result.requests,
+    leaderUs: ((processorSeconds(leader.child.pid) - leaderS) * US_PER_S) / result.requests,
+    generatorUs: (generator.user + generator.system) / result.requests,
+  };
+  if (row.operation === 'delete') await fillStore(heat.contestant);
+  return { row: row.name, api, isRival, ...result, ...costs };
 }
 
-function lineOf(sample: Sample): string {
-  const { result } = sample;
-  const rate = `${Math.round(result.perSecond)}/s`.padStart(9);
-  const latency = `p50 ${result.p50Ms.toFixed(2)} ms  p99 ${result.p99Ms.toFixed(2)} ms`;
-  const failed = result.failures === 0 ? '' : `  ${result.failures} FAILED`;
-  const what = `${sample.operation.padEnd(3)} ${String(sample.connections).padStart(4)}`;
-  const leader = `leader ${sample.leaderUs.toFixed(0)}, all ${sample.allUs.toFixed(0)} us a request`;
-  return `round ${sample.round}  ${sample.system.padEnd(9)}  ${what}  ${rate}  ${latency}  ${leader}${failed}`;
+function load({ api, contestant, row }: Heat, url: string, seconds: number): Promise<LoadResult> {
+  const { clients, operation } = row;
+  const spec = { ...contestant.data, api, url, clients, seconds };
+  if (operation === 'delete') return deleteAll(spec);
+  if (operation === 'watch') return new PortWatchers(spec).run();
+  return applyLoad({ ...spec, operation });
 }
 
-export async function leaderMemory(
-  systems: readonly System[],
-  when: Memory['when'],
-): Promise<readonly Memory[]> {
-  return Promise.all(
-    systems.map(async (system) => {
-      const leader = await system.leader();
-      return { system: system.name, when, leaderMiB: residentMiB(leader.child.pid) };
-    }),
+export async function fillStore({ data, label, system }: Contestant): Promise<void> {
+  const { perSecond } = await fill((await system.leader()).etcdUrl, data);
+  console.log(`${label}: ${data.keys} keys written in ${(data.keys / perSecond).toFixed(1)} s`);
+  await comeToRest(system);
+}
+
+/** Otherwise the work that one system has put off would slow down the other. */
+async function comeToRest(system: System): Promise<void> {
+  for (let step = 0; step < REST.steps; step += 1) {
+    const beforeMs = processorMs(system);
+    await pause(REST.stepMs);
+    if (!(processorMs(system) - beforeMs > REST.share * REST.stepMs)) return;
+  }
+}
+
+function progressOf({ label }: Contestant, sample: Sample): string {
+  const { allUs, api, failures, generatorUs, leaderUs, p50Ms, perSecond, round, row } = sample;
+  return [
+    `round ${round}`,
+    `${row}/${api}`.padEnd(19),
+    label.padEnd(11),
+    `${Math.round(perSecond)}/s`.padStart(9),
+    `p50 ${p50Ms.toFixed(2)} ms`,
+    `${allUs.toFixed(0)} µs, leader ${leaderUs.toFixed(0)}, generator ${generatorUs.toFixed(0)}`,
+    ...(failures === 0 ? [] : [`${failures} FAILED`]),
+  ].join('  ');
+}
+
+/** The samples of one line, of Synod and of its rival. */
+export function samplesOf(samples: readonly Sample[], row: string, api: Api) {
+  const of = (isRival: boolean, wanted: Api): readonly Sample[] =>
+    samples.filter((one) => one.row === row && one.isRival === isRival && one.api === wanted);
+  const rival = of(true, api);
+  return {
+    own: of(false, api),
+    rival: rival.length > 0 || api !== 'v1' ? rival : of(true, 'grpc'),
+  };
+}
+
+/** Compares samples of the same round, because a disturbance then affects both systems. */
+export function ratiosOf(
+  { own, rival }: ReturnType<typeof samplesOf>,
+  figure: 'perSecond' | 'p50Ms',
+): readonly number[] {
+  return own.flatMap((ours) =>
+    rival.filter(({ round }) => round === ours.round).map((other) => ours[figure] / other[figure]),
   );
 }

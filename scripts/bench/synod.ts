@@ -1,17 +1,16 @@
-import { applyLoad, type LoadResult } from './load.ts';
 import {
   type ClusterOptions,
   ReplicaCluster,
 } from '../../test/harness/processes/replica-cluster.ts';
-import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { STOP_LIMIT_MS, type System, type SystemReplica } from './system.ts';
 
 export interface SynodSystem extends System {
   readonly cluster: ReplicaCluster;
 }
 
+/** Each replica opens both ports. */
 export async function startSynod(options: ClusterOptions): Promise<SynodSystem> {
-  const cluster = await ReplicaCluster.create(options);
+  const cluster = await ReplicaCluster.create({ ...options, etcd: true });
   await cluster.start();
   await cluster.leader();
   return {
@@ -48,21 +47,6 @@ export async function startSynod(options: ClusterOptions): Promise<SynodSystem> 
   };
 }
 
-/** The same cluster for clients of etcd's API. It must have been started with its etcd ports. */
-export function throughEtcdPort(synod: SynodSystem): System {
-  const { cluster } = synod;
-  return {
-    ...synod,
-    replicas: () => cluster.replicas.map(atEtcdPort),
-    leader: async () => atEtcdPort(await cluster.leader()),
-    put: (replica, key, limitMs) => put(cluster.replica(replica.id), key, limitMs),
-  };
-}
-
-function atEtcdPort({ child, etcdUrl, id }: ReplicaProcess): SystemReplica {
-  return { id, child, clientUrl: etcdUrl };
-}
-
 async function put(replica: SystemReplica, key: string, limitMs: number): Promise<boolean> {
   const response = await fetch(`${replica.clientUrl}/v1/kv/${key}`, {
     method: 'PUT',
@@ -71,27 +55,4 @@ async function put(replica: SystemReplica, key: string, limitMs: number): Promis
   });
   await response.arrayBuffer();
   return response.ok;
-}
-
-const FILLS = 3;
-
-/** Writes the keys with single puts, many at a time. */
-export async function fillSynod(
-  leader: SystemReplica,
-  fill: { keys: number; valueBytes: number; connections: number },
-  fillsLeft = FILLS - 1,
-): Promise<LoadResult> {
-  const result = await applyLoad('own', {
-    system: 'synod',
-    operation: 'fill',
-    url: leader.clientUrl,
-    seconds: 0,
-    ...fill,
-  });
-  if (result.failures === 0) return result;
-  // The leader has changed. Every key must exist, so all are written again.
-  if (fillsLeft === 0)
-    throw new Error(`${result.failures} puts failed while the keys were written`);
-  console.log(`${result.failures} puts failed while the keys were written; trying again`);
-  return fillSynod(leader, fill, fillsLeft - 1);
 }

@@ -1,14 +1,16 @@
 /** The interface through which the benchmark uses a cluster of Synod or etcd. */
 import type { Child } from '../../src/dev/processes/child.ts';
+import { processorSeconds, residentMiB } from '../../test/harness/processes/process-usage.ts';
 
 export interface SystemReplica {
   readonly id: number;
   readonly clientUrl: string;
+  /** Speaks etcd's API. */
+  readonly etcdUrl: string;
   readonly child: Child;
 }
 
-/** Both names of etcd mean the same cluster. `etcd` is loaded over HTTP, `etcd-grpc` over gRPC. */
-export const SYSTEM_NAMES = ['synod', 'etcd', 'etcd-grpc'] as const;
+export const SYSTEM_NAMES = ['synod', 'etcd'] as const;
 export type SystemName = (typeof SYSTEM_NAMES)[number];
 
 export interface System {
@@ -32,6 +34,15 @@ export interface System {
 }
 
 export const STOP_LIMIT_MS = 10_000;
+
+/** Of all replicas together, since they started. */
+export function processorMs(system: System): number {
+  return system.replicas().reduce((sum, { child }) => sum + 1_000 * processorSeconds(child.pid), 0);
+}
+
+export async function leaderMiB(system: System): Promise<number> {
+  return residentMiB((await system.leader()).child.pid);
+}
 
 /** Sends SIGTERM, and SIGKILL to processes that are still running after the limit. */
 export async function stopAll(children: readonly Child[]): Promise<void> {

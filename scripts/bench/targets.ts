@@ -1,19 +1,27 @@
-/** The performance targets, and whether a report meets them. Ratios compare Synod with etcd over HTTP. */
+/** The performance targets, and whether a report meets them. Ratios are to etcd over gRPC. */
+import type { CheckResult } from './etcdctl-checks.ts';
+import type { FailoverTimes } from './failover.ts';
 import { idleCostsOf, type IdleCost } from './idle.ts';
 import { median } from './latency.ts';
-import type { RestartTimes } from './restart.ts';
-import type { LoadCase, Sample, Memory } from './rounds.ts';
-import type { FailoverTimes } from './failover.ts';
 import type { ManyKeys } from './many-keys.ts';
+import type { Api } from './requests.ts';
+import type { RestartTimes } from './restart.ts';
+import { ratiosOf, type Sample, samplesOf } from './rounds.ts';
+import type { System } from './system.ts';
+
+export interface Memory {
+  readonly system: System['name'];
+  readonly when: 'loaded' | 'after the rounds';
+  readonly leaderMiB: number;
+}
 
 /** The part of a report that has targets. */
 export interface Measured {
-  samples: readonly Sample[];
-  memory: readonly Memory[];
-  failovers: readonly FailoverTimes[];
-  restarts: readonly RestartTimes[];
-  /** Puts whose processor time is reported by thread. */
-  cost?: readonly Sample[];
+  readonly samples: Sample[];
+  readonly memory: Memory[];
+  readonly failovers: FailoverTimes[];
+  readonly restarts: RestartTimes[];
+  readonly checks: CheckResult[];
   idle?: readonly IdleCost[];
   manyKeys?: ManyKeys;
 }
@@ -22,249 +30,80 @@ export interface Judged {
   readonly what: string;
   readonly must: string;
   readonly aim: string;
-  /** `undefined` if it was not measured. */
-  readonly measured: string | undefined;
-  readonly verdict: 'aim met' | 'must met' | 'MISSED' | 'not measured';
+  readonly measured: string;
+  readonly verdict: 'aim met' | 'must met' | 'MISSED';
 }
 
-interface Target {
-  readonly what: string;
-  readonly better: 'higher' | 'lower';
-  readonly must: number;
-  readonly aim: number;
-  readonly unit: 'x' | 'us' | 'ms' | 'MiB';
-  /** `NaN` if it was not measured. */
-  readonly measure: (measured: Measured) => number;
-}
-
-const MILLION = 1_000_000;
-
-const TARGETS: readonly Target[] = [
-  {
-    what: 'PUT, 1 client, p50',
-    better: 'lower',
-    must: 0.85,
-    aim: 0.65,
-    unit: 'x',
-    measure: (report) => ratio(report, { operation: 'put', connections: 1 }, 3, 'p50Ms'),
-  },
-  {
-    what: 'PUT, 1 client, p99',
-    better: 'lower',
-    must: 1,
-    aim: 0.8,
-    unit: 'x',
-    measure: (report) => ratio(report, { operation: 'put', connections: 1 }, 3, 'p99Ms'),
-  },
-  {
-    what: 'PUT, 64 clients',
-    better: 'higher',
-    must: 2,
-    aim: 3,
-    unit: 'x',
-    measure: (report) => ratio(report, { operation: 'put', connections: 64 }, 3, 'perSecond'),
-  },
-  {
-    what: 'PUT, 256 clients',
-    better: 'higher',
-    must: 2,
-    aim: 4,
-    unit: 'x',
-    measure: (report) => ratio(report, { operation: 'put', connections: 256 }, 3, 'perSecond'),
-  },
-  {
-    what: 'processor time of a PUT, 64 clients',
-    better: 'lower',
-    must: 130,
-    aim: 90,
-    unit: 'us',
-    measure: (report) => costOfPut(report, 64),
-  },
-  {
-    what: 'processor time of a PUT, 256 clients',
-    better: 'lower',
-    must: 95,
-    aim: 65,
-    unit: 'us',
-    measure: (report) => costOfPut(report, 256),
-  },
-  {
-    what: 'linearizable GET, 64 clients, at the leader',
-    better: 'higher',
-    must: 5,
-    aim: 8,
-    unit: 'x',
-    measure: (report) => ratio(report, { operation: 'get', connections: 64 }, 3, 'perSecond'),
-  },
-  {
-    what: 'PUT in transactions of 100, 16 clients',
-    better: 'higher',
-    must: 2,
-    aim: 4,
-    unit: 'x',
-    measure: (report) =>
-      ratio(report, { operation: 'transaction', connections: 16 }, 3, 'perSecond'),
-  },
-  {
-    what: '5 replicas, PUT, 64 clients',
-    better: 'higher',
-    must: 2,
-    aim: 3,
-    unit: 'x',
-    measure: (report) => ratio(report, { operation: 'put', connections: 64 }, 5, 'perSecond'),
-  },
-  {
-    what: 'leader killed, slowest failover',
-    better: 'lower',
-    must: 150,
-    aim: 50,
-    unit: 'ms',
-    measure: (report) => slowestFailover(report, ['killed']),
-  },
-  {
-    what: 'leader stopped or cut off, slowest failover',
-    better: 'lower',
-    must: 600,
-    aim: 400,
-    unit: 'ms',
-    measure: (report) => slowestFailover(report, ['stopped', 'cut off']),
-  },
-  {
-    what: 'one follower restarted, to ready',
-    better: 'lower',
-    must: 700,
-    aim: 400,
-    unit: 'ms',
-    measure: (report) => restartTime(report, 'one follower, to ready'),
-  },
-  {
-    what: 'all replicas killed and restarted, to the next write',
-    better: 'lower',
-    must: 1_100,
-    aim: 700,
-    unit: 'ms',
-    measure: (report) => restartTime(report, 'all at once, to a write'),
-  },
-  {
-    what: 'processor time of three idle replicas, each second',
-    better: 'lower',
-    must: 40,
-    aim: 25,
-    unit: 'ms',
-    measure: ({ idle = [] }) => median(idleCostsOf(idle, 'synod')),
-  },
-  {
-    what: "leader's memory, highest ratio",
-    better: 'lower',
-    must: 1.4,
-    aim: 1.1,
-    unit: 'x',
-    measure: worstMemoryRatio,
-  },
-  {
-    what: '10 million keys: PUT rate compared with 100,000 keys',
-    better: 'higher',
-    must: 0.6,
-    aim: 0.85,
-    unit: 'x',
-    measure: ({ manyKeys: many }) =>
-      many?.manyKeys === 10 * MILLION ? many.many.perSecond / many.few.perSecond : Number.NaN,
-  },
-  {
-    what: 'restart with 1 million slots and keys, until ready',
-    better: 'lower',
-    must: 5_000,
-    aim: 1_000,
-    unit: 'ms',
-    measure: ({ manyKeys: many }) =>
-      many !== undefined && many.slots >= MILLION
-        ? Math.max(...many.restarts.flatMap(({ timesMs }) => timesMs))
-        : Number.NaN,
-  },
-  {
-    what: 'memory with 10 million keys',
-    better: 'lower',
-    must: 1_000,
-    aim: 400,
-    unit: 'MiB',
-    measure: ({ manyKeys: many }) => (many?.manyKeys === 10 * MILLION ? many.manyMiB : Number.NaN),
-  },
+/** Higher is better if the aim is above the must. `measure` gives `NaN` if it was not measured. */
+type Target = readonly [
+  what: string,
+  must: number,
+  aim: number,
+  unit: 'x' | 'ms' | 'MB',
+  measure: (measured: Measured) => number,
 ];
 
+const MANY_KEYS = 10_000_000;
+const MB_PER_MIB = 1.048_576;
+
+const TARGETS: readonly Target[] = [
+  ['put over gRPC, 64 clients', 1.5, 2.2, 'x', ratio('put-64', 'grpc')],
+  ['put over gRPC, 256 clients', 1.5, 2.2, 'x', ratio('put-256', 'grpc')],
+  ['put over /v1, 64 clients', 1.1, 1.6, 'x', ratio('put-64', 'v1')],
+  ['put over /v1, 256 clients', 1.1, 1.6, 'x', ratio('put-256', 'v1')],
+  ['puts in transactions of 100 over gRPC', 1.2, 2, 'x', ratio('txn', 'grpc')],
+  ['get over gRPC, 64 clients', 1.2, 2, 'x', ratio('get-64', 'grpc')],
+  ['get over /v1, 64 clients', 1, 1.3, 'x', ratio('get-64', 'v1')],
+  ['put of 4 KiB over gRPC', 1, 1.3, 'x', ratio('put-4k', 'grpc')],
+  ['put of 64 KiB over gRPC', 0.6, 1, 'x', ratio('put-64k', 'grpc')],
+  ['put over gRPC, 1 client, p50', 1.5, 1, 'x', ratio('put-1', 'grpc', 'p50Ms')],
+  ['10 million keys: rate against that of few', 0.6, 0.85, 'x', ofMany(ratio('put-64', 'grpc'))],
+  ['10 million keys: memory', 1_000, 700, 'MB', ofMany((many) => many.leaderMiB * MB_PER_MIB)],
+  ['10 million keys: restart', 6_000, 3_000, 'ms', ofMany((many) => median(many.restartsMs))],
+  ['one follower restarted, to ready', 1_000, 500, 'ms', restart('one follower, to ready')],
+  ['all replicas restarted, to a write', 1_100, 700, 'ms', restart('all at once, to a write')],
+  ["leader's memory, highest ratio", 1.3, 1, 'x', worstMemoryRatio],
+  ['processor time of three idle replicas', 2.8, 1, 'x', idleRatio],
+  ['etcdctl check datascale, time', 1, 0.5, 'x', datascaleRatio],
+  ['leader killed, slowest failover', 150, 50, 'ms', slowestFailover(['killed'])],
+  ['leader stopped or cut off, slowest', 600, 400, 'ms', slowestFailover(['stopped', 'cut off'])],
+];
+
+/** Leaves out the targets that were not measured. */
 export function judge(report: Measured): readonly Judged[] {
-  return TARGETS.map((target) => {
-    const { what, unit, better } = target;
-    const measured = target.measure(report);
-    const text = (value: number): string =>
-      `${unit === 'x' ? value.toFixed(2) : Math.round(value)} ${unit}`;
-    const words = { what, must: text(target.must), aim: text(target.aim) };
-    if (!Number.isFinite(measured)) {
-      return { ...words, measured: undefined, verdict: 'not measured' };
-    }
-    const meets = (bound: number): boolean =>
-      better === 'higher' ? measured >= bound : measured <= bound;
-    return { ...words, measured: text(measured), verdict: verdictOf(target, meets) };
+  return TARGETS.flatMap(([what, must, aim, unit, measure]): Judged[] => {
+    const measured = measure(report);
+    if (Number.isNaN(measured)) return [];
+    const text = (value: number): string => `${value.toFixed(unit === 'x' ? 2 : 0)} ${unit}`;
+    const meets = (bound: number): boolean => (aim > must ? measured >= bound : measured <= bound);
+    const verdict = meets(must) ? 'must met' : 'MISSED';
+    const figures = { must: text(must), aim: text(aim), measured: text(measured) };
+    return [{ what, ...figures, verdict: meets(aim) ? 'aim met' : verdict }];
   });
 }
 
-function verdictOf(target: Target, meets: (bound: number) => boolean): Judged['verdict'] {
-  if (meets(target.aim)) return 'aim met';
-  return meets(target.must) ? 'must met' : 'MISSED';
+function ratio(row: string, api: Api, figure: 'perSecond' | 'p50Ms' = 'perSecond') {
+  return ({ samples }: { readonly samples: readonly Sample[] }): number =>
+    median(ratiosOf(samplesOf(samples, row, api), figure));
 }
 
-/** Compares samples of the same round, because a disturbance then affects both systems. */
-export function ratiosOf(
-  synod: readonly Sample[],
-  etcd: readonly Sample[],
-  figure: (sample: Sample) => number,
-): readonly number[] {
-  return synod.flatMap((sample) => {
-    const other = etcd.find((one) => one.round === sample.round);
-    return other === undefined ? [] : [figure(sample) / figure(other)];
-  });
+function ofMany(measure: (many: ManyKeys) => number) {
+  return ({ manyKeys }: Measured): number =>
+    manyKeys?.keys === MANY_KEYS ? measure(manyKeys) : Number.NaN;
 }
 
-function samplesOf(
-  samples: readonly Sample[],
-  one: LoadCase & { readonly replicas: number },
-  system: Sample['system'],
-): readonly Sample[] {
-  return samples.filter(
-    (sample) =>
-      sample.system === system &&
-      sample.operation === one.operation &&
-      sample.connections === one.connections &&
-      sample.replicas === one.replicas,
-  );
+function restart(what: RestartTimes['what']) {
+  return ({ restarts }: Measured): number => {
+    const own = restarts.filter((one) => one.system === 'synod' && one.what === what);
+    return median(own.flatMap(({ timesMs }) => timesMs));
+  };
 }
 
-function ratio(
-  { samples }: Measured,
-  one: LoadCase,
-  replicas: number,
-  figure: 'perSecond' | 'p50Ms' | 'p99Ms',
-): number {
-  const synod = samplesOf(samples, { ...one, replicas }, 'synod');
-  const etcd = samplesOf(samples, { ...one, replicas }, 'etcd');
-  return median(ratiosOf(synod, etcd, (sample) => sample.result[figure]));
-}
-
-/** From the puts of the other measures if `cost` was not measured. */
-function costOfPut({ samples, cost = samples }: Measured, connections: number): number {
-  const own = samplesOf(cost, { operation: 'put', connections, replicas: 3 }, 'synod');
-  return median(own.map(({ allUs }) => allUs));
-}
-
-function restartTime({ restarts }: Measured, what: RestartTimes['what']): number {
-  const own = restarts.filter((one) => one.system === 'synod' && one.what === what);
-  return median(own.flatMap(({ timesMs }) => timesMs));
-}
-
-function slowestFailover({ failovers }: Measured, faults: readonly string[]): number {
-  const ours = failovers.filter(
-    ({ system, fault }) => system === 'synod' && faults.includes(fault),
-  );
-  return Math.max(...ours.flatMap(({ timesMs }) => timesMs));
+function slowestFailover(faults: readonly string[]) {
+  return ({ failovers }: Measured): number => {
+    const own = failovers.filter((one) => one.system === 'synod' && faults.includes(one.fault));
+    return highest(own.flatMap(({ timesMs }) => timesMs));
+  };
 }
 
 function worstMemoryRatio({ memory }: Measured): number {
@@ -275,5 +114,22 @@ function worstMemoryRatio({ memory }: Measured): number {
         .filter((other) => other.system === 'etcd' && other.when === ours.when)
         .map((other) => ours.leaderMiB / other.leaderMiB),
     );
-  return Math.max(...ratios);
+  return highest(ratios);
+}
+
+function idleRatio({ idle = [] }: Measured): number {
+  return median(idleCostsOf(idle, 'synod')) / median(idleCostsOf(idle, 'etcd'));
+}
+
+/** A check that Synod has failed misses the target, however soon it ended. */
+function datascaleRatio({ checks }: Measured): number {
+  const of = (name: System['name']): readonly CheckResult[] =>
+    checks.filter(({ check, system }) => check === 'datascale' && system === name);
+  if (of('synod').some(({ hasPassed }) => !hasPassed)) return Infinity;
+  const time = (name: System['name']): number => median(of(name).map(({ seconds }) => seconds));
+  return time('synod') / time('etcd');
+}
+
+function highest(values: readonly number[]): number {
+  return values.length === 0 ? Number.NaN : Math.max(...values);
 }

@@ -2,7 +2,8 @@
 import { connect, type Socket } from 'node:net';
 
 import { LatencyCounts } from './latency.ts';
-import { fillSynod, type SynodSystem } from './synod.ts';
+import { fill } from './load.ts';
+import type { SynodSystem } from './synod.ts';
 import { anonymousMiB, residentMiB } from '../../test/harness/processes/process-usage.ts';
 import { type SystemReplica } from './system.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
@@ -35,7 +36,6 @@ export interface Streamed {
 export interface StreamPlan {
   readonly streamKeys: number;
   readonly valueBytes: number;
-  readonly fillConnections: number;
 }
 
 const ROUNDS = 200;
@@ -135,9 +135,9 @@ function open(at: SystemReplica, target: string, onEvent: () => void): Promise<S
 
 /** Reads all keys as fast as this process can. */
 export async function measureStream(system: SynodSystem, plan: StreamPlan): Promise<Streamed> {
-  const { fillConnections: connections, streamKeys: keys, valueBytes } = plan;
+  const { streamKeys: keys, valueBytes } = plan;
   const leader = await system.leader();
-  await fillSynod(leader, { keys, valueBytes, connections });
+  await fill(leader.etcdUrl, { keys, valueBytes, keyShape: 'short' });
   const at = followerOf(system, leader, 0);
   const beforeMiB = anonymousMiB(at.child.pid);
   let [mostMiB, mappedMiB] = [beforeMiB, 0];

@@ -3,7 +3,7 @@ import { connect, type Socket } from 'node:net';
 
 import { afterEach, describe, expect, it } from 'vitest';
 
-import { etcdMessage, etcdTransaction, GrpcConnection } from '../../../scripts/bench/grpc.ts';
+import { GrpcConnection } from '../../../scripts/bench/grpc.ts';
 import { resetSoon } from '../../../src/etcd/http2-teardown.ts';
 
 const METHOD = '/etcdserverpb.KV/Put';
@@ -98,15 +98,4 @@ describe('the gRPC client', () => {
     expect(await call(connection, EMPTY_MESSAGE)).toBe(false);
     expect(await call(connection, EMPTY_MESSAGE)).toBe(false);
   });
-});
-
-it('encodes the requests of etcd as Protocol Buffers', () => {
-  expect(etcdMessage(Buffer.from('key')).toString('hex')).toBe('0a036b6579');
-  const put = etcdMessage(Buffer.from('k'), Buffer.alloc(300, 7));
-  expect(put.subarray(0, 6).toString('hex')).toBe('0a016b12ac02');
-  expect(put.subarray(6).equals(Buffer.alloc(300, 7))).toBe(true);
-  const long = etcdMessage(Buffer.from('k'), Buffer.alloc(65_536));
-  expect(long.subarray(3, 7).toString('hex')).toBe('12808004');
-  const puts = ['a', 'b'].map((key) => etcdMessage(Buffer.from(key), Buffer.from('v')));
-  expect(etcdTransaction(puts).toString('hex')).toBe('120812060a0161120176120812060a0162120176');
 });

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
 import { parseOptions } from '../../../scripts/bench/options.ts';
+import { linesNamed } from '../../../scripts/bench/rows.ts';
 
 describe('the options of the benchmark', () => {
   it('default to what the targets need', () => {
@@ -9,11 +10,15 @@ describe('the options of the benchmark', () => {
       seconds: 8,
       keys: 100_000,
       valueBytes: 256,
-      connections: [1, 64, 256],
-      operations: ['put', 'get'],
       failovers: 10,
-      systems: ['synod', 'etcd', 'etcd-grpc'],
+      systems: ['synod', 'etcd'],
     });
+  });
+
+  it('select whole rows, or one API of a row', () => {
+    const lines = linesNamed(parseOptions(['--load', 'txn/grpc,put-64']).load);
+    const names = lines.map(({ api, row }) => `${row.name}/${api}`);
+    expect(names).toEqual(['put-64/grpc', 'put-64/v1', 'txn/grpc']);
   });
 
   it('can override --quick', () => {
@@ -24,9 +29,9 @@ describe('the options of the benchmark', () => {
     [['--rounds', '0'], 'whole number'],
     [['--rounds', '1.5'], 'whole number'],
     [['--only', 'everything'], 'must be one of'],
-    [['--systems', 'synod,consul'], 'must be one of synod, etcd, etcd-grpc'],
-    [['--operations', 'delete'], 'must be one of'],
-    [['--connections', '1,,2'], 'whole number'],
+    [['--systems', 'synod,consul'], 'must be one of synod, etcd'],
+    [['--load', 'put-64,put-65'], 'must name rows'],
+    [['--load', 'put-json/v1'], 'must name rows'],
     [['--unheard-of'], 'unknown option'],
     [['stray'], 'too many arguments'],
   ])('are refused if wrong: %j', (args, why) => {

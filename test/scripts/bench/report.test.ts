@@ -1,50 +1,49 @@
-import { describe, expect, it } from 'vitest';
+import { expect, test } from 'vitest';
 
+import { pagingText } from '../../../scripts/bench/paging.ts';
 import { reportText } from '../../../scripts/bench/report.ts';
+import type { Sample } from '../../../scripts/bench/rounds.ts';
 import { EMPTY, puts } from './sample-report.ts';
 
-describe('the report of the benchmark', () => {
-  const samples = [
-    puts('synod', 9_000),
-    puts('etcd', 3_000, { us: 200 }),
-    puts('etcd-grpc', 6_000, { us: 80 }),
-  ];
+function linesOf(samples: Sample[]): readonly string[] {
+  const lines = reportText({ ...EMPTY, samples }).split('\n');
+  return lines.filter((line) => line.startsWith('| put, '));
+}
 
-  it('compares Synod with both APIs of etcd, and says how busy the generator was', () => {
-    const text = reportText({ ...EMPTY, samples });
-    const lines = text.split('\n').filter((line) => line.startsWith('| PUT, 64 clients, 3'));
-    expect(lines).toHaveLength(2);
-    expect(lines[0]).toContain('| etcd over HTTP | 9000/s | 3000/s | 3.00x (3.00..3.00) |');
-    expect(lines[1]).toContain('| etcd over gRPC | 9000/s | 6000/s | 1.50x (1.50..1.50) |');
-    expect(lines[1]).toContain('| 200 us / 160 us | 18 % / 12 % | 0 |');
-  });
+test('both ports of Synod are compared with etcd over gRPC', () => {
+  const samples = [puts('synod', 10_000), puts('synod', 8_000, { api: 'v1' }), puts('etcd', 5_000)];
+  const latencies = '2.0 / 30 ms | 2.0 / 30 ms | 8.0, 8.0 µs |';
+  expect(linesOf(samples)).toEqual([
+    `| put, 64 clients | gRPC | 10,000/s | 5,000/s | 2.00 (2.00 to 2.00) | 100 µs | 200 µs | ${latencies}`,
+    `| put, 64 clients | \`/v1\` | 8,000/s | 5,000/s | 1.60 (1.60 to 1.60) | 125 µs | 200 µs | ${latencies}`,
+  ]);
+  expect(linesOf(samples.slice(1))).toEqual([linesOf(samples)[1]]);
+});
 
-  it('has a line for Synod alone', () => {
-    const text = reportText({ ...EMPTY, samples: samples.slice(0, 1) });
-    expect(text).toContain('| PUT, 64 clients, 3 replicas | - | 9000/s | - |');
-  });
+test('another build is compared over the same port', () => {
+  const own = [puts('synod', 9_000), puts('synod', 6_000, { api: 'v1' })];
+  const other = [puts('etcd', 3_000), puts('etcd', 4_000, { api: 'v1' })];
+  expect(linesOf([...own, ...other])[1]).toContain('| 6,000/s | 4,000/s | 1.50 ');
+});
 
-  it('has a line for each size of the values', () => {
-    const text = reportText({ ...EMPTY, sizes: [{ valueBytes: 4_096, keys: 7, samples }] });
-    expect(text).toContain('| PUT, 64 clients, 7 values of 4096 B | etcd over gRPC | 9000/s |');
-  });
+test('ratios are taken within a round', () => {
+  const synod = [100, 200, 400].map((rate, round) => puts('synod', rate, { round }));
+  const etcd = [400, 100, 200].map((rate, round) => puts('etcd', rate, { round }));
+  expect(linesOf([...synod, ...etcd])[0]).toContain('| 200/s | 200/s | 2.00 (0.25 to 2.00) |');
+});
 
-  it('shows the processor time of a put by replica and thread', () => {
-    const text = reportText({ ...EMPTY, cost: samples });
-    expect(text).toContain(
-      [
-        '| us a put, 64 clients | leader | follower | follower | all |',
-        '| --- | --- | --- | --- | --- |',
-        '| Synod: main thread | 90 | 40 | 40 | 170 |',
-        "| Synod: libuv's and LevelDB's threads | 10 | 10 | 10 | 30 |",
-        '| Synod: all threads | 100 | 50 | 50 | 200 |',
-        '| etcd over HTTP: all threads | 200 | 100 | 100 | 400 |',
-        '| etcd over gRPC: all threads | 80 | 40 | 40 | 160 |',
-      ].join('\n'),
-    );
-    expect(text).not.toContain('does not name its threads');
-    expect(text).toContain(
-      '| processor time of a PUT, 64 clients | 130 us | 90 us | 200 us | MISSED |',
-    );
-  });
+test('failed requests are shown, and one system alone has a line', () => {
+  expect(linesOf([puts('synod', 50, { failures: 2 })])[0]).toContain(
+    '| put, 64 clients (2 FAILED) | gRPC | 50/s | - | - |',
+  );
+  expect(linesOf([puts('etcd', 50)])).toEqual([expect.stringContaining('| - | 50/s | - |')]);
+});
+
+test('the slowest page is that of all rounds', () => {
+  const rounds = [
+    [30, 2, 3],
+    [10, 4, 90],
+    [20, 5, 1],
+  ].map((pagesMs, at) => ({ round: at + 1, system: 'synod' as const, keys: 1_500, pagesMs }));
+  expect(pagingText(rounds)).toContain('| Synod | 20.0 ms | 5.0 ms | 90.0 ms | 35.0 ms |');
 });
