@@ -30,7 +30,8 @@ interface RangeStep {
   readonly isSerializable: boolean;
 }
 
-export type Step = RangeStep | PutAction | DeleteAction | DeleteKeys | Plan;
+type Leaf = RangeStep | PutAction | DeleteAction | DeleteKeys;
+export type Step = Leaf | Plan;
 
 /** An inner transaction may have as many operations as the outer one leaves of `room`. */
 export function planOf(
@@ -81,10 +82,14 @@ function mapAll<From, To>(
 }
 
 /** The reads and writes of all branches. */
-export function leavesOf({ failure, success }: Plan): readonly Exclude<Step, Plan>[] {
-  return [...success, ...failure].flatMap((step) =>
-    step.type === 'plan' ? leavesOf(step) : [step],
-  );
+export function leavesOf(plan: Plan, leaves: Leaf[] = []): readonly Leaf[] {
+  for (const branch of [plan.success, plan.failure]) {
+    for (const step of branch) {
+      if (step.type === 'plan') leavesOf(step, leaves);
+      else leaves.push(step);
+    }
+  }
+  return leaves;
 }
 
 /** Ignores the revisions of ranges. */

@@ -18,6 +18,7 @@ export function responsesOf(
   done: TransactionDone,
 ): Steps<readonly Outgoing<'ResponseOp'>[]> {
   const after = { revision: done.revision };
+  const plainPut = { response_put: { header: after } };
   let header = done.results.some(isChange) ? { revision: done.revision - 1 } : after;
   function* respond(
     { failure, success }: Plan,
@@ -36,7 +37,10 @@ export function responsesOf(
         continue;
       }
       if (isChange(result)) header = after;
-      responses.push(yield* responseOf(step, result, header));
+      if (result.type !== 'put') responses.push(yield* responseOf(step, result, header));
+      else if (!result.prev) responses.push(plainPut);
+      else
+        responses.push({ response_put: { header, prev_kv: keyValueOf(result.key, result.prev) } });
     }
     return responses;
   }
@@ -53,10 +57,6 @@ function* responseOf(
   result: ActionResult,
   header: Header,
 ): Steps<Outgoing<'ResponseOp'>> {
-  if (result.type === 'put') {
-    const { key, prev } = result;
-    return { response_put: { header, prev_kv: prev ? keyValueOf(key, prev) : undefined } };
-  }
   if (result.type === 'deleted') {
     return {
       response_delete_range: {
