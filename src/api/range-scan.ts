@@ -9,6 +9,7 @@ import type { Key } from '../kv/key.ts';
 import type { Page, PageDone, PageQuery } from '../storage/state/state.ts';
 import type { Capacity } from './capacity.ts';
 import type { Deadline } from './deadline.ts';
+import { loadLeases } from './item-leases.ts';
 import { type Share, SMALL_BYTES } from './memory-budget.ts';
 import { memoryOf } from './memory-estimates.ts';
 
@@ -22,6 +23,8 @@ export interface ScanOptions {
   readonly maxKeys?: number;
   /** Leaves out the keys that these rules hide, without reading them. */
   readonly rules?: Rules | undefined;
+  /** Whether the leases of a page's items are brought into memory with it. */
+  readonly withLeases?: boolean;
   readonly isAbandoned: () => boolean;
 }
 
@@ -76,6 +79,33 @@ export class RangeScan {
     });
   }
 
+  /** Counts the keys that the rules show, without reading their items. */
+  count(range: KeyRange, revision: number, done: (result: number | ScanStop) => void): void {
+    const { capacity, replica, rules } = this.#options;
+    const parts = rules === undefined ? [range] : [...readableParts(rules, range)];
+    const addNext = (sum: number): void => {
+      // Without a readable part, the empty range still tells whether the revision can be read.
+      const part = parts.pop() ?? { start: range.start, end: range.start };
+      const finish = (result: number | ScanStop): void => {
+        capacity.endPage();
+        if (typeof result !== 'number' || parts.length === 0) done(result);
+        else capacity.turns.later(() => addNext(result));
+      };
+      capacity.beginPage(() => {
+        const { store } = replica;
+        const stop = this.#reasonToStop();
+        if (stop !== undefined) return finish(stop);
+        if (revision > store.revision) return finish({ type: 'ahead', revision: store.revision });
+        store.count(part, revision, (error, count) => {
+          if (error !== undefined) finish({ type: 'unreadable', error });
+          else if (count !== 'compacted') finish(sum + count);
+          else finish({ type: 'compacted', oldestRevision: store.oldestRevision });
+        });
+      });
+    };
+    addNext(0);
+  }
+
   #keepPage(walk: Walk, done: (result: ItemPage | ScanStop) => void): void {
     const { deadline, maxKeys = Infinity } = this.#options;
     const { keptIn, keysOnly } = walk;
@@ -96,7 +126,7 @@ export class RangeScan {
   }
 
   #readPage(walk: Walk, done: (result: ItemPage | ScanStop) => void): void {
-    const { capacity, replica, rules } = this.#options;
+    const { capacity, replica, rules, withLeases = false } = this.#options;
     const { end, revision, start } = walk;
     const wanted = walk.pageLimit?.() ?? PAGE_KEYS;
     const limit = wanted <= 2 * PAGE_KEYS ? wanted : PAGE_KEYS;
@@ -109,9 +139,13 @@ export class RangeScan {
       const stop = this.#reasonToStop();
       if (stop !== undefined) return finish(stop);
       readablePage(replica.store, rules, query, (error, page) => {
-        if (error !== undefined) finish({ type: 'unreadable', error });
-        else if (page.type !== 'page' || memoryOf(page.entries) <= SMALL_BYTES) finish(page);
-        else capacity.turns.soon(() => finish(page));
+        if (error !== undefined) return finish({ type: 'unreadable', error });
+        if (page.type !== 'page') return finish(page);
+        loadLeases(replica.store, withLeases ? page.entries : [], (failure) => {
+          if (failure !== undefined) finish({ type: 'unreadable', error: failure });
+          else if (memoryOf(page.entries) <= SMALL_BYTES) finish(page);
+          else capacity.turns.soon(() => finish(page));
+        });
       });
     });
   }

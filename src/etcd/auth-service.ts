@@ -13,7 +13,7 @@ export const AUTH_SERVICE: Handlers = {
   },
   // This replica may not have applied yet that the token was created.
   Authenticate: (request, call) =>
-    call.read('linearizable', anyRules, () => authenticate(request, call)),
+    call.read({ consistency: 'linearizable' }, anyRules, () => authenticate(request, call)),
 };
 
 function authenticate(

@@ -200,13 +200,13 @@ export class Call<Response = never> {
    * before and after the wait, because this replica may only then have learned of a revocation.
    */
   read(
-    consistency: ReadOptions['consistency'],
+    { consistency, keys }: Pick<ReadOptions, 'consistency' | 'keys'>,
     right: Right,
     done: (revision: number) => void,
   ): void {
     if (!this.allows(right)) return;
     const { deadlineMs, needsLeader: requiresLeader } = this;
-    this.replica.read({ consistency, deadlineMs, requiresLeader }, (grant) => {
+    this.replica.read({ consistency, keys, deadlineMs, requiresLeader }, (grant) => {
       if (grant.type === 'refused') return this.fail(notDone(grant.reason));
       try {
         if (!this.#isOver && this.allows(right)) done(grant.revision);

@@ -3,15 +3,12 @@ import type { ApiContext } from '../api/api-context.ts';
 import type { ReplicaApi } from '../host/api.ts';
 import type { BriefStatus } from '../host/status.ts';
 import type { Clock } from '../api/deadline.ts';
-import type { KeySource } from '../storage/old-state/key-reader.ts';
 import type { Failure } from './failures.ts';
 import { type EtcdLimits, LEADERLESS_TIMEOUTS } from './limits.ts';
 import type { Outgoing } from './protocol/messages.ts';
 
 export interface EtcdReplica extends ReplicaApi {
   briefStatus(): BriefStatus | undefined;
-  /** The same object as `store`; `undefined` while no replica is running. */
-  keySource(): KeySource | undefined;
 }
 
 export interface PortOptions {

@@ -14,7 +14,6 @@ import type { ReplicaId } from '../paxos/ballot.ts';
 import { MemberUrls, type UrlOptions } from './cluster/member-urls.ts';
 import { stateSizeIn } from './cluster/state-size.ts';
 import { type Failure, FAILURES } from './failures.ts';
-import { RangeCounter } from './kv/range-counter.ts';
 import { ETCD_LIMITS, type EtcdLimits } from './limits.ts';
 import { Listener } from './listener/listener.ts';
 import { Load } from './listener/load.ts';
@@ -26,7 +25,7 @@ import { clusterService } from './cluster/cluster-service.ts';
 import { HEALTH_SERVICE } from './cluster/health-service.ts';
 import { maintenanceService } from './cluster/maintenance-service.ts';
 import type { Handlers } from './handlers.ts';
-import { kvService } from './kv/kv-service.ts';
+import { KV_SERVICE } from './kv/kv-service.ts';
 import { leaseService } from './leases/lease-service.ts';
 import { electionService } from './locks/election-service.ts';
 import { lockService } from './locks/lock-service.ts';
@@ -46,21 +45,19 @@ const TICKS_PER_SWEEP = 5;
 export class EtcdPort {
   readonly #port: PortContext;
   readonly #listener: Listener;
-  readonly #counter: RangeCounter;
   readonly #urls: MemberUrls;
   #timer: NodeJS.Timeout | undefined;
   #ticks = 0;
 
   constructor(options: EtcdPortOptions) {
-    const { api, clock, dataDir, replica, tls } = options;
+    const { api, clock, dataDir, tls } = options;
     const requestBytes = Math.max(ETCD_LIMITS.requestBytes, options.limits.valueBytes);
     const limits = { ...ETCD_LIMITS, requestBytes, ...options.limits };
     const port = new PortContext({ ...options, limits });
     const load = new Load();
     this.#port = port;
-    this.#counter = new RangeCounter(replica);
     this.#urls = new MemberUrls(options);
-    const handlers = handlersOf(this.#counter, this.#urls, stateSizeIn(dataDir, clock));
+    const handlers = handlersOf(this.#urls, stateSizeIn(dataDir, clock));
     this.#listener = new Listener(
       { port, load, routes: routesOf(handlers) },
       tls,
@@ -90,13 +87,11 @@ export class EtcdPort {
     this.#endLongLived(FAILURES.stopped, () => true);
     await this.#listener.close();
     clearInterval(this.#timer);
-    this.#counter.close();
   }
 
   #tick(): void {
     const { clock, replica } = this.#port;
     const nowMs = clock.nowMs();
-    this.#counter.tidy();
     if (replica.leader() !== undefined) {
       this.#port.leaderSeenAtMs = nowMs;
       this.#port.hasSeenLeader = true;
@@ -119,17 +114,13 @@ export class EtcdPort {
 }
 
 /** The services, one a line. Each is made once, and may keep state for all its calls. */
-function handlersOf(
-  counter: RangeCounter,
-  urls: MemberUrls,
-  stateBytes: () => Promise<number>,
-): Handlers {
+function handlersOf(urls: MemberUrls, stateBytes: () => Promise<number>): Handlers {
   return {
     ...watchService(),
     ...leaseService(),
     ...lockService(),
     ...electionService(),
-    ...kvService(counter),
+    ...KV_SERVICE,
     ...clusterService(urls),
     ...maintenanceService(stateBytes),
     ...AUTH_SERVICE,

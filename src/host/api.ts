@@ -12,7 +12,6 @@ import type {
   WriteOptions,
 } from '../replica/outcomes.ts';
 import type { MemberStatus } from '../replica/peers.ts';
-import type { Item } from '../kv/item.ts';
 import type { CommandId } from '../kv/command-id.ts';
 import type { Key } from '../kv/key.ts';
 import type { Operation } from '../kv/operation.ts';
@@ -25,16 +24,7 @@ import type {
   MembershipOutcome,
   QuorumReport,
 } from '../transport/membership-request.ts';
-import type {
-  ChangesDone,
-  ChangesQuery,
-  KeyHistoryDone,
-  KeyHistoryEntry,
-  KeyHistoryQuery,
-  Page,
-  PageDone,
-  PageQuery,
-} from '../storage/state/state.ts';
+import type { KeyHistoryEntry, Page, State } from '../storage/state/state.ts';
 import type { Access } from './access.ts';
 import type { EventReader } from './event-feed.ts';
 import type { HeldLock } from './watches/lock-waits.ts';
@@ -47,21 +37,23 @@ export type ItemPage = Extract<Page, { readonly type: 'page' }>;
 /** One version of a key. Without an item, the key was deleted at that revision. */
 export type HistoryEntry = KeyHistoryEntry;
 
-export interface StoreReader {
-  readonly revision: number;
-  /** Older history is deleted: no page can be read at an older revision. */
-  readonly oldestRevision: number;
-  /** The revision of the last compaction that a client asked for, or 0. */
-  readonly compactedRevision: number;
-  /** Changes after this revision are still in memory. */
-  readonly flushedRevision: number;
-  /** Changes up to this revision are gone, or have used up half of a limit of the history. */
-  agingRevision(clusterTimeMs: number): number;
-  item(key: Key): Item | undefined;
-  page(query: PageQuery, done: PageDone): void;
-  changes(query: ChangesQuery, done: ChangesDone): void;
-  keyHistory(query: KeyHistoryQuery, done: KeyHistoryDone): void;
-}
+/** Before `item`, name the key in the options of `read`, or ask `isInMemory`: it may block. */
+export type StoreReader = Pick<
+  State,
+  | 'revision'
+  | 'oldestRevision'
+  | 'compactedRevision'
+  | 'flushedRevision'
+  | 'agingRevision'
+  | 'item'
+  | 'itemToReplace'
+  | 'isInMemory'
+  | 'load'
+  | 'count'
+  | 'page'
+  | 'changes'
+  | 'keyHistory'
+>;
 
 /** A state that is being copied from one replica to another. */
 export interface SnapshotTransfer {

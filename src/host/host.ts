@@ -44,8 +44,6 @@ import type {
   WriteDone,
   WriteOptions,
 } from '../replica/outcomes.ts';
-import { OldState } from '../storage/old-state/old-state.ts';
-import type { KeySource } from '../storage/old-state/key-reader.ts';
 import { type Access, KnownAccess } from './access.ts';
 import { openBackup } from './backup.ts';
 import { Bootstrap } from './bootstrap.ts';
@@ -87,6 +85,10 @@ const EMPTY_STORE: StoreReader = {
   flushedRevision: 0,
   agingRevision: () => 0,
   item: () => undefined,
+  itemToReplace: () => undefined,
+  isInMemory: () => true,
+  load: (_keys, done) => done(undefined),
+  count: (_range, _revision, done) => done(undefined, 0),
   page({ revision }, done) {
     // A list that the client began before a snapshot replaced the state has not reached its end.
     if (revision > 0) done(undefined, { type: 'ahead', revision: 0 });
@@ -215,11 +217,6 @@ export class Host implements ReplicaApi, NetworkHandlers {
   /** `undefined` while no replica is running. */
   briefStatus(): BriefStatus | undefined {
     return this.replica === undefined ? undefined : briefStatusOf(this.replica);
-  }
-
-  keySource(): KeySource | undefined {
-    const store = this.replica?.store;
-    return store instanceof OldState ? store : undefined;
   }
 
   write(operation: Operation, options: WriteOptions, done: WriteDone): void {

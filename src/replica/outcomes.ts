@@ -4,6 +4,7 @@
 import type { CommandAnswer } from '../kv/answer.ts';
 import type { Sender } from '../kv/access/access-operations.ts';
 import type { IdempotencyKey } from '../kv/idempotency.ts';
+import type { Key } from '../kv/key.ts';
 import type { Fence } from '../kv/leases/lease-operations.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
@@ -82,6 +83,8 @@ export interface ReadOptions {
   readonly deadlineMs: number;
   /** As for a write. */
   readonly requiresLeader?: boolean | undefined;
+  /** The grant waits until the items of these few keys are in memory. */
+  readonly keys?: readonly Key[] | undefined;
 }
 
 export type TransferOutcome =

@@ -117,6 +117,7 @@ export class Replica {
     this.#reads = new PendingReads({
       ask: (nonce) => this.#loop.input({ type: 'read', nonce }),
       position: store,
+      loading: { store, loop: this.#loop },
       firstNonce: options.firstNonce,
       maxReads: limits.pendingReads,
     });
@@ -219,7 +220,7 @@ export class Replica {
   }
 
   #grantRead(options: ReadOptions, done: (grant: ReadGrant) => void): void {
-    const { consistency, minRevision = 0, requiresLeader } = options;
+    const { consistency, keys, minRevision = 0, requiresLeader } = options;
     const reason = this.#refusal(options);
     const isAllowed = consistency === 'local' && reason !== 'closing' && reason !== 'removed';
     if (reason !== undefined && !isAllowed) return done({ type: 'refused', reason });
@@ -228,6 +229,7 @@ export class Replica {
       const settle = this.peers.withStaleness(this.#loop, done);
       return this.#reads.addLocal({
         consistency,
+        keys,
         minRevision,
         deadlineAtMs,
         requiresLeader,
@@ -235,9 +237,12 @@ export class Replica {
       });
     }
     const grant = consistency === 'lease' ? this.readLease.grant(minRevision) : undefined;
-    if (grant !== undefined) return done(grant);
+    if (grant !== undefined) {
+      return this.#reads.addLocal({ consistency, keys, minRevision, deadlineAtMs, settle: done });
+    }
     this.#reads.add({
       consistency: 'linearizable',
+      keys,
       minRevision,
       deadlineAtMs,
       requiresLeader,

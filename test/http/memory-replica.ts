@@ -58,6 +58,7 @@ import type {
   ChangedItem,
   ChangesDone,
   ChangesQuery,
+  CountDone,
   KeyHistoryDone,
   KeyHistoryQuery,
   PageDone,
@@ -95,6 +96,24 @@ class MemoryStore implements StoreReader {
 
   item(key: Key): Item | undefined {
     return this.#items.get(key);
+  }
+
+  itemToReplace(key: Key): Item | undefined {
+    return this.item(key);
+  }
+
+  isInMemory(): boolean {
+    return true;
+  }
+
+  load(_keys: readonly Key[], done: (error: undefined) => void): void {
+    done(undefined);
+  }
+
+  count({ end, start }: KeyRange, revision: number, done: CountDone): void {
+    this.page({ start, end, revision, limit: Infinity, maxBytes: Infinity }, (error, page) =>
+      done(error, page.type === 'page' ? page.entries.length : 'compacted'),
+    );
   }
 
   scan(range: KeyRange, limit: number): readonly Key[] {

@@ -15,7 +15,7 @@ export function clusterService(urls: MemberUrls): Handlers {
   return {
     MemberList({ linearizable }, call) {
       const list = (): void => void urls.refresh().then(() => listMembers(call, urls));
-      if (linearizable) call.read('linearizable', anyRules, list);
+      if (linearizable) call.read({ consistency: 'linearizable' }, anyRules, list);
       else list();
     },
     MemberAdd: refuse,

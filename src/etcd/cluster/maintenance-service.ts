@@ -101,7 +101,7 @@ function* hash(
 
 /** A transfer is not a command, so its rights are not checked again. Hence this replica catches up first. */
 function moveLeader({ targetID }: RequestOf<'MoveLeader'>, call: CallOf<'MoveLeader'>): void {
-  call.read('linearizable', mayWriteCluster, () => {
+  call.read({ consistency: 'linearizable' }, mayWriteCluster, () => {
     if (call.replica.deciders()?.voters.includes(targetID) !== true)
       return call.fail(FAILURES.badTransferee);
     call.replica.transferLeadership(targetID, (outcome) => {

@@ -20,7 +20,6 @@ import { keyValueOf } from '../keys.ts';
 import type { Outgoing } from '../protocol/messages.ts';
 import type { RequestOf } from '../protocol/methods.ts';
 import { hasDuplicates } from './duplicates.ts';
-import type { RangeCounter } from './range-counter.ts';
 import { queryOf } from './range-query.ts';
 import { readRange } from './range.ts';
 import { readTxn } from './read-only-txn.ts';
@@ -38,25 +37,23 @@ const OLD_RANGE = ofServer(
 /** A larger transaction is checked and sent in several turns of the event loop. */
 const PARTS_AT_ONCE = 1_000;
 
-export function kvService(counter: RangeCounter): Handlers {
-  return {
-    Range: (request, call) => range(request, call, counter),
-    Put: put,
-    DeleteRange: deleteRange,
-    Txn: (request, call) => call.port.api.capacity.turns.run(txn(request, call, counter), ignore),
-    Compact: compact,
-  };
-}
+export const KV_SERVICE: Handlers = {
+  Range: range,
+  Put: put,
+  DeleteRange: deleteRange,
+  Txn: (request, call) => call.port.api.capacity.turns.run(txn(request, call), ignore),
+  Compact: compact,
+};
 
-function range(request: RequestOf<'Range'>, call: CallOf<'Range'>, counter: RangeCounter): void {
+function range(request: RequestOf<'Range'>, call: CallOf<'Range'>): void {
   const query = queryOf(request);
   if (query instanceof Failure) return call.fail(query);
   call.asksFor(() => [auditedRange(query.range)]);
   respondByReading(call, {
     consistency: request.serializable ? 'local' : 'linearizable',
+    keys: query.key === undefined || query.revision > 0 ? undefined : [query.key],
     right: (rules) => mayReadRange(rules, query.range) === 'all',
-    work: (reading) =>
-      readRange(query, { reading, counter, header: call.header(reading.revision) }),
+    work: (reading) => readRange(query, { reading, header: call.header(reading.revision) }),
   });
 }
 
@@ -97,7 +94,7 @@ function deleteRange(request: RequestOf<'DeleteRange'>, call: CallOf<'DeleteRang
 
 function ignore(): void {}
 
-function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>, counter: RangeCounter): Steps<void> {
+function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>): Steps<void> {
   const plan = planOf(request, call.port.limits);
   if (plan instanceof Failure) return call.fail(plan);
   const operation = transactionOf(plan);
@@ -114,7 +111,7 @@ function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>, counter: RangeCoun
       right: (rules: Rules) => mayDo(rules, { operation }),
       work(reading) {
         const header = call.header(reading.revision);
-        return readTxn(plan, header, { reading, counter, header: { revision: header.revision } });
+        return readTxn(plan, header, { reading, header: { revision: header.revision } });
       },
     });
   }

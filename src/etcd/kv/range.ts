@@ -2,18 +2,15 @@
 import type { Walk } from '../../api/range-scan.ts';
 import { mapInSteps } from '../../api/turns.ts';
 import { withoutValue } from '../../kv/item.ts';
-import { keyAfter, type KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import { ListSelection, passes, type Selected, sortInSteps } from '../../kv/list-selection.ts';
 import { EMPTY_RANGE, keyValueOf } from '../keys.ts';
 import type { Outgoing } from '../protocol/messages.ts';
-import type { RangeCounter } from './range-counter.ts';
 import type { RangeQuery } from './range-query.ts';
-import { type Reading, waitFor, type Work } from './reading.ts';
+import type { Reading, Work } from './reading.ts';
 
 export interface RangeTools {
   readonly reading: Reading;
-  readonly counter: RangeCounter;
   readonly header: Outgoing<'ResponseHeader'>;
 }
 
@@ -41,7 +38,7 @@ function* find(query: RangeQuery, revision: number, tools: RangeTools): Work<Fou
   if (key === undefined) {
     const isPlain = options.order === undefined && options.filter === undefined;
     return yield* isPlain
-      ? readFirst(query, revision, tools)
+      ? readFirst(query, revision, tools.reading)
       : select(query, revision, tools.reading);
   }
   const keeps = query.keysOnly || limit === 0 ? 'keys' : 'items';
@@ -57,50 +54,22 @@ function* find(query: RangeQuery, revision: number, tools: RangeTools): Work<Fou
 function* readFirst(
   { keysOnly, limit, range }: RangeQuery,
   revision: number,
-  tools: RangeTools,
+  reading: Reading,
 ): Work<Found> {
-  const { counter, reading } = tools;
   const { end } = range;
   const keeps = keysOnly ? 'keys' : 'items';
   const kvs: Outgoing<'KeyValue'>[] = [];
-  let last: Selected | undefined;
   let start: Key | undefined = range.start;
   const take: Walk['take'] = ({ entries, next }) => {
     for (const entry of entries) kvs.push(sentOf(entry, keysOnly));
-    last = entries.at(-1) ?? last;
     start = next;
     return kvs.length < limit ? next : undefined;
   };
   const pageLimit = (): number => limit - kvs.length;
   if (limit > 0) yield* reading.walk({ ...range, revision, keeps, pageLimit, take });
   if (start === undefined) return { kvs, count: kvs.length, more: false };
-  const count =
-    counter.recall(range, revision) ??
-    kvs.length + (yield* countKeys({ start, end }, revision, tools));
-  // This is where clients begin the next page.
-  if (last !== undefined)
-    counter.remember({ start: keyAfter(last.key), end }, revision, count - kvs.length);
+  const count = kvs.length + (yield* reading.count({ start, end }, revision));
   return { kvs, count, more: true };
-}
-
-function* countKeys(
-  range: KeyRange,
-  revision: number,
-  { counter, reading }: RangeTools,
-): Work<number> {
-  yield* reading.pause();
-  const known = yield* waitFor<number | undefined>((done) => counter.count(range, revision, done));
-  if (known !== undefined) return known;
-  let count = 0;
-  yield* reading.walk({
-    ...range,
-    revision,
-    take({ entries, next }) {
-      count += entries.length;
-      return next;
-    },
-  });
-  return count;
 }
 
 /** Sorting and filters need every key of the range. */

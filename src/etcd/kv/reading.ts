@@ -10,7 +10,7 @@ import { memoryOf } from '../../api/memory-estimates.ts';
 import { RangeScan, type ScanStop, type Walk } from '../../api/range-scan.ts';
 import type { Steps } from '../../api/turns.ts';
 import type { Item } from '../../kv/item.ts';
-import { keyAfter } from '../../kv/key-range.ts';
+import { keyAfter, type KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import type { ReadOptions } from '../../replica/outcomes.ts';
 import type { PageEntry } from '../../storage/state/state.ts';
@@ -25,6 +25,8 @@ export type Work<Result> = Generator<Wait, Result, void>;
 export interface ReadRequest<Response> {
   readonly consistency: ReadOptions['consistency'];
   readonly right: Right;
+  /** Those that the work begins with. Any other that is not in memory is read as a page. */
+  readonly keys?: ReadOptions['keys'];
   readonly work: (reading: Reading) => Work<Response>;
 }
 
@@ -94,7 +96,7 @@ export function respondByReading<Response>(
   attempt = 1,
   deadline = deadlineOf(call),
 ): void {
-  call.read(request.consistency, request.right, (revision) => {
+  call.read(request, request.right, (revision) => {
     const reading = new Reading(call, revision, deadline);
     reading.run(request.work(reading), (result) => {
       const hasFailed = result instanceof Failure;
@@ -112,21 +114,6 @@ export function respondByReading<Response>(
 function* failWith(failure: Failure): Work<never> {
   yield (done) => done(failure);
   throw new Error('work continued after a failure');
-}
-
-/** Waits until `start` calls back. */
-export function* waitFor<Result>(
-  start: (done: (result: Result | Failure) => void) => void,
-): Work<Result> {
-  const results: Result[] = [];
-  yield (done) =>
-    start((result) => {
-      if (result instanceof Failure) return done(result);
-      results.push(result);
-      done();
-    });
-  for (const result of results) return result;
-  throw new Error('work continued without a result');
 }
 
 export class Reading {
@@ -169,7 +156,12 @@ export class Reading {
   *item(key: Key, revision = this.revision, keeps: Keeping = 'nothing'): Work<Item | undefined> {
     const { port, replica, share } = this.#call;
     const { turns } = port.api.capacity;
-    if (this.isAtGrant && revision === this.revision && turns.mayRead) {
+    if (
+      this.isAtGrant &&
+      revision === this.revision &&
+      turns.mayRead &&
+      replica.store.isInMemory(key)
+    ) {
       const item = replica.store.item(key);
       if (item === undefined) return undefined;
       if (item.value.length > SMALL_BYTES) turns.noteRead(item.value.length);
@@ -194,8 +186,6 @@ export class Reading {
 
   /** Waits for a walk of the range scan. What it keeps counts as part of the response. */
   *walk({ keeps = 'nothing', ...walk }: ReadingWalk): Work<void> {
-    const isLatest = walk.revision === this.revision;
-    const whenCompacted = isLatest ? OVERTAKEN : FAILURES.compacted;
     yield (done) =>
       this.#rangeScan.walk(
         {
@@ -211,8 +201,20 @@ export class Reading {
               failure instanceof Failure ? done(failure) : resume(),
             ),
         },
-        (stop) => done(stop?.type === 'compacted' ? whenCompacted : stop && failureOf(stop)),
+        (stop) => done(stop && this.#failureAt(walk.revision, stop)),
       );
+  }
+
+  *count(range: KeyRange, revision: number): Work<number> {
+    let count = 0;
+    yield* this.pause();
+    yield (done) =>
+      this.#rangeScan.count(range, revision, (result) => {
+        if (typeof result !== 'number') return done(this.#failureAt(revision, result));
+        count = result;
+        done();
+      });
+    return count;
   }
 
   /** These entries were kept, but will not be in the response. */
@@ -237,6 +239,11 @@ export class Reading {
 
   get #rangeScan(): RangeScan {
     return (this.#scan ??= scanOf(this.#call, this.#deadline));
+  }
+
+  #failureAt(revision: number, stop: ScanStop): Failure {
+    if (stop.type !== 'compacted') return failureOf(stop);
+    return revision === this.revision ? OVERTAKEN : FAILURES.compacted;
   }
 
   /** `trim` may drop entries first. */

@@ -5,7 +5,7 @@
 import type { Right } from '../../api/caller.ts';
 import type { StoreReader } from '../../host/api.ts';
 import { livingLease } from '../../kv/leases/lease-draft.ts';
-import type { Lease } from '../../kv/leases/lease-records.ts';
+import { type Lease, leaseKey } from '../../kv/leases/lease-records.ts';
 import type { LeaseId } from '../../kv/lifetime.ts';
 import type { Call } from '../call.ts';
 import { CODE, Failure } from '../failures.ts';
@@ -26,7 +26,7 @@ export function isShown({ ending, lock }: Lease): boolean {
   return ending === undefined && lock === undefined;
 }
 
-/** Call it while a read is granted. */
+/** Call it while a read of the lease's key is granted. */
 export function shownLease(store: StoreReader, id: LeaseId): Lease | undefined {
   const lease = livingLease(store, id);
   return lease !== undefined && isShown(lease) ? lease : undefined;
@@ -42,9 +42,10 @@ export function findLease(
   done: (isFound: boolean) => void,
 ): void {
   const isFound = (): boolean => shownLease(call.replica.store, id) !== undefined;
-  call.read('local', right, () => {
+  const keys = [leaseKey(id)];
+  call.read({ consistency: 'local', keys }, right, () => {
     if (isFound()) done(true);
-    else call.read('linearizable', right, () => done(isFound()));
+    else call.read({ consistency: 'linearizable', keys }, right, () => done(isFound()));
   });
 }
 

@@ -7,6 +7,7 @@ import {
   decodeLease,
   heldRange,
   keyOfHeld,
+  leaseKey,
   leaseOfKey,
   leasesRange,
 } from '../../kv/leases/lease-records.ts';
@@ -77,7 +78,8 @@ function timeToLive(request: RequestOf<'LeaseTimeToLive'>, call: CallOf<'LeaseTi
     if (!wantsKeys || lease.keys === 0) return { header, ID: id, ...times };
     return { header, ID: id, ...times, keys: yield* keysOfLease(call, reading, id) };
   }
-  respondByReading(call, { consistency: 'linearizable', right: mayReadLeases, work });
+  const keys = [leaseKey(id)];
+  respondByReading(call, { consistency: 'linearizable', keys, right: mayReadLeases, work });
 }
 
 /** Leaves out the keys that the caller may not read by the time they have all been found. */

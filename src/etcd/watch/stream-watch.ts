@@ -99,7 +99,9 @@ export class StreamWatch implements Resumable {
     const { toldUpTo } = this;
     if (toldUpTo <= this.#known || this.#stoppedAt !== undefined) return;
     const { wantsPrev: withBefore, watched } = request;
-    const item = watched.type === 'key' && !this.#isCompacted ? store.item(watched.key) : undefined;
+    const isOfKey = watched.type === 'key' && !this.#isCompacted;
+    // Only its revision is needed, so the disk is not read.
+    const item = isOfKey ? store.itemToReplace(watched.key) : undefined;
     if (needsNoHistory(item, { after: this.#resumesAfter, withBefore }))
       this.#unchangedUpTo = toldUpTo;
     else onSilent(this);

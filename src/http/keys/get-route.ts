@@ -1,5 +1,6 @@
 /** `GET` and `HEAD /v1/kv/{key}`: the value or, with `?meta`, everything about the key as JSON. */
 import { Deadline } from '../../api/deadline.ts';
+import { loadLeases } from '../../api/item-leases.ts';
 import { SMALL_BYTES } from '../../api/memory-budget.ts';
 import { isMet } from '../../kv/apply.ts';
 import type { Item } from '../../kv/item.ts';
@@ -140,7 +141,7 @@ function serveCurrent(exchange: HttpExchange, get: GetRequest, grant: Granted): 
       bytes > SMALL_BYTES && !isUnchanged ? unsent.shareOf(exchange.response) : undefined;
     const missingBytes = bytes - (share?.keptBytes ?? bytes);
     if (missingBytes <= 0 || share?.take(missingBytes) === true)
-      return respondWithItem(exchange, get, grant, item);
+      return respondWithLease(exchange, get, grant, item);
     return serveWhenRoom(exchange, get, grant, missingBytes);
   }
   waitForChange(exchange, { key, after: grant.revision, waitMs }, (hasChanged) => {
@@ -152,7 +153,7 @@ function serveCurrent(exchange: HttpExchange, get: GetRequest, grant: Granted): 
     // changed.
     readWith(exchange, options, (now) => {
       if (hasChanged) serveCurrent(exchange, get, now);
-      else respondWithItem(exchange, get, now, itemOf(exchange, key));
+      else respondWithLease(exchange, get, now, itemOf(exchange, key));
     });
   });
 }
@@ -228,10 +229,23 @@ function parseGet(exchange: HttpExchange): GetRequest {
   const query = parseQuery(exchange, GET.query);
   const meta = query.flag('meta');
   const revision = query.whole('revision');
-  const options = parseReadOptions(exchange, query);
+  const options = parseReadOptions(exchange, query, revision === undefined ? [key] : undefined);
   const condition = parseCondition(exchange);
   const waitMs = parseWaitMs(headers.prefer, limits.waitMs);
   return { key, meta, revision, condition, waitMs, options };
+}
+
+/** Only the time that the item has left is of a later moment, and that is an estimate anyway. */
+function respondWithLease(
+  exchange: HttpExchange,
+  get: GetRequest,
+  grant: Granted,
+  item: Item | undefined,
+): void {
+  loadLeases(exchange.context.replica.store, [{ item }], (error) => {
+    if (error === undefined) respondWithItem(exchange, get, grant, item);
+    else exchange.refuse(notDone('notReady'));
+  });
 }
 
 function respondWithItem(

@@ -1,6 +1,7 @@
 /**
  * `GET /v1/history/{key}`: the revisions of a key that are still kept, newest first, page by page.
  */
+import { loadLeases } from '../../api/item-leases.ts';
 import type { HistoryEntry } from '../../host/api.ts';
 import type { Key } from '../../kv/key.ts';
 import type { Granted } from '../../replica/outcomes.ts';
@@ -132,7 +133,9 @@ function respondWithPage(exchange: HttpExchange, history: HistoryRequest, grant:
   };
   readPageWhenRoom(exchange, history.options.deadlineMs, (ended) =>
     context.replica.store.keyHistory({ key, below, limit, maxBytes }, (error, found) =>
-      ended(() => respond(error, found)),
+      loadLeases(context.replica.store, found.entries, (failure) =>
+        ended(() => respond(error ?? failure, found)),
+      ),
     ),
   );
 }

@@ -11,6 +11,7 @@ import {
   heldRange,
   keyOfHeld,
   type Lease,
+  leaseKey,
   leaseOfKey,
   leasesRange,
 } from '../../kv/leases/lease-records.ts';
@@ -232,7 +233,7 @@ function serveLease(exchange: HttpExchange): void {
   const lease = leaseOf(exchange);
   expectNoBody(exchange);
   if (redirectsToLeader(exchange)) return;
-  readWith(exchange, options, (grant) => {
+  readWith(exchange, { ...options, keys: [leaseKey(lease)] }, (grant) => {
     const found = leaseIn(context.replica, lease);
     const headers = consistencyHeaders(grant);
     if (found === undefined) {

@@ -22,7 +22,7 @@ import { jsonItem } from '../keys/item-json.ts';
 import { respondInPieces } from '../response/room.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
 import { SortedPage } from './sorted-page.ts';
-import { type RangeRead, readRange } from './range-reads.ts';
+import { problemOf, type RangeRead, readRange, scanOf } from './range-reads.ts';
 
 export interface ListRequest {
   readonly prefix: Key;
@@ -108,9 +108,15 @@ function visitAll(
   });
 }
 
-function countKeys(reading: Reading, done: (count: number) => void): void {
-  let count = 0;
-  visitAll(reading, reading.list, { visit: () => (count += 1), done: () => done(count) });
+function countKeys(
+  { deadline, exchange, list, revision }: Reading,
+  done: (count: number) => void,
+): void {
+  if (list.end !== undefined && list.start >= list.end) return done(0);
+  scanOf(exchange, { deadline, rules: exchange.caller.rules }).count(list, revision, (result) => {
+    if (typeof result === 'number') done(result);
+    else exchange.refuse(problemOf(exchange, result), revision);
+  });
 }
 
 function collectPage(reading: Reading, done: (content: PageContent) => void): void {

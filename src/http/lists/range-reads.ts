@@ -21,7 +21,7 @@ export function scanOf(
   { deadline, rules }: { readonly deadline?: Deadline; readonly rules?: Rules | undefined },
 ): RangeScan {
   const isAbandoned = (): boolean => response.destroyed;
-  return new RangeScan({ capacity, replica, deadline, rules, isAbandoned });
+  return new RangeScan({ capacity, replica, deadline, rules, withLeases: true, isAbandoned });
 }
 
 /** Walks over the range, and refuses the request if the scan stops. */

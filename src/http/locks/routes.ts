@@ -9,13 +9,19 @@ import { ADMIN } from '../../kv/access/rules.ts';
 import type { CommandId } from '../../kv/command-id.ts';
 import type { IdempotencyKey } from '../../kv/idempotency.ts';
 import type { Key } from '../../kv/key.ts';
+import { leaseKey, lockKey } from '../../kv/leases/lease-records.ts';
 import { lockOf } from '../../kv/leases/lease-draft.ts';
 import type { WriteOutcome } from '../../replica/outcomes.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { type Done, lockBusy, lockFree, replyOf, unknownOutcome } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
 import { expectNoBody, readJson } from '../request/body.ts';
-import { consistencyHeaders, parseReadOptions, readWith } from '../request/consistency.ts';
+import {
+  consistencyHeaders,
+  type ConsistencyOptions,
+  parseReadOptions,
+  readWith,
+} from '../request/consistency.ts';
 import { jsonBytesField } from '../request/key-encoding.ts';
 import { leaseIn, remainingMs } from '../leases/time-left.ts';
 import { formatDuration } from '../request/numbers-and-durations.ts';
@@ -262,14 +268,22 @@ function serveRelease(exchange: HttpExchange): void {
 }
 
 function serveLock(exchange: HttpExchange): void {
-  const { context } = exchange;
   const name = parseKey(exchange);
-  const options = parseReadOptions(exchange, parseQuery(exchange, LOCK.query));
+  const options = parseReadOptions(exchange, parseQuery(exchange, LOCK.query), [lockKey(name)]);
   expectNoBody(exchange);
   if (redirectsToLeader(exchange)) return;
+  readLock(exchange, name, options);
+}
+
+/** If the lock's lease is not in memory, both are read again, so that they are of one revision. */
+function readLock(exchange: HttpExchange, name: Key, options: ConsistencyOptions): void {
   readWith(exchange, options, (grant) => {
-    const { replica } = context;
+    const { replica } = exchange.context;
     const lock = lockOf(replica.store, name);
+    const key = lock && leaseKey(lock.lease);
+    if (key !== undefined && !replica.store.isInMemory(key) && !options.keys?.includes(key)) {
+      return readLock(exchange, name, { ...options, keys: [lockKey(name), key] });
+    }
     const lease = lock === undefined ? undefined : leaseIn(replica, lock.lease);
     const headers = consistencyHeaders(grant);
     if (lock === undefined || lease === undefined) {

@@ -19,9 +19,11 @@ const CONSISTENCIES: ReadonlyMap<string, ReadOptions['consistency']> = new Map([
   ['local', 'local'],
 ]);
 
+/** `keys`: those whose items the route will get from the store. */
 export function parseReadOptions(
   exchange: HttpExchange,
   query: Query<keyof typeof READ_PARAMETERS>,
+  keys?: ReadOptions['keys'],
 ): ConsistencyOptions {
   const name = query.text('consistency');
   const consistency = name === undefined ? 'linearizable' : CONSISTENCIES.get(name);
@@ -33,7 +35,8 @@ export function parseReadOptions(
   const maxStalenessMs = parseMaxStaleness(exchange.headers.maxStaleness);
   const header = exchange.headers.minRevision;
   const requiresLeader = prefersLeader(exchange);
-  if (header === undefined) return { consistency, deadlineMs, maxStalenessMs, requiresLeader };
+  const options = { consistency, keys, deadlineMs, maxStalenessMs, requiresLeader };
+  if (header === undefined) return options;
   const minRevision = parseWhole(header);
   if (minRevision === undefined) {
     throw new Problem(
@@ -41,7 +44,7 @@ export function parseReadOptions(
       wrongHeader('Min-Revision', 'a revision such as 17', header),
     );
   }
-  return { consistency, deadlineMs, maxStalenessMs, requiresLeader, minRevision };
+  return { ...options, minRevision };
 }
 
 /** Infinite if the header is absent. */

@@ -1,10 +1,11 @@
 /**
- * Reads that wait, first for a read index, then until the store has applied that index. Only one
- * round of asking for an index is in progress at a time. All reads that arrived before a round
- * started share it; later ones wait for the next round.
+ * Reads that wait, first for a read index, then until the store has applied that index, and then
+ * perhaps for the disk. Only one round of asking for an index is in progress at a time. All reads
+ * that arrived before a round started share it; later ones wait for the next round.
  */
 import type { Slot } from '../../paxos/command.ts';
-import type { Granted, NotDoneReason, ReadGrant } from '../outcomes.ts';
+import type { Granted, NotDoneReason, ReadGrant, ReadOptions } from '../outcomes.ts';
+import { ColdReads, type Loading } from './cold-reads.ts';
 
 /** The pause before the next round after a refusal, since the leader may not be known yet. */
 const REFUSED_PAUSE_MS = 20;
@@ -15,7 +16,8 @@ export interface ReadRequest {
   readonly minRevision: number;
   readonly deadlineAtMs: number;
   /** Returned with the grant. */
-  readonly consistency: 'linearizable' | 'local';
+  readonly consistency: ReadOptions['consistency'];
+  readonly keys?: ReadOptions['keys'];
   readonly requiresLeader?: boolean | undefined;
   readonly settle: (grant: ReadGrant) => void;
 }
@@ -41,6 +43,7 @@ export class PendingReads {
   readonly #ask: (nonce: number) => void;
   readonly #position: Position;
   readonly #maxReads: number;
+  readonly #cold: ColdReads<Waiting>;
   #nonce: number;
   #arrived: ReadRequest[] = [];
   #round: Round | undefined;
@@ -52,17 +55,22 @@ export class PendingReads {
   constructor(options: {
     readonly ask: (nonce: number) => void;
     readonly position: Position;
+    readonly loading: Loading;
     readonly firstNonce: number;
     readonly maxReads: number;
   }) {
     this.#ask = options.ask;
     this.#position = options.position;
+    this.#cold = new ColdReads(options.loading, ({ readIndex, request }) =>
+      request.settle(granted(request, readIndex, this.#position.revision)),
+    );
     this.#nonce = options.firstNonce;
     this.#maxReads = options.maxReads;
   }
 
   get size(): number {
-    return this.#arrived.length + (this.#round?.requests.length ?? 0) + this.#waiting.length;
+    const unindexed = this.#arrived.length + (this.#round?.requests.length ?? 0);
+    return unindexed + this.#waiting.length + this.#cold.size;
   }
 
   add(request: ReadRequest): void {
@@ -70,13 +78,16 @@ export class PendingReads {
     else this.#arrived.push(request);
   }
 
-  /** A local read with a minimum revision. It waits only for the store, not for the leader. */
+  /** A read that waits only for the store, not for the leader. */
   addLocal(request: ReadRequest): void {
     const { appliedUpTo, revision } = this.#position;
-    if (request.minRevision <= revision) {
+    const isDue = request.minRevision <= revision;
+    if (isDue && !this.#cold.isCold(request)) {
       request.settle(granted(request, appliedUpTo, revision));
     } else if (this.size >= this.#maxReads) {
       request.settle({ type: 'refused', reason: 'overloaded' });
+    } else if (isDue) {
+      this.#cold.add({ request, readIndex: appliedUpTo });
     } else {
       this.#waiting.push({ request, readIndex: 0 });
     }
@@ -139,7 +150,8 @@ export class PendingReads {
     }
     this.#waiting = left;
     for (const { request, readIndex } of due) {
-      request.settle(granted(request, readIndex, revision));
+      if (this.#cold.isCold(request)) this.#cold.add({ request, readIndex });
+      else request.settle(granted(request, readIndex, revision));
     }
   }
 
@@ -156,6 +168,7 @@ export class PendingReads {
     };
     this.#arrived = this.#arrived.filter(keep);
     this.#waiting = this.#waiting.filter(({ request }) => keep(request));
+    this.#cold.filter(({ request }) => keep(request));
     if (this.#round !== undefined) {
       this.#round = { ...this.#round, requests: this.#round.requests.filter(keep) };
     }

@@ -243,7 +243,6 @@ export class OldState extends StateReader implements State {
     const { slot, revisions } = change;
     assert(slot === this.#meta.appliedUpTo + 1, 'slots are applied in order');
     const held = this.#heldIfShort(revisions);
-    const before = this.#meta.revision;
     if (held !== undefined) {
       const draft = { layer: this.#newest, sum: this.#sum };
       let at = 0;
@@ -266,7 +265,6 @@ export class OldState extends StateReader implements State {
     }
     this.#meta = metaAfter(this.#meta, change);
     if (change.isCompaction === true) this.#compactedRevision = this.#readCompaction();
-    this.onChanges?.(this.#newest.changesAfter(before));
   }
 
   #readCompaction(): number {

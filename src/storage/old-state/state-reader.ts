@@ -18,16 +18,14 @@ import type {
   PageQuery,
 } from '../state/state.ts';
 import { readItems } from './item-reader.ts';
-import { type FirstKeysDone, type KeySource, readFirstKeys } from './key-reader.ts';
+import { RangeCounts } from './range-counts.ts';
 import type { StateSource } from './state-layer.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
 import { watchedScans } from '../database/scans.ts';
 
-export abstract class StateReader implements KeySource {
+export abstract class StateReader {
   /** Called when a read finds a damaged record. */
   onDamage: (error: DamagedStateError) => void = () => undefined;
-
-  onChanges: KeySource['onChanges'];
 
   abstract get revision(): number;
 
@@ -43,6 +41,7 @@ export abstract class StateReader implements KeySource {
   protected abstract source(): StateSource;
 
   readonly #source = (): StateSource => this.source();
+  readonly #counts = new RangeCounts(this.#source);
 
   /** Current keys of the range in order, as of the call, including changes not yet flushed. */
   keys({ watchScan, ...range }: KeysQuery, done: KeysDone): void {
@@ -62,21 +61,11 @@ export abstract class StateReader implements KeySource {
     });
   }
 
-  /** Reads the whole range, because nothing knows the number. */
-  count({ end, start }: KeyRange, revision: number, done: CountDone): void {
+  count(range: KeyRange, revision: number, done: CountDone): void {
     if (revision < this.compactedRevision) return done(undefined, 'compacted');
-    let count = 0;
-    const take = (): boolean => (count += 1) > 0;
-    readItems(this.#source, { start, end, revision }, Infinity, take, (error, outcome) => {
+    this.#counts.count(range, revision, (error, count) => {
       if (error instanceof DamagedStateError) this.onDamage(error);
-      done(error, outcome === 'read' ? count : outcome);
-    });
-  }
-
-  firstKeys(range: KeyRange, records: number, done: FirstKeysDone): void {
-    readFirstKeys(this.source(), { ...range, records }, (found) => {
-      if (found instanceof DamagedStateError) this.onDamage(found);
-      done(found);
+      done(error, count);
     });
   }
 

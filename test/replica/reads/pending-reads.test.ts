@@ -1,17 +1,38 @@
 /** Reads that wait for an index and then for the store. Each one ends exactly once. */
 import { describe, expect, test } from 'vitest';
 import type { ReadGrant } from '../../../src/replica/outcomes.ts';
+import type { Loading } from '../../../src/replica/reads/cold-reads.ts';
 import { type ReadRequest, PendingReads } from '../../../src/replica/reads/pending-reads.ts';
 
 class Bench {
   readonly position = { appliedUpTo: 0, revision: 0 };
   readonly asked: number[] = [];
   readonly reads: PendingReads;
+  /** Keys that begin with `cold` are not in memory. A load hangs until the test ends it. */
+  readonly loads: { keys: readonly string[]; done: (error: Error | undefined) => void }[] = [];
+  readonly failures: Error[] = [];
+  readonly #steps: (() => void)[] = [];
 
   constructor(maxReads = 100) {
     const { position } = this;
     const ask = (nonce: number): unknown => this.asked.push(nonce);
-    this.reads = new PendingReads({ ask, position, firstNonce: 1_000, maxReads });
+    const loading: Loading = {
+      store: {
+        isInMemory: (key) => !key.startsWith('cold'),
+        load: (keys, done) => this.loads.push({ keys, done }),
+      },
+      loop: { post: (step) => this.#steps.push(step), fail: (error) => this.failures.push(error) },
+    };
+    this.reads = new PendingReads({ ask, position, loading, firstNonce: 1_000, maxReads });
+  }
+
+  turn(): void {
+    for (const step of this.#steps.splice(0)) step();
+  }
+
+  endLoad(error?: Error): void {
+    this.loads.shift()?.done(error);
+    this.turn();
   }
 
   add(options: Partial<ReadRequest> = {}): ReadGrant[] {
@@ -166,5 +187,49 @@ describe('a local read', () => {
     bench.position.revision = 2;
     bench.reads.applied();
     expect(later).toHaveLength(1);
+  });
+});
+
+describe('a read of a key that is not in memory', () => {
+  test('waits for the disk after its index, and is granted at the revision of that moment', () => {
+    const bench = new Bench();
+    const [cold, warm] = [bench.add({ keys: ['cold'] }), bench.add({ keys: ['warm'] })];
+    bench.reads.startRound(0);
+    bench.reads.indexed(bench.nonce, 0);
+    bench.turn();
+    expect([cold, warm]).toMatchObject([[], [{ revision: 0 }]]);
+    bench.position.revision = 7;
+    bench.endLoad();
+    expect(cold).toMatchObject([{ type: 'granted', consistency: 'linearizable', revision: 7 }]);
+    expect([bench.reads.size, bench.loads]).toEqual([0, []]);
+  });
+
+  test('shares a load with a few others, and only one load runs at a time', () => {
+    const bench = new Bench();
+    const all = Array.from({ length: 40 }, (_, at) => bench.addLocal({ keys: [`cold${at}`] }));
+    bench.turn();
+    expect(bench.loads.map(({ keys }) => keys.length)).toEqual([32]);
+    bench.endLoad();
+    expect([all.flat().length, bench.loads.map(({ keys }) => keys.length)]).toEqual([32, [8]]);
+    bench.endLoad();
+    expect(all.flat()).toHaveLength(40);
+  });
+
+  test('counts against the limit, and ends once, at its deadline, if the disk hangs', () => {
+    const bench = new Bench(1);
+    const grants = bench.addLocal({ keys: ['cold'] });
+    bench.turn();
+    expect(bench.addLocal({ keys: ['cold'] })).toEqual([{ type: 'refused', reason: 'overloaded' }]);
+    bench.reads.expire(1_000, 'deadline');
+    bench.endLoad();
+    expect(grants).toEqual([{ type: 'refused', reason: 'deadline' }]);
+  });
+
+  test('is not granted if the disk fails', () => {
+    const bench = new Bench();
+    const grants = bench.addLocal({ keys: ['cold'] });
+    bench.turn();
+    bench.endLoad(new Error('no disk'));
+    expect([grants, bench.failures]).toEqual([[], [new Error('no disk')]]);
   });
 });

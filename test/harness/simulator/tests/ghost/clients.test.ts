@@ -135,6 +135,10 @@ const storeAt = (revision: number, number?: number): StoreReader => ({
   compactedRevision: 0,
   flushedRevision: 0,
   agingRevision: () => 0,
+  itemToReplace: () => undefined,
+  isInMemory: () => true,
+  load: (_keys, done) => done(undefined),
+  count: (_range, _revision, done) => done(undefined, 0),
   item: () =>
     number === undefined
       ? undefined

@@ -28,7 +28,6 @@ export async function openMemoryPort(
         level: replica.level,
         leaderRound: 1,
       }),
-      keySource: () => undefined,
       ...wrong?.(replica),
     }),
     limits: { ...DEFAULT_HTTP_LIMITS, leaderlessMs: 1_000 },

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { COUNT_LIMITS, type CountLimits, KeyCounts } from '../../../src/etcd/kv/key-counts.ts';
 import { isInRange, type KeyRange } from '../../../src/kv/key-range.ts';
 import { systemKey } from '../../../src/kv/system-records.ts';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
@@ -70,68 +69,49 @@ const change = fc.record({
 });
 const step = fc.oneof(
   { arbitrary: change, weight: 3 },
-  fc.constantFrom('flush' as const, 'tidy' as const, 'tidy' as const),
+  fc.constant('flush' as const),
   fc.record({ work: fc.integer({ min: 1, max: 30 }) }),
   fc.record({ start: name, end: fc.option(name, { nil: undefined }), back: fc.nat(6) }),
 );
 
-test.each([
-  ['a long journal', {}],
-  ['a journal that overflows', { journalBytes: 2000 }],
-  ['slots that are too large to follow', { slotKeys: 3 }],
-])('counts are exact while the store changes, with %s', (_, lower) => {
-  const seen = { exact: 0, unknown: 0 };
-  const limits = fc.record({
-    stretchKeys: fc.integer({ min: 1, max: 4 }),
-    stepRecords: fc.integer({ min: 1, max: 12 }),
-  });
-  const steps = fc.array(step, { minLength: 40, maxLength: 120 });
-  const property = fc.property(limits, fc.array(change), steps, (sizes, earlier, all) => {
+test('counts are exact while the store changes', () => {
+  let counted = 0;
+  const property = fc.property(fc.array(step, { minLength: 40, maxLength: 120 }), (steps) => {
     const world = new CountedStore();
-    for (const one of earlier) world.change(new Map(one.change));
-    const first = world.store.revision;
-    const counts = new KeyCounts(world.store, {
-      ...COUNT_LIMITS,
-      ...sizes,
-      ...lower,
-    } satisfies CountLimits);
-    const errors: number[] = [];
-    let open = 0;
-    for (const one of all) {
+    const found: unknown[] = [];
+    const exact: number[] = [];
+    for (const one of steps) {
       if (one === 'flush') world.flush();
-      else if (one === 'tidy') counts.tidy();
       else if ('change' in one) world.change(new Map(one.change));
       else if ('work' in one) world.work(one.work);
       else {
-        const revision = Math.max(first, world.store.revision - one.back);
-        open += 1;
-        counts.count(one, revision, (count) => {
-          open -= 1;
-          seen[count === undefined ? 'unknown' : 'exact'] += 1;
-          if (count !== undefined) errors.push(count - world.exactCount(one, revision));
-        });
+        const revision = Math.max(0, world.store.revision - one.back);
+        const at = exact.push(world.exactCount(one, revision)) - 1;
+        world.store.count(one, revision, (error, count) => (found[at] = error ?? count));
       }
     }
     world.work(Infinity);
-    expect([open, errors.filter((error) => error !== 0)]).toEqual([0, []]);
+    expect(found).toEqual(exact);
+    counted += exact.length;
   });
   fc.assert(property, { numRuns: 150 });
-  expect(seen.exact).toBeGreaterThan(150);
-  expect(seen.unknown > 0).toBe(Object.keys(lower).length > 0);
+  expect(counted).toBeGreaterThan(150);
 });
 
-test('a count reads only the ends of its range, however many keys are between them', () => {
+test('the count for the next page of a list reads only the page before it', () => {
   const world = new CountedStore();
-  const counts = new KeyCounts(world.store);
   world.change(new Map(Array.from({ length: 5000 }, (_, at) => [`${10_000 + at}`, true])));
   world.flush();
   world.work(Infinity);
-  counts.tidy();
-  world.work(Infinity);
-  world.change(new Map([['12000', false]]));
-  world.scans = 0;
-  const found: (number | undefined)[] = [];
-  counts.count({ start: '10010', end: '14990' }, 1, (count) => found.push(count));
-  world.work(Infinity);
-  expect([found, world.scans]).toEqual([[4980], 2]);
+  const found = ['10010', '10020'].map((start) => {
+    const counts: unknown[] = [];
+    world.scans = 0;
+    world.store.count({ start, end: '14990' }, 1, (_error, count) => counts.push(count));
+    world.work(Infinity);
+    return [...counts, world.scans];
+  });
+  expect(found).toEqual([
+    [4980, 5],
+    [4970, 1],
+  ]);
 });

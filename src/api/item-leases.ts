@@ -1,0 +1,19 @@
+/** A response shows how long an item has left, and for that reads the lease of the item. */
+import type { StoreReader } from '../host/api.ts';
+import type { Item } from '../kv/item.ts';
+import type { Key } from '../kv/key.ts';
+import { leaseKey } from '../kv/leases/lease-records.ts';
+
+/** Brings the leases into memory without blocking. Calls `done` at once if they are. */
+export function loadLeases(
+  store: StoreReader,
+  entries: readonly { readonly item: Item | undefined }[],
+  done: (error: Error | undefined) => void,
+): void {
+  let keys: Set<Key> | undefined;
+  for (const { item } of entries) {
+    if (item?.lifetime?.type === 'lease') (keys ??= new Set()).add(leaseKey(item.lifetime.lease));
+  }
+  if (keys === undefined) done(undefined);
+  else store.load([...keys], done);
+}

@@ -1,0 +1,72 @@
+/**
+ * Reads that could be granted, except that their items are not in memory. To read those at once would
+ * hold up the event loop, and with it the heartbeats, for as long as the disk likes.
+ *
+ * Such a read is granted later, at the revision of that moment. It stays linearizable, because that
+ * state is as new as its read index requires, and older than its response.
+ */
+import type { Key } from '../../kv/key.ts';
+import type { State } from '../../storage/state/state.ts';
+
+/** Only one load runs at a time: the log needs the same few threads, and values may be large. */
+const READS_PER_LOAD = 32;
+
+export interface ColdRead {
+  readonly request: { readonly keys?: readonly Key[] | undefined };
+}
+
+export interface Loading {
+  readonly store: Pick<State, 'isInMemory' | 'load'>;
+  readonly loop: { post(step: () => void): void; fail(error: Error): void };
+}
+
+export class ColdReads<Read extends ColdRead> {
+  readonly #loading: Loading;
+  readonly #grant: (read: Read) => void;
+  /** Oldest first. */
+  readonly #reads = new Set<Read>();
+  #isLoading = false;
+
+  constructor(loading: Loading, grant: (read: Read) => void) {
+    this.#loading = loading;
+    this.#grant = grant;
+  }
+
+  get size(): number {
+    return this.#reads.size;
+  }
+
+  isCold({ keys }: Read['request']): boolean {
+    return keys !== undefined && !keys.every((key) => this.#loading.store.isInMemory(key));
+  }
+
+  /** Reads that are added in one turn share a load. */
+  add(read: Read): void {
+    this.#reads.add(read);
+    if (this.#isLoading) return;
+    this.#isLoading = true;
+    this.#loading.loop.post(() => this.#loadNext());
+  }
+
+  /** Forgets the reads for which `isKept` is false. */
+  filter(isKept: (read: Read) => boolean): void {
+    for (const read of this.#reads) if (!isKept(read)) this.#reads.delete(read);
+  }
+
+  /** An item that has left memory again is not waited for twice: the cache may be too small for it. */
+  #loadNext(): void {
+    const { loop, store } = this.#loading;
+    const batch: Read[] = [];
+    for (const read of this.#reads) if (batch.push(read) === READS_PER_LOAD) break;
+    this.#isLoading = batch.length > 0;
+    if (!this.#isLoading) return;
+    const keys = batch.flatMap(({ request }) => request.keys ?? []);
+    store.load(keys, (error) => {
+      if (error !== undefined) return loop.fail(error);
+      loop.post(() => {
+        for (const read of batch) if (this.#reads.delete(read)) this.#grant(read);
+        this.#loadNext();
+      });
+    });
+  }
+}
