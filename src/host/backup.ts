@@ -7,10 +7,8 @@
 import type { Slot } from '../paxos/command.ts';
 import { type Level, levelOf } from '../paxos/cluster-level.ts';
 import { BackupWriter } from '../storage/state/backup-file.ts';
-import type { Entry } from '../storage/database/database.ts';
-import { checkStateRecord } from '../storage/old-state/state-records.ts';
 import { META_KEY } from '../storage/state/state-meta.ts';
-import { DamagedStateError, StorageError } from '../storage/database/storage-error.ts';
+import { DamagedStateError } from '../storage/database/storage-error.ts';
 import type { StateView } from '../storage/state/state-view.ts';
 import type { WatchScan } from '../storage/database/scans.ts';
 import type { Backup, BackupOutcome } from './api.ts';
@@ -69,22 +67,11 @@ function begin({ clock, replica }: BackupOptions): BackupOutcome {
 
 function viewOf({ store }: Replica, watchScan: WatchScan): StateView | undefined {
   try {
-    return store.openView(watchScan);
+    return store.openView(watchScan, 'items');
   } catch (error) {
     if (!(error instanceof DamagedStateError)) throw error;
     store.onDamage(error);
     return undefined;
-  }
-}
-
-/** A backup must not contain damaged records. */
-function problemIn(entries: readonly Entry[]): StorageError | undefined {
-  try {
-    for (const entry of entries) if (!META_KEY.equals(entry[0])) checkStateRecord(entry);
-    return undefined;
-  } catch (error) {
-    if (error instanceof StorageError) return error;
-    throw error;
   }
 }
 
@@ -128,8 +115,7 @@ class OpenBackup implements Backup {
 
   #readRecords(done: (error: Error | undefined, piece: Uint8Array | undefined) => void): void {
     this.#view.read(this.#after, PIECE_BYTES, (error, { entries, more }) => {
-      const problem = error ?? problemIn(entries);
-      if (problem !== undefined) return done(problem, undefined);
+      if (error !== undefined) return done(error, undefined);
       const [key] = entries.at(-1) ?? [];
       this.#after = key ?? this.#after;
       if (more) return done(undefined, this.#writer.frame(entries));

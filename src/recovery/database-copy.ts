@@ -1,13 +1,14 @@
 /**
  * Copies databases before they are read, because opening a LevelDB changes it: it replays logs and
- * merges tables. Copies only the files that LevelDB would read, and shares their blocks if the file
+ * merges tables. Copies the files of LevelDB and of the engine, and shares their blocks if the file
  * system can.
  */
 import { constants, existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { messageOf } from '../config/unknown-values.ts';
 import { freeSpaceOf } from '../storage/directory/free-space.ts';
+import { FILES_FOLDER } from '../storage/database/files.ts';
 import { StorageError } from '../storage/database/storage-error.ts';
 
 export interface Copied {
@@ -51,6 +52,7 @@ export async function copyDatabase(from: string, to: string): Promise<Copied | u
   const problems: string[] = [];
   for (const name of filesOf(from)) {
     try {
+      mkdirSync(dirname(join(to, name)), { recursive: true });
       await copyFile(join(from, name), join(to, name), constants.COPYFILE_FICLONE);
       bytes += statSync(join(to, name)).size;
     } catch (error) {
@@ -61,7 +63,13 @@ export async function copyDatabase(from: string, to: string): Promise<Copied | u
   return { bytes, problems };
 }
 
-function filesOf(path: string): readonly string[] {
+/** Relative to the database. */
+function filesOf(database: string): readonly string[] {
+  const own = namesIn(join(database, FILES_FOLDER)).map((name) => join(FILES_FOLDER, name));
+  return [...namesIn(database), ...own];
+}
+
+function namesIn(path: string): readonly string[] {
   if (!existsSync(path)) return [];
   return readdirSync(path, { withFileTypes: true })
     .filter((entry) => entry.isFile() && entry.name !== LOCK)

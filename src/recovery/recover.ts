@@ -119,15 +119,7 @@ async function reportAndRebuild(recovery: Recovery): Promise<void> {
   const { address, dataDir, replicaId } = own;
   const clusterId = randomBytes(CLUSTER_ID_BYTES).toString('hex');
   const at = new Date().toISOString();
-  const made = await rebuildCluster(read, plan, {
-    dataDir,
-    replicaId,
-    address,
-    clusterId,
-    at,
-    closers,
-    scratch: scratch.path,
-  });
+  const made = await rebuildCluster(read, plan, { dataDir, replicaId, address, clusterId, at });
   print([
     '',
     `fenced: ${roots.join(', ')}`,

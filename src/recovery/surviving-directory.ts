@@ -8,7 +8,7 @@ import { messageOf } from '../config/unknown-values.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { Membership } from '../paxos/membership.ts';
 import type { LevelDatabase } from '../storage/database/level-database.ts';
-import type { StateIdentity } from '../storage/state/state-meta.ts';
+import { EMPTY_META, type StateIdentity } from '../storage/state/state-meta.ts';
 import { StorageError } from '../storage/database/storage-error.ts';
 import { checkRoom, copyDatabase } from './database-copy.ts';
 import type { DamagedState } from './salvaged-state.ts';
@@ -20,6 +20,7 @@ import {
   openCopy,
   readStateSummary,
   type StateSummary,
+  storedMeta,
   type WholeState,
 } from './surviving-state.ts';
 
@@ -169,10 +170,10 @@ function damagedOf(
   identity: StateIdentity,
 ): readonly DamagedState[] {
   return databases.flatMap((database) => {
-    const { appliedUpTo = 0, identity: owner } = readStateSummary(database) ?? {};
+    const { identity: owner, meta = EMPTY_META } = storedMeta(database) ?? {};
     const isOurs =
       owner?.clusterId === identity.clusterId && owner.replicaId === identity.replicaId;
-    return isOurs ? [{ database, identity, appliedUpTo }] : [];
+    return isOurs ? [{ database, identity, meta }] : [];
   });
 }
 

@@ -7,31 +7,30 @@ import type { Membership } from '../paxos/membership.ts';
 import { repairLevelDatabase } from '../storage/database/closed-database.ts';
 import { type LevelDatabase, openLevelDatabase } from '../storage/database/level-database.ts';
 import { removeDamage } from '../storage/database/damage-check/damaged-tables.ts';
+import type { Database, Entry } from '../storage/database/database.ts';
+import { caught, StorageError } from '../storage/database/storage-error.ts';
+import type { StateSource } from '../storage/directory/new-state.ts';
+import { type Head, readHead } from '../storage/engine/head.ts';
+import { ItemStream } from '../storage/state/item-stream.ts';
 import {
   EMPTY_META,
   META_KEY,
   parseMeta,
-  readMeta,
   type StateIdentity,
   type StateMeta,
 } from '../storage/state/state-meta.ts';
-import {
-  checkStateRecord,
-  END_OF_STATE,
-  FIRST_OF_STATE,
-  isCurrentItem,
-} from '../storage/old-state/state-records.ts';
-import { DamagedStateError, StorageError } from '../storage/database/storage-error.ts';
-import { ContentSum } from '../storage/state/content-sum.ts';
-import type { Database, Entry } from '../storage/database/database.ts';
-import { scanRange } from '../storage/database/scans.ts';
-import { wholeReads } from '../storage/old-state/whole-items.ts';
+import { openStateStore } from '../storage/state/state-recovery.ts';
+import type { StatePart, StateView } from '../storage/state/state-view.ts';
+import type { State } from '../storage/state/state.ts';
+import { scrubWhole } from '../storage/state/whole-scrub.ts';
 
 export interface WholeState {
-  readonly database: LevelDatabase;
   readonly identity: StateIdentity;
   readonly meta: StateMeta;
+  readonly items: () => StateSource['items'];
 }
+
+const PART_BYTES = 1024 * 1024;
 
 /** What a possibly damaged state says about itself. This record has its own checksum. */
 export interface StateSummary {
@@ -70,62 +69,85 @@ export async function openCopy(
 }
 
 /** `undefined` if there is none, or if it cannot be read. */
-export function readStateSummary(database: LevelDatabase): StateSummary | undefined {
-  try {
-    const stored = database.get(META_KEY);
-    if (stored === undefined) return undefined;
-    const { identity, meta } = parseMeta(stored);
-    const { appliedUpTo, base, membership } = meta;
-    return { identity, appliedUpTo, base, membership };
-  } catch (error) {
-    if (error instanceof StorageError) return undefined;
-    throw error;
-  }
+export function readStateSummary(database: Database): StateSummary | undefined {
+  const stored = storedMeta(database);
+  if (stored === undefined) return undefined;
+  const { appliedUpTo, base, membership } = stored.meta;
+  return { identity: stored.identity, appliedUpTo, base, membership };
 }
 
-export function checkSurvivingState(
-  database: LevelDatabase,
+/** `undefined` if there is none, or if it cannot be read. */
+export function storedMeta(database: Database): Pick<WholeState, 'identity' | 'meta'> | undefined {
+  const found = caught(() => {
+    const head = completeHead(database);
+    const stored = head === undefined ? database.get(META_KEY) : undefined;
+    return stored === undefined ? head : parseMeta(stored);
+  });
+  return found instanceof StorageError ? undefined : found;
+}
+
+/** Until the move to the engine is complete, the old state counts. Afterwards parts of it remain. */
+export function completeHead(database: Database): Head | undefined {
+  const head = caught(() => readHead(database));
+  return head instanceof StorageError || head?.progress !== undefined ? undefined : head;
+}
+
+/**
+ * Reads the whole state. An intact one can be trusted wherever its database comes from. An empty
+ * database is an intact state at slot 0.
+ */
+export async function checkSurvivingState(
+  database: Database,
   identity: StateIdentity,
   problems: string[],
 ): Promise<WholeState | undefined> {
-  return new Promise((resolve) => {
-    checkState(database, identity, (error, meta) => {
-      if (error !== undefined) problems.push(`its state cannot be used: ${error.message}`);
-      resolve(meta === undefined ? undefined : { database, identity, meta });
+  const error = await new Promise<Error | undefined>((resolve) => {
+    openStateStore(database, identity, {}, (error, state) => {
+      if (state === undefined) resolve(error);
+      else scrubWhole(state, resolve);
     });
   });
+  if (error !== undefined) {
+    problems.push(`its state cannot be used: ${error.message}`);
+    return undefined;
+  }
+  // Only the best state is opened again, so that only one index takes memory.
+  const items = () => itemsOf(database, identity);
+  return { identity, meta: storedMeta(database)?.meta ?? EMPTY_META, items };
+}
+
+async function* itemsOf(database: Database, identity: StateIdentity): ItemStream['items'] {
+  const state = await new Promise<State>((resolve, reject) => {
+    openStateStore(database, identity, { cacheBytes: 0 }, (error, opened) => {
+      if (opened === undefined) reject(error ?? new Error('the state did not open'));
+      else resolve(opened);
+    });
+  });
+  const view = state.openView(undefined, 'items');
+  if (view === undefined) return;
+  try {
+    yield* new ItemStream('state', view.slot, partsOf(view)).items;
+  } finally {
+    view.close();
+  }
+}
+
+async function* partsOf(view: StateView): AsyncGenerator<readonly Entry[], void, undefined> {
+  let after: Uint8Array | undefined;
+  for (let more = true; more;) {
+    const part = await new Promise<StatePart>((resolve, reject) => {
+      view.read(after, PART_BYTES, (error, read) => {
+        if (error === undefined) resolve(read);
+        else reject(error);
+      });
+    });
+    yield part.entries;
+    after = part.entries.at(-1)?.[0];
+    ({ more } = part);
+  }
 }
 
 function causeOf(error: unknown): string {
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
   return messageOf(cause);
-}
-
-/**
- * Checks whether a state is intact: every record has its correct content, and the sum over all of
- * them shows that none is missing. An intact state can be trusted wherever its database comes from.
- * Reads the whole state. An empty database is an intact state at slot 0.
- */
-export function checkState(
-  database: Database,
-  identity: StateIdentity,
-  done: (error: Error | undefined, meta?: StateMeta) => void,
-): void {
-  const sum = new ContentSum();
-  let meta: StateMeta | undefined;
-  let records = 0;
-  const take = ([key, value]: Entry): boolean => {
-    records += 1;
-    if (META_KEY.equals(key)) meta = readMeta(identity, value);
-    else checkStateRecord([key, value]);
-    if (isCurrentItem(key)) sum.add(key, value);
-    return true;
-  };
-  scanRange(wholeReads(database), { gte: FIRST_OF_STATE, lt: END_OF_STATE }, take, (error) => {
-    if (error !== undefined) return done(error);
-    if (records === 0) return done(undefined, EMPTY_META);
-    if (meta?.contentSum === sum.hex) return done(undefined, meta);
-    const missing = 'some records are missing or outdated';
-    done(new DamagedStateError('the state', missing));
-  });
 }

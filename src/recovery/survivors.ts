@@ -91,10 +91,10 @@ async function restOf(
 ): Promise<SalvagedState | undefined> {
   const [furthest] = directories
     .flatMap(({ damaged }) => damaged)
-    .toSorted((a, b) => b.appliedUpTo - a.appliedUpTo);
+    .toSorted((a, b) => b.meta.appliedUpTo - a.meta.appliedUpTo);
   if (furthest === undefined) return undefined;
   for (const { from, verdict } of judge(evidence)) {
-    if (from > furthest.appliedUpTo) return undefined;
+    if (from > furthest.meta.appliedUpTo) return undefined;
     if (verdict === 'lost') return salvageState(furthest);
   }
   return undefined;

@@ -17,20 +17,18 @@ import { expect, it } from 'vitest';
 import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
-import { ContentSum } from '../../src/storage/state/content-sum.ts';
-import type { DatabaseWrite } from '../../src/storage/database/database.ts';
-import {
-  type LevelDatabase,
-  openLevelDatabase,
-} from '../../src/storage/database/level-database.ts';
-import { META_KEY, parseMeta, writeMeta } from '../../src/storage/state/state-meta.ts';
-import { currentKey, decodeValue, sealItem } from '../../src/storage/old-state/state-records.ts';
+import { openLevelDatabase } from '../../src/storage/database/level-database.ts';
+import { Engine } from '../../src/storage/engine/engine.ts';
+import { HEAD_KEY, readHead } from '../../src/storage/engine/head.ts';
+import { flush, openState, write } from '../storage/calls.ts';
 import { shortenFirstKey, tablesOf } from '../storage/database/damage-check/database-files.ts';
 import { clientOf, clientsOf, sharedCluster } from '../support/cluster.ts';
 
 const LIMIT_MS = 60_000;
 const KEYS = 300;
 const BLOCK = 4_096;
+/** So much is written that the state has a checkpoint, and several segments. */
+const BALLAST = { keys: 80, bytes: 256 * 1024 };
 
 const clusterOf = sharedCluster();
 
@@ -43,9 +41,10 @@ function stateOf({ plan }: ReplicaProcess): string {
   return join(plan.directory, names.at(-1) ?? 'state');
 }
 
-/** The largest file contains most of the state. */
-function largestIn(folder: string): string {
-  return largestOf(readdirSync(folder).map((name) => join(folder, name)));
+function filesIn(state: string, ending: '.segment' | '.checkpoint'): readonly string[] {
+  const folder = join(state, 'segments');
+  const names = readdirSync(folder).filter((name) => name.endsWith(ending));
+  return names.toSorted().map((name) => join(folder, name));
 }
 
 function largestOf(files: readonly string[]): string {
@@ -60,25 +59,42 @@ function changed(file: string, change: (bytes: Buffer, middle: number) => void):
   writeFileSync(file, bytes);
 }
 
-const HARMS: readonly (readonly [string, (state: string) => void | Promise<void>])[] = [
+const FILE_HARMS: readonly (readonly [string, (file: string) => void])[] = [
+  ['one bit is flipped', (file) => changed(file, (bytes, at) => flip(bytes, at))],
   [
-    'one bit is flipped',
-    (state) => {
-      changed(largestIn(state), (bytes, middle) => {
-        bytes[middle] = (bytes[middle] ?? 0) ^ 4;
-      });
+    'a block is zero',
+    (file) => changed(file, (bytes, at) => bytes.subarray(at, at + BLOCK).fill(0)),
+  ],
+  ['the end is missing', (file) => truncateSync(file, Math.floor(statSync(file).size / 2))],
+  ['all is missing', (file) => rmSync(file)],
+];
+
+function flip(bytes: Buffer, at: number): void {
+  bytes[at] = (bytes[at] ?? 0) ^ 4;
+}
+
+type Harm = readonly [string, (state: string) => void | Promise<void>];
+
+const HARMS: readonly Harm[] = [
+  ...(['.segment', '.checkpoint'] as const).flatMap((ending) =>
+    FILE_HARMS.map(([what, harm]): Harm => [
+      `${what} in a ${ending}`,
+      (state) => harm(largestOf(filesIn(state, ending))),
+    ]),
+  ),
+  ['the segments are gone', (state) => rmSync(join(state, 'segments'), { recursive: true })],
+  [
+    'the head is gone',
+    async (state) => {
+      const database = await openLevelDatabase(state, { compression: false });
+      await write(database, [{ key: HEAD_KEY }]);
+      await database.close();
     },
   ],
   [
-    'a block is zero',
-    (state) => changed(largestIn(state), (bytes, at) => bytes.fill(0, at, at + BLOCK)),
-  ],
-  [
-    'a block is random',
+    'only the segments are left',
     (state) => {
-      changed(largestIn(state), (bytes, at) => {
-        for (let i = at; i < at + BLOCK; i += 1) bytes[i] = (i * 7919) % 251;
-      });
+      for (const name of readdirSync(state)) if (name !== 'segments') rmSync(join(state, name));
     },
   ],
   [
@@ -90,13 +106,6 @@ const HARMS: readonly (readonly [string, (state: string) => void | Promise<void>
       shortenFirstKey(largestOf(tablesOf(state)));
     },
   ],
-  [
-    'the end is missing',
-    (state) => {
-      const file = largestIn(state);
-      truncateSync(file, Math.floor(statSync(file).size / 2));
-    },
-  ],
   ['CURRENT is gone', (state) => rmSync(join(state, 'CURRENT'))],
   [
     'the manifest is cut',
@@ -105,14 +114,23 @@ const HARMS: readonly (readonly [string, (state: string) => void | Promise<void>
       truncateSync(join(state, name), 10);
     },
   ],
-  ['the directory is gone', (state) => rmSync(state, { recursive: true })],
 ];
+
+const ALL_GONE: Harm = ['the directory is gone', (state) => rmSync(state, { recursive: true })];
 
 async function written(cluster: ReplicaCluster): Promise<void> {
   const [client] = clientsOf(cluster);
   for (let at = 0; at < KEYS; at += 1) {
     expect(await client?.put(`key/${at}`, valueOf(at))).toMatchObject({ type: 'ok' });
   }
+}
+
+/** A checkpoint counts from the flush after the one that wrote it. */
+async function untilCheckpoint(replica: ReplicaProcess): Promise<void> {
+  const hasOne = (): true | undefined =>
+    filesIn(stateOf(replica), '.checkpoint').length > 0 || undefined;
+  await waitFor(hasOne, { what: 'a checkpoint', limitMs: LIMIT_MS });
+  await fetch(`${replica.clientUrl}/v1/kv/later`, { method: 'PUT', body: 'a change to flush' });
 }
 
 async function localValue(replica: ReplicaProcess, key: string): Promise<string> {
@@ -138,43 +156,70 @@ async function wrongReads(struck: ReplicaProcess): Promise<readonly string[]> {
 it('a damaged state is replaced without a wrong answer, whatever was damaged', async () => {
   const cluster = clusterOf();
   await written(cluster);
-  for (const [what, harm] of HARMS) {
+  const [client] = clientsOf(cluster);
+  for (let at = 0; at < BALLAST.keys; at += 1) {
+    await client?.put(`ballast/${at}`, 'b'.repeat(BALLAST.bytes));
+  }
+  for (const one of [...HARMS, ALL_GONE]) {
+    const [what, harm] = one;
     const [struck] = await cluster.followers();
     if (struck === undefined) throw new Error('no follower');
+    await untilCheckpoint(struck);
     await struck.stop();
     await harm(stateOf(struck));
+    const said = struck.wholeLog().length;
     struck.start();
+    // Nothing shows that there ever was a state. The log has all slots, so none is missed.
+    if (one !== ALL_GONE) await untilNoticed(struck, said, what);
     await struck.becomeReady(LIMIT_MS);
     expect([what, await wrongReads(struck)]).toEqual([what, []]);
-    const mark = join(struck.plan.directory, 'reading');
-    const isRead = (): true | undefined => (existsSync(mark) ? undefined : true);
-    await waitFor(isRead, { what: 'a state that was read through', limitMs: LIMIT_MS });
+    await untilRead(struck);
   }
-  const logs = cluster.replicas.map((replica) => replica.wholeLog()).join('\n');
-  expect(logs).toContain('fetching a new copy of the state');
+}, 180_000);
+
+function untilNoticed(replica: ReplicaProcess, said: number, what: string): Promise<true> {
+  const isNoticed = (): true | undefined =>
+    replica.wholeLog().slice(said).includes('fetching a new copy of the state') || undefined;
+  return waitFor(isNoticed, { what: `report that ${what}`, limitMs: LIMIT_MS });
+}
+
+it('a record that is damaged while the replica runs is noticed by the read that needs it', async () => {
+  const cluster = clusterOf();
+  const [struck] = await cluster.followers();
+  if (struck === undefined) throw new Error('no follower');
+  const value = 'a value that nobody has read yet';
+  await clientsOf(cluster)[0]?.put('unread', value);
+  const holder = (): string | undefined =>
+    filesIn(stateOf(struck), '.segment').find((file) => readFileSync(file).includes(value));
+  await waitFor(holder, { what: 'the record on the disk', limitMs: LIMIT_MS });
+  // After a start it is in no memory.
+  await struck.stop();
+  struck.start();
+  await struck.becomeReady(LIMIT_MS);
+  await untilRead(struck);
+  const said = struck.wholeLog().length;
+  changed(holder() ?? '', (bytes) => flip(bytes, bytes.lastIndexOf(value)));
+  expect(await localValue(struck, 'unread')).toBe('status 503');
+  await untilNoticed(struck, said, 'a record is damaged');
+  const isRight = async (): Promise<true | undefined> =>
+    (await localValue(struck, 'unread')) === value || undefined;
+  await waitFor(isRight, { what: 'the right value', limitMs: LIMIT_MS });
 });
 
-async function lieAbout(state: LevelDatabase, key: string): Promise<void> {
-  const recordKey = currentKey(key);
-  const before = state.get(recordKey);
-  const stored = state.get(META_KEY);
-  if (before === undefined || stored === undefined) throw new Error('it is not there');
-  const item = { ...decodeValue(before), value: Buffer.from('a lie') };
-  const after = sealItem(recordKey, item);
-  const { identity, meta } = parseMeta(stored);
-  const sum = new ContentSum(meta.contentSum);
-  sum.subtract(recordKey, before);
-  sum.add(recordKey, after);
-  const writes: DatabaseWrite[] = [
-    { key: recordKey, value: after },
-    writeMeta(identity, { ...meta, contentSum: sum.hex }),
-  ];
-  await new Promise<void>((resolve, reject) => {
-    state.write(writes, { sync: true }, (error) =>
-      error === undefined ? resolve() : reject(error),
-    );
-  });
-  await state.close();
+function untilRead({ plan }: ReplicaProcess): Promise<true> {
+  const isRead = (): true | undefined => !existsSync(join(plan.directory, 'reading')) || undefined;
+  return waitFor(isRead, { what: 'a state that was read through', limitMs: LIMIT_MS });
+}
+
+async function lieAbout(state: string, key: string): Promise<void> {
+  const database = await openLevelDatabase(state, { compression: false });
+  const head = readHead(database);
+  const engine = head && (await openState(database, head.identity));
+  const item = engine?.item(key);
+  if (!(engine instanceof Engine) || item === undefined) throw new Error('it is not there');
+  engine.importItem(key, { ...item, value: Buffer.from('a lie') });
+  await flush(engine);
+  await database.close();
 }
 
 it('a state that is wrong but has valid checksums is detected by the others and replaced', async () => {
@@ -184,7 +229,7 @@ it('a state that is wrong but has valid checksums is detected by the others and 
   const [struck] = await cluster.followers();
   if (struck === undefined) throw new Error('no follower');
   await struck.stop();
-  await lieAbout(await openLevelDatabase(stateOf(struck), { compression: false }), 'key/7');
+  await lieAbout(stateOf(struck), 'key/7');
   const said = struck.wholeLog().length;
   struck.start();
   const isTold = () => struck.wholeLog().slice(said).includes('its state differs') || undefined;

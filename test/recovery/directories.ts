@@ -14,7 +14,7 @@ import type { Ballot } from '../../src/paxos/ballot.ts';
 import type { Command, Slot } from '../../src/paxos/command.ts';
 import type { LogRecord } from '../../src/paxos/effects.ts';
 import { majorities, type Membership } from '../../src/paxos/membership.ts';
-import { openReplay } from '../../src/recovery/replay.ts';
+import { Replay } from '../../src/recovery/replay.ts';
 import { type Closers, openSurvivor, rootOf } from '../../src/recovery/surviving-directory.ts';
 import {
   readSurvivors,
@@ -28,7 +28,9 @@ import {
 } from '../../src/storage/directory/data-directory.ts';
 import { genesisText, identityText } from '../../src/storage/directory/directory-files.ts';
 import { writeDurableFile } from '../../src/storage/directory/durable-file.ts';
-import { append, noteBase, openLog } from '../storage/calls.ts';
+import { currentKey } from '../../src/storage/old-state/state-records.ts';
+import { append, flush, noteBase, openLog, write } from '../storage/calls.ts';
+import { flipIn, type Kind, openKind } from '../storage/state-kinds.ts';
 
 export const CLUSTER = 'c'.repeat(32);
 export const IDS = [1, 2, 3];
@@ -79,6 +81,8 @@ export function ballot(round: number): Ballot {
 
 export interface Written {
   readonly id?: number;
+  /** By default the engine. */
+  readonly kind?: Kind;
   readonly genesis?: Membership;
   /** One synced batch each. */
   readonly batches: readonly (readonly LogRecord[])[];
@@ -116,16 +120,24 @@ export async function writeDirectory(root: string, written: Written): Promise<st
     for (const record of batches.flat()) {
       if (record.type === 'accepted') last.set(record.slot, record.command);
     }
-    const options = { firstLevel: 2, database: directory.state, identity };
-    const state = await openReplay(options);
+    const state = await openKind(written.kind ?? 'the engine', directory.state, identity);
+    const replay = new Replay(state, 2);
     for (let slot = 1; slot <= appliedUpTo; slot += 1) {
       const command = last.get(slot);
       if (command === undefined) throw new Error(`nothing in slot ${slot}`);
-      await state.apply(slot, command);
+      await replay.apply(slot, command);
     }
-    if (appliedUpTo > 0) await state.finish();
+    if (appliedUpTo > 0) await flush(state);
   });
   return root;
+}
+
+/** Damages the record in which `key N` has `value N`. */
+export function damageItem(root: string, kind: Kind, number: number): Promise<void> {
+  return withDirectory(root, 1, ({ state }) => {
+    if (kind === 'the engine') return flipIn(state, `value ${number}`);
+    return write(state, [{ key: currentKey(`key ${number}`), value: Buffer.from('damaged') }]);
+  });
 }
 
 export async function withDirectory<T>(

@@ -9,21 +9,25 @@ import { encodeBatch } from '../../src/kv/batch-codec.ts';
 import { encodeCommand } from '../../src/kv/command-codec.ts';
 import { livingLease } from '../../src/kv/leases/lease-draft.ts';
 import { decodeLeaseCounters, LEASE_COUNTERS } from '../../src/kv/leases/lease-records.ts';
+import { systemItem } from '../../src/kv/system-records.ts';
 import type { Command } from '../../src/paxos/command.ts';
 import type { LogRecord } from '../../src/paxos/effects.ts';
 import { rebuildCluster } from '../../src/recovery/rebuild-cluster.ts';
 import { planRecovery } from '../../src/recovery/plan.ts';
-import { openReplay } from '../../src/recovery/replay.ts';
+import { Replay } from '../../src/recovery/replay.ts';
 import { slotLines, summaryLines, survivorLines } from '../../src/recovery/report.ts';
 import { REVISION_GAP } from '../../src/storage/directory/unused-numbers.ts';
-import { currentKey } from '../../src/storage/old-state/state-records.ts';
+import { fillState } from '../../src/storage/directory/new-state.ts';
+import { META_KEY, parseMeta } from '../../src/storage/state/state-meta.ts';
 import type { State } from '../../src/storage/state/state.ts';
-import { openLog, openState, write } from '../storage/calls.ts';
+import { flush, openLog, openState } from '../storage/calls.ts';
+import { type Kind, KINDS } from '../storage/state-kinds.ts';
 import { textOf } from '../storage/records.ts';
 import {
   accepted,
   ballot,
   batchOf,
+  damageItem,
   contentOf,
   folder,
   genesisOf,
@@ -44,12 +48,11 @@ const puts = (...slots: readonly number[]): LogRecord[][] =>
   slots.map((slot) => [accepted(slot, put(`key ${slot}`, `value ${slot}`))]);
 
 async function recover(roots: readonly string[], pastLost = false, dataDir?: string) {
-  const { closers, read, scratch } = await openAll(roots);
+  const { closers, read } = await openAll(roots);
   const plan = planRecovery(read, { pastLost });
   const target = dataDir ?? join(folder(), 'new');
   const place = { dataDir: target, replicaId: 7, address: ADDRESS, clusterId: NEW_CLUSTER };
-  const options = { ...place, at: AT, scratch, closers };
-  const made = await rebuildCluster(read, plan, options);
+  const made = await rebuildCluster(read, plan, { ...place, at: AT });
   for (let close = closers.pop(); close !== undefined; close = closers.pop()) await close();
   return { dataDir: target, made, plan, read };
 }
@@ -69,10 +72,11 @@ function openNew<T>(dataDir: string, look: (store: State) => T): Promise<T> {
 const noop = (round: number): Command => ({ type: 'noop', timeMs: 1, ballot: ballot(round) });
 const valueOf = (store: State, key: string) => textOf(store.item(key)?.value);
 
-describe('from one remaining directory', () => {
+describe.each(KINDS)('from one remaining directory with %s', (kind) => {
   test('everything is recovered with its revisions; new revisions start higher, in a later epoch', async () => {
     const batches = [...puts(1, 2, 3, 4), [accepted(5, put('key 1', 'again'))]];
     const root = await writeDirectory(join(folder(), 'a'), {
+      kind,
       batches,
       chosenUpTo: 3,
       appliedUpTo: 2,
@@ -106,6 +110,7 @@ describe('from one remaining directory', () => {
     });
     const keyed: Command = { type: 'batch', timeMs: 1, bytes: encodeBatch([remove]) };
     const root = await writeDirectory(join(folder(), 'a'), {
+      kind,
       genesis: { ...genesisOf(IDS), level: 2 },
       batches: [...puts(1), [accepted(2, keyed)]],
       chosenUpTo: 2,
@@ -115,19 +120,20 @@ describe('from one remaining directory', () => {
     expect(made.revision).toBe(FIRST);
     await withDirectory(dataDir, 7, async ({ incarnation, state }) => {
       const identity = { clusterId: NEW_CLUSTER, replicaId: 7, incarnation };
-      const applied = await openReplay({ database: state, identity, firstLevel: 2 });
+      const store = await openState(state, identity);
+      const applied = new Replay(store, 2);
       await applied.apply(3, keyed);
-      expect((await applied.finish()).waiting?.answers).toBe(1);
+      expect(store.waiting.answers).toBe(1);
       await applied.apply(4, put('key 4', 'next'));
-      expect(await applied.finish()).toMatchObject({ revision: FIRST + 1 });
+      expect(store.revision).toBe(FIRST + 1);
       await applied.apply(5, keyed);
-      const meta = await applied.finish();
-      expect([meta.revision, meta.waiting]).toEqual([FIRST + 1, undefined]);
+      expect([store.revision, store.waiting.writes.size]).toEqual([FIRST + 1, 0]);
     });
   });
 
   test('all earlier revisions count as compacted, also if a compaction was waiting', async () => {
     const root = await writeDirectory(join(folder(), 'a'), {
+      kind,
       genesis: { ...genesisOf(IDS), level: 3 },
       batches: [...puts(1, 2), [accepted(3, batchOf({ type: 'compact', revision: 2 }))]],
       chosenUpTo: 3,
@@ -136,16 +142,22 @@ describe('from one remaining directory', () => {
     const { dataDir } = await recover([root]);
     await withDirectory(dataDir, 7, async ({ incarnation, state }) => {
       const identity = { clusterId: NEW_CLUSTER, replicaId: 7, incarnation };
-      expect((await openState(state, identity)).compactedRevision).toBe(FIRST - 1);
-      const applied = await openReplay({ database: state, identity, firstLevel: 3 });
-      await applied.apply(4, put('key 4', 'next'));
-      expect((await applied.finish()).waiting).toBeUndefined();
+      const store = await openState(state, identity);
+      expect(store.compactedRevision).toBe(FIRST - 1);
+      await new Replay(store, 3).apply(4, put('key 4', 'next'));
+      expect(store.waiting.writes.size).toBe(0);
+      await flush(store);
       expect((await openState(state, identity)).compactedRevision).toBe(FIRST - 1);
     });
   });
 
   test('the directory is fenced, a replica on it says what to do, and nothing else has changed', async () => {
-    const root = await writeDirectory(join(folder(), 'a'), { batches: puts(1), chosenUpTo: 1 });
+    const root = await writeDirectory(join(folder(), 'a'), {
+      kind,
+      batches: puts(1),
+      chosenUpTo: 1,
+      appliedUpTo: 1,
+    });
     const before = contentOf(root);
     await recover([root]);
     const after = contentOf(root);
@@ -184,24 +196,52 @@ describe('from one remaining directory', () => {
   });
 });
 
-describe('from several directories', () => {
-  test('the best state is used, and each slot comes from whichever directory has it', async () => {
-    const first = await writeDirectory(join(folder(), 'a'), {
-      batches: puts(1, 2, 3),
-      chosenUpTo: 3,
-      appliedUpTo: 3,
-    });
-    const second = await writeDirectory(join(folder(), 'b'), {
-      id: 2,
-      batches: [...puts(1, 2, 3), [accepted(4, put('key 4', 'newer'), 2)], ...puts(5)],
-      chosenUpTo: 1,
-      appliedUpTo: 1,
-    });
-    const { dataDir, plan } = await recover([first, second]);
-    expect(plan).toMatchObject({ certainUpTo: 3, highestSlot: 5, mayBeMore: false, commands: 2 });
-    expect(await openNew(dataDir, (store) => valueOf(store, 'key 4'))).toBe('newer');
-    for (const root of [first, second]) expect(existsSync(join(root, 'fenced.json'))).toBe(true);
+/** The engine has other values, so that the result shows which state was used. */
+async function recoveredInMove(isComplete: boolean): Promise<readonly (string | undefined)[]> {
+  const written = { batches: puts(1, 2), chosenUpTo: 2, appliedUpTo: 2 };
+  const root = await writeDirectory(join(folder(), 'a'), { ...written, kind: 'the old state' });
+  await withDirectory(root, 1, async ({ state }) => {
+    const { identity, meta } = parseMeta(state.get(META_KEY) ?? new Uint8Array());
+    const items = [[{ key: 'key 1', item: systemItem(undefined, Buffer.from('moved'), 1) }]];
+    const engine = await fillState(state, identity, { items, meta });
+    if (!isComplete) engine.progress = 'half';
+    await flush(engine);
   });
+  const { dataDir, read } = await recover([root]);
+  expect(read.survivors[0]?.problems).toEqual([]);
+  return openNew(dataDir, (store) => [valueOf(store, 'key 1'), valueOf(store, 'key 2')]);
+}
+
+describe('from a directory in the middle of its move to the engine', () => {
+  test('the old state counts until the engine is complete, and no longer afterwards', async () => {
+    expect(await recoveredInMove(false)).toEqual(['value 1', 'value 2']);
+    expect(await recoveredInMove(true)).toEqual(['moved', undefined]);
+  });
+});
+
+describe('from several directories', () => {
+  test.each(KINDS)(
+    'the best state is used, here %s, and each slot comes from whichever directory has it',
+    async (kind) => {
+      const first = await writeDirectory(join(folder(), 'a'), {
+        kind,
+        batches: puts(1, 2, 3),
+        chosenUpTo: 3,
+        appliedUpTo: 3,
+      });
+      const second = await writeDirectory(join(folder(), 'b'), {
+        id: 2,
+        kind: kind === 'the engine' ? 'the old state' : 'the engine',
+        batches: [...puts(1, 2, 3), [accepted(4, put('key 4', 'newer'), 2)], ...puts(5)],
+        chosenUpTo: 1,
+        appliedUpTo: 1,
+      });
+      const { dataDir, plan } = await recover([first, second]);
+      expect(plan).toMatchObject({ certainUpTo: 3, highestSlot: 5, mayBeMore: false, commands: 2 });
+      expect(await openNew(dataDir, (store) => valueOf(store, 'key 4'))).toBe('newer');
+      for (const root of [first, second]) expect(existsSync(join(root, 'fenced.json'))).toBe(true);
+    },
+  );
 
   test('a command has the same effect as on a replica, for a range or with a condition', async () => {
     const isNew = { type: 'put', key: 'b/1', value: Buffer.of(1), prev: false } as const;
@@ -234,19 +274,19 @@ describe('from several directories', () => {
   });
 });
 
-async function writeDamaged(): Promise<string> {
-  const written = { batches: puts(1, 2, 3), chosenUpTo: 3, appliedUpTo: 3 };
+async function writeDamaged(kind: Kind): Promise<string> {
+  const written = { kind, batches: puts(1, 2, 3), chosenUpTo: 3, appliedUpTo: 3 };
   const root = await writeDirectory(join(folder(), 'a'), written);
-  await withDirectory(root, 1, async ({ state, states }) => {
-    await write(state, [{ key: currentKey('key 2'), value: Buffer.from('damaged') }]);
+  await damageItem(root, kind, 2);
+  await withDirectory(root, 1, async ({ states }) => {
     await new Promise<void>((done) => states.setAside(() => done()));
   });
   return root;
 }
 
-describe('from a state that was set aside because one record is damaged', () => {
+describe.each(KINDS)('from %s, which was set aside because one record is damaged', (kind) => {
   test('all other records are recovered if the log does not go back far enough', async () => {
-    const root = await writeDamaged();
+    const root = await writeDamaged(kind);
     rmSync(join(root, 'log'), { recursive: true });
     const { dataDir, made, plan, read } = await recover([root]);
     expect(made).toMatchObject({ appliedUpTo: 3, revision: FIRST });
@@ -262,7 +302,7 @@ describe('from a state that was set aside because one record is damaged', () => 
   });
 
   test('nothing is lost if the log has everything, or another directory has an intact state', async () => {
-    const root = await writeDamaged();
+    const root = await writeDamaged(kind);
     const alone = await recover([root]);
     expect(alone.read.leftOut).toBeUndefined();
     expect(await openNew(alone.dataDir, (store) => valueOf(store, 'key 2'))).toBe('value 2');
@@ -418,12 +458,11 @@ describe('a write that was submitted again', () => {
     const root = await writeDirectory(join(folder(), 'a'), { genesis, batches: [], chosenUpTo: 0 });
     await withDirectory(root, 1, async ({ incarnation, state }) => {
       const identity = { clusterId: genesis.clusterId, replicaId: 1, incarnation };
-      const replay = await openReplay({ database: state, identity, firstLevel: 4 });
-      await replay.pass(1, true);
-      await replay.apply(2, attempt(1));
-      await replay.apply(3, attempt(2));
-      await replay.finish();
-      expect(valueOf(await openState(state, identity), 'n')).toBe('2');
+      const store = await openState(state, identity);
+      const replay = new Replay(store, 4);
+      await replay.apply(1, attempt(1));
+      await replay.apply(2, attempt(2));
+      expect(valueOf(store, 'n')).toBe('2');
     });
   });
 });

@@ -16,6 +16,7 @@ import { stateNumberText } from '../../src/storage/directory/directory-files.ts'
 import { slotKey } from '../../src/storage/log/log-records.ts';
 import { currentKey } from '../../src/storage/old-state/state-records.ts';
 import { write } from '../storage/calls.ts';
+import { KINDS } from '../storage/state-kinds.ts';
 import {
   accepted,
   contentOf,
@@ -55,18 +56,21 @@ async function problemsOf(...roots: readonly string[]): Promise<readonly string[
 }
 
 describe('an intact directory', () => {
-  test('shows what it applied, knows and accepted, and is not changed', async () => {
-    const root = await directory();
-    const before = contentOf(root);
-    const { best, evidence, survivors } = await readAll([root]);
-    expect(best?.meta).toMatchObject({ appliedUpTo: 2, revision: 2 });
-    expect(survivors).toMatchObject([{ problems: [], mayHaveForgotten: false, epoch: 1 }]);
-    expect([...judge(evidence)]).toMatchObject([
-      { from: 3, verdict: 'certain', reason: 'known' },
-      { from: 4, verdict: 'possiblyChosen', reason: 'mayBe' },
-    ]);
-    expect(contentOf(root)).toEqual(before);
-  });
+  test.each(KINDS)(
+    'with %s shows what it applied, knows and accepted, and is not changed',
+    async (kind) => {
+      const root = await directory({ kind });
+      const before = contentOf(root);
+      const { best, evidence, survivors } = await readAll([root]);
+      expect(best?.meta).toMatchObject({ appliedUpTo: 2, revision: 2 });
+      expect(survivors).toMatchObject([{ problems: [], mayHaveForgotten: false, epoch: 1 }]);
+      expect([...judge(evidence)]).toMatchObject([
+        { from: 3, verdict: 'certain', reason: 'known' },
+        { from: 4, verdict: 'possiblyChosen', reason: 'mayBe' },
+      ]);
+      expect(contentOf(root)).toEqual(before);
+    },
+  );
 
   test('is no longer locked once it is released', async () => {
     const root = await directory();
@@ -182,15 +186,20 @@ describe('a log', () => {
 });
 
 describe('a state', () => {
-  test('with a missing record cannot be used, and recovery starts with the first slot of the log', async () => {
-    const root = await directory();
-    await withDirectory(root, 1, ({ state }) => write(state, [{ key: currentKey('key 1') }]));
-    const { best, evidence, survivors } = await readAll([root]);
-    expect([best, survivors[0]?.directory.summary?.appliedUpTo]).toEqual([undefined, 2]);
-    expect(survivors[0]?.problems).toEqual([expect.stringContaining('its state cannot be used')]);
-    const verdicts = [...judge(evidence)];
-    expect(verdicts.map(({ reason }) => reason)).toEqual(['known', 'known', 'known', 'mayBe']);
-  });
+  test.each(KINDS)(
+    'with missing records cannot be used, and recovery starts with the first slot of the log: %s',
+    async (kind) => {
+      const root = await directory({ kind });
+      if (kind === 'the engine') rmSync(join(root, 'state', 'segments'), { recursive: true });
+      else
+        await withDirectory(root, 1, ({ state }) => write(state, [{ key: currentKey('key 1') }]));
+      const { best, evidence, survivors } = await readAll([root]);
+      expect([best, survivors[0]?.directory.summary?.appliedUpTo]).toEqual([undefined, 2]);
+      expect(survivors[0]?.problems).toEqual([expect.stringContaining('its state cannot be used')]);
+      const verdicts = [...judge(evidence)];
+      expect(verdicts.map(({ reason }) => reason)).toEqual(['known', 'known', 'known', 'mayBe']);
+    },
+  );
 
   test("that is behind another replica's is not the best one", async () => {
     const further = await directory({ id: 2, appliedUpTo: 3 });

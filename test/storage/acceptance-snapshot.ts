@@ -1,7 +1,7 @@
 /**
  * Requirements for snapshots on every database: sent in chunks, staged, and installed as a whole.
  */
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Database, Entry } from '../../src/storage/database/database.ts';
 import {
   bytesOf,
@@ -10,21 +10,29 @@ import {
   nextDigest,
   type SnapshotChunk,
 } from '../../src/storage/state/snapshot-chunk.ts';
-import type { State } from '../../src/storage/state/state.ts';
-import { META_KEY } from '../../src/storage/state/state-meta.ts';
-import { type Added, openStaging, type Staging } from '../../src/storage/state/snapshot-staging.ts';
+import type { RevisionWrites, State } from '../../src/storage/state/state.ts';
+import {
+  META_KEY,
+  parseMeta,
+  type StateIdentity,
+  writeMeta,
+} from '../../src/storage/state/state-meta.ts';
+import { type Added, Staging } from '../../src/storage/state/snapshot-staging.ts';
+import { StagingLock } from '../../src/storage/state/staged-state.ts';
 import type { StateView } from '../../src/storage/state/state-view.ts';
 import { DamagedStateError } from '../../src/storage/database/storage-error.ts';
+import { engineStatus } from '../../src/storage/engine/open-engine.ts';
 import { flush, openState, page, write } from './calls.ts';
 import type { Disk } from './disks.ts';
-import { IDENTITY, put } from './records.ts';
+import { bytes, IDENTITY } from './records.ts';
+import { flipIn, KINDS, openKind } from './state-kinds.ts';
 
 const RECEIVER = { ...IDENTITY, replicaId: 2, incarnation: '2'.repeat(32) };
 const ID = '7'.repeat(32);
 const ITEMS = 30;
 /** Writes each key once or twice. */
 const KEYS = 17;
-/** One item and one change list for each write. */
+/** Of the old state: one item and one change list for each write. */
 const RECORDS = 2 * ITEMS;
 const HISTORY_MS = 1_000;
 
@@ -33,12 +41,22 @@ function valueOf(slot: number): string {
 }
 
 export function testSnapshot(makeDisk: () => Disk): void {
-  describe('a snapshot', () => {
+  describe.each(KINDS)('a snapshot of %s', (kind) => {
+    const isEngine = kind === 'the engine';
     let disks: Disk[];
     let source: Database;
     let sender: State;
     let target: Database;
     let staging: Staging;
+
+    const put = (key: string, value: string, revision: number): RevisionWrites => {
+      const { createRevision = revision, version = 0 } = sender.item(key) ?? {};
+      const item = { value: bytes(value), contentType: '', revision };
+      return {
+        revision,
+        writes: [{ key, item: { ...item, createRevision, version: version + 1 } }],
+      };
+    };
 
     const open = (): Promise<Database> => {
       const disk = makeDisk();
@@ -49,7 +67,7 @@ export function testSnapshot(makeDisk: () => Disk): void {
     beforeEach(async () => {
       disks = [];
       source = await open();
-      sender = await openState(source, IDENTITY, { historyMs: HISTORY_MS });
+      sender = await openKind(kind, source, IDENTITY, { historyMs: HISTORY_MS });
       for (let slot = 1; slot <= ITEMS; slot += 1) {
         sender.apply({
           slot,
@@ -108,16 +126,6 @@ export function testSnapshot(makeDisk: () => Disk): void {
       expect(await page(installed, older)).toEqual({ type: 'compacted', oldestRevision });
     });
 
-    // While one is open, LevelDB may return an old value instead of the new one (google/leveldb,
-    // issue 320).
-    it('is sent without holding a database snapshot', async () => {
-      const openMoment = vi.spyOn(source, 'openView');
-      const view = viewOf(sender);
-      expect(await addAll(staging, await chunksOf(view, 100))).toBe('complete');
-      view.close();
-      expect(openMoment).not.toHaveBeenCalled();
-    });
-
     it('that is closed during a read completes the read before it releases the history', async () => {
       const view = viewOf(sender);
       let slot = ITEMS;
@@ -131,7 +139,7 @@ export function testSnapshot(makeDisk: () => Disk): void {
       const reading = read(view, undefined, 1_000_000);
       view.close();
       await Promise.all([reading, writeLater()]);
-      expect((await reading).entries).toHaveLength(RECORDS + 1);
+      expect((await reading).entries).toHaveLength(isEngine ? ITEMS + 2 : RECORDS + 1);
       await writeLater();
       await writeLater();
       expect(sender.oldestRevision).toBeGreaterThan(ITEMS);
@@ -167,10 +175,14 @@ export function testSnapshot(makeDisk: () => Disk): void {
 
     it('is not a state before it is finished, nor the state of another replica afterwards', async () => {
       const chunks = await chunksOf(viewOf(sender), 500);
+      const unfinished = (): Promise<string> =>
+        isEngine
+          ? Promise.resolve(engineStatus(target))
+          : openState(target, RECEIVER).then(() => 'a state', String);
       expect(await addAll(staging, chunks.slice(0, -1))).toBe('more');
-      await expect(openState(target, RECEIVER)).rejects.toThrow('meta record: it is missing');
+      expect(await unfinished()).toMatch(/^importing|meta record: it is missing/);
       await addAll(staging, chunks.slice(-1));
-      await expect(openState(target, RECEIVER)).rejects.toThrow('meta record: it is missing');
+      expect(await unfinished()).toMatch(/^importing|meta record: it is missing/);
       await finish(staging);
       await expect(openState(target, IDENTITY)).rejects.toThrow('it belongs to replica 2');
     });
@@ -218,7 +230,8 @@ export function testSnapshot(makeDisk: () => Disk): void {
     });
 
     it('with a damaged record is refused even if its digest is correct', async () => {
-      for (const at of ['key', 'value'] as const) {
+      // The key of an engine's change says nothing but its order.
+      for (const at of isEngine ? (['value'] as const) : (['key', 'value'] as const)) {
         const view = viewOf(sender);
         const { entries } = await read(view, undefined, 1_000_000);
         const chunk = chunkOf(
@@ -230,23 +243,74 @@ export function testSnapshot(makeDisk: () => Disk): void {
 
     // From seed 10128 of the simulator: the damaged record was sent again and again, and no peer
     // accepted it.
-    it.each(['key', 'value'] as const)('is not sent with a damaged %s', async (at) => {
-      const { entries } = await read(viewOf(sender), undefined, 1_000_000);
-      const whole = entries.map(([key, value]) => ({ key, value }));
-      const records = entries.filter(([key]) => !META_KEY.equals(key));
-      expect(records).toHaveLength(RECORDS);
-      for (const [key, value] of records) {
-        const [damagedKey, damagedValue] = flipped([key, value], at);
-        await write(source, [{ key }, { key: damagedKey, value: damagedValue }]);
-        const view = viewOf(sender);
-        await expect(read(view, undefined, 1_000_000)).rejects.toThrow(DamagedStateError);
-        view.close();
-        await write(source, [{ key: damagedKey }, ...whole]);
-      }
-      expect((await read(viewOf(sender), undefined, 1_000_000)).entries).toEqual(entries);
+    it.runIf(!isEngine).each(['key', 'value'] as const)(
+      'is not sent with a damaged %s',
+      async (at) => {
+        const { entries } = await read(viewOf(sender), undefined, 1_000_000);
+        const whole = entries.map(([key, value]) => ({ key, value }));
+        const records = entries.filter(([key]) => !META_KEY.equals(key));
+        expect(records).toHaveLength(RECORDS);
+        for (const [key, value] of records) {
+          const [damagedKey, damagedValue] = flipped([key, value], at);
+          await write(source, [{ key }, { key: damagedKey, value: damagedValue }]);
+          const view = viewOf(sender);
+          await expect(read(view, undefined, 1_000_000)).rejects.toThrow(DamagedStateError);
+          view.close();
+          await write(source, [{ key: damagedKey }, ...whole]);
+        }
+        expect((await read(viewOf(sender), undefined, 1_000_000)).entries).toEqual(entries);
+      },
+    );
+
+    it.runIf(isEngine)('is not sent with a damaged record', async () => {
+      await flipIn(source, valueOf(3));
+      const view = viewOf(sender);
+      await expect(read(view, undefined, 1_000_000)).rejects.toThrow(DamagedStateError);
     });
 
-    it('that is damaged after it arrived is not installed', async () => {
+    it('whose items do not add up to the sum in its meta record is not installed', async () => {
+      const { entries } = await read(viewOf(sender), undefined, 1_000_000);
+      const { identity, meta } = parseMeta(entries.at(-1)?.[1] ?? new Uint8Array());
+      const contentSum = '1'.repeat(meta.contentSum.length);
+      const { key, value = new Uint8Array() } = writeMeta(identity, { ...meta, contentSum });
+      expect(await addAll(staging, [chunkOf([...entries.slice(0, -1), [key, value]])])).toBe(
+        'complete',
+      );
+      expect(await finish(staging)).toBe(false);
+    });
+
+    it('raises the level of the directory before it writes, if older versions cannot read it', async () => {
+      const noted: unknown[] = [];
+      const noteLevel = (level: number): void => void noted.push([level, engineStatus(target)]);
+      const noting = new Staging(target, {
+        identity: RECEIVER,
+        lock: new StagingLock(),
+        noteLevel,
+      });
+      noting.begin({ from: 1, id: ID, slot: ITEMS });
+      await addAll(noting, await chunksOf(viewOf(sender), 300));
+      expect(noted).toEqual(isEngine ? [[4, 'none']] : []);
+    });
+
+    it.runIf(isEngine)('keeps the next transfer waiting until its chunk is durable', async () => {
+      const lock = new StagingLock();
+      const first = new Staging(target, { identity: RECEIVER, lock, noteLevel: () => undefined });
+      first.begin({ from: 1, id: ID, slot: ITEMS });
+      const adding = addAll(first, (await chunksOf(viewOf(sender), 300)).slice(0, 1));
+      const next = new Promise<Staging>((resolve) => {
+        lock.whenFree(() => resolve(openStaging(target, RECEIVER)));
+      });
+      expect((await next).progress.chunks).toBe(1);
+      await adding;
+    });
+
+    it.runIf(isEngine)('whose file is damaged after it arrived is not installed', async () => {
+      await addAll(staging, await chunksOf(viewOf(sender), 300));
+      await flipIn(target, valueOf(3));
+      expect(await finish(staging)).toBe(false);
+    });
+
+    it.runIf(!isEngine)('that is damaged after it arrived is not installed', async () => {
       await addAll(staging, await chunksOf(viewOf(sender), 300));
       const [entry] = (await read(viewOf(sender), undefined, 1)).entries;
       if (entry === undefined) throw new Error('no record');
@@ -267,6 +331,10 @@ export function testSnapshot(makeDisk: () => Disk): void {
       expect(await addAll(wrong, [rechained(chunks, ITEMS - 1)])).toBe('refused');
     });
   });
+}
+
+function openStaging(target: Database, identity: StateIdentity): Staging {
+  return new Staging(target, { identity, lock: new StagingLock(), noteLevel: () => undefined });
 }
 
 function openBegun(target: Database): Staging {

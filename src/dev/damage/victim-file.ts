@@ -2,9 +2,17 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-const FILE_KINDS = ['journal', 'table', 'manifest', 'current', 'witness'] as const;
+const FILE_KINDS = [
+  'journal',
+  'table',
+  'manifest',
+  'current',
+  'segment',
+  'checkpoint',
+  'witness',
+] as const;
 
-/** `journal`: the log of LevelDB, `*.log`. `table`: `*.ldb`. */
+/** `journal`: the log of LevelDB, `*.log`. `table`: `*.ldb`. Segments and checkpoints are the engine's. */
 export type FileKind = (typeof FILE_KINDS)[number];
 
 /** The acceptor's log, or the key-value state, including one that is being fetched from a peer. */
@@ -22,6 +30,8 @@ const KINDS: Readonly<Record<FileKind, RegExp>> = {
   table: /^(?:log|state(?:-\d+)?)\/\d+\.(?:ldb|sst)$/,
   manifest: /^(?:log|state(?:-\d+)?)\/MANIFEST-\d+$/,
   current: /^(?:log|state(?:-\d+)?)\/CURRENT$/,
+  segment: /^state(?:-\d+)?\/segments\/\w+\.segment$/,
+  checkpoint: /^state(?:-\d+)?\/segments\/\w+\.checkpoint$/,
   witness: /^witness$/,
 };
 

@@ -3,11 +3,12 @@ import { damage } from '../damage/damage.ts';
 import { isSuspect, type Member } from './members.ts';
 
 /**
- * Flips bits in files that the replica needs: its log, or the tables of its state. Returns which
+ * Flips bits in files that the replica needs: its log, or the data of its state. Returns which
  * ones. The replica must be stopped.
  */
 export function flipSomeBits(dataDir: string): string {
-  return damage(dataDir, { what: 'flip', files: ['journal', 'table'], random: Math.random });
+  const files = ['journal', 'table', 'segment', 'checkpoint'] as const;
+  return damage(dataDir, { what: 'flip', files, random: Math.random });
 }
 
 /** Throws if the other replicas could not repair this one. */

@@ -9,8 +9,8 @@ import type { Slot } from '../../paxos/command.ts';
 import type { Level } from '../../paxos/cluster-level.ts';
 import type { Epoch } from '../../paxos/membership.ts';
 import type { Database } from '../../storage/database/database.ts';
-import { openStaging, type Staging } from '../../storage/state/snapshot-staging.ts';
-import type { StateIdentity } from '../../storage/state/state-meta.ts';
+import type { StagingOptions } from '../../storage/engine/staged-engine.ts';
+import { Staging } from '../../storage/state/snapshot-staging.ts';
 import { DamagedStateError, DiskFullError } from '../../storage/database/storage-error.ts';
 import { unreachable } from '../../paxos/assert.ts';
 import type { Network, SnapshotResponse, SnapshotPart } from '../../transport/network.ts';
@@ -39,7 +39,7 @@ export interface StagingArea {
   discardDamaged(): void;
 }
 
-export interface SnapshotReceiverOptions {
+export interface SnapshotReceiverOptions extends StagingOptions {
   /**
    * The peer to ask. An earlier transfer continues from its own sender, if `mayContinue` allows it.
    */
@@ -49,7 +49,6 @@ export interface SnapshotReceiverOptions {
   /** Only a state at a higher slot is useful. */
   readonly above: Slot;
   readonly epoch: Epoch;
-  readonly identity: StateIdentity;
   readonly network: Network;
   readonly area: StagingArea;
   readonly clock: Clock;
@@ -127,14 +126,17 @@ export class SnapshotReceiver {
   }
 
   #open(fresh: boolean, done: (staging: Staging) => void): void {
-    const { area, identity } = this.#options;
-    area.open(fresh, (error, database) => {
+    const { area, lock } = this.#options;
+    lock.whenFree(() => {
       if (this.#isEnded) return;
-      if (error !== undefined || database === undefined) {
-        return this.#diskFailed(error ?? new Error('the staging database did not open'));
-      }
-      this.#staging = openStaging(database, identity);
-      done(this.#staging);
+      area.open(fresh, (error, database) => {
+        if (this.#isEnded) return;
+        if (error !== undefined || database === undefined) {
+          return this.#diskFailed(error ?? new Error('the staging database did not open'));
+        }
+        this.#staging = new Staging(database, this.#options);
+        done(this.#staging);
+      });
     });
   }
 

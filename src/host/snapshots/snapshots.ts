@@ -5,19 +5,20 @@
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Level } from '../../paxos/cluster-level.ts';
-import { type Incarnation, type Membership, memberOf } from '../../paxos/membership.ts';
+import { type Membership, memberOf } from '../../paxos/membership.ts';
+import { StagingLock } from '../../storage/state/staged-state.ts';
 import type { State } from '../../storage/state/state.ts';
 import type { Network, SnapshotResponse, SnapshotRequest } from '../../transport/network.ts';
 import type { SnapshotTransfer } from '../api.ts';
 import type { SendingFact } from '../replica-events.ts';
 import type { ReplicaLimits } from '../../replica/limits.ts';
-import type { Clock, ReplicaEvent, Scheduler } from '../../replica/ports.ts';
+import type { Clock, MembershipStore, ReplicaEvent, Scheduler } from '../../replica/ports.ts';
 import { SnapshotReceiver, type StagingArea } from './snapshot-receiver.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
 
 export interface SnapshotsOptions {
   readonly self: ReplicaId;
-  readonly directory: { readonly incarnation: Incarnation };
+  readonly directory: Pick<MembershipStore, 'incarnation' | 'noteLevel'>;
   readonly network: Network;
   readonly staging: StagingArea;
   readonly clock: Clock;
@@ -53,6 +54,7 @@ interface Rebuild {
 
 export class Snapshots {
   readonly #options: SnapshotsOptions;
+  readonly #lock = new StagingLock();
   #membership: Membership | undefined;
   /** The epoch in which this replica joined. It cannot start from a state of an earlier epoch. */
   #joinedIn = 1;
@@ -123,6 +125,8 @@ export class Snapshots {
       above,
       epoch: this.#joinedIn,
       identity: { clusterId, replicaId: self, incarnation },
+      lock: this.#lock,
+      noteLevel: (level) => this.#options.directory.noteLevel(level),
       network,
       area: staging,
       clock,

@@ -8,12 +8,14 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
+import type { Slot } from '../../paxos/command.ts';
 import { levelPart, NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
 import { type Address, type Epoch, majorities, type Membership } from '../../paxos/membership.ts';
 import { openDataDirectory } from './data-directory.ts';
-import type { Database, DatabaseWrite, Entry } from '../database/database.ts';
-import { type StateMeta, writeMeta } from '../state/state-meta.ts';
-import { isCurrentItem } from '../old-state/state-records.ts';
+import type { Database } from '../database/database.ts';
+import type { Engine } from '../engine/engine.ts';
+import type { StateIdentity } from '../state/state-meta.ts';
+import { continueWith, flushState } from './new-state.ts';
 import { StorageError } from '../database/storage-error.ts';
 import { markFinished, refuseUnfinished, UNFINISHED } from './directory-marks.ts';
 import { compactAll, type FirstRevision, firstRevision, skipNumbers } from './unused-numbers.ts';
@@ -30,15 +32,9 @@ export interface NewClusterOptions {
   readonly nowMs: number;
 }
 
-export interface StateSource {
-  /** Is read after the records. */
-  readonly meta: StateMeta;
-  /** The whole state in key order. Only current items are copied. */
-  readonly records: AsyncIterable<readonly Entry[]>;
-}
-
 export interface NewCluster extends FirstRevision {
   readonly membership: Membership;
+  readonly appliedUpTo: Slot;
 }
 
 /** ext4 creates this in the top directory of each volume. */
@@ -60,18 +56,19 @@ export function emptyAgain(dataDir: string): void {
   }
 }
 
-/** If this is interrupted, no replica starts on the directory (directory-marks.ts). */
+/**
+ * `fill` makes the state (new-state.ts). If this is interrupted, no replica starts on the directory
+ * (directory-marks.ts).
+ */
 export async function makeNewCluster(
-  source: StateSource,
   { address, clusterId, dataDir, epoch, nowMs, replicaId }: NewClusterOptions,
+  fill: (database: Database, identity: StateIdentity) => Promise<Engine>,
 ): Promise<NewCluster> {
   const directory = await openDataDirectory(dataDir, { replicaId, isUnfinished: true });
   try {
     const { incarnation, state } = directory;
-    for await (const entries of source.records) {
-      const writes = entries.filter(([key]) => isCurrentItem(key)).map(writeOf);
-      if (writes.length > 0) await write(state, writes);
-    }
+    directory.noteLevel(NEWEST_LEVEL);
+    const engine = await fill(state, { clusterId, replicaId, incarnation });
     const membership: Membership = {
       clusterId,
       epoch,
@@ -79,42 +76,18 @@ export async function makeNewCluster(
       quorums: majorities(1),
       ...levelPart(NEWEST_LEVEL),
     };
-    const { meta } = source;
-    const { appliedUpTo } = meta;
-    const { isClockBehind, revision } = firstRevision(meta.revision, nowMs);
-    const skipped = skipNumbers(state, meta, revision);
-    const compacted = compactAll(state, skipped.meta);
-    const made = {
-      ...compacted.meta,
-      membership,
-      ballot: ZERO_BALLOT,
-      base: appliedUpTo,
-    };
-    const history = { oldestRevision: revision, historyBytes: 0 };
-    const identity = { clusterId, replicaId, incarnation };
-    await write(state, [
-      skipped.write,
-      compacted.write,
-      writeMeta(identity, { ...made, ...history, epochFrom: appliedUpTo + 1 }),
-    ]);
+    const { appliedUpTo } = engine;
+    const { isClockBehind, revision } = firstRevision(engine.revision, nowMs);
+    skipNumbers(engine, revision);
+    compactAll(engine);
+    const epochStart = { membership, ballot: ZERO_BALLOT, epochFrom: appliedUpTo + 1 };
+    continueWith(engine, { ...engine.meta, ...epochStart, base: appliedUpTo });
+    await flushState(engine);
     const stored = directory.storeGenesis(membership);
     if (stored.type === 'refused') throw new StorageError(stored.reason);
     markFinished(directory.path);
-    return { membership, revision, isClockBehind };
+    return { membership, appliedUpTo, revision, isClockBehind };
   } finally {
     await directory.close();
   }
-}
-
-function write(database: Database, writes: readonly DatabaseWrite[]): Promise<void> {
-  return new Promise((resolve, reject) => {
-    database.write(writes, { sync: true }, (error) => {
-      if (error === undefined) resolve();
-      else reject(error);
-    });
-  });
-}
-
-function writeOf([key, value]: Entry): DatabaseWrite {
-  return { key, value };
 }

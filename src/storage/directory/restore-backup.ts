@@ -1,8 +1,7 @@
 /** Checks backups, and restores them as a new cluster of one replica (new-cluster.ts). */
 import { existsSync, rmdirSync, statSync } from 'node:fs';
-import { type BackupHead, type BackupReader, readBackup } from '../state/backup-file.ts';
-import { ContentSum } from '../state/content-sum.ts';
-import type { Entry } from '../database/database.ts';
+import { type BackupHead, readBackup } from '../state/backup-file.ts';
+import { ItemStream } from '../state/item-stream.ts';
 import { inputStream, isStandardInput } from './input-stream.ts';
 import {
   emptyAgain,
@@ -11,9 +10,7 @@ import {
   type NewClusterOptions,
   refuseNonEmpty,
 } from './new-cluster.ts';
-import { META_KEY, parseMeta, type StateMeta } from '../state/state-meta.ts';
-import { checkStateRecord, FIRST_ITEM_KEY, isCurrentItem } from '../old-state/state-records.ts';
-import { StorageError } from '../database/storage-error.ts';
+import { fillState } from './new-state.ts';
 
 export interface RestoreOptions extends Omit<NewClusterOptions, 'epoch' | 'nowMs'> {
   /** As `inputStream` takes it. */
@@ -26,7 +23,6 @@ export interface CheckedBackup {
   readonly keys: number;
 }
 
-const MISMATCH = 'damaged backup: its content does not match its last record';
 const NEEDS_EMPTY = 'a backup can only be restored into an empty directory';
 
 /**
@@ -44,19 +40,21 @@ export async function restoreBackup({
   if (isFile === true) await checkBackup(inputStream(file));
   const stream = inputStream(file);
   const isNew = !existsSync(dataDir);
-  let content: CheckedContent | undefined;
+  let isBegun = false;
   try {
-    content = new CheckedContent(await readBackup(stream));
+    const { content, head } = await openBackup(stream);
     // A pipe may have been silent for long.
     refuseNonEmpty(dataDir, NEEDS_EMPTY);
-    const { head } = content;
     const place = { ...options, epoch: head.epoch + 1, nowMs: Date.now() };
-    const made = await makeNewCluster(content, place);
+    const made = await makeNewCluster(place, (database, identity) => {
+      isBegun = true;
+      return fillState(database, identity, content);
+    });
     return { ...made, head, keys: content.keys };
   } catch (error) {
-    // Before the first record, the directory may be that of another process.
-    if (content?.isBegun === true) emptyAgain(dataDir);
-    if (content?.isBegun === true && isNew) rmdirSync(dataDir);
+    // Until it is locked, the directory may be that of another process.
+    if (isBegun) emptyAgain(dataDir);
+    if (isBegun && isNew) rmdirSync(dataDir);
     throw error;
   } finally {
     await stream.return();
@@ -66,57 +64,17 @@ export async function restoreBackup({
 /** Reads all of it. Rejects with a `StorageError` if anything is wrong or missing. */
 export async function checkBackup(stream: AsyncGenerator<Buffer, void>): Promise<CheckedBackup> {
   try {
-    const content = new CheckedContent(await readBackup(stream));
-    while ((await content.records.next()).done !== true);
-    return { head: content.head, keys: content.keys };
+    const { content, head } = await openBackup(stream);
+    while ((await content.items.next()).done !== true);
+    return { head, keys: content.keys };
   } finally {
     await stream.return();
   }
 }
 
-/** The records of a backup, checked while they are read. */
-class CheckedContent {
-  readonly head: BackupHead;
-  readonly records: AsyncGenerator<readonly Entry[], void, undefined>;
-  keys = 0;
-  isBegun = false;
-  readonly #sum = new ContentSum();
-  #meta: StateMeta | undefined;
-
-  constructor({ frames, head }: BackupReader) {
-    this.head = head;
-    this.records = this.#read(frames);
-  }
-
-  get meta(): StateMeta {
-    if (this.#meta === undefined) throw new StorageError(MISMATCH);
-    return this.#meta;
-  }
-
-  async *#read(frames: BackupReader['frames']): AsyncGenerator<readonly Entry[], void, undefined> {
-    this.isBegun = true;
-    for await (const entries of frames) {
-      for (const entry of entries) this.#check(entry);
-      yield entries;
-    }
-    const { appliedUpTo, contentSum } = this.meta;
-    if (appliedUpTo !== this.head.slot || contentSum !== this.#sum.hex) {
-      throw new StorageError(MISMATCH);
-    }
-  }
-
-  #check([key, value]: Entry): void {
-    if (this.#meta !== undefined) {
-      throw new StorageError('damaged backup: there are records after its last one');
-    }
-    if (META_KEY.equals(key)) {
-      this.#meta = parseMeta(value).meta;
-      return;
-    }
-    checkStateRecord([key, value]);
-    if (!isCurrentItem(key)) return;
-    this.#sum.add(key, value);
-    // The server's own records come in the same form.
-    if (key[0] === FIRST_ITEM_KEY[0]) this.keys += 1;
-  }
+async function openBackup(
+  stream: AsyncIterable<Buffer>,
+): Promise<{ readonly head: BackupHead; readonly content: ItemStream }> {
+  const { frames, head } = await readBackup(stream);
+  return { head, content: new ItemStream('backup', head.slot, frames) };
 }

@@ -12,10 +12,9 @@ import {
 } from '../../kv/leases/lease-records.ts';
 import { COMPACTION_KEY } from '../../kv/revisions.ts';
 import { systemItem } from '../../kv/system-records.ts';
-import type { Database, DatabaseWrite } from '../database/database.ts';
-import { ContentSum } from '../state/content-sum.ts';
+import type { Engine } from '../engine/engine.ts';
 import { metaAt, type StateMeta } from '../state/state-meta.ts';
-import { checkItem, currentKey, decodeValue, sealItem } from '../old-state/state-records.ts';
+import { continueWith } from './new-state.ts';
 
 /** More revisions than the old cluster can have made unseen: 200,000 s at 5,000 writes a second. */
 export const REVISION_GAP = 1_000_000_000;
@@ -42,28 +41,23 @@ export function firstRevision(known: number, nowMs: number): FirstRevision {
   return { revision: known + REVISION_GAP + scatter, isClockBehind: true };
 }
 
-/** The caller stores `meta` in one batch with `write`. */
-interface Changed {
-  readonly meta: StateMeta;
-  readonly write: DatabaseWrite;
-}
-
 /**
- * The state with revisions and lease ids that continue above `revision`. Each lease costs a
+ * Lets revisions and lease ids continue above `revision`. Each lease costs a
  * revision, so no id that a store chose is above its revision.
  */
-export function skipNumbers(state: Database, meta: StateMeta, revision: number): Changed {
-  return withRecord(state, metaAt(meta, revision), LEASE_COUNTERS, (before) => {
+export function skipNumbers(engine: Engine, revision: number): void {
+  replaceItem(engine, metaAt(engine.meta, revision), LEASE_COUNTERS, (before) => {
     const leases = before === undefined ? 0 : decodeLeaseCounters(before).leases;
     return encodeLeaseCounters({ leases, last: revision });
   });
 }
 
 /**
- * The state as after a compaction of all earlier revisions. Otherwise a watch from before would continue
+ * Compacts all earlier revisions. Otherwise a watch from before would continue
  * if its key looks unchanged, although the client may have seen a value that is lost.
  */
-export function compactAll(state: Database, meta: StateMeta): Changed {
+export function compactAll(engine: Engine): void {
+  const { meta } = engine;
   const { waiting } = meta;
   // A compaction keeps the change of its own revision, and a new cluster has no such change.
   const revision = meta.revision - 1;
@@ -73,24 +67,16 @@ export function compactAll(state: Database, meta: StateMeta): Changed {
   const rest = waiting === undefined ? meta : { ...meta, waiting: { ...waiting, writes } };
   const writer = new ByteWriter(countLength(revision));
   writer.writeCount(revision);
-  return withRecord(state, rest, COMPACTION_KEY, () => writer.finish());
+  replaceItem(engine, rest, COMPACTION_KEY, () => writer.finish());
 }
 
-function withRecord(
-  state: Database,
+function replaceItem(
+  engine: Engine,
   meta: StateMeta,
-  name: Key,
+  key: Key,
   change: (before: Uint8Array | undefined) => Uint8Array,
-): Changed {
-  const key = currentKey(name);
-  const sum = new ContentSum(meta.contentSum);
-  const stored = state.get(key);
-  if (stored !== undefined) {
-    checkItem(key, name, stored);
-    sum.subtract(key, stored);
-  }
-  const before = stored === undefined ? undefined : decodeValue(stored);
-  const value = sealItem(key, systemItem(before, change(before?.value), meta.revision));
-  sum.add(key, value);
-  return { meta: { ...meta, contentSum: sum.hex }, write: { key, value } };
+): void {
+  const before = engine.item(key);
+  engine.importItem(key, systemItem(before, change(before?.value), meta.revision));
+  continueWith(engine, meta);
 }

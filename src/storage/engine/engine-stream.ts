@@ -6,7 +6,8 @@
  *   'c' place (8)       digest, cluster time (8), role (1), digest, content: a later change
  *   'm'                 the meta record
  *
- * The first digest of a change covers all after it. The place only keeps the changes in order.
+ * The first digest of a change covers all after it. The place only keeps the changes in order. In a
+ * backup the oldest revision is the state's own, so there are no changes.
  */
 import type { Write } from '../../kv/apply-context.ts';
 import type { Item } from '../../kv/item.ts';
@@ -127,7 +128,7 @@ class Part {
   }
 }
 
-/** The state of a head. The history stays as it is until the view is closed. */
+/** The state of a head. Its history, from its oldest revision on, is kept until the view is closed. */
 export class EngineView implements StateView {
   readonly slot: Slot;
   readonly epoch: Epoch;
@@ -141,19 +142,23 @@ export class EngineView implements StateView {
   #reads = 0;
   #isClosed = false;
 
-  constructor(contents: Contents, readers: Readers, head: Head, watchRead?: WatchScan) {
-    const { appliedUpTo, membership, revision } = head.meta;
+  constructor(
+    contents: Contents,
+    readers: Readers,
+    head: Pick<Head, 'identity' | 'meta'>,
+    watchRead?: WatchScan,
+  ) {
+    const { appliedUpTo, membership, oldestRevision, revision } = head.meta;
     this.slot = appliedUpTo;
     this.epoch = membership?.epoch ?? 1;
     this.revision = revision;
     this.#contents = contents;
     this.#readers = readers;
     this.#watchRead = watchRead;
-    const { oldestRevision } = contents.history;
     this.#oldestRevision = oldestRevision;
-    const { key, value = Buffer.of() } = writeMeta(head.identity, { ...head.meta, oldestRevision });
+    const { key, value = Buffer.of() } = writeMeta(head.identity, head.meta);
     this.#meta = [key, value];
-    this.#release = contents.history.keep();
+    this.#release = contents.history.keep(oldestRevision);
   }
 
   read(after: Uint8Array | undefined, maxBytes: number, done: PartDone): void {

@@ -21,7 +21,7 @@ import type { WatchScan } from '../database/scans.ts';
 import type { DamagedStateError } from '../database/storage-error.ts';
 import { TURN_BYTES } from '../state/event-loop-turns.ts';
 import { hashedMeta, metaAfter, type StateMeta } from '../state/state-meta.ts';
-import type { StateView } from '../state/state-view.ts';
+import type { StateView, ViewContent } from '../state/state-view.ts';
 import type {
   ChangesDone,
   ChangesQuery,
@@ -93,6 +93,11 @@ export class Engine implements State, Importer {
     this.#taken = head.end;
     this.progress = head.progress;
     this.#compactedRevision = head.progress === undefined ? this.#readCompaction() : 0;
+  }
+
+  /** As applied. Its sum and its figures of the history are those of an earlier flush. */
+  get meta(): StateMeta {
+    return this.#meta;
   }
 
   get appliedUpTo(): Slot {
@@ -272,9 +277,13 @@ export class Engine implements State, Importer {
     this.#readers.read(task, { entries: [], more: false }, done);
   }
 
-  openView(watchScan?: WatchScan): StateView | undefined {
+  openView(watchScan?: WatchScan, content: ViewContent = 'history'): StateView | undefined {
     if (this.durablyApplied === 0) return undefined;
-    return new EngineView(this.#contents, this.#readers, this.#flusher.head, watchScan);
+    const { head } = this.#flusher;
+    const { history } = this.#contents;
+    const oldestRevision = content === 'items' ? head.meta.revision : history.oldestRevision;
+    const state = { identity: head.identity, meta: { ...head.meta, oldestRevision } };
+    return new EngineView(this.#contents, this.#readers, state, watchScan);
   }
 
   openScrub(watchScan?: WatchScan): ScrubPass | undefined {
@@ -333,7 +342,10 @@ export class Engine implements State, Importer {
     this.#contents.change(change, change.revision, timeMs);
   }
 
-  /** The engine is a state from now on, and on the disk after its next flush. */
+  /**
+   * The engine is a state from now on, and on the disk after its next flush. A new cluster calls
+   * it again to skip slots and revisions (directory/new-state.ts).
+   */
   endImport(meta: StateMeta): void {
     this.progress = undefined;
     this.#meta = meta;

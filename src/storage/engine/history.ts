@@ -112,9 +112,9 @@ export class History {
     return this.#marks[low];
   }
 
-  /** Keeps the history as it is until the returned function is called. */
-  keep(): () => void {
-    const kept = { revision: this.oldestRevision };
+  /** Keeps the history from this revision on until the returned function is called. */
+  keep(revision: number): () => void {
+    const kept = { revision };
     this.#kept.add(kept);
     return () => {
       this.#kept.delete(kept);

@@ -12,7 +12,7 @@
  */
 import { countLength } from '../../kv/bytes.ts';
 import type { Item } from '../../kv/item.ts';
-import type { Key } from '../../kv/key.ts';
+import { type Key, MAX_KEY_BYTES } from '../../kv/key.ts';
 import type { Lifetime } from '../../kv/lifetime.ts';
 import { isSystemKey, systemKey, unprefixed } from '../../kv/system-records.ts';
 import { writeByteString } from '../database/bytes.ts';
@@ -218,6 +218,36 @@ export function readRecord(bytes: Buffer, at: number, place: number): StoredReco
   return { place, length, key, revision, createRevision, item, role, links, digestLow, digestHigh, bytes, at };
 }
 
+/** Whether a record begins here whose header is intact and whose bytes are all there. */
+export function hasHeader(bytes: Buffer, at: number, place: number): boolean {
+  const contentAt = contentStart(bytes, at);
+  const end = at + lengthAt(bytes, at);
+  if (end > bytes.length || contentAt >= end) return false;
+  return readWord(bytes, at + CHECK_AT) === checkOf(bytes, at, contentAt, place);
+}
+
+/**
+ * Of a record whose content is damaged: its key, which may be the damaged part, and the place of its
+ * predecessor, which is certain.
+ */
+export function readRemains(
+  bytes: Buffer,
+  at: number,
+  place: number,
+): { readonly key: Key; readonly before: number | undefined } | undefined {
+  if (!hasHeader(bytes, at, place)) return undefined;
+  const contentAt = contentStart(bytes, at);
+  const [link] = readLinks(new Cursor(bytes, at + HEADER_BYTES), contentAt, place, 0);
+  const cursor = new Cursor(bytes, contentAt);
+  const [shape = 0, , , length = 0] = Array.from({ length: 4 }, () => cursor.count());
+  const isWithin = length <= MAX_KEY_BYTES && cursor.at + length <= at + lengthAt(bytes, at);
+  return isWithin ? { key: keyOf(shape, cursor.string(length)), before: link?.place } : undefined;
+}
+
+function keyOf(shape: number, name: string): Key {
+  return (shape & SYSTEM) === 0 ? name : systemKey(name);
+}
+
 function readLinks(cursor: Cursor, end: number, place: number, revision: number): readonly Jump[] {
   if (cursor.at === end) return NO_LINKS;
   const links: Jump[] = [];
@@ -238,8 +268,7 @@ export function readContent(bytes: Buffer, from: number, end: number): Content {
   const shape = cursor.count();
   const revision = cursor.count();
   const createRevision = cursor.count();
-  const name = cursor.string(cursor.count());
-  const key = (shape & SYSTEM) === 0 ? name : systemKey(name);
+  const key = keyOf(shape, cursor.string(cursor.count()));
   if ((shape & DELETED) !== 0) return { key, revision, createRevision, item: undefined };
   const version = cursor.count();
   let lifetime: Lifetime | undefined;

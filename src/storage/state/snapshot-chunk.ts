@@ -14,6 +14,10 @@ export interface SnapshotTotals {
   readonly bytes: number;
 }
 
+export function isSameTotal(one: SnapshotTotals, other: SnapshotTotals): boolean {
+  return one.records === other.records && one.bytes === other.bytes;
+}
+
 export interface SnapshotChunk {
   /** From 0. */
   readonly index: number;

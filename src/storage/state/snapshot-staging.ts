@@ -1,36 +1,31 @@
 /**
  * Receives a state from a peer into a database of its own, which is not this replica's state yet.
- * Each chunk is verified and written in one synced batch with the progress so far, so a transfer
- * continues after a crash where it stopped. When everything has arrived it is read once more. Only
- * then is the meta record written, without which a database is not a state. It names this replica,
- * and the snapshot's slot as the state's base.
+ * The first entry says which kind of state it is. Each chunk is verified and stored together with
+ * the progress so far, so a transfer continues after a crash where it stopped. When everything has
+ * arrived it is read once more. The new state names this replica, and the snapshot's slot as its
+ * base.
  */
 import { z } from 'zod';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import { asBuffer } from '../database/bytes.ts';
-import { ContentSum } from './content-sum.ts';
-import type { Database, DatabaseWrite, Entry } from '../database/database.ts';
-import { scanRange } from '../database/scans.ts';
+import type { Database, Entry } from '../database/database.ts';
+import { StorageError } from '../database/storage-error.ts';
+import { isEngineStream } from '../engine/engine-stream.ts';
+import { readHead } from '../engine/head.ts';
+import { StagedEngine, type StagingOptions } from '../engine/staged-engine.ts';
+import { progressOfRecords, StagedRecords } from '../old-state/staged-records.ts';
 import {
   bytesOf,
   decodeRecords,
   firstDigest,
+  isSameTotal,
   nextDigest,
   type SnapshotChunk,
-  type SnapshotTotals,
 } from './snapshot-chunk.ts';
-import { META_KEY, openRecord, sealRecord } from './state-meta.ts';
-import { parseMeta, type StateIdentity, type StateMeta, writeMeta } from './state-meta.ts';
-import {
-  checkStateRecord,
-  END_OF_STATE,
-  FIRST_OF_STATE,
-  isCurrentItem,
-  PROGRESS_KEY,
-} from '../old-state/state-records.ts';
-import { StorageError } from '../database/storage-error.ts';
+import type { FinishDone, StagedState } from './staged-state.ts';
+import { META_KEY, parseMeta, type StateIdentity, type StateMeta } from './state-meta.ts';
 
 export interface SnapshotSource {
   readonly from: ReplicaId;
@@ -44,16 +39,22 @@ export type Added = 'more' | 'complete' | 'refused';
 type AddDone = (error: Error | undefined, added: Added) => void;
 
 export class Staging {
-  readonly database: Database;
-  readonly #identity: StateIdentity;
-  #progress: SnapshotProgress;
+  readonly #database: Database;
+  readonly #options: StagingOptions;
+  #progress = NO_PROGRESS;
+  /** `undefined` until the kind is known. */
+  #staged: StagedState | undefined;
   /** The meta record, once the last chunk has arrived. */
   #meta: StateMeta | undefined;
 
-  constructor(database: Database, identity: StateIdentity, progress: SnapshotProgress) {
-    this.database = database;
-    this.#identity = identity;
-    this.#progress = progress;
+  /** Continues an earlier transfer if there is one. A damaged progress counts as none. */
+  constructor(database: Database, options: StagingOptions) {
+    this.#database = database;
+    this.#options = options;
+    const earlier = earlierTransfer(database, options.identity);
+    if (earlier === undefined) return;
+    this.#progress = earlier.progress;
+    this.#staged = this.#stagedState(earlier.isEngine);
   }
 
   /** The durable part of the transfer. */
@@ -74,19 +75,18 @@ export class Staging {
   /** The chunk is durable when `done` is called without an error. */
   add(chunk: SnapshotChunk, done: AddDone): void {
     const entries = this.#verified(chunk);
-    if (entries === undefined) return done(undefined, 'refused');
+    const staged = this.#staged;
+    if (entries === undefined || staged === undefined) return done(undefined, 'refused');
     const isLast = chunk.totals !== undefined;
     const meta = isLast ? this.#metaOf(entries.at(-1)) : undefined;
     if (isLast && meta === undefined) return done(undefined, 'refused');
     const progress = this.#after(chunk, entries);
-    if (chunk.totals !== undefined && !isSame(chunk.totals, progress)) {
+    if (chunk.totals !== undefined && !isSameTotal(chunk.totals, progress)) {
       return done(undefined, 'refused');
     }
-    const writes = entries.filter(([key]) => !META_KEY.equals(key)).map(writeOf);
-    // The progress is not stored for the last chunk, because its meta record is not written as it
-    // is. After a crash that chunk is fetched again.
-    if (!isLast) writes.push(progressWrite(this.#identity, progress));
-    this.database.write(writes, { sync: true }, (error) => {
+    const records = entries.filter(([key]) => !META_KEY.equals(key));
+    const text = isLast ? undefined : progressText(this.#options.identity, progress);
+    staged.add(records, text, (error) => {
       if (error !== undefined) return done(error, 'refused');
       this.#progress = progress;
       if (meta === undefined) return done(undefined, 'more');
@@ -96,34 +96,18 @@ export class Staging {
   }
 
   /** Reads and verifies everything, and turns the database into a state. */
-  finish(done: (error: Error | undefined, isWhole: boolean) => void): void {
+  finish(done: FinishDone): void {
     const meta = this.#meta;
-    if (meta === undefined) return done(undefined, false);
-    const found = { records: 1, bytes: this.#progress.metaBytes };
-    const sum = new ContentSum();
-    const take = (entry: Entry): boolean => {
-      checkStateRecord(entry);
-      if (isCurrentItem(entry[0])) sum.add(...entry);
-      found.records += 1;
-      found.bytes += bytesOf([entry]);
-      return true;
-    };
-    const all = { gte: FIRST_OF_STATE, lt: END_OF_STATE };
-    scanRange(this.database, all, take, (error) => {
-      if (error instanceof StorageError) return done(undefined, false);
-      if (error !== undefined) return done(error, false);
-      const isWhole = isSame(found, this.#progress) && sum.hex === meta.contentSum;
-      if (isWhole) this.#writeMeta(meta, done);
-      else done(undefined, false);
-    });
+    if (meta === undefined || this.#staged === undefined) return done(undefined, false);
+    const { bytes, metaBytes, records } = this.#progress;
+    const totals = { records: records - 1, bytes: bytes - metaBytes };
+    this.#staged.finish({ ...meta, base: meta.appliedUpTo }, totals, done);
   }
 
-  #writeMeta(meta: StateMeta, done: (error: Error | undefined, isWhole: boolean) => void): void {
-    const own = writeMeta(this.#identity, { ...meta, base: meta.appliedUpTo });
-    const { key } = progressWrite(this.#identity, NO_PROGRESS);
-    this.database.write([own, { key }], { sync: true }, (error) => {
-      done(error, error === undefined);
-    });
+  #stagedState(isEngine: boolean): StagedState {
+    return isEngine
+      ? new StagedEngine(this.#database, this.#options)
+      : new StagedRecords(this.#database, this.#options.identity);
   }
 
   /**
@@ -139,7 +123,8 @@ export class Staging {
       let after = asBuffer(this.#progress.after);
       for (const [key, value] of entries) {
         if (after.compare(key) >= 0) return undefined;
-        if (!META_KEY.equals(key)) checkStateRecord([key, value]);
+        this.#staged ??= this.#stagedState(isEngineStream(key));
+        if (!META_KEY.equals(key)) this.#staged.check([key, value]);
         after = asBuffer(key);
       }
       return entries;
@@ -154,7 +139,7 @@ export class Staging {
     if (entry === undefined || !META_KEY.equals(entry[0])) return undefined;
     try {
       const { identity, meta } = parseMeta(entry[1]);
-      const isExpected = identity.clusterId === this.#identity.clusterId;
+      const isExpected = identity.clusterId === this.#options.identity.clusterId;
       return isExpected && meta.appliedUpTo === this.#progress.slot ? meta : undefined;
     } catch (error) {
       if (error instanceof StorageError) return undefined;
@@ -178,20 +163,7 @@ export class Staging {
   }
 }
 
-/** Continues an earlier transfer if there is one. A damaged progress record counts as none. */
-export function openStaging(database: Database, identity: StateIdentity): Staging {
-  return new Staging(database, identity, readProgress(database, identity) ?? NO_PROGRESS);
-}
-
-function isSame(one: SnapshotTotals, other: SnapshotTotals): boolean {
-  return one.records === other.records && one.bytes === other.bytes;
-}
-
-function writeOf([key, value]: Entry): DatabaseWrite {
-  return { key, value };
-}
-
-/** How far a transfer has got. Stored as one record of the staging database with each chunk. */
+/** How far a transfer has got. Stored with each chunk. */
 export interface SnapshotProgress {
   /** The sender, its name for the snapshot, and the snapshot's slot. */
   readonly from: ReplicaId;
@@ -235,25 +207,28 @@ const schema = z.strictObject({
   after: z.string(),
 });
 
-function progressWrite(identity: StateIdentity, progress: SnapshotProgress): DatabaseWrite {
+function progressText(identity: StateIdentity, progress: SnapshotProgress): string {
   const { clusterId, replicaId, incarnation } = identity;
   const after = Buffer.from(progress.after).toString('hex');
-  const json = JSON.stringify({ clusterId, replicaId, incarnation, ...progress, after });
-  return { key: PROGRESS_KEY, value: sealRecord(PROGRESS_KEY, Buffer.from(json)) };
+  return JSON.stringify({ clusterId, replicaId, incarnation, ...progress, after });
 }
 
-/** `undefined` if there is none, or if it is damaged or belongs to another replica. */
-function readProgress(database: Database, identity: StateIdentity): SnapshotProgress | undefined {
+/** `undefined` if there is none, or if its progress is damaged or belongs to another replica. */
+function earlierTransfer(
+  database: Database,
+  identity: StateIdentity,
+): { readonly progress: SnapshotProgress; readonly isEngine: boolean } | undefined {
   try {
-    const stored = database.get(PROGRESS_KEY);
-    if (stored === undefined) return undefined;
-    const json: unknown = JSON.parse(openRecord(PROGRESS_KEY, stored, 'the progress').toString());
-    const { clusterId, replicaId, incarnation, after, ...progress } = schema.parse(json);
+    const head = readHead(database);
+    const text = head === undefined ? progressOfRecords(database) : head.progress;
+    if (text === undefined) return undefined;
+    const { clusterId, replicaId, incarnation, after, ...rest } = schema.parse(JSON.parse(text));
     const isOurs =
       clusterId === identity.clusterId &&
       replicaId === identity.replicaId &&
       incarnation === identity.incarnation;
-    return isOurs ? { ...progress, after: Buffer.from(after, 'hex') } : undefined;
+    const progress = { ...rest, after: Buffer.from(after, 'hex') };
+    return isOurs ? { progress, isEngine: head !== undefined } : undefined;
   } catch (error) {
     if (error instanceof StorageError || error instanceof z.ZodError) return undefined;
     throw error;

@@ -1,5 +1,7 @@
 /** Opens the kind of state that a database holds. */
 import type { Database } from '../database/database.ts';
+import { caught } from '../database/storage-error.ts';
+import { engineStatus, openEngine } from '../engine/open-engine.ts';
 import { openOldState } from '../old-state/open-old-state.ts';
 import type { StateIdentity } from './state-meta.ts';
 import type { StateOptions } from './state-options.ts';
@@ -14,5 +16,8 @@ export function openStateStore(
   options: StateOptions,
   done: StateOpened,
 ): void {
-  openOldState(database, identity, options, done);
+  const status = caught(() => engineStatus(database));
+  if (status instanceof Error) done(status);
+  else if (status === 'complete') openEngine(database, identity, options, done);
+  else openOldState(database, identity, options, done);
 }

@@ -2,9 +2,14 @@
  * The state at one slot, as it was when the view was opened. Records are read in key order, and the
  * meta record comes last.
  */
+import type { Item } from '../../kv/item.ts';
+import type { Key } from '../../kv/key.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Epoch } from '../../paxos/membership.ts';
 import type { Entry } from '../database/database.ts';
+
+/** `items`: the history may be left out. */
+export type ViewContent = 'history' | 'items';
 
 export interface StatePart {
   readonly entries: readonly Entry[];
@@ -25,4 +30,12 @@ export interface StateView {
    */
   read(after: Uint8Array | undefined, maxBytes: number, done: PartDone): void;
   close(): void;
+}
+
+/** Finds the current items in the entries of a view of `items` (item-stream.ts). */
+export interface ItemDecoder {
+  /** Of the items so far. */
+  readonly contentSum: string;
+  /** For any entry but the meta record. Throws a `DamagedStateError`. */
+  take(entry: Entry): { readonly key: Key; readonly item: Item } | undefined;
 }

@@ -17,7 +17,7 @@ import type { Slot } from '../../paxos/command.ts';
 import type { Membership } from '../../paxos/membership.ts';
 import type { WatchScan } from '../database/scans.ts';
 import type { DamagedStateError } from '../database/storage-error.ts';
-import type { StateView } from './state-view.ts';
+import type { StateView, ViewContent } from './state-view.ts';
 
 export interface State {
   /** Called when a read finds a damaged record. */
@@ -92,8 +92,8 @@ export interface State {
   applySteps(change: StateChange): Pausable<void>;
   /** Only one flush at a time. Nothing may follow after an error. */
   flush(done: (error: Error | undefined) => void): void;
-  /** The durable state with its history, or `undefined` if nothing is durable. Must be closed. */
-  openView(watchScan?: WatchScan): StateView | undefined;
+  /** The durable state, by default with its history, or `undefined` if there is none. Must be closed. */
+  openView(watchScan?: WatchScan, content?: ViewContent): StateView | undefined;
   /** `undefined` if nothing is durable. Must be closed. Throws a `DamagedStateError`. */
   openScrub(watchScan?: WatchScan): ScrubPass | undefined;
 }

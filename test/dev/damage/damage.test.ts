@@ -23,6 +23,8 @@ const FILES = [
   'log/MANIFEST-000002',
   'state-2/000007.log',
   'state-2/CURRENT',
+  'state-2/segments/00000000400000.segment',
+  'state-2/segments/4a0000.checkpoint',
   'identity.json',
   'witness',
 ];
@@ -32,7 +34,7 @@ const BYTES = 20_000;
 function layOut(): string {
   const directory = mkdtempSync(join(tmpdir(), 'synod-damage-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  for (const folder of ['log', 'state-2']) mkdirSync(join(directory, folder));
+  for (const folder of ['log', 'state-2', 'state-2/segments']) mkdirSync(join(directory, folder));
   const bytes = Buffer.from(Array.from({ length: BYTES }, (_, at) => 1 + (at % 251)));
   for (const name of FILES) writeFileSync(join(directory, name), bytes);
   return directory;
@@ -69,6 +71,8 @@ describe('damage', () => {
       ['log/MANIFEST-000002', 'manifest'],
       ['state-2/000007.log', 'journal'],
       ['state-2/CURRENT', 'current'],
+      ['state-2/segments/00000000400000.segment', 'segment'],
+      ['state-2/segments/4a0000.checkpoint', 'checkpoint'],
       ['witness', 'witness'],
     ]);
   });

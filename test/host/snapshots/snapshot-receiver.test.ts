@@ -9,6 +9,7 @@ import {
   type StagingArea,
 } from '../../../src/host/snapshots/snapshot-receiver.ts';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { StagingLock } from '../../../src/storage/state/staged-state.ts';
 
 const UNREADABLE = new Error('IO error: 000005.ldb: Input/output error');
 
@@ -25,6 +26,8 @@ function receiverOf(open: StagingArea['open']) {
     above: 0,
     epoch: 1,
     identity: { clusterId: 'c'.repeat(32), replicaId: 1, incarnation: 'a'.repeat(32) },
+    lock: new StagingLock(),
+    noteLevel: none,
     network: {
       send: none,
       fetchChosen: none,

@@ -72,14 +72,14 @@ export const COMPACTION: readonly Mutant[] = [
     expected: ['I13', 'I18', 'meta record', 'I12'],
     mutations: [
       {
-        file: 'storage/state/snapshot-staging.ts',
-        find: 'this.database.write(writes, { sync: true }, (error) => {',
-        replace: 'this.database.write(writes, { sync: false }, (error) => {',
+        file: 'storage/old-state/staged-records.ts',
+        find: 'this.#database.write(writes, { sync: true }, done);',
+        replace: 'this.#database.write(writes, { sync: false }, done);',
       },
       {
-        file: 'storage/state/snapshot-staging.ts',
-        find: 'this.database.write([own, { key }], { sync: true }, (error) => {',
-        replace: 'this.database.write([own, { key }], { sync: false }, (error) => {',
+        file: 'storage/old-state/staged-records.ts',
+        find: 'this.#database.write(last, { sync: true },',
+        replace: 'this.#database.write(last, { sync: false },',
       },
     ],
     hints: [2396],
@@ -173,9 +173,9 @@ export const COMPACTION: readonly Mutant[] = [
         replace: 'const isThere = decodeValue(value).revision > 0;',
       },
       {
-        file: 'storage/state/snapshot-staging.ts',
-        find: 'const isWhole = isSame(found, this.#progress) && sum.hex === meta.contentSum;',
-        replace: 'const isWhole = isSame(found, this.#progress);',
+        file: 'storage/old-state/staged-records.ts',
+        find: 'const isWhole = isSameTotal(found, totals) && sum.hex === meta.contentSum;',
+        replace: 'const isWhole = isSameTotal(found, totals);',
       },
     ],
     hints: [30],
@@ -265,18 +265,18 @@ export const COMPACTION: readonly Mutant[] = [
     mutations: [
       {
         file: 'storage/state/snapshot-staging.ts',
-        find: '        if (!META_KEY.equals(key)) checkStateRecord([key, value]);\n',
+        find: '        if (!META_KEY.equals(key)) this.#staged.check([key, value]);\n',
         replace: '        if (!META_KEY.equals(key)) void value;\n',
       },
       {
-        file: 'storage/state/snapshot-staging.ts',
+        file: 'storage/old-state/staged-records.ts',
         find: '      checkStateRecord(entry);\n',
         replace: '',
       },
       {
-        file: 'storage/state/snapshot-staging.ts',
-        find: 'const isWhole = isSame(found, this.#progress) && sum.hex === meta.contentSum;',
-        replace: 'const isWhole = isSame(found, this.#progress);',
+        file: 'storage/old-state/staged-records.ts',
+        find: 'const isWhole = isSameTotal(found, totals) && sum.hex === meta.contentSum;',
+        replace: 'const isWhole = isSameTotal(found, totals);',
       },
     ],
     hints: [60],

@@ -101,8 +101,11 @@ async function shorten(context: FaultContext): Promise<void> {
   const { random } = context;
   await whileStopped(affected, (replica) => {
     const options: Damaging = random.chance(0.5)
-      ? { what: 'truncate', files: ['journal', 'journal', 'table'] }
-      : { what: 'delete', files: ['current', 'manifest', 'table', 'witness'] };
+      ? { what: 'truncate', files: ['journal', 'table', 'segment', 'checkpoint'] }
+      : {
+          what: 'delete',
+          files: ['current', 'manifest', 'table', 'segment', 'checkpoint', 'witness'],
+        };
     damageFilesOfStopped(context, replica, options);
   });
   await becomeVoters(context, affected);

@@ -19,7 +19,16 @@ const OPERATIONS = ['write', 'sync', 'sync', 'read', 'rename', 'open'] as const;
  * messages.
  */
 const LOG_FILES = 'log/0';
-const PATHS = [LOG_FILES, LOG_FILES, 'state', 'MANIFEST', 'CURRENT', 'witness', ''] as const;
+const PATHS = [
+  LOG_FILES,
+  LOG_FILES,
+  'state',
+  'segments',
+  'MANIFEST',
+  'CURRENT',
+  'witness',
+  '',
+] as const;
 const MOST_SKIPPED = 200;
 /** A failing replica ends at once, but a slow machine needs some time for that. */
 const END_LIMIT_MS = 10_000;

@@ -25,6 +25,8 @@ const POINTS: readonly Point[] = [
   { on: 'sync', path: 'log/0' },
   { on: 'write', path: 'state' },
   { on: 'sync', path: 'state' },
+  { on: 'write', path: '.segment' },
+  { on: 'sync', path: '.segment' },
   { on: 'write', path: 'witness' },
   { on: 'rename', path: 'CURRENT', atStart: true },
   { on: 'sync', path: 'MANIFEST', atStart: true },

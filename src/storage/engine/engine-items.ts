@@ -1,0 +1,31 @@
+/** The items of an engine's stream that has no history (engine-stream.ts). */
+import { asBuffer } from '../database/bytes.ts';
+import type { Entry } from '../database/database.ts';
+import { DamagedStateError } from '../database/storage-error.ts';
+import type { ItemDecoder } from '../state/state-view.ts';
+import type { PageEntry } from '../state/state.ts';
+import { EMPTY_SUM } from './contents.ts';
+import { importEntry } from './engine-stream.ts';
+
+const SUM_BITS = 64;
+
+export class EngineItems implements ItemDecoder {
+  #sum = 0n;
+
+  get contentSum(): string {
+    return this.#sum.toString(16).padStart(EMPTY_SUM.length, '0');
+  }
+
+  take(entry: Entry): PageEntry | undefined {
+    let found: PageEntry | undefined;
+    importEntry({ importItem: (key, item) => void (found = { key, item }), importChange }, entry);
+    if (found === undefined) return undefined;
+    // The entry of an item begins with its digest.
+    this.#sum = BigInt.asUintN(SUM_BITS, this.#sum + asBuffer(entry[1]).readBigUInt64LE());
+    return found;
+  }
+}
+
+function importChange(): never {
+  throw new DamagedStateError('a record of the state', 'it is a change, where only items belong');
+}

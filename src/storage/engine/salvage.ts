@@ -1,0 +1,124 @@
+/**
+ * Finds what is intact in a damaged engine that nobody else uses, with reads that block. It rebuilds
+ * the index as a start does, but goes on after a damaged record. Such a record costs its key, if it
+ * still shows the key. Otherwise that key keeps an earlier item, if there is one.
+ */
+import type { Key } from '../../kv/key.ts';
+import type { Database } from '../database/database.ts';
+import { caught, StorageError } from '../database/storage-error.ts';
+import type { PageEntry } from '../state/state.ts';
+import { checkpointName, readFrame } from './checkpoint.ts';
+import type { Head } from './head.ts';
+import type { IndexEntry } from './index/index-entry.ts';
+import { KeyIndex } from './index/key-index.ts';
+import { entryOf, hasHeader, readRecord, readRemains } from './record.ts';
+import { BATCH_BYTES, BATCH_RECORDS } from './record-reader.ts';
+import { type Segment, segmentName } from './segments.ts';
+import { runNow } from './task.ts';
+
+type OnDamaged = (description: string) => void;
+
+export function* salvageEngine(
+  database: Database,
+  head: Head,
+  onDamaged: OnDamaged,
+): Generator<readonly PageEntry[], void, undefined> {
+  const index = rebuiltIndex(database, head, onDamaged);
+  for (let start: Key | undefined = ''; start !== undefined;) {
+    const from: Key = start;
+    const items: PageEntry[] = [];
+    let bytes = 0;
+    start = undefined;
+    index.scan(from, undefined, head.meta.revision, (key, entry) => {
+      if (items.length === BATCH_RECORDS || bytes > BATCH_BYTES) start = key;
+      else {
+        const item = itemOf(database, head, entry);
+        if (item === undefined) onDamaged(damagedItem(key));
+        else items.push({ key, item });
+        bytes += entry.length;
+      }
+      return start === undefined;
+    });
+    yield items;
+  }
+}
+
+function itemOf({ files }: Database, { segments }: Head, { length, place }: IndexEntry) {
+  const segment = segments.findLast((one) => one.place <= place);
+  if (segment === undefined) return undefined;
+  const range = { name: segmentName(segment), position: place - segment.place, length };
+  const record = caught(() => readRecord(files.readNow(range), 0, place));
+  return record instanceof StorageError ? undefined : record.item;
+}
+
+function rebuiltIndex(database: Database, head: Head, onDamaged: OnDamaged): KeyIndex {
+  const loaded = caught(() => loadCheckpoint(database, head));
+  const isLoaded = !(loaded instanceof StorageError);
+  if (!isLoaded) {
+    // A segment is removed with its deletions once a checkpoint no longer has the deleted keys.
+    const name = checkpointName(head.checkpoint);
+    onDamaged(`the file ${name}, so keys that were deleted earlier may be back`);
+  }
+  const index = isLoaded ? loaded : new KeyIndex();
+  const replay = { index, lostKeys: new Set<Key>(), onDamaged };
+  for (const segment of head.segments) {
+    const from = Math.max(0, (isLoaded ? head.checkpoint.from : 0) - segment.place);
+    if (from >= segment.length) continue;
+    const range = { name: segmentName(segment), position: 0, length: segment.length };
+    const bytes = caught(() => database.files.readNow(range));
+    replaySegment(segment, bytes instanceof StorageError ? Buffer.of() : bytes, from, replay);
+  }
+  for (const key of replay.lostKeys) onDamaged(damagedItem(key));
+  return index;
+}
+
+function loadCheckpoint(database: Database, { checkpoint }: Head): KeyIndex {
+  const index = new KeyIndex();
+  const append = (page: Uint8Array): void => index.appendPage(page);
+  for (let position = 0; position < checkpoint.bytes;) {
+    position = runNow(database, readFrame(checkpoint, position, append));
+  }
+  return index;
+}
+
+interface Replay {
+  readonly index: KeyIndex;
+  /** Keys whose newest record is damaged. */
+  readonly lostKeys: Set<Key>;
+  readonly onDamaged: OnDamaged;
+}
+
+/** `bytes` may end before the segment does. */
+function replaySegment(segment: Segment, bytes: Buffer, from: number, replay: Replay): void {
+  const { index, lostKeys, onDamaged } = replay;
+  for (let at = from; at < segment.length;) {
+    const place = segment.place + at;
+    const record = caught(() => readRecord(bytes, at, place));
+    if (!(record instanceof StorageError)) {
+      index.set(record.key, entryOf(record));
+      lostKeys.delete(record.key);
+      at += record.length;
+      continue;
+    }
+    const remains = readRemains(bytes, at, place);
+    const end = nextHeader(segment, bytes, at + 1);
+    // The link shows whether the key is the right one.
+    if (remains !== undefined && index.get(remains.key)?.place === remains.before) {
+      index.delete(remains.key);
+      lostKeys.add(remains.key);
+    } else {
+      onDamaged(`the records from byte ${at} to ${end} of the file ${segmentName(segment)}`);
+    }
+    at = end;
+  }
+}
+
+/** A header is bound to its place, so a value that looks like a record is not taken for one. */
+function nextHeader({ length, place }: Segment, bytes: Buffer, from: number): number {
+  for (let at = from; at < bytes.length; at += 1) if (hasHeader(bytes, at, place + at)) return at;
+  return length;
+}
+
+function damagedItem(key: Key): string {
+  return `damaged record: the item of key ${JSON.stringify(key)}`;
+}

@@ -1,0 +1,83 @@
+/** Receives the snapshot of an engine. Each chunk is imported, and flushed with its progress. */
+import { toError } from '../../config/unknown-values.ts';
+import { assert } from '../../paxos/assert.ts';
+import { CALM_CLUSTER, type Level } from '../../paxos/cluster-level.ts';
+import type { Database, Entry, WriteDone } from '../database/database.ts';
+import { caught, DamagedStateError } from '../database/storage-error.ts';
+import type { SnapshotTotals } from '../state/snapshot-chunk.ts';
+import type { FinishDone, StagedState, StagingLock } from '../state/staged-state.ts';
+import type { StateIdentity, StateMeta } from '../state/state-meta.ts';
+import { scrubWhole } from '../state/whole-scrub.ts';
+import { checkEntry, importEntry } from './engine-stream.ts';
+import type { Engine } from './engine.ts';
+import { openEngine } from './open-engine.ts';
+
+export interface StagingOptions {
+  readonly identity: StateIdentity;
+  readonly lock: StagingLock;
+  /** Makes older versions refuse the data directory. Throws if the disk fails. */
+  readonly noteLevel: (level: Level) => void;
+}
+
+export class StagedEngine implements StagedState {
+  readonly #database: Database;
+  readonly #options: StagingOptions;
+  #engine: Engine | undefined;
+
+  constructor(database: Database, options: StagingOptions) {
+    this.#database = database;
+    this.#options = options;
+  }
+
+  check(entry: Entry): void {
+    checkEntry(entry);
+  }
+
+  add(entries: readonly Entry[], progress: string | undefined, done: WriteDone): void {
+    const end = this.#lock(done);
+    this.#open((error, engine) => {
+      if (engine === undefined) return end(error);
+      const damage = caught(() => entries.forEach((entry) => importEntry(engine, entry)));
+      if (damage instanceof Error) return end(damage);
+      // An entry must not be imported twice, so the last chunk stays in memory until `finish`.
+      if (progress === undefined) return end(undefined);
+      engine.progress = progress;
+      engine.flush(end);
+    });
+  }
+
+  /** The head has the exact length of each segment, so the scrub shows that no entry is missing. */
+  finish(meta: StateMeta, _totals: SnapshotTotals, done: FinishDone): void {
+    const engine = this.#engine;
+    assert(engine !== undefined, 'the last chunk was added');
+    if (engine.contentSum !== meta.contentSum) return done(undefined, false);
+    const end = this.#lock((error) => {
+      done(error instanceof DamagedStateError ? undefined : error, error === undefined);
+    });
+    engine.endImport(meta);
+    engine.flush((error) => (error === undefined ? scrubWhole(engine, end) : end(error)));
+  }
+
+  #lock(done: WriteDone): WriteDone {
+    const release = this.#options.lock.take();
+    return (error) => {
+      release();
+      done(error);
+    };
+  }
+
+  #open(done: (error: Error | undefined, engine?: Engine) => void): void {
+    if (this.#engine !== undefined) return done(undefined, this.#engine);
+    const { identity, noteLevel } = this.#options;
+    try {
+      noteLevel(CALM_CLUSTER);
+    } catch (error) {
+      return done(toError(error));
+    }
+    // Nobody reads this state before it is opened again.
+    openEngine(this.#database, identity, { cacheBytes: 0 }, (error, engine) => {
+      this.#engine = engine;
+      done(error, engine);
+    });
+  }
+}

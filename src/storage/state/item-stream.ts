@@ -1,0 +1,59 @@
+/** The current items in the entries of a view, of either kind of state, checked while they are read. */
+import { isSystemKey } from '../../kv/system-records.ts';
+import type { Entry } from '../database/database.ts';
+import { StorageError } from '../database/storage-error.ts';
+import { EngineItems } from '../engine/engine-items.ts';
+import { isEngineStream } from '../engine/engine-stream.ts';
+import { OldItems } from '../old-state/old-items.ts';
+import { META_KEY, parseMeta, type StateMeta } from './state-meta.ts';
+import type { ItemDecoder } from './state-view.ts';
+import type { PageEntry } from './state.ts';
+
+export class ItemStream {
+  /** System items too. Throws a `StorageError`; only the end shows whether all of them were there. */
+  readonly items: AsyncGenerator<readonly PageEntry[], void, undefined>;
+  /** How many keys of clients were read. */
+  keys = 0;
+  readonly #name: string;
+  #decoder: ItemDecoder | undefined;
+  #meta: StateMeta | undefined;
+
+  /** `name`: what the entries come from. They must be those of the state at `slot`. */
+  constructor(name: string, slot: number, parts: AsyncIterable<readonly Entry[]>) {
+    this.#name = name;
+    this.items = this.#read(slot, parts);
+  }
+
+  /** Known after the items. */
+  get meta(): StateMeta {
+    if (this.#meta === undefined) throw this.#mismatch();
+    return this.#meta;
+  }
+
+  async *#read(slot: number, parts: AsyncIterable<readonly Entry[]>): ItemStream['items'] {
+    for await (const entries of parts) yield entries.flatMap((entry) => this.#take(entry) ?? []);
+    const { appliedUpTo, contentSum } = this.meta;
+    if (appliedUpTo !== slot || contentSum !== this.#decoder?.contentSum) throw this.#mismatch();
+  }
+
+  #take(entry: Entry): PageEntry | undefined {
+    const [key, value] = entry;
+    if (this.#meta !== undefined) throw this.#damaged('there are records after its last one');
+    this.#decoder ??= isEngineStream(key) ? new EngineItems() : new OldItems();
+    if (META_KEY.equals(key)) {
+      this.#meta = parseMeta(value).meta;
+      return undefined;
+    }
+    const found = this.#decoder.take(entry);
+    if (found !== undefined && !isSystemKey(found.key)) this.keys += 1;
+    return found;
+  }
+
+  #mismatch(): StorageError {
+    return this.#damaged('its content does not match its last record');
+  }
+
+  #damaged(problem: string): StorageError {
+    return new StorageError(`damaged ${this.#name}: ${problem}`);
+  }
+}

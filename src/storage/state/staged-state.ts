@@ -1,0 +1,46 @@
+/** The part of receiving a snapshot that depends on the kind of state (snapshot-staging.ts). */
+import type { Entry, WriteDone } from '../database/database.ts';
+import type { SnapshotTotals } from './snapshot-chunk.ts';
+import type { StateMeta } from './state-meta.ts';
+
+export type FinishDone = (error: Error | undefined, isWhole: boolean) => void;
+
+/** It gets all entries in order, except for the meta record. */
+export interface StagedState {
+  /** Throws a `DamagedStateError`. */
+  check(entry: Entry): void;
+  /**
+   * Stores the entries together with the progress, durably. The last chunk has no progress, so it is
+   * fetched again after a crash.
+   */
+  add(entries: readonly Entry[], progress: string | undefined, done: WriteDone): void;
+  /**
+   * Reads everything once more, and makes it a state with this meta record. `totals`: of all entries
+   * that were added.
+   */
+  finish(meta: StateMeta, totals: SnapshotTotals, done: FinishDone): void;
+}
+
+/**
+ * The engine writes in several steps, and assumes that nobody else uses its files. A transfer may be
+ * given up between two steps, so the next one must wait before it opens or deletes the database.
+ */
+export class StagingLock {
+  /** `undefined` while the lock is free. */
+  #waiting: (() => void)[] | undefined;
+
+  /** Call the returned function when the work has ended. */
+  take(): () => void {
+    const waiting: (() => void)[] = [];
+    this.#waiting = waiting;
+    return () => {
+      this.#waiting = undefined;
+      for (const run of waiting) this.whenFree(run);
+    };
+  }
+
+  whenFree(run: () => void): void {
+    if (this.#waiting === undefined) run();
+    else this.#waiting.push(run);
+  }
+}
