@@ -3,6 +3,7 @@ import { Buffer } from 'node:buffer';
 import type { KeyObject } from 'node:crypto';
 import { assert } from '../paxos/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
+import { BodyMacs } from './body-macs.ts';
 import type { PeerDirectory } from './peer-directory.ts';
 import { PeerKeys } from './peer-keys.ts';
 import { MAX_FRAMING_BYTES, signFrame, type Envelope } from './signed-frame.ts';
@@ -17,10 +18,15 @@ export interface VerifiedMessage<Body> {
   readonly body: Body;
 }
 
+/** For a shorter body, setting up a cipher costs more than it saves. */
+const LONG_BODY_BYTES = 4_096;
+
 export class MessageSigner {
   readonly #keys: PeerKeys;
   readonly #directory: PeerDirectory;
   readonly #maxLineBytes: number;
+  readonly #bodyMacs = new BodyMacs();
+  #lastSigned: { readonly body: Buffer; readonly key: KeyObject; readonly mac: string } | undefined;
   #lastMessage: StreamMessage | undefined;
   #lastBody: Buffer = Buffer.alloc(0);
 
@@ -31,16 +37,25 @@ export class MessageSigner {
     this.#maxLineBytes = maxLineBytes;
   }
 
-  /**
-   * If the same object is sent to several peers in a row, it is encoded once. Only its MAC differs.
-   */
+  /** If the same object is sent to several peers in a row, it is encoded once. */
   sign(to: ReplicaId, message: StreamMessage): Buffer {
     return this.signBody(to, message.type, this.#bodyOf(message));
   }
 
   signBody(to: ReplicaId, type: string, body: Buffer): Buffer {
     assert(this.#fits(body), 'a message fits into a line');
-    return signFrame(this.#keys.for(to), this.#directory.headerTo(to, type), body);
+    const key = this.#keys.for(to);
+    const isLong = body.length >= LONG_BODY_BYTES && this.#directory.knowsBodyMacs(to, type);
+    const bodyMac = isLong ? this.#macOf(key, body) : undefined;
+    return signFrame(key, this.#directory.headerTo(to, type), body, bodyMac);
+  }
+
+  /** One serves all peers, except while they use different secrets. */
+  #macOf(key: KeyObject, body: Buffer): string {
+    if (this.#lastSigned?.body !== body || this.#lastSigned.key !== key) {
+      this.#lastSigned = { body, key, mac: this.#bodyMacs.sign(key, body) };
+    }
+    return this.#lastSigned.mac;
   }
 
   /** Shows the peer that we know the newest secret, whichever one it gets otherwise. */
@@ -83,7 +98,7 @@ export class MessageSigner {
     line: Buffer,
     parse: (body: unknown) => Body,
   ): VerifiedMessage<Body> | RefusalReason {
-    const verified = this.#keys.verify(line);
+    const verified = this.#keys.verify(line, this.#bodyMacs);
     if (typeof verified === 'string') return verified;
     const { frame, key } = verified;
     try {

@@ -8,6 +8,7 @@
  */
 import { assert } from '../paxos/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
+import { CALM_CLUSTER, levelOf } from '../paxos/cluster-level.ts';
 import { memberOf, type Incarnation, type Member, type Membership } from '../paxos/membership.ts';
 import type { Envelope, FrameHeader } from './signed-frame.ts';
 import { isBootstrapType, isForAnyIncarnation, PROBE_TYPE } from './messages/messages.ts';
@@ -92,6 +93,17 @@ export class PeerDirectory {
       toIncarnation: this.#incarnationTo(to, type),
       knownWrites: this.#knownWritesFor(to),
     };
+  }
+
+  /**
+   * Whether the receiver of such a message can verify a body with a MAC of its own. Every member of a
+   * cluster at that level can, even one that has not heard of the level yet. A replica that has left,
+   * or that is only being introduced, may run an older version.
+   */
+  knowsBodyMacs(to: ReplicaId, type: string): boolean {
+    const membership = this.#membership;
+    if (membership === undefined || levelOf(membership) < CALM_CLUSTER) return false;
+    return !isBootstrapType(type) && type !== PROBE_TYPE && memberOf(membership, to) !== undefined;
   }
 
   #incarnationTo(to: ReplicaId, type: string): Incarnation {

@@ -18,6 +18,7 @@
 import type { Buffer } from 'node:buffer';
 import type { KeyObject } from 'node:crypto';
 import type { ReplicaId } from '../paxos/ballot.ts';
+import type { BodyMacs } from './body-macs.ts';
 import { type Envelope, macKey, olderMacKeys, verifyFrame } from './signed-frame.ts';
 import type { RefusalReason } from './refusal.ts';
 
@@ -112,9 +113,12 @@ export class PeerKeys {
     return true;
   }
 
-  verify(line: Buffer): { readonly frame: Envelope; readonly key: KeyObject } | RefusalReason {
+  verify(
+    line: Buffer,
+    bodyMacs: BodyMacs,
+  ): { readonly frame: Envelope; readonly key: KeyObject } | RefusalReason {
     for (const key of this.#accepted) {
-      const frame = verifyFrame(key, line);
+      const frame = verifyFrame(key, line, bodyMacs);
       if (typeof frame !== 'string') return { frame, key };
       if (frame !== 'badMac') return frame;
     }

@@ -5,6 +5,13 @@
  *
  * The MAC covers the exact bytes of the frame's JSON text as they appear in the line. So it is
  * verified before anything is parsed, and no other spelling of the same frame is accepted.
+ *
+ * A long body may have a quicker MAC of its own, which is the same for all peers (body-macs.ts):
+ *
+ *   {"mac":"<64 hex digits>","gmac":"<88 hex digits>","frame":{"version":5,...,"body":{..}}}\n
+ *
+ * Then `mac` covers what is between the start of these 88 digits and the body. That never begins
+ * with a brace, so a MAC of one form makes no valid frame of the other.
  */
 import { Buffer } from 'node:buffer';
 import {
@@ -16,6 +23,7 @@ import {
 } from 'node:crypto';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Incarnation } from '../paxos/membership.ts';
+import { BODY_MAC_CHARS, BodyMacs } from './body-macs.ts';
 import { MAX_REPLICA_ID } from './limits.ts';
 import type { KnownWrites } from './network.ts';
 import type { RefusalReason } from './refusal.ts';
@@ -50,8 +58,12 @@ export interface Envelope extends FrameHeader {
 
 const MAC_START = '{"mac":"';
 const MAC_CHARS = 64;
-const MAC_END = '","frame":';
-const FRAME_AT = MAC_START.length + MAC_CHARS + MAC_END.length;
+const FRAME_START = '","frame":';
+/** As long as `FRAME_START`. */
+const BODY_MAC_START = '","gmac":"';
+const BODY_START = ',"body":';
+/** Where the bytes begin that `mac` covers. */
+const SIGNED_AT = MAC_START.length + MAC_CHARS + FRAME_START.length;
 const NEWLINE = 0x0a;
 const CLOSING_BRACE = 0x7d;
 const NO_SECRET = 'synod peers without a secret';
@@ -82,39 +94,77 @@ function macOf(key: KeyObject, frame: Buffer): string {
   return createHmac('sha256', key).update(frame).digest('hex');
 }
 
-/** Returns the whole line with its line break. `body` is JSON text in UTF-8. */
-export function signFrame(key: KeyObject, header: FrameHeader, body: Buffer): Buffer {
-  const head =
-    `{"version":${WIRE_VERSION},"cluster":"${header.cluster}","from":${header.from},` +
-    `"fromIncarnation":"${header.fromIncarnation}","to":${header.to},` +
-    `"toIncarnation":"${header.toIncarnation}","sequence":${header.knownWrites.sequence},` +
-    `"witnessed":${header.knownWrites.witnessed},"body":`;
-  const frameEnd = FRAME_AT + head.length + body.length + 1;
+/**
+ * Returns the whole line with its line break. `body` is JSON text in UTF-8, and `bodyMac`, if there
+ * is one, was made for it with the same key.
+ */
+export function signFrame(
+  key: KeyObject,
+  header: FrameHeader,
+  body: Buffer,
+  bodyMac?: string,
+): Buffer {
+  const head = bodyMac === undefined ? headOf(header) : bodyMac + FRAME_START + headOf(header);
+  const bodyAt = SIGNED_AT + head.length;
+  const frameEnd = bodyAt + body.length + 1;
   const line = Buffer.allocUnsafe(frameEnd + 2);
-  line.write(head, FRAME_AT, 'latin1');
-  body.copy(line, FRAME_AT + head.length);
+  line.write(head, SIGNED_AT, 'latin1');
+  body.copy(line, bodyAt);
   line[frameEnd - 1] = CLOSING_BRACE;
-  const mac = macOf(key, line.subarray(FRAME_AT, frameEnd));
-  line.write(`${MAC_START}${mac}${MAC_END}`, 0, 'latin1');
+  const mac = macOf(key, line.subarray(SIGNED_AT, bodyMac === undefined ? frameEnd : bodyAt));
+  line.write(MAC_START + mac + (bodyMac === undefined ? FRAME_START : BODY_MAC_START), 0, 'latin1');
   line[frameEnd] = CLOSING_BRACE;
   line[frameEnd + 1] = NEWLINE;
   return line;
 }
 
+function headOf(header: FrameHeader): string {
+  return (
+    `{"version":${WIRE_VERSION},"cluster":"${header.cluster}","from":${header.from},` +
+    `"fromIncarnation":"${header.fromIncarnation}","to":${header.to},` +
+    `"toIncarnation":"${header.toIncarnation}","sequence":${header.knownWrites.sequence},` +
+    `"witnessed":${header.knownWrites.witnessed}${BODY_START}`
+  );
+}
+
 /** The most that a frame adds to the length of its body, whatever its header. */
 export const MAX_FRAMING_BYTES = 512;
 
-/** `line` comes without its line break. */
-export function verifyFrame(key: KeyObject, line: Buffer): Envelope | RefusalReason {
+/** `line` comes without its line break. `bodyMacs` remembers keys from one line to the next. */
+export function verifyFrame(
+  key: KeyObject,
+  line: Buffer,
+  bodyMacs = new BodyMacs(),
+): Envelope | RefusalReason {
   const frameEnd = line.length - 1;
-  if (frameEnd <= FRAME_AT || line[frameEnd] !== CLOSING_BRACE) return 'badFrame';
-  if (line.toString('latin1', 0, MAC_START.length) !== MAC_START) return 'badFrame';
-  if (line.toString('latin1', FRAME_AT - MAC_END.length, FRAME_AT) !== MAC_END) return 'badFrame';
-  const frame = line.subarray(FRAME_AT, frameEnd);
+  if (frameEnd <= SIGNED_AT || line[frameEnd] !== CLOSING_BRACE) return 'badFrame';
+  const start = line.toString('latin1', 0, SIGNED_AT);
+  if (!start.startsWith(MAC_START)) return 'badFrame';
+  if (start.endsWith(BODY_MAC_START)) return verifyInTwoParts(key, line, bodyMacs);
+  if (!start.endsWith(FRAME_START)) return 'badFrame';
+  if (!isSignedUpTo(key, line, frameEnd)) return 'badMac';
+  return parseEnvelope(line.subarray(SIGNED_AT, frameEnd));
+}
+
+function verifyInTwoParts(
+  key: KeyObject,
+  line: Buffer,
+  bodyMacs: BodyMacs,
+): Envelope | RefusalReason {
+  const head = line.toString('latin1', SIGNED_AT, MAX_FRAMING_BYTES);
+  const headEnd = head.indexOf(BODY_START);
+  if (headEnd === -1 || !head.startsWith(FRAME_START, BODY_MAC_CHARS)) return 'badFrame';
+  const bodyAt = SIGNED_AT + headEnd + BODY_START.length;
+  if (!isSignedUpTo(key, line, bodyAt)) return 'badMac';
+  if (line[line.length - 2] !== CLOSING_BRACE) return 'badFrame';
+  const bodyMac = head.slice(0, BODY_MAC_CHARS);
+  if (!bodyMacs.isValid(key, bodyMac, line.subarray(bodyAt, -2))) return 'badMac';
+  return parseEnvelope(line.subarray(SIGNED_AT + BODY_MAC_CHARS + FRAME_START.length, -1));
+}
+
+function isSignedUpTo(key: KeyObject, line: Buffer, end: number): boolean {
   const given = line.subarray(MAC_START.length, MAC_START.length + MAC_CHARS);
-  const expected = Buffer.from(macOf(key, frame), 'latin1');
-  if (given.length !== expected.length || !timingSafeEqual(given, expected)) return 'badMac';
-  return parseEnvelope(frame);
+  return timingSafeEqual(given, Buffer.from(macOf(key, line.subarray(SIGNED_AT, end)), 'latin1'));
 }
 
 const ENVELOPE_FIELDS = [

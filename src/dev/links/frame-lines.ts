@@ -11,7 +11,7 @@ export const MAX_LINE_BYTES = 9 * 1024 * 1024;
 /** Holds everything before the second field of the body. */
 const HEAD_BYTES = 1_024;
 const FROM =
-  /^\{"mac":"[^"]{64}","frame":\{"version":[0-9]+,"cluster":"[0-9a-f]*","from":([0-9]+),/;
+  /^\{"mac":"[^"]{64}",(?:"gmac":"[^"]{88}",)?"frame":\{"version":[0-9]+,"cluster":"[0-9a-f]*","from":([0-9]+),/;
 const TYPE = /"body":\{"type":"([A-Za-z]+)"/;
 const BITS_PER_BYTE = 8;
 const BYTE_VALUES = 256;

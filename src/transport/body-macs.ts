@@ -1,0 +1,72 @@
+/**
+ * AES-GMAC over the long body of a frame. It is ten times as fast as HMAC-SHA256, and it does not
+ * cover the receiver, so one serves all peers. The frame's own MAC covers it (signed-frame.ts).
+ *
+ * Whoever sees two bodies with the same key and nonce can forge others. So the secret is never the
+ * key itself: each sender draws a salt when it starts, derives its key from the secret and that
+ * salt, and counts its nonces from 1.
+ */
+import { Buffer } from 'node:buffer';
+import {
+  createCipheriv,
+  createSecretKey,
+  hkdfSync,
+  type KeyObject,
+  randomBytes,
+  timingSafeEqual,
+} from 'node:crypto';
+import { assert } from '../paxos/assert.ts';
+
+const SALT_CHARS = 32;
+const NONCE_CHARS = 24;
+const TAG_CHARS = 32;
+const TAG_AT = SALT_CHARS + NONCE_CHARS;
+/** The salt, the nonce and the tag, in hexadecimal digits. */
+export const BODY_MAC_CHARS = TAG_AT + TAG_CHARS;
+const BODY_MAC = new RegExp(`^[0-9a-f]{${BODY_MAC_CHARS}}$`);
+
+const KEY_BYTES = 32;
+const PURPOSE = 'synod body';
+/** Each start of a peer adds one. A key that was dropped is derived again when it is needed. */
+const MAX_KEYS = 256;
+
+export class BodyMacs {
+  readonly #salt = randomBytes(SALT_CHARS / 2).toString('hex');
+  #nonce = 0;
+  /** By secret, then by salt. */
+  readonly #keys = new WeakMap<KeyObject, Map<string, KeyObject>>();
+
+  sign(secret: KeyObject, body: Buffer): string {
+    this.#nonce += 1;
+    assert(Number.isSafeInteger(this.#nonce), 'a nonce never repeats');
+    const start = this.#salt + this.#nonce.toString(16).padStart(NONCE_CHARS, '0');
+    return start + this.#tagOf(secret, start, body).toString('hex');
+  }
+
+  /** `bodyMac` must be known to come from a peer, because it may cost the derivation of a key. */
+  isValid(secret: KeyObject, bodyMac: string, body: Buffer): boolean {
+    if (!BODY_MAC.test(bodyMac)) return false;
+    const given = Buffer.from(bodyMac.slice(TAG_AT), 'hex');
+    return timingSafeEqual(given, this.#tagOf(secret, bodyMac, body));
+  }
+
+  /** GMAC is GCM with nothing to encrypt. `start` begins with the salt and the nonce. */
+  #tagOf(secret: KeyObject, start: string, body: Buffer): Buffer {
+    const key = this.#keyOf(secret, start.slice(0, SALT_CHARS));
+    const nonce = Buffer.from(start.slice(SALT_CHARS, TAG_AT), 'hex');
+    const cipher = createCipheriv('aes-256-gcm', key, nonce).setAAD(body);
+    cipher.final();
+    return cipher.getAuthTag();
+  }
+
+  #keyOf(secret: KeyObject, salt: string): KeyObject {
+    const keys = this.#keys.get(secret) ?? new Map<string, KeyObject>();
+    const known = keys.get(salt);
+    if (known !== undefined) return known;
+    const bytes = hkdfSync('sha256', secret, Buffer.from(salt, 'hex'), PURPOSE, KEY_BYTES);
+    const key = createSecretKey(Buffer.from(bytes));
+    if (keys.size >= MAX_KEYS) keys.clear();
+    this.#keys.set(secret, keys.set(salt, key));
+    return key;
+  }
+}
