@@ -88,6 +88,7 @@ export class Replica {
       onDiverged: options.onWrongState,
     });
     const { core, effects } = startCoreFromStorage(options);
+    this.#useLevelOf(core.membership);
     this.#loop = new Loop({
       ...options,
       core,
@@ -398,12 +399,18 @@ export class Replica {
   /** Called before the next epoch sends or proposes anything. */
   #onEpochEnded(slot: Slot, membership: Membership): void {
     this.#options.onMembership(membership);
+    this.#useLevelOf(membership);
     this.log.keepKnown(membership.members.map(({ id }) => id));
     this.divergence.setMembership(membership);
     this.#proposer.onEpochEnded();
     this.change.onEpochEnded(membership);
     const { epoch } = membership;
     this.#options.observe({ type: 'epoch', epoch, from: slot + 1, isRemoved: !this.core.isNamed });
+  }
+
+  #useLevelOf(membership: Membership): void {
+    this.#options.directory.noteLevel(levelOf(membership));
+    this.log.useLevel(levelOf(membership));
   }
 
   #onRole(change: RoleChange): void {

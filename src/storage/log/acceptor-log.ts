@@ -12,6 +12,7 @@
  */
 import { assert } from '../../paxos/assert.ts';
 import { type Ballot, isAtLeast, type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
+import type { Level } from '../../paxos/cluster-level.ts';
 import type { EpochProposal, Slot } from '../../paxos/command.ts';
 import type { LogRecord } from '../../paxos/effects.ts';
 import type { Epoch, Incarnation } from '../../paxos/membership.ts';
@@ -129,6 +130,14 @@ export class AcceptorLog {
     this.#promised = position.promised;
     this.#unlistedUpTo = position.unlistedUpTo;
     this.#starts = new EpochStarts(position.starts);
+  }
+
+  /**
+   * Records may have the format of this level from now on. Call it only once the data directory
+   * keeps out versions that do not know the level: they would take such records for damaged.
+   */
+  useLevel(level: Level): void {
+    this.#seal.useLevel(level);
   }
 
   /** Number of the last batch that was started. Each append gets the next one, from 1. */

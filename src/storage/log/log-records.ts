@@ -7,12 +7,16 @@
  *   'F'                       the trim floor (trim-floor.ts)
  *   'B'                       the slot of the last state that was installed from a peer
  *
- * Each value starts with a checksum: the first half of the SHA-256 of the log's identity (cluster,
- * replica, incarnation), the record's key and its content. So a record from another log, or under
- * the wrong key, counts as damaged just like one with a flipped bit.
+ * Each value starts with a checksum of the log's identity (cluster, replica, incarnation), the
+ * record's key and its content. So a record from another log, or under the wrong key, counts as
+ * damaged just like one with a flipped bit.
+ *
+ * Below level 4 the checksum is the first half of a SHA-256. From then on it is an XXH64, followed
+ * by `XXH64_MARK`. So each record tells which it has, and one log may have both.
  */
 import { hash } from 'node:crypto';
 import type { Ballot, ReplicaId } from '../../paxos/ballot.ts';
+import { CALM_CLUSTER, type Level } from '../../paxos/cluster-level.ts';
 import type { Command, EpochProposal, Slot } from '../../paxos/command.ts';
 import type { Epoch, Incarnation } from '../../paxos/membership.ts';
 import { unreachable } from '../../paxos/assert.ts';
@@ -26,6 +30,7 @@ import {
 } from '../database/bytes.ts';
 import { DamagedRecordError } from '../database/storage-error.ts';
 import type { Database } from '../database/database.ts';
+import { xxh64 } from '../xxh64.ts';
 
 export interface LogIdentity {
   readonly clusterId: string;
@@ -36,6 +41,10 @@ export interface LogIdentity {
 
 export const CHECKSUM_BYTES = 16;
 export const BALLOT_BYTES = UINT64_BYTES + UINT32_BYTES;
+
+/** The second half of a checksum. That of a SHA-256 is the same in one case of 2^64. */
+const XXH64_MARK = 'by xxh64';
+const XXH64_WORDS = new Int32Array(2);
 
 const SLOT_TAG = 0x61;
 /** Sorts before the slots: see `chainKey`. */
@@ -110,10 +119,11 @@ export function readBallot(bytes: Buffer, at: number): Ballot {
 
 /**
  * Makes and verifies the checksums of one log. A value is built behind enough room for the identity
- * and the key, so that one SHA-256 over one buffer is enough and nothing is copied.
+ * and the key, so that one hash over one buffer is enough and nothing is copied.
  */
 export class LogSeal {
   readonly #identity: Buffer;
+  #checksum = sha256Checksum;
 
   constructor(identity: LogIdentity) {
     const replica = Buffer.alloc(UINT32_BYTES);
@@ -124,6 +134,11 @@ export class LogSeal {
       replica,
       Buffer.from(incarnation, 'hex'),
     ]);
+  }
+
+  /** Records that are sealed from now on may have the format of this level. */
+  useLevel(level: Level): void {
+    if (level >= CALM_CLUSTER) this.#checksum = xxh64Checksum;
   }
 
   /**
@@ -139,7 +154,7 @@ export class LogSeal {
     const from = room + CHECKSUM_BYTES - bound;
     this.#identity.copy(whole, from);
     key.copy(whole, from + this.#identity.length);
-    value.write(checksum(whole.subarray(from)), 0, CHECKSUM_BYTES, 'latin1');
+    value.write(this.#checksum(whole.subarray(from)), 0, CHECKSUM_BYTES, 'latin1');
     return value;
   }
 
@@ -148,7 +163,9 @@ export class LogSeal {
     const value = asBuffer(stored);
     if (value.length < CHECKSUM_BYTES) throw new DamagedRecordError(record, 'it is truncated');
     const bound = Buffer.concat([this.#identity, key, value.subarray(CHECKSUM_BYTES)]);
-    if (checksum(bound) !== value.toString('latin1', 0, CHECKSUM_BYTES)) {
+    const given = value.toString('latin1', 0, CHECKSUM_BYTES);
+    const checksum = given.endsWith(XXH64_MARK) ? xxh64Checksum : sha256Checksum;
+    if (checksum(bound) !== given) {
       throw new DamagedRecordError(
         record,
         'its checksum is wrong, or it belongs to another replica',
@@ -159,8 +176,18 @@ export class LogSeal {
 }
 
 /** Latin-1 (`binary`) is the cheapest form in which Node returns a digest. */
-function checksum(bytes: Uint8Array): string {
+function sha256Checksum(bytes: Uint8Array): string {
   return hash('sha256', bytes, 'binary').slice(0, CHECKSUM_BYTES);
+}
+
+/** In Latin-1 too, with the lowest byte first. */
+function xxh64Checksum(bytes: Uint8Array): string {
+  xxh64(bytes, 0, bytes.length, XXH64_WORDS);
+  return charsOf(XXH64_WORDS[0] ?? 0) + charsOf(XXH64_WORDS[1] ?? 0) + XXH64_MARK;
+}
+
+function charsOf(word: number): string {
+  return String.fromCharCode(word & 0xff, (word >>> 8) & 0xff, (word >>> 16) & 0xff, word >>> 24);
 }
 
 export function encodePromise(seal: LogSeal, key: Buffer, ballot: Ballot): Buffer {

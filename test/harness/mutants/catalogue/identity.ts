@@ -1,7 +1,7 @@
 /** Records that do not say where they belong, removed replicas, and versions. */
 import type { Mutant } from '../mutant.ts';
 
-const SEALED = 'value.write(checksum(whole.subarray(from)), 0,';
+const SEALED = 'value.write(this.#checksum(whole.subarray(from)), 0,';
 const CHECKED = 'Buffer.concat([this.#identity, key, value.subarray(CHECKSUM_BYTES)])';
 
 export const IDENTITY: readonly Mutant[] = [
@@ -14,7 +14,7 @@ export const IDENTITY: readonly Mutant[] = [
       {
         file: 'storage/log/log-records.ts',
         find: SEALED,
-        replace: 'value.write(checksum(value.subarray(CHECKSUM_BYTES)), 0,',
+        replace: 'value.write(this.#checksum(value.subarray(CHECKSUM_BYTES)), 0,',
       },
       {
         file: 'storage/log/log-records.ts',
@@ -34,7 +34,7 @@ export const IDENTITY: readonly Mutant[] = [
         file: 'storage/log/log-records.ts',
         find: SEALED,
         replace: `value.write(
-      checksum(Buffer.concat([this.#identity, value.subarray(CHECKSUM_BYTES)])), 0,`,
+      this.#checksum(Buffer.concat([this.#identity, value.subarray(CHECKSUM_BYTES)])), 0,`,
       },
       {
         file: 'storage/log/log-records.ts',

@@ -177,8 +177,8 @@ export class Replica {`,
     mutations: [
       {
         file: 'storage/log/log-records.ts',
-        find: "    if (checksum(bound) !== value.toString('latin1', 0, CHECKSUM_BYTES)) {",
-        replace: '    if (bound.length < 0) {',
+        find: '    if (checksum(bound) !== given) {',
+        replace: '    if (checksum(bound).length < 0) {',
       },
     ],
     hints: [58],
