@@ -87,13 +87,21 @@ groups:
           summary: '{{ $labels.instance }} often stands still for more than 100 ms.'
           description: Give it more processor time or fewer requests, and check for swapping.
 
+      - alert: SynodMemoryLow
+        expr: synod_key_memory_bytes / synod_key_memory_limit_bytes > 0.75
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The keys of {{ $labels.instance }} take {{ $value | humanizePercentage }} of their memory.'
+          description: New keys are refused at 90%. Delete keys and compact the history, or add memory.
+
       - alert: SynodRequestsFail
         expr: sum by (job) (rate(synod_http_answers_total{status=~"50[347]"}[5m])) > 1
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.job }} refuses requests.'
-          description: 503 and 504 mean that the cluster cannot serve in time, 507 that disks are full.
+          description: 503 and 504 mean that the cluster cannot serve in time, 507 that disks or memory are full.
 
       # The codes: deadline exceeded, resource exhausted, internal, unavailable.
       - alert: SynodEtcdCallsFail
@@ -102,7 +110,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Calls to the etcd port of {{ $labels.job }} fail.'
-          description: The cluster cannot serve in time, is overloaded, or has full disks.
+          description: The cluster cannot serve in time, is overloaded, or has full disks or memory.
 
       # As in the replica's own warning: within 14 days, and in the last fifth of its life.
       - alert: SynodCertificateExpires

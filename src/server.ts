@@ -24,6 +24,7 @@ import type { StorageOpened } from './host/host-options.ts';
 import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from './replica/limits.ts';
 import type { Clock, Scheduler } from './replica/ports.ts';
 import { mostConnectionsOf } from './config/connection-limit.ts';
+import { keyMemoryOf, memoryLimitOf } from './config/memory-limit.ts';
 import type { Credentials } from './process/credentials.ts';
 import { openEtcdPortWarning, openPortWarning } from './process/open-port.ts';
 import { linkLine, replicaLine } from './process/replica-log-lines.ts';
@@ -384,6 +385,7 @@ function replicaLimits({ leaseReads, timing, limits }: Config): ReplicaLimits {
     noLeaderMs: Math.max(DEFAULT_REPLICA_LIMITS.noLeaderMs, 2 * timing.leaderTimeoutMs),
     slotBytes: limits.slotBytes,
     pendingBytes: limits.pendingBytes,
+    keyMemoryBytes: keyMemoryOf(memoryLimitOf(limits.memoryBytes)),
     flushMs: timing.stateFlushMs,
     logMargins: {
       slots: limits.logSlots,
@@ -407,7 +409,12 @@ function replicaLimits({ leaseReads, timing, limits }: Config): ReplicaLimits {
  */
 function settingsShown({ limits, timing }: Config) {
   const { clientConnections: _, ...others } = limits;
-  return { ...others, historyMs: timing.historyMs, logAgeMs: timing.logAgeMs };
+  return {
+    ...others,
+    memoryBytes: memoryLimitOf(limits.memoryBytes),
+    historyMs: timing.historyMs,
+    logAgeMs: timing.logAgeMs,
+  };
 }
 
 /** The limits of the replica that clients can run into. */

@@ -304,6 +304,14 @@ const limitsSchema = z.strictObject({
     .max(100_000)
     .default(10_000)
     .describe('maximum number of items on one page of a list'),
+  memoryBytes: z
+    .int()
+    .min(1_048_576)
+    .exactOptional()
+    .describe(
+      'memory that the replica may use: it refuses new keys before they fill it; unless given, ' +
+        'the limit of its cgroup, or else the memory of the machine',
+    ),
   diskSoftBytes: z
     .int()
     .min(0)

@@ -2,6 +2,7 @@
 import type { Denial } from '../api/caller.ts';
 import type { CommandAnswer } from '../kv/answer.ts';
 import { MAX_KEY_BYTES } from '../kv/key.ts';
+import { MEMORY_REFUSAL } from '../replica/memory-pressure.ts';
 import type { NotDoneReason } from '../replica/outcomes.ts';
 
 /** The status codes of gRPC. */
@@ -78,6 +79,7 @@ export const FAILURES = {
   /** The same for a stream. Under etcd's text, the Go client would take it for the other code. */
   busy: ofServer('unavailable', 'too many requests for now, try again'),
   noSpace: ofServer('resourceExhausted', 'mvcc: database space exceeded'),
+  noMemory: ofServer('resourceExhausted', `mvcc: database space exceeded: ${MEMORY_REFUSAL}`),
   tooLarge: ofServer('invalidArgument', 'request is too large'),
 
   emptyKey: ofServer('invalidArgument', 'key is not provided'),
@@ -113,6 +115,7 @@ const NOT_DONE: Readonly<Record<NotDoneReason, Failure>> = {
   deadline: FAILURES.timedOut,
   closing: FAILURES.stopped,
   diskFull: FAILURES.noSpace,
+  memoryFull: FAILURES.noMemory,
   removed: FAILURES.removed,
   levelTooLow: FAILURES.levelTooLow,
 };

@@ -72,6 +72,7 @@ const KINDS = {
   removed: [503, 'The replica is no longer a member of the cluster'],
   closing: [503, 'The replica is shutting down'],
   disk_full: [507, 'The disks are nearly full'],
+  memory_full: [507, 'The memory is nearly full'],
   timed_out: [504, 'The request timed out; it may still be applied'],
   interrupted: [504, 'The replica was interrupted; the request may have been applied'],
   leader_lost: [504, 'The leader did not respond; the request may have been applied'],

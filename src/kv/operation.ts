@@ -72,10 +72,15 @@ export type Operation =
 
 /** Whether the operation may add data. Such operations are refused while disks are full. */
 export function grows(operation: Operation): boolean {
+  return writesKey(operation, () => true);
+}
+
+/** Whether the operation may put or increment a key that passes the test. */
+export function writesKey(operation: Operation, test: (key: Key) => boolean): boolean {
   switch (operation.type) {
     case 'put':
     case 'increment':
-      return true;
+      return test(operation.key);
     case 'delete':
     case 'deleteRange':
     case 'compact':
@@ -96,7 +101,10 @@ export function grows(operation: Operation): boolean {
     case 'tokenDelete':
       return false;
     case 'transaction':
-      return hasAction(operation, ({ type }) => type === 'put' || type === 'increment');
+      return hasAction(
+        operation,
+        (action) => (action.type === 'put' || action.type === 'increment') && test(action.key),
+      );
     default:
       return unreachable(operation);
   }

@@ -191,8 +191,8 @@ export interface TakeOver {
   readonly chosenUpTo: Slot;
 }
 
-/** Free disk space: `low` is below the soft watermark, `full` below the hard one. */
-export type DiskLevel = 'ok' | 'low' | 'full';
+/** Free disk space or memory: `low` is below the soft watermark, `full` below the hard one. */
+export type RoomLevel = 'ok' | 'low' | 'full';
 
 /**
  * The progress of the sender. Every replica reports to every other, so that one that is behind can
@@ -213,7 +213,9 @@ export interface Status {
   readonly floor: Slot;
   /** The sender may have forgotten votes, so it does not vote (suspect.ts). */
   readonly suspect: boolean;
-  readonly disk: DiskLevel;
+  readonly disk: RoomLevel;
+  /** The room for more keys; absent if there is enough, or below level 4. */
+  readonly memory?: RoomLevel;
   /** How long its slowest recent disk operation took; absent if that was quick, or below level 4. */
   readonly slowDiskMs?: number;
   /** Up to which write each other replica's log is known to have been durable. */

@@ -2,10 +2,13 @@
 import { unreachable } from '../kv/unreachable.ts';
 import { formatBallot } from '../paxos/ballot.ts';
 import { diskWarning } from '../replica/disk-pressure.ts';
+import { memoryWarning } from '../replica/memory-pressure.ts';
 import { SUSPECT_ADVICE } from '../replica/lost-writes.ts';
 import type { LogFields } from '../api/logger.ts';
 import type { ReplicaEvent } from '../replica/ports.ts';
 import type { LinkChange } from '../transport/http-network.ts';
+
+const OF_ROOM = { ok: 'info', low: 'warn', full: 'error' } as const;
 
 interface LogLine {
   readonly level: 'info' | 'warn' | 'error';
@@ -47,8 +50,11 @@ export function replicaLine(event: ReplicaEvent): LogLine {
       return { level: 'warn', fields: {}, text: event.reason };
     case 'disk': {
       const text = diskWarning(event.level) ?? 'the disk has enough free space again';
-      const level = event.level === 'full' ? 'error' : event.level === 'low' ? 'warn' : 'info';
-      return { level, fields: { disk: event.level }, text };
+      return { level: OF_ROOM[event.level], fields: { disk: event.level }, text };
+    }
+    case 'memory': {
+      const text = memoryWarning(event.level) ?? 'there is enough memory for keys again';
+      return { level: OF_ROOM[event.level], fields: { memory: event.level }, text };
     }
     case 'diverged':
       return { level: 'error', fields: {}, text: event.reason };

@@ -12,7 +12,7 @@
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { isPhase2Quorum } from '../paxos/membership.ts';
-import type { DiskLevel } from '../paxos/messages.ts';
+import type { RoomLevel } from '../paxos/messages.ts';
 import type { Loop } from './loop.ts';
 import { bestSuccessor, hasVoted } from './membership/leadership-transfer.ts';
 import type { MemberStatus, Peers } from './peers.ts';
@@ -31,7 +31,7 @@ export interface DiskPressureOptions {
 export class DiskPressure {
   readonly #options: DiskPressureOptions;
   #isGrowthRefused = false;
-  #reported: DiskLevel = 'ok';
+  #reported: RoomLevel = 'ok';
   /** Replicas that this leader has already asked to take over. */
   readonly #asked = new Set<ReplicaId>();
   #leadsOnFor = 0;
@@ -99,7 +99,7 @@ function hasRoom({ disk, reachable }: MemberStatus): boolean {
   return reachable && disk !== 'full';
 }
 
-const WARNINGS: { readonly [Level in DiskLevel]: string | undefined } = {
+const WARNINGS: { readonly [Level in RoomLevel]: string | undefined } = {
   ok: undefined,
   low: 'the disk is filling up: free space is below the soft watermark',
   full:
@@ -108,6 +108,6 @@ const WARNINGS: { readonly [Level in DiskLevel]: string | undefined } = {
 };
 
 /** For an operator; `undefined` if there is enough room. */
-export function diskWarning(level: DiskLevel): string | undefined {
+export function diskWarning(level: RoomLevel): string | undefined {
   return WARNINGS[level];
 }

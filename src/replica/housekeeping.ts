@@ -10,6 +10,7 @@ import type { ReplicaLimits } from './limits.ts';
 import type { LogTrimmer } from './log-trimmer.ts';
 import type { Loop } from './loop.ts';
 import type { MembershipChange } from './membership/membership-change.ts';
+import type { MemoryPressure } from './memory-pressure.ts';
 import type { Patience } from './patience.ts';
 import type { Peers } from './peers.ts';
 import type { PendingReads } from './reads/pending-reads.ts';
@@ -33,6 +34,7 @@ export interface HousekeepingOptions {
   readonly promotion: Promotion;
   readonly peers: Peers;
   readonly diskPressure: DiskPressure;
+  readonly memoryPressure: MemoryPressure;
   readonly expiry: Expiry;
   readonly accessBootstrap: AccessBootstrap;
   readonly store: State;
@@ -242,6 +244,7 @@ export class Housekeeping {
     const { diskPressure, diskSpeed, loop, peers, store } = this.#options;
     this.#statusSentAtMs = nowMs;
     diskPressure.tick();
+    this.#options.memoryPressure.tick(nowMs);
     peers.sendStatus(loop.core, store.revision, diskSpeed.slowMs);
   }
 }

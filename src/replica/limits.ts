@@ -55,6 +55,8 @@ export interface ReplicaLimits {
   readonly flushMs: number;
   /** No more slots are applied while this much of the state waits to be written. */
   readonly unflushedBytes: number;
+  /** What the keys of the state may take (memory-pressure.ts). */
+  readonly keyMemoryBytes: number;
   /** How much is applied in one turn of the loop. */
   readonly applyCommands: number;
   readonly applyKeys: number;
@@ -101,6 +103,7 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
   flushBytes: 384 * 1024,
   flushMs: 100,
   unflushedBytes: 32 * 1024 * 1024,
+  keyMemoryBytes: 1024 * 1024 * 1024,
   applyCommands: 256,
   applyKeys: 500,
   changedKeys: MAX_CHANGED_KEYS,

@@ -19,6 +19,8 @@ export type NotDoneReason =
   | 'closing'
   /** Only for writes that add data. Deletes are still accepted. */
   | 'diskFull'
+  /** Only for writes that could create a key. */
+  | 'memoryFull'
   /** This replica is no longer a member of its cluster. */
   | 'removed'
   /** The cluster's level does not allow this operation yet (paxos/cluster-level.ts). */

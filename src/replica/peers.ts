@@ -4,7 +4,7 @@ import { type Ballot, type ReplicaId, ZERO_BALLOT } from '../paxos/ballot.ts';
 import { CALM_CLUSTER, levelOf } from '../paxos/cluster-level.ts';
 import type { CoreState, Known } from '../paxos/core-state.ts';
 import { knownAsOf } from '../paxos/freshness.ts';
-import type { DiskLevel, Message, Status } from '../paxos/messages.ts';
+import type { RoomLevel, Message, Status } from '../paxos/messages.ts';
 import type { AcceptorLog } from '../storage/log/acceptor-log.ts';
 import type { Network } from '../transport/network.ts';
 import type { ReadGrant } from './outcomes.ts';
@@ -23,7 +23,8 @@ export interface MemberStatus {
   readonly floor: Slot;
   readonly lag: number;
   readonly stateHash: string | null;
-  readonly disk: DiskLevel;
+  readonly disk: RoomLevel;
+  readonly memory: RoomLevel;
   readonly version: string;
   readonly reachable: boolean;
 }
@@ -37,6 +38,7 @@ export interface PeersOptions {
   readonly network: Network;
   readonly clock: Clock;
   readonly diskSpace: DiskSpace;
+  readonly memory: { readonly level: RoomLevel };
   readonly limits: { readonly statusMs: number };
   readonly version: string;
   readonly divergence: Divergence;
@@ -120,10 +122,11 @@ export class Peers {
 
   /** Sends this replica's status to every peer. An unchanged status is sent every other time. */
   sendStatus(core: CoreState, revision: number, slowDiskMs: number | undefined): void {
-    const { diskSpace, divergence, log, network, self, version } = this.#options;
+    const { diskSpace, divergence, log, memory, network, self, version } = this.#options;
     const { membership } = core;
     const { slot, hash } = divergence.latest;
     const tellsSpeed = slowDiskMs !== undefined && levelOf(membership) >= CALM_CLUSTER;
+    const tellsMemory = memory.level !== 'ok' && levelOf(membership) >= CALM_CLUSTER;
     const status: Status = {
       type: 'status',
       epoch: membership.epoch,
@@ -136,6 +139,7 @@ export class Peers {
       floor: core.acceptor.floor,
       suspect: core.isSuspect,
       disk: diskSpace.level,
+      ...(tellsMemory ? { memory: memory.level } : {}),
       ...(tellsSpeed ? { slowDiskMs } : {}),
       known: log.known,
     };
@@ -149,7 +153,7 @@ export class Peers {
   }
 
   members(core: CoreState): MemberStatus[] {
-    const { diskSpace, divergence, version } = this.#options;
+    const { diskSpace, divergence, memory, version } = this.#options;
     return core.membership.members.map((member) => {
       const own = member.id === this.#options.self;
       const said = this.#statuses.get(member.id);
@@ -167,6 +171,7 @@ export class Peers {
         lag: Math.max(0, core.learner.chosenUpTo - appliedUpTo),
         stateHash: own ? divergence.latest.hash : (said?.stateHash ?? null),
         disk: own ? diskSpace.level : (said?.disk ?? 'ok'),
+        memory: own ? memory.level : (said?.memory ?? 'ok'),
         version: own ? version : (said?.version ?? ''),
         reachable: own || this.isReachable(member.id),
       };

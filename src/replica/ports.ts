@@ -8,7 +8,7 @@ import type { CoreState } from '../paxos/core-state.ts';
 import type { Effect, Input, RoleName } from '../paxos/effects.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import type { Incarnation, Membership } from '../paxos/membership.ts';
-import type { DiskLevel, Message } from '../paxos/messages.ts';
+import type { RoomLevel, Message } from '../paxos/messages.ts';
 
 export interface Clock {
   /** Monotonic time in ms, with fractions. Not a wall clock. */
@@ -24,7 +24,7 @@ export interface Scheduler {
 
 /** How much room the disk of the data directory had when it was last measured. */
 export interface DiskSpace {
-  readonly level: DiskLevel;
+  readonly level: RoomLevel;
 }
 
 /** Times what a replica waits for, for its operator. It must not change anything. */
@@ -76,7 +76,7 @@ export type ReplicaEvent =
   | { readonly type: 'caughtUp'; readonly chosenUpTo: number }
   | { readonly type: 'genesis'; readonly clusterId: string; readonly members: readonly ReplicaId[] }
   | { readonly type: 'refused'; readonly reason: string }
-  | { readonly type: 'disk'; readonly level: DiskLevel }
+  | { readonly type: 'disk' | 'memory'; readonly level: RoomLevel }
   /** The state differs from that of a majority. */
   | { readonly type: 'diverged'; readonly reason: string }
   /** The replica may have forgotten votes. Reported again at each start. */

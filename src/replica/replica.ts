@@ -38,6 +38,7 @@ import { Loop, type RoleChange } from './loop.ts';
 import { type Sender, LostWriteDetector } from './lost-writes.ts';
 import { MembershipChange } from './membership/membership-change.ts';
 import { MembershipRequests } from './membership/membership-requests.ts';
+import { MemoryPressure } from './memory-pressure.ts';
 import { Patience } from './patience.ts';
 import { Peers } from './peers.ts';
 import { PendingReads } from './reads/pending-reads.ts';
@@ -54,6 +55,7 @@ export class Replica {
   readonly peers: Peers;
   readonly divergence: Divergence;
   readonly diskPressure: DiskPressure;
+  readonly memoryPressure: MemoryPressure;
   readonly diskWaits = new DiskWaits();
   readonly diskSpeed: DiskSpeed;
   readonly patience: Patience;
@@ -112,7 +114,7 @@ export class Replica {
       ...options,
       loop: this.#loop,
       writes: this.#writes,
-      isGrowthRefused: () => this.diskPressure.isGrowthRefused,
+      roomRefusal: (operation) => this.#roomRefusal(operation),
     });
     this.#appliedAtMs = clock.nowMs();
     this.#reads = new PendingReads({
@@ -149,7 +151,18 @@ export class Replica {
     });
     this.diskSpeed = new DiskSpeed(limits);
     this.patience = new Patience(limits);
-    this.peers = new Peers({ ...options, divergence: this.divergence, patience: this.patience });
+    this.memoryPressure = new MemoryPressure({
+      ...options,
+      loop: this.#loop,
+      members: () => this.peers.members(this.core),
+      write: this.write.bind(this),
+    });
+    this.peers = new Peers({
+      ...options,
+      divergence: this.divergence,
+      memory: this.memoryPressure,
+      patience: this.patience,
+    });
     this.diskPressure = new DiskPressure({ ...options, loop: this.#loop, peers: this.peers });
     this.lostWrites = new LostWriteDetector({ ...options, loop: this.#loop });
     this.readLease = new ReadLease({ ...options, loop: this.#loop });
@@ -190,6 +203,7 @@ export class Replica {
       trimmer: this.trimmer,
       peers,
       diskPressure: this.diskPressure,
+      memoryPressure: this.memoryPressure,
       expiry: this.#expiry,
       accessBootstrap,
     });
@@ -198,9 +212,8 @@ export class Replica {
 
   /** Orders an operation. `done` is called once, with the outcome. */
   write(operation: Operation, options: WriteOptions, done: WriteDone): void {
-    const isTooMuch = grows(operation) && this.diskPressure.isGrowthRefused;
     const reason =
-      this.#refusal(options) ?? (isTooMuch ? 'diskFull' : this.#levelRefusal(operation));
+      this.#refusal(options) ?? this.#roomRefusal(operation) ?? this.#levelRefusal(operation);
     if (reason !== undefined) return done({ type: 'notApplied', reason });
     this.#proposer.add(operation, options, done);
     this.#loop.wake();
@@ -430,6 +443,11 @@ export class Replica {
     this.#reads.startRound(nowMs);
     this.flusher.run();
     this.#housekeeping.onTurnEnd();
+  }
+
+  #roomRefusal(operation: Operation): NotDoneReason | undefined {
+    if (this.diskPressure.isGrowthRefused && grows(operation)) return 'diskFull';
+    return this.memoryPressure.refuses(operation) ? 'memoryFull' : undefined;
   }
 
   #levelRefusal(operation: Operation): NotDoneReason | undefined {

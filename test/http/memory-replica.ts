@@ -298,6 +298,7 @@ export class MemoryReplica implements ReplicaApi {
         lag: 0,
         stateHash: null,
         disk: 'ok',
+        memory: 'ok',
         version: '0.1.0',
         reachable: true,
       })),

@@ -106,6 +106,16 @@ const STORIES: readonly Story[] = [
     firing: { '9m': [], '25m': ['SynodProcessorSlow'], '40m': [] },
   },
   {
+    name: 'keys fill the memory of the smaller replica, and are deleted',
+    series: {
+      [`synod_key_memory_bytes{${A}}`]: '0+5x18 40x9',
+      [`synod_key_memory_limit_bytes{${A}}`]: '100x28',
+      [`synod_key_memory_bytes{${B}}`]: '0+5x18 40x9',
+      [`synod_key_memory_limit_bytes{${B}}`]: '200x28',
+    },
+    firing: { '15m': [], '18m': ['SynodMemoryLow'], '20m': [] },
+  },
+  {
     name: 'requests fail on both ports, at first by the fault of their clients',
     series: {
       [`synod_http_answers_total{${A},status="404"}`]: '0+600x30',

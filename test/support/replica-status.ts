@@ -37,6 +37,7 @@ export function memberWith(id: number): ClusterStatus['members'][number] {
     ballot: { round: 0, leader: 0 },
     lag: 0,
     disk: 'ok',
+    memory: 'ok',
     version: '',
     stateHash: null,
     reachable: true,

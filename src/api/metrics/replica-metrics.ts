@@ -96,6 +96,14 @@ export function runningMetrics(host: { readonly replica: Replica | undefined }):
       'Size of the older values that are kept, as of the last flush. An estimate of their disk space.',
       () => host.replica?.store.historyBytes,
     ),
+    synod_key_memory_bytes: gauge(
+      'Memory that the keys take, with the deleted ones that the history still has.',
+      () => host.replica?.store.memoryBytes,
+    ),
+    synod_key_memory_limit_bytes: gauge(
+      'Memory that the keys may take. New keys are refused at nine tenths of it.',
+      () => host.replica?.memoryPressure.limitBytes,
+    ),
     synod_log_bytes: gauge(
       'Size of the records in the log. An estimate of their disk space.',
       () => host.replica?.log.bytes,

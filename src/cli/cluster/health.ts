@@ -63,10 +63,13 @@ function leaderOf({ leader }: ClusterStatus): string {
 }
 
 function memberChecks({ members }: ClusterStatus): readonly Check[] {
-  return members.map(({ disk, id, reachable, lag, role }) => {
+  return members.map(({ disk, id, memory, reachable, lag, role }) => {
+    // Older versions do not report their memory.
+    const isShort = memory === 'low' || memory === 'full';
     const problems = [
       ...(reachable ? [] : ['does not answer its peers']),
       ...(reachable && disk !== 'ok' ? [`its disk is ${disk}`] : []),
+      ...(reachable && isShort ? [`its memory for keys is ${memory}`] : []),
       ...(reachable && lag > MOST_LAG ? [`is ${lag} slots behind`] : []),
       ...(role === 'suspect' ? ['may have lost votes, and has to rejoin'] : []),
     ];

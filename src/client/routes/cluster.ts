@@ -33,6 +33,8 @@ export interface Member extends MemberAddress {
   readonly lag: number;
   readonly stateHash: string | null;
   readonly disk: 'ok' | 'low' | 'full';
+  /** Its room for more keys. */
+  readonly memory: 'ok' | 'low' | 'full';
   readonly version: string;
   readonly reachable: boolean;
 }

@@ -57,7 +57,7 @@ function statusOf(call: CallOf<'Status'>, stateBytes: number): ResponseOf<'Statu
   };
 }
 
-/** An alarm follows the free space of a disk, so nobody can raise or clear one. */
+/** An alarm follows the free disk space and memory, so nobody can raise or clear one. */
 function alarm(request: RequestOf<'Alarm'>, call: CallOf<'Alarm'>): void {
   if (request.action !== GET && !call.allows(mayWriteCluster)) return;
   const isWanted = request.action === GET && [NO_ALARM, NO_SPACE].includes(request.alarm);
@@ -70,7 +70,7 @@ function alarm(request: RequestOf<'Alarm'>, call: CallOf<'Alarm'>): void {
 function fullMembers({ replica }: Pick<CallOf<'Alarm'>, 'replica'>): readonly number[] {
   return replica
     .status()
-    .members.filter(({ disk }) => disk === 'full')
+    .members.filter(({ disk, memory }) => disk === 'full' || memory === 'full')
     .map(({ id }) => id);
 }
 

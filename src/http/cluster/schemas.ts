@@ -24,6 +24,7 @@ const Member = z.object({
   lag: z.int().min(0).describe('how many chosen slots it has not applied yet'),
   stateHash: z.union([z.string(), z.null()]),
   disk: z.enum(['ok', 'low', 'full']),
+  memory: z.enum(['ok', 'low', 'full']).describe('its room for more keys'),
   version: z.string(),
   reachable: z.boolean(),
 });

@@ -52,7 +52,15 @@ export const PUT = {
       content: { 'application/json': { type: 'json', schema: putResponseSchema } },
     },
   },
-  problems: [...OF_WRITE, ...OF_KEY, ...OF_CONDITION, ...OF_BODY, 'lease_expired', 'disk_full'],
+  problems: [
+    ...OF_WRITE,
+    ...OF_KEY,
+    ...OF_CONDITION,
+    ...OF_BODY,
+    'lease_expired',
+    'disk_full',
+    'memory_full',
+  ],
   problemHeaders: { 412: ['ETag'] },
   example: { rest: 'greeting', headers: { 'Content-Type': 'text/plain' }, body: 'hello' },
 } as const satisfies RouteSpec;

@@ -101,7 +101,15 @@ const INCREMENT = {
       content: { 'text/plain': { type: 'text', about: 'The sum, in decimal digits.' } },
     },
   },
-  problems: [...OF_WRITE, ...OF_KEY, ...OF_CONDITION, ...OF_NO_BODY, 'not_a_number', 'disk_full'],
+  problems: [
+    ...OF_WRITE,
+    ...OF_KEY,
+    ...OF_CONDITION,
+    ...OF_NO_BODY,
+    'not_a_number',
+    'disk_full',
+    'memory_full',
+  ],
   problemHeaders: { 412: ['ETag'] },
   example: { rest: 'visits', query: '?incr=1' },
 } as const satisfies RouteSpec;

@@ -275,7 +275,7 @@ const STATUSES: Readonly<Record<number, readonly [about: string, ...headers: Res
   500: ['The replica failed'],
   503: ['Nothing was done; try again', 'Retry-After'],
   504: ['The write may have been applied, or may still be'],
-  507: ['Nothing was done: the disks are nearly full'],
+  507: ['Nothing was done: the disks or the memory are nearly full'],
 };
 
 /** The headers that responses of all routes have. */

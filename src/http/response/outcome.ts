@@ -13,6 +13,7 @@ import type {
 import { isAccessOperation } from '../../kv/access/access-codec.ts';
 import type { Operation } from '../../kv/operation.ts';
 import { ACCESS_CONTROL, ETCD_OPERATIONS, type Level } from '../../paxos/cluster-level.ts';
+import { MEMORY_REFUSAL } from '../../replica/memory-pressure.ts';
 import { firstVersionOf } from '../../replica/membership/level-versions.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 
@@ -35,6 +36,7 @@ const NOT_DONE: Readonly<Record<NotDoneReason, readonly [ProblemCode, string]>> 
     'disk_full',
     'too many replicas have a nearly full disk: delete keys to make room (deletes still work)',
   ],
+  memoryFull: ['memory_full', MEMORY_REFUSAL],
 };
 
 function needsLevel(level: Level): string {

@@ -55,6 +55,7 @@ const TRANSACT = {
     'result_too_large',
     'too_many_keys',
     'disk_full',
+    'memory_full',
   ],
   example: {
     headers: JSON_TYPE,

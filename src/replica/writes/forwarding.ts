@@ -5,7 +5,7 @@
 import type { ActionResult, ListedItem } from '../../kv/answer.ts';
 import { decodeCommand } from '../../kv/command-codec.ts';
 import type { CommandId } from '../../kv/command-id.ts';
-import { type ClientCommand, grows } from '../../kv/operation.ts';
+import type { ClientCommand, Operation } from '../../kv/operation.ts';
 import { type Ballot, isHigher, isSame, type ReplicaId } from '../../paxos/ballot.ts';
 import { leaderTimeoutTicksOf } from '../../paxos/timeouts.ts';
 import type { Forward, Forwarded } from '../../transport/messages/messages.ts';
@@ -27,7 +27,12 @@ const BYTES_PER_MS = 1024;
 /** The wait for an answer doubles with each repetition, up to this factor. */
 const MOST_PATIENCE = 8;
 /** Any other refusal means that the leader has left its ballot. */
-const FINAL_REFUSALS: readonly NotDoneReason[] = ['overloaded', 'diskFull', 'deadline'];
+const FINAL_REFUSALS: readonly NotDoneReason[] = [
+  'overloaded',
+  'diskFull',
+  'memoryFull',
+  'deadline',
+];
 
 export interface ForwardingOptions {
   readonly loop: Loop;
@@ -36,8 +41,8 @@ export interface ForwardingOptions {
   readonly writes: PendingWrites;
   readonly traces: WriteTraces;
   readonly limits: { readonly tickMs: number; readonly requestSweepMs: number };
-  /** Whether this leader refuses commands that add data at the moment. */
-  readonly isGrowthRefused: () => boolean;
+  /** Why this leader refuses the operation for want of disk space or memory, if it does. */
+  readonly roomRefusal: (operation: Operation) => NotDoneReason | undefined;
 }
 
 export class Forwarding {
@@ -124,7 +129,7 @@ export class Forwarding {
    * notices the change of leader by itself.
    */
   receiveForward(from: ReplicaId, message: Forward, nowMs: number): void {
-    const { isGrowthRefused, loop, traces, writes } = this.#options;
+    const { loop, roomRefusal, traces, writes } = this.#options;
     const { membership, role } = loop.core;
     if (role.name !== 'leader' || !isSame(role.ballot, message.ballot)) return;
     const stamp = stampOf(membership, role.ballot);
@@ -138,9 +143,8 @@ export class Forwarding {
       const reason = this.#filter.refusalOf(id);
       return reason === undefined ? undefined : answer({ type: 'notApplied', reason });
     }
-    if (grows(command.operation) && isGrowthRefused()) {
-      return answer({ type: 'notApplied', reason: 'diskFull' });
-    }
+    const noRoom = roomRefusal(command.operation);
+    if (noRoom !== undefined) return answer({ type: 'notApplied', reason: noRoom });
     const trace = message.trace === true ? traces.begin() : undefined;
     writes.add({
       id,

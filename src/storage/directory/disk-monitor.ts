@@ -1,8 +1,7 @@
 /**
  * Measures the free space of the disk that holds a data directory. Below the soft watermark the
  * level is `low` and the operator is warned. Below the hard one it is `full`, and the cluster
- * accepts no more writes that need space (replica/disk-pressure.ts). Each level ends once the free
- * space is an eighth above its watermark, so that a disk right at the mark does not flap.
+ * accepts no more writes that need space (replica/disk-pressure.ts).
  *
  * A reserve file occupies some of the disk. It is deleted when the disk is full, so that deletes,
  * and LevelDB's merging afterwards, still have space. It is created again when there is enough. The
@@ -14,16 +13,12 @@ import { open, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { toError } from '../../config/unknown-values.ts';
-import type { DiskLevel } from '../../paxos/messages.ts';
+import type { RoomLevel } from '../../paxos/messages.ts';
+import { roomLevelOf, type Watermarks } from '../watermarks.ts';
 import { freeSpaceOf } from './free-space.ts';
 
-/**
- * Free space in bytes. `reserveBytes` must be below `hardBytes`, which must not exceed `softBytes`.
- */
-export interface DiskMarks {
-  readonly softBytes: number;
-  readonly hardBytes: number;
-  /** 0 means no reserve. */
+export interface DiskMarks extends Watermarks {
+  /** Below `hardBytes`. 0 means no reserve. */
   readonly reserveBytes: number;
 }
 
@@ -43,17 +38,6 @@ const SAMPLE_BYTES = 64;
 
 const fillAtRandom = promisify<Uint8Array, Uint8Array>(randomFill);
 
-/** The level for this much free space, given the level before. */
-export function levelOf(roomBytes: number, before: DiskLevel, marks: DiskMarks): DiskLevel {
-  const { hardBytes, softBytes } = marks;
-  if (isBelow(roomBytes, hardBytes, before === 'full')) return 'full';
-  return isBelow(roomBytes, softBytes, before !== 'ok') ? 'low' : 'ok';
-}
-
-function isBelow(roomBytes: number, markBytes: number, wasBelow: boolean): boolean {
-  return roomBytes < (wasBelow ? markBytes + Math.floor(markBytes / 8) : markBytes);
-}
-
 /** Takes a first measurement before it resolves. */
 export async function openDiskMonitor(
   path: string,
@@ -68,7 +52,7 @@ export class DiskMonitor {
   readonly #path: string;
   readonly #options: DiskMonitorOptions;
   readonly #freeBytes: () => Promise<number>;
-  #level: DiskLevel = 'ok';
+  #level: RoomLevel = 'ok';
   #reservedBytes = 0;
   #timer: NodeJS.Timeout | undefined;
   #polling: Promise<void> = Promise.resolve();
@@ -81,7 +65,7 @@ export class DiskMonitor {
     this.#freeBytes = options.freeBytes ?? freeSpaceOf(path);
   }
 
-  get level(): DiskLevel {
+  get level(): RoomLevel {
     return this.#level;
   }
 
@@ -115,7 +99,7 @@ export class DiskMonitor {
     const { marks, onFailed } = this.#options;
     try {
       const roomBytes = (await this.#freeBytes()) + this.#reservedBytes;
-      this.#level = levelOf(roomBytes, this.#level, marks);
+      this.#level = roomLevelOf(roomBytes, this.#level, marks);
       if (this.#level === 'full') await this.#releaseReserve();
       else if (this.#reservedBytes < marks.reserveBytes) await this.#takeReserve();
     } catch (error) {

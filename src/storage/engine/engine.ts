@@ -197,6 +197,10 @@ export class Engine implements State, Importer {
     });
   }
 
+  hasKeyInIndex(key: Key): boolean {
+    return this.#contents.index.get(key)?.isDeleted === false;
+  }
+
   isInMemory(key: Key): boolean {
     const entry = this.#entryToRead(key);
     if (entry === undefined) return true;

@@ -222,6 +222,10 @@ export class OldState extends StateReader implements State {
     });
   }
 
+  hasKeyInIndex(): boolean {
+    return false;
+  }
+
   isInMemory(): boolean {
     return true;
   }

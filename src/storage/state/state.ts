@@ -66,6 +66,8 @@ export interface State {
   item(key: Key): Item | undefined;
   /** Like `item`, but may read the value only when it is used (kv/item.ts). */
   itemToReplace(key: Key): Item | undefined;
+  /** Whether the key exists, so that writing it takes no more memory. False for the old state. */
+  hasKeyInIndex(key: Key): boolean;
   /** False if `load` should come before `item`. */
   isInMemory(key: Key): boolean;
   /** Brings the items into memory without blocking. */

@@ -7,7 +7,7 @@ import { MAX_PARTS, MAX_PROPOSALS } from '../limits.ts';
 import { BALLOT, belongsTo, PROPOSAL, USED_BALLOT } from './proposal-json.ts';
 import {
   COUNT,
-  DISK_LEVEL,
+  ROOM_LEVEL,
   HEX_128,
   integerIn,
   listOf,
@@ -67,7 +67,8 @@ export const MESSAGE = z.discriminatedUnion('type', [
     floor: COUNT,
     version: VERSION,
     suspect: z.boolean(),
-    disk: DISK_LEVEL,
+    disk: ROOM_LEVEL,
+    memory: ROOM_LEVEL.exactOptional(),
     slowDiskMs: POSITIVE.exactOptional(),
     known: listOf(KNOWN_LOG, MAX_MEMBERS),
   }),

@@ -7,7 +7,7 @@ import { type RequestKind, requestParser, responseParser } from './request-kind.
 import {
   CLIENT_URL,
   COUNT,
-  DISK_LEVEL,
+  ROOM_LEVEL,
   HEX_128,
   HEX_128_OR_EMPTY,
   variant,
@@ -29,7 +29,7 @@ export const PROBE = question<Probed>(
     incarnation: HEX_128,
     version: VERSION,
     clusterId: HEX_128_OR_EMPTY,
-    disk: DISK_LEVEL,
+    disk: ROOM_LEVEL,
     wallMs: COUNT,
   }).transform(withoutType),
 );

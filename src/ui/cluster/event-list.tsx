@@ -28,6 +28,7 @@ const TEXT = texts(
       ['campaignFailed', () => 'This replica was not elected'],
       ['epoch', (of) => `New members or quorums: epoch ${of('epoch')}`],
       ['disk', (of) => `The disk of this replica: ${of('level')}`],
+      ['memory', (of) => `The memory of this replica: ${of('level')}`],
       ['snapshotSent', (of) => `Replica ${of('to')} fetches the state: ${of('fact')}`],
       [
         'snapshot',
@@ -54,6 +55,7 @@ const TEXT = texts(
       ['campaignFailed', () => '本副本未能当选'],
       ['epoch', (of) => `成员或多数派已变更：纪元 ${of('epoch')}`],
       ['disk', (of) => `本副本的磁盘状态：${of('level')}`],
+      ['memory', (of) => `本副本的内存状态：${of('level')}`],
       ['snapshotSent', (of) => `副本 ${of('to')} 正在获取状态：${of('fact')}`],
       ['snapshot', (of) => `本副本正在从副本 ${of('from')} 获取状态：${of('fact')}`],
       ['suspect', () => '本副本可能丢失了投票，暂不投票'],

@@ -48,6 +48,13 @@ export const ADVICE: ReadonlyMap<string, Advice> = new Map<string, Advice>([
     ],
   ],
   [
+    'memory_full',
+    [
+      'Delete keys and compact the history, or give the replicas more memory. Existing keys can still be written.',
+      '请删除一些键并压缩历史，或为副本增加内存。已有的键仍可写入。',
+    ],
+  ],
+  [
     'condition_failed',
     [
       'Somebody else changed it meanwhile: read it again, then decide.',
@@ -110,6 +117,7 @@ export const IN_CHINESE: ReadonlyMap<string, string> = new Map([
   ['removed', '该副本已不是集群成员。'],
   ['closing', '副本正在关闭。'],
   ['disk_full', '磁盘即将写满。'],
+  ['memory_full', '内存即将用尽。'],
   ['timed_out', '请求超时，但仍可能生效。'],
   ['interrupted', '副本在得知结果之前被中断，请求可能已生效。'],
   ['leader_lost', '领导者没有响应，请求可能已生效。'],

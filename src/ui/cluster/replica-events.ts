@@ -23,6 +23,7 @@ const KINDS = [
   'damagedState',
   'rebuilds',
   'disk',
+  'memory',
   'cutDamaged',
   'logHeld',
   'logLetGo',

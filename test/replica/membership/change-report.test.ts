@@ -29,6 +29,7 @@ function checked(
     stateHash: null,
     version: '',
     disk: 'ok' as const,
+    memory: 'ok' as const,
   }));
   const next = {
     ...membership,

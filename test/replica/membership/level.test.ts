@@ -15,7 +15,17 @@ function memberWith(id: number, version: string, reachable = true): MemberStatus
   const ballot = { round: 1, leader: 1 };
   const place = { chosenUpTo: 1, appliedUpTo: 1, floor: 0, lag: 0, stateHash: null };
   const urls = { peerUrl: `http://r${id}:7601`, clientUrl: `http://r${id}:7600` };
-  return { id, role: 'voter', ...urls, ballot, ...place, disk: 'ok', version, reachable };
+  return {
+    id,
+    role: 'voter',
+    ...urls,
+    ballot,
+    ...place,
+    disk: 'ok',
+    memory: 'ok',
+    version,
+    reachable,
+  };
 }
 
 function order(world: CalmWorld, at: number, dryRun: boolean): MembershipOutcome {

@@ -5,11 +5,8 @@ import { join } from 'node:path';
 import { deflateSync } from 'node:zlib';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../src/dev/processes/wait.ts';
-import {
-  levelOf,
-  openDiskMonitor,
-  type DiskMonitor,
-} from '../../../src/storage/directory/disk-monitor.ts';
+import { openDiskMonitor, type DiskMonitor } from '../../../src/storage/directory/disk-monitor.ts';
+import { roomLevelOf } from '../../../src/storage/watermarks.ts';
 
 const MARKS = { softBytes: 4_000, hardBytes: 800, reserveBytes: 500 };
 const LIMIT_MS = 20_000;
@@ -27,11 +24,11 @@ describe('levels', () => {
     [4_499, 'full', 'low'],
     [4_500, 'full', 'ok'],
   ] as const)('%i bytes after %s: %s', (room, before, after) => {
-    expect(levelOf(room, before, MARKS)).toBe(after);
+    expect(roomLevelOf(room, before, MARKS)).toBe(after);
   });
 
   test('watermarks of 0 are never reached', () => {
-    expect(levelOf(0, 'ok', { softBytes: 0, hardBytes: 0, reserveBytes: 0 })).toBe('ok');
+    expect(roomLevelOf(0, 'ok', { softBytes: 0, hardBytes: 0 })).toBe('ok');
   });
 });
 

@@ -16,6 +16,7 @@ export function memberWith(id: number, change: Partial<Member> = {}): Member {
     lag: 0,
     stateHash: null,
     disk: 'ok',
+    memory: 'ok',
     version: '0.4.0',
     reachable: true,
     ...change,

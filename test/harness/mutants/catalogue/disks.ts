@@ -24,8 +24,8 @@ export const DISKS: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/writes/forwarding.ts',
-        find: "return answer({ type: 'notApplied', reason: 'diskFull' });",
-        replace: "answer({ type: 'notApplied', reason: 'diskFull' });",
+        find: "return answer({ type: 'notApplied', reason: noRoom });",
+        replace: "answer({ type: 'notApplied', reason: noRoom });",
       },
     ],
     hints: [21],

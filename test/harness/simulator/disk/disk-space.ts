@@ -1,5 +1,5 @@
 /** The free space of a simulated disk: enough, or for a while nearly none. */
-import type { DiskLevel } from '../../../../src/paxos/messages.ts';
+import type { RoomLevel } from '../../../../src/paxos/messages.ts';
 import type { DiskSpace } from '../../../../src/replica/ports.ts';
 import type { VirtualTime } from '../time/virtual-time.ts';
 
@@ -13,7 +13,7 @@ export class SimulatedDiskSpace implements DiskSpace {
     this.#onFull = onFull;
   }
 
-  get level(): DiskLevel {
+  get level(): RoomLevel {
     return this.#time.nowMs() < this.#fullUntilMs ? 'full' : 'ok';
   }
 

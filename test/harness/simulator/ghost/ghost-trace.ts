@@ -66,6 +66,8 @@ function reportText(event: Exclude<ReplicaEvent, { readonly type: 'role' }>): st
       return `has caught up with slot ${event.chosenUpTo}`;
     case 'genesis':
       return 'has stored the genesis';
+    case 'memory':
+      return `has the memory level ${event.level}`;
     case 'disk':
       return `disk: ${event.level}`;
     case 'diverged':

@@ -19,6 +19,8 @@ const REFUSALS: { readonly [Reason in NotDoneReason]: ProbeName } = {
   closing: 'refusedClosing',
   removed: 'refusedRemoved',
   diskFull: 'refusedDiskFull',
+  // No plan limits the memory.
+  memoryFull: 'refusedDiskFull',
   levelTooLow: 'refusedLevel',
 };
 
