@@ -101,9 +101,11 @@ export async function checkSurvivingState(
   identity: StateIdentity,
   problems: string[],
 ): Promise<WholeState | undefined> {
+  const stored = storedMeta(database);
   const error = await new Promise<Error | undefined>((resolve) => {
     openStateStore(database, identity, {}, (error, state) => {
       if (state === undefined) resolve(error);
+      else if (stored === undefined) checkEmpty(database, resolve);
       else scrubWhole(state, resolve);
     });
   });
@@ -113,7 +115,13 @@ export async function checkSurvivingState(
   }
   // Only the best state is opened again, so that only one index takes memory.
   const items = () => itemsOf(database, identity);
-  return { identity, meta: storedMeta(database)?.meta ?? EMPTY_META, items };
+  return { identity, meta: stored?.meta ?? EMPTY_META, items };
+}
+
+function checkEmpty({ files }: Database, done: (error: Error | undefined) => void): void {
+  files.list((error, found) => {
+    done(found.size === 0 ? error : new StorageError('it has segments, but no complete head'));
+  });
 }
 
 async function* itemsOf(database: Database, identity: StateIdentity): ItemStream['items'] {

@@ -13,6 +13,7 @@ import { describe, expect, test } from 'vitest';
 import { openScratch } from '../../src/recovery/scratch-directory.ts';
 import { judge } from '../../src/recovery/verdicts.ts';
 import { stateNumberText } from '../../src/storage/directory/directory-files.ts';
+import { HEAD_KEY } from '../../src/storage/engine/head.ts';
 import { slotKey } from '../../src/storage/log/log-records.ts';
 import { currentKey } from '../../src/storage/old-state/state-records.ts';
 import { write } from '../storage/calls.ts';
@@ -200,6 +201,12 @@ describe('a state', () => {
       expect(verdicts.map(({ reason }) => reason)).toEqual(['known', 'known', 'known', 'mayBe']);
     },
   );
+
+  test('whose segments have lost their head is not taken for an empty one', async () => {
+    const root = await directory();
+    await withDirectory(root, 1, ({ state }) => write(state, [{ key: HEAD_KEY }]));
+    expect(await problemsOf(root)).toEqual([expect.stringContaining('no complete head')]);
+  });
 
   test("that is behind another replica's is not the best one", async () => {
     const further = await directory({ id: 2, appliedUpTo: 3 });
