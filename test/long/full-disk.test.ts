@@ -40,7 +40,7 @@ interface SmallCluster {
 }
 
 /** Each replica has a disk of its own. */
-async function startOnSmallDisks(bytes: number): Promise<SmallCluster> {
+async function startOnSmallDisks(bytes: number, more = {}): Promise<SmallCluster> {
   const directory = mkdtempSync(join(tmpdir(), 'synod-small-'));
   const disks = new Map<number, SmallDisk>();
   // Registered first, so that it runs last, after the replicas have ended.
@@ -48,7 +48,7 @@ async function startOnSmallDisks(bytes: number): Promise<SmallCluster> {
     for (const disk of disks.values()) disk.remove();
     rmSync(directory, { recursive: true, force: true });
   });
-  const cluster = await layOutCluster({ directory, settings: SETTINGS });
+  const cluster = await layOutCluster({ directory, settings: { ...SETTINGS, ...more } });
   for (const { id, plan } of cluster.replicas) disks.set(id, new SmallDisk(plan.directory, bytes));
   await cluster.start();
   await cluster.leader();
@@ -122,6 +122,28 @@ describe.skipIf(mountMissing)('small disks', () => {
       },
     );
     await caughtUp(cluster);
+  });
+
+  it('accept writes again when keys are deleted, and keep all other keys', async () => {
+    const limits = { ...SETTINGS.limits, logBytes: 4 * MIB };
+    const { cluster } = await startOnSmallDisks(SMALL, { limits, timing: { historyMs: 1_000 } });
+    const [first] = cluster.replicas;
+    if (first === undefined) throw new Error('no replica');
+    const [, count] = await putUntilRefused(first);
+    // Every segment keeps some of its keys, so only cleaning can free it.
+    const kept = Array.from({ length: count }, (_, at) => at).filter((at) => at % 4 === 0);
+    for (let at = 0; at < count; at += 1) {
+      const status = kept.includes(at) ? 200 : (await write(first, `load/${at}`, 'DELETE')).status;
+      expect(status).toBe(200);
+    }
+    for (let at = 0; at < count / 4; at += 1) await putAnswered(first, `after/${at}`);
+    await caughtUp(cluster);
+    for (const { clientUrl } of cluster.replicas) {
+      for (const at of kept) {
+        const value = await fetch(`${clientUrl}/v1/kv/load/${at}?consistency=local`);
+        expect(Buffer.from(await value.arrayBuffer()).equals(VALUE)).toBe(true);
+      }
+    }
   });
 
   it('end only the replica that has no byte left, which returns as a voter', async () => {
