@@ -115,18 +115,6 @@ export function testDatabase(makeDisk: () => Disk): void {
       expect(entries.map(([key]) => textOf(key))).toEqual(['a', 'd']);
     });
 
-    it('shows in a view the content at the time it was opened', async () => {
-      await write(database, [{ key: bytes('a'), value: bytes('1') }, { key: bytes('b') }]);
-      const view = database.openView();
-      await write(database, [{ key: bytes('a') }, { key: bytes('b'), value: bytes('2') }]);
-      expect(textOf(view.get(bytes('a')))).toBe('1');
-      expect(view.get(bytes('b'))).toBeUndefined();
-      const { entries } = await scan(view, { gte: bytes('a'), lt: bytes('z'), limit: 10 });
-      expect(entries.map(([key, value]) => [textOf(key), textOf(value)])).toEqual([['a', '1']]);
-      view.close();
-      expect(database.get(bytes('a'))).toBeUndefined();
-    });
-
     it('can lose writes that were not synced', async () => {
       await write(database, [{ key: bytes('kept'), value: bytes('1') }]);
       await write(database, [{ key: bytes('lost'), value: bytes('1') }], false);

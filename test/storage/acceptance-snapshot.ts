@@ -241,33 +241,6 @@ export function testSnapshot(makeDisk: () => Disk): void {
       }
     });
 
-    // From seed 10128 of the simulator: the damaged record was sent again and again, and no peer
-    // accepted it.
-    it.runIf(!isEngine).each(['key', 'value'] as const)(
-      'is not sent with a damaged %s',
-      async (at) => {
-        const { entries } = await read(viewOf(sender), undefined, 1_000_000);
-        const whole = entries.map(([key, value]) => ({ key, value }));
-        const records = entries.filter(([key]) => !META_KEY.equals(key));
-        expect(records).toHaveLength(RECORDS);
-        for (const [key, value] of records) {
-          const [damagedKey, damagedValue] = flipped([key, value], at);
-          await write(source, [{ key }, { key: damagedKey, value: damagedValue }]);
-          const view = viewOf(sender);
-          await expect(read(view, undefined, 1_000_000)).rejects.toThrow(DamagedStateError);
-          view.close();
-          await write(source, [{ key: damagedKey }, ...whole]);
-        }
-        expect((await read(viewOf(sender), undefined, 1_000_000)).entries).toEqual(entries);
-      },
-    );
-
-    it.runIf(isEngine)('is not sent with a damaged record', async () => {
-      await flipIn(source, valueOf(3));
-      const view = viewOf(sender);
-      await expect(read(view, undefined, 1_000_000)).rejects.toThrow(DamagedStateError);
-    });
-
     it('whose items do not add up to the sum in its meta record is not installed', async () => {
       const { entries } = await read(viewOf(sender), undefined, 1_000_000);
       const { identity, meta } = parseMeta(entries.at(-1)?.[1] ?? new Uint8Array());
@@ -292,34 +265,64 @@ export function testSnapshot(makeDisk: () => Disk): void {
       expect(noted).toEqual(isEngine ? [[4, 'none']] : []);
     });
 
-    it.runIf(isEngine)('keeps the next transfer waiting until its chunk is durable', async () => {
-      const lock = new StagingLock();
-      const first = new Staging(target, { identity: RECEIVER, lock, noteLevel: () => undefined });
-      first.begin({ from: 1, id: ID, slot: ITEMS });
-      const adding = addAll(first, (await chunksOf(viewOf(sender), 300)).slice(0, 1));
-      const next = new Promise<Staging>((resolve) => {
-        lock.whenFree(() => resolve(openStaging(target, RECEIVER)));
+    function testEngine(): void {
+      it('keeps the next transfer waiting until its chunk is durable', async () => {
+        const lock = new StagingLock();
+        const first = new Staging(target, { identity: RECEIVER, lock, noteLevel: () => undefined });
+        first.begin({ from: 1, id: ID, slot: ITEMS });
+        const adding = addAll(first, (await chunksOf(viewOf(sender), 300)).slice(0, 1));
+        const next = new Promise<Staging>((resolve) => {
+          lock.whenFree(() => resolve(openStaging(target, RECEIVER)));
+        });
+        expect((await next).progress.chunks).toBe(1);
+        await adding;
       });
-      expect((await next).progress.chunks).toBe(1);
-      await adding;
-    });
 
-    it.runIf(isEngine)('whose file is damaged after it arrived is not installed', async () => {
-      await addAll(staging, await chunksOf(viewOf(sender), 300));
-      await flipIn(target, valueOf(3));
-      expect(await finish(staging)).toBe(false);
-    });
+      it('whose file is damaged after it arrived is not installed', async () => {
+        await addAll(staging, await chunksOf(viewOf(sender), 300));
+        await flipIn(target, valueOf(3));
+        expect(await finish(staging)).toBe(false);
+      });
+    }
 
-    it.runIf(!isEngine)('that is damaged after it arrived is not installed', async () => {
-      await addAll(staging, await chunksOf(viewOf(sender), 300));
-      const [entry] = (await read(viewOf(sender), undefined, 1)).entries;
-      if (entry === undefined) throw new Error('no record');
-      const [key, value] = flipped(entry, 'value');
-      await write(target, [{ key, value }]);
-      expect(await finish(staging)).toBe(false);
-      await write(target, [{ key }]);
-      expect(await finish(staging)).toBe(false);
-    });
+    function testOldState(): void {
+      // From seed 10128 of the simulator: the damaged record was sent again and again, and no peer
+      // accepted it.
+      it.each(['key', 'value'] as const)('is not sent with a damaged %s', async (at) => {
+        const { entries } = await read(viewOf(sender), undefined, 1_000_000);
+        const whole = entries.map(([key, value]) => ({ key, value }));
+        const records = entries.filter(([key]) => !META_KEY.equals(key));
+        expect(records).toHaveLength(RECORDS);
+        for (const [key, value] of records) {
+          const [damagedKey, damagedValue] = flipped([key, value], at);
+          await write(source, [{ key }, { key: damagedKey, value: damagedValue }]);
+          const view = viewOf(sender);
+          await expect(read(view, undefined, 1_000_000)).rejects.toThrow(DamagedStateError);
+          view.close();
+          await write(source, [{ key: damagedKey }, ...whole]);
+        }
+        expect((await read(viewOf(sender), undefined, 1_000_000)).entries).toEqual(entries);
+      });
+
+      it.runIf(isEngine)('is not sent with a damaged record', async () => {
+        await flipIn(source, valueOf(3));
+        const view = viewOf(sender);
+        await expect(read(view, undefined, 1_000_000)).rejects.toThrow(DamagedStateError);
+      });
+
+      it('that is damaged after it arrived is not installed', async () => {
+        await addAll(staging, await chunksOf(viewOf(sender), 300));
+        const [entry] = (await read(viewOf(sender), undefined, 1)).entries;
+        if (entry === undefined) throw new Error('no record');
+        const [key, value] = flipped(entry, 'value');
+        await write(target, [{ key, value }]);
+        expect(await finish(staging)).toBe(false);
+        await write(target, [{ key }]);
+        expect(await finish(staging)).toBe(false);
+      });
+    }
+
+    (isEngine ? testEngine : testOldState)();
 
     it('of another cluster, or of another slot than announced, is refused', async () => {
       const chunks = await chunksOf(viewOf(sender), 1_000_000);

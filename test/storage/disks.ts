@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type {
   Database,
-  DatabaseView,
   DatabaseWrite,
   GetManyDone,
   KeyRange,
@@ -85,10 +84,6 @@ export class UnsyncedDatabase implements Database {
 
   reclaim(range: KeyRange, done: WriteDone): void {
     this.#database.reclaim(range, done);
-  }
-
-  openView(): DatabaseView {
-    return this.#database.openView();
   }
 
   close(): Promise<void> {
@@ -201,10 +196,6 @@ class RecordingDatabase implements Database {
 
   reclaim(range: KeyRange, done: WriteDone): void {
     this.#database.reclaim(range, done);
-  }
-
-  openView(): DatabaseView {
-    return this.#database.openView();
   }
 
   close(): Promise<void> {

@@ -58,15 +58,6 @@ export type GetManyDone = (
  */
 export type ScanDone = (error: Error | undefined, entries: readonly Entry[], more: boolean) => void;
 
-/** A snapshot of the database. Disk space cannot be reclaimed while it is open. */
-export interface DatabaseView {
-  get(key: Uint8Array): Uint8Array | undefined;
-  getMany(keys: readonly Uint8Array[], done: GetManyDone): void;
-  scan(range: ScanRange, done: ScanDone): void;
-  /** Waits for reads in progress. No read may start after this call. */
-  close(): void;
-}
-
 export interface Database {
   /**
    * Whether every record on the disk is known to be as it was written: the tables were checked when
@@ -95,11 +86,6 @@ export interface Database {
   defer(run: () => void): void;
   /** Frees the disk space of deleted records in the range. Has no visible effect on the content. */
   reclaim(range: KeyRange, done: WriteDone): void;
-  /**
-   * A snapshot of everything written so far. Only for a database that nobody writes to: otherwise
-   * its `get` may return a value that was already replaced (revision-view.ts).
-   */
-  openView(): DatabaseView;
-  /** Waits for operations in progress and closes views that are still open. */
+  /** Waits for operations in progress. */
   close(): Promise<void>;
 }

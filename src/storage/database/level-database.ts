@@ -20,7 +20,6 @@ import { Level } from 'level';
 import { messageOf } from '../../config/unknown-values.ts';
 import {
   type Database,
-  type DatabaseView,
   type DatabaseWrite,
   type Entry,
   type GetManyDone,
@@ -213,19 +212,6 @@ export class LevelDatabase implements Database {
     this.#own(this.#finishWrite(compactRange(this.#level, gte, lt), done));
   }
 
-  openView(): DatabaseView {
-    const level = this.#level;
-    const snapshot = level.snapshot();
-    return {
-      get: (key) => this.#readNow(() => level.getSync(key, { snapshot })),
-      getMany: (keys, done) => {
-        this.#own(this.#finishGetMany(level.getMany([...keys], { snapshot }), done));
-      },
-      scan: (range, done) => this.#own(this.#finishScan(readRange(level, range, snapshot), done)),
-      close: () => this.#own(snapshot.close()),
-    };
-  }
-
   async close(): Promise<void> {
     while (this.#underWay.size > 0) await Promise.allSettled(this.#underWay);
     this.files.close();
@@ -398,11 +384,7 @@ async function readKeys(
 }
 
 /** Creates the iterator before it returns, because that is when LevelDB takes the snapshot. */
-async function readRange(
-  level: ByteLevel,
-  range: ScanRange,
-  snapshot?: ReturnType<ByteLevel['snapshot']>,
-): Promise<Found> {
+async function readRange(level: ByteLevel, range: ScanRange): Promise<Found> {
   const beganAtMs = performance.now();
   const maxBytes = Math.min(range.maxBytes ?? MAX_SCAN_BYTES, MAX_SCAN_BYTES);
   const limit = Math.min(range.limit, MAX_SCAN_ENTRIES);
@@ -413,7 +395,6 @@ async function readRange(
     limit,
     reverse: range.reverse ?? false,
     highWaterMarkBytes: Math.min(maxBytes, SCAN_STEP_BYTES),
-    ...(snapshot === undefined ? {} : { snapshot }),
   });
   try {
     const entries: Entry[] = [];

@@ -10,7 +10,6 @@
  */
 import {
   type Database,
-  type DatabaseView,
   type DatabaseWrite,
   type Entry,
   type GetManyDone,
@@ -112,28 +111,20 @@ export class MemoryDatabase implements Database {
     return this.#visible.get(key);
   }
 
-  getMany(keys: readonly Uint8Array[], done: GetManyDone): void {
-    this.#getMany(this.#visible, keys, done);
-  }
-
   /** Fails like a scan, because neither blocks the caller. */
-  #getMany(content: SortedByteMap, keys: readonly Uint8Array[], done: GetManyDone): void {
+  getMany(keys: readonly Uint8Array[], done: GetManyDone): void {
     const error = this.#fail('scan');
-    const values = error === undefined ? keys.map((key) => content.get(key)) : [];
+    const values = error === undefined ? keys.map((key) => this.#visible.get(key)) : [];
     this.#complete(() => done(error, values));
   }
 
   scan(range: ScanRange, done: ScanDone): void {
-    this.#scan(this.#visible, range, done);
-  }
-
-  #scan(content: SortedByteMap, range: ScanRange, done: ScanDone): void {
     const error = this.#fail('scan');
     if (error !== undefined) {
       this.#complete(() => done(error, [], false));
       return;
     }
-    const { entries, more } = readRange(content, range);
+    const { entries, more } = readRange(this.#visible, range);
     this.#complete(() => done(undefined, entries, more));
   }
 
@@ -157,16 +148,6 @@ export class MemoryDatabase implements Database {
   reclaim(_range: KeyRange, done: WriteDone): void {
     const error = this.#fail('write');
     this.#complete(() => done(error));
-  }
-
-  openView(): DatabaseView {
-    const content = this.#visible.copy();
-    return {
-      get: (key) => content.get(key),
-      getMany: (keys, done) => this.#getMany(content, keys, done),
-      scan: (range, done) => this.#scan(content, range, done),
-      close: () => undefined,
-    };
   }
 
   /**

@@ -5,13 +5,7 @@
 import { join } from 'node:path';
 import { isBeginning } from '../directory/directory-marks.ts';
 import { deleteLevelDatabase } from '../database/closed-database.ts';
-import type {
-  Database,
-  DatabaseView,
-  GetManyDone,
-  ScanDone,
-  WriteDone,
-} from '../database/database.ts';
+import type { Database, GetManyDone, ScanDone, WriteDone } from '../database/database.ts';
 import type { Files } from '../database/files.ts';
 import { openLevelDatabase, staggeredBufferBytes } from '../database/level-database.ts';
 import { tidyStates } from '../state/state-directories.ts';
@@ -101,15 +95,6 @@ class UnreadableDatabase implements Database {
 
   reclaim(_range: unknown, done: WriteDone): void {
     queueMicrotask(() => done(this.#error));
-  }
-
-  openView(): DatabaseView {
-    return {
-      get: () => this.get(),
-      getMany: (keys, done) => this.getMany(keys, done),
-      scan: (range, done) => this.scan(range, done),
-      close: () => undefined,
-    };
   }
 
   async close(): Promise<void> {}
