@@ -20,13 +20,16 @@ import {
   keepAnswer,
   MAX_DUE,
   type IdempotencyLimits,
+  usedToKeep,
 } from './idempotency.ts';
 import { isOpen } from './leases/lock-and-lease-grants.ts';
 import { LeaseDraft, lockOf } from './leases/lease-draft.ts';
 import type { EndLimits } from './leases/lease-end.ts';
 import type { Fence } from './leases/lease-operations.ts';
+import { lockKey } from './leases/lease-records.ts';
 import type { ClientCommand } from './operation.ts';
-import { type Pausable, runToEnd } from './pausable.ts';
+import { runToEnd } from './pausable.ts';
+import { loaded, readBefore, usedByLifetimeChange } from './used-values.ts';
 
 export interface CommandLimits extends EndLimits {
   readonly idempotency: IdempotencyLimits;
@@ -74,26 +77,28 @@ export function* commandSteps(
 ): Applying<CommandApplied> {
   const { idempotency } = command;
   if (idempotency === undefined) return yield* fencedSteps(view, command, context, limits);
-  const known = knownAnswer(view, command, context);
+  yield* loaded(view, usedToKeep(idempotency, []));
+  const known = yield* knownAnswer(view, command, context);
   if (known !== undefined) return { writes: [], answer: known };
   const due = dueRange(view, context.timeMs);
   const queue = due === undefined ? [] : yield* scanned(view, due, MAX_DUE + 1);
   const applied = yield* fencedSteps(view, command, context, limits);
   if (!isDecided(applied.answer)) return applied;
+  yield* loaded(view, usedToKeep(idempotency, queue));
   return keepAnswer(view, idempotency, applied, { ...context, queue, limits: limits.idempotency });
 }
 
 /** The answer to a repeated request; `undefined` if the command must be applied. */
-function knownAnswer(
-  view: Items,
+function* knownAnswer(
+  view: View,
   { idempotency, operation }: Command,
   context: ApplyContext,
-): CommandAnswer | undefined {
+): Applying<CommandAnswer | undefined> {
   const judged = idempotency === undefined ? undefined : findKeptAnswer(view, idempotency, context);
   if (judged?.type !== 'known') return undefined;
   const { answer } = judged;
-  const isReopened = answer.type === 'replayed' && isOpen(view, operation, answer.answer, context);
-  return isReopened ? undefined : answer;
+  if (answer.type !== 'replayed') return answer;
+  return (yield* isOpen(view, operation, answer.answer, context)) ? undefined : answer;
 }
 
 function* fencedSteps(
@@ -102,6 +107,7 @@ function* fencedSteps(
   context: ApplyContext,
   limits: CommandLimits,
 ): Applying<Applied> {
+  if (fence !== undefined) yield* loaded(view, [lockKey(fence.name)]);
   if (isStale(view, fence)) return staleFence(view, fence, context);
   const applied = yield* applySteps(view, operation, context, limits);
   const { lifetimes } = applied;
@@ -125,9 +131,11 @@ function* withLifetimes(
   applied: Applied,
   lifetimes: readonly LifetimeChange[],
   context: ApplyContext,
-): Pausable<Applied> {
+): Applying<Applied> {
   const draft = new LeaseDraft(view, context);
-  for (const { after, before, key } of lifetimes) {
+  for (const [at, { after, before, key }] of lifetimes.entries()) {
+    const read = readBefore(view, lifetimes, at, usedByLifetimeChange);
+    if (read !== undefined) yield read;
     draft.changeLifetime(key, before, after);
     yield 0;
   }

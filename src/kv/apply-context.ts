@@ -32,6 +32,8 @@ export interface View {
   item(key: Key): Item | undefined;
   /** The first `limit` keys of the range, in byte order. Call it through `scanned`. */
   scan(range: KeyRange, limit: number): readonly Key[];
+  /** False if the key's value is only on the disk (used-values.ts). Absent if none ever is. */
+  isInMemory?(key: Key): boolean;
 }
 
 /** Writes an item, or deletes the key if `item` is `undefined`. */
@@ -70,11 +72,16 @@ export interface RangeRead {
   readonly limit: number;
 }
 
+/** Keys whose values will be used in this order. The caller may leave out those after a long one. */
+export interface ValueRead {
+  readonly keys: readonly Key[];
+}
+
 /**
- * Like `Pausable`, but it also yields each range right before it scans it. The caller can then read
- * those keys from the disk without blocking.
+ * Like `Pausable`, but it also yields each range right before it scans it, and values that are not
+ * in memory before it uses them. The caller can then read from the disk without blocking.
  */
-export type Applying<Result> = Generator<number | RangeRead, Result, void>;
+export type Applying<Result> = Generator<number | RangeRead | ValueRead, Result, void>;
 
 /** The first `limit` keys of the range, in byte order. */
 export function* scanned(view: View, range: KeyRange, limit: number): Applying<readonly Key[]> {

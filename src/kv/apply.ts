@@ -7,7 +7,7 @@
  * operation that changes nothing creates none.
  */
 import { isAccessOperation } from './access/access-codec.ts';
-import { applyAccess } from './access/apply-access.ts';
+import { applyAccess, usedByAccess } from './access/apply-access.ts';
 import {
   type Applied,
   type ApplyContext,
@@ -29,9 +29,10 @@ import { isLeaseOperation } from './leases/lease-codec.ts';
 import type { EndLimits } from './leases/lease-end.ts';
 import type { Condition, Delete, Increment, Operation, Put, Revisions } from './operation.ts';
 import { runToEnd } from './pausable.ts';
-import { applyCompact, applyFirstRevision } from './revisions.ts';
+import { applyCompact, applyFirstRevision, COMPACTION_KEY } from './revisions.ts';
 import { transactionSteps } from './transactions/apply-transaction.ts';
 import { unreachable } from './unreachable.ts';
+import { loaded, usedByAction } from './used-values.ts';
 
 export type KeyOperation = Put | Delete | Increment;
 
@@ -52,13 +53,21 @@ export function* applySteps(
   limits: EndLimits,
 ): Applying<Applied> {
   if (isOnOneKey(operation)) {
+    yield* loaded(view, usedByAction(operation));
     const before = view.item(operation.key);
+    const applied = applyToKey(view, before, operation, context);
     yield valueLength(before);
-    return applyToKey(view, before, operation, context);
+    return applied;
   }
   if (isLeaseOperation(operation)) return yield* leaseSteps(view, operation, context, limits);
-  if (isAccessOperation(operation)) return applyAccess(view, operation, context);
-  if (operation.type === 'compact') return applyCompact(view, operation, context);
+  if (isAccessOperation(operation)) {
+    yield* loaded(view, usedByAccess(operation));
+    return applyAccess(view, operation, context);
+  }
+  if (operation.type === 'compact') {
+    yield* loaded(view, [COMPACTION_KEY]);
+    return applyCompact(view, operation, context);
+  }
   if (operation.type === 'firstRevision') return applyFirstRevision(context);
   if (operation.type === 'deleteRange') {
     return yield* deleteRangeSteps(view, operation.prefix, context.revision, limits);

@@ -84,6 +84,11 @@ type KeptAnswerSearch =
   | { readonly type: 'new' }
   | { readonly type: 'known'; readonly answer: CommandAnswer };
 
+/** The records that are read for a request. `queue` is as for `keepAnswer`. */
+export function usedToKeep({ key }: IdempotencyKey, queue: readonly Key[]): readonly Key[] {
+  return [COUNTERS, recordKey(key), ...queue.map((queued) => recordKey(keyOfQueued(queued)))];
+}
+
 /** `timeMs` is the cluster time of the slot. */
 export function findKeptAnswer(
   view: Pick<View, 'item'>,
@@ -187,7 +192,7 @@ function deleteExpired(
     if (!isOwn) write(recordKey(key), undefined);
   };
   for (const queued of queue.slice(0, MAX_DUE)) {
-    if (untilOf(queued) <= timeMs) forget(unprefixed(queued).slice(1 + TIME_BYTES));
+    if (untilOf(queued) <= timeMs) forget(keyOfQueued(queued));
   }
   forget(own.key);
   return { entries, bytes, dueMs };
@@ -260,6 +265,10 @@ function queueKey(untilMs: number, key: string): Key {
     rest = Math.floor(rest / BYTE);
   }
   return systemKey(QUEUE + time + key);
+}
+
+function keyOfQueued(queued: Key): string {
+  return unprefixed(queued).slice(1 + TIME_BYTES);
 }
 
 function untilOf(queued: Key): number {

@@ -14,34 +14,30 @@ import { accessAfter, type AccessState } from '../kv/access/access-records.ts';
 import type { CommandAnswer } from '../kv/answer.ts';
 import { type CommandLimits, commandSteps, plainOperation } from '../kv/apply-command.ts';
 import { applyToKey } from '../kv/apply.ts';
-import type { Applying, RangeRead, View, Write } from '../kv/apply-context.ts';
+import type { Applying, RangeRead, ValueRead, View, Write } from '../kv/apply-context.ts';
 import { ballotOfBatch, decodeBatch } from '../kv/batch-codec.ts';
 import { decodeCommand } from '../kv/command-codec.ts';
 import type { CommandId } from '../kv/command-id.ts';
-import { type DeferredWrites, NO_DEFERRED_WRITES, withDeferred } from '../kv/deferred-writes.ts';
-import { type Item, valueLength } from '../kv/item.ts';
+import { valueLength } from '../kv/item.ts';
 import type { Key } from '../kv/key.ts';
 import { mergeKeys } from '../kv/merge-keys.ts';
 import type { ClientCommand } from '../kv/operation.ts';
-import { KEY_BYTES, Pace, type Pausable } from '../kv/pausable.ts';
-import { isSystemKey } from '../kv/system-records.ts';
+import { KEY_BYTES, type Pausable } from '../kv/pausable.ts';
+import { areInMemory, usedByAction } from '../kv/used-values.ts';
 import { type Ballot, isHigher } from '../paxos/ballot.ts';
 import type { Command, Slot } from '../paxos/command.ts';
 import { type Level, levelOf, WAITING_ANSWERS } from '../paxos/cluster-level.ts';
 import type { Membership } from '../paxos/membership.ts';
+import { SlotWork, type StoreBeforeSlot } from './slot-work.ts';
 import { ballotAfter } from './writes/stamp.ts';
 
 /** What the applier needs of the state store. */
-export interface AppliedStore {
-  readonly revision: number;
-  readonly timeMs: number;
+export interface AppliedStore extends StoreBeforeSlot {
   readonly ballot: Ballot;
   readonly pendingBytes: number;
   /** Of the next slot. Undefined if no applied slot has named a membership. */
   readonly epoch: { readonly membership: Membership | undefined };
-  readonly waiting: DeferredWrites;
-  /** The value may be read only when it is used (kv/item.ts). */
-  itemToReplace(key: Key): Item | undefined;
+  load(keys: readonly Key[], done: (error: Error | undefined) => void): void;
   keys(query: KeysQuery, done: (error: Error | undefined, keys: readonly Key[]) => void): void;
   /** The change becomes visible at the last step. */
   applySteps(change: {
@@ -88,103 +84,16 @@ interface Reading extends RangeRead {
 
 /**
  * Where applying may pause: before a command, after a key or several (their number of bytes, as in
- * kv/pausable.ts), or until a range is read.
+ * kv/pausable.ts), or until a range or values are read.
  */
-type Pause = 'command' | number | Reading;
+type Pause = 'command' | number | Reading | ValueRead;
 
 /** To decode and check a transaction of more than this size may use up a turn. */
 const LONG_BYTES = 64 * 1024;
 /** A change of one token goes through all. With more than these, each gets a turn of its own. */
 const MANY_TOKENS = 256;
-
-/** What the commands of one slot have changed so far. */
-class SlotWork {
-  readonly timeMs: number;
-  revision: number;
-  readonly #store: AppliedStore;
-  /** `null` for a key that is deleted. */
-  readonly changes = new Map<Key, Item | null>();
-  readonly revisions: { revision: number; writes: readonly Write[] }[] = [];
-  readonly answers: { id: CommandId; answer: CommandAnswer }[] = [];
-  /** System keys that were written. */
-  readonly system: Key[] = [];
-  /** Writes noted since the last revision, in this slot and in earlier ones. */
-  waiting: DeferredWrites;
-  /** The part of `waiting` that belongs to this slot. */
-  noted: { answers: number; readonly writes: Write[] } = { answers: 0, writes: [] };
-  access: AccessState;
-  isCompaction = false;
-
-  constructor(command: Command, store: AppliedStore, access: AccessState) {
-    this.#store = store;
-    this.access = access;
-    this.waiting = store.waiting;
-    for (const [key, item] of this.waiting.writes) this.changes.set(key, item ?? null);
-    this.timeMs = Math.max(store.timeMs, command.timeMs);
-    this.revision = store.revision;
-  }
-
-  /** What the key holds after the earlier commands of the slot. */
-  item(key: Key): Item | undefined {
-    const changed = this.changes.get(key);
-    return changed === undefined ? this.#store.itemToReplace(key) : (changed ?? undefined);
-  }
-
-  /** Makes a revision, unless nothing is written. */
-  add(own: readonly Write[]): void {
-    for (const write of this.#begin(own)) this.#change(write);
-  }
-
-  /** Like `add`, but can be paused. */
-  *addSteps(own: readonly Write[]): Pausable<void> {
-    const pace = new Pace();
-    for (const write of this.#begin(own)) {
-      this.#change(write);
-      pace.add(0);
-      if (pace.isPauseDue) yield pace.take();
-    }
-  }
-
-  /** Returns all writes of the new revision. They include those that were waiting. */
-  #begin(own: readonly Write[]): readonly Write[] {
-    if (own.length === 0) return own;
-    const writes = withDeferred(own, this.waiting);
-    this.waiting = NO_DEFERRED_WRITES;
-    if (this.noted.answers > 0) this.noted = { answers: 0, writes: [] };
-    this.revision += 1;
-    this.revisions.push({ revision: this.revision, writes });
-    return writes;
-  }
-
-  #change({ item, key }: Write): void {
-    this.changes.set(key, item ?? null);
-    if (item !== undefined && isSystemKey(key)) this.system.push(key);
-  }
-
-  /** Keeps writes that need no revision of their own until the next revision. */
-  note(writes: readonly Write[]): void {
-    const all = new Map(this.waiting.writes);
-    for (const { item, key } of writes) {
-      this.changes.set(key, item ?? null);
-      all.set(key, item);
-    }
-    this.noted.writes.push(...writes);
-    this.noted.answers += 1;
-    this.waiting = { answers: this.waiting.answers + 1, writes: all };
-  }
-
-  /** The changed keys that hold an item now. */
-  *written(): Generator<Key> {
-    for (const [key, item] of this.changes) if (item !== null) yield key;
-  }
-
-  /** How many of the changed keys are deleted now. */
-  get deleted(): number {
-    let count = 0;
-    for (const item of this.changes.values()) if (item === null) count += 1;
-    return count;
-  }
-}
+/** Values are loaded ahead up to this size. More could push the first ones out of the cache. */
+const LOAD_BYTES = 1024 * 1024;
 
 export class Applier {
   readonly #options: ApplierOptions;
@@ -239,7 +148,8 @@ export class Applier {
       if (pause.done === true) {
         this.#steps = undefined;
       } else if (typeof pause.value === 'object') {
-        this.#read(pause.value);
+        if ('range' in pause.value) this.#read(pause.value);
+        else this.#load(pause.value);
       } else if (pause.value === 'command') {
         begun += 1;
         if (begun > applyCommands || keys >= applyKeys) this.#defer(1);
@@ -293,6 +203,22 @@ export class Applier {
       }
       reading.keys = keys;
       this.#options.defer(() => this.#resume(0));
+    });
+  }
+
+  #load({ keys }: ValueRead): void {
+    const { defer, onFailed, store, watchDisk } = this.#options;
+    let bytes = 0;
+    const last = keys.findIndex((key) => {
+      bytes += valueLength(store.itemToReplace(key));
+      return bytes >= LOAD_BYTES;
+    });
+    const unwatch = watchDisk();
+    this.#isWaiting = true;
+    store.load(last < 0 ? keys : keys.slice(0, last + 1), (error) => {
+      unwatch();
+      if (error === undefined) defer(() => this.#resume(0));
+      else onFailed(error);
     });
   }
 
@@ -355,15 +281,16 @@ export class Applier {
  */
 function applyPlain(work: SlotWork, command: ClientCommand): number | undefined {
   const operation = plainOperation(command);
-  const before = operation === undefined ? undefined : work.item(operation.key);
-  if (operation === undefined || before?.lifetime !== undefined) return undefined;
+  if (operation === undefined || !areInMemory(work, usedByAction(operation))) return undefined;
+  const before = work.item(operation.key);
+  if (before?.lifetime !== undefined) return undefined;
   const { answer, writes } = applyToKey(work, before, operation, work);
   work.add(writes);
   work.answers.push({ id: command.id, answer });
   return valueLength(before);
 }
 
-/** Runs the steps on the slot's view of the store, and reads each range that they ask for. */
+/** Runs the steps on the slot's view of the store, and reads what they ask for. */
 function* withScans<Result>(
   work: SlotWork,
   begin: (view: View) => Applying<Result>,
@@ -372,11 +299,12 @@ function* withScans<Result>(
   const steps = begin({
     item: (key) => work.item(key),
     scan: (range, limit) => keysOf(read, range, limit),
+    isInMemory: (key) => work.isInMemory(key),
   });
   for (;;) {
     const step = steps.next();
     if (step.done === true) return step.value;
-    if (typeof step.value === 'number') yield step.value;
+    if (typeof step.value === 'number' || 'keys' in step.value) yield step.value;
     else read = yield* readRange(work, step.value);
   }
 }

@@ -12,7 +12,7 @@ import { isInRange, type KeyRange } from '../../src/kv/key-range.ts';
 import { DEFAULT_LEASE_LIMITS } from '../../src/kv/leases/lease-operations.ts';
 import type { Operation } from '../../src/kv/operation.ts';
 import { isSystemKey } from '../../src/kv/system-records.ts';
-import { applyAnnouncing } from './announced-scans.ts';
+import { applyAnnouncing } from './announced-reads.ts';
 
 const LIMITS: IdempotencyLimits = { keepMs: 100, entries: 1000, bytes: 1_000_000 };
 

@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import type { CommandAnswer } from '../../src/kv/answer.ts';
 import type { ApplyContext, View } from '../../src/kv/apply-context.ts';
-import { apply } from '../../src/kv/apply.ts';
+import { applySteps } from '../../src/kv/apply.ts';
 import type { Item } from '../../src/kv/item.ts';
 import { isInRange, type KeyRange } from '../../src/kv/key-range.ts';
 import { DEFAULT_LEASE_LIMITS } from '../../src/kv/leases/lease-operations.ts';
 import type { Condition, Operation } from '../../src/kv/operation.ts';
+import { runAnnouncing } from './announced-reads.ts';
 
 export const limits = { changedKeys: 3, leases: DEFAULT_LEASE_LIMITS };
 /** The context of a command at this revision of the store. */
@@ -33,7 +34,9 @@ export class Store implements View {
   }
 
   do(operation: Operation): CommandAnswer {
-    const { writes, answer } = apply(this, operation, contextAt(this.revision), this.#limits);
+    const { writes, answer } = runAnnouncing(this, (view) =>
+      applySteps(view, operation, contextAt(this.revision), this.#limits),
+    );
     for (const { key, item } of writes) {
       if (item === undefined) this.items.delete(key);
       else this.items.set(key, item);

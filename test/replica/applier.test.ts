@@ -12,7 +12,7 @@ import { encodeBatch } from '../../src/kv/batch-codec.ts';
 import { encodeCommand } from '../../src/kv/command-codec.ts';
 import { NO_DEFERRED_WRITES } from '../../src/kv/deferred-writes.ts';
 import { DEFAULT_IDEMPOTENCY_LIMITS } from '../../src/kv/idempotency.ts';
-import type { Item } from '../../src/kv/item.ts';
+import { type Item, UnreadItem } from '../../src/kv/item.ts';
 import { isInRange } from '../../src/kv/key-range.ts';
 import type { Key } from '../../src/kv/key.ts';
 import { DEFAULT_LEASE_LIMITS } from '../../src/kv/leases/lease-operations.ts';
@@ -40,14 +40,31 @@ class MapStore implements AppliedStore {
   readonly waiting = NO_DEFERRED_WRITES;
   readonly items = new Map<Key, Item>();
   readonly changes: Parameters<AppliedStore['applySteps']>[0][] = [];
-  /** Ends the scans that were started. */
+  /** Ends the scans and loads that were started. */
   readonly scans: (() => void)[] = [];
   /** How many keys were read or written. */
   touched = 0;
+  /** Keys whose values must be loaded before they are used. */
+  readonly onDisk = new Set<Key>();
+  readonly loads: (readonly Key[])[] = [];
 
   itemToReplace(key: Key): Item | undefined {
     this.touched += 1;
-    return this.items.get(key);
+    const item = this.items.get(key);
+    if (item === undefined || this.isInMemory(key)) return item;
+    return new UnreadItem(item, item.value.length, () => expect.fail(`a blocking read of ${key}`));
+  }
+
+  isInMemory(key: Key): boolean {
+    return !this.onDisk.has(key);
+  }
+
+  load(keys: readonly Key[], done: (error: Error | undefined) => void): void {
+    this.loads.push(keys);
+    this.scans.push(() => {
+      for (const key of keys) this.onDisk.delete(key);
+      done(undefined);
+    });
   }
 
   keys(range: KeysQuery, done: (error: Error | undefined, keys: readonly Key[]) => void): void {
@@ -321,6 +338,48 @@ describe('other work gets its turn', () => {
     bench.settle();
     expect(bench.applied).toEqual([1]);
     expect(bench.applier.backlog).toBe(0);
+  });
+});
+
+describe('values on the disk', () => {
+  function withValues(keys: readonly Key[], text: string): Bench {
+    const bench = new Bench({ changedKeys: 1_000 });
+    bench.push(1, ...keys.map((key) => put(key, text)));
+    bench.settle();
+    for (const key of keys) bench.store.onDisk.add(key);
+    return bench;
+  }
+
+  test('are not read to replace, delete or count them', () => {
+    const bench = withValues(['a', 'b', 'c', 'd'], '5');
+    const count = { type: 'list', start: '', limit: 1, keysOnly: true, count: true } as const;
+    const guards = [{ type: 'version', key: 'c', comparison: '=', operand: 1 } as const];
+    bench.push(2, put('a'), { type: 'delete', key: 'b', prev: false });
+    bench.push(3, { type: 'transaction', guards, whenMet: [count] }, deleteRange(''));
+    bench.settle();
+    expect([bench.keys, bench.store.loads]).toEqual([[], []]);
+  });
+
+  test('are loaded while other work goes on, and the wait for the disk is watched', () => {
+    const bench = withValues(['a'], '5');
+    bench.push(2, { type: 'increment', key: 'a', by: 1 }, { type: 'increment', key: 'a', by: 1 });
+    bench.applier.run();
+    expect([bench.applied, bench.waits]).toEqual([[1], 1]);
+    bench.settle();
+    expect([bench.store.loads, bench.waits]).toEqual([[['a']], 0]);
+    expect(bench.answers.at(-1)?.answer).toMatchObject({ number: 7 });
+  });
+
+  test.each([
+    [300, 1, [128, 128, 44]],
+    [5, 600_000, [2, 2, 1]],
+  ])('are loaded in pieces: %i of %i bytes', (count, bytes, pieces) => {
+    const keys = Array.from({ length: count }, (_, at) => `k${at}`);
+    const bench = withValues(keys, 'x'.repeat(bytes));
+    const whenMet = [{ type: 'deleteKeys', start: '', prev: true } as const];
+    bench.push(2, { type: 'transaction', guards: [], whenMet });
+    bench.settle();
+    expect([bench.keys, bench.store.loads.map(({ length }) => length)]).toEqual([[], pieces]);
   });
 });
 

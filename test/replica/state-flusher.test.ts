@@ -53,6 +53,8 @@ class Bench extends LoopBench {
         epoch: { membership: undefined },
         waiting: NO_DEFERRED_WRITES,
         itemToReplace: () => undefined,
+        isInMemory: () => true,
+        load: (_, done) => done(undefined),
         keys: () => undefined,
         *applySteps() {
           yield 0;

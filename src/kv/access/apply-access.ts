@@ -1,6 +1,7 @@
 /** Applies operations on access control to a view of the store. */
 import type { AccessAnswer } from '../answer.ts';
 import type { Applied, Moment, View, Write } from '../apply-context.ts';
+import type { Key } from '../key.ts';
 import { systemItem } from '../system-records.ts';
 import { unreachable } from '../unreachable.ts';
 import { type AccessOperation, MAX_TOKENS, type TokenCreate } from './access-operations.ts';
@@ -33,6 +34,11 @@ export function applyAccess(
   });
   const after = writes.length === 0 ? revision : next;
   return { writes, answer: { type: 'accessChanged', revision: after } };
+}
+
+/** The records that `applyAccess` reads. */
+export function usedByAccess(operation: AccessOperation): readonly Key[] {
+  return 'name' in operation ? [ACCESS_KEY, tokenKey(operation.name)] : [ACCESS_KEY];
 }
 
 /** Returns why the operation is refused, or what it writes. */

@@ -117,7 +117,7 @@ export class LeaseDraft {
   *grant(ttlMs: number, lock: Key | undefined, requestedId?: LeaseId): Pausable<LeaseId> {
     const { last, leases } = this.counters;
     let id = requestedId ?? last + 1;
-    for (; this.bytes(leaseKey(id)) !== undefined; id += 1) yield 0;
+    for (; this.#has(leaseKey(id)); id += 1) yield 0;
     const untilMs = this.after(ttlMs);
     const counters = { leases: leases + 1, last: requestedId === undefined ? id : last };
     this.set(LEASE_COUNTERS, encodeLeaseCounters(counters));
@@ -146,6 +146,10 @@ export class LeaseDraft {
     else if (before?.type === 'lease') this.#release(before.lease, key);
     if (after?.type === 'until') this.set(keyDueKey(after.untilMs, key), NOTHING);
     else if (after?.type === 'lease') this.#hold(after.lease, key);
+  }
+
+  #has(key: Key): boolean {
+    return (this.#changes.has(key) ? this.#changes.get(key) : this.view.item(key)) !== undefined;
   }
 
   #hold(id: LeaseId, key: Key): void {

@@ -14,6 +14,7 @@ import {
 import type { Key } from '../key.ts';
 import type { LeaseId } from '../lifetime.ts';
 import type { Pausable } from '../pausable.ts';
+import { loaded } from '../used-values.ts';
 import type { LeaseDraft } from './lease-draft.ts';
 import type { Expire, LeaseLimits } from './lease-operations.ts';
 import {
@@ -118,7 +119,7 @@ export function* endLease(
 
 /** Gives the lock to the first waiting client whose wait has not ended. Removes those before it. */
 function* passLock(draft: LeaseDraft, name: Key, { leases }: EndLimits): Applying<void> {
-  for (const ticket of yield* scanned(draft.view, waitersRange(name), leases.waiters)) {
+  for (const ticket of yield* ticketsOf(draft.view, name, leases)) {
     yield 0;
     const waiter = waiterOf(draft.view, ticket);
     if (waiter === undefined) continue;
@@ -137,6 +138,13 @@ export function* takeLock(
 ): Pausable<void> {
   const lease = yield* draft.grant(ttlMs, name);
   draft.setLock(name, { fence: draft.next, lease, owner });
+}
+
+/** The keys of the clients that wait for the lock, in their order. */
+export function* ticketsOf(view: View, name: Key, limits: LeaseLimits): Applying<readonly Key[]> {
+  const tickets = yield* scanned(view, waitersRange(name), limits.waiters);
+  yield* loaded(view, tickets);
+  return tickets;
 }
 
 export function waiterOf(view: Items, ticket: Key): Waiter | undefined {

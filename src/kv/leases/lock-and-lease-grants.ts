@@ -1,21 +1,22 @@
 /** Grants, renews and ends locks and leases: applies their operations to a view of the store. */
 import type { KeptAnswer, Unrevised } from '../answer.ts';
-import {
-  type Applied,
-  type ApplyContext,
-  type Applying,
-  scanned,
-  type View,
-} from '../apply-context.ts';
+import type { Applied, ApplyContext, Applying, View } from '../apply-context.ts';
 import type { LeaseId } from '../lifetime.ts';
 import type { Operation } from '../operation.ts';
 import { unreachable } from '../unreachable.ts';
+import { loaded } from '../used-values.ts';
 import { LeaseDraft, livingLease, lockOf } from './lease-draft.ts';
-import { endLease, type EndLimits, expire, takeLock, waiterOf } from './lease-end.ts';
+import { endLease, type EndLimits, expire, takeLock, ticketsOf, waiterOf } from './lease-end.ts';
 import type { LeaseGrant, LeaseOperation, LockAcquire, LockLeave } from './lease-operations.ts';
-import { encodeWaiter, type Lock, waiterKey, waitersRange } from './lease-records.ts';
+import {
+  encodeWaiter,
+  LEASE_COUNTERS,
+  leaseKey,
+  type Lock,
+  lockKey,
+  waiterKey,
+} from './lease-records.ts';
 
-type Items = Pick<View, 'item'>;
 type LeaseChange = (draft: LeaseDraft, limits: EndLimits) => Unrevised | Applying<Unrevised>;
 
 export function* leaseSteps(
@@ -24,6 +25,7 @@ export function* leaseSteps(
   context: ApplyContext,
   limits: EndLimits,
 ): Applying<Applied> {
+  yield* loadRecords(view, operation);
   const draft = new LeaseDraft(view, context);
   const result = changeFor(operation)(draft, limits);
   const answer = 'type' in result ? result : yield* result;
@@ -32,24 +34,39 @@ export function* leaseSteps(
   return { writes, answer: { ...answer, revision } };
 }
 
+/** All that the operation may read, but for the queue of a lock. */
+function* loadRecords(view: View, operation: LeaseOperation): Applying<void> {
+  if ('name' in operation) {
+    yield* loaded(view, [LEASE_COUNTERS, lockKey(operation.name)]);
+    const lock = lockOf(view, operation.name);
+    if (lock !== undefined) yield* loaded(view, [leaseKey(lock.lease)]);
+    return;
+  }
+  const named = operation.type === 'expire' ? operation.leases : [operation];
+  const leases = named.flatMap(({ lease }) => (lease === undefined ? [] : [leaseKey(lease)]));
+  yield* loaded(view, [LEASE_COUNTERS, ...leases]);
+}
+
 /**
  * Whether a repeated request that once queued for a lock must be applied again. That is so if its
  * place in the queue is gone and the client never got an answer. Before a client is told that it
  * has the lock, a `lockLeave` with the same idempotency key stores that answer.
  */
-export function isOpen(
-  view: Items,
+export function* isOpen(
+  view: View,
   operation: Operation,
   queued: KeptAnswer,
   { timeMs }: ApplyContext,
-): boolean {
+): Applying<boolean> {
   if (queued.type !== 'lockQueued') return false;
   const { revision, waiter } = queued;
   if (operation.type === 'lockLeave') return operation.waiter === waiter;
   if (operation.type !== 'lockAcquire') return false;
-  if (lockOf(view, operation.name)?.owner === waiter) return false;
   // The ticket number is the revision in which the request was queued.
-  const place = waiterOf(view, waiterKey(operation.name, revision));
+  const ticket = waiterKey(operation.name, revision);
+  yield* loaded(view, [lockKey(operation.name), ticket]);
+  if (lockOf(view, operation.name)?.owner === waiter) return false;
+  const place = waiterOf(view, ticket);
   return place === undefined || place.untilMs <= timeMs;
 }
 
@@ -137,7 +154,7 @@ function* queue(
 ): Applying<Unrevised> {
   const { name, ttlMs, waitMs } = operation;
   const { id: owner, timeMs } = draft.context;
-  const tickets = yield* scanned(draft.view, waitersRange(name), leases.waiters);
+  const tickets = yield* ticketsOf(draft.view, name, leases);
   const isPast = tickets.filter((ticket) => (waiterOf(draft.view, ticket)?.untilMs ?? 0) <= timeMs);
   if (tickets.length - isPast.length >= leases.waiters) return { type: 'tooManyWaiters' };
   for (const ticket of isPast) draft.delete(ticket);
@@ -153,7 +170,7 @@ function* leave(draft: LeaseDraft, operation: LockLeave, limits: EndLimits): App
     if (givesBack) yield* revoke(draft, lock.lease, limits);
     return givesBack ? { type: 'lockLeft' } : heldBy(draft, lock);
   }
-  for (const ticket of yield* scanned(draft.view, waitersRange(name), limits.leases.waiters)) {
+  for (const ticket of yield* ticketsOf(draft.view, name, limits.leases)) {
     if (waiterOf(draft.view, ticket)?.owner === waiter) draft.delete(ticket);
     yield 0;
   }

@@ -17,6 +17,7 @@ import { type KeyRange, rangeOfPrefix } from '../key-range.ts';
 import type { Key } from '../key.ts';
 import { ListSelection, needsWholeRange } from '../list-selection.ts';
 import { unreachable } from '../unreachable.ts';
+import { ownValue, readBefore, usedByAction } from '../used-values.ts';
 import { type Branch, chooseBranch, type Step } from './guards.ts';
 import { Overlay } from './overlay.ts';
 import { ScanBudget } from './scan-budget.ts';
@@ -103,6 +104,8 @@ class Actions {
     const { pace } = this.overlay;
     const results: ActionResult[] = [];
     for (const [index, step] of steps.entries()) {
+      const read = readBefore(this.#around.view, steps, index, usedByAction);
+      if (read !== undefined) yield read;
       const at = outer ?? index;
       const result = 'key' in step ? this.#doOnKey(step, at) : yield* this.#doOnMany(step, at);
       if (result === undefined) return undefined;
@@ -190,7 +193,9 @@ class Actions {
     const { overlay } = this;
     const gone: ListedItem[] | undefined = wantsPrev ? [] : undefined;
     const keys = yield* overlay.scan(range, this.#around.limits.changedKeys + 1);
-    for (const key of keys) {
+    for (const [at, key] of keys.entries()) {
+      const read = wantsPrev ? readBefore(this.#around.view, keys, at, ownValue) : undefined;
+      if (read !== undefined) yield read;
       if (!this.#deleteKey(key, this.#existing(key), gone)) return undefined;
       yield overlay.pace.take();
     }
@@ -216,7 +221,9 @@ class Actions {
     if (chosen === undefined) return undefined;
     const { keys, ...rest } = chosen;
     const items: ListedItem[] = [];
-    for (const key of keys) {
+    for (const [at, key] of keys.entries()) {
+      const read = list.keysOnly ? undefined : readBefore(this.#around.view, keys, at, ownValue);
+      if (read !== undefined) yield read;
       const whole = list.keysOnly ? undefined : this.#existing(key);
       const item = whole !== undefined && list.withoutValues === true ? withoutValue(whole) : whole;
       if (!this.#addToResults(key, item)) return undefined;
@@ -234,16 +241,21 @@ class Actions {
   /** Holds values only to sort by them. */
   *#select(list: List): Applying<Chosen | undefined> {
     const { overlay } = this;
-    const { budget } = this.#around;
+    const { budget, view } = this.#around;
     const selection = new ListSelection(list.limit, list);
     const isByValue = list.order?.by === 'value';
     const isTooLarge = (): boolean => isByValue && selection.heldBytes > MAX_SUPERSEDED_BYTES;
-    yield* budget.walk({ start: list.start, end: list.end }, overlay.scan.bind(overlay), (key) => {
-      if (isTooLarge()) return 0;
-      const item = this.#existing(key);
-      const bytes = overlay.pace.take();
-      const entry = { key, item: isByValue ? readItem(item) : withoutValue(item) };
-      return selection.addInSteps(entry) ?? bytes;
+    const range = { start: list.start, end: list.end };
+    yield* budget.walk(view, range, {
+      scan: (rest, limit) => overlay.scan(rest, limit),
+      usesValue: () => isByValue && !isTooLarge(),
+      visit: (key) => {
+        if (isTooLarge()) return 0;
+        const item = this.#existing(key);
+        const bytes = overlay.pace.take();
+        const entry = { key, item: isByValue ? readItem(item) : withoutValue(item, '') };
+        return selection.addInSteps(entry) ?? bytes;
+      },
     });
     if (budget.isExceeded) return this.#refuse(tooManyScanned(budget));
     const { count, heldBytes, more } = selection;

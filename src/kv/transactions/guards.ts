@@ -5,6 +5,7 @@ import { type Item, valueLength } from '../item.ts';
 import type { Key } from '../key.ts';
 import { END_OF_KEYS } from '../system-records.ts';
 import { unreachable } from '../unreachable.ts';
+import { readBefore, usedByGuard } from '../used-values.ts';
 import type { ScanBudget } from './scan-budget.ts';
 import type { Action, Comparison, Guard, NumberGuard, Transaction } from './transaction.ts';
 
@@ -26,6 +27,8 @@ export function* chooseBranch(
 ): Applying<Branch> {
   const failed: number[] = [];
   for (const [at, guard] of transaction.guards.entries()) {
+    const read = readBefore(view, transaction.guards, at, usedByGuard);
+    if (read !== undefined) yield read;
     const { end, key } = guard;
     const item = end === undefined ? view.item(key) : undefined;
     const isMet =
@@ -45,16 +48,16 @@ export function* chooseBranch(
 function* holdsUpTo(view: View, guard: Guard, end: Key, budget: ScanBudget): Applying<boolean> {
   const range = { start: guard.key, end: end === END_OF_KEYS ? undefined : end };
   let isMet: boolean | undefined;
-  yield* budget.walk(
-    range,
-    (rest, limit) => scanned(view, rest, limit),
-    (key) => {
+  yield* budget.walk(view, range, {
+    scan: (rest, limit) => scanned(view, rest, limit),
+    usesValue: () => guard.type === 'value' && isMet !== false,
+    visit(key) {
       if (isMet === false) return 0;
       const item = view.item(key);
       isMet = holds(guard, item);
       return valueLength(item);
     },
-  );
+  });
   return isMet ?? holds(guard, undefined);
 }
 

@@ -2,13 +2,20 @@
  * Limits how many keys one transaction looks at in whole ranges. All later commands wait while it
  * does, on every replica.
  */
-import type { ApplyLimits, Applying } from '../apply-context.ts';
+import type { ApplyLimits, Applying, View } from '../apply-context.ts';
 import { keyAfter, type KeyRange } from '../key-range.ts';
 import type { Key } from '../key.ts';
 import { Pace, type Pausable } from '../pausable.ts';
+import { ownValue, readBefore } from '../used-values.ts';
 import { SCANNED_PER_CHANGED } from './transaction.ts';
 
-type Scan = (range: KeyRange, limit: number) => Applying<readonly Key[]>;
+export interface Walk {
+  scan(range: KeyRange, limit: number): Applying<readonly Key[]>;
+  /** Whether the next visit will use the key's value. */
+  usesValue(): boolean;
+  /** Returns the size of the value that it read, or steps that are still to do. */
+  visit(key: Key): number | Pausable<void>;
+}
 
 export class ScanBudget {
   readonly max: number;
@@ -26,18 +33,17 @@ export class ScanBudget {
     return this.#used > this.max;
   }
 
-  /**
-   * Visits each key of the range in order, until the budget is exceeded. `visit` returns the size of
-   * the value that it read, or steps that are still to do.
-   */
-  *walk(range: KeyRange, scan: Scan, visit: (key: Key) => number | Pausable<void>): Applying<void> {
+  /** Visits each key of the range in order, until the budget is exceeded. */
+  *walk(view: View, range: KeyRange, walk: Walk): Applying<void> {
     let { start } = range;
     while (!this.isExceeded) {
-      const keys = yield* scan({ start, end: range.end }, this.#pageKeys);
+      const keys = yield* walk.scan({ start, end: range.end }, this.#pageKeys);
       this.#used += keys.length;
       if (this.isExceeded) return;
-      for (const key of keys) {
-        const work = visit(key);
+      for (const [at, key] of keys.entries()) {
+        const read = walk.usesValue() ? readBefore(view, keys, at, ownValue) : undefined;
+        if (read !== undefined) yield read;
+        const work = walk.visit(key);
         if (typeof work === 'number') yield work;
         else yield* work;
       }

@@ -4,8 +4,6 @@
  * lease that was renewed meanwhile stays, and so does a key that was written. Nothing ends if
  * another leader has taken over.
  */
-import type { Item } from '../../kv/item.ts';
-import type { KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import {
   type Expire,
@@ -14,20 +12,14 @@ import {
   MAX_EXPIRED,
 } from '../../kv/leases/lease-operations.ts';
 import { decodeLease, dueOf, duesFrom, isDueKey, leaseKey } from '../../kv/leases/lease-records.ts';
-import { type Ballot, isSame } from '../../paxos/ballot.ts';
+import { isSame } from '../../paxos/ballot.ts';
 import { peekClusterTimeMs } from '../../paxos/cluster-time.ts';
+import type { State } from '../../storage/state/state.ts';
 import type { WriteOptions } from '../outcomes.ts';
 import type { Loop } from '../loop.ts';
 import type { Clock } from '../ports.ts';
 
-export interface DueStore {
-  readonly ballot: Ballot;
-  item(key: Key): Item | undefined;
-  keys(
-    range: KeyRange & { readonly limit: number },
-    done: (error: Error | undefined, keys: readonly Key[]) => void,
-  ): void;
-}
+export type DueStore = Pick<State, 'ballot' | 'itemToReplace' | 'keys' | 'load'>;
 
 export interface ExpiryOptions {
   readonly loop: Pick<Loop, 'core' | 'fail' | 'post'>;
@@ -53,7 +45,7 @@ export class Expiry {
 
   /** A system key was written or deleted. */
   wrote(key: Key): void {
-    if (!isDueKey(key) || this.#options.store.item(key) === undefined) return;
+    if (!isDueKey(key) || this.#options.store.itemToReplace(key) === undefined) return;
     this.#nextMs = Math.min(this.#nextMs, dueOf(key).untilMs);
   }
 
@@ -68,9 +60,21 @@ export class Expiry {
     const range = duesFrom(this.#nextMs);
     this.#nextMs = NEVER;
     store.keys({ ...range, limit: MAX_EXPIRED + 1 }, (error, keys) => {
-      if (error === undefined) loop.post(() => this.#expire(keys));
+      if (error === undefined) this.#loadLeases(keys);
       else loop.fail(error);
     });
+  }
+
+  #loadLeases(keys: readonly Key[]): void {
+    const { loop, store } = this.#options;
+    const leases = keys.map(dueOf).filter((due) => due.type === 'lease');
+    store.load(
+      leases.map(({ lease }) => leaseKey(lease)),
+      (error) => {
+        if (error === undefined) loop.post(() => this.#expire(keys));
+        else loop.fail(error);
+      },
+    );
   }
 
   #expire(keys: readonly Key[]): void {
@@ -105,10 +109,10 @@ export class Expiry {
       const one = dueOf(key);
       if (one.untilMs > timeMs) break;
       if (one.type === 'key') {
-        const item = store.item(one.key);
+        const item = store.itemToReplace(one.key);
         if (item !== undefined) due.keys.push({ key: one.key, revision: item.revision });
       } else {
-        const item = store.item(leaseKey(one.lease));
+        const item = store.itemToReplace(leaseKey(one.lease));
         if (item === undefined) continue;
         due.leases.push({ lease: one.lease, renewals: decodeLease(item.value).renewals });
       }

@@ -21,7 +21,7 @@ import {
 import type { ClientCommand, Operation } from '../../../src/kv/operation.ts';
 import { isSystemKey } from '../../../src/kv/system-records.ts';
 import { StoreModel } from '../../harness/simulator/ghost/model/store-model.ts';
-import { applyAnnouncing } from '../announced-scans.ts';
+import { applyAnnouncing } from '../announced-reads.ts';
 
 const BALLOT = { round: 4, leader: 2 };
 const CHANGED_KEYS = 3;

@@ -196,7 +196,8 @@ test('the remaining due keys expire too', () => {
     clock: { nowMs: () => LATER_MS },
     store: {
       ballot,
-      item: (key) => items.get(key),
+      itemToReplace: (key) => items.get(key),
+      load: (_, done) => done(undefined),
       keys: ({ limit, ...range }, done) => {
         const found = [...items.keys()].filter((key) => isInRange(key, range)).toSorted();
         done(undefined, found.slice(0, limit));

@@ -115,9 +115,9 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     mutations: [
       {
         file: 'kv/leases/lease-end.ts',
-        find: 'for (const ticket of yield* scanned(draft.view, waitersRange(name), leases.waiters)) {',
+        find: 'for (const ticket of yield* ticketsOf(draft.view, name, leases)) {',
         replace:
-          'for (const ticket of (yield* scanned(draft.view, waitersRange(name), leases.waiters)).toReversed()) {',
+          'for (const ticket of (yield* ticketsOf(draft.view, name, leases)).toReversed()) {',
       },
     ],
     hints: [110],

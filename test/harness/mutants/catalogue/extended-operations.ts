@@ -129,7 +129,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
     mutations: [
       {
         file: 'kv/leases/lease-draft.ts',
-        find: 'for (; this.bytes(leaseKey(id)) !== undefined; id += 1) yield 0;',
+        find: 'for (; this.#has(leaseKey(id)); id += 1) yield 0;',
         replace: 'yield 0;',
       },
     ],

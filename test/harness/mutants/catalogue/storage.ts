@@ -105,7 +105,7 @@ export class Replica {`,
     expected: ['I12', 'I14', 'I16'],
     mutations: [
       {
-        file: 'replica/applier.ts',
+        file: 'replica/slot-work.ts',
         find: '(changed ?? undefined)',
         replace: 'this.#store.itemToReplace(key)',
       },

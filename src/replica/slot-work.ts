@@ -1,0 +1,109 @@
+/** What the commands of one slot have changed so far. The store has none of it yet. */
+import type { AccessState } from '../kv/access/access-records.ts';
+import type { CommandAnswer } from '../kv/answer.ts';
+import type { Write } from '../kv/apply-context.ts';
+import type { CommandId } from '../kv/command-id.ts';
+import { type DeferredWrites, NO_DEFERRED_WRITES, withDeferred } from '../kv/deferred-writes.ts';
+import type { Item } from '../kv/item.ts';
+import type { Key } from '../kv/key.ts';
+import { Pace, type Pausable } from '../kv/pausable.ts';
+import { isSystemKey } from '../kv/system-records.ts';
+import type { Command } from '../paxos/command.ts';
+import type { State } from '../storage/state/state.ts';
+
+export type StoreBeforeSlot = Pick<
+  State,
+  'revision' | 'timeMs' | 'waiting' | 'itemToReplace' | 'isInMemory'
+>;
+
+export class SlotWork {
+  readonly timeMs: number;
+  revision: number;
+  readonly #store: StoreBeforeSlot;
+  /** `null` for a key that is deleted. */
+  readonly changes = new Map<Key, Item | null>();
+  readonly revisions: { revision: number; writes: readonly Write[] }[] = [];
+  readonly answers: { id: CommandId; answer: CommandAnswer }[] = [];
+  /** System keys that were written. */
+  readonly system: Key[] = [];
+  /** Writes noted since the last revision, in this slot and in earlier ones. */
+  waiting: DeferredWrites;
+  /** The part of `waiting` that belongs to this slot. */
+  noted: { answers: number; readonly writes: Write[] } = { answers: 0, writes: [] };
+  access: AccessState;
+  isCompaction = false;
+
+  constructor(command: Command, store: StoreBeforeSlot, access: AccessState) {
+    this.#store = store;
+    this.access = access;
+    this.waiting = store.waiting;
+    for (const [key, item] of this.waiting.writes) this.changes.set(key, item ?? null);
+    this.timeMs = Math.max(store.timeMs, command.timeMs);
+    this.revision = store.revision;
+  }
+
+  /** What the key holds after the earlier commands of the slot. */
+  item(key: Key): Item | undefined {
+    const changed = this.changes.get(key);
+    return changed === undefined ? this.#store.itemToReplace(key) : (changed ?? undefined);
+  }
+
+  isInMemory(key: Key): boolean {
+    return this.changes.has(key) || this.#store.isInMemory(key);
+  }
+
+  /** Makes a revision, unless nothing is written. */
+  add(own: readonly Write[]): void {
+    for (const write of this.#begin(own)) this.#change(write);
+  }
+
+  /** Like `add`, but can be paused. */
+  *addSteps(own: readonly Write[]): Pausable<void> {
+    const pace = new Pace();
+    for (const write of this.#begin(own)) {
+      this.#change(write);
+      pace.add(0);
+      if (pace.isPauseDue) yield pace.take();
+    }
+  }
+
+  /** Returns all writes of the new revision. They include those that were waiting. */
+  #begin(own: readonly Write[]): readonly Write[] {
+    if (own.length === 0) return own;
+    const writes = withDeferred(own, this.waiting);
+    this.waiting = NO_DEFERRED_WRITES;
+    if (this.noted.answers > 0) this.noted = { answers: 0, writes: [] };
+    this.revision += 1;
+    this.revisions.push({ revision: this.revision, writes });
+    return writes;
+  }
+
+  #change({ item, key }: Write): void {
+    this.changes.set(key, item ?? null);
+    if (item !== undefined && isSystemKey(key)) this.system.push(key);
+  }
+
+  /** Keeps writes that need no revision of their own until the next revision. */
+  note(writes: readonly Write[]): void {
+    const all = new Map(this.waiting.writes);
+    for (const { item, key } of writes) {
+      this.changes.set(key, item ?? null);
+      all.set(key, item);
+    }
+    this.noted.writes.push(...writes);
+    this.noted.answers += 1;
+    this.waiting = { answers: this.waiting.answers + 1, writes: all };
+  }
+
+  /** The changed keys that hold an item now. */
+  *written(): Generator<Key> {
+    for (const [key, item] of this.changes) if (item !== null) yield key;
+  }
+
+  /** How many of the changed keys are deleted now. */
+  get deleted(): number {
+    let count = 0;
+    for (const item of this.changes.values()) if (item === null) count += 1;
+    return count;
+  }
+}
