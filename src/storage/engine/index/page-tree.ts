@@ -4,7 +4,15 @@
  * leaf and the pages above it (`account`). The tree keeps those counts right when cells move.
  */
 import { assert } from '../../../paxos/assert.ts';
-import { type Cell, commonLength, cutOf, fitInPage, PAGE_BYTES, separatorOf } from './cells.ts';
+import {
+  type Cell,
+  commonLength,
+  cutOf,
+  fitInPage,
+  PAGE_BYTES,
+  prefixOf,
+  separatorOf,
+} from './cells.ts';
 import { PagePool } from './page-pool.ts';
 import type { Page } from './page.ts';
 import { Probe } from './probe.ts';
@@ -56,7 +64,7 @@ export class PageTree {
     if (page.count < this.#maxCells && page.insert(index, probe)) return;
     const cells = page.cells();
     cells.splice(index, 0, probe.toCell());
-    const runCut = isInRun ? Math.min(index + 1, Math.floor(cells.length * RUN_FILL)) : 0;
+    const runCut = isInRun ? cutOfRun(cells, index + 1) : 0;
     this.#refill(page, cells, Math.max(runCut, cells.length >> 1));
   }
 
@@ -172,6 +180,15 @@ export class PageTree {
     this.#drop(right);
     return true;
   }
+}
+
+/**
+ * Keys arrive in ascending order, and the newest is before `end`. If other keys after them spoil
+ * their prefix, those get a page of their own. Otherwise every page would be filled without it.
+ */
+function cutOfRun(cells: readonly Cell[], end: number): number {
+  const isSpoilt = prefixOf(cells.slice(0, end)).length > prefixOf(cells).length;
+  return isSpoilt ? end : Math.min(end, Math.floor(cells.length * RUN_FILL));
 }
 
 function adopt(parent: Page, children: Page[]): void {
