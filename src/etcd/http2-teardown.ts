@@ -1,13 +1,10 @@
 /**
- * Ends streams and sessions of Node's HTTP/2. Use these instead of `destroy` and `close`.
+ * Ends streams and sessions of Node's HTTP/2, which only clients use. Use these instead of `destroy` and `close`.
  *
  * Node runs listeners, and the promises and ticks that follow from them, while nghttp2 is still
  * reading a frame. Resetting a stream or ending a session there frees memory that nghttp2 continues
  * to use (CVE-2026-56848, not fixed in Node 20). Code cannot tell whether it runs there, but an
  * immediate never does.
- *
- * A server must not call `session.close()` at any time: Node then resets each new stream while it
- * reads its headers. `session.goaway()` tells the client the same.
  */
 import type { Http2Stream } from 'node:http2';
 
@@ -18,7 +15,6 @@ export function destroySoon(
   setImmediate(() => target?.destroy(error));
 }
 
-/** Only a client may use the code `CANCEL`: see `cut` in listener/grpc-exchange.ts. */
 export function resetSoon(stream: Http2Stream, code: number): void {
   setImmediate(() => {
     stream.close(code);

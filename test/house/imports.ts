@@ -30,6 +30,7 @@ export const ORDER = [
   'test/harness/lesson',
   'test/harness/processes',
   'test/harness/etcd-wire',
+  'test/harness/http2',
   'test/harness/compatibility',
   'test/harness/torture',
   'scripts/bench',

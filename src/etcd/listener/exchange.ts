@@ -7,6 +7,7 @@ import { type Share, SMALL_BYTES } from '../../api/memory-budget.ts';
 import type { Call, CallHead, Wire } from '../call.ts';
 import { CODE, type Code, Failure, FAILURES, ofServer } from '../failures.ts';
 import type { StreamListener } from '../handlers.ts';
+import type { BodyReader } from '../http2/stream.ts';
 import type { PortContext } from '../port-context.ts';
 import { memoryOfMessage, PIECE_BYTES, type Pieces } from '../protocol/pieces.ts';
 import {
@@ -17,6 +18,7 @@ import {
   requestBytesOf,
 } from './admission.ts';
 import { ArrivedBytes } from './arrived-bytes.ts';
+import type { Body } from './http-messages.ts';
 import type { Load } from './load.ts';
 import { Outbox } from './outbox.ts';
 import { toldFailure } from './transient-failures.ts';
@@ -25,14 +27,6 @@ import type { Message, Route } from './routes.ts';
 export interface ExchangeContext {
   readonly port: PortContext;
   readonly load: Load;
-}
-
-/** The bytes that the client sends. */
-interface Body {
-  on(event: 'data', listener: (chunk: Buffer) => void): unknown;
-  on(event: 'end', listener: () => void): unknown;
-  pause(): unknown;
-  resume(): unknown;
 }
 
 /** A stream is full when its client has this much to read. */
@@ -53,7 +47,7 @@ export class Unfinished {
   }
 }
 
-export abstract class Exchange implements Wire<Message> {
+export abstract class Exchange implements Wire<Message>, BodyReader {
   readonly share: Share;
   protected readonly port: PortContext;
   protected readonly route: Route;
@@ -121,11 +115,7 @@ export abstract class Exchange implements Wire<Message> {
       return call.fail(ofServer('unimplemented', `Synod does not offer ${route.name}`));
     }
     if (route.open === undefined) this.#receivingSinceMs = port.clock.nowMs();
-    this.#body.on('data', (chunk) => this.#onData(chunk));
-    this.#body.on('end', () => {
-      this.#input = 'ended';
-      this.#deliver();
-    });
+    this.#body.read(this);
     if (route.open === undefined) return;
     this.pause();
     this.#whenReady(call, () => {
@@ -133,6 +123,19 @@ export abstract class Exchange implements Wire<Message> {
       this.#listener = route.open?.(call);
       if (!this.#isPaused) this.resume();
     });
+  }
+
+  onData(chunk: Buffer, isLast: boolean): void {
+    const call = this.#call;
+    if (isLast) this.#input = 'ended';
+    if (call === undefined || call.isOver) return;
+    if (chunk.length > 0) {
+      const failure = this.holdMore(chunk.length);
+      if (failure !== undefined) return call.fail(failure);
+      this.arrived.add(chunk);
+    }
+    if (this.#isWaiting) this.#body.pause();
+    else this.#deliver();
   }
 
   respond(response: Message): void {
@@ -177,8 +180,7 @@ export abstract class Exchange implements Wire<Message> {
   }
 
   makeLongLived(): void {
-    const remove = this.#load.allowances.get(this.#connection)?.addLongLived();
-    if (remove !== undefined) this.#call?.onEnd(remove);
+    this.#body.makeLongLived?.();
   }
 
   sweep(nowMs: number): void {
@@ -245,16 +247,6 @@ export abstract class Exchange implements Wire<Message> {
     if (!this.#isFull || !isSent) return;
     this.#isFull = false;
     this.#call?.drained();
-  }
-
-  #onData(chunk: Buffer): void {
-    const call = this.#call;
-    if (call === undefined || call.isOver) return;
-    const failure = this.holdMore(chunk.length);
-    if (failure !== undefined) return call.fail(failure);
-    this.arrived.add(chunk);
-    if (this.#isWaiting) this.#body.pause();
-    else this.#deliver();
   }
 
   #deliver(): void {

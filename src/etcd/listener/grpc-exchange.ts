@@ -1,64 +1,55 @@
-/**
- * A call in gRPC: one stream of HTTP/2 with prefixed messages, and the status in its trailers.
- *
- * This uses Node's HTTP/2 directly. `@grpc/grpc-js` collects a message before its user sees any of it,
- * so it cannot limit the memory of all requests together.
- */
-import {
-  constants,
-  type IncomingHttpHeaders,
-  type OutgoingHttpHeaders,
-  type ServerHttp2Stream,
-} from 'node:http2';
+/** A call in gRPC: one stream of HTTP/2 with prefixed messages, and the status in its trailers. */
 import { gunzipSync } from 'node:zlib';
 import { CODE, Failure, FAILURES, ofServer } from '../failures.ts';
-import { resetSoon } from '../http2-teardown.ts';
+import type { Headers } from '../http2/fields.ts';
+import { encodeHeaders } from '../http2/hpack.ts';
+import type { Stream } from '../http2/stream.ts';
 import { countBinary, PREFIX_BYTES } from '../protocol/binary.ts';
 import { BadRequest, PartCount } from '../protocol/part-count.ts';
 import { binaryPieces, type Pieces } from '../protocol/pieces.ts';
 import { Exchange, type ExchangeContext, Unfinished } from './exchange.ts';
+import type { HttpRequest } from './http-messages.ts';
 import { sliced } from './outbox.ts';
 import type { Message, Route } from './routes.ts';
 
 const HEAD = { ':status': 200, 'content-type': 'application/grpc' };
-const WITH_TRAILERS = { waitForTrailers: true, sendDate: false };
-const OK = { 'grpc-status': '0' };
+const HEAD_BLOCK = encodeHeaders(HEAD);
+const OK_BLOCK = encodeHeaders(statusOf(undefined));
+/** Even if each is escaped, so many fit into one frame. */
+const MESSAGE_CHARS = 1500;
+/** A request up to this size is counted and built in one step. */
+const AT_ONCE_BYTES = 4096;
 
 const MALFORMED = ofServer('invalidArgument', 'the request is not a valid message of this method');
 const BAD_ENCODING = new Failure(CODE.unimplemented, 'grpc: only gzip is known as an encoding');
 
-export function isGrpc(headers: IncomingHttpHeaders): boolean {
+export function isGrpc(headers: Headers): boolean {
   return headers['content-type']?.startsWith('application/grpc') === true;
 }
 
-/** Answers a call before any message. */
-export function refuseGrpc(stream: ServerHttp2Stream, failure: Failure | undefined): void {
-  if (stream.destroyed || stream.closed) return;
-  stream.respond({ ...HEAD, ...statusOf(failure) }, { endStream: true });
+/** The header block that answers a call before any message. */
+export function grpcRefusal(failure: Failure | undefined): Uint8Array {
+  return encodeHeaders({ ...HEAD, ...statusOf(failure) });
 }
 
 export class GrpcExchange extends Exchange {
-  readonly #stream: ServerHttp2Stream;
-  readonly #isGzip: boolean;
-  #status: OutgoingHttpHeaders = OK;
-  /** Kept from the first use, because a closed stream no longer knows it. */
-  #remoteAddress: string | undefined;
+  readonly #stream: Stream;
+  readonly #socket: HttpRequest['socket'];
 
   constructor(
     context: ExchangeContext,
     route: Route,
-    stream: ServerHttp2Stream,
-    headers: IncomingHttpHeaders,
+    stream: Stream,
+    { connection, socket }: Pick<HttpRequest, 'connection' | 'socket'>,
   ) {
-    super(context, route, stream, stream.session ?? stream);
+    super(context, route, stream, connection);
     this.#stream = stream;
-    this.#isGzip = headers['grpc-encoding'] === 'gzip';
-    if (context.port.api.access.isOn) this.#remoteAddress = this.remoteAddress;
-    stream.on('close', () => this.closed());
+    this.#socket = socket;
+    stream.onClose = () => this.closed();
   }
 
   override get remoteAddress(): string | undefined {
-    return this.#remoteAddress ?? this.#stream.session?.socket.remoteAddress;
+    return this.#socket.remoteAddress;
   }
 
   protected override nextRequest(maxBytes: number): Message | Failure | undefined {
@@ -68,7 +59,7 @@ export class GrpcExchange extends Exchange {
     if (length > maxBytes) return FAILURES.tooLarge;
     if (arrived.length < PREFIX_BYTES + length) return undefined;
     const isCompressed = arrived.byteAt(0) !== 0;
-    if (isCompressed && !this.#isGzip) return BAD_ENCODING;
+    if (isCompressed && this.#stream.headers['grpc-encoding'] !== 'gzip') return BAD_ENCODING;
     const bytes = arrived.take(PREFIX_BYTES + length, PREFIX_BYTES);
     const count = new PartCount();
     try {
@@ -76,6 +67,7 @@ export class GrpcExchange extends Exchange {
       countBinary(this.route.method.request, plain, count);
       const unpackedBytes = isCompressed ? plain.length : 0;
       const failure = this.holdMore(unpackedBytes + count.builtBytes);
+      if (plain.length <= AT_ONCE_BYTES) return failure ?? this.#decode(plain);
       return failure ?? new Unfinished(() => this.#decode(plain));
     } catch (error) {
       if (error instanceof BadRequest) return new Failure(CODE.invalidArgument, error.message);
@@ -94,15 +86,13 @@ export class GrpcExchange extends Exchange {
   }
 
   protected override writeResponse(response: Message): void {
-    if (!this.#respond()) return;
-    const bytes = this.route.frame(response);
-    this.#stream.end(bytes, this.sending(bytes.length));
+    this.writeMessage(response);
+    this.#stream.end(OK_BLOCK);
   }
 
   protected override writeMessage(response: Message): void {
-    if (!this.#respond()) return;
     const bytes = this.route.frame(response);
-    this.#stream.write(bytes, this.sending(bytes.length));
+    this.writePiece(bytes, this.sending(bytes.length));
   }
 
   protected override piecesOf(response: Message): Pieces {
@@ -110,14 +100,14 @@ export class GrpcExchange extends Exchange {
   }
 
   protected override writePiece(piece: Uint8Array | string, done: () => void): void {
-    if (this.#respond()) this.#stream.write(piece, done);
+    const stream = this.#stream;
+    if (!stream.hasResponded) stream.respond(HEAD_BLOCK);
+    stream.write(typeof piece === 'string' ? Buffer.from(piece) : piece, done);
   }
 
   protected override writeEnd(failure: Failure | undefined): void {
     const stream = this.#stream;
-    if (!stream.headersSent) return refuseGrpc(stream, failure);
-    this.#status = statusOf(failure);
-    stream.end();
+    stream.end(stream.hasResponded ? encodeHeaders(statusOf(failure)) : grpcRefusal(failure));
   }
 
   /**
@@ -125,23 +115,14 @@ export class GrpcExchange extends Exchange {
    * `ENHANCE_YOUR_CALM` it gives up a watch.
    */
   protected override cut(): void {
-    resetSoon(this.#stream, constants.NGHTTP2_INTERNAL_ERROR);
-  }
-
-  /** Sends the headers, unless they are sent. Returns false if the client has gone. */
-  #respond(): boolean {
-    const stream = this.#stream;
-    if (stream.destroyed || stream.closed) return false;
-    if (stream.headersSent) return true;
-    stream.respond(HEAD, WITH_TRAILERS);
-    stream.on('wantTrailers', () => stream.sendTrailers(this.#status));
-    return true;
+    this.#stream.reset('internal');
   }
 }
 
-function statusOf(failure: Failure | undefined): OutgoingHttpHeaders {
-  if (failure === undefined) return OK;
-  const encoded = Buffer.from(failure.text)
+/** A value of a header cannot end with a space. */
+export function statusOf(failure: Failure | undefined): Readonly<Record<string, string>> {
+  if (failure === undefined) return { 'grpc-status': '0' };
+  const encoded = Buffer.from(failure.text.slice(0, MESSAGE_CHARS).trim())
     .toString('latin1')
     .replaceAll(/[^ -$&-~]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`);
   return { 'grpc-status': `${failure.code}`, 'grpc-message': encoded };

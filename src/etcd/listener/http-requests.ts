@@ -1,5 +1,5 @@
 /** Everything on the etcd port that is not gRPC: calls in JSON, `/version`, `/health` and `/metrics`. */
-import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
+import type { IncomingHttpHeaders } from 'node:http';
 import { Caller } from '../../api/caller.ts';
 import { mayReadCluster } from '../../kv/access/rules.ts';
 import { hostsOfBrowser } from '../../transport/browser-requests.ts';
@@ -9,7 +9,13 @@ import { CODE, denied, Failure, FAILURES } from '../failures.ts';
 import type { PortContext } from '../port-context.ts';
 import { tokenIn } from './admission.ts';
 import type { ExchangeContext } from './exchange.ts';
-import { errorJson, type HttpRequest, type HttpResponse, writeHead } from './http-messages.ts';
+import {
+  errorJson,
+  type HttpRequest,
+  type HttpResponse,
+  type ResponseHeaders,
+  writeHead,
+} from './http-messages.ts';
 import { JsonExchange } from './json-exchange.ts';
 import type { Routes } from './routes.ts';
 
@@ -20,7 +26,7 @@ export interface ListenerContext extends ExchangeContext {
 interface WholeResponse {
   readonly status: number;
   readonly body: string;
-  readonly headers?: OutgoingHttpHeaders;
+  readonly headers?: ResponseHeaders;
 }
 
 const VERSION = JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: ETCD_CLUSTER_VERSION });
@@ -62,7 +68,9 @@ export function foreignHostOf(
   { api }: PortContext,
   { headers, socket }: Pick<HttpRequest, 'headers' | 'socket'>,
 ): Failure | undefined {
-  const refusal = api.access.refusalOfHosts(hostsOfBrowser(headers), socket, tokenIn(headers));
+  const hosts = hostsOfBrowser(headers);
+  if (hosts.length === 0) return undefined;
+  const refusal = api.access.refusalOfHosts(hosts, socket, tokenIn(headers));
   return refusal === undefined ? undefined : new Failure(CODE.permissionDenied, refusal);
 }
 

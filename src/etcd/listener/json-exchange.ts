@@ -1,7 +1,6 @@
 /** A call in JSON, as etcd's gateway has it: a POST, whose response is one object or one a line. */
 import { STATUS_CODES } from 'node:http';
 import { CODE, Failure, FAILURES } from '../failures.ts';
-import { destroySoon } from '../http2-teardown.ts';
 import { binaryCodecOf } from '../protocol/binary.ts';
 import { fromJson } from '../protocol/json-reader.ts';
 import { toJson } from '../protocol/json.ts';
@@ -27,7 +26,6 @@ const CHUNK_BYTES = 8 * 1024 * 1024;
 export class JsonExchange extends Exchange {
   readonly #response: HttpResponse;
   readonly #series: JsonSeries | undefined;
-  /** A closed stream of HTTP/2 no longer knows it. */
   readonly #remoteAddress: string | undefined;
   #hasRequest = false;
 
@@ -37,7 +35,7 @@ export class JsonExchange extends Exchange {
     request: HttpRequest,
     response: HttpResponse,
   ) {
-    super(context, route, request, request.stream?.session ?? request.socket);
+    super(context, route, request.body, request.connection);
     this.#remoteAddress = request.socket.remoteAddress;
     this.#response = response;
     if (route.method.streams === 'both') this.#series = new JsonSeries();
@@ -93,7 +91,7 @@ export class JsonExchange extends Exchange {
   }
 
   protected override cut(): void {
-    destroySoon(this.#response);
+    this.#response.destroy();
     this.closed();
   }
 

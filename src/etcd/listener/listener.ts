@@ -3,16 +3,7 @@
  * is: HTTP/2 begins with `PRI`, which is not a method of HTTP/1.1. With TLS, the handshake tells.
  */
 import { once } from 'node:events';
-import { createServer, type Server, type ServerResponse } from 'node:http';
-import {
-  createServer as createHttp2Server,
-  type Http2Server,
-  Http2ServerRequest,
-  Http2ServerResponse,
-  type IncomingHttpHeaders,
-  type ServerHttp2Session,
-  type ServerHttp2Stream,
-} from 'node:http2';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { keepAddress } from '../../api/access/audit.ts';
 import type { PortTls } from '../../certificates/port-tls.ts';
@@ -24,40 +15,31 @@ import {
 } from '../../certificates/tls-failures.ts';
 import { speakTls } from '../../certificates/tls-server.ts';
 import { CODE, Failure } from '../failures.ts';
-import { destroySoon } from '../http2-teardown.ts';
-import { GrpcExchange, isGrpc, refuseGrpc } from './grpc-exchange.ts';
-import { errorJson, JSON_TYPE } from './http-messages.ts';
-import { foreignHostOf, type ListenerContext, serveHttp } from './http-requests.ts';
-import { FIRST_STREAMS, StreamAllowance } from './stream-allowance.ts';
+import type { Connection } from '../http2/connection.ts';
+import { NO_BYTES } from '../http2/frames.ts';
+import { type Body, errorJson, type HttpRequest, JSON_TYPE } from './http-messages.ts';
+import { type ListenerContext, serveHttp } from './http-requests.ts';
+import { serveHttp2 } from './http2-requests.ts';
 
 const PREFACE = 'PRI';
-const MIB = 1024 * 1024;
-/** How much a client may send before it is read: on a stream, and on a connection. */
-const STREAM_WINDOW_BYTES = 256 * 1024;
-const CONNECTION_WINDOW_BYTES = 4 * MIB;
 const CONNECTIONS_CHECK_MS = 1000;
 /** After this much silence the system begins to ask whether the client's machine is still there. */
 const TCP_KEEP_ALIVE_MS = 30_000;
 /** While the port closes: how often it looks for connections that have become idle. */
 const CLOSE_CHECK_MS = 20;
 
-const UNKNOWN_METHOD = new Failure(CODE.unimplemented, 'unknown service or method');
-
 export class Listener {
   readonly #context: ListenerContext;
   /** Accepts all connections, and serves those of HTTP/1.1. */
   readonly #server: Server;
-  readonly #http2: Http2Server;
   readonly #sockets = new Set<Socket>();
-  readonly #sessions = new Set<ServerHttp2Session>();
-  readonly #streams = new Set<ServerHttp2Stream>();
+  readonly #http2 = new Set<Connection>();
   readonly #closeTls: (() => void) | undefined;
   readonly #onTlsFailure: OnTlsFailure | undefined;
 
   constructor(context: ListenerContext, tls: PortTls | undefined, onFailure?: OnTlsFailure) {
     this.#onTlsFailure = onFailure;
     this.#context = context;
-    this.#http2 = this.#buildHttp2();
     const server = this.#buildHttp1();
     this.#server = server;
     const listeners = server.listeners('connection');
@@ -86,14 +68,10 @@ export class Listener {
     return typeof bound === 'object' && bound !== null ? bound.port : port;
   }
 
-  /**
-   * Call it about once a second. Node does not finish a stream that its client has reset while a part
-   * of its request is unread. After a goodbye that would keep the connection too, because Node no
-   * longer reads from it.
-   */
+  /** Call it twice a second. */
   sweep(nowMs: number): void {
-    for (const stream of this.#streams) if (stream.closed) destroySoon(stream);
     for (const exchange of this.#context.load.open) exchange.sweep(nowMs);
+    for (const connection of this.#http2) connection.sweep(nowMs);
   }
 
   /** Lets calls in flight finish, for at most `drainMs`. Then it closes all connections. */
@@ -102,10 +80,10 @@ export class Listener {
     const untilMs = port.clock.nowMs() + port.limits.drainMs;
     const closed = new Promise((resolve) => this.#server.close(resolve));
     this.#closeTls?.();
-    for (const session of this.#sessions) if (!session.destroyed) session.goaway();
+    for (const connection of this.#http2) connection.goAway('the replica is stopping');
     const timer = setInterval(() => {
       if (load.open.size > 0 && port.clock.nowMs() < untilMs) return;
-      for (const open of [...this.#sessions, ...this.#sockets]) destroySoon(open);
+      for (const socket of this.#sockets) socket.destroy();
     }, CLOSE_CHECK_MS);
     await closed;
     clearInterval(timer);
@@ -138,9 +116,9 @@ export class Listener {
   }
 
   #serveHttp2(socket: Socket): void {
-    // Otherwise a client that has closed its side would keep its session.
-    socket.allowHalfOpen = false;
-    this.#http2.emit('connection', socket);
+    const connection = serveHttp2(this.#context, socket);
+    this.#http2.add(connection);
+    socket.once('close', () => this.#http2.delete(connection));
   }
 
   #buildHttp1(): Server {
@@ -157,8 +135,9 @@ export class Listener {
       keepAliveInitialDelay: TCP_KEEP_ALIVE_MS,
     };
     const pipelined = new WeakMap<Socket, Set<ServerResponse>>();
-    const server = createServer(options, (request, response): void => {
-      const { socket } = request;
+    const server = createServer(options, (message, response): void => {
+      const { socket } = message;
+      const request = requestOf(message);
       if (response.socket !== null) return serveHttp(this.#context, request, response);
       const waiting = pipelined.get(socket) ?? waitingOn(socket);
       pipelined.set(socket, waiting);
@@ -172,51 +151,19 @@ export class Listener {
     server.maxConnections = limits.connections;
     return server;
   }
+}
 
-  /** Node answers the pings of clients, however often they come. */
-  #buildHttp2(): Http2Server {
-    const { limits } = this.#context.port;
-    const server = createHttp2Server({
-      // Node would refuse new streams while a long response is being sent. The port has its own limits.
-      maxSessionMemory: Math.ceil((limits.unsentBytes + 2 * limits.rangeBytes) / MIB),
-      settings: {
-        initialWindowSize: STREAM_WINDOW_BYTES,
-        maxConcurrentStreams: FIRST_STREAMS,
-        maxHeaderListSize: limits.headerBytes,
-      },
-    });
-    server.on('session', (session) => {
-      this.#sessions.add(session);
-      this.#context.load.allowances.set(session, new StreamAllowance(session));
-      session.once('close', () => this.#sessions.delete(session));
-      session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
-    });
-    server.on('stream', (stream, headers) => this.#onStream(stream, headers));
-    return server;
-  }
-
-  #onStream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
-    this.#streams.add(stream);
-    stream.on('close', () => this.#streams.delete(stream));
-    // A stream that fails also closes.
-    stream.on('error', ignore);
-    this.#context.port.api.intake.run(stream.session ?? stream, () => {
-      if (!stream.destroyed && !stream.closed) this.#serveStream(stream, headers);
-    });
-  }
-
-  #serveStream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
-    const context = this.#context;
-    if (!isGrpc(headers)) {
-      const request = new Http2ServerRequest(stream, headers, {}, []);
-      return serveHttp(context, request, new Http2ServerResponse(stream));
-    }
-    const foreign = foreignHostOf(context.port, { headers, socket: stream.session?.socket ?? {} });
-    if (foreign !== undefined) return refuseGrpc(stream, foreign);
-    const route = context.routes.grpc.get(headers[':path'] ?? '');
-    if (route === undefined || headers[':method'] !== 'POST') refuseGrpc(stream, UNKNOWN_METHOD);
-    else new GrpcExchange(context, route, stream, headers).begin(headers);
-  }
+function requestOf(message: IncomingMessage): HttpRequest {
+  const { headers, method, socket, url } = message;
+  const body: Body = {
+    read(reader) {
+      message.on('data', (chunk: Buffer) => reader.onData(chunk, false));
+      message.on('end', () => reader.onData(NO_BYTES, true));
+    },
+    pause: () => message.pause(),
+    resume: () => message.resume(),
+  };
+  return { method, url, headers, socket, connection: socket, body };
 }
 
 /** Node does not tell the response to a pipelined request that its connection has closed. */
@@ -227,8 +174,6 @@ function waitingOn(socket: Socket): Set<ServerResponse> {
   });
   return waiting;
 }
-
-function ignore(): void {}
 
 function refuseTls(refusal: TlsRefusal): string {
   const text =

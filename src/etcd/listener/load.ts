@@ -2,7 +2,6 @@
 import type { Share } from '../../api/memory-budget.ts';
 import type { Code } from '../failures.ts';
 import type { MethodName } from '../protocol/methods.ts';
-import type { StreamAllowance } from './stream-allowance.ts';
 
 /** An exchange, until its last byte is sent. */
 export interface Open {
@@ -13,8 +12,6 @@ export interface Open {
 
 export class Load {
   readonly open = new Set<Open>();
-  /** By the session of HTTP/2. */
-  readonly allowances = new WeakMap<object, StreamAllowance>();
   /** How many calls have ended, by method and status. */
   readonly ended = new Map<MethodName, Map<Code, number>>();
   /** Of requests that are arriving, or wait for their handler or their response. */

@@ -140,8 +140,7 @@ test('a client that does not read loses its call, and one that has gone leaves n
 
 test('clients that cancel their calls as they say goodbye leave no connection behind', async () => {
   const port = await servePort();
-  // The watches now wait for the first revision, so the port leaves their requests unread. Node ends
-  // such a stream only when it has been read, and after a goodbye it no longer reads the connection.
+  // The watches now wait for the first revision, so the port leaves their requests unread.
   port.time.runs = false;
   for (const [path, waiting] of [
     [grpcPathOf('Put'), 0],

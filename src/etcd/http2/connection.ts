@@ -1,0 +1,392 @@
+/**
+ * The server's end of one connection of HTTP/2. It has no clock and no timer, and knows nothing of
+ * gRPC: its owner gives it the bytes that arrive, gets the streams, and calls `sweep`.
+ *
+ *     frame-reader.ts -> this file -> head-reader.ts (hpack.ts, fields.ts) -> stream.ts -> the owner
+ *     the owner -> stream.ts -> sender.ts -> frame-writer.ts
+ *
+ * Frames are handled as they are read, and none is queued. If they come too fast, or the client does
+ * not read what they cause, the socket is not read.
+ */
+import type { Head, Headers } from './fields.ts';
+import { FloodGuard } from './flood-guard.ts';
+import { FrameReader } from './frame-reader.ts';
+import { FrameWriter, type Link } from './frame-writer.ts';
+import {
+  ConnectionError,
+  ERROR,
+  type ErrorName,
+  FIRST_WINDOW_BYTES,
+  FLAG,
+  FRAME,
+  MAX_WINDOW_BYTES,
+  NO_BYTES,
+  type Refusal,
+  SETTING,
+} from './frames.ts';
+import { HeadReader } from './head-reader.ts';
+import { HTTP2_LIMITS } from './limits.ts';
+import { badUpdate, Sender } from './sender.ts';
+import { encodeSettings, readSettings } from './settings.ts';
+import { Stream, type StreamContext } from './stream.ts';
+
+export interface ConnectionOptions {
+  readonly limits: {
+    readonly headerBytes: number;
+    /** For the preface with its SETTINGS, and for a header block. */
+    readonly headersMs: number;
+    /** How long the socket may take no write. */
+    readonly sendMs: number;
+  };
+  /** Divides the reading of all connections over turns of the event loop. */
+  readonly intake: {
+    readonly hasTime: boolean;
+    run(connection: object, step: () => void): void;
+  };
+  /** Calls `step` at the end of this turn of the event loop. */
+  readonly later: (step: () => void) => unknown;
+  readonly onStream: (stream: Stream) => void;
+  /** The header block of a response that tells the client why its request is refused. */
+  readonly explain: (refusal: Refusal, headers: Headers) => Uint8Array;
+}
+
+/** SETTINGS counts as so many idle frames, because it may concern every stream. */
+const SETTINGS_WEIGHT = 10;
+/** To close a socket with unread bytes at once could lose the GOAWAY. */
+const LINGER_SWEEPS = 3;
+
+const NO_REQUEST: Refusal = {
+  error: 'protocol',
+  why: 'a request needs :method, :scheme and :path',
+};
+const BAD_TRAILERS: Refusal = {
+  error: 'protocol',
+  why: 'trailers must end the request, and have no pseudo-header',
+};
+
+export class Connection {
+  readonly #link: Link;
+  readonly #options: ConnectionOptions;
+  readonly #frame = new FrameReader();
+  readonly #heads: HeadReader;
+  readonly #guard = new FloodGuard();
+  readonly #writer: FrameWriter;
+  readonly #sender: Sender;
+  readonly #context: StreamContext;
+  readonly #streams = new Map<number, Stream>();
+  #longLived = 0;
+  /** It is never lowered: calls that are on their way would be refused. */
+  #maxStreams: number = HTTP2_LIMITS.streams;
+  /** Every stream up to this one is open or closed, and every other one is idle (5.1.1). */
+  #lastStreamId = 0;
+  /** The last stream that is served, once a GOAWAY has said so. */
+  #finalStreamId: number | undefined;
+  #hasSettings = false;
+  /** What the client has used of the connection's window, and has not got back. */
+  #receivedBytes = 0;
+  /** `queued` waits for the intake, `blocked` for the socket or the next sweep. */
+  #input: 'read' | 'queued' | 'blocked' | 'ended' = 'read';
+  #isPaused = false;
+  /** The first sweep that found the start or a header block incomplete, and a write not taken. */
+  #incompleteSinceMs: number | undefined;
+  #unreadSinceMs: number | undefined;
+  #lingeredSweeps = 0;
+
+  constructor(link: Link, options: ConnectionOptions) {
+    const { later, limits } = options;
+    const { connectionWindowBytes, streamWindowBytes } = HTTP2_LIMITS;
+    this.#link = link;
+    this.#options = options;
+    this.#heads = new HeadReader(limits.headerBytes);
+    this.#writer = new FrameWriter(link, { later, onWritten: () => this.#onWritten() });
+    this.#sender = new Sender(this.#writer);
+    this.#context = {
+      writer: this.#writer,
+      sender: this.#sender,
+      guard: this.#guard,
+      later,
+      onLongLived: () => this.#addLongLived(),
+      remove: (stream) => {
+        this.#streams.delete(stream.id);
+        if (stream.isLongLived) this.#longLived -= 1;
+      },
+    };
+    const settings = encodeSettings([
+      [SETTING.maxConcurrentStreams, this.#maxStreams],
+      [SETTING.initialWindowSize, streamWindowBytes],
+      [SETTING.maxHeaderListSize, limits.headerBytes],
+    ]);
+    this.#writer.frame(FRAME.settings, 0, 0, settings);
+    this.#writer.number(FRAME.windowUpdate, 0, connectionWindowBytes - FIRST_WINDOW_BYTES);
+  }
+
+  /** The chunk must never change. */
+  receive(chunk: Buffer): void {
+    if (this.#input === 'ended') return;
+    this.#frame.add(chunk);
+    if (this.#input === 'read') this.#readSoon();
+  }
+
+  /** Open streams continue. Later ones are not read, so that their client may send them elsewhere. */
+  goAway(why: string): void {
+    if (this.#input === 'ended') return;
+    this.#sendGoAway('none', why);
+    this.#writer.flush();
+  }
+
+  /** Loses all streams, and ends the socket. Call it too when the client has ended or has gone. */
+  end(): void {
+    if (this.#input === 'ended') return;
+    this.#input = 'ended';
+    for (const stream of this.#streams.values()) stream.drop();
+    this.#writer.flush();
+    this.#link.end();
+    this.#setPaused(false);
+  }
+
+  /** Call it twice a second. */
+  sweep(nowMs: number): void {
+    const { headersMs, sendMs } = this.#options.limits;
+    if (this.#input === 'ended') {
+      this.#lingeredSweeps += 1;
+      if (this.#lingeredSweeps === LINGER_SWEEPS) this.#link.destroy();
+      return;
+    }
+    const isIncomplete = !this.#hasSettings || (this.#heads.isInBlock && this.#input === 'read');
+    this.#incompleteSinceMs = isIncomplete ? (this.#incompleteSinceMs ?? nowMs) : undefined;
+    this.#unreadSinceMs = this.#writer.unsentBytes > 0 ? (this.#unreadSinceMs ?? nowMs) : undefined;
+    if (nowMs - (this.#incompleteSinceMs ?? nowMs) > headersMs) {
+      const what = this.#hasSettings ? 'a header block' : 'the preface with its SETTINGS';
+      this.#fail('enhanceYourCalm', `${what} took more than ${headersMs} ms to arrive`);
+    } else if (nowMs - (this.#unreadSinceMs ?? nowMs) > sendMs) {
+      this.#fail('enhanceYourCalm', `the client has read nothing for ${sendMs} ms`);
+    }
+    this.#guard.renew();
+    this.#unblock();
+  }
+
+  get #mustWait(): boolean {
+    return this.#guard.mustWait || this.#writer.unsentBytes >= HTTP2_LIMITS.unsentBytes;
+  }
+
+  #onWritten(): void {
+    this.#unreadSinceMs = undefined;
+    this.#sender.sendWaiting();
+    this.#unblock();
+  }
+
+  #unblock(): void {
+    if (this.#input === 'blocked' && !this.#mustWait) this.#readSoon();
+  }
+
+  #readSoon(): void {
+    this.#input = 'queued';
+    this.#options.intake.run(this, this.#read);
+    if (this.#input === 'queued') this.#setPaused(true);
+  }
+
+  readonly #read = (): void => {
+    try {
+      if (this.#input === 'queued') this.#readFrames();
+    } catch (error) {
+      if (!(error instanceof ConnectionError)) throw error;
+      this.#fail(error.error, error.message);
+    }
+  };
+
+  #readFrames(): void {
+    while (!this.#mustWait) {
+      if (!this.#frame.next()) {
+        this.#input = 'read';
+        return this.#setPaused(false);
+      }
+      this.#onFrame(this.#frame);
+      if (!this.#options.intake.hasTime) return this.#readSoon();
+    }
+    this.#input = 'blocked';
+    this.#setPaused(true);
+  }
+
+  #setPaused(isPaused: boolean): void {
+    if (isPaused === this.#isPaused) return;
+    this.#isPaused = isPaused;
+    if (isPaused) this.#link.pause();
+    else this.#link.resume();
+  }
+
+  #onFrame(frame: FrameReader): void {
+    if (this.#heads.isInBlock) return this.#onHeaders(frame);
+    if (!this.#hasSettings && (frame.type !== FRAME.settings || frame.has(FLAG.ack))) {
+      throw new ConnectionError('protocol', 'the first frame must be SETTINGS');
+    }
+    switch (frame.type) {
+      case FRAME.headers:
+        return this.#onHeaders(frame);
+      case FRAME.data:
+        return this.#onData(frame);
+      case FRAME.windowUpdate:
+        return this.#onWindowUpdate(frame);
+      case FRAME.reset:
+        return this.#onReset(frame);
+      case FRAME.ping:
+        return this.#onPing(frame);
+      case FRAME.settings:
+        return this.#onSettings(frame);
+      case FRAME.priority:
+        requireLength(frame, 'PRIORITY', frame.length === 5);
+        if (frame.streamId === 0) throw new ConnectionError('protocol', 'PRIORITY has no stream');
+        return this.#guard.noteIdle('PRIORITY');
+      case FRAME.goAway:
+        // It concerns only streams that a server opens. The client closes the socket itself.
+        requireNoStream(frame, 'GOAWAY');
+        requireLength(frame, 'GOAWAY', frame.length >= 8);
+        return this.#guard.noteIdle('GOAWAY');
+      case FRAME.pushPromise:
+        throw new ConnectionError('protocol', 'a client cannot send PUSH_PROMISE');
+      case FRAME.continuation:
+        throw new ConnectionError('protocol', 'CONTINUATION follows no HEADERS');
+      default:
+        return this.#guard.noteIdle(`of type ${frame.type}`);
+    }
+  }
+
+  #onHeaders(frame: FrameReader): void {
+    if (frame.streamId % 2 === 0 && !this.#heads.isInBlock) {
+      throw new ConnectionError('protocol', `a client cannot open stream ${frame.streamId}`);
+    }
+    // Even a block that is dropped changes the table.
+    const head = this.#heads.read(frame);
+    if (head === undefined) return;
+    this.#incompleteSinceMs = undefined;
+    const { endsStream, streamId } = this.#heads;
+    if (streamId > this.#lastStreamId) return this.#open(streamId, head, endsStream);
+    const stream = this.#streams.get(streamId);
+    if (stream !== undefined) {
+      const refusal = head.isRequest || !endsStream ? BAD_TRAILERS : head.refusal;
+      this.#refuse(stream, refusal ?? stream.receive(NO_BYTES, 0, true));
+    } else if (head.isRequest) {
+      throw new ConnectionError('protocol', `stream ${streamId} is not above all earlier ones`);
+    } else this.#guard.noteIdle('HEADERS');
+  }
+
+  #open(id: number, head: Head, endsStream: boolean): void {
+    const { onStream } = this.#options;
+    this.#lastStreamId = id;
+    this.#guard.noteWork();
+    if (this.#finalStreamId !== undefined) return this.#guard.noteReset();
+    if (this.#streams.size >= this.#maxStreams) {
+      // The code alone, because it tells clients that they may send the request again (8.7).
+      this.#writer.number(FRAME.reset, id, ERROR.refusedStream);
+      return this.#guard.noteReset();
+    }
+    const stream = new Stream(this.#context, id, head);
+    this.#streams.set(id, stream);
+    const refusal = head.refusal ?? (head.isRequest ? undefined : NO_REQUEST);
+    if (refusal !== undefined) this.#refuse(stream, refusal);
+    else if (endsStream) this.#refuse(stream, stream.announceWithoutBody(onStream));
+    else onStream(stream);
+  }
+
+  /** The window of the connection is given back at once, so that no paused stream blocks another. */
+  #onData(frame: FrameReader): void {
+    const stream = this.#streamOf(frame, 'DATA');
+    const isLast = frame.has(FLAG.endStream);
+    frame.unpad(0);
+    this.#receivedBytes += frame.length;
+    if (2 * this.#receivedBytes >= HTTP2_LIMITS.connectionWindowBytes) {
+      this.#writer.number(FRAME.windowUpdate, 0, this.#receivedBytes);
+      this.#receivedBytes = 0;
+    }
+    if (frame.start === frame.end && !(isLast && stream)) this.#guard.noteIdle('an empty DATA');
+    if (stream === undefined) return;
+    this.#refuse(stream, stream.receive(frame.payload(), frame.length, isLast));
+  }
+
+  #onWindowUpdate(frame: FrameReader): void {
+    requireLength(frame, 'WINDOW_UPDATE', frame.length === 4);
+    this.#guard.noteIdle('WINDOW_UPDATE');
+    if (frame.streamId === 0) return this.#sender.widen(frame.uint31At(0));
+    const stream = this.#streamOf(frame, 'WINDOW_UPDATE');
+    if (stream !== undefined) this.#refuse(stream, stream.widen(frame.uint31At(0)));
+  }
+
+  #onReset(frame: FrameReader): void {
+    requireLength(frame, 'RST_STREAM', frame.length === 4);
+    const stream = this.#streamOf(frame, 'RST_STREAM');
+    if (stream === undefined) return this.#guard.noteIdle('RST_STREAM');
+    this.#guard.noteReset();
+    stream.lose();
+  }
+
+  #onPing(frame: FrameReader): void {
+    requireNoStream(frame, 'PING');
+    requireLength(frame, 'PING', frame.length === 8);
+    this.#guard.noteIdle('PING');
+    if (!frame.has(FLAG.ack)) this.#writer.frame(FRAME.ping, FLAG.ack, 0, frame.payload());
+  }
+
+  #onSettings(frame: FrameReader): void {
+    requireNoStream(frame, 'SETTINGS');
+    this.#guard.noteIdle('SETTINGS', SETTINGS_WEIGHT);
+    if (frame.has(FLAG.ack)) return requireLength(frame, 'SETTINGS with ACK', frame.length === 0);
+    const { hasTableSize, windowBytes } = readSettings(frame);
+    if (!this.#hasSettings) this.#incompleteSinceMs = undefined;
+    this.#hasSettings = true;
+    this.#writer.owesTableSize ||= hasTableSize;
+    this.#writer.frame(FRAME.settings, FLAG.ack, 0, NO_BYTES);
+    if (windowBytes === undefined) return;
+    this.#sender.streamWindowBytes = windowBytes;
+    for (const stream of this.#streams.values()) {
+      if (stream.windowBytes <= MAX_WINDOW_BYTES) this.#sender.offer(stream);
+      else throw new ConnectionError('flowControl', badUpdate(windowBytes).why);
+    }
+  }
+
+  /** `undefined` if it is closed. The client may not know that yet, so its frames are dropped (5.1). */
+  #streamOf({ streamId }: FrameReader, name: string): Stream | undefined {
+    if (streamId % 2 === 1 && streamId <= this.#lastStreamId) return this.#streams.get(streamId);
+    throw new ConnectionError(
+      'protocol',
+      `${name} is for stream ${streamId}, which was not opened`,
+    );
+  }
+
+  /** A reset has no text. So a response names the cause, or a GOAWAY if it is too late for that. */
+  #refuse(stream: Stream, refusal: Refusal | undefined): void {
+    if (refusal === undefined) return;
+    if (stream.hasResponded) throw new ConnectionError(refusal.error, refusal.why);
+    this.#guard.noteReset();
+    this.#writer.headers(stream.id, this.#options.explain(refusal, stream.headers), true);
+    this.#writer.number(FRAME.reset, stream.id, ERROR[refusal.error]);
+    stream.lose();
+  }
+
+  /** Long-lived calls raise the limit of streams, so that they never keep other calls waiting. */
+  #addLongLived(): void {
+    this.#longLived += 1;
+    if (this.#maxStreams - this.#longLived > HTTP2_LIMITS.streams / 2) return;
+    this.#maxStreams = this.#longLived + HTTP2_LIMITS.streams;
+    const settings = encodeSettings([[SETTING.maxConcurrentStreams, this.#maxStreams]]);
+    this.#writer.frame(FRAME.settings, 0, 0, settings);
+  }
+
+  #fail(error: ErrorName, why: string): void {
+    this.#sendGoAway(error, why);
+    this.end();
+  }
+
+  #sendGoAway(error: ErrorName, why: string): void {
+    this.#finalStreamId ??= this.#lastStreamId;
+    const payload = Buffer.concat([Buffer.alloc(8), Buffer.from(why)]);
+    payload.writeUInt32BE(ERROR[error], payload.writeUInt32BE(this.#finalStreamId));
+    this.#writer.frame(FRAME.goAway, 0, 0, payload);
+  }
+}
+
+function requireLength({ length }: FrameReader, name: string, isRight: boolean): void {
+  if (!isRight) throw new ConnectionError('frameSize', `${name} cannot have ${length} bytes`);
+}
+
+function requireNoStream({ streamId }: FrameReader, name: string): void {
+  if (streamId !== 0) throw new ConnectionError('protocol', `${name} cannot be for a stream`);
+}

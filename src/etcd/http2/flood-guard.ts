@@ -1,0 +1,41 @@
+/**
+ * Limits what costs a client nothing and brings no request forward (10.5). Clients send such frames
+ * along with real work, such as a PING and two WINDOW_UPDATE for a DATA frame, so work allows more.
+ *
+ * A flood of resets looks like a client that cancels many calls, so it is slowed down, not ended.
+ */
+import { ConnectionError } from './frames.ts';
+import { HTTP2_LIMITS } from './limits.ts';
+
+const FRAMES_FOR_WORK = 4;
+
+export class FloodGuard {
+  #idleFrames: number = HTTP2_LIMITS.idleFrames;
+  #resets = 0;
+
+  /** Whether the connection must not be read until `renew`. */
+  get mustWait(): boolean {
+    return this.#resets >= HTTP2_LIMITS.resets;
+  }
+
+  /** A stream was opened, or a frame of a response was sent. */
+  noteWork(): void {
+    this.#idleFrames += FRAMES_FOR_WORK;
+  }
+
+  noteIdle(name: string, weight = 1): void {
+    this.#idleFrames -= weight;
+    if (this.#idleFrames >= 0) return;
+    const why = `too many frames that carry no request; the last was ${name}`;
+    throw new ConnectionError('enhanceYourCalm', why);
+  }
+
+  noteReset(): void {
+    this.#resets += 1;
+  }
+
+  renew(): void {
+    this.#idleFrames = Math.max(this.#idleFrames, HTTP2_LIMITS.idleFrames);
+    this.#resets = 0;
+  }
+}

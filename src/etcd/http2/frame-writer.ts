@@ -1,0 +1,115 @@
+/** Collects the frames of one turn of the event loop, and gives them to the socket in one write. */
+import { assert } from '../../paxos/assert.ts';
+import { FLAG, FRAME, FRAME_BYTES, FRAME_HEAD_BYTES, NO_BYTES } from './frames.ts';
+import { EMPTY_TABLE } from './hpack.ts';
+
+/** What is needed of a socket. */
+export interface Link {
+  readonly writableLength: number;
+  /** Calls `done` later, in the order of the writes, even if they fail. */
+  write(bytes: Uint8Array, done: () => void): unknown;
+  pause(): unknown;
+  resume(): unknown;
+  end(): unknown;
+  destroy(): unknown;
+}
+
+export interface WriterOptions {
+  /** Calls `step` at the end of this turn of the event loop. */
+  readonly later: (step: () => void) => unknown;
+  /** The socket has taken a write. */
+  readonly onWritten: () => void;
+}
+
+/** So much is written without waiting for the end of the turn. */
+const WRITE_BYTES = 64 * 1024;
+const FIRST_ROOM_BYTES = 256;
+
+export class FrameWriter {
+  /** The client has set the size of its table, so the next header block must say what is used. */
+  owesTableSize = false;
+  readonly #link: Link;
+  readonly #options: WriterOptions;
+  #buffer = NO_BYTES;
+  #length = 0;
+  /** The length of the last write, as a guess for the next. */
+  #roomBytes = FIRST_ROOM_BYTES;
+  #callbacks: (() => void)[] = [];
+  #isScheduled = false;
+  #writes = 0;
+
+  constructor(link: Link, options: WriterOptions) {
+    this.#link = link;
+    this.#options = options;
+  }
+
+  get unsentBytes(): number {
+    return this.#length + this.#link.writableLength;
+  }
+
+  frame(type: number, flags: number, streamId: number, payload: Uint8Array): void {
+    const { length } = payload;
+    assert(length <= FRAME_BYTES, 'a payload fits into a frame');
+    if (this.#length >= WRITE_BYTES) this.flush();
+    const at = this.#length;
+    this.#length += FRAME_HEAD_BYTES + length;
+    if (this.#length > this.#buffer.length) this.#grow(at);
+    const buffer = this.#buffer;
+    buffer.writeInt32BE((length << 8) | type, at);
+    buffer[at + 4] = flags;
+    buffer.writeInt32BE(streamId, at + 5);
+    buffer.set(payload, at + FRAME_HEAD_BYTES);
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#options.later(this.#endTurn);
+  }
+
+  headers(streamId: number, block: Uint8Array, isLast: boolean): void {
+    const payload = this.owesTableSize ? Buffer.concat([EMPTY_TABLE, block]) : block;
+    this.owesTableSize = false;
+    this.frame(FRAME.headers, FLAG.endHeaders | (isLast ? FLAG.endStream : 0), streamId, payload);
+  }
+
+  /** A frame whose payload is one number: RST_STREAM or WINDOW_UPDATE. */
+  number(type: number, streamId: number, value: number): void {
+    const payload = Buffer.allocUnsafe(4);
+    payload.writeUInt32BE(value);
+    this.frame(type, 0, streamId, payload);
+  }
+
+  /** Calls `done` when the socket has taken the frame that was added last, or has failed. */
+  afterFrame(done: () => void): void {
+    this.#callbacks.push(done);
+  }
+
+  flush(): void {
+    if (this.#length === 0) return;
+    const bytes = this.#buffer.subarray(0, this.#length);
+    const callbacks = this.#callbacks;
+    this.#roomBytes = bytes.length + FIRST_ROOM_BYTES;
+    this.#buffer = NO_BYTES;
+    this.#length = 0;
+    this.#callbacks = [];
+    this.#writes += 1;
+    this.#link.write(bytes, () => {
+      this.#writes -= 1;
+      for (const done of callbacks) done();
+      this.#options.onWritten();
+      if (!this.#isScheduled && this.#writes === 0) this.flush();
+    });
+  }
+
+  /** Behind a write that waits, frames stay here: many short writes would take far more memory. */
+  readonly #endTurn = (): void => {
+    this.#isScheduled = false;
+    if (this.#writes === 0) this.flush();
+  };
+
+  #grow(usedBytes: number): void {
+    const mostBytes = WRITE_BYTES + FRAME_HEAD_BYTES + FRAME_BYTES;
+    const wantedBytes = Math.max(this.#roomBytes, this.#length + 3 * usedBytes + FIRST_ROOM_BYTES);
+    const larger = Buffer.allocUnsafe(Math.min(mostBytes, wantedBytes));
+    if (usedBytes > 0) this.#buffer.copy(larger, 0, 0, usedBytes);
+    this.#buffer = larger;
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * Decides which stream may send DATA: within the client's window for the connection (6.9), and while
+ * the socket keeps up. Streams that wait take turns frame by frame, so a long response delays no other.
+ */
+import type { FrameWriter } from './frame-writer.ts';
+import {
+  ConnectionError,
+  FIRST_WINDOW_BYTES,
+  FRAME_BYTES,
+  MAX_WINDOW_BYTES,
+  type Refusal,
+} from './frames.ts';
+import { HTTP2_LIMITS } from './limits.ts';
+
+export interface Source {
+  /** Whether it has something to send, and room in its own window. */
+  readonly isReady: boolean;
+  /** Returns the length of the frame. */
+  sendFrame(maxBytes: number): number;
+}
+
+export class Sender {
+  /** The client's setting for the window of each stream. */
+  streamWindowBytes = FIRST_WINDOW_BYTES;
+  readonly #writer: FrameWriter;
+  readonly #waiting = new Set<Source>();
+  #windowBytes = FIRST_WINDOW_BYTES;
+
+  constructor(writer: FrameWriter) {
+    this.#writer = writer;
+  }
+
+  /** Call it whenever the source may have become ready. */
+  offer(source: Source): void {
+    if (!source.isReady) return;
+    if (this.#waiting.size === 0 && this.#hasRoom) this.#serve(source);
+    else this.#waiting.add(source);
+    this.sendWaiting();
+  }
+
+  forget(source: Source): void {
+    if (this.#waiting.size > 0) this.#waiting.delete(source);
+  }
+
+  widen(bytes: number): void {
+    this.#windowBytes += bytes;
+    if (bytes === 0 || this.#windowBytes > MAX_WINDOW_BYTES) {
+      const { error, why } = badUpdate(bytes);
+      throw new ConnectionError(error, why);
+    }
+    this.sendWaiting();
+  }
+
+  sendWaiting(): void {
+    if (this.#waiting.size === 0) return;
+    // The loop also comes to the sources that are added while it runs.
+    for (const source of this.#waiting) {
+      if (!this.#hasRoom) return;
+      this.#waiting.delete(source);
+      if (source.isReady) this.#serve(source);
+    }
+  }
+
+  get #hasRoom(): boolean {
+    return this.#windowBytes > 0 && this.#writer.unsentBytes < HTTP2_LIMITS.congestedBytes;
+  }
+
+  #serve(source: Source): void {
+    this.#windowBytes -= source.sendFrame(Math.min(this.#windowBytes, FRAME_BYTES));
+    if (source.isReady) this.#waiting.add(source);
+  }
+}
+
+export function badUpdate(bytes: number): Refusal {
+  return bytes === 0
+    ? { error: 'protocol', why: 'a WINDOW_UPDATE adds nothing' }
+    : { error: 'flowControl', why: `a window would exceed ${MAX_WINDOW_BYTES} bytes` };
+}

@@ -1,0 +1,88 @@
+/** Joins a socket to the framing of HTTP/2, and gives each stream to gRPC or to the JSON gateway. */
+import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
+import { CODE, Failure } from '../failures.ts';
+import { Connection } from '../http2/connection.ts';
+import type { Headers } from '../http2/fields.ts';
+import type { Refusal } from '../http2/frames.ts';
+import { encodeHeaders } from '../http2/hpack.ts';
+import type { Stream } from '../http2/stream.ts';
+import { GrpcExchange, grpcRefusal, isGrpc, statusOf } from './grpc-exchange.ts';
+import type { HttpRequest, HttpResponse, ResponseHeaders } from './http-messages.ts';
+import { foreignHostOf, type ListenerContext, serveHttp } from './http-requests.ts';
+
+const UNKNOWN_METHOD = new Failure(CODE.unimplemented, 'unknown service or method');
+
+export function serveHttp2(context: ListenerContext, socket: Socket | TLSSocket): Connection {
+  const connection: Connection = new Connection(socket, {
+    limits: context.port.limits,
+    intake: context.port.api.intake,
+    later: setImmediate,
+    explain,
+    onStream(body) {
+      const { headers } = body;
+      const [method, url] = [headers[':method'], headers[':path']];
+      const request = { method, url, headers, socket, connection, body };
+      if (isGrpc(headers)) serveGrpc(context, request, body);
+      else serveHttp(context, request, new StreamResponse(body));
+    },
+  });
+  // RFC 9113, 9.2.1.
+  if ('disableRenegotiation' in socket) socket.disableRenegotiation();
+  socket.on('data', (chunk: Buffer) => connection.receive(chunk));
+  socket.on('end', () => connection.end());
+  socket.on('close', () => connection.end());
+  socket.resume();
+  return connection;
+}
+
+function serveGrpc(context: ListenerContext, request: HttpRequest, stream: Stream): void {
+  const foreign = foreignHostOf(context.port, request);
+  const route = request.method === 'POST' ? context.routes.grpc.get(request.url ?? '') : undefined;
+  if (foreign !== undefined || route === undefined)
+    stream.end(grpcRefusal(foreign ?? UNKNOWN_METHOD));
+  else new GrpcExchange(context, route, stream, request).begin(request.headers);
+}
+
+/** A client of JSON gets the same two headers: a body could not be sent without its window. */
+function explain({ error, why }: Refusal, headers: Headers): Uint8Array {
+  const isTooLarge = error === 'enhanceYourCalm';
+  const failure = new Failure(isTooLarge ? CODE.resourceExhausted : CODE.internal, why);
+  if (isGrpc(headers)) return grpcRefusal(failure);
+  return encodeHeaders({ ':status': isTooLarge ? 431 : 400, ...statusOf(failure) });
+}
+
+/** A stream as the response of HTTP/1.1 that the JSON gateway writes to. */
+class StreamResponse implements HttpResponse {
+  readonly socket: Stream;
+
+  constructor(stream: Stream) {
+    this.socket = stream;
+  }
+
+  get headersSent(): boolean {
+    return this.socket.hasResponded;
+  }
+
+  writeHead(status: number, headers: ResponseHeaders): void {
+    const date = new Date().toUTCString();
+    this.socket.respond(encodeHeaders({ ':status': status, ...headers, date }));
+  }
+
+  write(piece: Uint8Array | string, done?: () => void): void {
+    this.socket.write(typeof piece === 'string' ? Buffer.from(piece) : piece, done);
+  }
+
+  end(text: string, done?: () => void): void {
+    if (text !== '' && this.socket.headers[':method'] !== 'HEAD') this.write(text, done);
+    this.socket.end();
+  }
+
+  on(event: 'close' | 'socket', listener: () => void): void {
+    if (event === 'close') this.socket.onClose = listener;
+  }
+
+  destroy(): void {
+    this.socket.reset('internal');
+  }
+}
