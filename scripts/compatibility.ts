@@ -14,13 +14,31 @@ import { ETCDCTL } from '../test/harness/compatibility/etcdctl.ts';
 import { ANSWERS } from '../test/harness/compatibility/answers/answers.ts';
 import { KUBERNETES } from '../test/harness/compatibility/kubernetes.ts';
 import { MOVE } from '../test/harness/compatibility/move.ts';
+import { NGHTTP } from '../test/harness/compatibility/nghttp.ts';
 import { PATRONI } from '../test/harness/compatibility/patroni.ts';
+import { HAPROXY, NGINX } from '../test/harness/compatibility/proxies.ts';
+import { PYTHON } from '../test/harness/compatibility/python.ts';
 import { Sandbox, type SandboxOptions } from '../test/harness/compatibility/sandbox.ts';
 import { TRAEFIK } from '../test/harness/compatibility/traefik.ts';
 
-const NAMES = ['etcdctl', 'answers', 'patroni', 'move', 'traefik', 'kubernetes'] as const;
+const NAMES = [
+  'etcdctl',
+  'nghttp',
+  'python',
+  'haproxy',
+  'nginx',
+  'answers',
+  'patroni',
+  'move',
+  'traefik',
+  'kubernetes',
+] as const;
 const PARTS = {
   etcdctl: ETCDCTL,
+  nghttp: NGHTTP,
+  python: PYTHON,
+  haproxy: HAPROXY,
+  nginx: NGINX,
   answers: ANSWERS,
   patroni: PATRONI,
   move: MOVE,
@@ -30,6 +48,10 @@ const PARTS = {
 
 const EPILOGUE = `Parts:
   etcdctl      its commands, also with a user
+  nghttp       nghttp and h2load, without TLS and with it
+  python       Python's etcd3 on grpcio
+  haproxy      etcdctl through HAProxy
+  nginx        etcdctl through nginx
   answers      JSON requests to Synod and to etcd; the answers are compared
   patroni      three PostgreSQL servers; Synod's leader is killed, then the primary
   move         Patroni moves from etcd to Synod, and back

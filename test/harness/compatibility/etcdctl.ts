@@ -8,12 +8,19 @@ import { connect } from '../../../src/client/client.ts';
 import type { ReplicaCluster } from '../processes/replica-cluster.ts';
 import { findProgram, outputOf, runProgram } from './programs.ts';
 import { startSingleEtcd } from './single-etcd.ts';
-import { addressesOf, eventually, type Part, type Sandbox, type Started } from './sandbox.ts';
+import {
+  addressesOf,
+  eventually,
+  type Part,
+  type Sandbox,
+  type Started,
+  urlsOf,
+} from './sandbox.ts';
 
 const headed = z.object({ header: z.object({ revision: z.number() }) });
 
 /** Each command is a line of words. */
-class Etcdctl {
+export class Etcdctl {
   readonly #sandbox: Sandbox;
   readonly #flags: readonly string[];
 
@@ -91,7 +98,7 @@ export const ETCDCTL: Part = {
   },
 };
 
-function keyChecks(ctl: Etcdctl) {
+export function keyChecks(ctl: Etcdctl) {
   return {
     async 'put, get'() {
       for (const pair of ['k/a 3', 'k/b 1', 'k/c 世界']) await ctl.prints(`put ${pair}`, 'OK');
@@ -204,6 +211,9 @@ function clusterChecks(sandbox: Sandbox, ctl: Etcdctl, cluster: ReplicaCluster) 
       const { id } = await cluster.leader();
       assert.deepEqual(await leaders(), [id, id, id]);
     },
+    // Clients up to 3.4 send such an endpoint whole as `:authority`.
+    'endpoint status of a URL': () =>
+      new Etcdctl(sandbox, urlsOf(cluster)).says('endpoint status', /(3\.5\.21[^]*){3}/),
     'endpoint health': () => ctl.says('endpoint health', /(is healthy[^]*){3}/),
     async 'endpoint hashkv'() {
       const schema = z.array(z.object({ HashKV: headed.extend({ hash: z.number() }) }));

@@ -43,7 +43,7 @@ export function urlsOf({ replicas }: ReplicaCluster): readonly string[] {
   return replicas.map(({ etcdUrl }) => etcdUrl);
 }
 
-/** Without a scheme, as Go clients up to 3.4 need them. */
+/** Without a scheme. */
 export function addressesOf({ replicas }: ReplicaCluster): readonly string[] {
   return replicas.map((replica) => new URL(replica.etcdUrl).host);
 }
