@@ -7,6 +7,7 @@
  * - `plan/`: what the seed decides: sizes, speeds, fault rates and the replicas' limits
  * - `time/`, `network/`, `disk/`, `replica/`: the simulated machines around the product's code
  * - `faults/`: what goes wrong; `choices.ts` numbers each fault, so that a run can leave some out
+ * - `directed/`: worlds that a plan leads into one rare situation, step by step
  * - `clients/`: what clients ask, and whether the answers are right
  * - `ghost/`: an observer that sees every replica and checks the safety invariants (I1, I2, ...)
  * - `liveness/`: what must happen after the world has healed (L1 to L5)
@@ -19,6 +20,7 @@ import { memberOf, SimulatedReplica } from './replica/simulated-replica.ts';
 import { Audits } from './ghost/audits.ts';
 import { Choices, type KeptChoices } from './choices.ts';
 import { Clients } from './clients/clients.ts';
+import { direct, directedPlan } from './directed/directed-worlds.ts';
 import { Faults } from './faults/faults.ts';
 import { Ghost } from './ghost/ghost.ts';
 import { check, Unfinished, violationOf } from './ghost/invariant.ts';
@@ -113,7 +115,9 @@ export class World {
     const upgrading = withVersions(streams.of('versions'), misplacing);
     const guarded = withTokens(streams.of('tokens'), upgrading);
     const drawn = withExtended(streams.of('extended'), guarded);
-    const plan = { ...drawn, ...options.plan };
+    const { directed } = options.plan ?? {};
+    const base = directed === undefined ? drawn : directedPlan(directed, usual);
+    const plan = { ...base, ...options.plan };
     const choices = new Choices(options.kept);
     const isRecording = options.isRecording ?? false;
     const time = new VirtualTime((atMs, order) => trace.note(atMs * PARTS_OF_MS + order));
@@ -168,15 +172,17 @@ export class World {
 
   #run(): WorldResult {
     const { minEvents = this.#plan.events } = this.#options;
+    const { directed } = this.#plan;
     this.#record('phase', 'faults begin');
     this.#faults.start();
     this.#clients.start();
     this.#runWhile(() => this.#time.events < minEvents);
-    const gapHolders = this.#findGap(minEvents);
+    const gapHolders = directed === undefined ? this.#findGap(minEvents) : [];
     this.#faults.end();
     this.#clients.stop();
     this.#audits.end();
     const ending = this.#ending(gapHolders);
+    if (directed !== undefined) direct(directed, ending);
     new Liveness(ending).run();
     const bounds = new LivenessBounds(this.#plan);
     if (bounds.canSettle) upgradeAll(ending, bounds.recoveryMs(this.ghost.chosen.size));

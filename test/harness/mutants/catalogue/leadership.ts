@@ -15,7 +15,7 @@ export const LEADERSHIP: readonly Mutant[] = [
   {
     id: 'M24a',
     priority: 'P1',
-    title: 'a refused candidate campaigns again immediately with a higher ballot',
+    title: 'a refused leader or candidate campaigns again immediately with a higher ballot',
     expected: ['L1', 'L3', 'L4'],
     mutations: [
       {
@@ -24,7 +24,8 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '  startCampaign(turn, undefined);',
       },
     ],
-    hints: [],
+    plan: { directed: 'leaderReturns' },
+    hints: [1],
   },
   {
     id: 'M24b',
@@ -259,6 +260,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: 'election.timeoutTicks = timeoutTicks;',
       },
     ],
-    hints: [434],
+    plan: { directed: 'slowGoBetween' },
+    hints: [1],
   },
 ];

@@ -233,7 +233,8 @@ export const REPLICA: readonly Mutant[] = [
         replace: '    if (key.length + value.length > 0) done(undefined);',
       },
     ],
-    hints: [13930],
+    plan: { directed: 'unchosenLog' },
+    hints: [1],
   },
   {
     id: 'O96',
@@ -288,7 +289,8 @@ export const REPLICA: readonly Mutant[] = [
     mutations: [
       { file: 'host/host.ts', find: '        this.#missedEpochs.tick();\n', replace: '' },
     ],
-    hints: [550, 880],
+    plan: { directed: 'peersRejoined' },
+    hints: [1],
   },
   {
     id: 'O128',
@@ -296,6 +298,7 @@ export const REPLICA: readonly Mutant[] = [
     title: 'a new membership is not sent to members that are silent',
     expected: ['L1', 'L4', 'L5'],
     mutations: [{ file: 'host/missed-epochs.ts', find: '      this.#show();\n', replace: '' }],
-    hints: [30058],
+    plan: { directed: 'peersReplaced' },
+    hints: [1],
   },
 ];

@@ -153,9 +153,9 @@ export class Clients {
   }
 
   /** Sends a write of the world itself. */
-  write(at: SimulatedReplica, done: (outcome: WriteOutcome) => void): void {
+  write(at: SimulatedReplica, done: (outcome: WriteOutcome) => void, bytes = WORLD_BYTES): void {
     const deadlineMs = WORLD_DEADLINE_TICKS * this.#options.plan.limits.tickMs;
-    this.#calls.write({ client: WORLD, at, deadlineMs }, plainPut, done);
+    this.#calls.write({ client: WORLD, at, deadlineMs }, (number) => plainPut(number, bytes), done);
   }
 
   /**
@@ -173,6 +173,6 @@ export class Clients {
   }
 }
 
-function plainPut(number: number): Operation {
-  return { type: 'put', key: 'k1', ...markedContent(number, WORLD_BYTES), prev: false };
+function plainPut(number: number, bytes: number): Operation {
+  return { type: 'put', key: 'k1', ...markedContent(number, bytes), prev: false };
 }

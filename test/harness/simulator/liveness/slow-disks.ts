@@ -7,6 +7,7 @@ import { check } from '../ghost/invariant.ts';
 import { isChanging } from './final-checks.ts';
 import type { LivenessBounds } from './bounds.ts';
 import { appliedBy, isLeading, isReady } from '../replica/replica-status.ts';
+import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 import type { HealedWorld } from './healed-world.ts';
 
 /** The share of the possible worlds that do this. */
@@ -23,7 +24,7 @@ export function checkElectionOnSlowDisks(
   world: HealedWorld,
   { timeoutMs }: LivenessBounds,
 ): boolean {
-  const { choices, probes, replicas, runWhile, streams, record, time } = world;
+  const { choices, probes, replicas, streams, record } = world;
   const operationMs = OPERATION * timeoutMs;
   const leader = replicas.find(isLeading);
   if (!streams.of('slow disks').chance(SLOW) || !isPossible(world, operationMs)) return false;
@@ -40,18 +41,27 @@ export function checkElectionOnSlowDisks(
     replica.keepSnapshotsFor(world.plan.limits.diskTimeoutMs);
   }
   leader.retire();
-  const before = Math.max(...others.map(appliedBy));
+  awaitSlowElection(world, others, timeoutMs);
+  probes.reached('slowElection');
+  return true;
+}
+
+/** One of these replicas must become leader, and apply a new slot. */
+export function awaitSlowElection(
+  { runWhile, time }: HealedWorld,
+  replicas: readonly SimulatedReplica[],
+  timeoutMs: number,
+): void {
+  const before = Math.max(...replicas.map(appliedBy));
   const untilMs = time.nowMs() + TIMEOUTS * timeoutMs;
   const isLed = (): boolean =>
-    others.some((replica) => isLeading(replica) && appliedBy(replica) > before);
+    replicas.some((replica) => isLeading(replica) && appliedBy(replica) > before);
   runWhile(() => !isLed() && time.nowMs() < untilMs);
-  probes.reached('slowElection');
   check(
     isLed(),
     'L1: a leader is elected even with very slow disks',
     `not in ${TIMEOUTS} timeouts`,
   );
-  return true;
 }
 
 /**

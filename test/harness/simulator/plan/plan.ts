@@ -104,7 +104,19 @@ export interface Plan
   readonly longItemBytes: number;
   /** Whether messages travel as the bytes of real frames. */
   readonly framed: boolean;
+  /** Takes the place of the random faults (`directed/`). Never drawn. */
+  readonly directed?: DirectedName;
 }
+
+export const DIRECTED_NAMES = [
+  'leaderReturns',
+  'slowGoBetween',
+  'peersRejoined',
+  'peersReplaced',
+  'unchosenLog',
+] as const;
+
+export type DirectedName = (typeof DIRECTED_NAMES)[number];
 
 /**
  * Clients read under leases, and more goes wrong that can break a lease: processes and machines

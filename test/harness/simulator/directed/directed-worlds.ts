@@ -1,0 +1,53 @@
+/**
+ * Directed worlds. Some situations need so many steps in the right order that random faults hardly
+ * ever lead there. A directed world takes these steps one by one, under the eyes of the same ghost,
+ * and then heals like any other. Its seed only decides the timing and which replica plays which
+ * part. No seed draws such a world: a plan asks for it by name.
+ */
+import { DEFAULT_REPLICA_LIMITS } from '../../../../src/replica/limits.ts';
+import type { HealedWorld } from '../liveness/healed-world.ts';
+import type { DirectedName, Plan } from '../plan/plan.ts';
+import { idsOf } from '../replica/replica-status.ts';
+import { type DirectedWorld, Director } from './director.ts';
+import { PEERS_REJOINED, PEERS_REPLACED } from './long-absences.ts';
+import { LEADER_RETURNS, SLOW_GO_BETWEEN } from './rival-leaders.ts';
+import { UNCHOSEN_LOG } from './unchosen-log.ts';
+
+const DIRECTED_WORLDS: Readonly<Record<DirectedName, DirectedWorld>> = {
+  leaderReturns: LEADER_RETURNS,
+  slowGoBetween: SLOW_GO_BETWEEN,
+  peersRejoined: PEERS_REJOINED,
+  peersReplaced: PEERS_REPLACED,
+  unchosenLog: UNCHOSEN_LOG,
+};
+
+/** The faulty phase ends before its first event, so no random fault strikes. */
+const UNEVENTFUL = {
+  events: 0,
+  replicas: 3,
+  strangers: 0,
+  quorums: undefined,
+  limits: DEFAULT_REPLICA_LIMITS,
+  thinkMs: 40,
+  deadlineMs: 1_000,
+  launcherMs: 100,
+  clockDrift: 0,
+  flippedStaging: 0,
+  stopEveryMs: 0,
+  orderEveryMs: 0,
+  frozen: 0,
+  endsInChain: false,
+} as const satisfies Partial<Plan>;
+
+export function directedPlan(name: DirectedName, usual: Plan): Plan {
+  return { ...usual, ...UNEVENTFUL, ...DIRECTED_WORLDS[name].plan };
+}
+
+export function direct(name: DirectedName, world: HealedWorld): void {
+  const director = new Director(world);
+  world.record('phase', `the directed world ${name} begins`);
+  world.network.calm(idsOf(world.replicas));
+  for (const replica of world.replicas) replica.heal();
+  director.settle(director.founders);
+  DIRECTED_WORLDS[name].run(director);
+}

@@ -1,0 +1,97 @@
+/** The steps from which the course of a directed world is put together. */
+import type { Slot } from '../../../../src/paxos/command.ts';
+import type { RequestedChange } from '../../../../src/transport/membership-request.ts';
+import { check, violate } from '../ghost/invariant.ts';
+import { isChanging } from '../liveness/final-checks.ts';
+import type { HealedWorld } from '../liveness/healed-world.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { Random } from '../random.ts';
+import { haveAppliedTheSame, idsOf, isLeading, isReady } from '../replica/replica-status.ts';
+import type { SimulatedReplica } from '../replica/simulated-replica.ts';
+
+export interface DirectedWorld {
+  /** What differs from three replicas with the default settings. */
+  readonly plan: Partial<Plan>;
+  /** Begins when all founders are ready. The world heals afterwards. */
+  readonly run: (director: Director) => void;
+}
+
+/** Has no label: a world that misses its situation has not found a planted bug. */
+const ON_COURSE = 'a directed world takes its course';
+/** Far more than any step needs. */
+const STEP_MS = 30_000;
+const TRIM_WRITES = 4;
+
+export class Director {
+  readonly world: HealedWorld;
+  readonly random: Random;
+
+  constructor(world: HealedWorld) {
+    this.world = world;
+    this.random = world.streams.of('director');
+  }
+
+  get founders(): readonly SimulatedReplica[] {
+    return this.world.replicas.slice(0, this.world.plan.replicas);
+  }
+
+  /** Runs the world until `isDone`. `what` names that in the failure, if it does not happen. */
+  until(what: string, isDone: () => boolean): void {
+    const { runWhile, time } = this.world;
+    const untilMs = time.nowMs() + STEP_MS;
+    runWhile(() => !isDone() && time.nowMs() < untilMs);
+    check(isDone(), ON_COURSE, `waited in vain until ${what}`);
+  }
+
+  wait(ms: number): void {
+    const { runWhile, time } = this.world;
+    const untilMs = time.nowMs() + ms;
+    runWhile(() => time.nowMs() < untilMs);
+  }
+
+  /** Waits until these replicas vote and have applied the same, and returns the one that leads. */
+  settle(replicas: readonly SimulatedReplica[]): SimulatedReplica {
+    this.until(
+      `replicas ${idsOf(replicas).join(' ')} are well`,
+      () =>
+        replicas.some(isLeading) &&
+        haveAppliedTheSame(replicas) &&
+        !isChanging(this.world.ghost, replicas) &&
+        replicas.every(isReady),
+    );
+    return replicas.find(isLeading) ?? violate(ON_COURSE, 'no replica leads');
+  }
+
+  /** Returns when the write is applied. */
+  write(at: SimulatedReplica, bytes?: number): void {
+    let outcome = '';
+    this.world.clients.write(at, ({ type }) => (outcome = type), bytes);
+    this.until(`replica ${at.id} has applied a write`, () => outcome === 'applied');
+  }
+
+  /** Writes slowly until these logs are trimmed above the slot: a floor waits for the next write. */
+  trim(replicas: readonly SimulatedReplica[], above: Slot): void {
+    const { flushMs, trimMs } = this.world.plan.limits;
+    const untrimmed = (): SimulatedReplica | undefined =>
+      replicas.find(({ host }) => (host?.replica?.log.floor ?? 0) <= above);
+    for (let at = untrimmed(), writes = 0; at !== undefined; at = untrimmed(), writes += 1) {
+      check(writes < TRIM_WRITES, ON_COURSE, `replica ${at.id} does not trim its log`);
+      this.wait(2 * (flushMs + trimMs));
+      this.write(at);
+    }
+  }
+
+  /** Returns when the order is carried out. */
+  order(at: SimulatedReplica, order: RequestedChange): void {
+    let outcome = '';
+    at.host?.changeMembership(order, false, ({ type }) => (outcome = type));
+    this.until(`the order to ${order.type} is carried out`, () => outcome === 'changed');
+  }
+}
+
+export function without(
+  replicas: readonly SimulatedReplica[],
+  ...absent: readonly SimulatedReplica[]
+): readonly SimulatedReplica[] {
+  return replicas.filter((replica) => !absent.includes(replica));
+}
