@@ -3,7 +3,7 @@
  * port in this order, and closes them in reverse.
  */
 import { randomBytes } from 'node:crypto';
-import { hostname } from 'node:os';
+import { hostname, totalmem } from 'node:os';
 import { type ApiContext, createApiContext } from './api/api-context.ts';
 import type { Logger } from './api/logger.ts';
 import { Monitor } from './api/metrics/monitor.ts';
@@ -17,6 +17,7 @@ import type { EtcdPort } from './etcd/port.ts';
 import { DEFAULT_HTTP_LIMITS, type HttpLimits } from './http/limits.ts';
 import { buildHttpServer } from './http/server.ts';
 import { assert } from './paxos/assert.ts';
+import { levelOf } from './paxos/cluster-level.ts';
 import { DEFAULT_CORE_LIMITS } from './paxos/core-limits.ts';
 import { memberOf, type Membership } from './paxos/membership.ts';
 import { Host } from './host/host.ts';
@@ -31,7 +32,8 @@ import { linkLine, replicaLine } from './process/replica-log-lines.ts';
 import { openDataDirectory, type DataDirectory } from './storage/directory/data-directory.ts';
 import { type DiskMonitor, openDiskMonitor } from './storage/directory/disk-monitor.ts';
 import { type LogOpened, openAcceptorLog } from './storage/log/log-recovery.ts';
-import { openStateStore } from './storage/state/state-recovery.ts';
+import { type OpeningOptions, openStateStore } from './storage/state/state-recovery.ts';
+import type { Room } from './storage/state/state.ts';
 import { openHttpNetwork, type HttpNetwork } from './transport/http-network.ts';
 import { NO_KNOWN_WRITES } from './transport/network.ts';
 import { SYSTEM_TIMERS } from './transport/timers.ts';
@@ -291,7 +293,7 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
     directory,
     staging: directory.states,
     onStateRead: () => directory.markRead(),
-    openStorage: (membership, done) => openStorage(options, directory, membership, done),
+    openStorage: (membership, done) => openStorage(parts, membership, done),
     onMembership: (membership) => {
       network.setMembership(membership);
       credentials.setAddresses(memberOf(membership, config.replicaId));
@@ -330,20 +332,23 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
  * Opens the state before the log, because the log is read from the slot up to which the state is
  * durable.
  */
-function openStorage(
-  { config, logger, onFatal }: ServerOptions,
-  directory: DataDirectory,
-  { clusterId, epoch }: Membership,
-  done: StorageOpened,
-): void {
+function openStorage(parts: Parts, genesis: Membership, done: StorageOpened): void {
+  const { config, logger, onFatal } = parts.options;
+  const { directory } = parts;
+  const { clusterId, epoch } = genesis;
   const { replicaId, incarnation } = directory;
   const identity = { clusterId, replicaId, incarnation, epoch };
-  const limits = {
+  const limits: OpeningOptions = {
     cacheBytes: config.limits.stateCacheBytes,
     historyMs: config.timing.historyMs,
     historyRevisions: config.limits.historyRevisions,
     historyBytes: config.limits.historyBytes,
     longBytes: () => directory.longBytes,
+    move: {
+      firstLevel: levelOf(genesis),
+      room: () => roomOf(parts),
+      log: (level, text) => logger[level](text),
+    },
   };
   const witness = directory.openWitness(onFatal);
   const { isBlank } = witness;
@@ -366,6 +371,10 @@ function openStorage(
     const logOptions = { witness, chainBytes, isIntact, onFailed: onFatal };
     openAcceptorLog(directory.log, identity, durablyApplied, opened, logOptions);
   });
+}
+
+function roomOf({ diskSpace }: Parts): Room {
+  return { diskBytes: diskSpace.spareBytes, memoryBytes: totalmem() };
 }
 
 function replicaLimits({ leaseReads, timing, limits }: Config): ReplicaLimits {

@@ -205,7 +205,7 @@ export interface Status {
   readonly promised: Ballot;
   readonly chosenUpTo: Slot;
   readonly appliedUpTo: Slot;
-  /** Hash of the state after slot `appliedUpTo`; 32 hexadecimal digits. */
+  /** Hash of the state after slot `appliedUpTo`: 16 hexadecimal digits, or 32 for an old state. */
   readonly stateHash: string;
   readonly revision: number;
   readonly version: string;

@@ -24,7 +24,7 @@ const KEPT_REPORTS = 64;
 
 export interface HashedSlot {
   readonly slot: Slot;
-  /** The hash of the state after this slot: 32 hexadecimal digits. */
+  /** The hash of the state after this slot. Each kind of state has hashes of its own length. */
   readonly hash: string;
 }
 
@@ -81,6 +81,13 @@ export class Divergence {
     }
   }
 
+  /** The state may have moved to the engine, whose hash is another. No slot need follow. */
+  flushed(state: { readonly appliedUpTo: Slot; readonly hash: string }): void {
+    if (state.appliedUpTo !== this.#latest.slot) return;
+    this.#latest = { slot: state.appliedUpTo, hash: state.hash };
+    this.#keep(this.#latest);
+  }
+
   /** The state of a replica that is no longer a member does not count. */
   setMembership(membership: Membership): void {
     this.#membership = membership;
@@ -103,6 +110,8 @@ export class Divergence {
   #compare(from: ReplicaId, { slot, hash }: HashedSlot): void {
     const own = this.#kept[slot % KEPT_SLOTS];
     if (own?.slot !== slot) return;
+    // One of the two states has moved to the engine and the other has not yet.
+    if (own.hash.length !== hash.length) return;
     if (own.hash === hash) {
       this.#differing.delete(from);
       return;

@@ -148,6 +148,7 @@ export class Replica {
       applier: this.#applier,
       limits,
       clock,
+      onFlushed: () => this.divergence.flushed(store),
     });
     this.diskSpeed = new DiskSpeed(limits);
     this.patience = new Patience(limits);

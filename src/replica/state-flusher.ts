@@ -27,6 +27,7 @@ export interface StateFlusherOptions {
   readonly applier: Applier;
   readonly limits: { readonly flushBytes: number; readonly flushMs: number };
   readonly clock: Clock;
+  readonly onFlushed?: () => void;
 }
 
 export class StateFlusher {
@@ -73,6 +74,7 @@ export class StateFlusher {
     const { applier, loop } = this.#options;
     if (error !== undefined) loop.fail(error);
     else loop.post(() => applier.run());
+    this.#options.onFlushed?.();
     for (const run of this.#onIdle.splice(0)) run(error);
   }
 

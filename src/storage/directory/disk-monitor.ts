@@ -54,6 +54,7 @@ export class DiskMonitor {
   readonly #freeBytes: () => Promise<number>;
   #level: RoomLevel = 'ok';
   #reservedBytes = 0;
+  #roomBytes = Number.MAX_SAFE_INTEGER;
   #timer: NodeJS.Timeout | undefined;
   #polling: Promise<void> = Promise.resolve();
   #isClosed = false;
@@ -67,6 +68,12 @@ export class DiskMonitor {
 
   get level(): RoomLevel {
     return this.#level;
+  }
+
+  /** How much can be written before the disk is about to count as full. */
+  get spareBytes(): number {
+    const { hardBytes } = this.#options.marks;
+    return Math.max(0, this.#roomBytes - hardBytes - Math.floor(hardBytes / 8));
   }
 
   async start(): Promise<void> {
@@ -100,6 +107,7 @@ export class DiskMonitor {
     try {
       const roomBytes = (await this.#freeBytes()) + this.#reservedBytes;
       this.#level = roomLevelOf(roomBytes, this.#level, marks);
+      this.#roomBytes = roomBytes;
       if (this.#level === 'full') await this.#releaseReserve();
       else if (this.#reservedBytes < marks.reserveBytes) await this.#takeReserve();
     } catch (error) {

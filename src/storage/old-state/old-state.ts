@@ -40,7 +40,7 @@ import {
 import { StateReader } from './state-reader.ts';
 import { OldScrub } from './old-scrub.ts';
 import type { RevisionWrites, ScrubPass, Size, State, StateChange } from '../state/state.ts';
-import { StateSize } from './state-size.ts';
+import { type OldSize, StateSize } from './state-size.ts';
 import type { StateView } from '../state/state-view.ts';
 import { checkStored, currentKey, decodeValue } from './state-records.ts';
 import { readWhole, wholeItems } from './whole-items.ts';
@@ -97,7 +97,6 @@ export class OldState extends StateReader implements State {
   #freedInFlight = 0;
   #sum: ContentSum;
   #meta: StateMeta;
-  /** As last written, or `undefined` if nothing was. */
   #durable: StateMeta | undefined;
   #compactedRevision: number;
   #state: 'ready' | 'flushing' | 'failed' = 'ready';
@@ -134,6 +133,11 @@ export class OldState extends StateReader implements State {
   /** What `appliedUpTo` would be after a crash. */
   get durablyApplied(): Slot {
     return this.#durable?.appliedUpTo ?? 0;
+  }
+
+  /** As last written, or `undefined` if nothing was. */
+  get durableMeta(): StateMeta | undefined {
+    return this.#durable;
   }
 
   /** The slot at which this state was installed from a peer, or 0. */
@@ -177,6 +181,11 @@ export class OldState extends StateReader implements State {
 
   /** `undefined` until the state has been counted. */
   get size(): Size | undefined {
+    const size = this.countedSize;
+    return size && { keys: size.keys, bytes: size.bytes };
+  }
+
+  get countedSize(): OldSize | undefined {
     return this.#size.with([...this.#inFlight, ...this.#pending].map(({ growth }) => growth));
   }
 
@@ -316,6 +325,11 @@ export class OldState extends StateReader implements State {
     const onClosed = this.#history.keepAbove(oldestRevision);
     const database = watchedScans(this.#whole, watchScan);
     return new RevisionView({ database, identity: this.#identity, meta, onClosed });
+  }
+
+  /** Deletes no history until the returned function is called. */
+  keepHistory(): () => void {
+    return this.#history.keepAbove(this.#meta.oldestRevision);
   }
 
   openScrub(watchScan?: WatchScan): ScrubPass | undefined {

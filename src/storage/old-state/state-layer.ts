@@ -19,7 +19,7 @@ import {
   wholeLength,
 } from './long-items.ts';
 import { currentKey, decodeValue, sealItem, supersededKey } from './state-records.ts';
-import type { Size } from '../state/state.ts';
+import type { OldSize } from './state-size.ts';
 import type { ReadableDatabase } from '../database/scans.ts';
 
 /** An item, as it is stored. */
@@ -74,7 +74,7 @@ export class StateLayer {
   /** Size of the superseded items. */
   supersededBytes = 0;
   /** By how much it changes the size of the state. */
-  readonly growth: Size = { keys: 0, bytes: 0 };
+  readonly growth: OldSize = { keys: 0, bytes: 0, keyBytes: 0 };
   /** Whether each item was put into the cache when it was written. */
   readonly isCached: boolean;
   /** The second records of the long items that were written in this layer. */
@@ -134,6 +134,7 @@ export class StateLayer {
     if (!isSystemKey(key)) {
       const keys = Number(whole !== undefined) - Number(beforeBytes !== undefined);
       this.growth.keys += keys;
+      this.growth.keyBytes += keys * key.length;
       this.growth.bytes += keys * key.length + (whole?.length ?? 0) - (beforeBytes ?? 0);
     }
     this.bytes += key.length + (whole?.length ?? 0) + CHANGE_OVERHEAD_BYTES;

@@ -59,6 +59,8 @@ export interface State {
   /** Whether flushes are needed although nothing was applied. */
   readonly isMoving: boolean;
   readonly flushing: boolean;
+  /** Present while this is an old state that moves to the engine at level 4. */
+  readonly move?: MoveStatus | undefined;
 
   /** Changes up to this revision are gone, or have used up half of a limit of the history. */
   agingRevision(nowMs: number): number;
@@ -98,6 +100,18 @@ export interface State {
   openView(watchScan?: WatchScan, content?: ViewContent): StateView | undefined;
   /** `undefined` if nothing is durable. Must be closed. Throws a `DamagedStateError`. */
   openScrub(watchScan?: WatchScan): ScrubPass | undefined;
+}
+
+export interface MoveStatus {
+  /** `undefined` until the state has been counted. */
+  readonly needs: Room | undefined;
+  /** For an operator: what the move needs, or how far it is. */
+  readonly report: string;
+}
+
+export interface Room {
+  readonly diskBytes: number;
+  readonly memoryBytes: number;
 }
 
 /** Verifies the whole durable state, piece by piece. */

@@ -62,7 +62,7 @@ export const MESSAGE = z.discriminatedUnion('type', [
     promised: BALLOT,
     chosenUpTo: COUNT,
     appliedUpTo: COUNT,
-    stateHash: HEX_128,
+    stateHash: z.string().regex(/^([0-9a-f]{16}){1,2}$/),
     revision: COUNT,
     floor: COUNT,
     version: VERSION,

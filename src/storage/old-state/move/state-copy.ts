@@ -1,0 +1,215 @@
+/**
+ * Copies the records of an old state into an engine: first the items as of the oldest revision,
+ * then each later change. It runs only while the old state is not being flushed, and its history
+ * must be kept meanwhile.
+ *
+ * Checksums cannot show that a record is missing. So it adds up the items that were current when the
+ * copy began, and compares that with the content sum of that moment.
+ */
+import { z } from 'zod';
+import type { Key } from '../../../kv/key.ts';
+import type { Pausable } from '../../../kv/pausable.ts';
+import { asBuffer } from '../../database/bytes.ts';
+import type { Database, Entry } from '../../database/database.ts';
+import { bytesAfter, type ReadableDatabase } from '../../database/scans.ts';
+import { caught, DamagedStateError, StorageError } from '../../database/storage-error.ts';
+import type { Engine } from '../../engine/engine.ts';
+import { ContentSum } from '../../state/content-sum.ts';
+import { inTurns } from '../../state/event-loop-turns.ts';
+import type { StateMeta } from '../../state/state-meta.ts';
+import { type Change, OpenList } from '../change-list.ts';
+import {
+  checkItem,
+  currentKey,
+  decodeValue,
+  END_OF_HISTORY,
+  END_OF_SYSTEM,
+  FIRST_ITEM_KEY,
+  historyListKey,
+  isSupersededBy,
+  itemPlaceOf,
+} from '../state-records.ts';
+import { wholeItems } from '../whole-items.ts';
+import { readWritten, type WrittenRecord } from './written-records.ts';
+
+/** How much is read at a time. */
+const PIECE_RECORDS = 500;
+const PIECE_CHANGES = 64;
+/** The work for a record, beside its bytes. As in `pendingBytes`, with which it is compared. */
+const RECORD_BYTES = 128;
+
+const progressSchema = z.strictObject({
+  /** The oldest revision. */
+  from: z.int(),
+  /** The revision and the content sum of the old state when the copy began. */
+  revision: z.int(),
+  contentSum: z.string(),
+  /** Of the items of that revision that were copied. */
+  sum: z.string(),
+  items: z.int(),
+  /** The revision of the last copied change; `null` while items are copied. */
+  upTo: z.int().nullable(),
+  /** The key of the next record, and the position within it if it is a list of changes. */
+  next: z.base64(),
+  at: z.int(),
+});
+
+export type Progress = z.infer<typeof progressSchema>;
+
+export function firstProgress({ contentSum, oldestRevision: from, revision }: StateMeta): Progress {
+  const next = FIRST_ITEM_KEY.toString('base64');
+  return { from, revision, contentSum, sum: '', items: 0, upTo: null, next, at: 0 };
+}
+
+/** `undefined` if the engine was not being filled by a copy. */
+export function progressOf({ progress }: Engine): Progress | undefined {
+  return progressSchema.safeParse(JSON.parse(progress ?? 'null')).data;
+}
+
+type PieceDone = (error: Error | undefined, isAtEnd?: boolean) => void;
+
+export class StateCopy {
+  readonly engine: Engine;
+  readonly #database: Database;
+  readonly #whole: ReadableDatabase;
+  readonly #progress: Progress;
+  readonly #sum: ContentSum;
+  #next: Uint8Array;
+  #list: OpenList | undefined;
+  #leftBytes = 0;
+
+  constructor(database: Database, engine: Engine, progress: Progress) {
+    this.engine = engine;
+    this.#database = database;
+    this.#whole = wholeItems(database);
+    this.#progress = { ...progress };
+    this.#sum = new ContentSum(progress.sum);
+    this.#next = Buffer.from(progress.next, 'base64');
+  }
+
+  /** For an operator. `revision` is that of the old state. */
+  describe(revision: number): string {
+    const { items, upTo } = this.#progress;
+    if (upTo === null) return `${items} keys are copied`;
+    return `the changes up to revision ${upTo} of ${revision} are copied`;
+  }
+
+  /**
+   * Copies about so many bytes, and notes in the engine how far it got. `isAtEnd`: the engine has
+   * all that the database has.
+   */
+  run(bytes: number, done: PieceDone): void {
+    this.#leftBytes = bytes;
+    const next: PieceDone = (error, isAtEnd = false) => {
+      if (error !== undefined) return done(error);
+      if (isAtEnd) return done(this.#sumProblem(), true);
+      if (this.#leftBytes > 0) return this.#piece(next);
+      const position = { sum: this.#sum.hex, next: asBuffer(this.#next).toString('base64') };
+      this.engine.progress = JSON.stringify({ ...this.#progress, ...position });
+      done(undefined, false);
+    };
+    this.#piece(next);
+  }
+
+  #piece(done: PieceDone): void {
+    if (this.#progress.upTo === null) this.#copyItems(done);
+    else if (this.#list === undefined) this.#openList(done);
+    else this.#copyChanges(this.#list, done);
+  }
+
+  #atMost(records: number): number {
+    return Math.min(records, Math.ceil(this.#leftBytes / RECORD_BYTES));
+  }
+
+  #copyItems(done: PieceDone): void {
+    const { from } = this.#progress;
+    const isWanted = (recordKey: Uint8Array): boolean => !isSupersededBy(recordKey, from);
+    const range = { gte: this.#next, lt: END_OF_SYSTEM, limit: this.#atMost(PIECE_RECORDS) };
+    this.#whole.scan({ ...range, isWanted }, (error, entries, more) => {
+      const problem = error ?? caught(() => this.#importItems(entries));
+      if (problem instanceof Error) return done(problem);
+      if (!more) {
+        this.#progress.upTo = from;
+        this.#next = historyListKey(from + 1);
+      }
+      done(undefined);
+    });
+  }
+
+  /** The item of a key at a revision is in its first record that was superseded above it. */
+  #importItems(entries: readonly Entry[]): void {
+    const { from } = this.#progress;
+    let found: Key | undefined;
+    for (const [recordKey, value] of entries) {
+      const { key, supersededAt } = itemPlaceOf(recordKey);
+      this.#leftBytes -= RECORD_BYTES + recordKey.length + value.length;
+      if (key === found) continue;
+      this.#next = bytesAfter(supersededAt <= from ? recordKey : currentKey(key));
+      if (supersededAt <= from) continue;
+      found = key;
+      checkItem(currentKey(key), key, value);
+      const item = decodeValue(value);
+      if (item.revision > from) continue;
+      this.engine.importItem(key, item);
+      this.#progress.items += 1;
+      this.#addToSum(key, value, supersededAt);
+    }
+  }
+
+  #openList(done: PieceDone): void {
+    this.#database.scan({ gte: this.#next, lt: END_OF_HISTORY, limit: 1 }, (error, [entry]) => {
+      if (error !== undefined || entry === undefined) return done(error, true);
+      const list = caught(() => new OpenList(...entry));
+      if (list instanceof StorageError) return done(list);
+      list.skipBelow(this.#progress.from + 1);
+      while (list.position < this.#progress.at) list.pass();
+      this.#list = list;
+      done(undefined);
+    });
+  }
+
+  #copyChanges(list: OpenList, done: PieceDone): void {
+    const changes: Change[] = [];
+    const limit = this.#atMost(PIECE_CHANGES);
+    while (changes.length < limit && list.nextRevision !== undefined) changes.push(list.take());
+    const isWhole = list.nextRevision === undefined;
+    if (isWhole) this.#list = undefined;
+    this.#next = isWhole ? bytesAfter(list.recordKey) : list.recordKey;
+    this.#progress.at = isWhole ? 0 : list.position;
+    const written = changes.filter(({ isDeleted }) => !isDeleted);
+    readWritten(this.#whole, written, (error, records) => {
+      if (error !== undefined) return done(error);
+      inTurns(this.#database, this.#importChanges(changes, records, list.timeMs), done);
+    });
+  }
+
+  *#importChanges(
+    changes: readonly Change[],
+    records: ReadonlyMap<Change, WrittenRecord>,
+    timeMs: number,
+  ): Pausable<undefined> {
+    for (const change of changes) {
+      const { isExpired, key, revision } = change;
+      const record = records.get(change);
+      const item = record === undefined ? undefined : decodeValue(record.value);
+      this.engine.importChange({ revision, key, item, isExpired }, timeMs);
+      this.#progress.upTo = revision;
+      if (record !== undefined && revision <= this.#progress.revision) {
+        this.#addToSum(key, record.value, record.supersededAt);
+      }
+      const bytes = key.length + (record?.value.length ?? 0);
+      this.#leftBytes -= RECORD_BYTES + bytes;
+      yield bytes;
+    }
+  }
+
+  #addToSum(key: Key, value: Uint8Array, supersededAt: number): void {
+    if (supersededAt > this.#progress.revision) this.#sum.add(currentKey(key), value);
+  }
+
+  #sumProblem(): DamagedStateError | undefined {
+    if (this.#sum.hex === this.#progress.contentSum) return undefined;
+    const problem = 'its records do not add up to the stored sum; some are missing or were changed';
+    return new DamagedStateError('the state', problem);
+  }
+}

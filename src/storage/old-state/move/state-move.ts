@@ -1,0 +1,164 @@
+/**
+ * Fills an engine from the old state in the same database, one step after each flush of that state.
+ *
+ * It begins at level 4, once the state has been counted and there is room. If the room runs out it
+ * deletes the engine and waits, because the old state cannot delete history while it is copied.
+ */
+import { assert } from '../../../paxos/assert.ts';
+import { CALM_CLUSTER, type Level, levelOf } from '../../../paxos/cluster-level.ts';
+import type { Database, WriteDone } from '../../database/database.ts';
+import { DamagedStateError } from '../../database/storage-error.ts';
+import type { Engine } from '../../engine/engine.ts';
+import { discardEngine, type EngineOptions, openEngine } from '../../engine/open-engine.ts';
+import type { StateIdentity, StateMeta } from '../../state/state-meta.ts';
+import type { StateOptions } from '../../state/state-options.ts';
+import type { Room } from '../../state/state.ts';
+import type { OldState } from '../old-state.ts';
+import { fits, MARGIN, needsOf, needsText, roomText, times } from './move-needs.ts';
+import { firstProgress, progressOf, StateCopy } from './state-copy.ts';
+
+export interface MoveOptions {
+  /** That of the genesis. It holds until a stop is applied. */
+  readonly firstLevel: Level;
+  readonly room: () => Room;
+  readonly log: (level: 'info' | 'warn', text: string) => void;
+  /** How much one step copies or deletes. It copies more if much was written since the last. */
+  readonly stepBytes?: number;
+}
+
+export interface MoveParts {
+  readonly database: Database;
+  readonly identity: StateIdentity;
+  readonly options: StateOptions & EngineOptions;
+  readonly move: MoveOptions;
+}
+
+export const STEP_BYTES = 1024 * 1024;
+/** Progress is logged after so many steps. */
+const LOGGED_STEPS = 128;
+const MOVE = 'the move of the state to the new format';
+
+/** `engine`: it is complete on the disk, at the slot that the old state has made durable. */
+type StepDone = (error: Error | undefined, engine?: Engine) => void;
+
+export class StateMove {
+  readonly old: OldState;
+  readonly #parts: MoveParts;
+  #copy: StateCopy | undefined;
+  /** Lets the old state delete history again. Present from the beginning of a copy to its end. */
+  #release: (() => void) | undefined;
+  /** Grows each time that the room runs out, so that a low estimate is not tried for ever. */
+  #margin = 1;
+  #steps = 0;
+  #hasWarned = false;
+
+  /** `isBegun`: the database has a part of an engine. */
+  constructor(parts: MoveParts, old: OldState, isBegun: boolean) {
+    this.old = old;
+    this.#parts = parts;
+    if (isBegun) this.#release = old.keepHistory();
+  }
+
+  get isAllowed(): boolean {
+    const { membership } = this.old.epoch;
+    const level = membership === undefined ? this.#parts.move.firstLevel : levelOf(membership);
+    return level >= CALM_CLUSTER;
+  }
+
+  get isCopying(): boolean {
+    return this.#release !== undefined;
+  }
+
+  /** `undefined` until the state has been counted. */
+  get needs(): Room | undefined {
+    const { countedSize, historyBytes } = this.old;
+    return countedSize && times(this.#margin, needsOf(countedSize, historyBytes));
+  }
+
+  /** For an operator. */
+  get report(): string {
+    const { needs } = this;
+    if (this.isCopying) {
+      const progress = this.#copy?.describe(this.old.revision) ?? 'it is starting';
+      return `${MOVE} is under way: ${progress}`;
+    }
+    const what = this.isAllowed ? MOVE : `at level ${CALM_CLUSTER}, ${MOVE}`;
+    if (needs === undefined) return `${what} begins when the keys have been counted`;
+    const room = this.#parts.move.room();
+    const figures = `${what} needs ${needsText(needs)}; this replica has ${roomText(room)}`;
+    return fits(needs, room) ? figures : `${figures}. The move waits until there is enough`;
+  }
+
+  get #meta(): StateMeta {
+    const meta = this.old.durableMeta;
+    assert(meta !== undefined, 'a state that has reached level 4 was flushed');
+    return meta;
+  }
+
+  /** Call it while the old state is not being flushed. `writtenBytes`: by its last flush. */
+  step(writtenBytes: number, done: StepDone): void {
+    const copy = this.#copy;
+    if (copy === undefined) return this.isCopying ? this.#resume(done) : this.#beginIfRoom(done);
+    const { log, room, stepBytes = STEP_BYTES } = this.#parts.move;
+    if (!fits({ diskBytes: 0, memoryBytes: copy.engine.memoryBytes }, room())) {
+      this.#margin *= MARGIN;
+      return this.#giveUp(`this replica has only ${roomText(room())}`, done);
+    }
+    // Twice what was written, so that the copy gains on any load.
+    copy.run(stepBytes + 2 * writtenBytes, (error, isAtEnd) => {
+      if (error !== undefined) return done(error);
+      const { engine } = copy;
+      this.#steps += 1;
+      if (this.#steps % LOGGED_STEPS === 0) log('info', this.report);
+      if (isAtEnd === true) engine.endImport(this.#meta);
+      engine.flush((error) => done(error, isAtEnd === true ? engine : undefined));
+    });
+  }
+
+  #beginIfRoom(done: WriteDone): void {
+    const { database, identity, move, options } = this.#parts;
+    const { needs } = this;
+    if (needs === undefined) return done(undefined);
+    if (!fits(needs, move.room())) {
+      if (!this.#hasWarned) move.log('warn', this.report);
+      this.#hasWarned = true;
+      return done(undefined);
+    }
+    move.log('info', `${this.report}. The move begins`);
+    this.#hasWarned = false;
+    this.#release = this.old.keepHistory();
+    // A crash may have left files of an engine that has no head yet, or any more.
+    discardEngine(database, (error) => {
+      if (error !== undefined) return done(error);
+      openEngine(database, identity, options, (error, engine) => {
+        const progress = firstProgress(this.#meta);
+        if (engine !== undefined) this.#copy = new StateCopy(database, engine, progress);
+        done(error);
+      });
+    });
+  }
+
+  #resume(done: WriteDone): void {
+    const { database, identity, move, options } = this.#parts;
+    openEngine(database, identity, options, (error, engine) => {
+      if (error instanceof DamagedStateError) return this.#giveUp(error.message, done);
+      if (engine === undefined) return done(error);
+      const progress = progressOf(engine);
+      if (progress?.from !== this.#meta.oldestRevision) {
+        return this.#giveUp('the history that it needs is deleted', done);
+      }
+      this.#copy = new StateCopy(database, engine, progress);
+      move.log('info', `${MOVE} continues: ${this.#copy.describe(this.old.revision)}`);
+      done(undefined);
+    });
+  }
+
+  #giveUp(reason: string, done: WriteDone): void {
+    const { database, move } = this.#parts;
+    move.log('warn', `${MOVE} has stopped and will start over: ${reason}`);
+    this.#release?.();
+    this.#release = undefined;
+    this.#copy = undefined;
+    discardEngine(database, done);
+  }
+}

@@ -1,0 +1,73 @@
+/** Finds the items that changes have written. Each is still current, or is history by now. */
+import type { Entry } from '../../database/database.ts';
+import { bytesAfter, type ReadableDatabase } from '../../database/scans.ts';
+import { caught, DamagedStateError } from '../../database/storage-error.ts';
+import type { Change } from '../change-list.ts';
+import { isHead, revisionOf } from '../long-items.ts';
+import { checkItem, currentKey, itemPlaceOf, scanKey } from '../state-records.ts';
+
+export interface WrittenRecord {
+  /** Whole, and verified. */
+  readonly value: Uint8Array;
+  readonly supersededAt: number;
+}
+
+type Done = (error: Error | undefined, records: ReadonlyMap<Change, WrittenRecord>) => void;
+
+/** `database` returns whole items (whole-items.ts). None of the changes is a deletion. */
+export function readWritten(
+  database: ReadableDatabase,
+  changes: readonly Change[],
+  done: Done,
+): void {
+  const records = new Map<Change, WrittenRecord>();
+  let problem: Error | undefined;
+  let reads = 1;
+  const ended = (): void => {
+    reads -= 1;
+    if (reads === 0) done(problem, records);
+  };
+  const search = (change: Change): void => {
+    const { key, revision } = change;
+    const range = { gte: scanKey(key, revision + 1), lt: bytesAfter(currentKey(key)), limit: 1 };
+    reads += 1;
+    database.scan(range, (error, [entry]) => {
+      const record = error ?? caught(() => recordIn(entry, change)) ?? missing(change);
+      if (record instanceof Error) problem ??= record;
+      else records.set(change, record);
+      ended();
+    });
+  };
+  // A search costs ten times as much as a look at the current item.
+  database.getMany(
+    changes.map(({ key }) => currentKey(key)),
+    (error, values) => {
+      if (error !== undefined) return done(error, records);
+      for (const [at, change] of changes.entries()) {
+        const value = values[at];
+        const isShort = value !== undefined && !isHead(value);
+        const record = isShort
+          ? caught(() => recordIn([currentKey(change.key), value], change))
+          : undefined;
+        if (record instanceof Error) problem ??= record;
+        else if (record === undefined) search(change);
+        else records.set(change, record);
+      }
+      ended();
+    },
+  );
+}
+
+/** `undefined` if the entry has another item of the key. Throws a `DamagedStateError`. */
+function recordIn(entry: Entry | undefined, { key, revision }: Change): WrittenRecord | undefined {
+  if (entry === undefined) return undefined;
+  const [recordKey, value] = entry;
+  checkItem(currentKey(key), key, value);
+  if (revisionOf(value) !== revision) return undefined;
+  return { value, supersededAt: itemPlaceOf(recordKey).supersededAt };
+}
+
+function missing({ key, revision }: Change): DamagedStateError {
+  const name = `the item of key ${JSON.stringify(key)} of revision ${revision}`;
+  return new DamagedStateError(name, 'it is missing');
+}
