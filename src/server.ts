@@ -3,7 +3,7 @@
  * port in this order, and closes them in reverse.
  */
 import { randomBytes } from 'node:crypto';
-import { hostname, totalmem } from 'node:os';
+import { hostname } from 'node:os';
 import { type ApiContext, createApiContext } from './api/api-context.ts';
 import type { Logger } from './api/logger.ts';
 import { Monitor } from './api/metrics/monitor.ts';
@@ -23,6 +23,7 @@ import { memberOf, type Membership } from './paxos/membership.ts';
 import { Host } from './host/host.ts';
 import type { StorageOpened } from './host/host-options.ts';
 import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from './replica/limits.ts';
+import { usableBytesOf } from './replica/memory-pressure.ts';
 import type { Clock, Scheduler } from './replica/ports.ts';
 import { mostConnectionsOf } from './config/connection-limit.ts';
 import { keyMemoryOf, memoryLimitOf } from './config/memory-limit.ts';
@@ -35,6 +36,7 @@ import { type LogOpened, openAcceptorLog } from './storage/log/log-recovery.ts';
 import { type OpeningOptions, openStateStore } from './storage/state/state-recovery.ts';
 import type { Room } from './storage/state/state.ts';
 import { openHttpNetwork, type HttpNetwork } from './transport/http-network.ts';
+import type { MoveRoom } from './transport/messages/probe-messages.ts';
 import { NO_KNOWN_WRITES } from './transport/network.ts';
 import { SYSTEM_TIMERS } from './transport/timers.ts';
 
@@ -249,6 +251,7 @@ function openNetwork(parts: Parts): Promise<HttpNetwork> {
       },
     },
     etcdUrl: config.listen.etcd.port === undefined ? undefined : () => ownEtcdUrl(parts),
+    moveRoom: () => moveRoomOf(parts),
     onLinkChange: (change) => {
       const { fields, text } = linkLine(change);
       logger.debug(fields, text);
@@ -305,6 +308,10 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
       ...network.warnings(),
       ...monitor.warnings,
     ],
+    askRoom: (member, done) => {
+      if (member === config.replicaId) done(moveRoomOf(parts));
+      else network.fetchMoveRoom(member, done);
+    },
     hasAdminToken: adminToken !== undefined,
     clock: CLOCK,
     scheduler: monitor.scheduler,
@@ -373,8 +380,14 @@ function openStorage(parts: Parts, genesis: Membership, done: StorageOpened): vo
   });
 }
 
-function roomOf({ diskSpace }: Parts): Room {
-  return { diskBytes: diskSpace.spareBytes, memoryBytes: totalmem() };
+function moveRoomOf(parts: Parts): MoveRoom {
+  const needs = parts.host?.replica?.store.move?.needs ?? null;
+  return { room: roomOf(parts), needs, stateBytes: parts.directory.stateBytes };
+}
+
+function roomOf({ diskSpace, options }: Parts): Room {
+  const { keyMemoryBytes } = replicaLimits(options.config);
+  return { diskBytes: diskSpace.spareBytes, memoryBytes: usableBytesOf(keyMemoryBytes) };
 }
 
 function replicaLimits({ leaseReads, timing, limits }: Config): ReplicaLimits {

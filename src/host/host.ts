@@ -54,6 +54,7 @@ import { Lifecycle } from './lifecycle.ts';
 import { type HeldLock, LockWaits } from './watches/lock-waits.ts';
 import { logEntries } from './log-entries.ts';
 import { LOST_MS, MissedEpochs, runningReplica } from './missed-epochs.ts';
+import { startIfRoom } from './move-room.ts';
 import { Readmission } from './readmission.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { ReplicaEvent } from '../replica/ports.ts';
@@ -266,7 +267,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
     done: (outcome: MembershipOutcome) => void,
   ): void {
     const request = { order, dryRun, remainingMs: MEMBERSHIP_REQUEST_MS };
-    if (this.replica !== undefined) this.replica.membershipRequests.start(request, done);
+    if (this.replica !== undefined) startIfRoom(this.replica, this.#options.askRoom, request, done);
     else done({ type: 'notApplied', reason: 'notReady' });
   }
 

@@ -32,7 +32,7 @@ export function runningStatus(
     replica.diskPressure.warning,
     memoryWarning(replica.memoryPressure.level),
     replica.divergence.warning,
-    levelWarning(levelOf(core.membership), peers.members(core)),
+    upgradeWarning(replica),
   ];
   return {
     replicaId: core.self,
@@ -52,6 +52,12 @@ export function runningStatus(
     transfers: host.transfers,
     members: peers.members(core),
   };
+}
+
+/** An upgrade ends when the state has moved. */
+function upgradeWarning({ core, peers, store }: Replica): string | undefined {
+  const parts = [levelWarning(levelOf(core.membership), peers.members(core)), store.move?.report];
+  return parts.filter((part) => part !== undefined).join('; ') || undefined;
 }
 
 /** Warns about an unfinished upgrade, whose new rules are not in force yet. */

@@ -24,7 +24,7 @@ const KEPT_REPORTS = 64;
 
 export interface HashedSlot {
   readonly slot: Slot;
-  /** The hash of the state after this slot. Each kind of state has hashes of its own length. */
+  /** The hash of the state after this slot. See `isOfEngine`. */
   readonly hash: string;
 }
 
@@ -111,7 +111,7 @@ export class Divergence {
     const own = this.#kept[slot % KEPT_SLOTS];
     if (own?.slot !== slot) return;
     // One of the two states has moved to the engine and the other has not yet.
-    if (own.hash.length !== hash.length) return;
+    if (isOfEngine(own.hash) !== isOfEngine(hash)) return;
     if (own.hash === hash) {
       this.#differing.delete(from);
       return;
@@ -140,4 +140,9 @@ export class Divergence {
     this.#isDiverged = true;
     onDiverged(this.warning ?? '');
   }
+}
+
+/** The engine's hash has 16 hexadecimal digits and the old state's 32. They cannot be compared. */
+function isOfEngine(hash: string): boolean {
+  return hash.length === 16;
 }

@@ -24,6 +24,11 @@ const HARD_SHARE = 0.1;
 /** While memory is short, the time of the state is at most this far behind. */
 const AGING_MS = 5_000;
 
+/** How much of the memory for keys they can take before new ones are refused. */
+export function usableBytesOf(keyMemoryBytes: number): number {
+  return Math.floor((1 - HARD_SHARE) * keyMemoryBytes);
+}
+
 export interface MemoryPressureOptions {
   readonly loop: Loop;
   readonly store: Pick<State, 'memoryBytes' | 'timeMs' | 'hasKeyInIndex'>;

@@ -31,7 +31,13 @@ import { keysFor, PeerKeys, type PeerSecrets } from './peer-keys.ts';
 import { PeerLink } from './peer-link.ts';
 import { PeerWarnings, type PeerWarning } from './peer-warnings.ts';
 import { PeerServer } from './peer-server.ts';
-import { ETCD_URL, type EtcdUrl, PROBE } from './messages/probe-messages.ts';
+import {
+  ETCD_URL,
+  type EtcdUrl,
+  MOVE_ROOM,
+  type MoveRoom,
+  PROBE,
+} from './messages/probe-messages.ts';
 import { RequestClient } from './request-client.ts';
 import type { PortTls } from '../certificates/port-tls.ts';
 import type { OnTlsFailure } from '../certificates/tls-failures.ts';
@@ -60,6 +66,7 @@ export interface HttpNetworkOptions extends PeerSecrets {
   readonly handlers: NetworkHandlers;
   /** What this replica tells its peers about its etcd port; absent if it has none. */
   readonly etcdUrl?: (() => string) | undefined;
+  readonly moveRoom?: () => MoveRoom;
   readonly onLinkChange: (change: LinkChange) => void;
   /** A peer cannot work with this replica, or can again. */
   readonly onPeerWarning: (news: PeerWarning) => void;
@@ -105,6 +112,7 @@ export class HttpNetwork implements Network {
   readonly #probeClient: RequestClient<undefined, Probed>;
   readonly #membershipClient: RequestClient<MembershipRequest, MembershipOutcome>;
   readonly #etcdUrlClient: RequestClient<undefined, EtcdUrl>;
+  readonly #moveRoomClient: RequestClient<undefined, MoveRoom>;
   readonly #links = new Map<ReplicaId, PeerLink>();
   readonly #lanes = new Map<ReplicaId, HeartbeatLane>();
   /** Peers whose stream to us was reported to the replica. */
@@ -148,6 +156,7 @@ export class HttpNetwork implements Network {
     this.#probeClient = new RequestClient(PROBE, { ...shared, limits: quick });
     this.#membershipClient = new RequestClient(MEMBERSHIP, shared);
     this.#etcdUrlClient = new RequestClient(ETCD_URL, { ...shared, limits: quick });
+    this.#moveRoomClient = new RequestClient(MOVE_ROOM, { ...shared, limits: quick });
     this.#warnings = new PeerWarnings(timers, options.onPeerWarning);
     this.#server = new PeerServer({
       ...shared,
@@ -165,6 +174,7 @@ export class HttpNetwork implements Network {
         this.#isClosed ? done(undefined) : options.handlers.serveSnapshot(from, request, done),
       serveProbe: () => (this.#isClosed ? undefined : options.handlers.serveProbe()),
       serveEtcdUrl: () => ({ url: options.etcdUrl?.() ?? null }),
+      serveMoveRoom: () => options.moveRoom?.(),
       serveMembershipRequest: (request, done) =>
         this.#isClosed
           ? done({ type: 'notApplied', reason: 'closing' })
@@ -282,10 +292,22 @@ export class HttpNetwork implements Network {
   }
 
   fetchEtcdUrl(to: ReplicaId, done: (response: EtcdUrl | undefined) => void): void {
+    this.#askMember(this.#etcdUrlClient, to, done);
+  }
+
+  fetchMoveRoom(to: ReplicaId, done: (response: MoveRoom | undefined) => void): void {
+    this.#askMember(this.#moveRoomClient, to, done);
+  }
+
+  #askMember<Response>(
+    client: RequestClient<undefined, Response>,
+    to: ReplicaId,
+    done: (response: Response | undefined) => void,
+  ): void {
     const peer = this.#directory.peers.get(to);
     const isPossible = peer !== undefined && this.#directory.membership !== undefined;
     if (!isPossible || this.#isClosed) return queueMicrotask(() => done(undefined));
-    return this.#etcdUrlClient.fetch(peer, undefined, done);
+    return client.fetch(peer, undefined, done);
   }
 
   /**
@@ -299,6 +321,7 @@ export class HttpNetwork implements Network {
     this.#probeClient.close();
     this.#membershipClient.close();
     this.#etcdUrlClient.close();
+    this.#moveRoomClient.close();
     const links = [...this.#links.values(), ...this.#lanes.values()];
     this.#links.clear();
     this.#lanes.clear();

@@ -31,7 +31,13 @@ import type { TransportLimits } from './limits.ts';
 import type { StreamMessage } from './messages/messages.ts';
 import type { NetworkHandlers } from './network.ts';
 import { MEMBERSHIP } from './messages/membership-messages.ts';
-import { ETCD_URL, type EtcdUrl, PROBE } from './messages/probe-messages.ts';
+import {
+  ETCD_URL,
+  type EtcdUrl,
+  MOVE_ROOM,
+  type MoveRoom,
+  PROBE,
+} from './messages/probe-messages.ts';
 import {
   sendProblem,
   problemText,
@@ -45,6 +51,7 @@ import {
   ETCD_URL_PATH,
   HEARTBEATS_PATH,
   MEMBERSHIP_PATH,
+  MOVE_ROOM_PATH,
   PROBE_PATH,
   PROBLEM_TYPE,
   SNAPSHOT_PATH,
@@ -73,6 +80,7 @@ export interface PeerServerOptions {
   readonly serveProbe: NetworkHandlers['serveProbe'];
   readonly serveMembershipRequest: NetworkHandlers['serveMembershipRequest'];
   readonly serveEtcdUrl: () => EtcdUrl;
+  readonly serveMoveRoom: () => MoveRoom | undefined;
 }
 
 type Serve = (request: IncomingMessage, response: ServerResponse) => void;
@@ -129,6 +137,13 @@ export class PeerServer {
         new RequestServer(ETCD_URL, {
           ...shared,
           serve: (_from, _request, done) => done(options.serveEtcdUrl()),
+        }),
+      ],
+      [
+        MOVE_ROOM_PATH,
+        new RequestServer(MOVE_ROOM, {
+          ...shared,
+          serve: (_from, _request, done) => done(options.serveMoveRoom()),
         }),
       ],
     ]);
@@ -330,6 +345,7 @@ const PATHS: readonly (string | undefined)[] = [
   PROBE_PATH,
   MEMBERSHIP_PATH,
   ETCD_URL_PATH,
+  MOVE_ROOM_PATH,
 ];
 
 /**

@@ -9,7 +9,14 @@ import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts'
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { statusOf } from '../support/cluster.ts';
 import { buildRelease, whyNoRelease } from '../support/released-build.ts';
-import { beginUpgrade, change, expectAllKept, install, underLoad } from '../support/upgrade.ts';
+import {
+  beginUpgrade,
+  change,
+  expectAllKept,
+  hasMoved,
+  install,
+  underLoad,
+} from '../support/upgrade.ts';
 
 const RELEASES = [
   { commit: '1af4307', version: '0.1.0', level: 1, rangeDeletion: { code: 'level_too_low' } },
@@ -64,11 +71,14 @@ it.for(RELEASES)(
       });
     }
     await change(upgrade, TODAY, third);
-    expect(await raiseLevel(first, '?dryRun')).toMatchObject({ status: 200 });
+    const needs = expect.stringMatching(/needs about \d+ MiB of disk space and \d+ MiB of memory/);
+    expect(await raiseLevel(first, '?dryRun')).toEqual({ status: 200, text: needs });
     expect(await warningsOf(first)).toContain(UNFINISHED);
+    expect([await warningsOf(first), first.wholeLog()]).toEqual([needs, needs]);
     expect(await statusOf(first)).toMatchObject({ level: release.level });
     await underLoad(upgrade, async (load) => {
       expect(await raiseLevel(second)).toMatchObject({ status: 200 });
+      for (const replica of cluster.replicas) await hasMoved(replica);
       await load.progress(100);
     });
     for (const replica of cluster.replicas) {

@@ -19,6 +19,24 @@ async function start(replica: ReplicaProcess): Promise<void> {
   await waitFor(isReady, { what: `readiness of replica ${replica.id}`, limitMs: READY_LIMIT_MS });
 }
 
+/** Raises the level, and waits until all three replicas have the same hash of an engine. */
+async function moveStates(url: string, headers: Record<string, string> = {}): Promise<void> {
+  const hashes = async (): Promise<readonly string[]> => {
+    const text = await (await fetch(`${url}/v1/cluster`, { headers })).text();
+    return text.match(/"stateHash":"\w+"/g) ?? [];
+  };
+  const isKnown = async () => (await hashes()).length === 3 || undefined;
+  await waitFor(isKnown, { what: 'the hashes of all replicas', limitMs: READY_LIMIT_MS });
+  const raised = await fetch(`${url}/v1/cluster/level`, { method: 'POST', headers });
+  expect([raised.status, await raised.text()]).toEqual([
+    200,
+    expect.stringContaining('needs about'),
+  ]);
+  const isMoved = async () =>
+    /^("stateHash":"\w{16}")\1\1$/.test((await hashes()).join('')) || undefined;
+  await waitFor(isMoved, { what: 'the move of all states', limitMs: READY_LIMIT_MS });
+}
+
 /** Restores the backup of a release as a cluster of one. */
 async function restored(release: string, environment: Readonly<Record<string, string>> = {}) {
   const directory = makeFolder();
@@ -39,19 +57,24 @@ describe('release 1af4307', () => {
   /** The ports of the cluster that wrote the data, which its members still expect. */
   const URLS = [22_600, 22_610, 22_620].map((port) => `http://127.0.0.1:${port}`);
 
-  it.each(['closed', 'killed'])('the data of a cluster that was %s can be opened', async (end) => {
-    const folder = makeFolder();
-    unpack(`test/released/${RELEASE}/${end}.tar.br`, folder);
-    await new LauncherProcess(folder).ready();
-    expect(expected.items).toHaveLength(285);
-    for (const url of URLS) expect(await contentsOf(url)).toEqual(expected);
-    const history = await fetch(`${URLS[0]}/v1/history/count`);
-    expect(await history.json()).toMatchObject({
-      items: expect.arrayContaining([expect.anything()]),
-    });
-    const put = await fetch(`${URLS[1]}/v1/kv/new`, { method: 'PUT', body: 'x' });
-    expect(put.status).toBe(201);
-  });
+  it.each(['closed', 'killed'])(
+    'the data of a cluster that was %s opens and moves',
+    async (end) => {
+      const folder = makeFolder();
+      unpack(`test/released/${RELEASE}/${end}.tar.br`, folder);
+      await new LauncherProcess(folder).ready();
+      expect(expected.items).toHaveLength(285);
+      for (const url of URLS) expect(await contentsOf(url)).toEqual(expected);
+      const historyOf = async () => (await fetch(`${URLS[0]}/v1/history/count`)).json();
+      const history = await historyOf();
+      expect(history).toMatchObject({ items: expect.arrayContaining([expect.anything()]) });
+      await moveStates(`${URLS[0]}`);
+      for (const url of URLS) expect(await contentsOf(url)).toEqual(expected);
+      expect(await historyOf()).toEqual(history);
+      const put = await fetch(`${URLS[1]}/v1/kv/new`, { method: 'PUT', body: 'x' });
+      expect(put.status).toBe(201);
+    },
+  );
 
   it('a backup can be restored', async () => {
     const { cluster, replica } = await restored(RELEASE);
@@ -71,26 +94,32 @@ describe('release 73bd81f6', () => {
   const putAt = async ({ clientUrl }: ReplicaProcess): Promise<number> =>
     (await fetch(`${clientUrl}/v1/kv/new`, { method: 'PUT', body: 'x', headers })).status;
 
-  it.each(['closed', 'killed'])('the data of a cluster that was %s can be opened', async (end) => {
-    const folder = makeFolder();
-    unpack(`test/released/${RELEASE}/${end}.tar.br`, folder);
-    const replicas = await startReplicas(folder, environment);
-    expect(expected.items).toHaveLength(271);
-    for (const { clientUrl, etcdUrl } of replicas) {
-      expect(await guardedContentsOf(clientUrl)).toEqual(expected);
-      const body = JSON.stringify({ key: 'AA==', range_end: 'AA==', count_only: true });
-      const all = await fetch(`${etcdUrl}/v3/kv/range`, {
-        method: 'POST',
-        body,
-        headers: { Authorization: TOKENS.admin },
-      });
-      expect(await all.json()).toMatchObject({ count: '271' });
-    }
-    for (const replica of replicas) {
-      expect(await putAt(replica)).toBe(replica.id === 1 ? 201 : 200);
-      expect(await metricsOf(replica)).toEqual(expect.arrayContaining(metrics));
-    }
-  });
+  it.each(['closed', 'killed'])(
+    'the data of a cluster that was %s opens and moves',
+    async (end) => {
+      const folder = makeFolder();
+      unpack(`test/released/${RELEASE}/${end}.tar.br`, folder);
+      const replicas = await startReplicas(folder, environment);
+      expect(expected.items).toHaveLength(271);
+      for (const { clientUrl, etcdUrl } of replicas) {
+        expect(await guardedContentsOf(clientUrl)).toEqual(expected);
+        const body = JSON.stringify({ key: 'AA==', range_end: 'AA==', count_only: true });
+        const all = await fetch(`${etcdUrl}/v3/kv/range`, {
+          method: 'POST',
+          body,
+          headers: { Authorization: TOKENS.admin },
+        });
+        expect(await all.json()).toMatchObject({ count: '271' });
+      }
+      await moveStates(`${replicas[0]?.clientUrl}`, headers);
+      for (const { clientUrl } of replicas)
+        expect(await guardedContentsOf(clientUrl)).toEqual(expected);
+      for (const replica of replicas) {
+        expect(await putAt(replica)).toBe(replica.id === 1 ? 201 : 200);
+        expect(await metricsOf(replica)).toEqual(expect.arrayContaining(metrics));
+      }
+    },
+  );
 
   it('a backup can be restored', async () => {
     const { replica } = await restored(RELEASE, environment);

@@ -105,6 +105,13 @@ export async function underLoad(
   await expectEqualStates(cluster);
 }
 
+/** Waits until the state of the replica is in the engine, and nowhere else. */
+export async function hasMoved(replica: ReplicaProcess): Promise<void> {
+  const isMoved = async () =>
+    replica.wholeLog().includes('old copy of the state is deleted') || undefined;
+  await waitFor(isMoved, { what: `the move of replica ${replica.id}`, limitMs: LIMIT_MS });
+}
+
 /** Half of them are new, the others replace those of the last change. */
 async function writeLongValues({ acknowledged, cluster, longValues }: Upgrade): Promise<void> {
   const leader = await cluster.leader();
@@ -123,7 +130,9 @@ async function expectEqualStates(cluster: ReplicaCluster): Promise<void> {
     const hashes = async (): Promise<readonly unknown[] | undefined> => {
       const members = (await replica.status())?.members ?? [];
       const slots = new Set(members.map(({ appliedUpTo }) => appliedUpTo));
-      const isKnown = members.every(({ stateHash }) => stateHash !== null);
+      // States of different kinds have hashes of different lengths, until all have moved.
+      const kinds = new Set(members.map(({ stateHash }) => stateHash?.length));
+      const isKnown = kinds.size === 1 && !kinds.has(undefined);
       return slots.size === 1 && isKnown ? members.map((one) => one.stateHash) : undefined;
     };
     const what = `hashes of one slot at replica ${replica.id}`;

@@ -1,7 +1,7 @@
 /** The requests that ask a replica about itself. They change nothing. */
 import { z } from 'zod';
 import type { Probed } from '../membership-request.ts';
-import { ETCD_URL_PATH, PROBE_PATH } from '../routes.ts';
+import { ETCD_URL_PATH, MOVE_ROOM_PATH, PROBE_PATH } from '../routes.ts';
 import { PROBE_TYPE } from './messages.ts';
 import { type RequestKind, requestParser, responseParser } from './request-kind.ts';
 import {
@@ -17,6 +17,16 @@ import {
 export interface EtcdUrl {
   /** `null` if the member has no etcd port. */
   readonly url: string | null;
+}
+
+const ROOM = z.strictObject({ diskBytes: COUNT, memoryBytes: COUNT });
+
+export interface MoveRoom {
+  readonly room: z.infer<typeof ROOM>;
+  /** `null` if the member has not counted its keys, or has moved already. */
+  readonly needs: z.infer<typeof ROOM> | null;
+  /** Size of its state on the disk when it started. */
+  readonly stateBytes: number;
 }
 
 const NO_FIELDS = z.strictObject({}).transform(() => undefined);
@@ -39,6 +49,15 @@ export const ETCD_URL = question<EtcdUrl>(
   ETCD_URL_PATH,
   'etcdUrl',
   variant('etcdUrl', { url: CLIENT_URL.nullable() }).transform(withoutType),
+);
+
+/** Whether a member can move its state to the engine. Versions before level 4 lack this route. */
+export const MOVE_ROOM = question<MoveRoom>(
+  MOVE_ROOM_PATH,
+  'moveRoom',
+  variant('moveRoom', { room: ROOM, needs: ROOM.nullable(), stateBytes: COUNT }).transform(
+    withoutType,
+  ),
 );
 
 function withoutType<Body extends { type: string }>(body: Body): Omit<Body, 'type'> {

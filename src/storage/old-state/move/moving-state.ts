@@ -162,6 +162,10 @@ export class MovingState implements State {
     return this.#current.itemToReplace(key);
   }
 
+  hasKeyInIndex(key: Key): boolean {
+    return this.#current.hasKeyInIndex(key);
+  }
+
   isInMemory(key: Key): boolean {
     return this.#current.isInMemory(key);
   }
