@@ -74,6 +74,7 @@ export class Engine implements State, Importer {
   /** Up to this place, flushes have taken the records. */
   #taken: number;
   #compactedRevision: number;
+  #hasEndedImport = false;
   #state: 'ready' | 'flushing' | 'failed' = 'ready';
 
   /** Throws a `StorageError` if the record of the last compaction cannot be read. */
@@ -328,7 +329,9 @@ export class Engine implements State, Importer {
     const totals = this.#beforeSlot ?? this.#contents.cut();
     this.#taken = totals.end;
     const { compactedRevision, progress } = this;
-    const task = this.#flusher.flush({ totals, meta: this.#meta, compactedRevision, progress });
+    const isImported = progress !== undefined || this.#hasEndedImport;
+    const flush = { totals, meta: this.#meta, compactedRevision, progress, isImported };
+    const task = this.#flusher.flush(flush);
     run(this.#database, task, (outcome) => {
       const error = errorOf(outcome);
       this.#state = error === undefined ? 'ready' : 'failed';
@@ -352,6 +355,7 @@ export class Engine implements State, Importer {
    */
   endImport(meta: StateMeta): void {
     this.progress = undefined;
+    this.#hasEndedImport = true;
     this.#meta = meta;
     this.#contents.history.oldestRevision = meta.oldestRevision;
     this.#compactedRevision = this.#readCompaction();

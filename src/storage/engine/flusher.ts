@@ -26,7 +26,12 @@ export interface Flush {
   readonly meta: StateMeta;
   readonly compactedRevision: number;
   readonly progress: string | undefined;
+  /** Whether the contents come from an import, which may have ended. */
+  readonly isImported: boolean;
 }
+
+/** Of an import whose first records are not durable yet. No importer goes on from it. */
+const NO_PROGRESS = '{}';
 
 /** Upkeep goes this many times as fast as appending. */
 const WORK_FACTOR = 4;
@@ -87,7 +92,8 @@ export class Flusher {
     const { head, writes } = this.#nextHead(flush);
     // Then files without a head can only mean that the head was lost.
     if (!this.#isHeadStored) {
-      yield* this.#write([headWrite({ ...emptyHead(head.identity), progress: flush.progress })]);
+      const progress = flush.isImported ? NO_PROGRESS : undefined;
+      yield* this.#write([headWrite({ ...emptyHead(head.identity), progress })]);
       this.#isHeadStored = true;
     }
     yield* segments.write(head.end);

@@ -4,6 +4,7 @@ import { DamagedStateError } from '../../../src/storage/database/storage-error.t
 import { HEAD_KEY } from '../../../src/storage/engine/head.ts';
 import { discardEngine, engineStatus } from '../../../src/storage/engine/open-engine.ts';
 import type { Changes, State } from '../../../src/storage/state/state.ts';
+import { EMPTY_META } from '../../../src/storage/state/state-meta.ts';
 import { flush, page, write as writeRecords } from '../calls.ts';
 import { textOf } from '../records.ts';
 import { called, open, scrub, settle, write } from './engines.ts';
@@ -207,3 +208,22 @@ it('an engine that is being filled is not a state, continues, and can be discard
   expect(engineStatus(database)).toBe('none');
   expect((await open(database)).size.keys).toBe(0);
 });
+
+it.each(['goes on', 'has ended'])(
+  'a first flush that is cut short claims nothing of an import that %s',
+  async (stage) => {
+    const database = new MemoryDatabase();
+    const engine = await open(database);
+    const facts = { contentType: '', createRevision: 1, revision: 1, version: 1 };
+    engine.progress = 'after a';
+    engine.importItem('a', { ...facts, value: Buffer.of(1) });
+    if (stage === 'has ended') engine.endImport({ ...EMPTY_META, appliedUpTo: 1, revision: 1 });
+    vi.spyOn(database.files, 'write').mockImplementation((_name, _position, _parts, done) => {
+      database.defer(() => done(new Error('EIO')));
+    });
+    await expect(flush(engine)).rejects.toThrow('EIO');
+    database.crash();
+    expect(engineStatus(database)).toBe('importing');
+    expect(await open(database)).toMatchObject({ progress: '{}', size: { keys: 0 } });
+  },
+);
