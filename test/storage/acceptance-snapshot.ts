@@ -278,6 +278,12 @@ export function testSnapshot(makeDisk: () => Disk): void {
         await adding;
       });
 
+      it('is not sent with a damaged record', async () => {
+        await flipIn(source, valueOf(3));
+        const view = viewOf(sender);
+        await expect(read(view, undefined, 1_000_000)).rejects.toThrow(DamagedStateError);
+      });
+
       it('whose file is damaged after it arrived is not installed', async () => {
         await addAll(staging, await chunksOf(viewOf(sender), 300));
         await flipIn(target, valueOf(3));
@@ -302,12 +308,6 @@ export function testSnapshot(makeDisk: () => Disk): void {
           await write(source, [{ key: damagedKey }, ...whole]);
         }
         expect((await read(viewOf(sender), undefined, 1_000_000)).entries).toEqual(entries);
-      });
-
-      it.runIf(isEngine)('is not sent with a damaged record', async () => {
-        await flipIn(source, valueOf(3));
-        const view = viewOf(sender);
-        await expect(read(view, undefined, 1_000_000)).rejects.toThrow(DamagedStateError);
       });
 
       it('that is damaged after it arrived is not installed', async () => {
