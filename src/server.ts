@@ -115,6 +115,8 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     opened.push(async () => stopFollowing());
     const host = buildHost(parts, network);
     parts.host = host;
+    // The engine writes a checkpoint of its index before it removes the last one.
+    diskSpace.neededBytes = () => host.replica?.store.memoryBytes ?? 0;
     monitor.metrics.add(runningMetrics(host));
     const stopMs = STOP_SHARE * config.timing.closeMs;
     opened.push(() => new Promise((done) => host.close(stopMs, done)));

@@ -49,6 +49,8 @@ export async function openDiskMonitor(
 }
 
 export class DiskMonitor {
+  /** Space that does not count as free, because it is needed even if no client writes any more. */
+  neededBytes = (): number => 0;
   readonly #path: string;
   readonly #options: DiskMonitorOptions;
   readonly #freeBytes: () => Promise<number>;
@@ -105,7 +107,8 @@ export class DiskMonitor {
   async #poll(): Promise<void> {
     const { marks, onFailed } = this.#options;
     try {
-      const roomBytes = (await this.#freeBytes()) + this.#reservedBytes;
+      const freeBytes = (await this.#freeBytes()) + this.#reservedBytes;
+      const roomBytes = Math.max(0, freeBytes - this.neededBytes());
       this.#level = roomLevelOf(roomBytes, this.#level, marks);
       this.#roomBytes = roomBytes;
       if (this.#level === 'full') await this.#releaseReserve();

@@ -78,6 +78,13 @@ describe('a monitor', () => {
     expect(full.reserved).toBe(0);
   });
 
+  test('counts a disk as full while the next checkpoint still fits', async () => {
+    const monitor = await new Disk().open();
+    monitor.neededBytes = () => 9_201;
+    await becomes('full disk', () => monitor.level === 'full');
+    expect(monitor.spareBytes).toBe(0);
+  });
+
   test('deletes the reserve when the disk is full, which does not change the level, and creates it again', async () => {
     const disk = new Disk();
     const monitor = await disk.open();
