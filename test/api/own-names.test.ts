@@ -5,7 +5,7 @@ import { connect } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { OwnNames } from '../../src/api/access/own-names.ts';
-import { destroySoon } from '../../src/etcd/http2-teardown.ts';
+import { destroySoon } from '../../src/cli/keys/copy/http2-teardown.ts';
 import { hostsOfBrowser, isFromBrowser } from '../../src/transport/browser-requests.ts';
 import { ADMIN_TOKEN, servePort } from '../etcd/served-port.ts';
 import { addToken, bearer, turnOn } from '../http/access/tokens.ts';

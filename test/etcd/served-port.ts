@@ -9,7 +9,7 @@ import { createApiContext } from '../../src/api/api-context.ts';
 import { DEFAULT_API_LIMITS } from '../../src/api/limits.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import type { PortTls } from '../../src/certificates/port-tls.ts';
-import { closeSoon } from '../../src/etcd/http2-teardown.ts';
+import { closeSoon } from '../../src/cli/keys/copy/http2-teardown.ts';
 import type { EtcdLimits } from '../../src/etcd/limits.ts';
 import { EtcdPort } from '../../src/etcd/port.ts';
 import { binaryCodecOf } from '../../src/etcd/protocol/binary.ts';

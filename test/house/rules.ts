@@ -76,7 +76,7 @@ export function leftovers(files: readonly SourceFile[]): readonly string[] {
 }
 
 const HTTP2_PACKAGES = new Set(['node:http2', '@grpc/grpc-js', 'etcd3']);
-const HTTP2_TEARDOWN = 'src/etcd/http2-teardown.ts';
+const HTTP2_TEARDOWN = 'src/cli/keys/copy/http2-teardown.ts';
 
 /** Only one file may end what runs on Node's HTTP/2, and it says why. This goes by names. */
 export function unsafeTeardowns(files: readonly SourceFile[]): readonly string[] {

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Etcd3, type IWatchResponse } from 'etcd3';
 import { expect, it, onTestFinished } from 'vitest';
-import { closeSoon } from '../../src/etcd/http2-teardown.ts';
+import { closeSoon } from '../../src/cli/keys/copy/http2-teardown.ts';
 import { layOutCluster, startCluster } from '../support/cluster.ts';
 import { linesOf } from '../support/etcd-streams.ts';
 import { eventually } from '../support/until.ts';

@@ -2,7 +2,7 @@ import { Etcd3 } from 'etcd3';
 import { expect, onTestFinished, test } from 'vitest';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
-import { closeSoon } from '../../src/etcd/http2-teardown.ts';
+import { closeSoon } from '../../src/cli/keys/copy/http2-teardown.ts';
 import { sharedCluster } from '../support/cluster.ts';
 
 const cluster = sharedCluster({ etcd: true });

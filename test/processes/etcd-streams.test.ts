@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { Etcd3, EtcdLockFailedError } from 'etcd3';
 import { expect, it, onTestFinished } from 'vitest';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
-import { closeSoon } from '../../src/etcd/http2-teardown.ts';
+import { closeSoon } from '../../src/cli/keys/copy/http2-teardown.ts';
 import { sharedCluster } from '../support/cluster.ts';
 import { linesOf } from '../support/etcd-streams.ts';
 import { eventually } from '../support/until.ts';

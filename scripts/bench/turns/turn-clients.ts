@@ -3,7 +3,7 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { type ClientHttp2Session, connect } from 'node:http2';
 import type { Readable } from 'node:stream';
 
-import { destroySoon } from '../../../src/etcd/http2-teardown.ts';
+import { destroySoon } from '../../../src/cli/keys/copy/http2-teardown.ts';
 import { binaryCodecOf, PREFIX_BYTES } from '../../../src/etcd/protocol/binary.ts';
 import { toJson } from '../../../src/etcd/protocol/json.ts';
 import type { MessageName, Outgoing } from '../../../src/etcd/protocol/messages.ts';

@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../src/dev/processes/wait.ts';
-import { destroySoon } from '../../../src/etcd/http2-teardown.ts';
+import { destroySoon } from '../../../src/cli/keys/copy/http2-teardown.ts';
 import { binaryCodecOf } from '../../../src/etcd/protocol/binary.ts';
 import {
   grpcPathOf,

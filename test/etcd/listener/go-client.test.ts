@@ -5,7 +5,7 @@ import { connect, constants, type OutgoingHttpHeaders } from 'node:http2';
 import { type AddressInfo, connect as connectTcp, createServer, type Socket } from 'node:net';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { CODE, FAILURES } from '../../../src/etcd/failures.ts';
-import { destroySoon } from '../../../src/etcd/http2-teardown.ts';
+import { destroySoon } from '../../../src/cli/keys/copy/http2-teardown.ts';
 import { binaryCodecOf } from '../../../src/etcd/protocol/binary.ts';
 import { grpcPathOf, type MethodName } from '../../../src/etcd/protocol/methods.ts';
 import { bytes, type ServedPort, servePort } from '../served-port.ts';

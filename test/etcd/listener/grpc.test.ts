@@ -10,7 +10,7 @@ import { connect as connectTcp } from 'node:net';
 import { text as readAll } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
-import { destroySoon } from '../../../src/etcd/http2-teardown.ts';
+import { destroySoon } from '../../../src/cli/keys/copy/http2-teardown.ts';
 import { binaryCodecOf } from '../../../src/etcd/protocol/binary.ts';
 import { grpcPathOf } from '../../../src/etcd/protocol/methods.ts';
 import { bytes, servePort } from '../served-port.ts';

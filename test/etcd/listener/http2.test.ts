@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import { text as readAll } from 'node:stream/consumers';
 import { Client, credentials } from '@grpc/grpc-js';
 import { expect, onTestFinished, test } from 'vitest';
-import { closeSoon, destroySoon } from '../../../src/etcd/http2-teardown.ts';
+import { closeSoon, destroySoon } from '../../../src/cli/keys/copy/http2-teardown.ts';
 import { FRAME } from '../../../src/etcd/http2/frames.ts';
 import { binaryCodecOf } from '../../../src/etcd/protocol/binary.ts';
 import { grpcPathOf } from '../../../src/etcd/protocol/methods.ts';

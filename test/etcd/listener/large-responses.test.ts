@@ -6,7 +6,7 @@ import { buffer, text as readAll } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { waitFor } from '../../../src/dev/processes/wait.ts';
-import { destroySoon } from '../../../src/etcd/http2-teardown.ts';
+import { destroySoon } from '../../../src/cli/keys/copy/http2-teardown.ts';
 import { binaryCodecOf, PREFIX_BYTES } from '../../../src/etcd/protocol/binary.ts';
 import { grpcPathOf, type MethodName, METHODS } from '../../../src/etcd/protocol/methods.ts';
 import { bytes, type Request, type ServedPort, servePort, text } from '../served-port.ts';

@@ -10,7 +10,7 @@ import {
   readCertificate,
 } from '../../../src/certificates/port-certificate.ts';
 import { PortTls } from '../../../src/certificates/port-tls.ts';
-import { closeSoon, destroySoon } from '../../../src/etcd/http2-teardown.ts';
+import { closeSoon, destroySoon } from '../../../src/cli/keys/copy/http2-teardown.ts';
 import { grpcPathOf } from '../../../src/etcd/protocol/methods.ts';
 import { TestCa } from '../../support/certificates.ts';
 import { servePort } from '../served-port.ts';

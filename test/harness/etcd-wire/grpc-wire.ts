@@ -9,7 +9,7 @@ import {
   constants,
   type IncomingHttpHeaders,
 } from 'node:http2';
-import { destroySoon, resetSoon } from '../../../src/etcd/http2-teardown.ts';
+import { destroySoon, resetSoon } from '../../../src/cli/keys/copy/http2-teardown.ts';
 import { decodeResponse, encodeRequest, type Rpc, RPCS } from './rpcs.ts';
 import {
   CONNECT_MS,

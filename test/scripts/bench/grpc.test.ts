@@ -4,7 +4,7 @@ import { connect, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 
 import { GrpcConnection } from '../../../scripts/bench/grpc.ts';
-import { resetSoon } from '../../../src/etcd/http2-teardown.ts';
+import { resetSoon } from '../../../src/cli/keys/copy/http2-teardown.ts';
 
 const METHOD = '/etcdserverpb.KV/Put';
 const HEADERS = { ':status': 200, 'content-type': 'application/grpc' };

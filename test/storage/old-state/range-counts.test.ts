@@ -6,7 +6,7 @@ import { systemKey } from '../../../src/kv/system-records.ts';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
 import { openOldState } from '../../../src/storage/old-state/open-old-state.ts';
 import type { OldState } from '../../../src/storage/old-state/old-state.ts';
-import { IDENTITY } from '../../storage/records.ts';
+import { IDENTITY } from '../records.ts';
 
 /** A store whose disk works only when it is told to, and the keys that it had at each revision. */
 class CountedStore {

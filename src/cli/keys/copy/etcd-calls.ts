@@ -8,7 +8,7 @@ import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from 'node
 import { unescape } from 'node:querystring';
 import protobuf from 'protobufjs';
 import type { JsonObject } from '../../../client/json.ts';
-import { destroySoon } from '../../../etcd/http2-teardown.ts';
+import { destroySoon } from './http2-teardown.ts';
 import { connectionFailure, noResponse } from './source-failure.ts';
 import type { SourcePlace } from './source.ts';
 

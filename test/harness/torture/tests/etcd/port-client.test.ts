@@ -8,7 +8,7 @@ import { ETCD_APIS, type EtcdApi, type WireOptions } from '../../../etcd-wire/wi
 import { freePorts } from '../../../../../src/dev/processes/ports.ts';
 import { WrongResponse } from '../../client.ts';
 import { PortClient } from '../../etcd/port-client.ts';
-import { destroySoon } from '../../../../../src/etcd/http2-teardown.ts';
+import { destroySoon } from '../../../../../src/cli/keys/copy/http2-teardown.ts';
 
 type Behaviour = { readonly code: number; readonly message: string } | 'breaks' | 'is silent';
 
