@@ -1,11 +1,13 @@
 /** Bytes that arrive in pieces, and are taken from the front. They are copied only to join pieces. */
 const NO_BYTES: Buffer = Buffer.alloc(0);
+const ROOM_FACTOR = 4;
 
 export class ArrivedBytes {
   /** The bytes are those from `#start` up to `#end`. There may be room after them. */
   #buffer = NO_BYTES;
   #start = 0;
   #end = 0;
+  #expectedBytes = 0;
 
   get length(): number {
     return this.#end - this.#start;
@@ -15,10 +17,15 @@ export class ArrivedBytes {
     const { length } = this;
     if (length === 0) return this.#use(chunk, chunk.length);
     if (this.#end + chunk.length > this.#buffer.length) {
-      const larger = Buffer.allocUnsafe(2 * length + chunk.length);
+      const larger = Buffer.allocUnsafe(this.#roomFor(length + chunk.length));
       this.#use(larger, this.#buffer.copy(larger, 0, this.#start, this.#end));
     }
     this.#end += chunk.copy(this.#buffer, this.#end);
+  }
+
+  /** The next `take` will want so many bytes. */
+  expect(bytes: number): void {
+    this.#expectedBytes = bytes;
   }
 
   /** `at` must be below `length`. */
@@ -34,12 +41,19 @@ export class ArrivedBytes {
   take(count: number, skipped = 0): Buffer {
     const taken = this.#buffer.subarray(this.#start + skipped, this.#start + count);
     this.#start += count;
+    this.#expectedBytes = 0;
     if (this.length === 0) this.clear();
     return taken;
   }
 
   clear(): void {
     this.#use(NO_BYTES, 0);
+  }
+
+  /** A client may announce more than it sends, so room follows what has arrived. */
+  #roomFor(bytes: number): number {
+    if (bytes > this.#expectedBytes) return this.length + bytes;
+    return Math.min(this.#expectedBytes, ROOM_FACTOR * bytes);
   }
 
   #use(buffer: Buffer, length: number): void {

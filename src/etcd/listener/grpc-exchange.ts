@@ -57,6 +57,7 @@ export class GrpcExchange extends Exchange {
     if (arrived.length < PREFIX_BYTES) return undefined;
     const length = arrived.uint32At(1);
     if (length > maxBytes) return FAILURES.tooLarge;
+    arrived.expect(PREFIX_BYTES + length);
     if (arrived.length < PREFIX_BYTES + length) return undefined;
     const isCompressed = arrived.byteAt(0) !== 0;
     if (isCompressed && this.#stream.headers['grpc-encoding'] !== 'gzip') return BAD_ENCODING;

@@ -17,6 +17,7 @@ import {
   writeHead,
 } from './http-messages.ts';
 import { JsonExchange } from './json-exchange.ts';
+import type { Open } from './load.ts';
 import type { Routes } from './routes.ts';
 
 export interface ListenerContext extends ExchangeContext {
@@ -47,21 +48,47 @@ export function serveHttp(
   const { headers, method, url = '' } = request;
   const [path = ''] = url.split('?', 1);
   const route = context.routes.json.get(path);
-  const respond = (whole: WholeResponse): void => {
-    writeHead(response, whole.status, whole.body, whole.headers);
-    response.end(whole.body);
-  };
   const foreign = foreignHostOf(context.port, request);
+  if (foreign === undefined && route !== undefined && method === 'POST' && !isCrossSite(headers)) {
+    return new JsonExchange(context, route, request, response).begin(headers);
+  }
+  const respond = responderOf(context, request, response);
   if (foreign !== undefined) respond(errorResponse(foreign));
-  else if (route !== undefined) {
-    if (method !== 'POST') respond(wrongMethod('POST'));
-    else if (isCrossSite(headers)) respond(errorResponse(CROSS_SITE));
-    else new JsonExchange(context, route, request, response).begin(headers);
-  } else if (!OTHER_PATHS.has(path)) respond(errorResponse(NOT_FOUND));
+  else if (route !== undefined)
+    respond(method === 'POST' ? errorResponse(CROSS_SITE) : wrongMethod('POST'));
+  else if (!OTHER_PATHS.has(path)) respond(errorResponse(NOT_FOUND));
   else if (method !== 'GET' && method !== 'HEAD') respond(wrongMethod('GET, HEAD'));
   else if (path === '/version') respond({ status: 200, body: VERSION });
   else if (path === '/health') respond(healthOf(context.port));
   else serveMetrics(context.port, request, respond);
+}
+
+/** Like the response to a call, this one counts against the budget, and must be read in time. */
+function responderOf(
+  { load, port }: ListenerContext,
+  { connection }: HttpRequest,
+  response: HttpResponse,
+): (whole: WholeResponse) => void {
+  const share = port.api.capacity.memory.open(connection, () => response.destroy());
+  let untilMs = Infinity;
+  const open: Open = {
+    share,
+    sweep(nowMs) {
+      if (nowMs > untilMs) share.cut();
+    },
+  };
+  load.open.add(open);
+  response.on('close', () => {
+    load.open.delete(open);
+    share.close();
+  });
+  return ({ body, headers, status }) => {
+    if (share.isClosed) return;
+    untilMs = port.clock.nowMs() + port.limits.sendMs;
+    share.send(body.length);
+    writeHead(response, status, body, headers);
+    response.end(body);
+  };
 }
 
 export function foreignHostOf(

@@ -21,7 +21,7 @@ export function serveHttp2(context: ListenerContext, socket: Socket | TLSSocket)
     explain,
     onStream(body) {
       const { headers } = body;
-      const [method, url] = [headers[':method'], headers[':path']];
+      const { ':method': method, ':path': url } = headers;
       const request = { method, url, headers, socket, connection, body };
       if (isGrpc(headers)) serveGrpc(context, request, body);
       else serveHttp(context, request, new StreamResponse(body));

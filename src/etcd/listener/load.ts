@@ -3,7 +3,7 @@ import type { Share } from '../../api/memory-budget.ts';
 import type { Code } from '../failures.ts';
 import type { MethodName } from '../protocol/methods.ts';
 
-/** An exchange, until its last byte is sent. */
+/** An exchange or another response, until its last byte is sent. */
 export interface Open {
   readonly share: Share;
   /** Ends it if its client has taken too long. */

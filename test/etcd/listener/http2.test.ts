@@ -6,7 +6,7 @@ import { text as readAll } from 'node:stream/consumers';
 import { Client, credentials } from '@grpc/grpc-js';
 import { expect, onTestFinished, test } from 'vitest';
 import { closeSoon, destroySoon } from '../../../src/cli/keys/copy/http2-teardown.ts';
-import { FRAME } from '../../../src/etcd/http2/frames.ts';
+import { FRAME, SETTING } from '../../../src/etcd/http2/frames.ts';
 import { binaryCodecOf } from '../../../src/etcd/protocol/binary.ts';
 import { grpcPathOf } from '../../../src/etcd/protocol/methods.ts';
 import {
@@ -17,6 +17,7 @@ import {
   headers,
   OPENING,
   type Pair,
+  settings,
 } from '../../harness/http2/client-frames.ts';
 import { damagedBytes } from '../../harness/http2/damage.ts';
 import { HeaderWriter } from '../../harness/http2/header-writer.ts';
@@ -94,6 +95,19 @@ test('JSON has streams, errors and HEAD over HTTP/2 too', async () => {
   expect(await ask('POST', '/v3/kv/put', '{}')).toMatch(/^400 .*key is not provided/);
   expect(await ask('GET', '/version')).toMatch(/^200 {"etcdserver"/);
   expect(await ask('HEAD', '/version')).toBe('200 ');
+});
+
+test('a response that is no call counts against the budget too, and must be read in time', async () => {
+  const port = await servePort();
+  const socket = connect(port.number, '127.0.0.1');
+  onTestFinished(() => void socket.destroy());
+  const get = Object.entries({ ':method': 'GET', ':scheme': 'http', ':path': '/metrics' });
+  socket.write(
+    Buffer.concat([OPENING, settings([SETTING.initialWindowSize, 0]), headers(1, END, get)]),
+  );
+  await expect.poll(() => port.capacity.memory.bytes, { timeout: 30_000 }).toBeGreaterThan(1000);
+  port.time.ms += 60_001;
+  await port.untilMetric('unsent_bytes', 0);
 });
 
 test('grpc-js may cancel any number of streams beside one that lasts', async () => {
