@@ -30,6 +30,7 @@ export interface Slab {
 }
 
 const COUNT_BYTES = 2;
+const WORD_BYTES = 4;
 
 export class Page {
   parent: Page | undefined = undefined;
@@ -60,22 +61,21 @@ export class Page {
   search(probe: Probe): number {
     const outside = this.#comparePrefix(probe);
     if (outside !== 0) return outside < 0 ? ~0 : ~this.count;
-    const { bytes } = this.#slab;
-    const sought = probe.bytes;
-    const from = this.#offset(0);
+    const { view } = this.#slab;
+    const base = this.#base;
+    const offsets = base + PAGE_BYTES - OFFSET_BYTES;
+    const sought = probe.view;
+    const from = view.getUint16(offsets, true);
     const soughtLength = probe.keyEnd - from;
     let low = 0;
     let high = this.count;
     while (low < high) {
       const middle = (low + high) >> 1;
-      const cell = this.#base + this.#offset(middle);
-      const length = this.#suffixLength(cell);
-      const at = cell + lengthBytes(length);
-      const most = Math.min(length, soughtLength);
-      let i = 0;
-      while (i < most && sought[from + i] === bytes[at + i]) i += 1;
+      const cell = base + view.getUint16(offsets - middle * OFFSET_BYTES, true);
+      const length = suffixLength(view, cell);
+      const most = length < soughtLength ? length : soughtLength;
       const order =
-        i < most ? (sought[from + i] ?? 0) - (bytes[at + i] ?? 0) : soughtLength - length;
+        compare(sought, from, view, cell + lengthBytes(length), most) || soughtLength - length;
       if (order === 0) return middle;
       if (order < 0) high = middle;
       else low = middle + 1;
@@ -103,7 +103,7 @@ export class Page {
 
   suffix(index: number): string {
     const cell = this.#base + this.#offset(index);
-    const length = this.#suffixLength(cell);
+    const length = suffixLength(this.#slab.view, cell);
     const at = cell + lengthBytes(length);
     return this.#slab.bytes.toString('latin1', at, at + length);
   }
@@ -133,13 +133,13 @@ export class Page {
     const isAtEdge = index === 0 || index === this.count;
     if (isAtEdge && this.#comparePrefix(probe) !== 0) return false;
     const from = this.#offset(0);
-    const suffixLength = probe.keyEnd - from;
-    const length = lengthBytes(suffixLength) + probe.end - from;
+    const keyLength = probe.keyEnd - from;
+    const length = lengthBytes(keyLength) + probe.end - from;
     if (this.usedBytes + length + OFFSET_BYTES > PAGE_BYTES) return false;
     this.#moveCells(index, length);
     for (let i = this.count; i >= index; i -= 1) this.#setOffset(i + 1, this.#offset(i) + length);
     this.count += 1;
-    this.#copy(probe, from, this.#writeLength(this.#base + this.#offset(index), suffixLength));
+    this.#copy(probe, from, this.#writeLength(this.#base + this.#offset(index), keyLength));
     return true;
   }
 
@@ -172,7 +172,7 @@ export class Page {
     const cells: Cell[] = [];
     for (let i = 0; i < this.count; i += 1) {
       const entryAt = this.#entryAt(i) - base;
-      const suffixAt = entryAt - this.#suffixLength(base + this.#offset(i));
+      const suffixAt = entryAt - suffixLength(this.#slab.view, base + this.#offset(i));
       const key = prefix + text.slice(suffixAt, entryAt);
       cells.push({ key, entry: text.slice(entryAt, this.#offset(i + 1)) });
     }
@@ -251,14 +251,9 @@ export class Page {
 
   /** 0 if the probe's key begins with the prefix. Otherwise negative if it is below all cells. */
   #comparePrefix(probe: Probe): number {
-    const { bytes } = this.#slab;
-    const sought = probe.bytes;
-    const base = this.#base;
     const length = this.#offset(0);
     const most = Math.min(length, probe.keyEnd);
-    let i = 0;
-    while (i < most && sought[i] === bytes[base + i]) i += 1;
-    return i < most ? (sought[i] ?? 0) - (bytes[base + i] ?? 0) : most - length;
+    return compare(probe.view, 0, this.#slab.view, this.#base, most) || most - length;
   }
 
   #offset(index: number): number {
@@ -269,15 +264,9 @@ export class Page {
     this.#slab.view.setUint16(this.#base + PAGE_BYTES - (index + 1) * OFFSET_BYTES, offset, true);
   }
 
-  #suffixLength(cell: number): number {
-    const { view } = this.#slab;
-    const first = view.getUint8(cell);
-    return first < LONG_SUFFIX ? first : ((first - LONG_SUFFIX) << 8) | view.getUint8(cell + 1);
-  }
-
   #entryAt(index: number): number {
     const cell = this.#base + this.#offset(index);
-    const length = this.#suffixLength(cell);
+    const length = suffixLength(this.#slab.view, cell);
     return cell + lengthBytes(length) + length;
   }
 
@@ -309,4 +298,20 @@ export class Page {
     if (length > 2 * SHORT_BYTES) source.copy(bytes, to, from, probe.end);
     else for (let i = 0; i < length; i += 1) bytes[to + i] = source[from + i] ?? 0;
   }
+}
+
+function suffixLength(view: DataView, cell: number): number {
+  const first = view.getUint8(cell);
+  return first < LONG_SUFFIX ? first : ((first - LONG_SUFFIX) << 8) | view.getUint8(cell + 1);
+}
+
+/** Negative if the bytes of `a` come first. It reads whole words, so up to 3 bytes too many. */
+function compare(a: DataView, aAt: number, b: DataView, bAt: number, length: number): number {
+  for (let i = 0; i < length; i += WORD_BYTES) {
+    const beyond = length - i < WORD_BYTES ? 8 * (WORD_BYTES - length + i) : 0;
+    const aWord = a.getUint32(aAt + i) >>> beyond;
+    const bWord = b.getUint32(bAt + i) >>> beyond;
+    if (aWord !== bWord) return aWord < bWord ? -1 : 1;
+  }
+  return 0;
 }

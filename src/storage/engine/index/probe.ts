@@ -25,11 +25,10 @@ export function untagged(tagged: string): Key {
 /** A tagged key to search for, and after it the entry to store under it. It is used many times. */
 export class Probe {
   readonly bytes = Buffer.allocUnsafe(MAX_TAGGED_BYTES + 1 + MAX_ENTRY_BYTES);
+  readonly view = new DataView(this.bytes.buffer, this.bytes.byteOffset, this.bytes.length);
   keyEnd = 0;
   end = 0;
-  readonly #codec = new EntryCodec(
-    new DataView(this.bytes.buffer, this.bytes.byteOffset, this.bytes.length),
-  );
+  readonly #codec = new EntryCodec(this.view);
 
   /** A bound may have any length. Cut to one byte more than any key has, it sorts the same. */
   setKey(key: Key): this {
