@@ -34,6 +34,11 @@ export interface View {
   scan(range: KeyRange, limit: number): readonly Key[];
   /** False if the key's value is only on the disk (used-values.ts). Absent if none ever is. */
   isInMemory?(key: Key): boolean;
+  /**
+   * Counts a step as if these bytes had been yielded, and returns true, unless a pause is due. A
+   * yield passes through every generator above it, which takes longer than to delete a key.
+   */
+  goesOn?(bytes: number): boolean;
 }
 
 /** Writes an item, or deletes the key if `item` is `undefined`. */

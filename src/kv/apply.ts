@@ -165,7 +165,7 @@ function* deleteRangeSteps(
     if (bytes > MAX_SUPERSEDED_BYTES) max = at;
     for (const change of lifetimeChange(key, before, undefined) ?? []) lifetimes.push(change);
     writes.push({ key, item: undefined });
-    yield valueLength(before);
+    if (view.goesOn?.(valueLength(before)) !== true) yield valueLength(before);
   }
   if (actual > max) return { writes: [], answer: { type: 'tooManyKeys', revision, max, actual } };
   const after = actual === 0 ? revision : revision + 1;

@@ -10,6 +10,8 @@
 const NONE: readonly string[] = [];
 /** Strings are built in pieces of at most this many characters. */
 const PIECE_CHARS = 1024;
+/** The characters of the piece that is being read. A new array would have to grow many times. */
+const codes: number[] = [];
 const MORE = 0x80;
 /** The value of the lowest bit in the last group. The largest count has 53 bits, in 8 groups. */
 const MAX_SCALE = MORE ** 7;
@@ -150,12 +152,14 @@ export class ByteReader {
   }
 
   readCount(): number {
-    let count = 0;
-    for (let scale = 1; scale <= MAX_SCALE; scale *= MORE) {
+    const first = this.readByte();
+    if (first < MORE) return first;
+    let count = first - MORE;
+    for (let scale = MORE; scale <= MAX_SCALE; scale *= MORE) {
       const byte = this.readByte();
       count += (byte % MORE) * scale;
       if (byte >= MORE) continue;
-      if (byte === 0 && scale > 1) return this.refuse('a count is longer than it needs');
+      if (byte === 0) return this.refuse('a count is longer than it needs');
       if (count > Number.MAX_SAFE_INTEGER) break;
       return count;
     }
@@ -187,9 +191,11 @@ export class ByteReader {
 
   /** V8 passes a plain array as arguments much faster than a view of the bytes. */
   #readPiece(length: number): string {
-    const codes: number[] = [];
-    for (let i = 0; i < length; i += 1) codes.push(this.#bytes[this.#at + i] ?? 0);
-    this.#at += length;
+    const bytes = this.#bytes;
+    const at = this.#at;
+    if (codes.length > length) codes.length = length;
+    for (let i = 0; i < length; i += 1) codes[i] = bytes[at + i] ?? 0;
+    this.#at = at + length;
     return String.fromCharCode(...codes);
   }
 

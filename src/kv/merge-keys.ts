@@ -1,5 +1,6 @@
 /** Scans a range as it is after some uncommitted changes. */
-import { isInRange, type KeyRange } from './key-range.ts';
+import type { RangeRead, View } from './apply-context.ts';
+import { isInRange } from './key-range.ts';
 import { compareKeys, type Key } from './key.ts';
 import type { Pausable } from './pausable.ts';
 
@@ -17,8 +18,8 @@ interface ChangedKeys {
 export function* mergeKeys(
   stored: readonly Key[],
   changed: ChangedKeys,
-  range: KeyRange,
-  limit: number,
+  { limit, range }: RangeRead,
+  view: Pick<View, 'goesOn'> = {},
 ): Pausable<readonly Key[]> {
   const written: Key[] = [];
   for (const key of changed.written) {
@@ -35,7 +36,7 @@ export function* mergeKeys(
     }
     if (keys.length >= limit) break;
     if (!changed.has(key)) keys.push(key);
-    yield 0;
+    if (view.goesOn?.(0) !== true) yield 0;
   }
-  return [...keys, ...written.slice(next)].slice(0, limit);
+  return keys.concat(written.slice(next)).slice(0, limit);
 }

@@ -101,6 +101,8 @@ export class Applier {
   /** The remaining steps of the slot that is being applied. */
   #steps: Generator<Pause, void, void> | undefined;
   #isWaiting = false;
+  /** How many keys this turn has worked on. Long values count as several. */
+  #keys = 0;
   /** While true, no further slot is started: the state must be written first. */
   #isHeld = false;
   /** Reports that applying no longer waits for the state to be written. */
@@ -137,10 +139,9 @@ export class Applier {
 
   /** `commands`: how many commands were started in this turn already. */
   #run(commands: number): void {
-    const { applyCommands, applyKeys } = this.#options.limits;
+    const { applyCommands } = this.#options.limits;
     let begun = commands;
-    /** Long values count as several keys. */
-    let keys = 0;
+    this.#keys = 0;
     while (!this.#isWaiting) {
       this.#steps ??= this.#begin();
       const pause = this.#steps?.next();
@@ -152,12 +153,19 @@ export class Applier {
         else this.#load(pause.value);
       } else if (pause.value === 'command') {
         begun += 1;
-        if (begun > applyCommands || keys >= applyKeys) this.#defer(1);
-      } else {
-        keys += 1 + pause.value / KEY_BYTES;
-        if (keys >= applyKeys) this.#defer(0);
+        if (begun > applyCommands) this.#defer(1);
+      } else if (!this.#goesOn(pause.value)) {
+        this.#defer(0);
       }
     }
+  }
+
+  /** Counts a step on one key, unless it uses up the turn. */
+  #goesOn(bytes: number): boolean {
+    const keys = this.#keys + 1 + bytes / KEY_BYTES;
+    if (keys >= this.#options.limits.applyKeys) return false;
+    this.#keys = keys;
+    return true;
   }
 
   #begin(): Generator<Pause, void, void> | undefined {
@@ -226,8 +234,10 @@ export class Applier {
     const { store, onAnswer, onApplied } = this.#options;
     const { slot, command } = chosen;
     const work = new SlotWork(command, store, this.#access);
-    for (const bytes of commandsToApply(command, store.ballot)) {
+    const commands = commandsToApply(command, store.ballot);
+    for (const bytes of commands) {
       yield 'command';
+      work.isLastCommand = work.answers.length === commands.length - 1;
       const decoded = decodeCommand(bytes);
       if (isForbidden(work.access, decoded)) {
         const answer = { type: 'forbidden', revision: work.revision } as const;
@@ -261,7 +271,8 @@ export class Applier {
     const { revision, timeMs } = work;
     const waits = this.#level >= WAITING_ANSWERS ? { deferredAnswers: work.waiting.answers } : {};
     const moment = { id: command.id, revision, timeMs, ballot: store.ballot, ...waits };
-    const { answer, deferred, writes } = yield* withScans(work, (view) => {
+    const goesOn = (bytes: number): boolean => this.#goesOn(bytes);
+    const { answer, deferred, writes } = yield* withScans(work, goesOn, (view) => {
       return commandSteps(view, command, moment, limits);
     });
     if (deferred === undefined) yield* work.addSteps(writes);
@@ -293,6 +304,7 @@ function applyPlain(work: SlotWork, command: ClientCommand): number | undefined 
 /** Runs the steps on the slot's view of the store, and reads what they ask for. */
 function* withScans<Result>(
   work: SlotWork,
+  goesOn: (bytes: number) => boolean,
   begin: (view: View) => Applying<Result>,
 ): Generator<Pause, Result, void> {
   let read: Reading | undefined;
@@ -300,6 +312,7 @@ function* withScans<Result>(
     item: (key) => work.item(key),
     scan: (range, limit) => keysOf(read, range, limit),
     isInMemory: (key) => work.isInMemory(key),
+    goesOn,
   });
   for (;;) {
     const step = steps.next();
@@ -317,7 +330,7 @@ function* readRange(work: SlotWork, { limit, range }: RangeRead): Generator<Paus
   yield reading;
   const changed = { written: work.written(), has: (key: Key) => changes.has(key) };
   const keys =
-    changes.size === 0 ? reading.keys : yield* mergeKeys(reading.keys, changed, range, limit);
+    changes.size === 0 ? reading.keys : yield* mergeKeys(reading.keys, changed, { range, limit });
   return { range, limit, keys };
 }
 

@@ -32,6 +32,8 @@ export class SlotWork {
   noted: { answers: number; readonly writes: Write[] } = { answers: 0, writes: [] };
   access: AccessState;
   isCompaction = false;
+  /** While the last command is applied, `changes` does not get its writes: nobody would look. */
+  isLastCommand = false;
 
   constructor(command: Command, store: StoreBeforeSlot, access: AccessState) {
     this.#store = store;
@@ -44,7 +46,8 @@ export class SlotWork {
 
   /** What the key holds after the earlier commands of the slot. */
   item(key: Key): Item | undefined {
-    const changed = this.changes.get(key);
+    // To look for a new key, even in an empty map, means to hash all of it.
+    const changed = this.changes.size === 0 ? undefined : this.changes.get(key);
     return changed === undefined ? this.#store.itemToReplace(key) : (changed ?? undefined);
   }
 
@@ -79,7 +82,7 @@ export class SlotWork {
   }
 
   #change({ item, key }: Write): void {
-    this.changes.set(key, item ?? null);
+    if (!this.isLastCommand) this.changes.set(key, item ?? null);
     if (item !== undefined && isSystemKey(key)) this.system.push(key);
   }
 

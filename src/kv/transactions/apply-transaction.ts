@@ -191,13 +191,15 @@ class Actions {
   /** Reads one key more than the limit, which is enough to know that there are too many. */
   *#deleteKeys(range: KeyRange, wantsPrev: boolean): Applying<ActionResult | undefined> {
     const { overlay } = this;
+    const { limits, view } = this.#around;
     const gone: ListedItem[] | undefined = wantsPrev ? [] : undefined;
-    const keys = yield* overlay.scan(range, this.#around.limits.changedKeys + 1);
+    const keys = yield* overlay.scan(range, limits.changedKeys + 1);
     for (const [at, key] of keys.entries()) {
-      const read = wantsPrev ? readBefore(this.#around.view, keys, at, ownValue) : undefined;
+      const read = wantsPrev ? readBefore(view, keys, at, ownValue) : undefined;
       if (read !== undefined) yield read;
       if (!this.#deleteKey(key, this.#existing(key), gone)) return undefined;
-      yield overlay.pace.take();
+      const bytes = overlay.pace.take();
+      if (view.goesOn?.(bytes) !== true) yield bytes;
     }
     return deletedResult(keys.length, gone);
   }

@@ -48,7 +48,7 @@ export class Overlay {
   *scan(range: KeyRange, limit: number): Applying<readonly Key[]> {
     const stored = yield* scanned(this.#view, range, limit + this.#deleted);
     const changed = { written: this.#written(), has: (key: Key) => this.#changes.has(key) };
-    return yield* mergeKeys(stored, changed, range, limit);
+    return yield* mergeKeys(stored, changed, { range, limit }, this.#view);
   }
 
   /**

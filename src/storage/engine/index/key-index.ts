@@ -53,6 +53,8 @@ export class KeyIndex {
   #sought: Key | undefined;
   #leaf: Page | undefined;
   #found = ~0;
+  /** Whether the last two lookups ended in the same leaf, as those of a range do. */
+  #isNear = false;
 
   /** `pageEntries`: the most keys in a page, at least 2. With few, few keys make a deep tree. */
   constructor(options: { readonly pageEntries?: number } = {}) {
@@ -107,6 +109,8 @@ export class KeyIndex {
     const leaf = this.#leaf;
     if (leaf === undefined || this.#found < 0) return;
     this.#sought = undefined;
+    // The leaf may be merged away.
+    this.#leaf = undefined;
     const deleted = leaf.isDeleted(this.#found) ? 1 : 0;
     this.#tree.account(leaf, deleted - 1, 0 - deleted, 0);
     this.#tree.remove(leaf, this.#found);
@@ -166,8 +170,16 @@ export class KeyIndex {
   #seek(key: Key): void {
     if (key === this.#sought) return;
     this.#sought = key;
-    this.#leaf = this.#tree.leafOf(this.#probe.setKey(key));
-    this.#found = this.#leaf?.search(this.#probe) ?? ~0;
+    const probe = this.#probe.setKey(key);
+    const last = this.#leaf;
+    if (this.#isNear && last !== undefined) {
+      this.#found = last.search(probe);
+      // A key before or after all of the leaf's may belong to another one.
+      if (this.#found !== ~0 && this.#found !== ~last.count) return;
+    }
+    this.#leaf = this.#tree.leafOf(probe);
+    this.#found = this.#leaf?.search(probe) ?? ~0;
+    this.#isNear = this.#leaf === last;
   }
 
   #liveBelow(key: Key): number {

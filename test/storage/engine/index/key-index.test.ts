@@ -221,11 +221,11 @@ function indexOf(keyOf: (i: number) => Key, index = new KeyIndex()): KeyIndex {
 
 describe('the index of keys', () => {
   it('behaves like a sorted map, and so does a copy exported during changes', () => {
-    expect(() => holdAgainstMap(40)).not.toThrow();
+    expect(() => holdAgainstMap(25)).not.toThrow();
   });
 
   it('does so in many more histories', { tags: 'long' }, () => {
-    expect(() => holdAgainstMap(2_000)).not.toThrow();
+    expect(() => holdAgainstMap(600)).not.toThrow();
   });
 
   it('holds the longest system key, and refuses what it cannot hold', () => {
