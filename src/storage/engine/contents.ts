@@ -40,8 +40,8 @@ export interface Totals {
 
 export const EMPTY_SUM = '0'.repeat(16);
 const WORD = 2 ** 32;
-/** Longer system records are read from the disk when they are needed. */
-const CACHED_SYSTEM_BYTES = 4096;
+/** Longer new records are read from the disk when they are needed. */
+const CACHED_BYTES = 4096;
 
 export class Contents {
   readonly index: KeyIndex;
@@ -137,7 +137,9 @@ export class Contents {
     this.#count(key, entry, 1);
     if (before !== undefined) this.#count(key, before, -1);
     // The state machine is likely to need its own records again, and cannot always wait for them.
-    if (isSystemKey(key) && !entry.isDeleted && length <= CACHED_SYSTEM_BYTES) {
+    // A key that clients read stays in the cache when it is written.
+    const isWanted = isSystemKey(key) || (before !== undefined && this.#cache.has(before.place));
+    if (isWanted && !entry.isDeleted && length <= CACHED_BYTES) {
       this.#cache.add(place, bytes.subarray(at, at + length));
     }
     return record;

@@ -65,6 +65,17 @@ describe('what the engine reads', () => {
     expect(readNow).not.toHaveBeenCalled();
   });
 
+  it('is nothing for a key that was read before it was written', async () => {
+    const store = await open(new MemoryDatabase(), { cacheBytes: 100_000 });
+    write(store, { read: 'old', unread: 'old' });
+    await settle(store);
+    await called((done) => store.load(['read'], done));
+    write(store, { read: 'new', unread: 'new' });
+    await settle(store);
+    expect([store.isInMemory('read'), store.isInMemory('unread')]).toEqual([true, false]);
+    expect(textOf(store.item('read')?.value)).toBe('new');
+  });
+
   it('is all of a revision, however many keys it changed', async () => {
     const store = await open(new MemoryDatabase());
     write(store, numbered(10_000, 'x'.repeat(200)));
