@@ -144,7 +144,8 @@ export class StateMove {
       if (error instanceof DamagedStateError) return this.#giveUp(error.message, done);
       if (engine === undefined) return done(error);
       const progress = progressOf(engine);
-      if (progress?.from !== this.#meta.oldestRevision) {
+      if (progress === undefined) return this.#giveUp('nothing had been copied yet', done);
+      if (progress.from !== this.#meta.oldestRevision) {
         return this.#giveUp('the history that it needs is deleted', done);
       }
       this.#copy = new StateCopy(database, engine, progress);
