@@ -25,8 +25,6 @@ import {
 import type { DatabaseWrite } from '../database/database.ts';
 import { longItemKey } from './long-items.ts';
 import {
-  copiedCurrentKey,
-  copiedSupersededKey,
   currentKey,
   historyListKey,
   LAST_PLACE,
@@ -150,30 +148,16 @@ export class OpenList {
     return { revision: readUint64(this.#content, at), superseded: supersededAt(this.#content, at) };
   }
 
-  /**
-   * The keys of all records of the items that these changes superseded. Does not affect `take`.
-   * Every change is deleted in the end, so the keys are copied rather than decoded and encoded.
-   */
+  /** The keys of all records of the items that these changes superseded. Does not affect `take`. */
   *supersededKeys(from: number, to: number): Generator<Buffer> {
     const bytes = this.#content;
     for (let at = from, end = at; at < to; at = end) {
       end = endOfChange(bytes, at);
-      if (supersededAt(bytes, at) === undefined) continue;
-      const nameAt = at + CHANGE_BYTES;
-      const nameEnd = endOfName(bytes, at);
-      let current: Buffer | undefined;
-      if (!hasZero(bytes, nameAt, nameEnd)) {
-        const isSystem = (bytes.readUInt8(at + SHAPE_AT) & SYSTEM) !== 0;
-        yield copiedSupersededKey({ bytes, nameAt, nameEnd, revisionAt: at, isSystem });
-        if (end > nameEnd) current = copiedCurrentKey({ bytes, nameAt, nameEnd, isSystem });
-      } else {
-        const { key, revision } = changeAt(bytes, at);
-        current = currentKey(key);
-        yield supersededKey(current, revision);
-      }
-      if (end > nameEnd && current !== undefined) {
-        yield longItemKey(current, readUint64(bytes, nameEnd));
-      }
+      const { key, longItem, revision, superseded } = changeAt(bytes, at);
+      if (superseded === undefined) continue;
+      const current = currentKey(key);
+      yield supersededKey(current, revision);
+      if (longItem !== undefined) yield longItemKey(current, longItem);
     }
   }
 
@@ -185,11 +169,6 @@ export class OpenList {
 
 const SHAPE_AT = UINT64_BYTES + UINT32_BYTES;
 const LENGTH_AT = SHAPE_AT + SHAPE_BYTES;
-
-function hasZero(bytes: Buffer, from: number, to: number): boolean {
-  for (let at = from; at < to; at += 1) if (bytes[at] === 0) return true;
-  return false;
-}
 
 function endOfName(content: Buffer, at: number): number {
   return at + CHANGE_BYTES + content.readUInt16BE(at + LENGTH_AT);

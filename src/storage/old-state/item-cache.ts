@@ -1,60 +1,61 @@
 /**
- * Caches the items used last, up to a total size. Also remembers keys that do not exist.
- *
- * A command reads a key and then writes it. So the few items that were read last are also kept in
- * the form in which they are used.
+ * Caches the items used last, up to a total size. Also remembers keys that do not exist. When half
+ * of the size has been filled, whatever was not used meanwhile is dropped.
  */
 import type { Key } from '../../kv/key.ts';
-import { PackedItems } from './packed-items.ts';
-import type { Held } from './state-layer.ts';
+import { asBuffer } from '../database/bytes.ts';
+import type { Digest } from '../state/content-sum.ts';
+import { type Held, heldOf } from './state-layer.ts';
 
-/** The part of the memory for items that were read last. */
-const RECENT_PART = 1 / 64;
-/** Objects, the headers of buffers, and the decoded item. */
-const RECENT_OVERHEAD_BYTES = 400;
+interface Cached {
+  /** A byte string, because a short buffer may keep a much larger one alive. */
+  readonly text: string | undefined;
+  readonly digest: Digest | undefined;
+}
+
+/** The entry of a map, its objects, and the headers of its strings. */
+const OVERHEAD_BYTES = 200;
 
 export class ItemCache {
-  readonly #packed: PackedItems;
-  readonly #maxRecentBytes: number;
-  readonly #recent = new Map<Key, Held>();
-  #recentBytes = 0;
+  readonly #halfBytes: number;
+  #young = new Map<Key, Cached>();
+  #old = new Map<Key, Cached>();
+  #youngBytes = 0;
 
   constructor(maxBytes: number) {
-    this.#maxRecentBytes = Math.floor(maxBytes * RECENT_PART);
-    this.#packed = new PackedItems(maxBytes - this.#maxRecentBytes);
-  }
-
-  /** Approximate memory use. Never above the limit, unless that is too small for any item. */
-  get bytes(): number {
-    return this.#packed.bytes + this.#recentBytes;
+    this.#halfBytes = maxBytes / 2;
   }
 
   get(key: Key): Held | undefined {
-    const recent = this.#recent.get(key);
-    if (recent !== undefined) return recent;
-    const held = this.#packed.get(key);
-    if (held !== undefined) this.#remember(key, held);
-    return held;
+    const young = this.#young.get(key);
+    const cached = young ?? this.#old.get(key);
+    if (cached === undefined) return undefined;
+    if (young === undefined) this.#keep(key, cached);
+    const { digest, text } = cached;
+    return heldOf(text === undefined ? undefined : Buffer.from(text, 'latin1'), digest);
   }
 
-  put(key: Key, held: Held): void {
-    const recent = this.#recent.get(key);
-    if (recent !== undefined) {
-      this.#recent.delete(key);
-      this.#recentBytes -= sizeOf(key, recent);
+  put(key: Key, { digest, stored }: Held): void {
+    this.#keep(key, { text: stored && asBuffer(stored).toString('latin1'), digest });
+  }
+
+  #keep(key: Key, cached: Cached): void {
+    const before = this.#young.get(key);
+    if (before !== undefined) this.#youngBytes -= sizeOf(key, before);
+    this.#young.delete(key);
+    this.#old.delete(key);
+    const bytes = sizeOf(key, cached);
+    if (bytes > this.#halfBytes) return;
+    if (this.#youngBytes + bytes > this.#halfBytes) {
+      this.#old = this.#young;
+      this.#young = new Map();
+      this.#youngBytes = 0;
     }
-    this.#packed.put(key, held);
-  }
-
-  #remember(key: Key, held: Held): void {
-    this.#recent.set(key, held);
-    this.#recentBytes += sizeOf(key, held);
-    if (this.#recentBytes <= this.#maxRecentBytes) return;
-    this.#recent.clear();
-    this.#recentBytes = 0;
+    this.#young.set(key, cached);
+    this.#youngBytes += bytes;
   }
 }
 
-function sizeOf(key: Key, { stored }: Held): number {
-  return key.length + (stored?.length ?? 0) + RECENT_OVERHEAD_BYTES;
+function sizeOf(key: Key, { text = '' }: Cached): number {
+  return key.length + text.length + OVERHEAD_BYTES;
 }

@@ -18,7 +18,6 @@ import { crc32 } from 'node:zlib';
 import { decodeItem, encodeItem, type Item } from '../../kv/item.ts';
 import { asBuffer, UINT32_BYTES, UINT64_BYTES, writeUint64 } from '../database/bytes.ts';
 import { type Digest, DIGEST_WORDS } from '../state/content-sum.ts';
-import { shortCrc32 } from './short-crc32.ts';
 
 /** For shorter records, a second one costs more than the copies that it saves. */
 export const LONG_RECORD_BYTES = 1024;
@@ -51,7 +50,7 @@ export function sealHead(current: Buffer, item: Item, length: number, digest: Di
   for (let word = 0; word < DIGEST_WORDS; word += 1) {
     head.writeInt32BE(digest[word] ?? 0, DIGEST_AT + word * UINT32_BYTES);
   }
-  const keySum = shortCrc32(current, current.length);
+  const keySum = crc32(current);
   head.writeUInt32BE(crc32(head.subarray(FORMAT_AT), keySum), 0);
   return head;
 }

@@ -36,7 +36,6 @@ import type { Entry } from '../database/database.ts';
 import { caught, DamagedStateError } from '../database/storage-error.ts';
 import { openRecord } from '../state/state-meta.ts';
 import { isHead } from './long-items.ts';
-import { shortCrc32 } from './short-crc32.ts';
 
 /** Sorts the current item after all superseded ones of its key. */
 export const CURRENT = Number.POSITIVE_INFINITY;
@@ -104,40 +103,7 @@ export function supersededKey(current: Buffer, revision: number): Buffer {
   const end = current.length - 1;
   const bytes = Buffer.allocUnsafe(end + UINT64_BYTES + CHECK_BYTES);
   const at = writeUint64(bytes, revision, copyBytes(current, 0, end, bytes, 0));
-  bytes.writeUInt32BE(shortCrc32(bytes, at), at);
-  return bytes;
-}
-
-/** A key's name and a revision, both as bytes within `bytes`. */
-export interface ListedKey {
-  readonly bytes: Buffer;
-  readonly nameAt: number;
-  readonly nameEnd: number;
-  readonly revisionAt: number;
-  readonly isSystem: boolean;
-}
-
-/** Like `currentKey`, but copies the bytes. The name must not contain a 00. */
-export function copiedCurrentKey(listed: Omit<ListedKey, 'revisionAt'>): Buffer {
-  const { bytes: from, isSystem, nameAt, nameEnd } = listed;
-  const markAt = 1 + nameEnd - nameAt + END_OF_KEY_BYTES;
-  const bytes = Buffer.allocUnsafe(markAt + 1);
-  bytes[0] = isSystem ? SYSTEM_TAG : ITEM_TAG;
-  endKey(bytes, copyBytes(from, nameAt, nameEnd, bytes, 1));
-  bytes[markAt] = CURRENT_MARK;
-  return bytes;
-}
-
-/** Like `supersededKey`, but copies the bytes. The name must not contain a 00. */
-export function copiedSupersededKey(listed: ListedKey): Buffer {
-  const { bytes: from, isSystem, nameAt, nameEnd, revisionAt } = listed;
-  const nameBytes = nameEnd - nameAt;
-  const checkAt = 1 + nameBytes + END_OF_KEY_BYTES + UINT64_BYTES;
-  const bytes = Buffer.allocUnsafe(checkAt + CHECK_BYTES);
-  bytes[0] = isSystem ? SYSTEM_TAG : ITEM_TAG;
-  const at = endKey(bytes, copyBytes(from, nameAt, nameEnd, bytes, 1));
-  copyBytes(from, revisionAt, revisionAt + UINT64_BYTES, bytes, at);
-  bytes.writeUInt32BE(shortCrc32(bytes, checkAt), checkAt);
+  bytes.writeUInt32BE(crc32(bytes.subarray(0, at)), at);
   return bytes;
 }
 
@@ -161,7 +127,7 @@ export function itemPlaceOf(recordKey: Uint8Array): ItemPlace {
   if (end > 0 && isCurrent) return { key, supersededAt: CURRENT };
   const checkAt = at + UINT64_BYTES;
   const isWhole = end > 0 && bytes.length === checkAt + CHECK_BYTES;
-  if (isWhole && shortCrc32(bytes, checkAt) === bytes.readUInt32BE(checkAt)) {
+  if (isWhole && crc32(bytes.subarray(0, checkAt)) === bytes.readUInt32BE(checkAt)) {
     return { key, supersededAt: readUint64(bytes, at) };
   }
   throw new DamagedStateError(`an item of key ${JSON.stringify(key)}`, 'its key is damaged');
@@ -177,7 +143,7 @@ export function isSupersededBy(recordKey: Uint8Array, revision: number): boolean
 /** The value of an item's records. `current` is the result of `currentKey`. */
 export function sealItem(current: Buffer, item: Item): Buffer {
   const value = asBuffer(encodeItem(item, CHECK_BYTES));
-  const keySum = shortCrc32(current, current.length);
+  const keySum = crc32(current);
   value.writeUInt32BE(crc32(value.subarray(CHECK_BYTES), keySum), 0);
   return value;
 }
@@ -219,7 +185,7 @@ export function hasHead([recordKey, value]: Entry): boolean {
 
 function isSealed(recordKey: Uint8Array, value: Buffer): boolean {
   if (value.length < CHECK_BYTES) return false;
-  const keySum = shortCrc32(recordKey, recordKey.length);
+  const keySum = crc32(recordKey);
   return crc32(value.subarray(CHECK_BYTES), keySum) === value.readUInt32BE(0);
 }
 
@@ -251,11 +217,7 @@ function escaped(key: Key): string {
 
 function writeKey(bytes: Buffer, key: Key, text: string): number {
   bytes[0] = isSystemKey(key) ? SYSTEM_TAG : ITEM_TAG;
-  return endKey(bytes, writeByteString(bytes, text, 1));
-}
-
-function endKey(bytes: Buffer, at: number): number {
-  return copyBytes(END_OF_KEY, 0, END_OF_KEY_BYTES, bytes, at);
+  return copyBytes(END_OF_KEY, 0, END_OF_KEY_BYTES, bytes, writeByteString(bytes, text, 1));
 }
 
 /** The last revision of a list of changes, or `undefined` for any other record. */

@@ -1,10 +1,8 @@
-import { crc32 } from 'node:zlib';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { systemKey } from '../../../src/kv/system-records.ts';
 import { changeListWrites, OpenList } from '../../../src/storage/old-state/change-list.ts';
 import { longItemKey } from '../../../src/storage/old-state/long-items.ts';
-import { shortCrc32 } from '../../../src/storage/old-state/short-crc32.ts';
 import { currentKey, supersededKey } from '../../../src/storage/old-state/state-records.ts';
 
 const name = fc
@@ -40,17 +38,6 @@ describe('a list of changes', () => {
               : [superseded, longItemKey(current, longItem)];
           });
         expect([...list.supersededKeys(from, list.position)]).toEqual(expected);
-      }),
-    );
-  });
-});
-
-describe('the checksum of a few bytes', () => {
-  it("is zlib's", () => {
-    fc.assert(
-      fc.property(fc.uint8Array(), fc.nat({ max: 5 }), (bytes, more) => {
-        const longer = Buffer.concat([bytes, Buffer.alloc(more)]);
-        expect(shortCrc32(longer, bytes.length)).toBe(crc32(bytes));
       }),
     );
   });

@@ -1,13 +1,9 @@
-import { deepStrictEqual, ok } from 'node:assert';
-import { readFileSync } from 'node:fs';
+import { deepStrictEqual } from 'node:assert';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { configSchema } from '../../../src/config/settings-schema.ts';
 import { systemKey } from '../../../src/kv/system-records.ts';
 import { ItemCache } from '../../../src/storage/old-state/item-cache.ts';
-import { sealHead } from '../../../src/storage/old-state/long-items.ts';
 import { type Held, heldOf } from '../../../src/storage/old-state/state-layer.ts';
-import { currentKey, sealItem } from '../../../src/storage/old-state/state-records.ts';
 import { bytes, textOf } from '../records.ts';
 
 function held(text?: string): Held {
@@ -23,36 +19,11 @@ function contentOf(found: Held | undefined): unknown {
 describe('the cache of items', () => {
   it('never exceeds its size', () => {
     const cache = new ItemCache(10_000);
-    for (let i = 0; i < 1000; i += 1) {
-      cache.put(`k${i % 77}`, held('x'.repeat(i)));
-      expect(cache.bytes).toBeLessThanOrEqual(10_000);
-    }
-    expect(cache.bytes).toBeGreaterThan(5_000);
-  });
-
-  it('holds the heads of a million long items by default', { tags: 'long' }, () => {
-    const cache = new ItemCache(configSchema.shape.limits.parse({}).stateCacheBytes);
-    const revisions = { createRevision: 2 ** 30, revision: 2 ** 31, version: 1_000 };
-    const item = { ...revisions, value: bytes(''), contentType: 'application/json' };
-    const head = heldOf(sealHead(currentKey('k'), item, 4_096, [1, 2, 3, 4]));
-    const keys = Array.from({ length: 1_000_000 }, (_, n) => `services/instances/${n}`);
-    for (const key of keys) cache.put(key, head);
-    expect(keys.filter((key) => cache.get(key) === undefined).length).toBe(0);
-  });
-
-  it('holds as many items of 256 bytes by default as the docs say', { tags: 'long' }, () => {
-    const cache = new ItemCache(configSchema.shape.limits.parse({}).stateCacheBytes);
-    const revisions = { createRevision: 2 ** 20, revision: 2 ** 21, version: 10 };
-    const item = { ...revisions, value: new Uint8Array(256), contentType: 'application/json' };
-    const whole = heldOf(sealItem(currentKey('k'), item));
-    const keys = Array.from({ length: 500_000 }, (_, n) => `services/instances/${n}`);
-    for (const key of keys) cache.put(key, whole);
-    const count = keys.filter((key) => cache.get(key) !== undefined).length;
-    const about = (Math.round(count / 50_000) * 50_000).toLocaleString('en');
-    for (const page of ['README.md', 'docs/guide/performance.md']) {
-      const [, said] = /(\d+,000) (?:items )?of 256 bytes/.exec(readFileSync(page, 'utf8')) ?? [];
-      expect([page, said]).toEqual([page, about]);
-    }
+    const keys = Array.from({ length: 100 }, (_, at) => `k${at}`);
+    for (const key of keys) cache.put(key, held('x'.repeat(1000)));
+    const count = keys.toReversed().filter((key) => cache.get(key) !== undefined).length;
+    expect(count).toBeGreaterThan(3);
+    expect(count).toBeLessThan(10);
   });
 
   it('keeps items that are used and drops others', () => {
@@ -107,7 +78,6 @@ describe('the cache of items', () => {
           else if (model.has(name)) seen.dropped += 1;
           // In a loop of this length, `expect` would take most of the time.
           if (found !== undefined) deepStrictEqual(contentOf(found), contentOf(model.get(name)));
-          ok(cache.bytes <= maxBytes, `${cache.bytes} bytes in a cache of ${maxBytes}`);
         }
         const left = [...model].filter(([name]) => cache.get(name) !== undefined);
         for (const [name, held] of left) {

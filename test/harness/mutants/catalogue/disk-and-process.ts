@@ -72,10 +72,9 @@ ${APPENDED}
     expected: ['I12', 'I14', 'I15', 'I16', 'malformed'],
     mutations: [
       {
-        file: 'storage/old-state/packed-items.ts',
-        find: 'bytes.set(value, ',
-        replace:
-          'bytes.set(Buffer.from(new TextDecoder().decode(value)).subarray(0, value.length), ',
+        file: 'storage/old-state/item-cache.ts',
+        find: "asBuffer(stored).toString('latin1')",
+        replace: "Buffer.from(asBuffer(stored).toString()).toString('latin1', 0, stored.length)",
       },
     ],
     hints: [1],

@@ -10,8 +10,8 @@ export const LONG_ITEMS: readonly Mutant[] = [
     mutations: [
       {
         file: 'storage/old-state/change-list.ts',
-        find: 'yield longItemKey(current, readUint64(bytes, nameEnd));',
-        replace: 'yield longItemKey(current, readUint64(bytes, at));',
+        find: 'yield longItemKey(current, longItem);',
+        replace: 'yield longItemKey(current, revision);',
       },
     ],
     hints: [23],
@@ -24,8 +24,8 @@ export const LONG_ITEMS: readonly Mutant[] = [
     mutations: [
       {
         file: 'storage/old-state/change-list.ts',
-        find: '      if (end > nameEnd && current !== undefined) {',
-        replace: '      if (end > to && current !== undefined) {',
+        find: 'if (longItem !== undefined) yield',
+        replace: 'if (longItem !== undefined && end > to) yield',
       },
     ],
     hints: [23],
