@@ -3,7 +3,7 @@ import type { Room } from '../../state/state.ts';
 import type { OldSize } from '../state-size.ts';
 
 /** What the engine adds to a key in its index, and to a key and its item on the disk. */
-const INDEX_BYTES = 64;
+const INDEX_BYTES = 48;
 const RECORD_BYTES = 64;
 /** A new checkpoint is written beside the last one. */
 const CHECKPOINTS = 2;

@@ -32,12 +32,6 @@ import type {
 import { OldRemains } from './old-remains.ts';
 import { type MoveParts, StateMove, STEP_BYTES } from './state-move.ts';
 
-/**
- * While the state is copied, pending bytes count this many times. Writes that outrun the copy then
- * wait often and briefly, instead of for seconds.
- */
-const COPYING_WEIGHT = 16;
-
 export class MovingState implements State {
   onDamage: State['onDamage'] = () => undefined;
   readonly #parts: MoveParts;
@@ -128,7 +122,7 @@ export class MovingState implements State {
   }
 
   get pendingBytes(): number {
-    return this.#current.pendingBytes * (this.#move?.isCopying === true ? COPYING_WEIGHT : 1);
+    return (this.#move ?? this.#current).pendingBytes;
   }
 
   /** While there is work, one flush follows the other. */

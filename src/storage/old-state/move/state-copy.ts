@@ -34,7 +34,7 @@ import { readWritten, type WrittenRecord } from './written-records.ts';
 
 /** How much is read at a time. */
 const PIECE_RECORDS = 500;
-const PIECE_CHANGES = 64;
+const PIECE_CHANGES = 128;
 /** The work for a record, beside its bytes. As in `pendingBytes`, with which it is compared. */
 const RECORD_BYTES = 128;
 
@@ -57,8 +57,10 @@ const progressSchema = z.strictObject({
 export type Progress = z.infer<typeof progressSchema>;
 
 export function firstProgress({ contentSum, oldestRevision: from, revision }: StateMeta): Progress {
-  const next = FIRST_ITEM_KEY.toString('base64');
-  return { from, revision, contentSum, sum: '', items: 0, upTo: null, next, at: 0 };
+  // No key had an item at revision 0.
+  const [first, upTo] = from === 0 ? [historyListKey(1), 0] : [FIRST_ITEM_KEY, null];
+  const next = first.toString('base64');
+  return { from, revision, contentSum, sum: '', items: 0, upTo, next, at: 0 };
 }
 
 /** `undefined` if the engine was not being filled by a copy. */
@@ -77,6 +79,7 @@ export class StateCopy {
   #next: Uint8Array;
   #list: OpenList | undefined;
   #leftBytes = 0;
+  #runBytes = 0;
 
   constructor(database: Database, engine: Engine, progress: Progress) {
     this.engine = engine;
@@ -85,6 +88,11 @@ export class StateCopy {
     this.#progress = { ...progress };
     this.#sum = new ContentSum(progress.sum);
     this.#next = Buffer.from(progress.next, 'base64');
+  }
+
+  /** By the current or last call of `run`. */
+  get copiedBytes(): number {
+    return this.#runBytes - this.#leftBytes;
   }
 
   /** For an operator. `revision` is that of the old state. */
@@ -100,6 +108,7 @@ export class StateCopy {
    */
   run(bytes: number, done: PieceDone): void {
     this.#leftBytes = bytes;
+    this.#runBytes = bytes;
     const next: PieceDone = (error, isAtEnd = false) => {
       if (error !== undefined) return done(error);
       if (isAtEnd) return done(this.#sumProblem(), true);

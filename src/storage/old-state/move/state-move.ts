@@ -33,9 +33,15 @@ export interface MoveParts {
   readonly move: MoveOptions;
 }
 
-export const STEP_BYTES = 1024 * 1024;
+export const STEP_BYTES = 2 * 1024 * 1024;
+/** A step copies at least this many times what was written, so that it gains on any load. */
+const GAIN = 1.5;
+/** While a step runs, writes may add this share of what it has copied so far. */
+const WRITTEN_SHARE = 0.5;
+/** Each pending byte beyond that counts this many times. */
+const EXCESS_WEIGHT = 64;
 /** Progress is logged after so many steps. */
-const LOGGED_STEPS = 128;
+const LOGGED_STEPS = 64;
 const MOVE = 'the move of the state to the new format';
 
 /** `engine`: it is complete on the disk, at the slot that the old state has made durable. */
@@ -67,6 +73,17 @@ export class StateMove {
 
   get isCopying(): boolean {
     return this.#release !== undefined;
+  }
+
+  /**
+   * The applier stops when too many bytes are pending. Counted like this, writes that outrun the
+   * copy go on at its pace, instead of running ahead and then waiting for seconds.
+   */
+  get pendingBytes(): number {
+    const { pendingBytes } = this.old;
+    if (this.#copy === undefined) return pendingBytes;
+    const excess = pendingBytes - WRITTEN_SHARE * this.#copy.copiedBytes;
+    return Math.max(pendingBytes, EXCESS_WEIGHT * excess);
   }
 
   /** `undefined` until the state has been counted. */
@@ -104,8 +121,7 @@ export class StateMove {
       this.#margin *= MARGIN;
       return this.#giveUp(`this replica has only ${roomText(room())}`, done);
     }
-    // Twice what was written, so that the copy gains on any load.
-    copy.run(stepBytes + 2 * writtenBytes, (error, isAtEnd) => {
+    copy.run(Math.max(stepBytes, Math.ceil(GAIN * writtenBytes)), (error, isAtEnd) => {
       if (error !== undefined) return done(error);
       const { engine } = copy;
       this.#steps += 1;

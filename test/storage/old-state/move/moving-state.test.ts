@@ -58,6 +58,17 @@ test.each(SEEDS)('the copy catches up with writes that never pause (%i)', (seed)
   expect(bench.state.hash).toBe(bench.hashOfNewEngine());
 });
 
+test('writes that outrun the copy are held back, and go on while the step is still running', () => {
+  const bench = raised(2, { stepBytes: 1e6 });
+  bench.runUntil(() => bench.state.pendingBytes > 32_000, 1);
+  expect(bench.state.appliedUpTo).toBeLessThan(RAISED_AT + 5);
+  bench.state.flush(() => undefined);
+  bench.runUntil(() => bench.state.pendingBytes > 32_000, 1);
+  const { pendingBytes } = bench.state;
+  bench.runUntil(() => bench.state.pendingBytes < pendingBytes, 0);
+  expect([bench.state.flushing, bench.isMoved]).toEqual([true, false]);
+});
+
 function cutAtWrites(seed: number, every: number): void {
   const whole = raised(seed);
   const first = whole.writes;
