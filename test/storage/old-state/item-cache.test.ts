@@ -79,10 +79,10 @@ describe('the cache of items', () => {
           // In a loop of this length, `expect` would take most of the time.
           if (found !== undefined) deepStrictEqual(contentOf(found), contentOf(model.get(name)));
         }
-        const left = [...model].filter(([name]) => cache.get(name) !== undefined);
-        for (const [name, held] of left) {
-          expect(contentOf(cache.get(name))).toEqual(contentOf(held));
-        }
+        const left = [...model]
+          .map(([name, held]) => [cache.get(name), held])
+          .filter(([found]) => found !== undefined);
+        for (const [found, held] of left) expect(contentOf(found)).toEqual(contentOf(held));
         if (maxBytes === 1_000_000) seen.lost += model.size - left.length;
       }),
       { numRuns: 100 },

@@ -262,9 +262,10 @@ export class MovingState implements State {
     const state = this.#current;
     for (const bytes of state.applySteps(change)) {
       yield bytes;
-      // Nobody has seen a part of the slot, so the engine can apply it from its beginning.
-      if (this.#current !== state) return yield* this.applySteps(change);
+      if (this.#current !== state) break;
     }
+    // Nobody has seen a part of the slot, so the engine can apply it from its beginning.
+    if (this.#current !== state) yield* this.#current.applySteps(change);
     this.#tail?.push(change);
     this.#hasLentItems = false;
   }

@@ -56,6 +56,7 @@ export class StateMove {
   /** Grows each time that the room runs out, so that a low estimate is not tried for ever. */
   #margin = 1;
   #steps = 0;
+  #isStepping = false;
   #hasWarned = false;
 
   /** `isBegun`: the database has a part of an engine. */
@@ -82,7 +83,8 @@ export class StateMove {
   get pendingBytes(): number {
     const { pendingBytes } = this.old;
     if (this.#copy === undefined) return pendingBytes;
-    const excess = pendingBytes - WRITTEN_SHARE * this.#copy.copiedBytes;
+    const copiedBytes = this.#isStepping ? this.#copy.copiedBytes : 0;
+    const excess = pendingBytes - WRITTEN_SHARE * copiedBytes;
     return Math.max(pendingBytes, EXCESS_WEIGHT * excess);
   }
 
@@ -121,13 +123,17 @@ export class StateMove {
       this.#margin *= MARGIN;
       return this.#giveUp(`this replica has only ${roomText(room())}`, done);
     }
+    this.#isStepping = true;
     copy.run(Math.max(stepBytes, Math.ceil(GAIN * writtenBytes)), (error, isAtEnd) => {
       if (error !== undefined) return done(error);
       const { engine } = copy;
       this.#steps += 1;
       if (this.#steps % LOGGED_STEPS === 0) log('info', this.report);
       if (isAtEnd === true) engine.endImport(this.#meta);
-      engine.flush((error) => done(error, isAtEnd === true ? engine : undefined));
+      engine.flush((error) => {
+        this.#isStepping = false;
+        done(error, isAtEnd === true ? engine : undefined);
+      });
     });
   }
 

@@ -1,5 +1,4 @@
 /** A state that moves under a seeded load, on a disk whose operations end when the test says so. */
-import { expect } from 'vitest';
 import type { Write } from '../../../../src/kv/apply-context.ts';
 import type { Item } from '../../../../src/kv/item.ts';
 import type { Pausable } from '../../../../src/kv/pausable.ts';
@@ -216,17 +215,19 @@ export class MoveBench {
     return plain(CLIENT_KEYS.map(historyOf));
   }
 
-  /** The state has what the reference had, at each revision that it offers. */
-  expectRight(): void {
+  /** Applies every slot that was drawn, and returns all that the state offers then. */
+  held(): unknown {
     this.runUntil(
       () => this.#applying === undefined && this.state.appliedUpTo === this.#slots.length,
       1,
     );
     this.flush();
-    const { state } = this;
-    expect(this.contents()).toEqual(this.contents(this.#reference, state.oldestRevision));
-    const itemsOf = (one: State): unknown => plain(KEYS.map((key) => one.item(key) ?? null));
-    expect(itemsOf(state)).toEqual(itemsOf(this.#reference));
+    return [this.contents(), itemsOf(this.state)];
+  }
+
+  /** What `held` must have returned. */
+  expected(): unknown {
+    return [this.contents(this.#reference, this.state.oldestRevision), itemsOf(this.#reference)];
   }
 
   /** The hash of an engine that has applied the same slots from the first one on. */
@@ -240,15 +241,20 @@ export class MoveBench {
   }
 }
 
+function itemsOf(state: State): unknown {
+  return plain(KEYS.map((key) => state.item(key) ?? null));
+}
+
 function rethrow(error: Error | undefined): void {
   if (error !== undefined) throw error;
 }
 
 /** Without the differences between kinds of byte arrays, and between absent and undefined fields. */
 export function plain(value: unknown): unknown {
-  const replace = function (this: Record<string, unknown>, name: string, json: unknown): unknown {
-    const raw = this[name];
-    return raw instanceof Uint8Array ? Buffer.from(raw).toString('latin1') : json;
-  };
-  return JSON.parse(JSON.stringify(value, replace));
+  return JSON.parse(JSON.stringify(value, withByteStrings));
+}
+
+function withByteStrings(this: Record<string, unknown>, name: string, json: unknown): unknown {
+  const raw = this[name];
+  return raw instanceof Uint8Array ? Buffer.from(raw).toString('latin1') : json;
 }

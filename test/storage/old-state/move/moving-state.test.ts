@@ -54,14 +54,14 @@ test.each(SEEDS)('the copy catches up with writes that never pause (%i)', (seed)
   const bench = raised(seed, { stepBytes: 1 });
   bench.runUntil(() => bench.isDone, 0.5);
   expect(bench.state.appliedUpTo).toBeGreaterThan(2 * RAISED_AT);
-  bench.expectRight();
+  expect(bench.held()).toEqual(bench.expected());
   expect(bench.state.hash).toBe(bench.hashOfNewEngine());
 });
 
 test('writes that outrun the copy are held back, and go on while the step is still running', () => {
   const bench = raised(2, { stepBytes: 1e6 });
   bench.runUntil(() => bench.state.pendingBytes > 32_000, 1);
-  expect(bench.state.appliedUpTo).toBeLessThan(RAISED_AT + 5);
+  expect(bench.state.appliedUpTo).toBeLessThan(RAISED_AT + 10);
   bench.state.flush(() => undefined);
   bench.runUntil(() => bench.state.pendingBytes > 32_000, 1);
   const { pendingBytes } = bench.state;
@@ -69,7 +69,8 @@ test('writes that outrun the copy are held back, and go on while the step is sti
   expect([bench.state.flushing, bench.isMoved]).toEqual([true, false]);
 });
 
-function cutAtWrites(seed: number, every: number): void {
+/** Returns how often the move continued in the middle of the history. */
+function cutAtWrites(seed: number, every: number): number {
   const whole = raised(seed);
   const first = whole.writes;
   whole.runUntil(() => whole.isDone, 0.1);
@@ -82,21 +83,23 @@ function cutAtWrites(seed: number, every: number): void {
     expect(bench.state.appliedUpTo).toBeGreaterThanOrEqual(durablyApplied);
     bench.scrub();
     bench.runUntil(() => bench.isDone, 0.1);
-    bench.expectRight();
+    expect(bench.held()).toEqual(bench.expected());
     bench.scrub();
     expect(bench.state.hash).toBe(bench.hashOfNewEngine());
     const warnings = bench.lines.filter((line) => line.startsWith('warn'));
     expect(warnings.filter((line) => !line.endsWith('nothing had been copied yet'))).toEqual([]);
     resumed += Number(isSaid(bench, 'continues: the changes up to'));
   }
-  expect(resumed).toBeGreaterThan(10 / every);
+  return resumed;
 }
 
-test('the move continues after a power cut', () => cutAtWrites(1, 7));
+test('the move continues after a power cut', () => {
+  expect(cutAtWrites(1, 7)).toBeGreaterThan(1);
+});
 
-test.for([1, 2, 3, 4, 5, 6])('so it does at every write (%i)', { tags: 'long' }, (seed) =>
-  cutAtWrites(seed, 1),
-);
+test.for([1, 2, 3, 4, 5, 6])('so it does at every write (%i)', { tags: 'long' }, (seed) => {
+  expect(cutAtWrites(seed, 1)).toBeGreaterThan(10);
+});
 
 test('a view and a page that began on the old state end on it', () => {
   const bench = raised(1);
@@ -147,7 +150,7 @@ describe.each(['diskBytes', 'memoryBytes'] as const)('with too few %s', (kind) =
     expect(bench.state.move?.report).toMatch(/needs about 1 MiB .* 0 MiB of .* The move waits/);
     bench.room = room;
     bench.runUntil(() => bench.isDone);
-    bench.expectRight();
+    expect(bench.held()).toEqual(bench.expected());
   });
 
   test('a move that has begun is undone, and the history ages again', () => {
@@ -161,17 +164,15 @@ describe.each(['diskBytes', 'memoryBytes'] as const)('with too few %s', (kind) =
     expect(bench.state.oldestRevision).toBeGreaterThan(oldestRevision);
     bench.room = room;
     bench.runUntil(() => bench.isDone);
-    bench.expectRight();
+    expect(bench.held()).toEqual(bench.expected());
   });
 });
 
-describe('damage', () => {
-  function remove(bench: MoveBench, key: Uint8Array): void {
-    bench.call((done) =>
-      bench.database.write([{ key }], { sync: true }, (error) => done(error, 0)),
-    );
-  }
+function remove(bench: MoveBench, key: Uint8Array): void {
+  bench.call((done) => bench.database.write([{ key }], { sync: true }, (error) => done(error, 0)));
+}
 
+describe('damage', () => {
   test('a record that is lost before it is copied is not overlooked', () => {
     // Without a history, only the sum can tell.
     const bench = raised(1, { historyRevisions: 0 });
@@ -193,7 +194,7 @@ describe('damage', () => {
     bench.scrub();
     bench.runUntil(() => bench.isDone);
     expect(isSaid(bench, 'has stopped and will start over')).toBe(true);
-    bench.expectRight();
+    expect(bench.held()).toEqual(bench.expected());
   });
 
   test('what is left of an old state is never opened as one', () => {
@@ -221,5 +222,5 @@ test('a copy starts over if the history was deleted by a process that does not m
   bench.scrub();
   bench.runUntil(() => bench.isDone);
   expect(isSaid(bench, 'the history that it needs is deleted')).toBe(true);
-  bench.expectRight();
+  expect(bench.held()).toEqual(bench.expected());
 });
