@@ -1,6 +1,6 @@
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import type { Item } from '../../../src/kv/item.ts';
+import { type Item, readItem } from '../../../src/kv/item.ts';
 import type {
   DatabaseWrite,
   WriteDone,
@@ -73,8 +73,9 @@ test('the value of a long item can still be read when it is replaced', async () 
   await flush(store);
   const before = replace(store, 'a', 'second');
   expect(Buffer.from(before?.value ?? []).toString()).toMatch(/^firstfirst/);
-  expect({ ...before }).toMatchObject({ version: 1, contentType: 'text/plain' });
-  expect({ ...before }.value).toHaveLength(VALUE_BYTES);
+  const kept = { ...(before && readItem(before)) };
+  expect(kept).toMatchObject({ version: 1, contentType: 'text/plain' });
+  expect(kept.value).toHaveLength(VALUE_BYTES);
 });
 
 test.each([
