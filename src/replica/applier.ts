@@ -107,6 +107,7 @@ export class Applier {
   #isHeld = false;
   /** Reports that applying no longer waits for the state to be written. */
   #unwatch: (() => void) | undefined;
+  #pendingBytes = 0;
   #access: AccessState;
 
   constructor(options: ApplierOptions) {
@@ -180,13 +181,15 @@ export class Applier {
    */
   #mustWait(): boolean {
     const { limits, store, watchDisk } = this.#options;
-    const isFull = this.#isHeld || store.pendingBytes >= limits.unflushedBytes;
-    if (isFull && this.#chosen.length > 0) {
-      this.#unwatch ??= watchDisk();
-    } else if (!isFull) {
+    const { pendingBytes } = store;
+    const isFull = this.#isHeld || pendingBytes >= limits.unflushedBytes;
+    // A state that moves makes room bit by bit, which shows that its disk answers.
+    if (!isFull || pendingBytes < this.#pendingBytes) {
       this.#unwatch?.();
       this.#unwatch = undefined;
     }
+    this.#pendingBytes = pendingBytes;
+    if (isFull && this.#chosen.length > 0) this.#unwatch ??= watchDisk();
     return isFull;
   }
 

@@ -105,6 +105,7 @@ class Bench {
   readonly applied: number[] = [];
   /** How many waits for the disk are in progress. */
   waits = 0;
+  begunWaits = 0;
   readonly applier: Applier;
   #ids = 0;
 
@@ -122,6 +123,7 @@ class Bench {
       },
       watchDisk: () => {
         this.waits += 1;
+        this.begunWaits += 1;
         return () => {
           this.waits -= 1;
         };
@@ -569,6 +571,16 @@ describe('a hung disk is noticed', () => {
     bench.settle();
     expect(bench.waits).toBe(0);
     expect(bench.applied).toEqual([1]);
+  });
+
+  test('anew each time that a moving state makes some room', () => {
+    const bench = new Bench();
+    bench.push(1, put('a'));
+    for (const excess of [2, 2, 1, 1]) {
+      bench.store.pendingBytes = LIMITS.unflushedBytes + excess;
+      bench.applier.run();
+    }
+    expect([bench.begunWaits, bench.waits]).toEqual([2, 1]);
   });
 });
 

@@ -35,9 +35,9 @@ export interface MoveParts {
 
 export const STEP_BYTES = 2 * 1024 * 1024;
 /** A step copies at least this many times what was written, so that it gains on any load. */
-const GAIN = 1.5;
+const GAIN = 1.2;
 /** While a step runs, writes may add this share of what it has copied so far. */
-const WRITTEN_SHARE = 0.5;
+const WRITTEN_SHARE = 0.75;
 /** Each pending byte beyond that counts this many times. */
 const EXCESS_WEIGHT = 64;
 /** Progress is logged after so many steps. */
