@@ -1,4 +1,5 @@
 /** Every route gives every documented response, and no others. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import type { Route } from '../../../src/http/route-spec.ts';
 import { ROUTES } from '../all-routes.ts';
@@ -13,14 +14,23 @@ function statusesOf({ method, path }: Route): readonly number[] {
   return Object.keys(API.paths[path]?.[method.toLowerCase()]?.responses ?? {}).map(Number);
 }
 
+let lastTurn: Promise<void> = Promise.resolve();
+
+/** Fifty servers built in one turn would keep the responses of others waiting for seconds. */
+function ownTurn(): Promise<void> {
+  lastTurn = lastTurn.then(() => nextTurn());
+  return lastTurn;
+}
+
 async function setup(route: Route, how: ResponseSetup): Promise<readonly string[]> {
   const clock = how.isTimeStopped === true ? { clock: { nowMs: () => 0 } } : {};
   const adminToken = how.isAnonymous === true ? undefined : ADMIN_TOKEN;
+  await ownTurn();
   const http = await startHttp(how.limits, { ...clock, adminToken });
   const { method } = route;
   const options = { isHead: method === 'HEAD' };
   how.prepare?.(http.replica);
-  await new Promise((resolve) => setImmediate(resolve));
+  await nextTurn();
   if (how.isOtherFirst === true) {
     await sendRaw(http.port, requestOf(route, how, true).bytes, options);
   }
