@@ -321,6 +321,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
 
   isLost(): boolean {
     const { clock, directory } = this.#options;
+    if (this.#lifecycle.snapshots.isRebuilding) return true;
     return (runningReplica(this.replica, directory, clock)?.leaderlessMs ?? 0) >= LOST_MS;
   }
 

@@ -124,8 +124,8 @@ export interface NetworkHandlers {
   /** Called for every message to this peer, when it is sent. */
   knownWritesFor(peer: ReplicaId): KnownWrites;
   /**
-   * Whether no leader has been known for a long time. Replicas that are not members may then show
-   * us a later membership.
+   * Whether no leader has been known for a long time, or the replica has lost its state. Replicas
+   * that are not members may then show us a later membership.
    */
   isLost(): boolean;
   /** The peer opened a stream to us. */

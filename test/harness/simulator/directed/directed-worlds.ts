@@ -9,7 +9,7 @@ import type { HealedWorld } from '../liveness/healed-world.ts';
 import type { DirectedName, Plan } from '../plan/plan.ts';
 import { idsOf } from '../replica/replica-status.ts';
 import { type DirectedWorld, Director } from './director.ts';
-import { PEERS_REJOINED, PEERS_REPLACED } from './long-absences.ts';
+import { PEERS_REJOINED, PEERS_REPLACED, STATE_LOST_PEERS_REPLACED } from './long-absences.ts';
 import { LEADER_RETURNS, SLOW_GO_BETWEEN } from './rival-leaders.ts';
 import { UNCHOSEN_LOG } from './unchosen-log.ts';
 
@@ -18,6 +18,7 @@ const DIRECTED_WORLDS: Readonly<Record<DirectedName, DirectedWorld>> = {
   slowGoBetween: SLOW_GO_BETWEEN,
   peersRejoined: PEERS_REJOINED,
   peersReplaced: PEERS_REPLACED,
+  stateLostPeersReplaced: STATE_LOST_PEERS_REPLACED,
   unchosenLog: UNCHOSEN_LOG,
 };
 

@@ -113,6 +113,7 @@ export const DIRECTED_NAMES = [
   'slowGoBetween',
   'peersRejoined',
   'peersReplaced',
+  'stateLostPeersReplaced',
   'unchosenLog',
 ] as const;
 
