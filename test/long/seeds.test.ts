@@ -119,6 +119,6 @@ describe('simulated worlds', () => {
   });
 
   test.each(REGRESSIONS)('seed %i: %s', (seed) => {
-    expect(runWorld(seed).events).toBeGreaterThanOrEqual(MIN_EVENTS);
+    expect(runWorld(seed, 'old').events).toBeGreaterThanOrEqual(MIN_EVENTS);
   });
 });

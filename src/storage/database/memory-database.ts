@@ -21,12 +21,21 @@ import {
   type WriteOptions,
 } from './database.ts';
 import { asBuffer } from './bytes.ts';
-import { type FileContents, type FilesCrash, MemoryFiles, type Operation } from './memory-files.ts';
+import {
+  type FileContents,
+  type FileOperation,
+  type FilesCrash,
+  MemoryFiles,
+  type Operation,
+} from './memory-files.ts';
 import { SortedByteMap } from './sorted-byte-map.ts';
+
+/** `file` is given for an operation on the files. */
+type Schedule = (complete: () => void, file?: FileOperation) => void;
 
 export interface MemoryDatabaseOptions {
   /** Runs a completion later, never during the call. By default in a microtask. */
-  readonly schedule?: (complete: () => void) => void;
+  readonly schedule?: Schedule;
   /** Called once at the start of each operation. Returning an error makes the operation fail. */
   readonly fail?: (operation: Operation) => Error | undefined;
 }
@@ -58,7 +67,7 @@ const NO_VALUE = new Uint8Array();
 
 export class MemoryDatabase implements Database {
   readonly files: MemoryFiles;
-  readonly #schedule: (complete: () => void) => void;
+  readonly #schedule: Schedule;
   readonly #fail: (operation: Operation) => Error | undefined;
   /** What reads see. */
   #visible = new SortedByteMap();
@@ -73,7 +82,10 @@ export class MemoryDatabase implements Database {
   constructor(options: MemoryDatabaseOptions = {}) {
     this.#schedule = options.schedule ?? queueMicrotask;
     this.#fail = options.fail ?? (() => undefined);
-    this.files = new MemoryFiles({ complete: (run) => this.#complete(run), fail: this.#fail });
+    this.files = new MemoryFiles({
+      complete: (operation, run) => this.#complete(run, operation),
+      fail: this.#fail,
+    });
   }
 
   /** LevelDB would notice a flipped bit by the checksum of its table. */
@@ -208,11 +220,11 @@ export class MemoryDatabase implements Database {
     return Promise.resolve();
   }
 
-  #complete(complete: () => void): void {
+  #complete(complete: () => void, file?: FileOperation): void {
     const life = this.#life;
     this.#schedule(() => {
       if (life === this.#life) complete();
-    });
+    }, file);
   }
 
   /**

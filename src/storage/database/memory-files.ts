@@ -8,9 +8,15 @@ import { StorageError } from './storage-error.ts';
 /** Whatever changes or syncs anything is a write. A read that blocks is a get, any other a scan. */
 export type Operation = 'write' | 'get' | 'scan';
 
+export interface FileOperation {
+  readonly type: Exclude<keyof Files, 'readNow'>;
+  /** Of the one file that it changes or syncs. */
+  readonly name?: string;
+}
+
 export interface MemoryDisk {
   /** Runs a completion later, unless there is a crash first. */
-  complete(run: () => void): void;
+  complete(operation: FileOperation, run: () => void): void;
   fail(operation: Operation): Error | undefined;
 }
 
@@ -61,7 +67,9 @@ export class MemoryFiles implements Files {
 
   list(done: ListDone): void {
     const error = this.#disk.fail('scan');
-    this.#disk.complete(() => done(error, error === undefined ? this.sizes : new Map()));
+    this.#disk.complete({ type: 'list' }, () =>
+      done(error, error === undefined ? this.sizes : new Map()),
+    );
   }
 
   write(name: string, position: number, parts: readonly Uint8Array[], done: FileDone): void {
@@ -73,7 +81,7 @@ export class MemoryFiles implements Files {
       file.visible.write(write);
       file.unsynced.push(write);
     };
-    this.#start(effect, () => {
+    this.#start({ type: 'write', name }, effect, () => {
       effect(error === undefined ? 1 : 0.5);
       done(error);
     });
@@ -83,7 +91,7 @@ export class MemoryFiles implements Files {
     const file = this.#files.get(name);
     const writes = new Set(file?.unsynced);
     const failure = this.#disk.fail('write');
-    this.#disk.complete(() => {
+    this.#disk.complete({ type: 'sync', name }, () => {
       const error = this.#syncError(failure) ?? (file === undefined ? missing(name) : undefined);
       if (file !== undefined && error === undefined) makeDurable(file, writes);
       done(error);
@@ -93,7 +101,7 @@ export class MemoryFiles implements Files {
   /** Reads at the last moment, so a file that is removed meanwhile is missing. */
   read(ranges: readonly FileRange[], done: ReadDone): void {
     const error = this.#disk.fail('scan');
-    this.#disk.complete(() => {
+    this.#disk.complete({ type: 'read' }, () => {
       done(error, error === undefined ? ranges.map((range) => this.#read(range)) : []);
     });
   }
@@ -113,7 +121,7 @@ export class MemoryFiles implements Files {
       file.durable = new Content(file.visible.bytes);
       file.unsynced = [];
     };
-    this.#start(effect, () => {
+    this.#start({ type: 'truncate', name }, effect, () => {
       const error = this.#syncError(failure) ?? (this.#files.has(name) ? undefined : missing(name));
       if (error === undefined) effect();
       done(error);
@@ -123,7 +131,7 @@ export class MemoryFiles implements Files {
   remove(name: string, done: FileDone): void {
     const failure = this.#disk.fail('write');
     const effect = (): void => void this.#files.delete(name);
-    this.#start(effect, () => {
+    this.#start({ type: 'remove', name }, effect, () => {
       const error = this.#syncError(failure);
       if (error === undefined) effect();
       done(error);
@@ -180,6 +188,14 @@ export class MemoryFiles implements Files {
     }
   }
 
+  /** Loses the end of a file behind the back of its user, or without a length the whole file. */
+  shorten(name: string, length: number | undefined): void {
+    const file = this.#files.get(name);
+    if (length === undefined) this.#files.delete(name);
+    else
+      for (const one of [file?.visible, file?.durable]) one?.resize(Math.min(one.length, length));
+  }
+
   #create(name: string): MemoryFile {
     const file = { visible: new Content(), durable: undefined, unsynced: [] };
     this.#files.set(name, file);
@@ -191,9 +207,9 @@ export class MemoryFiles implements Files {
     return bytes === undefined ? Buffer.alloc(0) : Buffer.from(bytes);
   }
 
-  #start(effect: (share: number) => void, complete: () => void): void {
+  #start(operation: FileOperation, effect: (share: number) => void, complete: () => void): void {
     this.#underWay.add(effect);
-    this.#disk.complete(() => {
+    this.#disk.complete(operation, () => {
       this.#underWay.delete(effect);
       complete();
     });

@@ -2,11 +2,13 @@
  * All planted bugs. Those with an `M` come from a list of known mistakes in Paxos implementations,
  * and those with an `O` were added for this code.
  */
+import { ON_OLD_STATE } from '../simulator/plan/state-worlds.ts';
 import { ACCESS } from './catalogue/access.ts';
 import { BALLOTS } from './catalogue/ballots.ts';
 import { COMPACTION } from './catalogue/compaction.ts';
 import { DISK_AND_PROCESS } from './catalogue/disk-and-process.ts';
 import { DURABILITY } from './catalogue/durability.ts';
+import { ENGINE } from './catalogue/engine.ts';
 import { EPOCHS } from './catalogue/epochs.ts';
 import { ETCD_OPERATIONS } from './catalogue/extended-operations.ts';
 import { READ_LEASES } from './catalogue/read-leases.ts';
@@ -26,7 +28,8 @@ import { STATE } from './catalogue/state.ts';
 import { WATCHES_AND_RETRIES } from './catalogue/watches-and-retries.ts';
 import type { Mutant, Omission } from './mutant.ts';
 
-export const CATALOGUE: readonly Mutant[] = [
+/** The seeds of these bugs are those of worlds with the old state, whatever the engine does. */
+const OF_OLD_WORLDS: readonly Mutant[] = [
   ...BALLOTS,
   ...DURABILITY,
   ...QUORUMS,
@@ -49,7 +52,14 @@ export const CATALOGUE: readonly Mutant[] = [
   ...ACCESS,
   ...LONG_ITEMS,
   ...ETCD_OPERATIONS,
-].toSorted((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
+].map((mutant) => {
+  const plan = mutant.plan === undefined ? ON_OLD_STATE : { ...ON_OLD_STATE, ...mutant.plan };
+  return Object.assign({}, mutant, { plan });
+});
+
+export const CATALOGUE: readonly Mutant[] = [...OF_OLD_WORLDS, ...ENGINE].toSorted((a, b) =>
+  a.id.localeCompare(b.id, 'en', { numeric: true }),
+);
 
 export const OMISSIONS: readonly Omission[] = [
   {

@@ -42,6 +42,9 @@ export const CHOICE_KINDS = [
   'stop',
   'order',
   'upgrade',
+  'stateCut',
+  'damagedFile',
+  'lateFile',
 ] as const;
 
 export type ChoiceKind = (typeof CHOICE_KINDS)[number];

@@ -32,6 +32,7 @@ import { checkReadsOverLongLinks } from './liveness/long-links.ts';
 import { checkQuietWrites } from './liveness/quiet-writes.ts';
 import { upgradeAll } from './liveness/final-upgrade.ts';
 import { checkElectionOnSlowDisks } from './liveness/slow-disks.ts';
+import { checkUpkeepEnds } from './liveness/state-upkeep.ts';
 import { Partitions } from './faults/partitions.ts';
 import { drawPlan } from './plan/draw-plan.ts';
 import { neededOf, type Plan } from './plan/plan.ts';
@@ -43,6 +44,7 @@ import {
   withTurnover,
   withVersions,
 } from './plan/special-worlds.ts';
+import { withState } from './plan/state-worlds.ts';
 import { faultsMade, type ProbeName, Probes } from './probes/probes.ts';
 import { RandomStreams } from './random.ts';
 import { SimulatedNetwork } from './network/simulated-network.ts';
@@ -114,7 +116,8 @@ export class World {
     const misplacing = withMisplaced(streams.of('misplaced'), turning);
     const upgrading = withVersions(streams.of('versions'), misplacing);
     const guarded = withTokens(streams.of('tokens'), upgrading);
-    const drawn = withExtended(streams.of('extended'), guarded);
+    const extended = withExtended(streams.of('extended'), guarded);
+    const drawn = withState(streams.of('state'), extended, options.plan?.keepsOldState);
     const { directed } = options.plan ?? {};
     const base = directed === undefined ? drawn : directedPlan(directed, usual);
     const plan = { ...base, ...options.plan };
@@ -127,7 +130,8 @@ export class World {
       this.#audits.applied(id, slot);
       this.#clients.slotApplied(slot);
     };
-    const ghost = new Ghost({ limits: plan.limits, trace, probes, onApplied });
+    const engine = plan.keepsOldState ? undefined : plan.engine;
+    const ghost = new Ghost({ limits: plan.limits, engine, trace, probes, onApplied });
     const shared = { plan, streams, choices, trace, time, ghost, probes };
     const network = new SimulatedNetwork({ ...shared, watch: ghost });
     const all = Array.from({ length: plan.replicas + plan.strangers }, (_, at) => memberOf(at + 1));
@@ -186,6 +190,7 @@ export class World {
     new Liveness(ending).run();
     const bounds = new LivenessBounds(this.#plan);
     if (bounds.canSettle) upgradeAll(ending, bounds.recoveryMs(this.ghost.chosen.size));
+    if (bounds.canSettle) checkUpkeepEnds(ending, bounds.recoveryMs(this.ghost.chosen.size));
     const isOver =
       checkReadsOverLongLinks(ending) ||
       !bounds.canSettle ||

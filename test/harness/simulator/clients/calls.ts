@@ -146,7 +146,7 @@ export class Calls {
     const operation = this.#begin(request, () => `${consistency} read of ${key}`);
     const removal = new RemovalCheck(at, this.#options.ghost, this.#options.probes);
     const ended = this.patient.begin(at, deadlineMs);
-    host.read({ consistency, minRevision, deadlineMs, requiresLeader }, (grant) => {
+    host.read({ consistency, minRevision, deadlineMs, requiresLeader, keys: [key] }, (grant) => {
       this.open -= 1;
       ended(grant);
       if (grant.type === 'granted') removal.served();

@@ -20,6 +20,7 @@ import { Client, ReadConsistencies } from './client.ts';
 import { markedContent } from './content.ts';
 import { ExtendedClient } from './extended-client.ts';
 import { LeaseClient } from './lease-client.ts';
+import { StateQueries } from './state-queries.ts';
 import { Admin } from './tokens.ts';
 import { Wallets, WORLD } from './wallets.ts';
 import { Watcher } from './watchers.ts';
@@ -46,6 +47,7 @@ export class Clients {
   readonly #watchers: readonly Watcher[];
   readonly #leaseClients: readonly LeaseClient[];
   readonly #extendedClients: readonly ExtendedClient[];
+  readonly #queries: readonly StateQueries[];
   /** Absent in worlds without access control. */
   readonly #admin: Admin | undefined;
 
@@ -80,6 +82,9 @@ export class Clients {
       const number = plan.clients + plan.leaseClients + index + 1;
       return new ExtendedClient({ ...shared, ...times, number, random: own, probes });
     });
+    const asking = { ...shared, everyMs: plan.queryEveryMs, log: ghost.log };
+    const queries = new StateQueries({ ...asking, random: streams.of('state queries') });
+    this.#queries = plan.queryEveryMs > 0 ? [queries] : [];
     const isExtended = plan.extendedClients > 0;
     if (wallets !== undefined) {
       this.#admin = new Admin({
@@ -107,13 +112,13 @@ export class Clients {
   }
 
   start(): void {
-    for (const client of this.#all) client.think();
+    for (const client of [...this.#all, ...this.#queries]) client.think();
     for (const watcher of this.#watchers) watcher.start();
     this.#admin?.start();
   }
 
   stop(): void {
-    for (const client of this.#all) client.stop();
+    for (const client of [...this.#all, ...this.#queries]) client.stop();
     for (const watcher of this.#watchers) watcher.settle();
     this.#admin?.stop();
   }

@@ -21,10 +21,11 @@ export function printFailure(seed: number, failure: Failure, change: WorldChange
 }
 
 /** Includes every option that the run depends on. */
-function replayCommand(seed: number, { minEvents, replicas }: WorldChange): string {
+function replayCommand(seed: number, { minEvents, replicas, state }: WorldChange): string {
   const size = replicas === undefined ? '' : ` --replicas ${replicas}`;
   const events = minEvents === undefined ? '' : ` --events ${minEvents}`;
-  return `npm run simulate -- --seed ${seed}${size}${events} --trace`;
+  const kind = state === undefined ? '' : ` --state ${state}`;
+  return `npm run simulate -- --seed ${seed}${size}${events}${kind} --trace`;
 }
 
 /** Prints and saves the smallest version that it finds in time. */

@@ -1,6 +1,10 @@
 /** The options of `npm run simulate`. */
 import { availableParallelism } from 'node:os';
-import { positiveNumber, wholeNumber } from '../../../../src/process/command-line/option-values.ts';
+import {
+  oneOf,
+  positiveNumber,
+  wholeNumber,
+} from '../../../../src/process/command-line/option-values.ts';
 import {
   parseCommandLine,
   scriptCommand,
@@ -18,10 +22,14 @@ version of it, shows it, and saves it under runs/simulate. docs/internals/histor
 
 Exit status: 0 if all worlds passed, 1 if one failed or none was run, 2 if an option is wrong.`;
 
+const STATE_KINDS = ['engine', 'old'] as const;
+type StateKind = (typeof STATE_KINDS)[number];
+
 /** Settings that replace what the seeds draw, for all worlds of a run. */
 export interface WorldChange {
   readonly replicas: number | undefined;
   readonly minEvents: number | undefined;
+  readonly state?: StateKind | undefined;
 }
 
 export interface TraceView {
@@ -57,6 +65,7 @@ const DEFAULT_SEEDS = 1_000;
 type Flags = Readonly<
   Partial<
     Record<'seeds' | 'from' | 'minutes' | 'jobs' | 'seed' | 'replicas' | 'events', number> &
+      Record<'state', StateKind> &
       Record<'save' | 'replay', string> &
       Record<'trace' | 'traceAll' | 'shrink', boolean>
   >
@@ -64,8 +73,8 @@ type Flags = Readonly<
 
 /** The options that each kind of run accepts. */
 const UNDERSTOOD = {
-  many: ['seeds', 'from', 'minutes', 'jobs', 'replicas', 'events', 'no-shrink'],
-  one: ['seed', 'trace', 'trace-all', 'save', 'replicas', 'events', 'no-shrink'],
+  many: ['seeds', 'from', 'minutes', 'jobs', 'replicas', 'events', 'state', 'no-shrink'],
+  one: ['seed', 'trace', 'trace-all', 'save', 'replicas', 'events', 'state', 'no-shrink'],
   replay: ['replay', 'trace', 'trace-all'],
 } as const;
 
@@ -105,6 +114,11 @@ export function simulateCommand(): StrictCommand {
       'minimum number of events before the faults end (default: chosen by the seed)',
       count,
     )
+    .option(
+      '--state <kind>',
+      'engine: as in production; old: the state of level 3 (default: chosen by the seed)',
+      oneOf(STATE_KINDS),
+    )
     .option('--no-shrink', 'do not look for a smaller version of a failure');
 }
 
@@ -115,7 +129,8 @@ export function parseOptions(args: readonly string[]): RunRequest {
   const { from = 1, jobs = availableParallelism(), minutes, replay, save, seed } = flags;
   const { shrink: shrinks = true, trace = false, traceAll = false } = flags;
   const view = { isShown: traceAll || trace, isComplete: traceAll };
-  const change = { replicas: flags.replicas, minEvents: flags.events };
+  const { events, replicas, state } = flags;
+  const change = { replicas, minEvents: events, state };
   const allowOnly = (names: readonly string[], when: string) =>
     command.refuseUnused((name) => !names.includes(name), when);
   if (replay !== undefined) {

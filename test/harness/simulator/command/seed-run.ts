@@ -25,11 +25,12 @@ export interface SeedReport {
   readonly probes: readonly ProbeName[];
 }
 
-export function caseOf(seed: number, { replicas, minEvents }: WorldChange): Case {
+export function caseOf(seed: number, { replicas, minEvents, state }: WorldChange): Case {
   return {
     seed,
     ...(replicas === undefined ? {} : { replicas }),
     ...(minEvents === undefined ? {} : { minEvents }),
+    ...(state === undefined ? {} : { plan: { keepsOldState: state === 'old' } }),
   };
 }
 

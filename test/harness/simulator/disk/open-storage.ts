@@ -7,14 +7,16 @@ import {
   type LogOptions,
   openAcceptorLog,
 } from '../../../../src/storage/log/log-recovery.ts';
-import { openStateStore } from '../../../../src/storage/state/state-recovery.ts';
-import type { StateOptions } from '../../../../src/storage/state/state-options.ts';
+import {
+  type OpeningOptions,
+  openStateStore,
+} from '../../../../src/storage/state/state-recovery.ts';
 import { StorageError } from '../../../../src/storage/database/storage-error.ts';
 import type { SimulatedDisk } from './simulated-disk.ts';
 
 interface Opening extends LogOptions {
   readonly identity: LogIdentity;
-  readonly history: StateOptions;
+  readonly history: OpeningOptions;
   /** Lets an observer read the storage. Throws if a record is damaged. */
   readonly watch: (storage: OpenedStorage) => void;
 }

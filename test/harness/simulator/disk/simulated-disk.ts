@@ -15,20 +15,28 @@ import {
   MemoryDatabase,
   type MemoryDatabaseOptions,
 } from '../../../../src/storage/database/memory-database.ts';
+import type {
+  FileContents,
+  FileOperation,
+  Operation,
+} from '../../../../src/storage/database/memory-files.ts';
 import type { SortedByteMap } from '../../../../src/storage/database/sorted-byte-map.ts';
 import {
-  caught,
   DamagedStateError,
   DiskFullError,
 } from '../../../../src/storage/database/storage-error.ts';
 import { MAX_EPOCH, slotKey, slotOfKey } from '../../../../src/storage/log/log-records.ts';
 import { MemoryWitness } from '../../../../src/storage/log/memory-witness.ts';
-import { META_KEY, parseMeta } from '../../../../src/storage/state/state-meta.ts';
+import { META_KEY } from '../../../../src/storage/state/state-meta.ts';
 import type { Choices } from '../choices.ts';
 import type { Plan } from '../plan/plan.ts';
+import type { Probes } from '../probes/probes.ts';
 import type { Random, RandomStreams } from '../random.ts';
 import type { VirtualTime } from '../time/virtual-time.ts';
+import { damageFile, type FileDamage } from './file-damage.ts';
 import { misplaceRecord } from './misplaced-record.ts';
+import { StateTraffic } from './state-traffic.ts';
+import { appliedIn, engineIn, headIn } from './stored-state.ts';
 
 /** The duration of an operation on a healed disk. */
 const CALM_MS = 0.5;
@@ -42,6 +50,8 @@ const LATE_VALUES = 8;
 const DAMAGED_WRITES = 0.2;
 /** The share of this damage after which the database cannot be opened. */
 const UNREADABLE = 0.25;
+/** The share of this damage that hits the files of an engine, and not its head or its marks. */
+const IN_FILES = 0.7;
 
 export interface SimulatedDiskOptions {
   readonly time: VirtualTime;
@@ -49,6 +59,7 @@ export interface SimulatedDiskOptions {
   readonly id: ReplicaId;
   readonly streams: RandomStreams;
   readonly choices: Choices;
+  readonly probes: Probes;
   /** Delivers the completion of an operation to the process. */
   readonly deliver: (complete: () => void) => void;
   /** Called when a bit flips in the log or state that the replica uses or is about to use. */
@@ -67,6 +78,7 @@ export class SimulatedDisk {
   readonly log: MemoryDatabase;
   /** A peer's snapshot in transfer. A single rename turns it into the state. */
   readonly staging: StagingArea;
+  readonly traffic: StateTraffic;
   #state: MemoryDatabase;
   #staged: StagedDatabase | undefined;
   /** Whether a bit of it flipped. That does no harm unless it becomes the state. */
@@ -78,6 +90,8 @@ export class SimulatedDisk {
   readonly #random: Random;
   /** Only for damage during a transfer, so that other draws stay the same. */
   readonly #stagedRandom: Random;
+  /** Only for files, which a world with the old state does not have. */
+  readonly #filesRandom: Random;
   /** Scales the plan's duration and slowness. */
   readonly #share: number;
   #queue: Completion[] = [];
@@ -92,9 +106,18 @@ export class SimulatedDisk {
     this.#random = options.streams.of(`disk ${options.id}`);
     this.#stagedRandom = options.streams.of(`staged ${options.id}`);
     this.#share = options.plan.unevenDisks ? this.#random.pick([0.1, 0.3, 1, 5]) : 1;
-    const schedule = (complete: () => void): void => this.#schedule(complete);
-    const fail = (operation: 'write' | 'get' | 'scan'): Error | undefined => this.#fail(operation);
-    this.log = new MemoryDatabase({ schedule, fail });
+    this.#filesRandom = options.streams.of(`files ${options.id}`);
+    const enqueue = (complete: () => void): void => this.#schedule(complete);
+    this.log = new MemoryDatabase({ schedule: enqueue, fail: (type) => this.#fail(type) });
+    this.traffic = new StateTraffic({ ...options, random: this.#filesRandom, enqueue });
+    const schedule = (complete: () => void, file?: FileOperation): void => {
+      if (file === undefined) enqueue(complete);
+      else this.traffic.schedule(file, complete);
+    };
+    const fail = (operation: Operation): Error | undefined => {
+      if (operation === 'write') this.traffic.writes();
+      return this.#fail(operation);
+    };
     this.#state = new MemoryDatabase({ schedule, fail });
     // Once it has become the state, it is still written to, but is no longer a transfer.
     const onWritten = (written: StagedDatabase): void => {
@@ -134,9 +157,7 @@ export class SimulatedDisk {
 
   /** The slot of the state that a crash would leave; 0 if its meta record is missing or damaged. */
   get durablyApplied(): Slot {
-    const stored = this.#state.durableCopy().get(META_KEY);
-    const found = stored === undefined ? undefined : caught(() => parseMeta(stored));
-    return found === undefined || found instanceof Error ? 0 : found.meta.appliedUpTo;
+    return appliedIn(this.#state.durableCopy());
   }
 
   /** The witness file beside the log. */
@@ -165,12 +186,15 @@ export class SimulatedDisk {
     this.#busyUntilMs = nowMs;
     this.#queue = this.#queue.map(({ complete }) => ({ readyAtMs: nowMs, complete }));
     this.#options.time.after(0, () => this.#complete());
+    this.traffic.heal();
   }
 
   /** The process is gone, and with `power`, unsynced data too. */
   crash(kind: CrashKind): void {
-    const { choices, plan } = this.#options;
+    const { choices, plan, probes } = this.#options;
     const random = this.#random;
+    this.traffic.crash();
+    if (headIn(this.#state)?.progress !== undefined) probes.reached('crashMidMove');
     this.#queue = [];
     this.#busyUntilMs = 0;
     const survives = ({ state }: { readonly state: string }): boolean => {
@@ -179,8 +203,10 @@ export class SimulatedDisk {
       return plan.tornCrashes && keeps && choices.makes('tornWrite');
     };
     this.log.crash({ survives });
-    this.#state.crash({ survives });
-    this.#staged?.crash({ survives });
+    const choose = (below: number): number => this.#filesRandom.between(0, below - 1);
+    const files = { choose: plan.tornCrashes ? choose : undefined, keepsPower: kind === 'kill' };
+    this.#state.crash({ survives, ...files });
+    this.#staged?.crash({ survives, ...files });
     this.#witness.crash(() => survives({ state: 'done' }));
     if (kind === 'power') this.#hungUntilMs = 0;
   }
@@ -198,7 +224,7 @@ export class SimulatedDisk {
    * the whole is read.
    */
   #damageWritten(staged: StagedDatabase): void {
-    if (this.isCalm || staged.get(META_KEY) !== undefined) return;
+    if (this.isCalm || staged.get(META_KEY) !== undefined || engineIn(staged) !== undefined) return;
     this.#flipStaged(this.#stagedRandom, DAMAGED_WRITES * this.#options.plan.flippedStaging);
   }
 
@@ -211,7 +237,9 @@ export class SimulatedDisk {
     const isDamaged = random.chance(chance);
     const share = random.next();
     if (!isDamaged || !this.#options.choices.makes('flippedStaging')) return undefined;
-    this.#staged.flipBit((below) => Math.floor(share * below));
+    const isInFile = this.#staged.files.sizes.size > 0 && this.#filesRandom.chance(IN_FILES);
+    if (isInFile) damageFile(this.#staged.files, this.#state.files, this.#filesRandom);
+    else this.#staged.flipBit((below) => Math.floor(share * below));
     return share;
   }
 
@@ -236,6 +264,13 @@ export class SimulatedDisk {
     if (what === 'staged') this.#isStagedDamaged = true;
     else this.#options.onDamage(what);
     return what;
+  }
+
+  /** Damages a file of the state, if it has any. Misplaced bytes may come from the other disk. */
+  damageFile(other: SimulatedDisk, random: Random): FileDamage | undefined {
+    const damage = damageFile(this.#state.files, other.state.files, random);
+    if (damage !== undefined) this.#options.onDamage('state');
+    return damage;
   }
 
   /**
@@ -286,7 +321,8 @@ export class SimulatedDisk {
   }
 
   copy(): DiskCopy {
-    return { log: this.log.durableCopy(), state: this.#state.durableCopy() };
+    const files = this.#state.files.durableCopy();
+    return { log: this.log.durableCopy(), state: this.#state.durableCopy(), files };
   }
 
   /**
@@ -295,7 +331,7 @@ export class SimulatedDisk {
    */
   rollBack(copy: DiskCopy, witnessed: number | undefined): void {
     this.log.replace(copy.log);
-    this.#state.replace(copy.state);
+    this.#state.replace(copy.state, copy.files);
     this.#dropStaged();
     if (witnessed === undefined) return;
     this.#witness = new MemoryWitness();
@@ -303,7 +339,7 @@ export class SimulatedDisk {
     this.#witness.crash(() => true);
   }
 
-  #fail(operation: 'write' | 'get' | 'scan'): Error | undefined {
+  #fail(operation: Operation): Error | undefined {
     const failure = this.#failure;
     if (failure === undefined || operation === 'get') return undefined;
     failure.left -= 1;
@@ -344,6 +380,7 @@ export class SimulatedDisk {
 export interface DiskCopy {
   readonly log: SortedByteMap;
   readonly state: SortedByteMap;
+  readonly files: FileContents;
 }
 
 /** Also has the number of the last durable batch of the log. */

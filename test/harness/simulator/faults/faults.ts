@@ -39,6 +39,11 @@ const LASTING_ERROR = 0.3;
 const ENDLESS_HANG = 0.2;
 /** The chance that the replica is down when bits flip, so that it reads them on its next start. */
 const FOUND_SOON = 0.5;
+/** A crash comes during one of so many writes of a state, which covers a flush and its upkeep. */
+const CUT_WRITES = 12;
+/** The chance of another one during one of the first writes after it, which tidy up. */
+const CUT_AGAIN = 0.3;
+const START_WRITES = 3;
 
 export interface FaultsOptions {
   readonly plan: Plan;
@@ -87,6 +92,7 @@ export class Faults {
     this.#every('stop', plan.stopEveryMs, (random) => this.#drawStop(random));
     this.#every('order', plan.orderEveryMs, this.#drawOrder.bind(this));
     this.#startDiskFaults();
+    this.#startStateFaults();
   }
 
   /** Stops new faults. What is broken stays broken. */
@@ -161,6 +167,39 @@ export class Faults {
         this.#startAfter(awayMs, replica);
       };
     });
+  }
+
+  #startStateFaults(): void {
+    const { plan, probes, replicas, streams, time } = this.#options;
+    this.#every('stateCut', plan.stateCutEveryMs, (random, replica) => {
+      const writes = random.between(1, CUT_WRITES);
+      const again = random.chance(CUT_AGAIN) ? random.between(1, START_WRITES) : undefined;
+      const kind = random.pick(['power', 'power', 'kill'] as const);
+      const awayMs = random.next() * Math.min(plan.awayMs, plan.stateCutEveryMs);
+      const cutAt = (number: number, next?: number): void => {
+        replica.disk.traffic.cutAt(number, () => {
+          if (this.#isOver || !replica.isUp) return;
+          this.#crash(replica, kind, awayMs);
+          if (next !== undefined) cutAt(next);
+        });
+      };
+      return () => cutAt(writes, again);
+    });
+    this.#every('damagedFile', plan.damagedFileEveryMs, (random, replica) => {
+      const awayMs = random.chance(FOUND_SOON) ? random.next() * plan.awayMs : undefined;
+      const [other, seed] = [random.pick(replicas), random.integer(32)];
+      return () => {
+        if (!this.#mayDamage(replica) || !replica.damageFile(other, new Random(seed))) return;
+        probes.reached('faultDamagedFile');
+        if (awayMs !== undefined && replica.isUp) this.#crash(replica, 'power', awayMs);
+      };
+    });
+    for (const replica of plan.movesWithinMs > 0 ? replicas : []) {
+      time.after(streams.of(`move ${replica.id}`).next() * plan.movesWithinMs, () => {
+        replica.keepsOldState = false;
+        if (!this.#isOver && replica.isUp) this.#crash(replica, 'kill', 0);
+      });
+    }
   }
 
   #begin(replica: SimulatedReplica): void {

@@ -13,9 +13,11 @@ import type { Message } from '../../../../src/paxos/messages.ts';
 import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from '../../../../src/replica/limits.ts';
 import type { Clock, ReplicaEvent, StepWatcher } from '../../../../src/replica/ports.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
+import type { MemoryDatabase } from '../../../../src/storage/database/memory-database.ts';
 import { caught, DamagedStateError } from '../../../../src/storage/database/storage-error.ts';
 import type { State } from '../../../../src/storage/state/state.ts';
 import type { PeerMessage } from '../../../../src/transport/messages/messages.ts';
+import type { Plan } from '../plan/plan.ts';
 import { ReplicaProbes } from '../probes/replica-probes.ts';
 import { StepProbes } from '../probes/core-probes.ts';
 import { Probes } from '../probes/probes.ts';
@@ -23,6 +25,7 @@ import type { Trace } from '../trace/trace.ts';
 import { ChosenLog } from './chosen-log.ts';
 import { ClusterTimes } from './cluster-times.ts';
 import { Compactions } from './compactions.ts';
+import { EngineFiles } from './engine-files.ts';
 import { GhostTrace } from './ghost-trace.ts';
 import { Epochs } from './epochs.ts';
 import { check } from './invariant.ts';
@@ -36,6 +39,8 @@ import { Silence } from './silence.ts';
 
 export interface GhostOptions {
   readonly limits?: ReplicaLimits;
+  /** Absent if all replicas keep the old state. */
+  readonly engine?: Plan['engine'] | undefined;
   readonly trace?: Trace;
   readonly probes?: Probes;
   /** Called after each slot that a replica has applied. */
@@ -49,6 +54,7 @@ export class Ghost {
   readonly #states: ReplicaStates;
   readonly #compactions: Compactions;
   readonly #resources: Resources;
+  readonly #engineFiles: EngineFiles | undefined;
   readonly #trace: GhostTrace;
   readonly #probes: Probes;
   readonly #onApplied: (id: ReplicaId, slot: Slot) => void;
@@ -75,6 +81,8 @@ export class Ghost {
     this.#silence = new Silence(this.epochs);
     this.leases = new Leases(this.#replicas, probes);
     this.#resources = new Resources(limits);
+    const { engine } = options;
+    this.#engineFiles = engine === undefined ? undefined : new EngineFiles(engine, probes);
     this.#trace = new GhostTrace(trace);
   }
 
@@ -206,15 +214,22 @@ export class Ghost {
     const applySteps = store.applySteps.bind(store);
     const applied = (slot: Slot): void => {
       this.#states.afterApply(id, store);
+      if (this.#states.hasHashesOfTwoKinds(slot)) this.#probes.reached('hashesOfTwoKinds');
       this.#trace.applied(id, slot);
       this.#onApplied(id, slot);
     };
-    const states = this.#states;
+    const [states, sums] = [this.#states, this.#engineFiles?.sums];
     store.applySteps = function* (change) {
       states.beforeApply(id, change);
+      sums?.applied(change);
       yield* applySteps(change);
       applied(change.slot);
     };
+  }
+
+  /** Observes what each flush leaves in the database of this state. */
+  watchFiles(id: ReplicaId, store: State, database: MemoryDatabase): void {
+    this.#engineFiles?.watch(id, store, database, () => this.hasDamagedState(id));
   }
 
   #wrote(id: ReplicaId, records: readonly LogRecord[]): void {

@@ -19,9 +19,11 @@ import {
   NOT_EXTENDED,
   ONE_VERSION,
 } from './special-worlds.ts';
+import { OLD_STATE } from './state-worlds.ts';
 import {
   type LeasePlan,
   type MisplacedPlan,
+  type StatePlan,
   type TokenPlan,
   type TurnoverPlan,
   type VersionPlan,
@@ -69,6 +71,7 @@ export function drawPlan(random: Random, options: PlanOptions = {}): Plan {
     ...ONE_VERSION,
     ...NO_TOKENS,
     ...NOT_EXTENDED,
+    ...OLD_STATE,
     stopEveryMs: 0,
     orderEveryMs: 0,
     strangers: 0,
@@ -151,6 +154,7 @@ type Faults = Omit<
   | keyof MisplacedPlan
   | keyof VersionPlan
   | keyof TokenPlan
+  | keyof StatePlan
 > &
   Pick<Plan, 'awayMs' | 'launcherMs' | 'pauseMs' | 'clockDrift' | 'noRoomMs'>;
 

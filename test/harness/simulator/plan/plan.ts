@@ -6,11 +6,12 @@
  */
 import type { QuorumSizes } from '../../../../src/paxos/membership.ts';
 import type { ReplicaLimits } from '../../../../src/replica/limits.ts';
+import type { EngineOptions } from '../../../../src/storage/engine/open-engine.ts';
 import type { StateOptions } from '../../../../src/storage/state/state-options.ts';
 import type { ReleasedVersion } from '../replica/released-shapes.ts';
 
 export interface Plan
-  extends LeasePlan, TurnoverPlan, MisplacedPlan, VersionPlan, TokenPlan, ExtendedPlan {
+  extends LeasePlan, TurnoverPlan, MisplacedPlan, VersionPlan, TokenPlan, ExtendedPlan, StatePlan {
   readonly replicas: number;
   /** Undefined: majorities. */
   readonly quorums: QuorumSizes | undefined;
@@ -187,6 +188,31 @@ export interface ExtendedPlan {
   readonly extendedClients: number;
   /** Whether watchers often give up their position, and begin again near the last compaction. */
   readonly watchersStartOver: boolean;
+}
+
+/** The kind of state, and the faults of its files (`state-worlds.ts`). */
+export interface StatePlan {
+  /**
+   * Whether the replicas keep the old state at every level. Otherwise they do as in production:
+   * they have the engine at level 4, and move an old state into it.
+   */
+  readonly keepsOldState: boolean;
+  readonly engine: Required<EngineOptions & Pick<StateOptions, 'cacheBytes'>>;
+  /** How much of an old state one flush moves into the engine. */
+  readonly moveStepBytes: number;
+  /**
+   * Each replica keeps the old state until a restart within this time, so that even a cluster that
+   * was founded at level 4 has states of both kinds, and moves them. 0: none does.
+   */
+  readonly movesWithinMs: number;
+  /** The mean time between two crashes during one of the next few writes of a state. 0: never. */
+  readonly stateCutEveryMs: number;
+  /** Permanent damage to a segment or a checkpoint (`disk/file-damage.ts`). */
+  readonly damagedFileEveryMs: number;
+  /** The chance that later operations of the disk pass an operation on a file. */
+  readonly lateFiles: number;
+  /** The mean time between two queries of `clients/state-queries.ts`. 0: there are none. */
+  readonly queryEveryMs: number;
 }
 
 /** Any this many replicas can elect a leader and choose commands. */

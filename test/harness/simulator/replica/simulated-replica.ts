@@ -6,12 +6,14 @@ import type { InitialMember } from '../../../../src/host/bootstrap.ts';
 import type { HostOptions, StorageOpened } from '../../../../src/host/host-options.ts';
 import { Host } from '../../../../src/host/host.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
-import { LONG_ITEMS, NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
+import { levelOf, LONG_ITEMS, NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
 import type { Membership } from '../../../../src/paxos/membership.ts';
 import { firstVersionOf } from '../../../../src/replica/membership/level-versions.ts';
 import type { OpenedStorage } from '../../../../src/replica/opened-storage.ts';
 import { DiskFullError } from '../../../../src/storage/database/storage-error.ts';
+import type { MoveOptions } from '../../../../src/storage/old-state/move/state-move.ts';
 import { META_KEY } from '../../../../src/storage/state/state-meta.ts';
+import type { State } from '../../../../src/storage/state/state.ts';
 import { PeerDirectory } from '../../../../src/transport/peer-directory.ts';
 import type { Choices } from '../choices.ts';
 import { DiskDamage } from '../disk/disk-damage.ts';
@@ -25,13 +27,16 @@ import {
   type DiskErrorCode,
   SimulatedDisk,
 } from '../disk/simulated-disk.ts';
+import { engineIn, headIn } from '../disk/stored-state.ts';
 import type { Ghost } from '../ghost/ghost.ts';
 import { check } from '../ghost/invariant.ts';
 import { problemInLongItems } from '../ghost/long-items.ts';
 import type { SimulatedNetwork } from '../network/simulated-network.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { SnapshotLimits } from '../../../../src/replica/limits.ts';
+import { UNBOUNDED } from '../plan/replica-limits.ts';
 import { limitsOf } from '../plan/special-worlds.ts';
+import type { Probes } from '../probes/probes.ts';
 import type { Random, RandomStreams } from '../random.ts';
 import { ProcessEnded, Processor } from '../time/processor.ts';
 import { ReplicaClock } from '../time/replica-clock.ts';
@@ -58,12 +63,15 @@ export class SimulatedReplica {
   readonly #snapshotLimits: SnapshotLimits & { idleMs: number };
   /** Keeps the replica down: it is broken for good, or must not vote with this disk. */
   staysDown = false;
+  /** Whether the next state that it opens stays an old one, at whatever level. */
+  keepsOldState: boolean;
   host: Host | undefined;
 
   constructor(options: SimulatedReplicaOptions) {
     const { id, streams, time } = options;
     this.#options = options;
     this.id = id;
+    this.keepsOldState = options.plan.keepsOldState || options.plan.movesWithinMs > 0;
     this.#snapshotLimits = { ...options.plan.limits.snapshots };
     this.#random = streams.of(`replica ${id}`);
     this.directory = new SimulatedDirectory({
@@ -214,6 +222,21 @@ export class SimulatedReplica {
     return isDone;
   }
 
+  /** Returns false if its state has no files. */
+  damageFile(other: SimulatedReplica, random: Random): boolean {
+    const damage = this.disk.damageFile(other.disk, random);
+    if (damage !== undefined) this.#record('disk', `damages ${damage.name}: ${damage.kind}`);
+    return damage !== undefined;
+  }
+
+  /** Runs `use` within the process, if that is running and has a state. */
+  withState(use: (store: State) => void): void {
+    this.#processor?.take(() => {
+      const store = this.host?.replica?.store;
+      if (store !== undefined) use(store);
+    });
+  }
+
   /** Replaces the disk by an empty one. The process dies. */
   loseDisk(): void {
     this.crash();
@@ -342,13 +365,15 @@ export class SimulatedReplica {
     const longBytes = (): number => {
       return this.directory.level >= LONG_ITEMS ? plan.longItemBytes : Number.POSITIVE_INFINITY;
     };
-    const kept = { ...plan.history, longBytes };
+    const engine = plan.keepsOldState ? {} : plan.engine;
+    const kept = { ...plan.history, ...engine, longBytes, move: this.#moveOptions(membership) };
     const history = isCutUp ? { ...kept, joinedWrites: 1 } : kept;
     const options = { identity, history, ...plan.limits.logMargins };
     const onFailed = (error: Error): never => this.#fail(error);
     const watch = ghost.watchStorage.bind(ghost, id, () => this.disk.durablyApplied);
     openWatched(this.disk, { ...options, onFailed, watch }, (error, storage, state) => {
       if (storage !== undefined) this.#launcher.worked();
+      if (storage !== undefined) ghost.watchFiles(id, storage.store, this.disk.state);
       if (storage !== undefined && !this.isAtRisk) this.#checkLongItems();
       this.#readReleased(storage);
       if (hasState(storage)) this.#damage.hasState(this.directory.suspicion !== undefined);
@@ -356,8 +381,26 @@ export class SimulatedReplica {
     });
   }
 
+  #moveOptions(genesis: Membership): MoveOptions | undefined {
+    if (this.keepsOldState) return undefined;
+    return {
+      firstLevel: levelOf(genesis),
+      stepBytes: this.#options.plan.moveStepBytes,
+      room: () => {
+        const diskBytes = this.diskSpace.level === 'full' ? 0 : UNBOUNDED;
+        return { diskBytes, memoryBytes: UNBOUNDED };
+      },
+      log: (level, text) => {
+        if (level === 'warn') this.#options.probes.reached('moveHeldUp');
+        this.#record('disk', text);
+      },
+    };
+  }
+
   #checkLongItems(): void {
-    const problem = problemInLongItems(this.disk.state.durableCopy());
+    const content = this.disk.state.durableCopy();
+    // After a move, the old records are deleted in any order.
+    const problem = engineIn(content) === undefined ? problemInLongItems(content) : undefined;
     const rule = 'I13: the state on the disk has all records of its items, and no others';
     check(problem === undefined, rule, `replica ${this.id}: ${problem}`);
   }
@@ -369,6 +412,8 @@ export class SimulatedReplica {
     const { genesis, latest } = this.directory;
     for (const membership of [genesis, latest]) reader.knows('membership', membership);
     reader.meta(this.disk.state.durableCopy().get(META_KEY));
+    const hasEngine = this.disk.state.files.sizes.size > 0 || headIn(this.disk.state) !== undefined;
+    check(!hasEngine, 'I27: an old version finds no engine on its disk', `replica ${this.id}`);
     if (storage !== undefined) reader.disk(storage.recovered);
   }
 
@@ -391,6 +436,7 @@ export interface SimulatedReplicaOptions {
   readonly time: VirtualTime;
   readonly network: SimulatedNetwork;
   readonly ghost: Ghost;
+  readonly probes: Probes;
 }
 
 /** The address of a simulated replica. */

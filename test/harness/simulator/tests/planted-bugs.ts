@@ -9,6 +9,7 @@ import type { Mutant } from '../../mutants/mutant.ts';
 import { plantMutations } from '../../mutants/planting.ts';
 import { SourceCopies, type SourceCopy } from '../../mutants/source-copy.ts';
 import { seedRange } from '../../mutants/seeds.ts';
+import { ON_OLD_STATE } from '../plan/state-worlds.ts';
 
 /** Also tried if no known seed finds the bug any more. */
 const MORE_SEEDS = 20;
@@ -73,7 +74,7 @@ function copyOf(
 /** The same copy without a bug, run with all seeds that should find one. */
 function baseline(copies: SourceCopies, bugs: readonly Mutant[]) {
   const seeds = [...new Set(bugs.flatMap(({ hints }) => hints))];
-  const mutant = { id: 'none', expected: [] };
+  const mutant = { id: 'none', expected: [], plan: ON_OLD_STATE };
   return { mutant, seeds, copy: () => copyOf(copies, { id: 'none', mutations: [] }) };
 }
 

@@ -1,4 +1,5 @@
 /** Runs simulated worlds, and checks that they did enough. */
+import { ON_OLD_STATE } from '../plan/state-worlds.ts';
 import { World, type WorldResult } from '../world.ts';
 
 /** Every planned world has at least this many events. */
@@ -8,11 +9,14 @@ export const MIN_EVENTS = 1_000;
 const LEAST = { applied: 20, reads: 10, leaders: 2 } as const;
 
 /** Runs a world; a failure names the command that replays it. */
-export function runWorld(seed: number): WorldResult {
+export function runWorld(seed: number, state?: 'old'): WorldResult {
   try {
-    return new World({ seed }).run();
+    return new World({ seed, plan: state === 'old' ? ON_OLD_STATE : {} }).run();
   } catch (error) {
-    throw new Error(`npm run simulate -- --seed ${seed}: ${String(error)}`, { cause: error });
+    const flag = state === undefined ? '' : ` --state ${state}`;
+    throw new Error(`npm run simulate -- --seed ${seed}${flag}: ${String(error)}`, {
+      cause: error,
+    });
   }
 }
 

@@ -1,0 +1,306 @@
+/**
+ * The state engine, and the move into it. Each bug has a plan in which one of the first seeds finds it, so
+ * its hints are no more than a shortcut.
+ */
+import type { Plan } from '../../simulator/plan/plan.ts';
+import { ALL_HISTORY, UNBOUNDED } from '../../simulator/plan/replica-limits.ts';
+import { OLD_STATE } from '../../simulator/plan/state-worlds.ts';
+import type { Mutant } from '../mutant.ts';
+
+/** Many writes, a short history, small segments, and crashes in the middle of the upkeep. */
+const BUSY = {
+  keepsOldState: false,
+  engine: { ...OLD_STATE.engine, segmentBytes: 300, checkpointBytes: 600, cacheBytes: 1 },
+  history: { ...ALL_HISTORY, historyRevisions: 3 },
+  movesWithinMs: 0,
+  oldShare: 0,
+  upgradeEveryMs: 0,
+  replicas: 3,
+  quorums: undefined,
+  frozen: 0,
+  clients: 6,
+  keys: 8,
+  events: 8_000,
+  loss: 0,
+  lostType: '',
+  cutEveryMs: 0,
+  pauseEveryMs: 0,
+  hungDiskEveryMs: 0,
+  diskMs: 1,
+  awayMs: 5,
+  tornCrashes: true,
+  stateCutEveryMs: 300,
+} as const satisfies Partial<Plan>;
+
+/** A single replica writes most in the fewest events. */
+const ALONE = { ...BUSY, replicas: 1, history: { ...ALL_HISTORY, historyRevisions: 1 } } as const;
+
+/** Each replica moves a state with some history, in small steps. */
+const MOVING = {
+  ...BUSY,
+  history: { ...ALL_HISTORY, historyRevisions: 10 },
+  movesWithinMs: 1_500,
+  moveStepBytes: 300,
+  watchers: 3,
+} as const satisfies Partial<Plan>;
+
+export const ENGINE: readonly Mutant[] = [
+  {
+    id: 'O300a',
+    priority: 'P0',
+    title: 'a dead segment is deleted before a checkpoint covers it',
+    expected: ['I12', 'I13', 'I21'],
+    mutations: [
+      {
+        file: 'storage/engine/flusher.ts',
+        find: 'return isReplayed || !this.#isDead(segment);',
+        replace: 'return !this.#isDead(segment);',
+      },
+    ],
+    plan: {
+      ...ALONE,
+      keys: 16,
+      engine: { ...BUSY.engine, segmentBytes: 1, workBytes: 1, pageEntries: 4 },
+    },
+    hints: [],
+  },
+  {
+    id: 'O300b',
+    priority: 'P0',
+    title: 'a checkpoint is not synced before the segments that it covers are deleted',
+    expected: ['I21'],
+    mutations: [
+      {
+        file: 'storage/engine/checkpoint.ts',
+        find: 'if (this.bytes > before) yield (done) => this.#files.sync(name, done);',
+        replace: '',
+      },
+    ],
+    plan: BUSY,
+    hints: [2],
+  },
+  {
+    id: 'O301',
+    priority: 'P0',
+    title: 'a record that the cleaner has moved is shown to a watch',
+    expected: ['I23'],
+    mutations: [
+      {
+        file: 'storage/engine/contents.ts',
+        find: '    if (before === undefined) this.appended.bytes += record.length;',
+        replace: `    if (before === undefined) return void (this.appended.bytes += record.length);
+    const segment = this.segments.holding(record.place);
+    segment.lastRevision = Math.max(...this.segments.all.map((one) => one.lastRevision));
+    this.history.add({ ...record, revision: segment.lastRevision }, segment, 0, 0);`,
+      },
+      {
+        file: 'storage/engine/change-feed.ts',
+        find: '    if (isInMemory && revisionAt(bytes, at) <= after) continue;\n',
+        replace: '',
+      },
+      {
+        file: 'storage/engine/change-feed.ts',
+        find: 'if (record.revision > after && !visit(record)) return false;',
+        replace:
+          'if ((record.revision > after || record.role === 0) && !visit(record)) return false;',
+      },
+    ],
+    plan: { ...BUSY, watchers: 3, engine: { ...BUSY.engine, segmentBytes: 3_000 } },
+    hints: [2],
+  },
+  {
+    id: 'O302a',
+    priority: 'P0',
+    title: 'a start keeps the stale entry of a checkpoint, though a later record replaces it',
+    expected: ['I12', 'I13', 'I18', 'I21'],
+    mutations: [
+      {
+        file: 'storage/engine/open-engine.ts',
+        find: 'index.set(record.key, entryOf(record));',
+        replace: `{
+    const { place = Number.POSITIVE_INFINITY } = index.get(record.key) ?? {};
+    if (place >= checkpoint.from) index.set(record.key, entryOf(record));
+  };`,
+      },
+    ],
+    plan: BUSY,
+    hints: [2],
+  },
+  {
+    id: 'O302b',
+    priority: 'P0',
+    title: 'the cleaner moves a superseded record, so the index has a stale entry',
+    expected: ['I12', 'I15'],
+    mutations: [
+      {
+        file: 'storage/engine/cleaner.ts',
+        find: 'this.#contents.index.get(key)?.place !== place) return;',
+        replace: 'this.#contents.index.get(key)?.isDeleted !== false) return;',
+      },
+    ],
+    plan: { ...BUSY, engine: { ...BUSY.engine, segmentBytes: 3_000 } },
+    hints: [2],
+  },
+  {
+    id: 'O303a',
+    priority: 'P0',
+    title: 'a start accepts the torn end of a segment',
+    expected: ['I12', 'I13', 'I21'],
+    mutations: [
+      {
+        file: 'storage/engine/open-engine.ts',
+        find: '  const head = stored ?? emptyHead(identity);',
+        replace: `  const known = stored ?? emptyHead(identity);
+  const grown = known.segments.map((one) => {
+    return { ...one, length: Math.max(one.length, files.get(segmentName(one)) ?? 0) };
+  });
+  const end = Math.max(known.end, ...grown.map(({ length, place }) => place + length));
+  const head = { ...known, segments: grown, end };`,
+      },
+    ],
+    plan: { ...BUSY, engine: { ...BUSY.engine, segmentBytes: 50_000 } },
+    hints: [2],
+  },
+  {
+    id: 'O303b',
+    priority: 'P0',
+    title: 'the head names records that are not synced',
+    expected: ['I21'],
+    mutations: [
+      {
+        file: 'storage/engine/segments.ts',
+        find: '      yield (done) => this.#files.sync(name, done);\n',
+        replace: '',
+      },
+    ],
+    plan: BUSY,
+    hints: [2],
+  },
+  {
+    id: 'O304',
+    priority: 'P0',
+    title: 'a record that is read from the wrong place is accepted',
+    expected: ['I12', 'I13', 'I15', 'I18', 'I23'],
+    mutations: [
+      {
+        file: 'storage/engine/record.ts',
+        find: 'let check = Math.imul(FNV_OFFSET ^ place, FNV_PRIME);',
+        replace: 'let check = FNV_OFFSET;',
+      },
+    ],
+    plan: {
+      ...BUSY,
+      replicas: 5,
+      events: 3_000,
+      stateCutEveryMs: 100,
+      damagedFileEveryMs: 100,
+      flippedBitEveryMs: 0,
+      history: ALL_HISTORY,
+      engine: { ...BUSY.engine, checkpointBytes: UNBOUNDED },
+    },
+    hints: [],
+  },
+  {
+    id: 'O305',
+    priority: 'P0',
+    title: 'a segment is deleted while a read still needs it',
+    expected: ['I21'],
+    mutations: [
+      {
+        file: 'storage/engine/readers.ts',
+        find: 'return () => (this.#running.values().next().value ?? begun) >= begun;',
+        replace: 'return () => true;',
+      },
+    ],
+    plan: {
+      ...ALONE,
+      stateCutEveryMs: 0,
+      lateFiles: 0.1,
+      queryEveryMs: 5,
+      engine: { ...BUSY.engine, segmentBytes: 1 },
+    },
+    hints: [],
+  },
+  {
+    id: 'O306',
+    priority: 'P0',
+    title: 'a dead segment is never deleted',
+    expected: ['I25'],
+    mutations: [
+      {
+        file: 'storage/engine/flusher.ts',
+        find: 'return isReplayed || !this.#isDead(segment);',
+        replace: 'return true;',
+      },
+    ],
+    plan: { ...BUSY, keys: 2 },
+    hints: [4],
+  },
+  {
+    id: 'O310',
+    priority: 'P0',
+    title: 'the first head of a move makes an empty engine count as the state',
+    expected: ['I18'],
+    mutations: [
+      {
+        file: 'storage/engine/flusher.ts',
+        find: 'const progress = flush.isImported ? NO_PROGRESS : undefined;',
+        replace: 'const progress = undefined;',
+      },
+    ],
+    plan: { ...MOVING, stateCutEveryMs: 100 },
+    hints: [3],
+  },
+  {
+    id: 'O311',
+    priority: 'P0',
+    title: 'the slots that are applied during the last step of a move do not reach the engine',
+    expected: ['I11', 'I12', 'I15', 'slots are applied in order'],
+    mutations: [
+      {
+        file: 'storage/old-state/move/moving-state.ts',
+        find: '    this.#tail?.push(change);\n',
+        replace: '',
+      },
+    ],
+    plan: {
+      ...MOVING,
+      stateCutEveryMs: 0,
+      lateFiles: 0.3,
+      movesWithinMs: 500,
+      moveStepBytes: UNBOUNDED,
+      keys: 3,
+    },
+    hints: [],
+  },
+  {
+    id: 'O312',
+    priority: 'P0',
+    title: 'the old state deletes history that the move has yet to copy',
+    expected: ['I12', 'I21', 'I23'],
+    mutations: [
+      {
+        file: 'storage/old-state/move/state-move.ts',
+        find: '    this.#release = this.old.keepHistory();',
+        replace: '    this.#release = () => undefined;',
+      },
+    ],
+    plan: { ...MOVING, stateCutEveryMs: 0 },
+    hints: [3],
+  },
+  {
+    id: 'O313',
+    priority: 'P0',
+    title: 'a start takes the engine of an unfinished move for the state',
+    expected: ['I18'],
+    mutations: [
+      {
+        file: 'storage/state/state-recovery.ts',
+        find: "if (status === 'complete') {",
+        replace: "if (status === 'complete' || engineStatus(database) === 'importing') {",
+      },
+    ],
+    plan: MOVING,
+    hints: [3],
+  },
+];

@@ -1,0 +1,118 @@
+/**
+ * Asks the states of the replicas what the other clients do not: counts, keys, sizes, and the history
+ * of a key. Each answer must be the model's (I15), whatever the state does in the meantime.
+ */
+import type { KeyRange } from '../../../../src/kv/key-range.ts';
+import type { KeyHistoryEntry, State } from '../../../../src/storage/state/state.ts';
+import type { ChosenLog } from '../ghost/chosen-log.ts';
+import { check } from '../ghost/invariant.ts';
+import type { Random } from '../random.ts';
+import type { SimulatedReplica } from '../replica/simulated-replica.ts';
+import type { VirtualTime } from '../time/virtual-time.ts';
+import { isSameItem } from './equality.ts';
+
+const MANY = 1_000;
+
+export interface StateQueriesOptions {
+  readonly replicas: readonly SimulatedReplica[];
+  readonly keys: readonly string[];
+  readonly everyMs: number;
+  readonly random: Random;
+  readonly time: VirtualTime;
+  readonly log: ChosenLog;
+}
+
+/** A query that fails is not checked: the state reports damage to its replica by itself. */
+export class StateQueries {
+  readonly #options: StateQueriesOptions;
+  #isStopped = false;
+
+  constructor(options: StateQueriesOptions) {
+    this.#options = options;
+  }
+
+  think(): void {
+    const { everyMs, random, replicas, time } = this.#options;
+    time.after(2 * random.next() * everyMs, () => {
+      if (this.#isStopped) return;
+      const replica = random.pick(replicas);
+      const query = random.pick(['count', 'keys', 'history', 'history'] as const);
+      replica.withState((store) => {
+        const where = `replica ${replica.id}`;
+        if (query === 'count') this.#count(store, where);
+        else if (query === 'keys') this.#keys(store, where);
+        else this.#history(store, where);
+      });
+      this.think();
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  #range(): KeyRange {
+    const { keys, random } = this.#options;
+    const start = random.pick(['k', ...keys]);
+    return { start, end: random.pick(['l', ...keys.filter((key) => key > start)]) };
+  }
+
+  #count(store: State, where: string): void {
+    const { log, random } = this.#options;
+    const range = this.#range();
+    const revision = random.between(Math.max(0, store.oldestRevision - 1), store.revision);
+    store.count(range, revision, (error, count) => {
+      if (error !== undefined) return;
+      const isRight =
+        count === 'compacted'
+          ? revision < store.oldestRevision
+          : count === log.model.keysAt(revision, range.start, range.end).length;
+      check(isRight, 'I15: a count is that of its revision', `${count} at ${revision}, ${where}`);
+    });
+  }
+
+  #keys(store: State, where: string): void {
+    const { log, random } = this.#options;
+    const query = { ...this.#range(), limit: random.pick([1, 3, MANY]) };
+    const { revision, size } = store;
+    const all = log.model.keysAt(revision, '', undefined);
+    const text = `revision ${revision}, ${where}`;
+    check((size?.keys ?? all.length) === all.length, 'I12: a state knows its size', text);
+    const expected = log.model.keysAt(revision, query.start, query.end).slice(0, query.limit);
+    store.keys(query, (error, keys) => {
+      if (error !== undefined) return;
+      check(keys.join() === expected.join(), 'I15: a state lists its current keys', text);
+    });
+  }
+
+  /** It may end anywhere below the oldest revision, but not above it. */
+  #history(store: State, where: string): void {
+    const { keys, random } = this.#options;
+    const key = random.pick(keys);
+    const all = this.#changesOf(key, store.revision);
+    const cursors = all.map(({ revision }) => revision).filter((one) => one > store.oldestRevision);
+    const below = random.pick([Number.POSITIVE_INFINITY, ...cursors]);
+    const limit = random.pick([1, 3, MANY]);
+    const expected = all.filter(({ revision }) => revision < below);
+    store.keyHistory({ key, below, limit, maxBytes: MANY * MANY }, (error, { entries, more }) => {
+      if (error !== undefined) return;
+      const found = entries.map(({ revision }) => revision).join();
+      const text = `${key} below ${below}: [${found}], oldest ${store.oldestRevision}, ${where}`;
+      const isRight = entries.every(({ item, revision }, at) => {
+        return revision === expected[at]?.revision && isSameItem(item, expected[at].item);
+      });
+      check(isRight && entries.length <= limit, 'I15: the history of a key is what happened', text);
+      const isWhole = more || (expected[entries.length]?.revision ?? 0) <= store.oldestRevision;
+      check(isWhole, 'I15: the history of a key reaches back to the oldest revision', text);
+    });
+  }
+
+  /** The newest comes first. */
+  #changesOf(key: string, upTo: number): readonly KeyHistoryEntry[] {
+    const { log } = this.#options;
+    const changes = log.changesAfter(0, upTo).filter((change) => change.key === key);
+    return changes
+      .map(({ revision }) => ({ revision, item: log.model.itemAt(key, revision) }))
+      .toReversed();
+  }
+}

@@ -1,0 +1,28 @@
+/** Looks at the database of a state from outside, without any operation of its disk. */
+import type { Slot } from '../../../../src/paxos/command.ts';
+import type { Database } from '../../../../src/storage/database/database.ts';
+import { caught } from '../../../../src/storage/database/storage-error.ts';
+import { type Head, readHead } from '../../../../src/storage/engine/head.ts';
+import { META_KEY, parseMeta } from '../../../../src/storage/state/state-meta.ts';
+
+type Records = Pick<Database, 'get'>;
+
+/** Undefined if there is no engine, or if its head is damaged. */
+export function headIn(records: Records): Head | undefined {
+  const head = caught(() => readHead(records));
+  return head instanceof Error ? undefined : head;
+}
+
+/** Undefined unless the engine is complete. */
+export function engineIn(records: Records): Head | undefined {
+  const head = headIn(records);
+  return head?.progress === undefined ? head : undefined;
+}
+
+/** The slot of the state of either kind; 0 if it is missing or damaged. */
+export function appliedIn(records: Records): Slot {
+  const stored = records.get(META_KEY);
+  const old = stored === undefined ? undefined : caught(() => parseMeta(stored));
+  const found = engineIn(records) ?? old;
+  return found === undefined || found instanceof Error ? 0 : found.meta.appliedUpTo;
+}

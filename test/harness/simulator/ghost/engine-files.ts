@@ -1,0 +1,95 @@
+/**
+ * Checks what each flush of an engine leaves on the disk. Its head has the sum of the items of its
+ * slot (I12), and names only files that are there (I13). Once its upkeep is done, it has no other
+ * files, and their size depends on the items and the history, not on how much was ever written (I25).
+ */
+import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
+import type { MemoryDatabase } from '../../../../src/storage/database/memory-database.ts';
+import { checkpointName } from '../../../../src/storage/engine/checkpoint.ts';
+import type { Head } from '../../../../src/storage/engine/head.ts';
+import { segmentName } from '../../../../src/storage/engine/segments.ts';
+import type { State } from '../../../../src/storage/state/state.ts';
+import { engineIn, headIn } from '../disk/stored-state.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { Probes } from '../probes/probes.ts';
+import { check } from './invariant.ts';
+import { type RecordSum, RecordSums } from './model/record-sums.ts';
+
+/** More than the header and the links of any record in a simulated world. */
+const HEADER_BYTES = 48;
+const ENGINE_HASH_DIGITS = 16;
+
+export function isEngine({ hash }: Pick<State, 'hash'>): boolean {
+  return hash.length === ENGINE_HASH_DIGITS;
+}
+
+export class EngineFiles {
+  readonly sums = new RecordSums();
+  readonly #limits: Plan['engine'];
+  readonly #probes: Probes;
+  /** Replicas whose flush in progress has nothing but moved records. */
+  readonly #cleaning = new Set<ReplicaId>();
+
+  constructor(limits: Plan['engine'], probes: Probes) {
+    this.#limits = limits;
+    this.#probes = probes;
+  }
+
+  /** Call when a state was opened. Nothing is checked once `isDamaged` says so. */
+  watch(id: ReplicaId, store: State, database: MemoryDatabase, isDamaged: () => boolean): void {
+    let before = headIn(database);
+    if (this.#cleaning.delete(id)) this.#probes.reached('crashMidCleaning');
+    if (before?.progress !== undefined) this.#probes.reached('moveResumed');
+    if (before?.checkpoint.bytes) this.#probes.reached('checkpointLoaded');
+    const flush = store.flush.bind(store);
+    store.flush = (done) => {
+      const isOnlyMoved =
+        isEngine(store) && store.pendingBytes > 0 && store.revision === before?.meta.revision;
+      const wasOld = !isEngine(store);
+      if (isOnlyMoved) this.#cleaning.add(id);
+      flush((error) => {
+        this.#cleaning.delete(id);
+        const head = error === undefined && !isDamaged() ? engineIn(database) : undefined;
+        if (head !== undefined) this.#check(`replica ${id}`, store, head, database.files.sizes);
+        if (head !== undefined && isOnlyMoved) this.#probes.reached('recordMoved');
+        if (head !== undefined && wasOld) this.#probes.reached('stateMoved');
+        before = headIn(database);
+        done(error);
+      });
+    };
+  }
+
+  #check(where: string, store: State, head: Head, files: ReadonlyMap<string, number>): void {
+    const { checkpoint, meta, segments } = head;
+    const sum = this.sums.after(meta.appliedUpTo);
+    const text = `slot ${meta.appliedUpTo} at ${where}`;
+    check(sum?.digests === meta.contentSum, "I12: the engine's sum is that of its items", text);
+    const named = new Map(segments.map((segment) => [segmentName(segment), segment.length]));
+    if (checkpoint.bytes > 0) named.set(checkpointName(checkpoint), checkpoint.bytes);
+    for (const [name, bytes] of named) {
+      check(
+        files.get(name) === bytes,
+        "I13: the engine's files are as its head says",
+        `${name}, ${text}`,
+      );
+    }
+    if (sum === undefined || store.isMoving || store.appliedUpTo > meta.appliedUpTo) return;
+    const left = [...files.keys()].filter((name) => !named.has(name));
+    check(left.length === 0, 'I25: the engine removes its old files', `${left.join()}, ${text}`);
+    const bytes = segments.reduce((total, { length }) => total + length, 0);
+    const most = this.#mostBytes(head, sum, store.memoryBytes);
+    check(bytes <= most, "I25: the engine's disk is bounded", `${bytes} of ${most} bytes, ${text}`);
+  }
+
+  /**
+   * A segment is at least half alive, or is needed for a change of the history or for what that
+   * replaced, or takes new records, or would be replayed at a start.
+   */
+  #mostBytes({ meta }: Head, sum: RecordSum, indexBytes: number): number {
+    const { checkpointBytes, segmentBytes } = this.#limits;
+    const changes = this.sums.writesBetween(meta.oldestRevision, meta.revision);
+    const segment = segmentBytes + sum.longestBytes + HEADER_BYTES;
+    const alive = sum.bytes + sum.items * HEADER_BYTES;
+    return 2 * alive + (2 * changes + 2) * segment + Math.max(checkpointBytes, indexBytes);
+  }
+}
