@@ -93,7 +93,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The keys of {{ $labels.instance }} take {{ $value | humanizePercentage }} of their memory.'
-          description: New keys are refused at 90%. Delete keys and compact the history, or add memory.
+          description: New keys are refused at 90%. Delete keys, or add memory.
 
       - alert: SynodRequestsFail
         expr: sum by (job) (rate(synod_http_answers_total{status=~"50[347]"}[5m])) > 1

@@ -91,6 +91,12 @@ async function check(config: Config): Promise<void> {
 
 async function run(loaded: RunnableConfig, sources: ConfigSources): Promise<void> {
   const { adminToken, config, secrets } = loaded;
+  try {
+    // Now, and not when the cluster level is raised: from then on, no older version could take over.
+    loadXxh64();
+  } catch (error) {
+    return refuse([toError(error).message]);
+  }
   const opened = await openTls(config);
   if (opened.type === 'refused') return refuse(opened.problems);
   const log = await openLog(config.log, config.replicaId);
@@ -106,12 +112,6 @@ async function run(loaded: RunnableConfig, sources: ConfigSources): Promise<void
   const version = versionOfThis();
   const { client, peer } = config.listen;
   logger.info({ version, dataDir: config.dataDir, node: process.version }, 'starting');
-  try {
-    // Now, and not when the cluster level is raised: from then on, no older version could take over.
-    loadXxh64();
-  } catch (error) {
-    endNow(log, error, 'cannot start');
-  }
   if (secrets.secret === undefined)
     logger.warn('no secret is set: any process on this machine can pose as a peer');
   const mostConnections = mostConnectionsOf(config);

@@ -22,7 +22,7 @@ import type { ReplicaEvent } from './ports.ts';
 const SOFT_SHARE = 0.25;
 const HARD_SHARE = 0.1;
 /** While memory is short, the time of the state is at most this far behind. */
-const AGING_MS = 5_000;
+const AGING_MS = 2_000;
 
 /** How much of the memory for keys they can take before new ones are refused. */
 export function usableBytesOf(keyMemoryBytes: number): number {
@@ -31,7 +31,7 @@ export function usableBytesOf(keyMemoryBytes: number): number {
 
 export interface MemoryPressureOptions {
   readonly loop: Loop;
-  readonly store: Pick<State, 'memoryBytes' | 'timeMs' | 'hasKeyInIndex'>;
+  readonly store: Pick<State, 'memoryBytes' | 'timeMs' | 'hasKeyInIndex' | 'noteMemoryFull'>;
   readonly limits: { readonly keyMemoryBytes: number };
   readonly members: () => readonly MemberStatus[];
   readonly write: (operation: Operation, options: WriteOptions, done: () => void) => void;
@@ -95,6 +95,7 @@ export class MemoryPressure {
     const { limitBytes } = this;
     const marks = { softBytes: SOFT_SHARE * limitBytes, hardBytes: HARD_SHARE * limitBytes };
     const level = roomLevelOf(limitBytes - this.#options.store.memoryBytes, this.#level, marks);
+    this.#options.store.noteMemoryFull(level === 'full');
     if (level === this.#level) return;
     this.#level = level;
     this.#options.observe({ type: 'memory', level });
@@ -102,7 +103,7 @@ export class MemoryPressure {
 }
 
 const MEMORY_ADVICE =
-  'delete keys and compact the history, or restart the replicas with more memory (limits.memoryBytes)';
+  'delete keys, or restart the replicas with more memory (limits.memoryBytes)';
 
 /** For a client, on both ports. */
 export const MEMORY_REFUSAL = `the keys nearly fill the memory of a replica, so no new ones are accepted: ${MEMORY_ADVICE}`;

@@ -41,6 +41,13 @@ test('a single replica serves, logs its role, and ends with status 0', async () 
   for (const line of replica.lines) expect(line).toMatchObject({ replica: 1, level: 30 });
 });
 
+test('a replica that cannot run WebAssembly says so, and does not start', async () => {
+  const env = { NODE_OPTIONS: '--jitless' };
+  const replica = new SingleReplica(makeFolder(), await freeBasePort(), { env });
+  expect(await replica.child.ended).toBe(2);
+  expect(replica.wholeLog()).toMatch(/need WebAssembly.*without --jitless/);
+});
+
 test('a replica keeps its data after SIGKILL', async () => {
   const folder = makeFolder();
   const port = await freeBasePort();

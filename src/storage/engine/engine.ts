@@ -198,6 +198,10 @@ export class Engine implements State, Importer {
     });
   }
 
+  noteMemoryFull(isFull: boolean): void {
+    this.#contents.history.isMemoryFull = isFull;
+  }
+
   hasKeyInIndex(key: Key): boolean {
     return this.#contents.index.get(key)?.isDeleted === false;
   }

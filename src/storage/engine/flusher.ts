@@ -112,7 +112,7 @@ export class Flusher {
     readonly head: Head;
     readonly writes: readonly DatabaseWrite[];
   } {
-    const { history } = this.#contents;
+    const { history, index } = this.#contents;
     const { contentSum, end, size } = totals;
     let { checkpoint } = this.#head;
     if (this.#complete !== undefined && this.#complete.end <= end) {
@@ -121,7 +121,8 @@ export class Flusher {
     }
     const added = history.store(end);
     const flushedRevision = this.#head.meta.revision;
-    const deleted = history.age({ ...meta, compactedRevision, flushedRevision });
+    const hasTombstones = index.size > index.live;
+    const deleted = history.age({ ...meta, compactedRevision, flushedRevision, hasTombstones });
     const { bytes: historyBytes, oldestRevision, storedMarks: marks } = history;
     const head = {
       identity: this.#head.identity,

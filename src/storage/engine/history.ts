@@ -31,6 +31,7 @@ interface Now extends Pick<StateMeta, 'revision' | 'timeMs'> {
   readonly compactedRevision: number;
   /** The revision of the last flush. What came after it is not history yet. */
   readonly flushedRevision: number;
+  readonly hasTombstones: boolean;
 }
 
 const MARK_TAG = 0x66;
@@ -49,6 +50,8 @@ export class History {
   #bytes = 0;
   /** Reads at lower revisions, and the changes up to this one, are no longer possible. */
   oldestRevision: number;
+  /** As in `State.noteMemoryFull`. */
+  isMemoryFull = false;
 
   constructor(
     limits: HistoryLimits & { readonly markBytes: number },
@@ -146,7 +149,8 @@ export class History {
     return gone.map(({ place }) => ({ key: markKey(place) }));
   }
 
-  #dueUpTo({ compactedRevision, revision, timeMs }: Now): number {
+  #dueUpTo({ compactedRevision, hasTombstones, revision, timeMs }: Now): number {
+    const discarded = this.isMemoryFull && hasTombstones ? revision : compactedRevision - 1;
     const { historyBytes, historyMs, historyRevisions } = this.#limits;
     let due = Math.max(this.oldestRevision, revision - historyRevisions);
     let bytes = this.#bytes;
@@ -157,7 +161,7 @@ export class History {
       const nextAgeMs = timeMs - (this.#marks[at + 1]?.timeMs ?? timeMs);
       const isSpared = bytes <= SMALL_HISTORY_BYTES && nextAgeMs <= historyMs;
       if (ageMs > historyMs) due = Math.max(due, mark.revision - Number(isSpared));
-      if (ageMs > COMPACTED_MS) due = Math.max(due, Math.min(mark.revision, compactedRevision - 1));
+      if (ageMs > COMPACTED_MS) due = Math.max(due, Math.min(mark.revision, discarded));
       if (bytes > historyBytes) due = Math.max(due, mark.revision);
       if (mark.revision > due) break;
       bytes -= mark.superseded;

@@ -231,6 +231,8 @@ export class OldState extends StateReader implements State {
     });
   }
 
+  noteMemoryFull(): void {}
+
   hasKeyInIndex(): boolean {
     return false;
   }

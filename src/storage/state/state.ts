@@ -68,6 +68,11 @@ export interface State {
   item(key: Key): Item | undefined;
   /** Like `item`, but may read the value only when it is used (kv/item.ts). */
   itemToReplace(key: Key): Item | undefined;
+  /**
+   * A deleted key takes memory as long as its deletion is in the history. So while memory is full and
+   * there are such keys, the history keeps only the last `COMPACTED_MS`.
+   */
+  noteMemoryFull(isFull: boolean): void;
   /** Whether the key exists, so that writing it takes no more memory. False for the old state. */
   hasKeyInIndex(key: Key): boolean;
   /** False if `load` should come before `item`. */

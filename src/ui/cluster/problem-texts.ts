@@ -50,8 +50,8 @@ export const ADVICE: ReadonlyMap<string, Advice> = new Map<string, Advice>([
   [
     'memory_full',
     [
-      'Delete keys and compact the history, or give the replicas more memory. Existing keys can still be written.',
-      '请删除一些键并压缩历史，或为副本增加内存。已有的键仍可写入。',
+      'Delete keys, or give the replicas more memory. Existing keys can still be written.',
+      '请删除一些键，或为副本增加内存。已有的键仍可写入。',
     ],
   ],
   [

@@ -156,6 +156,10 @@ export class MovingState implements State {
     return this.#current.itemToReplace(key);
   }
 
+  noteMemoryFull(isFull: boolean): void {
+    this.#current.noteMemoryFull(isFull);
+  }
+
   hasKeyInIndex(key: Key): boolean {
     return this.#current.hasKeyInIndex(key);
   }
