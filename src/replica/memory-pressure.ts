@@ -102,8 +102,7 @@ export class MemoryPressure {
   }
 }
 
-const MEMORY_ADVICE =
-  'delete keys, or restart the replicas with more memory (limits.memoryBytes)';
+const MEMORY_ADVICE = 'delete keys, or restart the replicas with more memory (limits.memoryBytes)';
 
 /** For a client, on both ports. */
 export const MEMORY_REFUSAL = `the keys nearly fill the memory of a replica, so no new ones are accepted: ${MEMORY_ADVICE}`;

@@ -5,6 +5,7 @@
  * counts whichever arrives first, and the order of all other messages stays as it is.
  */
 import type { Buffer } from 'node:buffer';
+import { bytesOfLine } from './line-splitter.ts';
 import type { PeerLink } from './peer-link.ts';
 
 /**
@@ -34,10 +35,11 @@ export class HeartbeatLane {
   }
 
   /** Call it for each line of the first stream. Returns whether a copy was sent. */
-  accompany(message: { readonly type: string }, line: Buffer): boolean {
+  accompany(message: { readonly type: string }, line: readonly Buffer[]): boolean {
     if (!isBeat(message)) {
-      if (line.length <= SHORT_LINE_BYTES) return false;
-      this.#backlogBytes = Math.min(MAX_BACKLOG_BYTES, this.#backlogBytes + line.length);
+      const bytes = bytesOfLine(line);
+      if (bytes <= SHORT_LINE_BYTES) return false;
+      this.#backlogBytes = Math.min(MAX_BACKLOG_BYTES, this.#backlogBytes + bytes);
       return false;
     }
     this.#backlogBytes = Math.max(0, this.#backlogBytes - BYTES_PER_BEAT);

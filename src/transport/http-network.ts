@@ -350,7 +350,7 @@ export class HttpNetwork implements Network {
   }
 
   #showNewestSecret(to: ReplicaId): void {
-    this.#links.get(to)?.send(this.#signer.signNewestHello(to));
+    this.#links.get(to)?.send([this.#signer.signNewestHello(to)]);
   }
 
   #openLink({ id, peerUrl }: Peer): PeerLink {

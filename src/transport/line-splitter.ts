@@ -65,3 +65,7 @@ export function lineOf(body: Buffer): Buffer | undefined {
   const end = body.indexOf(NEWLINE);
   return end !== -1 && end === body.length - 1 ? body.subarray(0, end) : undefined;
 }
+
+export function bytesOfLine(pieces: readonly Buffer[]): number {
+  return pieces.reduce((bytes, piece) => bytes + piece.length, 0);
+}

@@ -6,7 +6,7 @@ import type { ReplicaId } from '../paxos/ballot.ts';
 import { BodyMacs } from './body-macs.ts';
 import type { PeerDirectory } from './peer-directory.ts';
 import { PeerKeys } from './peer-keys.ts';
-import { MAX_FRAMING_BYTES, signFrame, type Envelope } from './signed-frame.ts';
+import { MAX_FRAMING_BYTES, signFrame, signLongFrame, type Envelope } from './signed-frame.ts';
 import { parseMessage } from './messages/message-decoder.ts';
 import { encodeBody } from './messages/message-encoder.ts';
 import type { StreamMessage } from './messages/messages.ts';
@@ -26,7 +26,9 @@ export class MessageSigner {
   readonly #directory: PeerDirectory;
   readonly #maxLineBytes: number;
   readonly #bodyMacs = new BodyMacs();
-  #lastSigned: { readonly body: Buffer; readonly key: KeyObject; readonly mac: string } | undefined;
+  #lastSigned:
+    | { readonly body: Buffer; readonly key: KeyObject; readonly bodyMac: string }
+    | undefined;
   #lastMessage: StreamMessage | undefined;
   #lastBody: Buffer = Buffer.alloc(0);
 
@@ -43,19 +45,22 @@ export class MessageSigner {
   }
 
   signBody(to: ReplicaId, type: string, body: Buffer): Buffer {
-    assert(this.#fits(body), 'a message fits into a line');
-    const key = this.#keys.for(to);
-    const isLong = body.length >= LONG_BODY_BYTES && this.#directory.knowsBodyMacs(to, type);
-    const bodyMac = isLong ? this.#macOf(key, body) : undefined;
-    return signFrame(key, this.#directory.headerTo(to, type), body, bodyMac);
+    const pieces = this.#signInPieces(to, type, body);
+    const [first] = pieces;
+    return pieces.length === 1 && first !== undefined ? first : Buffer.concat(pieces);
   }
 
-  /** One serves all peers, except while they use different secrets. */
-  #macOf(key: KeyObject, body: Buffer): string {
+  #signInPieces(to: ReplicaId, type: string, body: Buffer): readonly Buffer[] {
+    assert(this.#fits(body), 'a message fits into a line');
+    const key = this.#keys.for(to);
+    const header = this.#directory.headerTo(to, type);
+    const isLong = body.length >= LONG_BODY_BYTES && this.#directory.knowsBodyMacs(to, type);
+    if (!isLong) return [signFrame(key, header, body)];
+    // One MAC serves all peers, except while they use different secrets.
     if (this.#lastSigned?.body !== body || this.#lastSigned.key !== key) {
-      this.#lastSigned = { body, key, mac: this.#bodyMacs.sign(key, body) };
+      this.#lastSigned = { body, key, bodyMac: this.#bodyMacs.sign(key, body) };
     }
-    return this.#lastSigned.mac;
+    return signLongFrame(key, header, this.#lastSigned);
   }
 
   /** Shows the peer that we know the newest secret, whichever one it gets otherwise. */
@@ -64,9 +69,10 @@ export class MessageSigner {
     return signFrame(this.#keys.newest, header, encodeBody({ type: 'hello' }));
   }
 
-  /** `undefined` if the line would be longer than any peer accepts. */
-  signIfFits(to: ReplicaId, message: StreamMessage): Buffer | undefined {
-    return this.#fits(this.#bodyOf(message)) ? this.sign(to, message) : undefined;
+  /** The pieces of the line; `undefined` if it would be longer than any peer accepts. */
+  signIfFits(to: ReplicaId, message: StreamMessage): readonly Buffer[] | undefined {
+    const body = this.#bodyOf(message);
+    return this.#fits(body) ? this.#signInPieces(to, message.type, body) : undefined;
   }
 
   signBodyIfFits(to: ReplicaId, type: string, body: Buffer): Buffer | undefined {

@@ -10,6 +10,7 @@
 import { Buffer } from 'node:buffer';
 import { Readable } from 'node:stream';
 import type { TransportLimits } from './limits.ts';
+import { bytesOfLine } from './line-splitter.ts';
 import { type ConnectOptions, failureText, lastingTrouble, postToPeer } from './peer-request.ts';
 import { refusalIn } from './peer-warnings.ts';
 import type { RefusalReason } from './refusal.ts';
@@ -80,13 +81,14 @@ export class OutgoingStream {
     return this.#state === 'linked';
   }
 
-  /** False: the line was not accepted, and nothing of it is sent. */
-  send(line: Buffer): boolean {
+  /** Takes a line in pieces. False: it was not accepted, and nothing of it is sent. */
+  send(line: readonly Buffer[]): boolean {
     const { limits } = this.#options;
     if (this.#state !== 'linked' || this.#queue.length >= limits.queueMessages) return false;
-    if (this.#queuedBytes + line.length > limits.queueBytes) return false;
-    this.#queue.push(line);
-    this.#queuedBytes += line.length;
+    const bytes = bytesOfLine(line);
+    if (this.#queuedBytes + bytes > limits.queueBytes) return false;
+    this.#queue.push(...line);
+    this.#queuedBytes += bytes;
     this.#planFlush();
     return true;
   }
@@ -142,7 +144,9 @@ export class OutgoingStream {
     this.#cancelTimer = timers.after(limits.keepAliveMs, () => {
       this.#silentPeriods += 1;
       if (this.#silentPeriods > limits.silentPeriods) return this.#end('the peer is silent');
-      if (!this.#hasWrittenThisPeriod && !this.#socketFull) this.#write(EMPTY_LINE);
+      // The queue may begin in the middle of a line.
+      const isIdle = !this.#hasWrittenThisPeriod && !this.#socketFull && this.#queue.length === 0;
+      if (isIdle) this.#write(EMPTY_LINE);
       this.#hasWrittenThisPeriod = false;
       this.#planPeriod();
     });
@@ -164,20 +168,20 @@ export class OutgoingStream {
     if (this.#state === 'closing' && this.#queue.length === 0) this.#body.push(null);
   }
 
-  /** The next lines as one buffer: up to `writeBytes`, but at least one line. */
+  /** The next pieces as one buffer: up to `writeBytes`. A longer piece goes alone, uncopied. */
   #takeChunk(): Buffer {
     const { writeBytes } = this.#options.limits;
     let bytes = 0;
     let count = 0;
-    for (const line of this.#queue) {
-      if (count > 0 && bytes + line.length > writeBytes) break;
-      bytes += line.length;
+    for (const piece of this.#queue) {
+      if (count > 0 && bytes + piece.length > writeBytes) break;
+      bytes += piece.length;
       count += 1;
     }
-    const lines = this.#queue.splice(0, count);
+    const pieces = this.#queue.splice(0, count);
     this.#queuedBytes -= bytes;
-    const [first] = lines;
-    return lines.length === 1 && first !== undefined ? first : Buffer.concat(lines, bytes);
+    const [first] = pieces;
+    return pieces.length === 1 && first !== undefined ? first : Buffer.concat(pieces, bytes);
   }
 
   #write(chunk: Buffer): void {

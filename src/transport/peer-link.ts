@@ -37,7 +37,7 @@ export class PeerLink {
     return this.#stream?.isLinked ?? false;
   }
 
-  send(line: Buffer): boolean {
+  send(line: readonly Buffer[]): boolean {
     return this.#stream?.send(line) ?? false;
   }
 

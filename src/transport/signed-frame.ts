@@ -66,6 +66,7 @@ const BODY_START = ',"body":';
 const SIGNED_AT = MAC_START.length + MAC_CHARS + FRAME_START.length;
 const NEWLINE = 0x0a;
 const CLOSING_BRACE = 0x7d;
+const LINE_END = Buffer.from('}}\n');
 const NO_SECRET = 'synod peers without a secret';
 
 /**
@@ -90,32 +91,34 @@ export function olderMacKeys(secret: Buffer | undefined): readonly KeyObject[] {
   return lineEnds.map((end) => createSecretKey(Buffer.concat([secret, end])));
 }
 
-function macOf(key: KeyObject, frame: Buffer): string {
+function macOf(key: KeyObject, frame: Buffer | string): string {
   return createHmac('sha256', key).update(frame).digest('hex');
 }
 
-/**
- * Returns the whole line with its line break. `body` is JSON text in UTF-8, and `bodyMac`, if there
- * is one, was made for it with the same key.
- */
-export function signFrame(
-  key: KeyObject,
-  header: FrameHeader,
-  body: Buffer,
-  bodyMac?: string,
-): Buffer {
-  const head = bodyMac === undefined ? headOf(header) : bodyMac + FRAME_START + headOf(header);
-  const bodyAt = SIGNED_AT + head.length;
-  const frameEnd = bodyAt + body.length + 1;
+/** Returns the whole line with its line break. `body` is JSON text in UTF-8. */
+export function signFrame(key: KeyObject, header: FrameHeader, body: Buffer): Buffer {
+  const head = headOf(header);
+  const frameEnd = SIGNED_AT + head.length + body.length + 1;
   const line = Buffer.allocUnsafe(frameEnd + 2);
   line.write(head, SIGNED_AT, 'latin1');
-  body.copy(line, bodyAt);
+  body.copy(line, SIGNED_AT + head.length);
   line[frameEnd - 1] = CLOSING_BRACE;
-  const mac = macOf(key, line.subarray(SIGNED_AT, bodyMac === undefined ? frameEnd : bodyAt));
-  line.write(MAC_START + mac + (bodyMac === undefined ? FRAME_START : BODY_MAC_START), 0, 'latin1');
+  const mac = macOf(key, line.subarray(SIGNED_AT, frameEnd));
+  line.write(`${MAC_START}${mac}${FRAME_START}`, 0, 'latin1');
   line[frameEnd] = CLOSING_BRACE;
   line[frameEnd + 1] = NEWLINE;
   return line;
+}
+
+/** The line in pieces, so that all peers share the body. `bodyMac` was made with the same key. */
+export function signLongFrame(
+  key: KeyObject,
+  header: FrameHeader,
+  { body, bodyMac }: { readonly body: Buffer; readonly bodyMac: string },
+): readonly Buffer[] {
+  const head = `${bodyMac}${FRAME_START}${headOf(header)}`;
+  const start = `${MAC_START}${macOf(key, head)}${BODY_MAC_START}${head}`;
+  return [Buffer.from(start, 'latin1'), body, LINE_END];
 }
 
 function headOf(header: FrameHeader): string {

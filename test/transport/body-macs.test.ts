@@ -10,7 +10,7 @@ import { DEFAULT_LIMITS, MAX_REPLICA_ID } from '../../src/transport/limits.ts';
 import { MessageSigner } from '../../src/transport/message-signer.ts';
 import { PeerDirectory } from '../../src/transport/peer-directory.ts';
 import { keysFor, PeerKeys, type PeerSecrets } from '../../src/transport/peer-keys.ts';
-import { macKey, MAX_FRAMING_BYTES, signFrame } from '../../src/transport/signed-frame.ts';
+import { macKey, MAX_FRAMING_BYTES, signLongFrame } from '../../src/transport/signed-frame.ts';
 import { accept, CLUSTER, heartbeat, incarnationOf, membershipOf, SECRET } from './network-kit.ts';
 
 const URLS = new Map([1, 2, 3].map((id) => [id, `http://127.0.0.1:${7600 + id}`] as const));
@@ -47,6 +47,13 @@ describe('a long body', () => {
     expect(replica(3).verify(second)).toBe('wrongDestination');
     expect(sender.verify(second)).toBe('wrongDestination');
     expect(senderOf(second)).toBe(1);
+  });
+
+  it('is not copied for each peer', () => {
+    const { signer } = replica(1);
+    const [second, third] = [2, 3].map((to) => signer.signIfFits(to, LONG)?.[1]);
+    expect(second?.length).toBeGreaterThan(4_096);
+    expect(third).toBe(second);
   });
 
   it('is signed as docs/internals/wire-format.md says', () => {
@@ -123,8 +130,8 @@ describe('a long body', () => {
       knownWrites: { sequence: most, witnessed: most },
     };
     const body = Buffer.alloc(0);
-    const line = signFrame(key, header, body, new BodyMacs().sign(key, body));
-    expect(line.length).toBeLessThanOrEqual(MAX_FRAMING_BYTES);
+    const line = signLongFrame(key, header, { body, bodyMac: new BodyMacs().sign(key, body) });
+    expect(Buffer.concat(line).length).toBeLessThanOrEqual(MAX_FRAMING_BYTES);
   });
 });
 
