@@ -343,15 +343,15 @@ describe('other work gets its turn', () => {
   });
 });
 
-describe('values on the disk', () => {
-  function withValues(keys: readonly Key[], text: string): Bench {
-    const bench = new Bench({ changedKeys: 1_000 });
-    bench.push(1, ...keys.map((key) => put(key, text)));
-    bench.settle();
-    for (const key of keys) bench.store.onDisk.add(key);
-    return bench;
-  }
+function withValues(keys: readonly Key[], text: string): Bench {
+  const bench = new Bench({ changedKeys: 1_000 });
+  bench.push(1, ...keys.map((key) => put(key, text)));
+  bench.settle();
+  for (const key of keys) bench.store.onDisk.add(key);
+  return bench;
+}
 
+describe('values on the disk', () => {
   test('are not read to replace, delete or count them', () => {
     const bench = withValues(['a', 'b', 'c', 'd'], '5');
     const count = { type: 'list', start: '', limit: 1, keysOnly: true, count: true } as const;

@@ -25,7 +25,7 @@ export class PagePool {
     if (this.#free.length === 0) this.#grow();
     const page = this.#free.pop();
     assert(page !== undefined, 'a new slab has pages');
-    page.fill([]);
+    page.setCells([]);
     return page;
   }
 

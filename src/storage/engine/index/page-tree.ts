@@ -99,14 +99,14 @@ export class PageTree {
 
   /** Gives the page these cells. If they are too many, those from about `wantedCut` on move out. */
   #refill(page: Page, cells: readonly Cell[], wantedCut: number): void {
-    if (cells.length <= this.#maxCells && fitInPage(cells)) return page.fill(cells);
+    if (cells.length <= this.#maxCells && fitInPage(cells)) return page.setCells(cells);
     const cut = cutOf(cells, wantedCut);
     const right = this.pool.take();
     const above = cells[cut]?.key ?? '';
     const { children } = page;
-    page.fill(cells.slice(0, cut));
+    page.setCells(cells.slice(0, cut));
     // The key at the cut of an inner page moves up.
-    right.fill(cells.slice(children === undefined ? cut : cut + 1));
+    right.setCells(cells.slice(children === undefined ? cut : cut + 1));
     if (children !== undefined) adopt(right, children.splice(cut + 1));
     page.summarize();
     right.summarize();
@@ -119,7 +119,7 @@ export class PageTree {
     const { parent } = left;
     if (parent?.children === undefined) {
       this.#root = this.pool.take();
-      this.#root.fill([{ key: separator, entry: '' }]);
+      this.#root.setCells([{ key: separator, entry: '' }]);
       adopt(this.#root, [left, right]);
       this.#root.summarize();
       return;
@@ -174,7 +174,7 @@ export class PageTree {
       left.children === undefined ? [] : [{ key: parent.taggedKey(index), entry: '' }];
     const cells = [...left.cells(), ...between, ...right.cells()];
     if (cells.length > this.#maxCells || !fitInPage(cells)) return false;
-    left.fill(cells);
+    left.setCells(cells);
     if (left.children !== undefined) adopt(left, left.children.concat(right.children ?? []));
     left.add(right.live, right.deleted, right.highestRevision);
     this.#drop(right);

@@ -180,7 +180,7 @@ export class Page {
   }
 
   /** Replaces all cells. The new ones must fit. */
-  fill(cells: readonly Cell[]): void {
+  setCells(cells: readonly Cell[]): void {
     const prefix = prefixOf(cells);
     let at = this.#writeText(this.#base, prefix, 0);
     this.count = 0;

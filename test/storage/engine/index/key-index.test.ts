@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compareKeys, type Key, MAX_KEY_BYTES } from '../../../../src/kv/key.ts';
 import { waiterKey } from '../../../../src/kv/leases/lease-records.ts';
