@@ -129,7 +129,7 @@ class Twins {
       scan((key, entry) => index.get(key) !== undefined && seen.push([key, entry]) < limit);
       expectSame(seen, expected.slice(0, limit));
     };
-    expect(index.count(start, end)).toBe(within.filter(([, entry]) => !entry.isDeleted).length);
+    expectSame(index.count(start, end), within.filter(([, entry]) => !entry.isDeleted).length);
     expectScan(
       (visit) => index.scan(start, end, revision, visit),
       within.filter(([, entry]) => !entry.isDeleted || entry.revision > revision),
@@ -148,17 +148,17 @@ class Twins {
     const after = this.exported.at(-1)?.[0];
     const page = this.index.exportPage(after);
     const rest = this.pairs.filter(([key]) => after === undefined || key > after);
-    expect(page === undefined).toBe(rest.length === 0);
+    expectSame(page === undefined, rest.length === 0);
     if (page === undefined) return false;
     this.exported.push(...rest.filter(([key]) => key <= page.last));
-    expect(this.exported.at(-1)?.[0]).toBe(page.last);
+    expectSame(this.exported.at(-1)?.[0], page.last);
     this.copy.appendPage(page.bytes);
     return true;
   }
 
   expectAlike(): void {
-    expect(this.index.size).toBe(this.map.size);
-    expect(this.index.live).toBe(this.pairs.filter(([, entry]) => !entry.isDeleted).length);
+    expectSame(this.index.size, this.map.size);
+    expectSame(this.index.live, this.pairs.filter(([, entry]) => !entry.isDeleted).length);
     this.read({ start: '', end: undefined, revision: -1, limit: Infinity });
   }
 }
