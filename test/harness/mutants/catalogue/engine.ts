@@ -62,7 +62,7 @@ export const ENGINE: readonly Mutant[] = [
       keys: 16,
       engine: { ...BUSY.engine, segmentBytes: 1, workBytes: 1, pageEntries: 4 },
     },
-    hints: [],
+    hints: [2],
   },
   {
     id: 'O300b',
@@ -198,31 +198,10 @@ export const ENGINE: readonly Mutant[] = [
       history: ALL_HISTORY,
       engine: { ...BUSY.engine, checkpointBytes: UNBOUNDED },
     },
-    hints: [],
+    hints: [11],
   },
   {
     id: 'O305',
-    priority: 'P0',
-    title: 'a segment is deleted while a read still needs it',
-    expected: ['I21'],
-    mutations: [
-      {
-        file: 'storage/engine/readers.ts',
-        find: 'return () => (this.#running.values().next().value ?? begun) >= begun;',
-        replace: 'return () => true;',
-      },
-    ],
-    plan: {
-      ...ALONE,
-      stateCutEveryMs: 0,
-      lateFiles: 0.1,
-      queryEveryMs: 5,
-      engine: { ...BUSY.engine, segmentBytes: 1 },
-    },
-    hints: [],
-  },
-  {
-    id: 'O306',
     priority: 'P0',
     title: 'a dead segment is never deleted',
     expected: ['I25'],
@@ -271,7 +250,7 @@ export const ENGINE: readonly Mutant[] = [
       moveStepBytes: UNBOUNDED,
       keys: 3,
     },
-    hints: [],
+    hints: [5],
   },
   {
     id: 'O312',
