@@ -52,12 +52,15 @@ export class FuzzClient {
   readonly #proposed = [FIRST_WINDOW_BYTES];
   #pairs: readonly Pair[] | undefined;
   #nextId = 1;
+  /** It has few requests, which are long enough to fill every window. */
+  readonly #isBulky: boolean;
   readonly #toServer = { connection: FIRST_WINDOW_BYTES, stream: FIRST_WINDOW_BYTES };
   readonly #fromServer = { connection: FIRST_WINDOW_BYTES, stream: FIRST_WINDOW_BYTES };
 
   constructor(random: Random, send: (frame: Buffer) => void) {
     this.#random = random;
     this.#send = send;
+    this.#isBulky = random.chance(0.15);
     this.#headers = new HeaderWriter(random);
   }
 
@@ -77,8 +80,8 @@ export class FuzzClient {
     else if (draw === 1) this.#setWindow(random.pick([0, 1, 100, 20_000, 1_000_000]));
     else if (draw === 2) this.#sendIgnored();
     else if (draw === 3) this.#widen(undefined, random.pick([1, 1000, 500_000]));
-    else if (draw < 8 || open.length === 0) this.#request();
-    else if (draw === 8) this.#cancel(random.pick(open));
+    else if ((draw < 8 && !this.#isBulky) || open.length === 0) this.#request();
+    else if (draw === 8 && !this.#isBulky) this.#cancel(random.pick(open));
     else if (draw < 11) this.#widen(random.pick(open), random.pick([1, 1000, 500_000]));
     else this.continueBody(random.pick(open));
   }
@@ -158,7 +161,9 @@ export class FuzzClient {
   #request(): void {
     const random = this.#random;
     const id = this.#nextId;
-    const length = random.chance(0.02) ? 400_000 : random.pick([0, 0, 5, 300, 20_000]);
+    const length = random.chance(this.#isBulky ? 1 : 0.005)
+      ? 600_000
+      : random.pick([0, 0, 5, 300, 20_000]);
     const isSent = length === 0 && random.chance(0.5);
     const same = (this.#pairs =
       this.#pairs && random.chance(0.6) ? this.#pairs : randomRequest(random));

@@ -12,6 +12,8 @@ export class FuzzOwner {
   readonly #stream: Stream;
   readonly #random: Random;
   readonly #chunks: Buffer[];
+  /** How often it acts while a chunk is being delivered. */
+  readonly #hasteChance: number;
   #hasRequest = false;
   #isInCall = false;
   #bytesInPause: number | undefined;
@@ -21,6 +23,7 @@ export class FuzzOwner {
   constructor(stream: Stream, random: Random) {
     this.#stream = stream;
     this.#random = random;
+    this.#hasteChance = random.pick([0, 0.2]);
     this.#chunks = [shownHeaders(stream.headers)];
     stream.read(this);
     stream.onClose = () => {
@@ -36,7 +39,7 @@ export class FuzzOwner {
     if (chunk.length > 0) this.#chunks.push(chunk);
     if (this.#bytesInPause !== undefined) this.#bytesInPause += chunk.length;
     assert((this.#bytesInPause ?? 0) <= HTTP2_LIMITS.streamWindowBytes, 'a pause holds the client');
-    if (this.#random.chance(0.2)) this.act();
+    if (this.#random.chance(this.#hasteChance)) this.act();
   }
 
   act(): void {
@@ -45,7 +48,7 @@ export class FuzzOwner {
     if (draw === 0) this.#stream.reset('internal');
     else if (draw === 1) this.#stream.end(OK);
     else if (draw < 4) this.#stream.makeLongLived();
-    else if (draw < 14) {
+    else if (draw < 24) {
       this.#bytesInPause ??= 0;
       this.#stream.pause();
     } else this.work();

@@ -20,8 +20,13 @@ export class HeaderWriter {
   readonly #random: Random;
   readonly #table: Pair[] = [];
   #maxBytes = 4096;
-  /** The last block, if it has not changed the table. */
-  #last: { readonly pairs: readonly Pair[]; readonly block: Buffer } | undefined;
+  /** The last block and what it has added to the table, if it would mean the same again. */
+  #last:
+    | { readonly pairs: readonly Pair[]; readonly block: Buffer; readonly added: readonly Pair[] }
+    | undefined;
+  /** Of the block that is being written. */
+  #added: Pair[] = [];
+  #usesTable = false;
 
   constructor(random: Random) {
     this.#random = random;
@@ -30,7 +35,7 @@ export class HeaderWriter {
   /** HEADERS, perhaps with padding, a priority and CONTINUATION frames. */
   frames(id: number, endFlag: number, pairs: readonly Pair[]): Buffer[] {
     const random = this.#random;
-    const block = this.#last?.pairs === pairs ? this.#last.block : this.#block(pairs);
+    const block = this.#block(pairs);
     const cuts = Array.from({ length: random.pick([0, 0, 0, 1, 4]) }, () =>
       random.between(0, block.length),
     ).toSorted((a, b) => a - b);
@@ -46,12 +51,17 @@ export class HeaderWriter {
   }
 
   #block(pairs: readonly Pair[]): Buffer {
-    const [newest, { length }] = [this.#table[0], this.#table];
+    if (this.#last?.pairs === pairs && this.#random.chance(0.7)) {
+      for (const pair of this.#last.added) this.#add(pair);
+      return this.#last.block;
+    }
+    this.#added = [];
+    this.#usesTable = false;
     const isResized = this.#random.chance(0.05);
     const resize = isResized ? this.#resize(this.#random.pick([0, 70, 300, 4096])) : [];
     const block = Buffer.from([...resize, ...pairs.flatMap((pair) => this.#field(pair))]);
-    const isSame = !isResized && length > 0 && this.#table[0] === newest;
-    this.#last = isSame ? { pairs, block } : undefined;
+    const isSame = !isResized && (this.#added.length === 0 || !this.#usesTable);
+    this.#last = isSame ? { pairs, block, added: this.#added } : undefined;
     return block;
   }
 
@@ -59,14 +69,20 @@ export class HeaderWriter {
     const random = this.#random;
     const dynamic = this.#table.map((pair, at) => [FIRST_DYNAMIC + at, pair] as const);
     const named = [...STATIC, ...dynamic].filter(([, pair]) => pair[0] === name);
+    this.#usesTable ||= named.some(([index]) => index >= FIRST_DYNAMIC);
     const [same] = named.find(([, pair]) => pair[1] === value) ?? [];
     if (same !== undefined && random.chance(0.9)) return integer(0x80, 7, same);
     const [index] = named.length > 0 && random.chance(0.8) ? random.pick(named) : [0];
     const strings = [...(index === 0 ? this.#string(name) : []), ...this.#string(value)];
     if (random.chance(0.5)) return [...integer(random.pick([0, 0x10]), 4, index), ...strings];
-    this.#table.unshift([name, value]);
-    this.#resize(this.#maxBytes);
+    this.#added.push([name, value]);
+    this.#add([name, value]);
     return [...integer(0x40, 6, index), ...strings];
+  }
+
+  #add(pair: Pair): void {
+    this.#table.unshift(pair);
+    this.#resize(this.#maxBytes);
   }
 
   #resize(maxBytes: number): number[] {
