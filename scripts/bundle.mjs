@@ -124,6 +124,14 @@ const onlyUndicisClient = {
   },
 };
 
+/** fastify loads Node's HTTP/2 even if it serves only HTTP/1.1, as it does here. */
+const fastifyWithoutHttp2 = {
+  name: 'fastify-without-http2',
+  resolveId: (id, importer) =>
+    id === 'node:http2' && importer?.includes('fastify') ? '\0no-http2.cjs' : undefined,
+  load: (id) => (id === '\0no-http2.cjs' ? 'module.exports = {};' : undefined),
+};
+
 /** The module that reads the WebAssembly of XXH64 from its package becomes one that contains it. */
 const inlineXxh64 = {
   name: 'inline-xxh64',
@@ -197,6 +205,7 @@ async function bundleServer() {
     plugins: [
       notePackages,
       onlyUndicisClient,
+      fastifyWithoutHttp2,
       inlineXxh64,
       nativePartIn("require('node:path').join(__dirname, '../native')"),
     ],

@@ -1,3 +1,4 @@
+import { readdirSync, readFileSync } from 'node:fs';
 import { Etcd3 } from 'etcd3';
 import { expect, onTestFinished, test } from 'vitest';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
@@ -52,4 +53,11 @@ test('a leader with an open watch stops cleanly, and counts its keys again after
   expect(await watch.text()).toContain('etcdserver: server stopped');
   await cluster().start();
   expect(await clientOf(leader).getAll().prefix('kept/').count()).toBe(3);
+});
+
+test("the server's bundle does not load Node's HTTP/2", () => {
+  const files = readdirSync('dist/bundle').filter((name) => name.endsWith('.js'));
+  const texts = files.map((name) => readFileSync(`dist/bundle/${name}`, 'latin1'));
+  expect(texts.some((text) => text.includes('node:tls'))).toBe(true);
+  expect(texts.some((text) => /require\("(node:)?http2"\)/.test(text))).toBe(false);
 });
