@@ -128,6 +128,8 @@ function differenceOf(ours: readonly Frame[], theirs: readonly Frame[]): string 
   const changed = [...ourBodies].filter(([id, body]) => (theirBodies.get(id) ?? body) !== body);
   const linesOf = (id: number): readonly string[] => (ourBodies.get(id) ?? '').split('\n');
   if (changed.length > 0) {
+    const isJoined = changed.every(([id]) => linesOf(id).includes('content-type=, '));
+    if (isJoined) return 'Node keeps only the first of some repeated headers';
     const isDropped = changed.every(([id]) =>
       linesOf(id).some((line) => CONTROL.test(line) && !theirBodies.get(id)?.includes(line)),
     );
@@ -137,6 +139,8 @@ function differenceOf(ours: readonly Frame[], theirs: readonly Frame[]): string 
   if (/not a valid name|line break/.test(said))
     return 'Node drops a bad field, and serves the rest';
   if (said.includes('not above')) return 'Node ignores a stream below an earlier one';
+  if (said.includes('too short for its flags'))
+    return 'Node does not check DATA of a closed stream';
   if (our.startsWith('goAway')) return undefined;
   if (their === 'goAway streamClosed')
     return 'Node has not answered yet, so the stream is not closed';
@@ -181,9 +185,11 @@ async function unexplained(seeds: number): Promise<readonly string[]> {
     const isLeaving = sent.some(
       ({ payload, type }) =>
         (type === FRAME.reset && payload.length === 4) ||
-        (type === FRAME.goAway && payload.length === 8),
+        (type === FRAME.goAway && payload.length >= 8),
     );
-    if (isLeaving) continue;
+    // It also ends the connection at an answer to a ping that it has not sent.
+    if (isLeaving || sent.some(({ flags, type }) => type === FRAME.ping && flags & FLAG.ack))
+      continue;
     const [ours, theirs] = [askOurs(frames), await askNode(frames)];
     if (differenceOf(ours, theirs) !== undefined) continue;
     found.push(`seed ${seed}: ${outcomeOf(ours)}; in Node ${outcomeOf(theirs)}`);
