@@ -28,7 +28,7 @@ export function* visitChanges(
   const [bytes = Buffer.of()] = isInMemory ? [segments.peek(mark)] : yield* segments.read([mark]);
   for (let at = 0; at < bytes.length; at += lengthAt(bytes, at)) {
     if (isInMemory && revisionAt(bytes, at) <= after) continue;
-    const record = readRecord(bytes, at, place + at);
+    const record = readRecord(bytes, at, place + at, segments.salt);
     if (record.revision > after && !visit(record)) return false;
   }
   return true;

@@ -3,6 +3,7 @@
  * So whatever a file has beyond it is the torn end of a flush, and whatever is wrong before that
  * is damage. It is a line of JSON, followed by the state's meta record.
  */
+import { crc32 } from 'node:zlib';
 import { z } from 'zod';
 import { asBuffer } from '../database/bytes.ts';
 import type { Database, DatabaseWrite } from '../database/database.ts';
@@ -55,6 +56,11 @@ const schema = z.strictObject({
   size: z.strictObject({ keys: count, bytes: count }),
   progress: z.string().optional(),
 });
+
+/** Replicas write similar records to the same places, in files of the same names. This tells them apart. */
+export function saltOf({ identity }: Pick<Head, 'identity'>): number {
+  return crc32(`${identity.clusterId} ${identity.replicaId} ${identity.incarnation}`) | 0;
+}
 
 export function emptyHead(identity: StateIdentity): Head {
   const meta = { ...EMPTY_META, contentSum: EMPTY_SUM };

@@ -8,7 +8,7 @@ import { checkpointName, readFrame } from './checkpoint.ts';
 import { Contents } from './contents.ts';
 import { Engine } from './engine.ts';
 import { checkFiles } from './engine-scrub.ts';
-import { emptyHead, type Head, HEAD_KEY, HEAD_NAME, readHead } from './head.ts';
+import { emptyHead, type Head, HEAD_KEY, HEAD_NAME, readHead, saltOf } from './head.ts';
 import { History, MARK_KEYS, readMarks } from './history.ts';
 import { KeyIndex } from './index/key-index.ts';
 import { entryOf, type StoredRecord } from './record.ts';
@@ -77,7 +77,13 @@ function* opening(
     const problem = `${marks.length} are there instead of ${head.marks}`;
     throw new DamagedStateError("the marks of the state's history", problem);
   }
-  const segments = new Segments(database.files, limits.segmentBytes, head.segments, head.end);
+  const segments = new Segments(
+    database.files,
+    limits.segmentBytes,
+    head.segments,
+    head.end,
+    saltOf(head),
+  );
   const index = new KeyIndex(options);
   yield* rebuildIndex(index, segments, head);
   yield* cutTornEnds(database, head, files);

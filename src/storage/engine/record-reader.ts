@@ -32,7 +32,7 @@ export class RecordReader {
   fromMemory(pointer: Pointer): StoredRecord | undefined {
     const isUnwritten = this.#segments.isInMemory(pointer.place);
     const bytes = isUnwritten ? this.#segments.peek(pointer) : this.#cache.peek(pointer);
-    return bytes === undefined ? undefined : recordOf(pointer, bytes);
+    return bytes === undefined ? undefined : recordOf(pointer, bytes, this.#segments.salt);
   }
 
   /** The records of the first pointers: as many as fit into a batch, and at least one. */
@@ -45,7 +45,7 @@ export class RecordReader {
   }
 
   #cached(pointer: Pointer, bytes: Buffer = Buffer.of()): StoredRecord {
-    const record = recordOf(pointer, bytes);
+    const record = recordOf(pointer, bytes, this.#segments.salt);
     this.#cache.add(pointer.place, bytes);
     return record;
   }
@@ -91,8 +91,8 @@ function countOfBatch(spans: readonly Span[]): number {
   return over < 0 ? spans.length : over;
 }
 
-function recordOf({ length, place, revision }: Pointer, bytes: Buffer): StoredRecord {
-  const record = readRecord(Buffer.from(bytes), 0, place);
+function recordOf({ length, place, revision }: Pointer, bytes: Buffer, salt: number): StoredRecord {
+  const record = readRecord(Buffer.from(bytes), 0, place, salt);
   if (record.length === length && record.revision === revision) return record;
   throw damagedRecord(place, `it is not the one of revision ${revision}`);
 }

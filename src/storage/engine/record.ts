@@ -8,7 +8,8 @@
  *
  * The content is the same on every replica. The digest is its XXH64, which is both its checksum and
  * its part of the state's content sum. The header is this replica's own. `check` covers the header
- * and the place of the record, so a record that is read from the wrong place is refused.
+ * together with the place of the record and the replica's salt (head.ts). So a record that is read
+ * from the wrong place, or that another replica wrote, is refused.
  */
 import { countLength } from '../../kv/bytes.ts';
 import type { Item } from '../../kv/item.ts';
@@ -135,10 +136,11 @@ export interface Room {
   readonly bytes: Buffer;
   readonly at: number;
   readonly place: number;
+  readonly salt: number;
 }
 
 export function writeRecord(
-  { at, bytes, place }: Room,
+  { at, bytes, place, salt }: Room,
   content: Content,
   role: number,
   links: readonly Jump[],
@@ -161,7 +163,7 @@ export function writeRecord(
   writeWord(bytes, at + DIGEST_AT + 4, digestHigh);
   bytes[at + ROLE_AT] = role;
   bytes[at + LINK_BYTES_AT] = contentAt - at - HEADER_BYTES;
-  writeWord(bytes, at + CHECK_AT, checkOf(bytes, at, contentAt, place));
+  writeWord(bytes, at + CHECK_AT, checkOf(bytes, at, contentAt, place, salt));
   // oxfmt-ignore
   return { place, length, key, revision, createRevision, item, role, links, digestLow, digestHigh, bytes, at };
 }
@@ -198,12 +200,12 @@ export function revisionAt(bytes: Buffer, at: number): number {
 }
 
 /** Verifies all of it. Throws a `DamagedStateError`. */
-export function readRecord(bytes: Buffer, at: number, place: number): StoredRecord {
+export function readRecord(bytes: Buffer, at: number, place: number, salt: number): StoredRecord {
   const length = lengthAt(bytes, at);
   const contentAt = contentStart(bytes, at);
   const end = at + length;
   if (end > bytes.length || contentAt >= end) throw damagedRecord(place, 'its length is wrong');
-  if (readWord(bytes, at + CHECK_AT) !== checkOf(bytes, at, contentAt, place)) {
+  if (readWord(bytes, at + CHECK_AT) !== checkOf(bytes, at, contentAt, place, salt)) {
     throw damagedRecord(place, 'its header is damaged, or it belongs elsewhere');
   }
   if (!hasDigest(bytes, at + DIGEST_AT, contentAt, end)) {
@@ -219,11 +221,11 @@ export function readRecord(bytes: Buffer, at: number, place: number): StoredReco
 }
 
 /** Whether a record begins here whose header is intact and whose bytes are all there. */
-export function hasHeader(bytes: Buffer, at: number, place: number): boolean {
+export function hasHeader(bytes: Buffer, at: number, place: number, salt: number): boolean {
   const contentAt = contentStart(bytes, at);
   const end = at + lengthAt(bytes, at);
   if (end > bytes.length || contentAt >= end) return false;
-  return readWord(bytes, at + CHECK_AT) === checkOf(bytes, at, contentAt, place);
+  return readWord(bytes, at + CHECK_AT) === checkOf(bytes, at, contentAt, place, salt);
 }
 
 /**
@@ -234,8 +236,9 @@ export function readRemains(
   bytes: Buffer,
   at: number,
   place: number,
+  salt: number,
 ): { readonly key: Key; readonly before: number | undefined } | undefined {
-  if (!hasHeader(bytes, at, place)) return undefined;
+  if (!hasHeader(bytes, at, place, salt)) return undefined;
   const contentAt = contentStart(bytes, at);
   const [link] = readLinks(new Cursor(bytes, at + HEADER_BYTES), contentAt, place, 0);
   const cursor = new Cursor(bytes, contentAt);
@@ -313,8 +316,15 @@ const FNV_OFFSET = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;
 
 /** FNV-1a. For so few bytes, a call into WebAssembly would cost more than the sum. */
-function checkOf(bytes: Buffer, at: number, contentAt: number, place: number): number {
+function checkOf(
+  bytes: Buffer,
+  at: number,
+  contentAt: number,
+  place: number,
+  salt: number,
+): number {
   let check = Math.imul(FNV_OFFSET ^ place, FNV_PRIME);
+  check = Math.imul(check ^ salt, FNV_PRIME);
   check = Math.imul(check ^ (place / 2 ** 32), FNV_PRIME);
   check = Math.imul(check ^ readWord(bytes, at), FNV_PRIME);
   for (let i = at + DIGEST_AT; i < contentAt; i += 1) {

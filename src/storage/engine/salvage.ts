@@ -8,7 +8,7 @@ import type { Database } from '../database/database.ts';
 import { caught, StorageError } from '../database/storage-error.ts';
 import type { PageEntry } from '../state/state.ts';
 import { checkpointName, readFrame } from './checkpoint.ts';
-import type { Head } from './head.ts';
+import { type Head, saltOf } from './head.ts';
 import type { IndexEntry } from './index/index-entry.ts';
 import { KeyIndex } from './index/key-index.ts';
 import { entryOf, hasHeader, readRecord, readRemains } from './record.ts';
@@ -43,11 +43,11 @@ export function* salvageEngine(
   }
 }
 
-function itemOf({ files }: Database, { segments }: Head, { length, place }: IndexEntry) {
-  const segment = segments.findLast((one) => one.place <= place);
+function itemOf({ files }: Database, head: Head, { length, place }: IndexEntry) {
+  const segment = head.segments.findLast((one) => one.place <= place);
   if (segment === undefined) return undefined;
   const range = { name: segmentName(segment), position: place - segment.place, length };
-  const record = caught(() => readRecord(files.readNow(range), 0, place));
+  const record = caught(() => readRecord(files.readNow(range), 0, place, saltOf(head)));
   return record instanceof StorageError ? undefined : record.item;
 }
 
@@ -60,7 +60,7 @@ function rebuiltIndex(database: Database, head: Head, onDamaged: OnDamaged): Key
     onDamaged(`the file ${name}, so keys that were deleted earlier may be back`);
   }
   const index = isLoaded ? loaded : new KeyIndex();
-  const replay = { index, lostKeys: new Set<Key>(), onDamaged };
+  const replay = { index, lostKeys: new Set<Key>(), onDamaged, salt: saltOf(head) };
   for (const segment of head.segments) {
     const from = Math.max(0, (isLoaded ? head.checkpoint.from : 0) - segment.place);
     if (from >= segment.length) continue;
@@ -86,22 +86,23 @@ interface Replay {
   /** Keys whose newest record is damaged. */
   readonly lostKeys: Set<Key>;
   readonly onDamaged: OnDamaged;
+  readonly salt: number;
 }
 
 /** `bytes` may end before the segment does. */
 function replaySegment(segment: Segment, bytes: Buffer, from: number, replay: Replay): void {
-  const { index, lostKeys, onDamaged } = replay;
+  const { index, lostKeys, onDamaged, salt } = replay;
   for (let at = from; at < segment.length;) {
     const place = segment.place + at;
-    const record = caught(() => readRecord(bytes, at, place));
+    const record = caught(() => readRecord(bytes, at, place, salt));
     if (!(record instanceof StorageError)) {
       index.set(record.key, entryOf(record));
       lostKeys.delete(record.key);
       at += record.length;
       continue;
     }
-    const remains = readRemains(bytes, at, place);
-    const end = nextHeader(segment, bytes, at + 1);
+    const remains = readRemains(bytes, at, place, salt);
+    const end = nextHeader(segment, bytes, at + 1, salt);
     // The link shows whether the key is the right one.
     if (remains !== undefined && index.get(remains.key)?.place === remains.before) {
       index.delete(remains.key);
@@ -114,8 +115,9 @@ function replaySegment(segment: Segment, bytes: Buffer, from: number, replay: Re
 }
 
 /** A header is bound to its place, so a value that looks like a record is not taken for one. */
-function nextHeader({ length, place }: Segment, bytes: Buffer, from: number): number {
-  for (let at = from; at < bytes.length; at += 1) if (hasHeader(bytes, at, place + at)) return at;
+function nextHeader({ length, place }: Segment, bytes: Buffer, from: number, salt: number): number {
+  for (let at = from; at < bytes.length; at += 1)
+    if (hasHeader(bytes, at, place + at, salt)) return at;
   return length;
 }
 

@@ -48,6 +48,8 @@ export function segmentName({ place }: Pick<Segment, 'place'>): string {
 }
 
 export class Segments {
+  /** Part of the check of each record. */
+  readonly salt: number;
   readonly #files: Files;
   readonly #maxBytes: number;
   readonly #chunkBytes: number;
@@ -61,7 +63,8 @@ export class Segments {
   #end: number;
   #written: number;
 
-  constructor(files: Files, maxBytes: number, all: readonly Segment[], end: number) {
+  constructor(files: Files, maxBytes: number, all: readonly Segment[], end: number, salt: number) {
+    this.salt = salt;
     this.#files = files;
     this.#maxBytes = maxBytes;
     this.#chunkBytes = Math.min(CHUNK_BYTES, maxBytes);
@@ -116,7 +119,7 @@ export class Segments {
       chunk = { place, bytes, length: 0 };
       this.#chunks.push(chunk);
     }
-    return { bytes: chunk.bytes, at: chunk.length, place };
+    return { bytes: chunk.bytes, at: chunk.length, place, salt: this.salt };
   }
 
   /** Returns the segment that took the record. */
@@ -225,7 +228,7 @@ export class Segments {
       [bytes = bytes] = yield* this.read([{ place: from, length: firstLength }]);
     let at = 0;
     do {
-      const record = readRecord(bytes, at, from + at);
+      const record = readRecord(bytes, at, from + at, this.salt);
       visit(record);
       at += record.length;
     } while (at + HEADER_BYTES <= bytes.length && at + lengthAt(bytes, at) <= bytes.length);

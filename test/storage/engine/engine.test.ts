@@ -2,11 +2,15 @@ import { describe, expect, it, vi } from 'vitest';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
 import { DamagedStateError } from '../../../src/storage/database/storage-error.ts';
 import { HEAD_KEY } from '../../../src/storage/engine/head.ts';
-import { discardEngine, engineStatus } from '../../../src/storage/engine/open-engine.ts';
+import {
+  discardEngine,
+  engineStatus,
+  openEngine,
+} from '../../../src/storage/engine/open-engine.ts';
 import type { Changes, State } from '../../../src/storage/state/state.ts';
 import { EMPTY_META } from '../../../src/storage/state/state-meta.ts';
 import { flush, page, write as writeRecords } from '../calls.ts';
-import { textOf } from '../records.ts';
+import { IDENTITY, textOf } from '../records.ts';
 import { called, open, scrub, settle, write } from './engines.ts';
 
 const ALL = { start: '', end: undefined };
@@ -186,6 +190,19 @@ describe('damage', () => {
     store.onDamage = vi.fn<State['onDamage']>();
     await expect(called((done) => store.load(['a'], done))).rejects.toThrow(DamagedStateError);
     expect(store.onDamage).toHaveBeenCalledOnce();
+  });
+
+  it('includes the segment of another replica', async () => {
+    const [ours, theirs] = [new MemoryDatabase(), new MemoryDatabase()];
+    const other = await called<State>((done) => {
+      openEngine(theirs, { ...IDENTITY, replicaId: 2 }, {}, done);
+    });
+    for (const store of [await open(ours), other]) {
+      write(store, { key: store === other ? 'two' : 'one' });
+      await settle(store);
+    }
+    ours.files.replace(theirs.files.durableCopy());
+    await expect(open(ours)).rejects.toThrow(/belongs elsewhere/);
   });
 
   it('is found at the start if a file is missing or short, or the head or a mark is lost', async () => {
