@@ -2,7 +2,7 @@
 import { startChild } from '../../src/dev/processes/child.ts';
 import { median } from './latency.ts';
 import { table } from './markdown.ts';
-import type { System } from './system.ts';
+import { processorMs, type System } from './system.ts';
 
 export type Check = 'datascale' | 'perf';
 export const CHECK_LOADS = ['s', 'm', 'l', 'xl'] as const;
@@ -17,6 +17,8 @@ export interface CheckResult {
   readonly system: System['name'];
   readonly hasPassed: boolean;
   readonly seconds: number;
+  /** Of all replicas together. */
+  readonly processorSeconds: number;
   /** The lines of etcdctl that judge something. */
   readonly verdicts: readonly string[];
 }
@@ -44,12 +46,20 @@ export async function runCheck(
 async function runOnce(check: Check, system: System, load: string): Promise<CheckResult> {
   const args = ['--endpoints', (await system.leader()).etcdUrl, 'check', check, '--load', load];
   const lines: string[] = [];
-  const startedMs = performance.now();
+  const [startedMs, beforeMs] = [performance.now(), processorMs(system)];
   const status = await startChild('etcdctl', args, { output: (line) => lines.push(line) }).ended;
   const seconds = (performance.now() - startedMs) / MS_PER_S;
+  const processorSeconds = (processorMs(system) - beforeMs) / MS_PER_S;
   const verdicts = lines.flatMap((line) => VERDICT.exec(line) ?? []);
   if (verdicts.length === 0) throw new Error(`etcdctl ended with ${status}: ${lines.join('\n')}`);
-  return { check, system: system.name, hasPassed: status === 0, seconds, verdicts };
+  return {
+    check,
+    system: system.name,
+    hasPassed: status === 0,
+    seconds,
+    processorSeconds,
+    verdicts,
+  };
 }
 
 /** The verdicts are those of a run that failed, or else of the first. */
@@ -59,8 +69,10 @@ export function checksText(results: readonly CheckResult[]): string {
     const own = results.filter(({ check, system }) => `${check}, ${system}` === name);
     const passed = own.filter(({ hasPassed }) => hasPassed);
     const shown = own.find(({ hasPassed }) => !hasPassed) ?? own[0];
-    const time = `${median(own.map(({ seconds }) => seconds)).toFixed(1)} s`;
-    return [name, `${passed.length} of ${own.length}`, time, shown?.verdicts.join('; ') ?? ''];
+    const times = (['seconds', 'processorSeconds'] as const).map(
+      (figure) => `${median(own.map((one) => one[figure])).toFixed(1)} s`,
+    );
+    return [name, `${passed.length} of ${own.length}`, ...times, shown?.verdicts.join('; ') ?? ''];
   });
-  return table(['`etcdctl check`', 'passed', 'time', 'verdicts'], rows);
+  return table(['`etcdctl check`', 'passed', 'time', 'CPU time', 'verdicts'], rows);
 }

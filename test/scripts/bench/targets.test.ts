@@ -10,7 +10,7 @@ function verdicts(measured: Partial<Report>): readonly string[] {
 }
 
 function datascale(system: 'synod' | 'etcd', seconds: number, hasPassed = true): CheckResult {
-  return { check: 'datascale', system, seconds, hasPassed, verdicts: [] };
+  return { check: 'datascale', system, seconds, processorSeconds: 1, hasPassed, verdicts: [] };
 }
 
 describe('the targets', () => {
