@@ -18,6 +18,7 @@ import { grpcPathOf, type MethodName, METHODS } from '../../src/etcd/protocol/me
 import type { AuditEntry } from '../../src/api/access/audit.ts';
 import type { Token } from '../../src/kv/access/rules.ts';
 import type { Operation } from '../../src/kv/operation.ts';
+import type { Plan } from '../harness/simulator/plan/plan.ts';
 import { ALL_HISTORY } from '../harness/simulator/plan/replica-limits.ts';
 import { NEW_VERSION } from '../harness/simulator/replica/simulated-replica.ts';
 import { CalmWorld } from '../replica/calm-world.ts';
@@ -32,6 +33,7 @@ interface Options {
   readonly isGuarded?: boolean;
   readonly version?: string;
   readonly tls?: PortTls;
+  readonly plan?: Partial<Plan>;
 }
 
 export function bytes(text: string): Buffer {
@@ -45,7 +47,11 @@ export function text(value: Uint8Array | undefined): string {
 export async function servePort(options: Options = {}) {
   const { isGuarded = false, tls, version = NEW_VERSION } = options;
   const guard = isGuarded ? { tokensEveryMs: 1, withoutAdminToken: 0 } : {};
-  const cluster = new CalmWorld(3, {}, 0, version, { history: ALL_HISTORY, ...guard }).start();
+  const cluster = new CalmWorld(3, {}, 0, version, {
+    history: ALL_HISTORY,
+    ...guard,
+    ...options.plan,
+  }).start();
   const [id = 0] = cluster.followers;
   const replica = cluster.host(id);
   const time = { ms: 0, runs: true };
