@@ -7,10 +7,11 @@ import { messageOf } from '../../config/unknown-values.ts';
 import type { FileDone, FileRange, Files, ListDone, ReadDone } from './files.ts';
 import { type OpenFile, OpenFiles } from './open-files.ts';
 import { distribute, spansOf } from './read-spans.ts';
+import { ReadThread } from './read-thread.ts';
 import { DiskFullError, StorageError } from './storage-error.ts';
 
-/** libuv has four threads. One is left for the acceptor's log, and one for a flush of the state. */
-const MAX_READING_THREADS = 2;
+/** So many spans of one call wait at a time, so that a long call does not hold up a short one. */
+const WAITING_SPANS = 64;
 const OWNER_ONLY = 0o700;
 const NO_BYTES = Buffer.alloc(0);
 /** Node has no name for EDQUOT before version 22. */
@@ -29,8 +30,8 @@ export class DiskFiles implements Files {
   readonly #folder: string;
   readonly #own: (operation: Promise<void>) => void;
   readonly #open: OpenFiles;
-  readonly #waitingReaders: (() => void)[] = [];
-  #readers = 0;
+  readonly #thread = new ReadThread();
+  #isReading = false;
   #hasFolder = false;
   #isFolderDurable = false;
   #failedSync: { readonly cause: unknown } | undefined;
@@ -82,6 +83,7 @@ export class DiskFiles implements Files {
 
   /** No operation may be in progress. */
   close(): void {
+    this.#thread.close();
     this.#open.closeAll();
   }
 
@@ -141,32 +143,33 @@ export class DiskFiles implements Files {
     if ((await unlessMissing(stat(this.#folder))) !== undefined) await this.#syncNames();
   }
 
-  /** Each span waits for its own turn, so that a long call does not hold up a short one. */
   async #read(ranges: readonly FileRange[]): Promise<readonly Buffer[]> {
     const parts: Buffer[] = ranges.map(() => NO_BYTES);
-    const spans = spansOf(ranges).values();
+    const spans = spansOf(ranges);
+    const unread = spans.values();
     const readSpans = async (): Promise<void> => {
-      for (const span of spans) distribute(span, await this.#readInTurn(span), parts);
+      for (const span of unread) {
+        const reading = this.#open.use(span.name, false, (file) => this.#readSpan(file, span));
+        distribute(span, (await unlessMissing(reading)) ?? NO_BYTES, parts);
+      }
     };
-    const results = await Promise.allSettled(
-      Array.from({ length: MAX_READING_THREADS }, readSpans),
-    );
+    const length = Math.min(WAITING_SPANS, spans.length);
+    const results = await Promise.allSettled(Array.from({ length }, readSpans));
     for (const result of results) if (result.status === 'rejected') throw result.reason;
     return parts;
   }
 
-  async #readInTurn(range: FileRange): Promise<Buffer> {
-    if (this.#readers < MAX_READING_THREADS) this.#readers += 1;
-    else await new Promise<void>((resolve) => void this.#waitingReaders.push(resolve));
+  /** Reads take one of libuv's threads. The others are left for the acceptor's log and for flushes. */
+  async #readSpan({ descriptor }: OpenFile, range: FileRange): Promise<Buffer> {
+    if (this.#isReading || this.#thread.isBusy) {
+      const bytes = await this.#thread.read(descriptor, range.position, range.length);
+      return bytes ?? readRange(descriptor, range);
+    }
+    this.#isReading = true;
     try {
-      const reading = this.#open.use(range.name, false, (file) =>
-        readRange(file.descriptor, range),
-      );
-      return (await unlessMissing(reading)) ?? NO_BYTES;
+      return await readRange(descriptor, range);
     } finally {
-      const next = this.#waitingReaders.shift();
-      if (next === undefined) this.#readers -= 1;
-      else next();
+      this.#isReading = false;
     }
   }
 

@@ -138,7 +138,7 @@ export class Contents {
     if (before !== undefined) this.#count(key, before, -1);
     // The state machine is likely to need its own records again, and cannot always wait for them.
     // A key that clients read stays in the cache when it is written.
-    const isWanted = isSystemKey(key) || (before !== undefined && this.#cache.has(before.place));
+    const isWanted = isSystemKey(key) || (before !== undefined && this.reader.wasRead(before));
     if (isWanted && !entry.isDeleted && length <= CACHED_BYTES) {
       this.#cache.add(place, bytes.subarray(at, at + length));
     }

@@ -19,6 +19,7 @@ const TURN_STEPS = 4;
 export class RecordReader {
   readonly #segments: Segments;
   readonly #cache: RecordCache;
+  #hasRead = false;
 
   constructor(segments: Segments, cache: RecordCache) {
     this.#segments = segments;
@@ -27,6 +28,11 @@ export class RecordReader {
 
   isInMemory({ place }: Span): boolean {
     return this.#segments.isInMemory(place) || this.#cache.has(place);
+  }
+
+  /** Whether the record is in the cache. A replica that nobody reads from need not even look. */
+  wasRead({ place }: Span): boolean {
+    return this.#hasRead && this.#cache.has(place);
   }
 
   fromMemory(pointer: Pointer): StoredRecord | undefined {
@@ -46,6 +52,7 @@ export class RecordReader {
 
   #cached(pointer: Pointer, bytes: Buffer = Buffer.of()): StoredRecord {
     const record = recordOf(pointer, bytes, this.#segments.salt);
+    this.#hasRead = true;
     this.#cache.add(pointer.place, bytes);
     return record;
   }

@@ -70,6 +70,19 @@ it.runIf(isLinux)('keeps a bounded number of files open, and none after closing'
   expect(openFiles()).toBe(0);
 });
 
+it('gives each of many reads at once its own bytes, up to the end of the file', async () => {
+  const content = Buffer.from(Array.from({ length: 3_000_000 }, (_, at) => at % 251));
+  await change((done) => database.files.write('a', 0, [content], done));
+  const ranges = Array.from({ length: 400 }, (_, at) => {
+    return { name: 'a', position: at * 7_601, length: at % 50 === 0 ? 700_000 : 100 + at };
+  });
+  const parts = await Promise.all(ranges.map((range) => read(database.files, [range])));
+  const wrong = ranges.filter(({ length, position }, at) => {
+    return parts[at]?.[0]?.equals(content.subarray(position, position + length)) !== true;
+  });
+  expect(wrong).toEqual([]);
+});
+
 it('lets a short read pass a long one', async () => {
   await write('a');
   const far = Array.from({ length: 300 }, (_, at) => ({

@@ -14,6 +14,8 @@ async function withSyncedFile(fail?: () => Error | undefined): Promise<MemoryDat
   return database;
 }
 
+const never = (): never => expect.unreachable('it completed after the crash');
+
 /** What different power cuts leave of a file after `act`. */
 async function leftOf(name: string, act: (database: MemoryDatabase) => unknown): Promise<string[]> {
   const left = new Set<string>();
@@ -21,7 +23,7 @@ async function leftOf(name: string, act: (database: MemoryDatabase) => unknown):
     const database = await withSyncedFile();
     const random = seededRandom(seed);
     const acting = act(database);
-    if (acting !== undefined) await acting;
+    if (acting instanceof Promise) await acting;
     database.crash({ choose: (below) => Math.floor(random() * below) });
     left.add(name in (await list(database.files)) ? await whole(database.files, name) : 'gone');
   }
@@ -48,7 +50,6 @@ describe('a power cut', () => {
   });
 
   it('may or may not let an operation in progress happen', async () => {
-    const never = (): never => expect.unreachable('it completed after the crash');
     const removed = await leftOf('a', ({ files }) => files.remove('a', never));
     expect(removed.toSorted()).toEqual(['<>', 'gone']);
     const truncated = await leftOf('a', ({ files }) => files.truncate('a', 1, never));

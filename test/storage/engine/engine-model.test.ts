@@ -63,9 +63,7 @@ test('the engine agrees with a plain model while it flushes, cleans and loses po
     seen.interrupted += run.interrupted;
   });
   await fc.assert(property, { numRuns: 80 });
-  for (const [what, count] of Object.entries({ ...seen, ...reached })) {
-    expect(count, what).toBeGreaterThan(50);
-  }
+  expect(Object.entries({ ...seen, ...reached }).filter(([, count]) => count <= 50)).toEqual([]);
 });
 
 /** A view is of durable slots, so no crash has taken them from the model. */

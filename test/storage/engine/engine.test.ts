@@ -156,15 +156,15 @@ describe('upkeep', () => {
   });
 });
 
-describe('damage', () => {
-  async function filled(): Promise<{ database: MemoryDatabase; store: State }> {
-    const database = new MemoryDatabase();
-    const store = await open(database, { ...SMALL, checkpointBytes: 300 });
-    for (let at = 0; at < 12; at += 1) write(store, { [`key/${at % 5}`]: `value ${at}` });
-    await settle(store);
-    return { database, store };
-  }
+async function filled(): Promise<{ database: MemoryDatabase; store: State }> {
+  const database = new MemoryDatabase();
+  const store = await open(database, { ...SMALL, checkpointBytes: 300 });
+  for (let at = 0; at < 12; at += 1) write(store, { [`key/${at % 5}`]: `value ${at}` });
+  await settle(store);
+  return { database, store };
+}
 
+describe('damage', () => {
   it('is found by the scrub in every byte of every file', async () => {
     const { database, store } = await filled();
     const files = database.files.durableCopy();

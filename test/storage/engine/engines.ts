@@ -13,6 +13,7 @@ export function called<T>(
   start: (done: (error: Error | undefined, result?: T) => void) => void,
 ): Promise<T> {
   return new Promise((resolve, reject) => {
+    // oxlint-disable-next-line no-unsafe-type-assertion -- a call without an error has its result
     start((error, result) => (error === undefined ? resolve(result as T) : reject(error)));
   });
 }

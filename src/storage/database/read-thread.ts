@@ -1,0 +1,121 @@
+/**
+ * Reads many small ranges on a thread of its own. To hand one read to libuv's threads costs ten times
+ * as much as the read from the page cache, and the next one waits for a turn of the event loop. Here
+ * all ranges that have come together travel in one message.
+ */
+import { Worker } from 'node:worker_threads';
+import { z } from 'zod';
+
+/** Gets descriptor, position and length of each range. Sends their bytes, and how many there were. */
+const PROGRAM = `
+const { readSync } = require('node:fs');
+const { parentPort } = require('node:worker_threads');
+parentPort.on('message', ({ ranges, total }) => {
+  const bytes = Buffer.allocUnsafeSlow(total);
+  const lengths = new Float64Array(ranges.length / 3);
+  for (let number = 0, at = 0; number < lengths.length; number += 1) {
+    const [descriptor, position, length] = ranges.subarray(3 * number, 3 * number + 3);
+    let filled = 0;
+    try {
+      for (let more = 1; more > 0 && filled < length; filled += more) {
+        more = readSync(descriptor, bytes, at + filled, length - filled, position + filled);
+      }
+    } catch {
+      filled = -1;
+    }
+    lengths[number] = filled;
+    at += length;
+  }
+  parentPort.postMessage({ bytes: bytes.buffer, lengths }, [bytes.buffer]);
+});`;
+
+const resultSchema = z.object({
+  bytes: z.instanceof(ArrayBuffer),
+  lengths: z.instanceof(Float64Array),
+});
+
+/** A message takes no further range once it has this many bytes. */
+const MESSAGE_BYTES = 1024 * 1024;
+/** A thread takes some megabytes, so it ends when it has had nothing to do for this long. */
+const IDLE_MS = 10_000;
+
+interface Read {
+  readonly descriptor: number;
+  readonly position: number;
+  readonly length: number;
+  readonly done: (bytes: Buffer | undefined) => void;
+}
+
+export class ReadThread {
+  #worker: Worker | undefined;
+  readonly #waiting: Read[] = [];
+  #sent: readonly Read[] = [];
+  #isBusy = false;
+  #idleTimer: NodeJS.Timeout | undefined;
+
+  get isBusy(): boolean {
+    return this.#isBusy;
+  }
+
+  /**
+   * Shorter where the file ends. `undefined` if the read or the thread has failed: the caller then
+   * reads by itself, and gets the system's own error.
+   */
+  read(descriptor: number, position: number, length: number): Promise<Buffer | undefined> {
+    if (!this.#isBusy) setImmediate(() => this.#send());
+    this.#isBusy = true;
+    return new Promise((done) => void this.#waiting.push({ descriptor, position, length, done }));
+  }
+
+  /** No read may be in progress. */
+  close(): void {
+    clearTimeout(this.#idleTimer);
+    void this.#worker?.terminate();
+    this.#worker = undefined;
+  }
+
+  #send(): void {
+    clearTimeout(this.#idleTimer);
+    if (this.#waiting.length === 0) {
+      this.#isBusy = false;
+      this.#worker?.unref();
+      this.#idleTimer = setTimeout(() => this.close(), IDLE_MS).unref();
+      return;
+    }
+    let total = 0;
+    const last = this.#waiting.findIndex(({ length }) => (total += length) >= MESSAGE_BYTES);
+    this.#sent = this.#waiting.splice(0, last < 0 ? this.#waiting.length : last + 1);
+    const ranges = new Float64Array(3 * this.#sent.length);
+    for (const [at, read] of this.#sent.entries()) {
+      ranges.set([read.descriptor, read.position, read.length], 3 * at);
+    }
+    this.#worker ??= this.#start();
+    this.#worker.ref();
+    this.#worker.postMessage({ ranges, total }, []);
+  }
+
+  #start(): Worker {
+    const worker = new Worker(PROGRAM, { eval: true, execArgv: [], env: {} });
+    worker.on('message', (message) => {
+      const { bytes, lengths } = resultSchema.parse(message);
+      let at = 0;
+      for (const [number, { done, length }] of this.#sent.entries()) {
+        const filled = lengths[number] ?? -1;
+        done(filled < 0 ? undefined : Buffer.from(bytes, at, filled));
+        at += length;
+      }
+      this.#next();
+    });
+    worker.on('error', () => {
+      this.#worker = undefined;
+      for (const { done } of this.#sent) done(undefined);
+      this.#next();
+    });
+    return worker;
+  }
+
+  #next(): void {
+    this.#sent = [];
+    this.#send();
+  }
+}
