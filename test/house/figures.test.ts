@@ -17,16 +17,22 @@ test.each([
     zh: /中位数为 (\d+) 毫秒/,
   },
   {
-    what: 'the rate with 2.5 million keys',
-    measured: /^\| 2\.5 million keys[^|]*\| (\d+) %/m,
-    en: /2\.5 million keys, they ran at (\d+) %/,
-    zh: /250 万个键时只有 (\d+)%/,
+    what: 'the rate of writes',
+    measured: /^\| put, 64 clients +\| gRPC(?:[^|]*\|){3} ([\d.]+) /m,
+    en: /([\d.]+) times the writes/,
+    zh: /写吞吐是它的 ([\d.]+) 倍/,
   },
   {
-    what: 'the rate with 10 million keys',
-    measured: /^\| 10 million keys[^|]*\| (\d+) %/m,
-    en: /10 million at (\d+) %/,
-    zh: /1000 万个键时只有 (\d+)%/,
+    what: 'the rate of reads',
+    measured: /^\| get, 64 clients +\| gRPC(?:[^|]*\|){3} ([\d.]+) /m,
+    en: /([\d.]+) times the reads/,
+    zh: /读吞吐是 ([\d.]+) 倍/,
+  },
+  {
+    what: 'the memory with 2.5 million keys',
+    measured: /^\| 2\.5 million keys(?:[^|]*\|){2} (\d+) MiB/m,
+    en: /the leader takes (\d+) MiB/,
+    zh: /leader 占用 (\d+) MiB/,
   },
 ])('both READMEs quote $what as it was measured', ({ en, measured, zh }) => {
   const figure = figureIn('docs/guide/performance.md', measured);
@@ -49,7 +55,7 @@ test('no other page repeats a rate, a CPU time or a pause of the benchmarks', ()
 });
 
 test.each([
-  { what: 'the items in the cache', figure: /450,000/ },
+  { what: 'the items in the cache', figure: /500,000 items/ },
   { what: 'the longest key', figure: /1,024 bytes/ },
   { what: 'the keys that a transaction scans', figure: /200,000 keys/ },
   { what: 'the keys that a transaction changes', figure: /100,000 changed/ },
