@@ -2,11 +2,12 @@
  * Runs the simulator of one copy of the source in a process of its own: one seed at a time, as the
  * parent asks. A watchdog thread ends the process if it hangs.
  */
+import { deserialize } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import type { Plan } from '../simulator/plan/plan.ts';
 import { failureOf, type SeedReport } from './verdict.ts';
 
-const plan: Partial<Plan> = JSON.parse(process.argv[3] ?? '{}');
+const plan: Partial<Plan> = deserialize(Buffer.from(process.argv[3] ?? '', 'base64'));
 const changes = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
 const workerData = { changes, seedMs: Number(process.argv[2]) };
 new Worker(new URL('./watchdog.js', import.meta.url), { workerData }).unref();

@@ -3,6 +3,7 @@
  * dies.
  */
 import { type ChildProcess, fork } from 'node:child_process';
+import { serialize } from 'node:v8';
 import type { Mutant } from './mutant.ts';
 import { PlantingError } from './source-copy.ts';
 import { processFailure, type SeedReport } from './verdict.ts';
@@ -69,7 +70,8 @@ class SeedProcess {
   constructor(options: SeedRunnerOptions) {
     this.#options = options;
     const execArgv = [`--max-old-space-size=${HEAP_MEGABYTES}`];
-    const args = [String(options.seedMs), JSON.stringify(options.plan ?? {})];
+    // JSON would lose the fields that a plan sets to `undefined`.
+    const args = [String(options.seedMs), serialize(options.plan ?? {}).toString('base64')];
     this.#child = fork(options.entry, args, {
       execArgv,
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],

@@ -187,6 +187,11 @@ export const ENGINE: readonly Mutant[] = [
         find: 'let check = Math.imul(FNV_OFFSET ^ place, FNV_PRIME);',
         replace: 'let check = FNV_OFFSET;',
       },
+      {
+        file: 'storage/engine/record.ts',
+        find: 'check = Math.imul(check ^ salt, FNV_PRIME);',
+        replace: '',
+      },
     ],
     plan: {
       ...BUSY,
