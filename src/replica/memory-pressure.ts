@@ -68,16 +68,18 @@ export class MemoryPressure {
   /** Called once per status interval. Followers keep count too, because they may lead next. */
   tick(nowMs: number): void {
     this.#measure();
-    const short = this.#options
-      .members()
-      .filter(({ memory, reachable }) => reachable && memory !== 'ok');
+    const members = this.#options.members().filter(({ reachable }) => reachable);
+    const short = members.filter(({ memory }) => memory !== 'ok');
     this.#isVoterFull = short.some(({ memory, role }) => memory === 'full' && role === 'voter');
-    if (short.length > 0) this.#ageHistory(nowMs);
+    const isEngine = this.#options.store.memoryBytes > 0;
+    const isDiskFull = isEngine && members.some(({ disk }) => disk === 'full');
+    if (short.length > 0 || isDiskFull) this.#ageHistory(nowMs);
   }
 
   /**
-   * A deleted key takes memory until it leaves the history, which ages only when slots are applied.
-   * There may be none while writes are refused, so the leader orders a command that does nothing.
+   * A deleted key takes memory and disk until it leaves the history, which ages only when slots are
+   * applied. There may be none while writes are refused, so the leader orders a command that does
+   * nothing.
    */
   #ageHistory(nowMs: number): void {
     const { loop, store, write } = this.#options;
