@@ -20,6 +20,7 @@ export class RangeCounts {
   }
 
   count({ end, start }: KeyRange, revision: number, done: CountDone): void {
+    if (end !== undefined && end <= start) return done(undefined, 0);
     const id = `${revision} ${end ?? ''}`;
     const last = this.#last.get(id);
     const known = last !== undefined && last.start <= start ? last : undefined;

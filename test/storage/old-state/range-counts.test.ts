@@ -98,6 +98,17 @@ test('counts are exact while the store changes', () => {
   expect(counted).toBeGreaterThan(150);
 });
 
+test('a range that begins after its end is empty, also after a count with that end', () => {
+  const world = new CountedStore();
+  world.change(new Map([['b', true]]));
+  const found: unknown[] = [];
+  for (const start of ['', 'c']) {
+    world.store.count({ start, end: 'a' }, 1, (_error, count) => found.push(count));
+    world.work(Infinity);
+  }
+  expect(found).toEqual([0, 0]);
+});
+
 test('the count for the next page of a list reads only the page before it', () => {
   const world = new CountedStore();
   world.change(new Map(Array.from({ length: 5000 }, (_, at) => [`${10_000 + at}`, true])));
