@@ -1,6 +1,8 @@
 import { afterEach, expect, it } from 'vitest';
 import { DelayQueue, QueueSpace } from '../../../src/dev/links/delay-queue.ts';
 
+/** Read once, so that the order of two messages does not depend on when each was made. */
+const START_MS = performance.now();
 const MIB = 1024 * 1024;
 const HOUR_MS = 3_600_000;
 
@@ -17,7 +19,7 @@ function openQueue(space = new QueueSpace()): DelayQueue {
 }
 
 function inAnHour(bytes: number, send = () => {}, soonerMs = 0) {
-  return { bytes, dueMs: performance.now() + HOUR_MS - soonerMs, send };
+  return { bytes, dueMs: START_MS + HOUR_MS - soonerMs, send };
 }
 
 it('sends a message that is due at once, and the others in the order of their time', () => {
