@@ -1,22 +1,44 @@
 /**
- * Cluster time: the highest stamp known to a new leader plus the monotonic time that has passed
+ * Cluster time: the latest stamp known to a new leader plus the monotonic time that has passed
  * since it became leader. It does not depend on wall clocks. Only a leader advances it, so it
  * stands still while there is none.
  *
  * Every command in the log has a stamp. From cluster level 2 on, so does every heartbeat. Otherwise
  * a new leader of an idle store would continue from the last command, and client leases would
  * regain time that had already passed.
+ *
+ * A deposed leader goes on counting while the time stands still for the others, so its stamps are
+ * ahead of its successor's. That is why a stamp only counts together with its ballot. A batch is
+ * opaque here and names none: its stamp arrives as the time of the store, once it is applied.
  */
+import { type Ballot, isHigher, isSame } from './ballot.ts';
+import type { Command } from './command.ts';
 import type { CoreState } from './core-state.ts';
 import type { Turn } from './turn.ts';
 
-/** Records a stamp from the log, from an inherited proposal or from a heartbeat. */
-export function noteStamp(core: CoreState, stampMs: number): void {
-  core.stampMs = Math.max(core.stampMs, stampMs);
+/** Records a stamp that the leader of this ballot gave. That of a higher ballot may be lower. */
+export function noteStamp(core: CoreState, ballot: Ballot, stampMs: number): void {
+  if (isHigher(core.stampBallot, ballot)) return;
+  core.stampMs = isSame(core.stampBallot, ballot) ? Math.max(core.stampMs, stampMs) : stampMs;
+  core.stampBallot = ballot;
 }
 
-/** Continues from the highest stamp that the new leader knows. */
-export function startClusterTime(turn: Turn): void {
+/** Records a command of this epoch that is chosen or inherited. */
+export function noteCommand(core: CoreState, command: Command): void {
+  if (command.type === 'noop') noteStamp(core, command.ballot, command.timeMs);
+}
+
+/** Cluster time is never behind the time of the store. A leader counts on from there. */
+export function noteStoreTime({ core, nowMs }: Turn, timeMs: number): void {
+  if (core.role.name === 'leader' && timeMs > peekClusterTimeMs(core, nowMs)) {
+    core.leadingSince = { stampMs: timeMs, atMs: nowMs };
+  }
+  core.stampMs = Math.max(core.stampMs, timeMs);
+}
+
+/** Continues from the latest stamp that the new leader knows. */
+export function startClusterTime(turn: Turn, ballot: Ballot): void {
+  turn.core.stampBallot = ballot;
   turn.core.leadingSince = { stampMs: turn.core.stampMs, atMs: turn.nowMs };
 }
 
@@ -29,6 +51,6 @@ export function peekClusterTimeMs({ stampMs, leadingSince }: CoreState, nowMs: n
 /** The leader's stamp for its next command, in whole milliseconds. It never decreases. */
 export function clusterTimeMs(turn: Turn): number {
   const { core } = turn;
-  noteStamp(core, peekClusterTimeMs(core, turn.nowMs));
+  core.stampMs = peekClusterTimeMs(core, turn.nowMs);
   return core.stampMs;
 }

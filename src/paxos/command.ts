@@ -8,7 +8,7 @@
  *
  * `timeMs` is the cluster time of the slot (cluster-time.ts). A command that a new leader inherits
  * keeps its stamp, so stamps may decrease from slot to slot. The time of the store is the highest
- * stamp that it has applied.
+ * stamp that it has applied, apart from those of deposed leaders (replica/writes/stamp.ts).
  */
 import { unreachable } from './assert.ts';
 import { type Ballot, isSame } from './ballot.ts';

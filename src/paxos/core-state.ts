@@ -262,8 +262,9 @@ export interface CoreState {
   writes: number;
   readonly firstNonce: number;
   nextNonce: number;
-  /** Cluster time: the highest stamp seen. */
+  /** Cluster time: the latest stamp of the highest ballot that is known to have given one. */
   stampMs: number;
+  stampBallot: Ballot;
   /** The cluster time and the monotonic time at which this replica last became leader. */
   leadingSince: { readonly stampMs: number; readonly atMs: number };
 }
@@ -285,6 +286,8 @@ export interface Recovered {
   readonly proposals: readonly EpochProposal[];
   /** Cluster time of the last applied slot. */
   readonly timeMs: number;
+  /** The highest ballot of an applied `NOOP` of the current epoch. */
+  readonly stampBallot?: Ballot;
 }
 
 export const NOTHING_RECOVERED: Recovered = {
@@ -328,12 +331,10 @@ export function createCoreState(options: CoreOptions): CoreState {
   const accepted = new Map<Slot, AcceptedEntry>();
   let openBytes = 0;
   let highestSlot = recovered.chosenUpTo;
-  let stampMs = recovered.timeMs;
   for (const { epoch, slot, ballot, command } of recovered.proposals) {
     accepted.set(slot, { epoch, ballot, command });
     openBytes += commandBytes(command);
     highestSlot = Math.max(highestSlot, slot);
-    stampMs = Math.max(stampMs, command.timeMs);
   }
   return {
     self: options.self,
@@ -384,7 +385,8 @@ export function createCoreState(options: CoreOptions): CoreState {
     writes: 0,
     firstNonce: options.firstNonce,
     nextNonce: options.firstNonce,
-    stampMs,
-    leadingSince: { stampMs, atMs: options.nowMs },
+    stampMs: recovered.timeMs,
+    stampBallot: recovered.stampBallot ?? ZERO_BALLOT,
+    leadingSince: { stampMs: recovered.timeMs, atMs: options.nowMs },
   };
 }

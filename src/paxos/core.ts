@@ -74,7 +74,7 @@ export function step(core: CoreState, nowMs: number, input: Input): Effect[] {
     handleInput(turn, input);
     finishEpoch(turn);
   } else if (input.type === 'applied') {
-    receiveApplied(core, input.upTo);
+    receiveApplied(turn, input.upTo, input.timeMs);
   }
   return turn.effects;
 }
@@ -114,7 +114,7 @@ function handleInput(turn: Turn, input: Input): void {
       receiveTrimmed(core, input.upTo);
       break;
     case 'applied':
-      receiveApplied(core, input.upTo);
+      receiveApplied(turn, input.upTo, input.timeMs);
       break;
     case 'transfer':
       transfer(turn, input.to);

@@ -47,8 +47,11 @@ export type Input =
   | { readonly type: 'snapshotFailed'; readonly from: ReplicaId }
   /** The log no longer holds slots up to this one. Nothing is accepted there any more. */
   | { readonly type: 'trimmed'; readonly upTo: Slot }
-  /** The store has applied all slots up to this one, so the core may forget their commands. */
-  | { readonly type: 'applied'; readonly upTo: Slot }
+  /**
+   * The store has applied all slots up to this one, so the core may forget their commands. `timeMs`
+   * is the time of the store, if it keeps one (cluster-time.ts).
+   */
+  | { readonly type: 'applied'; readonly upTo: Slot; readonly timeMs?: number }
   | { readonly type: 'transfer'; readonly to: ReplicaId }
   /** The machine was paused for longer than a read lease tolerates. */
   | { readonly type: 'machinePaused' }

@@ -11,7 +11,7 @@
 import { release } from './acceptor.ts';
 import { assert } from './assert.ts';
 import { type Ballot, isAtLeast, isSame } from './ballot.ts';
-import { noteStamp } from './cluster-time.ts';
+import { noteCommand, noteStoreTime } from './cluster-time.ts';
 import type { Command, Slot } from './command.ts';
 import type { CoreState } from './core-state.ts';
 import type { Turn } from './turn.ts';
@@ -55,7 +55,7 @@ export function chooseNext(turn: Turn): void {
   core.learner.chosenUpTo = slot;
   core.election.failedCampaigns = 0;
   core.learner.behindTicks = 0;
-  noteStamp(core, entry.command.timeMs);
+  if (slot >= core.epochFrom) noteCommand(core, entry.command);
   turn.effects.push({ type: 'chosen', slot, command: entry.command });
   endEpoch(core, slot, entry.command);
 }
@@ -71,11 +71,12 @@ function endEpoch(core: CoreState, slot: Slot, command: Command): void {
 }
 
 /** The store has applied these slots, so their commands are no longer needed here. */
-export function receiveApplied(core: CoreState, upTo: Slot): void {
-  const { acceptor, learner } = core;
+export function receiveApplied(turn: Turn, upTo: Slot, timeMs = 0): void {
+  const { acceptor, learner } = turn.core;
   assert(upTo <= learner.chosenUpTo, 'I11: only chosen slots are applied');
   for (let slot = learner.appliedUpTo + 1; slot <= upTo; slot += 1) release(acceptor, slot);
   learner.appliedUpTo = Math.max(learner.appliedUpTo, upTo);
+  noteStoreTime(turn, timeMs);
 }
 
 /** The state is durable up to this slot, and the log has deleted the slots. */

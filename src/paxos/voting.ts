@@ -89,7 +89,7 @@ export function receiveHeartbeat(turn: Turn, from: ReplicaId, message: Heartbeat
     return;
   }
   yieldTo(turn, message.ballot);
-  noteStamp(core, message.timeMs ?? 0);
+  if (message.timeMs !== undefined) noteStamp(core, message.ballot, message.timeMs);
   if (hearHeartbeat(turn, message)) answerHeartbeat(turn, from, message);
   learnAnnounced(turn, message.ballot, message.chosenUpTo);
 }

@@ -29,11 +29,12 @@ import type { Command, Slot } from '../paxos/command.ts';
 import { type Level, levelOf, WAITING_ANSWERS } from '../paxos/cluster-level.ts';
 import type { Membership } from '../paxos/membership.ts';
 import { SlotWork, type StoreBeforeSlot } from './slot-work.ts';
-import { ballotAfter } from './writes/stamp.ts';
+import { ballotAfter, timeAfter } from './writes/stamp.ts';
 
 /** What the applier needs of the state store. */
 export interface AppliedStore extends StoreBeforeSlot {
   readonly ballot: Ballot;
+  readonly timeMs: number;
   readonly pendingBytes: number;
   /** Of the next slot. Undefined if no applied slot has named a membership. */
   readonly epoch: { readonly membership: Membership | undefined };
@@ -236,7 +237,7 @@ export class Applier {
   *#apply(chosen: Chosen): Generator<Pause, void, void> {
     const { store, onAnswer, onApplied } = this.#options;
     const { slot, command } = chosen;
-    const work = new SlotWork(command, store, this.#access);
+    const work = new SlotWork(timeAfter(store, command, this.#level), store, this.#access);
     const commands = commandsToApply(command, store.ballot);
     for (const bytes of commands) {
       yield 'command';
@@ -252,8 +253,8 @@ export class Applier {
       if (readBytes === undefined) yield* this.#applyCommand(work, decoded);
       else yield readBytes;
     }
-    const { isCompaction, noted, revisions } = work;
-    const change = { slot, timeMs: command.timeMs, revisions, noted, isCompaction };
+    const { isCompaction, noted, revisions, timeMs } = work;
+    const change = { slot, timeMs, revisions, noted, isCompaction };
     const ballot = ballotAfter(store.ballot, command, this.#level);
     const next = command.type === 'stop' ? { membership: command.membership } : {};
     yield* store.applySteps({ ...change, ballot, ...next });

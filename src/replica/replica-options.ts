@@ -16,6 +16,7 @@ import type { SuspicionStore } from './lost-writes.ts';
 import type { OpenedStorage } from './opened-storage.ts';
 import type { Clock, DiskSpace, MembershipStore, Meter, ReplicaEvent, Scheduler } from './ports.ts';
 import type { StepWatchers } from './traces/step-watchers.ts';
+import { markOf } from './writes/stamp.ts';
 
 export interface ReplicaOptions extends OpenedStorage {
   readonly self: ReplicaId;
@@ -78,6 +79,7 @@ export function startCoreFromStorage(options: ReplicaOptions): {
       floor: Math.max(recovered.floor, store.base),
       proposals,
       timeMs: store.timeMs,
+      stampBallot: markOf(store).epoch === membership.epoch ? store.ballot : ZERO_BALLOT,
     },
     incarnation: directory.incarnation,
     isSuspect: directory.suspicion !== undefined,

@@ -137,7 +137,7 @@ export class Replica {
         this.#proposer.onApplied();
         for (const key of system) this.#expiry.wrote(key);
         this.divergence.applied(upTo, store.hash);
-        this.#loop.input({ type: 'applied', upTo });
+        this.#loop.input({ type: 'applied', upTo, timeMs: store.timeMs });
         options.onApplied(system);
       },
       onFailed: (error) => this.#loop.fail(error),

@@ -8,13 +8,9 @@ import type { Item } from '../kv/item.ts';
 import type { Key } from '../kv/key.ts';
 import { Pace, type Pausable } from '../kv/pausable.ts';
 import { isSystemKey } from '../kv/system-records.ts';
-import type { Command } from '../paxos/command.ts';
 import type { State } from '../storage/state/state.ts';
 
-export type StoreBeforeSlot = Pick<
-  State,
-  'revision' | 'timeMs' | 'waiting' | 'itemToReplace' | 'isInMemory'
->;
+export type StoreBeforeSlot = Pick<State, 'revision' | 'waiting' | 'itemToReplace' | 'isInMemory'>;
 
 export class SlotWork {
   readonly timeMs: number;
@@ -35,12 +31,12 @@ export class SlotWork {
   /** While the last command is applied, `changes` does not get its writes: nobody would look. */
   isLastCommand = false;
 
-  constructor(command: Command, store: StoreBeforeSlot, access: AccessState) {
+  constructor(timeMs: number, store: StoreBeforeSlot, access: AccessState) {
     this.#store = store;
     this.access = access;
     this.waiting = store.waiting;
     for (const [key, item] of this.waiting.writes) this.changes.set(key, item ?? null);
-    this.timeMs = Math.max(store.timeMs, command.timeMs);
+    this.timeMs = timeMs;
     this.revision = store.revision;
   }
 

@@ -188,7 +188,7 @@ describe('a new leader', () => {
     expect([...inFlight.keys()]).toEqual([1, 2, 3]);
   });
 
-  test('keeps the stamp of an inherited command and continues cluster time from the highest stamp', () => {
+  test('keeps the stamp of an inherited batch, and continues cluster time from it once it is applied', () => {
     const cores = campaigning();
     const late = { type: 'batch', timeMs: 70_000, bytes: new Uint8Array([1]) } as const;
     const accepted = [{ slot: 1, ballot: { round: 1, leader: 2 }, command: late }];
@@ -196,7 +196,8 @@ describe('a new leader', () => {
     cores.inject(2, 1, promise({ accepted }));
     const { inFlight } = cores.leaderRole(1);
     expect(inFlight.get(1)?.command.timeMs).toBe(70_000);
-    expect(inFlight.get(2)?.command.timeMs).toBe(70_000);
+    expect(inFlight.get(2)?.command.timeMs).toBe(0);
+    cores.input(1, { type: 'applied', upTo: 0, timeMs: 70_000 });
     cores.nowMs += 250.7;
     cores.propose(1, 'next');
     expect(inFlight.get(3)?.command.timeMs).toBe(70_250);

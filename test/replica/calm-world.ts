@@ -64,7 +64,7 @@ export class CalmWorld {
     const { time } = this;
     const trace = new Trace({ isRecording: false, nowMs: () => time.nowMs() });
     const probes = new Probes();
-    const ghost = new Ghost({ limits: plan.limits, trace, probes });
+    const ghost = new Ghost({ limits: plan.limits, fastestMs: () => time.nowMs(), trace, probes });
     this.ghost = ghost;
     const shared = { plan, streams, time, trace, ghost, probes, choices: new Choices() };
     this.network = new SimulatedNetwork({

@@ -10,6 +10,7 @@
  * Paxos alone does not give this. A command that only the old leader had accepted can be missed by
  * the next leader, and be inherited by the one after it.
  */
+import { ballotOfBatch } from '../../kv/batch-codec.ts';
 import { type Ballot, isHigher, isSame, ZERO_BALLOT } from '../../paxos/ballot.ts';
 import { CALM_CLUSTER, type Level, levelOf } from '../../paxos/cluster-level.ts';
 import type { Command } from '../../paxos/command.ts';
@@ -63,4 +64,20 @@ export function ballotAfter(before: Ballot, command: Command, level: Level): Bal
     default:
       return unreachable(command);
   }
+}
+
+/**
+ * The time of the store after a slot. From level 4, only a command that is not below the mark moves
+ * it: a deposed leader's stamps are ahead (paxos/cluster-time.ts). A stop names no ballot.
+ */
+export function timeAfter(
+  before: { readonly ballot: Ballot; readonly timeMs: number },
+  command: Command,
+  level: Level,
+): number {
+  const timeMs = Math.max(before.timeMs, command.timeMs);
+  if (level < CALM_CLUSTER) return timeMs;
+  if (command.type === 'stop') return before.timeMs;
+  const ballot = command.type === 'noop' ? command.ballot : ballotOfBatch(command.bytes);
+  return ballot !== undefined && isHigher(before.ballot, ballot) ? before.timeMs : timeMs;
 }

@@ -131,7 +131,8 @@ export class World {
       this.#clients.slotApplied(slot);
     };
     const engine = plan.keepsOldState ? undefined : plan.engine;
-    const ghost = new Ghost({ limits: plan.limits, engine, trace, probes, onApplied });
+    const fastestMs = (): number => time.nowMs() * (1 + plan.clockDrift);
+    const ghost = new Ghost({ limits: plan.limits, engine, fastestMs, trace, probes, onApplied });
     const shared = { plan, streams, choices, trace, time, ghost, probes };
     const network = new SimulatedNetwork({ ...shared, watch: ghost });
     const all = Array.from({ length: plan.replicas + plan.strangers }, (_, at) => memberOf(at + 1));

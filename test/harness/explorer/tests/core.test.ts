@@ -87,6 +87,7 @@ const CORE: Treatments<CoreState> = {
   firstNonce: 'constant',
   nextNonce: 'constant',
   stampMs: 'constant',
+  stampBallot: 'decides nothing',
   leadingSince: 'constant',
 };
 const ACCEPTOR: Treatments<AcceptorState> = {

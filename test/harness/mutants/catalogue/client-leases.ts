@@ -41,6 +41,52 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     hints: [1],
   },
   {
+    id: 'O320',
+    priority: 'P0',
+    title: 'a leader that leads again continues from the time that it counted while deposed',
+    expected: ['I24'],
+    mutations: [
+      {
+        file: 'paxos/cluster-time.ts',
+        find: 'isSame(core.stampBallot, ballot) ? Math.max(core.stampMs, stampMs) : stampMs;',
+        replace: 'Math.max(core.stampMs, stampMs);',
+      },
+    ],
+    plan: { directed: 'staleHeartbeats' },
+    hints: [1],
+  },
+  {
+    id: 'O321',
+    priority: 'P0',
+    title: "a new leader continues from the stamp of a deposed leader's batch",
+    expected: ['I24'],
+    mutations: [
+      {
+        file: 'paxos/cluster-time.ts',
+        find: "  if (command.type === 'noop') noteStamp(",
+        replace: `  core.stampMs = Math.max(core.stampMs, command.timeMs);
+  if (command.type === 'noop') noteStamp(`,
+      },
+    ],
+    plan: { directed: 'staleCommands' },
+    hints: [1],
+  },
+  {
+    id: 'O322',
+    priority: 'P0',
+    title: 'a void batch moves the time of the store',
+    expected: ['I12', 'I24'],
+    mutations: [
+      {
+        file: 'replica/writes/stamp.ts',
+        find: 'if (level < CALM_CLUSTER) return timeMs;',
+        replace: "if (level < CALM_CLUSTER || command.type === 'batch') return timeMs;",
+      },
+    ],
+    plan: { directed: 'staleCommands' },
+    hints: [1],
+  },
+  {
     id: 'M79',
     priority: 'P1',
     title: 'any replica that believes it is the leader confirms a renewal',

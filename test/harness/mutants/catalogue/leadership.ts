@@ -8,7 +8,7 @@ const REFUSE_LOWER_HEARTBEAT = `  if (isHigher(core.acceptor.promised, message.b
     return;
   }
   yieldTo(turn, message.ballot);
-  noteStamp(core, message.timeMs ?? 0);
+  if (message.timeMs !== undefined) noteStamp(core, message.ballot, message.timeMs);
   if (hearHeartbeat(`;
 
 export const LEADERSHIP: readonly Mutant[] = [

@@ -71,8 +71,8 @@ ${FLUSH.replace('writes,', 'items,')}
     mutations: [
       {
         file: 'replica/applier.ts',
-        find: 'timeMs: command.timeMs, revisions',
-        replace: 'timeMs: performance.now(), revisions',
+        find: '{ slot, timeMs, revisions',
+        replace: '{ slot, timeMs: performance.now(), revisions',
       },
     ],
     hints: [1],

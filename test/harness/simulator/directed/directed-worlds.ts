@@ -11,6 +11,7 @@ import { idsOf } from '../replica/replica-status.ts';
 import { type DirectedWorld, Director } from './director.ts';
 import { PEERS_REJOINED, PEERS_REPLACED, STATE_LOST_PEERS_REPLACED } from './long-absences.ts';
 import { LEADER_RETURNS, SLOW_GO_BETWEEN } from './rival-leaders.ts';
+import { STALE_COMMANDS, STALE_HEARTBEATS } from './stale-clocks.ts';
 import { UNCHOSEN_LOG } from './unchosen-log.ts';
 
 const DIRECTED_WORLDS: Readonly<Record<DirectedName, DirectedWorld>> = {
@@ -20,6 +21,8 @@ const DIRECTED_WORLDS: Readonly<Record<DirectedName, DirectedWorld>> = {
   peersReplaced: PEERS_REPLACED,
   stateLostPeersReplaced: STATE_LOST_PEERS_REPLACED,
   unchosenLog: UNCHOSEN_LOG,
+  staleHeartbeats: STALE_HEARTBEATS,
+  staleCommands: STALE_COMMANDS,
 };
 
 /** The faulty phase ends before its first event, so no random fault strikes. */

@@ -56,6 +56,8 @@ export interface SlotResult {
   readonly compactedRevision: number;
   readonly timeMs: number;
   readonly ballot: Rank;
+  /** Whether the slot belongs to an epoch of level 4 or higher. */
+  readonly hasMark: boolean;
   /** The first slot of the epoch to which the next slot belongs. */
   readonly epochFrom: Slot;
   readonly access: ModelAccess;
@@ -81,6 +83,7 @@ const BEFORE_ALL: SlotResult = {
   compactedRevision: 0,
   timeMs: 0,
   ballot: NO_RANK,
+  hasMark: false,
   epochFrom: 1,
   access: { isOn: undefined, tokens: new Map() },
 };
@@ -164,7 +167,8 @@ export class ChosenLog {
 
   #run(slot: Slot, command: Command): SlotResult {
     const before = this.#results[slot - 1] ?? BEFORE_ALL;
-    const timeMs = Math.max(before.timeMs, command.timeMs);
+    const hasMark = this.#hasMark;
+    const timeMs = Math.max(before.timeMs, this.#movesTime(command) ? command.timeMs : 0);
     const commands: CommandOfSlot[] = [];
     const revisions: RevisionOfSlot[] = [];
     if (command.type === 'batch' && !this.#isVoid(command.bytes, slot)) {
@@ -189,11 +193,19 @@ export class ChosenLog {
     const { state: access } = this.model.access;
     const epochFrom = command.type === 'stop' ? slot + 1 : before.epochFrom;
     const state = { hash, revision, compactedRevision, timeMs, ballot, epochFrom, access };
-    return { slot, commands, revisions, ...state };
+    return { slot, commands, revisions, hasMark, ...state };
   }
 
   get #hasMark(): boolean {
     return (this.#level ?? this.#firstLevel()) >= 4;
+  }
+
+  /** From level 4, only a stamp of a ballot that is not below the mark does. */
+  #movesTime(command: Command): boolean {
+    if (!this.#hasMark) return true;
+    if (command.type === 'stop') return false;
+    const ballot = command.type === 'noop' ? command.ballot : ballotOfBatch(command.bytes);
+    return ballot === undefined || rankOf(ballot) >= rankOf(this.#ballot);
   }
 
   #announce(ballot: Ballot): void {

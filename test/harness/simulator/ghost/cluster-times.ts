@@ -1,8 +1,10 @@
 /**
  * I24: cluster time never runs faster than the leader's clock, and a new leader does not start
- * above the last timestamp. So nothing expires before its time to live is over.
+ * above the last timestamp. Between the proposal of a command and any later slot, the time of the
+ * store moves no further than real time. So nothing expires before its time to live is over.
  */
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
+import type { Slot } from '../../../../src/paxos/command.ts';
 import type { CoreState } from '../../../../src/paxos/core-state.ts';
 import { violate } from './invariant.ts';
 
@@ -16,9 +18,40 @@ type Stamped = Pick<CoreState, 'self' | 'stampMs'> & {
   readonly role: { readonly name: string };
 };
 
+/** Stamps are whole milliseconds. */
+const ROUNDING_MS = 2;
+
 export class ClusterTimes {
+  /** What the fastest possible clock would show. */
+  readonly #fastestMs: () => number;
+  /** When a batch was first proposed, by its slot and stamp. */
+  readonly #proposedAtMs = new Map<string, number>();
+  #appliedUpTo: Slot = 0;
+  /** How far the store's time was behind the fastest clock when an applied batch was proposed. */
+  #behindMs = Number.NEGATIVE_INFINITY;
   readonly #terms = new Map<ReplicaId, Term>();
   #highestMs = 0;
+
+  constructor(fastestMs: () => number = () => 0) {
+    this.#fastestMs = fastestMs;
+  }
+
+  proposed(slot: Slot, stampMs: number): void {
+    const batch = `${slot}/${stampMs}`;
+    if (!this.#proposedAtMs.has(batch)) this.#proposedAtMs.set(batch, this.#fastestMs());
+  }
+
+  /** `stampMs`: that of the slot's batch, if it may have begun a time to live. */
+  applied(slot: Slot, timeMs: number, stampMs: number | undefined): void {
+    if (slot <= this.#appliedUpTo) return;
+    this.#appliedUpTo = slot;
+    const aheadMs = timeMs - (this.#fastestMs() - this.#behindMs);
+    if (aheadMs > ROUNDING_MS) {
+      violate('I24: cluster time never jumps ahead', `by ${Math.round(aheadMs)} ms, slot ${slot}`);
+    }
+    const atMs = this.#proposedAtMs.get(`${slot}/${stampMs}`);
+    if (atMs !== undefined) this.#behindMs = Math.max(this.#behindMs, atMs - timeMs);
+  }
 
   becameLeader(id: ReplicaId, clockMs: number): void {
     this.#terms.set(id, { sinceMs: clockMs, fromMs: this.#highestMs });

@@ -41,6 +41,8 @@ export interface GhostOptions {
   readonly limits?: ReplicaLimits;
   /** Absent if all replicas keep the old state. */
   readonly engine?: Plan['engine'] | undefined;
+  /** What the fastest clock that this world allows would show. */
+  readonly fastestMs?: () => number;
   readonly trace?: Trace;
   readonly probes?: Probes;
   /** Called after each slot that a replica has applied. */
@@ -50,7 +52,7 @@ export interface GhostOptions {
 export class Ghost {
   readonly epochs = new Epochs();
   readonly #learners = new Learners(this.epochs);
-  readonly #times = new ClusterTimes();
+  readonly #times: ClusterTimes;
   readonly #states: ReplicaStates;
   readonly #compactions: Compactions;
   readonly #resources: Resources;
@@ -71,6 +73,7 @@ export class Ghost {
   constructor(options: GhostOptions = {}) {
     const { limits = DEFAULT_REPLICA_LIMITS, probes = new Probes(), trace } = options;
     this.#probes = probes;
+    this.#times = new ClusterTimes(options.fastestMs);
     this.#onApplied = options.onApplied ?? (() => undefined);
     this.#replicaProbes = new ReplicaProbes(probes);
     this.log = new ChosenLog(this.epochs.chosen, limits, probes, () =>
@@ -215,6 +218,7 @@ export class Ghost {
     const applied = (slot: Slot): void => {
       this.#states.afterApply(id, store);
       if (this.#states.hasHashesOfTwoKinds(slot)) this.#probes.reached('hashesOfTwoKinds');
+      this.#checkTime(slot);
       this.#trace.applied(id, slot);
       this.#onApplied(id, slot);
     };
@@ -230,6 +234,14 @@ export class Ghost {
   /** Observes what each flush leaves in the database of this state. */
   watchFiles(id: ReplicaId, store: State, database: MemoryDatabase): void {
     this.#engineFiles?.watch(id, store, database, () => this.hasDamagedState(id));
+  }
+
+  /** Below level 4, the stamp of a deposed leader's command can still move the time. */
+  #checkTime(slot: Slot): void {
+    const result = this.log.resultOf(slot);
+    if (result === undefined) return;
+    const mayBegin = result.hasMark && result.commands.length > 0;
+    this.#times.applied(slot, result.timeMs, mayBegin ? this.chosen.get(slot)?.timeMs : undefined);
   }
 
   #wrote(id: ReplicaId, records: readonly LogRecord[]): void {

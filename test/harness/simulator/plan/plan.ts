@@ -116,6 +116,8 @@ export const DIRECTED_NAMES = [
   'peersReplaced',
   'stateLostPeersReplaced',
   'unchosenLog',
+  'staleHeartbeats',
+  'staleCommands',
 ] as const;
 
 export type DirectedName = (typeof DIRECTED_NAMES)[number];
