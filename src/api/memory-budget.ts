@@ -10,6 +10,7 @@
  * - What cannot wait, such as the response to a write, takes room from the oldest unread responses if it
  *   would exceed the budget by a quarter.
  */
+import { ChurnSet } from '../replica/churn-map.ts';
 import type { Clock, Deadline } from './deadline.ts';
 import type { Turns } from './turns.ts';
 
@@ -49,7 +50,7 @@ export class MemoryBudget {
   readonly #readers = new WeakMap<object, Reader>();
   readonly #waiting = new Set<Reader>();
   /** The shares with unsent bytes, oldest first. */
-  readonly #sending = new Set<Share>();
+  readonly #sending = new ChurnSet<Share>();
   #bytes = 0;
   #overdrawn: Share | undefined;
   #isWaking = false;

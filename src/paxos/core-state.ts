@@ -153,6 +153,8 @@ export interface ReadRound {
   nonce: number;
   readonly readIndex: Slot;
   confirmed: Set<ReplicaId>;
+  /** Peers that are asked only if the round lasts until the next tick. */
+  unasked: readonly ReplicaId[];
   readonly waiters: readonly ReadWaiter[];
   /** Ticks since the last `confirmLeader` was sent. */
   ticks: number;
@@ -216,6 +218,8 @@ export interface Leader {
   heartbeatIn: number;
   round: ReadRound | undefined;
   readQueue: ReadWaiter[];
+  /** The quorum that confirmed the last round, if that was within this tick. */
+  quickest: ReadonlySet<ReplicaId> | undefined;
   /** `undefined` if leases are off, or if the leader takes no more leases in this ballot. */
   lease: Lease | undefined;
   /** Leadership is being handed over, so nothing new is proposed. */

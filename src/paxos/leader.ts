@@ -55,6 +55,7 @@ export function lead(turn: Turn, ballot: Ballot, inherited: ReadonlyMap<Slot, Pr
     heartbeatIn: 0,
     round: undefined,
     readQueue: [],
+    quickest: undefined,
     lease: newLease(core.limits),
     transfer: undefined,
     recentVotes: new Map(),

@@ -9,6 +9,8 @@
  * - No round starts once the leader has proposed a stop, whether inherited or new. The next epoch
  *   may have begun, and its writes do not involve this leader (docs/internals/protocol.md).
  * - Reads that arrive before a round starts share it. Later ones wait for the next round.
+ * - The first round of a tick asks all peers, and further ones only the quorum that answered first.
+ *   If that has not answered by the next tick, the others are asked too.
  * - Every attempt uses a new nonce, so a late answer confirms nothing new. Each retry waits twice
  *   as long as the one before, because otherwise slow answers would always come too late.
  */
@@ -71,6 +73,7 @@ export function startReadRound(turn: Turn, role: Leader): void {
     nonce: 0,
     readIndex: core.learner.chosenUpTo,
     confirmed: new Set(),
+    unasked: [],
     waiters: role.readQueue,
     ticks: 0,
     patienceTicks: retransmitTicksOf(core),
@@ -86,16 +89,19 @@ function probe(turn: Turn, role: Leader, round: ReadRound): void {
   round.nonce = core.nextNonce;
   round.confirmed = new Set([core.self]);
   round.ticks = 0;
-  const { epoch } = core.membership;
-  for (const peer of peersOf(core)) {
-    sendNow(turn, peer, {
-      type: 'confirmLeader',
-      epoch,
-      ballot: role.ballot,
-      nonce: round.nonce,
-    });
-  }
+  round.unasked = peersOf(core);
+  ask(turn, role, round);
   completeIfConfirmed(turn, role, round);
+}
+
+function ask(turn: Turn, { ballot, quickest }: Leader, round: ReadRound): void {
+  const { epoch } = turn.core.membership;
+  const { nonce, unasked } = round;
+  round.unasked = unasked.filter((peer) => quickest?.has(peer) === false);
+  for (const peer of unasked) {
+    if (round.unasked.includes(peer)) continue;
+    sendNow(turn, peer, { type: 'confirmLeader', epoch, ballot, nonce });
+  }
 }
 
 export function receiveLeaderConfirmed(
@@ -119,6 +125,7 @@ function completeIfConfirmed(turn: Turn, role: Leader, round: ReadRound): void {
   const { readIndex } = round;
   const { ballot } = role;
   role.round = undefined;
+  role.quickest = round.confirmed;
   for (const { from, nonce } of round.waiters) {
     if (from === core.self) turn.effects.push({ type: 'readIndexed', nonce, readIndex, ballot });
     else sendNow(turn, from, { type: 'readIndexed', epoch, ballot, nonce, readIndex });
@@ -129,9 +136,10 @@ function completeIfConfirmed(turn: Turn, role: Leader, round: ReadRound): void {
 /** Tries an unconfirmed round again, with a new nonce and a longer wait. */
 export function tickReads(turn: Turn, role: Leader): void {
   const { round } = role;
+  role.quickest = undefined;
   if (round === undefined) return;
   round.ticks += 1;
-  if (round.ticks < round.patienceTicks) return;
+  if (round.ticks < round.patienceTicks) return ask(turn, role, round);
   const most = MOST_PATIENCE * turn.core.limits.retransmitTicks + turn.core.extraTicks;
   round.patienceTicks = Math.min(most, 2 * round.patienceTicks);
   probe(turn, role, round);

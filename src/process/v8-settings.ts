@@ -10,6 +10,7 @@ const ADJUST_MS = 10_000;
 export function tuneV8(): void {
   leaveWebAssemblyUnoptimized();
   collectYoungObjectsAlone();
+  keepRequestsYoung();
   allowHeapGrowth();
   setInterval(allowHeapGrowth, ADJUST_MS).unref();
 }
@@ -31,6 +32,15 @@ function leaveWebAssemblyUnoptimized(): void {
  */
 function collectYoungObjectsAlone(): void {
   setFlagsFromString('--no-parallel-scavenge');
+}
+
+/**
+ * Where many objects have survived a collection, V8 makes further ones in the old generation. A
+ * request that is made there keeps everything it points to alive until the next full collection.
+ * That makes collecting young objects four times as slow.
+ */
+function keepRequestsYoung(): void {
+  setFlagsFromString('--no-allocation-site-pretenuring');
 }
 
 /**

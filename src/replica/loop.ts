@@ -143,6 +143,8 @@ export class Loop {
         event();
       }
       if (this.#isStopped) return;
+      // The leader waits for this vote, and nobody for what a follower applies meanwhile.
+      if (this.core.role.name === 'follower') this.#startWrite();
       this.#options.handlers.onTurnEnd();
       this.#startWrite();
     } catch (error) {

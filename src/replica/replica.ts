@@ -25,6 +25,7 @@ import type { ChosenResponse, ChosenRequest, KnownWrites } from '../transport/ne
 import type { NotDoneReason, ReadGrant, ReadOptions, WriteDone, WriteOptions } from './outcomes.ts';
 import { AccessBootstrap } from './access-bootstrap.ts';
 import { Applier } from './applier.ts';
+import { BatchTiming, OF_READS } from './batch-timing.ts';
 import { Divergence } from './divergence.ts';
 import { DiskPressure } from './disk-pressure.ts';
 import { waitsForLeader } from './request-sweep.ts';
@@ -121,6 +122,7 @@ export class Replica {
       ask: (nonce) => this.#loop.input({ type: 'read', nonce }),
       position: store,
       loading: { store, loop: this.#loop },
+      timing: new BatchTiming(OF_READS, options.scheduler, () => this.#loop.wake()),
       firstNonce: options.firstNonce,
       maxReads: limits.pendingReads,
     });

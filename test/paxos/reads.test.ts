@@ -100,8 +100,26 @@ describe('at the leader', () => {
     cores.inject(3, 1, { type: 'readIndex', epoch: EPOCH, nonce: 3 });
     expect(cores.sentOf('confirmLeader')).toHaveLength(2);
     cores.deliver();
-    expect(cores.sentOf('confirmLeader')).toHaveLength(4);
+    expect(cores.sentOf('confirmLeader')).toHaveLength(3);
     expect(cores.sentOf('readIndexed').map(({ to }) => to)).toEqual([2, 3]);
+  });
+
+  test('a further round of a tick asks the quickest quorum, and the others at the next tick', () => {
+    const cores = new Cores({ replicas: 3 });
+    const asked = () => cores.sentOf('confirmLeader').map(({ to }) => to);
+    cores.elect(1);
+    cores.input(1, { type: 'read', nonce: 1 });
+    cores.deliver();
+    cores.isolate(2);
+    cores.input(1, { type: 'read', nonce: 2 });
+    cores.deliver();
+    expect([asked(), indexes(cores, 1)]).toEqual([[2, 3, 2], [1]]);
+    cores.tick(1, 1);
+    cores.deliver();
+    expect([asked(), indexes(cores, 1)]).toEqual([
+      [2, 3, 2, 3],
+      [1, 1],
+    ]);
   });
 
   test('a single replica needs no confirmation', () => {

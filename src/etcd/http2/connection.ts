@@ -8,6 +8,7 @@
  * Frames are handled as they are read, and none is queued. If they come too fast, or the client does
  * not read what they cause, the socket is not read.
  */
+import { ChurnMap } from '../../replica/churn-map.ts';
 import type { Head, Headers } from './fields.ts';
 import { FloodGuard } from './flood-guard.ts';
 import { FrameReader } from './frame-reader.ts';
@@ -73,7 +74,7 @@ export class Connection {
   readonly #writer: FrameWriter;
   readonly #sender: Sender;
   readonly #context: StreamContext;
-  readonly #streams = new Map<number, Stream>();
+  readonly #streams = new ChurnMap<number, Stream>();
   #longLived = 0;
   /** It is never lowered: calls that are on their way would be refused. */
   #maxStreams: number = HTTP2_LIMITS.streams;

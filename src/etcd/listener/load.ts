@@ -1,5 +1,6 @@
 /** What the etcd port holds in memory for its clients, and what it has answered. */
 import type { Share } from '../../api/memory-budget.ts';
+import { ChurnSet } from '../../replica/churn-map.ts';
 import type { Code } from '../failures.ts';
 import type { MethodName } from '../protocol/methods.ts';
 
@@ -11,7 +12,7 @@ export interface Open {
 }
 
 export class Load {
-  readonly open = new Set<Open>();
+  readonly open = new ChurnSet<Open>();
   /** How many calls have ended, by method and status. */
   readonly ended = new Map<MethodName, Map<Code, number>>();
   /** Of requests that are arriving, or wait for their handler or their response. */

@@ -37,6 +37,8 @@ Object.assign(protobuf.Reader, { recursionLimit: MAX_DEPTH });
 protobuf.configure();
 
 const ROOT = buildRoot();
+/** `lookupType` takes longer than to count a short message. */
+const TYPES = new Map(Object.keys(MESSAGES).map((name) => [name, ROOT.lookupType(name)]));
 
 export function binaryCodecOf<Name extends MessageName>(name: Name): BinaryCodec<Name>;
 export function binaryCodecOf(
@@ -79,7 +81,7 @@ export function countBinary(name: MessageName, bytes: Uint8Array, count: PartCou
     if (field?.repeated === true) count.addFields(length);
     reader.skip(length);
   };
-  countMessage(ROOT.lookupType(name), bytes.length, 0);
+  countMessage(TYPES.get(name) ?? ROOT.lookupType(name), bytes.length, 0);
 }
 
 function buildRoot(): protobuf.Root {

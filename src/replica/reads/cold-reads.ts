@@ -6,10 +6,11 @@
  * state is as new as its read index requires, and older than its response.
  */
 import type { Key } from '../../kv/key.ts';
+import { ChurnSet } from '../churn-map.ts';
 import type { State } from '../../storage/state/state.ts';
 
 /** Only one load runs at a time: the log needs the same few threads, and values may be large. */
-const READS_PER_LOAD = 32;
+const READS_PER_LOAD = 64;
 
 export interface ColdRead {
   readonly request: { readonly keys?: readonly Key[] | undefined };
@@ -24,7 +25,7 @@ export class ColdReads<Read extends ColdRead> {
   readonly #loading: Loading;
   readonly #grant: (read: Read) => void;
   /** Oldest first. */
-  readonly #reads = new Set<Read>();
+  readonly #reads = new ChurnSet<Read>();
   #isLoading = false;
 
   constructor(loading: Loading, grant: (read: Read) => void) {

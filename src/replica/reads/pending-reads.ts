@@ -5,6 +5,7 @@
  */
 import type { Slot } from '../../paxos/command.ts';
 import type { Granted, NotDoneReason, ReadGrant, ReadOptions } from '../outcomes.ts';
+import type { BatchTiming } from '../batch-timing.ts';
 import { ColdReads, type Loading } from './cold-reads.ts';
 
 /** The pause before the next round after a refusal, since the leader may not be known yet. */
@@ -44,6 +45,7 @@ export class PendingReads {
   readonly #position: Position;
   readonly #maxReads: number;
   readonly #cold: ColdReads<Waiting>;
+  readonly #timing: Pick<BatchTiming, 'isDue' | 'cut'>;
   #nonce: number;
   #arrived: ReadRequest[] = [];
   #round: Round | undefined;
@@ -56,6 +58,7 @@ export class PendingReads {
     readonly ask: (nonce: number) => void;
     readonly position: Position;
     readonly loading: Loading;
+    readonly timing: Pick<BatchTiming, 'isDue' | 'cut'>;
     readonly firstNonce: number;
     readonly maxReads: number;
   }) {
@@ -64,6 +67,7 @@ export class PendingReads {
     this.#cold = new ColdReads(options.loading, ({ readIndex, request }) =>
       request.settle(granted(request, readIndex, this.#position.revision)),
     );
+    this.#timing = options.timing;
     this.#nonce = options.firstNonce;
     this.#maxReads = options.maxReads;
   }
@@ -93,10 +97,12 @@ export class PendingReads {
     }
   }
 
-  /** Starts a round for all reads that have arrived, unless one is in progress. */
+  /** Starts a round for all reads that have arrived, unless one is in progress or more are due. */
   startRound(nowMs: number): void {
     if (this.#round !== undefined || this.#arrived.length === 0) return;
     if (nowMs < this.#pausedUntilMs) return;
+    if (!this.#timing.isDue(this.#arrived.length, nowMs)) return;
+    this.#timing.cut(this.size, this.#arrived.length, 0);
     this.#nonce += 1;
     this.#round = { nonce: this.#nonce, requests: this.#arrived, startedAtMs: nowMs };
     this.#arrived = [];

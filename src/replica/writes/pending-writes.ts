@@ -11,6 +11,7 @@ import type { CommandAnswer } from '../../kv/answer.ts';
 import type { CommandId } from '../../kv/command-id.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
+import { ChurnMap } from '../churn-map.ts';
 import type { NotDoneReason, WriteOutcome } from '../outcomes.ts';
 import type { TracedWrite } from '../traces/traced-write.ts';
 import { isBelow, type Stamp } from './stamp.ts';
@@ -55,7 +56,7 @@ export interface PendingWriteLimits {
 
 export class PendingWrites {
   readonly #limits: PendingWriteLimits;
-  readonly #byId = new Map<CommandId, PendingWrite>();
+  readonly #byId = new ChurnMap<CommandId, PendingWrite>();
   #queue: PendingWrite[] = [];
   #head = 0;
   #bytes = 0;

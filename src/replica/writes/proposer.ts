@@ -13,7 +13,7 @@ import { type Ballot, isSame, type ReplicaId, ZERO_BALLOT } from '../../paxos/ba
 import { ACCESS_CONTROL, levelOf } from '../../paxos/cluster-level.ts';
 import { bytesInFlight, canPropose } from '../../paxos/leader.ts';
 import type { WriteDone, WriteOptions } from '../outcomes.ts';
-import { BatchTiming } from './batch-timing.ts';
+import { BatchTiming, OF_WRITES } from '../batch-timing.ts';
 import { commandId } from './forward-filter.ts';
 import { Forwarding, type ForwardingOptions } from './forwarding.ts';
 import type { RoleChange } from '../loop.ts';
@@ -41,9 +41,7 @@ export class Proposer {
   readonly traces: WriteTraces;
   readonly forwarding: Forwarding;
   readonly #options: ProposerOptions;
-  readonly #timing = new BatchTiming();
-  /** Cancels the timer that ends the wait for more commands. */
-  #stopTimer: (() => void) | undefined;
+  readonly #timing: BatchTiming;
   /** Counts the commands that start at this replica. */
   #counter = 0;
   /** The leader and its ballot, as last reported. */
@@ -56,6 +54,7 @@ export class Proposer {
 
   constructor(options: ProposerOptions) {
     this.#options = options;
+    this.#timing = new BatchTiming(OF_WRITES, options.scheduler, () => options.loop.wake());
     this.traces = new WriteTraces(options);
     this.forwarding = new Forwarding({ ...options, traces: this.traces });
     this.#mark = markOf(options.store);
@@ -130,8 +129,7 @@ export class Proposer {
   #propose(ballot: Ballot, nowMs: number): void {
     const { clock, loop, writes } = this.#options;
     if (loop.commit.isBusy || writes.peek() === undefined) return;
-    const waitMs = this.#timing.waitMs(writes.unsent, clock.nowMs());
-    if (waitMs > 0) return this.#wakeAfter(waitMs);
+    if (!this.#timing.isDue(writes.unsent, clock.nowMs())) return;
     const stamp = stampOf(loop.core.membership, ballot);
     const attempt: Attempt = { to: 'log', stamp, sentAtMs: nowMs, repeats: 0 };
     while (writes.peek() !== undefined && this.#canPropose()) {
@@ -144,20 +142,6 @@ export class Proposer {
   #canPropose(): boolean {
     const { core } = this.#options.loop;
     return canPropose(core) && bytesInFlight(core) < MAX_FLIGHT_BYTES;
-  }
-
-  #wakeAfter(waitMs: number): void {
-    if (this.#stopTimer !== undefined) return;
-    const { loop, scheduler } = this.#options;
-    this.#stopTimer = scheduler.every(waitMs, () => {
-      this.#endWait();
-      loop.wake();
-    });
-  }
-
-  #endWait(): void {
-    this.#stopTimer?.();
-    this.#stopTimer = undefined;
   }
 
   /** Takes as many commands from the queue as fit into one slot, but at least one. */
@@ -173,7 +157,6 @@ export class Proposer {
       if (request.trace !== undefined) this.#traced.push(request.trace);
       writes.take(attempt);
     }
-    this.#endWait();
     this.#timing.cut(open, commands.length, bytes);
     return commands;
   }

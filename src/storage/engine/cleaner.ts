@@ -12,6 +12,11 @@ import { NEXT_TURN, type Task } from './task.ts';
 
 /** So the segments outside the history take at most twice the size of their items. */
 const MAX_LIVE_SHARE = 1 / 2;
+/**
+ * While changes arrive, so many segments of the largest size may wait to be cleaned. More of their
+ * items are overwritten meanwhile, and need not be moved.
+ */
+const WAITING_SEGMENTS = 2;
 /** How much is read, and how many tombstones are looked at, in one turn of the event loop. */
 const TURN_BYTES = 256 * 1024;
 const TURN_TOMBSTONES = 1024;
@@ -33,11 +38,11 @@ export class Cleaner {
     return this.#cleaning !== undefined || this.#isSweepDue || this.#deadest() !== undefined;
   }
 
-  /** Goes through about so many bytes of segments. */
-  *clean(maxBytes: number): Task<void> {
+  /** Goes through about so many bytes of segments. `isBusy`: changes have arrived since the last call. */
+  *clean(maxBytes: number, isBusy: boolean): Task<void> {
     const { segments } = this.#contents;
     for (let left = maxBytes; left > 0;) {
-      this.#cleaning ??= this.#begin();
+      this.#cleaning ??= this.#begin(isBusy ? WAITING_SEGMENTS * segments.maxBytes : 0);
       if (this.#cleaning === undefined) return;
       const { place, segment } = this.#cleaning;
       const end = segment.place + segment.length;
@@ -52,27 +57,31 @@ export class Cleaner {
     }
   }
 
-  #begin(): { readonly segment: Segment; place: number } | undefined {
+  #begin(waitingBytes: number): { readonly segment: Segment; place: number } | undefined {
     const { segments } = this.#contents;
-    const segment = this.#deadest();
+    const segment = this.#deadest(waitingBytes);
     if (segment === undefined) return undefined;
     if (segment === segments.open) segments.seal();
     return { segment, place: segment.place };
   }
 
-  #deadest(): Segment | undefined {
+  /** `undefined` unless the segments that are worth cleaning have more than `waitingBytes`. */
+  #deadest(waitingBytes = 0): Segment | undefined {
     const { history, segments } = this.#contents;
     let deadest: Segment | undefined;
     let lowest = MAX_LIVE_SHARE;
+    let bytes = 0;
     for (const segment of segments.all) {
       const { lastRevision, length, liveBytes, place } = segment;
       const isWorthIt = segment === segments.open ? length >= segments.leastBytes : liveBytes > 0;
       const isOld = lastRevision <= history.oldestRevision && place + length <= segments.written;
-      if (!isWorthIt || !isOld || liveBytes / length >= lowest) continue;
+      if (!isWorthIt || !isOld || liveBytes / length >= MAX_LIVE_SHARE) continue;
+      bytes += length;
+      if (liveBytes / length >= lowest) continue;
       deadest = segment;
       lowest = liveBytes / length;
     }
-    return deadest;
+    return bytes > waitingBytes ? deadest : undefined;
   }
 
   #move({ item, key, place }: StoredRecord): void {

@@ -140,7 +140,7 @@ export class Contents {
     // A key that clients read stays in the cache when it is written.
     const isWanted = isSystemKey(key) || (before !== undefined && this.reader.wasRead(before));
     if (isWanted && !entry.isDeleted && length <= CACHED_BYTES) {
-      this.#cache.add(place, bytes.subarray(at, at + length));
+      this.#cache.add(place, bytes.subarray(at, at + length), before?.place);
     }
     return record;
   }

@@ -181,11 +181,12 @@ export class Flusher {
     const { workBytes } = this.#limits;
     const bytes = Math.max(workBytes, WORK_FACTOR * (appended.bytes - this.#seen.bytes));
     const deletions = WORK_FACTOR * (appended.deletions - this.#seen.deletions);
+    const isBusy = appended.bytes > this.#seen.bytes;
     this.#seen = { ...appended };
     while (this.#unneeded[0]?.isUnread() === true) yield* this.#unneeded.shift()?.remove() ?? [];
     const tombstones = Math.ceil(workBytes / TOMBSTONE_BYTES) + deletions;
     yield* this.#cleaner.sweep(tombstones, this.#head.meta.revision);
-    yield* this.#cleaner.clean(bytes);
+    yield* this.#cleaner.clean(bytes, isBusy);
     if (this.#isCheckpointDue()) {
       const next = { number: this.#head.checkpoint.number + 1, from: segments.end };
       this.#writer = new CheckpointWriter(this.#database.files, index, next);

@@ -1,6 +1,7 @@
 /**
  * Records that were read lately, outside V8's heap. They are copied into a ring, where the oldest
  * give way. A record never changes and its place is never used again, so nothing here goes stale.
+ * The record that supersedes one takes over its room, so overwriting keys does not fill the ring.
  */
 import type { Span } from './record.ts';
 
@@ -10,11 +11,17 @@ const SET_SLOTS = 4;
 const SLOT_BYTES = 192;
 /** A longer record would push out too many others. */
 const LONGEST_SHARE = 8;
+/** A slot has the record's place plus one, or 0 if it is unused, then `ADDED` and `ROOM`. */
+const SLOT_NUMBERS = 3;
+/** The value of `#added` where the record's room begins. */
+const ADDED = 1;
+const ROOM = 2;
+/** The next record of a key may have another link. */
+const SPARE_BYTES = 16;
 const GOLDEN_RATIO = 0x9e3779b1;
 
 export class RecordCache {
   readonly #ring: Buffer;
-  /** Pairs of a place plus one, or 0 in an unused slot, and the value of `#added` at its record. */
   readonly #slots: Float64Array;
   readonly #sets: number;
   /** How many bytes have gone into the ring, or were skipped at its end. */
@@ -24,7 +31,7 @@ export class RecordCache {
   constructor(bytes: number) {
     this.#ring = Buffer.allocUnsafeSlow(bytes);
     this.#sets = Math.max(1, Math.ceil(bytes / SLOT_BYTES / SET_SLOTS));
-    this.#slots = new Float64Array(2 * SET_SLOTS * this.#sets);
+    this.#slots = new Float64Array(SLOT_NUMBERS * SET_SLOTS * this.#sets);
   }
 
   has(place: number): boolean {
@@ -33,40 +40,58 @@ export class RecordCache {
 
   /** The bytes may be overwritten by the next `add`. */
   peek({ length, place }: Span): Buffer | undefined {
-    const at = this.#find(place);
-    return at < 0 ? undefined : this.#ring.subarray(at, at + length);
+    const slot = this.#find(place);
+    if (slot < 0) return undefined;
+    const at = (this.#slots[slot + ADDED] ?? 0) % this.#ring.length;
+    return this.#ring.subarray(at, at + length);
   }
 
-  add(place: number, record: Buffer): void {
+  /** `superseded`: the place of a record that may be dropped for this one. */
+  add(place: number, record: Uint8Array, superseded?: number): void {
     const size = this.#ring.length;
     if (record.length * LONGEST_SHARE > size || this.has(place)) return;
-    const left = size - (this.#added % size);
-    if (record.length > left) this.#added += left;
+    const slots = this.#slots;
+    const old = superseded === undefined ? -1 : this.#find(superseded);
+    let room = old < 0 ? 0 : (slots[old + ROOM] ?? 0);
+    let added = old < 0 ? 0 : (slots[old + ADDED] ?? 0);
+    if (old >= 0) slots[old] = 0;
+    if (room < record.length) {
+      room = Math.min(size, record.length + SPARE_BYTES);
+      const left = size - (this.#added % size);
+      added = room > left ? this.#added + left : this.#added;
+      this.#added = added + room;
+    }
+    const slot = this.#freeSlot(place);
+    slots[slot] = place + 1;
+    slots[slot + ADDED] = added;
+    slots[slot + ROOM] = room;
+    this.#ring.set(record, added % size);
+  }
+
+  /** An unused slot of the place's set, or else its oldest. */
+  #freeSlot(place: number): number {
     const slots = this.#slots;
     const first = this.#firstSlot(place);
     let oldest = first;
-    for (let slot = first + 2; slot < first + 2 * SET_SLOTS && slots[oldest] !== 0; slot += 2) {
-      if (slots[slot] === 0 || (slots[slot + 1] ?? 0) < (slots[oldest + 1] ?? 0)) oldest = slot;
+    for (let slot = first; slot < first + SLOT_NUMBERS * SET_SLOTS; slot += SLOT_NUMBERS) {
+      if (slots[slot] === 0) return slot;
+      if ((slots[slot + ADDED] ?? 0) < (slots[oldest + ADDED] ?? 0)) oldest = slot;
     }
-    slots[oldest] = place + 1;
-    slots[oldest + 1] = this.#added;
-    this.#ring.set(record, this.#added % size);
-    this.#added += record.length;
+    return oldest;
   }
 
-  /** Where the record is in the ring, or -1. */
+  /** The slot of the record, or -1. */
   #find(place: number): number {
-    const size = this.#ring.length;
     const first = this.#firstSlot(place);
-    for (let slot = first; slot < first + 2 * SET_SLOTS; slot += 2) {
-      const added = this.#slots[slot + 1] ?? 0;
-      if (this.#slots[slot] === place + 1 && this.#added - added <= size) return added % size;
+    for (let slot = first; slot < first + SLOT_NUMBERS * SET_SLOTS; slot += SLOT_NUMBERS) {
+      if (this.#slots[slot] !== place + 1) continue;
+      if (this.#added - (this.#slots[slot + ADDED] ?? 0) <= this.#ring.length) return slot;
     }
     return -1;
   }
 
   #firstSlot(place: number): number {
     const share = (Math.imul(place, GOLDEN_RATIO) >>> 0) / 2 ** 32;
-    return 2 * SET_SLOTS * Math.floor(share * this.#sets);
+    return SLOT_NUMBERS * SET_SLOTS * Math.floor(share * this.#sets);
   }
 }

@@ -50,8 +50,9 @@ export function segmentName({ place }: Pick<Segment, 'place'>): string {
 export class Segments {
   /** Part of the check of each record. */
   readonly salt: number;
+  /** The size at which a segment is always full. */
+  readonly maxBytes: number;
   readonly #files: Files;
-  readonly #maxBytes: number;
   readonly #chunkBytes: number;
   /** Ascending. There are gaps where segments were removed. */
   readonly #all: Segment[];
@@ -66,7 +67,7 @@ export class Segments {
   constructor(files: Files, maxBytes: number, all: readonly Segment[], end: number, salt: number) {
     this.salt = salt;
     this.#files = files;
-    this.#maxBytes = maxBytes;
+    this.maxBytes = maxBytes;
     this.#chunkBytes = Math.min(CHUNK_BYTES, maxBytes);
     this.#all = all.map((segment) => ({ ...segment }));
     this.#end = end;
@@ -95,7 +96,7 @@ export class Segments {
 
   /** The size from which a segment may be full. */
   get leastBytes(): number {
-    return this.#maxBytes / SEGMENT_SHARE;
+    return this.maxBytes / SEGMENT_SHARE;
   }
 
   /** The next record begins a new segment. */
@@ -135,7 +136,7 @@ export class Segments {
   #appendTo(segment: Segment): void {
     const share = this.#all.reduce((bytes, { length }) => bytes + length, 0) / SEGMENT_SHARE;
     this.#open = segment;
-    this.#openUpTo = Math.min(this.#maxBytes, Math.max(this.leastBytes, share));
+    this.#openUpTo = Math.min(this.maxBytes, Math.max(this.leastBytes, share));
   }
 
   /** Throws a `DamagedStateError` if there is none. */

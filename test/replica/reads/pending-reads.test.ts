@@ -23,7 +23,8 @@ class Bench {
       },
       loop: { post: (step) => this.#steps.push(step), fail: (error) => this.failures.push(error) },
     };
-    this.reads = new PendingReads({ ask, position, loading, firstNonce: 1_000, maxReads });
+    const timing = { isDue: () => true, cut: () => undefined };
+    this.reads = new PendingReads({ ask, position, loading, timing, firstNonce: 1_000, maxReads });
   }
 
   turn(): void {
@@ -206,13 +207,13 @@ describe('a read of a key that is not in memory', () => {
 
   test('shares a load with a few others, and only one load runs at a time', () => {
     const bench = new Bench();
-    const all = Array.from({ length: 40 }, (_, at) => bench.addLocal({ keys: [`cold${at}`] }));
+    const all = Array.from({ length: 72 }, (_, at) => bench.addLocal({ keys: [`cold${at}`] }));
     bench.turn();
-    expect(bench.loads.map(({ keys }) => keys.length)).toEqual([32]);
+    expect(bench.loads.map(({ keys }) => keys.length)).toEqual([64]);
     bench.endLoad();
-    expect([all.flat().length, bench.loads.map(({ keys }) => keys.length)]).toEqual([32, [8]]);
+    expect([all.flat().length, bench.loads.map(({ keys }) => keys.length)]).toEqual([64, [8]]);
     bench.endLoad();
-    expect(all.flat()).toHaveLength(40);
+    expect(all.flat()).toHaveLength(72);
   });
 
   test('counts against the limit, and ends once, at its deadline, if the disk hangs', () => {

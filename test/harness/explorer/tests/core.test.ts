@@ -147,6 +147,7 @@ const LEADER: Treatments<Leader> = {
   heartbeatIn: 'constant',
   round: 'constant',
   readQueue: 'constant',
+  quickest: 'constant',
   lease: 'constant',
   transfer: 'constant',
   recentVotes: 'decides nothing',

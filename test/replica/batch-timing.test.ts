@@ -1,17 +1,21 @@
 /** When the leader puts queued commands into a slot, and when it waits for more. */
 import { describe, expect, test } from 'vitest';
-import { BatchTiming, GATHER_MS } from '../../../src/replica/writes/batch-timing.ts';
+import { BatchTiming, OF_WRITES } from '../../src/replica/batch-timing.ts';
+
+const GATHER_MS = OF_WRITES.gatherMs;
+const ignore = () => undefined;
+const fresh = () => new BatchTiming(OF_WRITES, { every: () => ignore }, ignore);
 
 /** After batches that were cut while `open` commands of 300 bytes were open. */
 function after(open: number): BatchTiming {
-  const timing = new BatchTiming();
+  const timing = fresh();
   timing.cut(open, open, 300 * open);
   return timing;
 }
 
 describe('the leader', () => {
   test('does not wait while there are few clients', () => {
-    expect(new BatchTiming().waitMs(1, 0)).toBe(0);
+    expect(fresh().waitMs(1, 0)).toBe(0);
     expect(after(15).waitMs(1, 0)).toBe(0);
   });
 
@@ -43,7 +47,7 @@ describe('the leader', () => {
   });
 
   test('does not wait for large values, or once a slot carries many commands', () => {
-    const timing = new BatchTiming();
+    const timing = fresh();
     timing.cut(64, 64, 64 * 65_536);
     expect(timing.waitMs(1, 0)).toBe(0);
     expect(after(256).waitMs(191, 0)).toBe(GATHER_MS);

@@ -1,0 +1,79 @@
+/**
+ * Decides when the queued commands go into a slot, and when the queued reads get their round.
+ *
+ * A slot or a round costs several wake-ups on several replicas, whatever it carries. Most clients
+ * send their next request as soon as they have a response. If a batch were always cut as soon as
+ * possible, it would hold the requests of only some of these clients: the others would still be in
+ * the previous one, and the groups would keep taking turns. So the replica waits for as many
+ * requests as there usually are, but only for a short time. With few clients, or with large values,
+ * there is nothing to gain, and it does not wait at all.
+ */
+import type { Scheduler } from './ports.ts';
+
+export interface Gathering {
+  /** A batch of this many requests is cut at once. */
+  readonly enough: number;
+  /** How long to wait for more. */
+  readonly gatherMs: number;
+}
+
+export const OF_WRITES: Gathering = { enough: 192, gatherMs: 5 };
+export const OF_READS: Gathering = { enough: 32, gatherMs: 2 };
+
+/** Below this number of open requests, there is no waiting. */
+const MIN_OPEN = 16;
+/** Share of the usual number of requests that is enough. Some clients pause or leave. */
+const SHARE = 0.9;
+/** For longer commands, the cost of a slot hardly matters. */
+const MAX_MEAN_BYTES = 4_096;
+
+export class BatchTiming {
+  readonly #gathering: Gathering;
+  readonly #scheduler: Pick<Scheduler, 'every'>;
+  readonly #wake: () => void;
+  /** Requests that were open when the last batches were cut: queued, or in a batch. */
+  #usual = 0;
+  #waitsSinceMs: number | undefined;
+  #stopTimer: (() => void) | undefined;
+
+  /** `wake` is called when a wait is over. */
+  constructor(gathering: Gathering, scheduler: Pick<Scheduler, 'every'>, wake: () => void) {
+    this.#gathering = gathering;
+    this.#scheduler = scheduler;
+    this.#wake = wake;
+  }
+
+  /** Whether to cut the batch now. If not, `wake` will be called. */
+  isDue(queued: number, nowMs: number): boolean {
+    const waitMs = this.waitMs(queued, nowMs);
+    if (waitMs === 0) return true;
+    this.#stopTimer ??= this.#scheduler.every(waitMs, () => {
+      this.#endWait();
+      this.#wake();
+    });
+    return false;
+  }
+
+  /**
+   * How long to wait for more requests, in whole ms. A timer may fire slightly early. Waiting again
+   * for the tiny rest could continue forever if the clock does not advance by it.
+   */
+  waitMs(queued: number, nowMs: number): number {
+    const { enough, gatherMs } = this.#gathering;
+    if (this.#usual < MIN_OPEN || queued >= Math.min(enough, SHARE * this.#usual)) return 0;
+    this.#waitsSinceMs ??= nowMs;
+    return Math.max(0, Math.round(this.#waitsSinceMs + gatherMs - nowMs));
+  }
+
+  /** A batch was cut while this many requests were open. */
+  cut(open: number, requests: number, bytes: number): void {
+    this.#endWait();
+    this.#waitsSinceMs = undefined;
+    this.#usual = bytes > requests * MAX_MEAN_BYTES ? 0 : Math.max(open, this.#usual / 2);
+  }
+
+  #endWait(): void {
+    this.#stopTimer?.();
+    this.#stopTimer = undefined;
+  }
+}

@@ -1,0 +1,55 @@
+/**
+ * A map and a set for requests in flight, whose entries come and go all the time.
+ *
+ * V8 gives a `Map` a new table whenever deletions have filled the last, and each old table points
+ * to the next. Once one of them is in the old generation, the whole chain survives until the next
+ * full garbage collection, and so does every request that was in flight when a table was left. That
+ * takes a tenth of a leader's time. Here the `Map` is replaced now and then, which ends the chain.
+ */
+
+/** The map is copied after so many deletions, and at least as many as it has entries. */
+const RENEWAL_DELETIONS = 256;
+
+export class ChurnMap<Key, Value> {
+  #map = new Map<Key, Value>();
+  #deletions = 0;
+
+  get size(): number {
+    return this.#map.size;
+  }
+
+  get(key: Key): Value | undefined {
+    return this.#map.get(key);
+  }
+
+  set(key: Key, value: Value): void {
+    if (this.#deletions >= Math.max(RENEWAL_DELETIONS, this.#map.size)) {
+      this.#map = new Map(this.#map);
+      this.#deletions = 0;
+    }
+    this.#map.set(key, value);
+  }
+
+  delete(key: Key): boolean {
+    this.#deletions += 1;
+    return this.#map.delete(key);
+  }
+
+  /** Oldest first. It skips entries that are deleted meanwhile, and may skip those that are added. */
+  *values(): Generator<Value, void, void> {
+    const map = this.#map;
+    for (const [key, value] of map) {
+      if (map === this.#map || this.#map.get(key) === value) yield value;
+    }
+  }
+}
+
+export class ChurnSet<Value> extends ChurnMap<Value, Value> {
+  add(value: Value): void {
+    this.set(value, value);
+  }
+
+  [Symbol.iterator](): Iterator<Value> {
+    return this.values();
+  }
+}

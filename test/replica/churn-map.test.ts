@@ -1,0 +1,35 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { ChurnMap, ChurnSet } from '../../src/replica/churn-map.ts';
+
+test('holds what a Map holds, in the same order, across renewals', () => {
+  const steps = fc.array(fc.tuple(fc.boolean(), fc.nat(20)), {
+    minLength: 1_500,
+    maxLength: 2_000,
+  });
+  const holdsTheSame = fc.property(steps, (all) => {
+    const [churn, plain] = [new ChurnMap<number, number>(), new Map<number, number>()];
+    for (const [at, [isSet, key]] of all.entries()) {
+      if (isSet) for (const map of [churn, plain]) map.set(key, at);
+      else expect(churn.delete(key)).toBe(plain.delete(key));
+    }
+    expect([...churn.values()]).toEqual([...plain.values()]);
+  });
+  fc.assert(holdsTheSame, { numRuns: 5 });
+});
+
+test('a loop skips what is deleted after a renewal', () => {
+  const set = new ChurnSet<number>();
+  for (const value of [1, 2, 3]) set.add(value);
+  const seen: number[] = [];
+  for (const value of set) {
+    seen.push(value);
+    for (let other = 10; other < 1_000; other += 1) {
+      set.add(other);
+      set.delete(other);
+    }
+    set.delete(2);
+  }
+  expect(seen.filter((value) => value < 10)).toEqual([1, 3]);
+  expect(set.size).toBe(2);
+});

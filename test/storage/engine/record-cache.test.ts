@@ -1,0 +1,32 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { RecordCache } from '../../../src/storage/engine/record-cache.ts';
+
+const recordAt = (place: number, length: number) => Buffer.alloc(length, `${place};`);
+
+test('gives the bytes that were added at a place, or nothing', () => {
+  const adds = fc.array(fc.tuple(fc.nat(7), fc.integer({ min: 1, max: 130 })), { size: 'large' });
+  const isExact = fc.property(adds, (all) => {
+    const cache = new RecordCache(1024);
+    const newest = new Map<number, number>();
+    const spans = all.map(([key, length], place) => {
+      cache.add(place, recordAt(place, length), newest.get(key));
+      newest.set(key, place);
+      return { place, length };
+    });
+    for (const span of spans) {
+      const bytes = recordAt(span.place, span.length);
+      expect(cache.peek(span) ?? bytes).toEqual(bytes);
+    }
+  });
+  fc.assert(isExact);
+});
+
+test('overwriting one key pushes no other out', () => {
+  const cache = new RecordCache(4096);
+  cache.add(0, recordAt(0, 100));
+  for (let place = 1; place < 1_000; place += 1) {
+    cache.add(place, recordAt(place, 100 + (place % 9)), place === 1 ? undefined : place - 1);
+  }
+  expect([0, 998, 999].map((place) => cache.has(place))).toEqual([true, false, true]);
+});
