@@ -143,8 +143,8 @@ export class Loop {
         event();
       }
       if (this.#isStopped) return;
-      // The leader waits for this vote, and nobody for what a follower applies meanwhile.
-      if (this.core.role.name === 'follower') this.#startWrite();
+      // Others wait for this vote or promise. Only a leader adds to the write at the end of a turn.
+      if (this.core.role.name !== 'leader') this.#startWrite();
       this.#options.handlers.onTurnEnd();
       this.#startWrite();
     } catch (error) {
