@@ -9,6 +9,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { keepAddress } from '../api/access/audit.ts';
+import type { Intake } from '../api/intake.ts';
 import type { HttpExchange } from './exchange.ts';
 import type { HttpLimits } from './limits.ts';
 
@@ -41,7 +42,7 @@ export class Connection {
 
   /** All requests are answered, and the connection is kept open for more. */
   get isResting(): boolean {
-    return !this.isSilent && !this.isBusy;
+    return !this.isSilent && !this.isBusy && this.waiting.length === 0;
   }
 
   /** The client is still sending the body of the current request. */
@@ -54,6 +55,7 @@ export class Connection {
 
 export class Connections {
   readonly #limits: HttpLimits;
+  readonly #intake: Intake;
   readonly #connections = new WeakMap<Duplex, Connection>();
   readonly #open = new Set<Socket>();
   /** The open connections whose clients have not sent a complete request head, oldest first. */
@@ -61,8 +63,9 @@ export class Connections {
   /** Pipelined requests of all connections. */
   #waiting = 0;
 
-  constructor(limits: HttpLimits) {
+  constructor(limits: HttpLimits, intake: Intake) {
     this.#limits = limits;
+    this.#intake = intake;
   }
 
   /** Passes the requests of `server` on to `serve`. */
@@ -136,7 +139,7 @@ export class Connections {
       connection.isSilent = false;
       this.#silent.delete(socket);
     }
-    if (!connection.isBusy) {
+    if (!connection.isBusy && connection.waiting.length === 0) {
       serveNow(connection, { request, response }, serve);
       return;
     }
@@ -150,14 +153,16 @@ export class Connections {
     if (connection.waiting.length === 1) this.#serveNextAfter(connection, serve);
   }
 
+  /** A response that needs no disk closes in the same turn, so a queue of them must take turns. */
   #serveNextAfter(connection: Connection, serve: RequestListener): void {
-    connection.response?.once('close', () => {
+    const serveNext = (): void => {
       const next = connection.waiting.shift();
       if (next === undefined) return;
       this.#waiting -= 1;
       serveNow(connection, next, serve);
       if (connection.waiting.length > 0) this.#serveNextAfter(connection, serve);
-    });
+    };
+    connection.response?.once('close', () => this.#intake.run(connection, serveNext));
   }
 }
 

@@ -52,6 +52,8 @@ export function endIdle(context: HttpContext, connection: Connection, socket: Du
 function afterResponses(connection: Connection, run: () => void): void {
   if (connection.isBusy) {
     connection.response?.once('close', () => afterResponses(connection, run));
+  } else if (connection.waiting.length > 0) {
+    setImmediate(() => afterResponses(connection, run));
   } else {
     run();
   }

@@ -68,7 +68,7 @@ export function buildHttpServer({ onTlsFailure, tls, ...options }: ServerOptions
   const context = new HttpContext(options, options.pages ?? pagesOf(table.routes, options));
   context.metrics.add(metricsOf(context));
   let closeTls: (() => void) | undefined;
-  const connections = new Connections(context.limits);
+  const connections = new Connections(context.limits, context.intake);
   const app = fastify({
     serverFactory: (serve) => {
       const server = buildNodeServer(context, connections, serve);

@@ -153,8 +153,8 @@ export interface ReadRound {
   nonce: number;
   readonly readIndex: Slot;
   confirmed: Set<ReplicaId>;
-  /** Peers that are asked only if the round lasts until the next tick. */
-  unasked: readonly ReplicaId[];
+  /** Only a quorum was asked. */
+  isNarrow: boolean;
   readonly waiters: readonly ReadWaiter[];
   /** Ticks since the last `confirmLeader` was sent. */
   ticks: number;
@@ -218,7 +218,7 @@ export interface Leader {
   heartbeatIn: number;
   round: ReadRound | undefined;
   readQueue: ReadWaiter[];
-  /** The quorum that confirmed the last round, if that was within this tick. */
+  /** The quorum that confirmed the last round, if that began within this tick. */
   quickest: ReadonlySet<ReplicaId> | undefined;
   /** `undefined` if leases are off, or if the leader takes no more leases in this ballot. */
   lease: Lease | undefined;

@@ -10,7 +10,7 @@
  *   may have begun, and its writes do not involve this leader (docs/internals/protocol.md).
  * - Reads that arrive before a round starts share it. Later ones wait for the next round.
  * - The first round of a tick asks all peers, and further ones only the quorum that answered first.
- *   If that has not answered by the next tick, the others are asked too.
+ *   If that has not answered by the next tick, all are asked again.
  * - Every attempt uses a new nonce, so a late answer confirms nothing new. Each retry waits twice
  *   as long as the one before, because otherwise slow answers would always come too late.
  */
@@ -73,7 +73,7 @@ export function startReadRound(turn: Turn, role: Leader): void {
     nonce: 0,
     readIndex: core.learner.chosenUpTo,
     confirmed: new Set(),
-    unasked: [],
+    isNarrow: false,
     waiters: role.readQueue,
     ticks: 0,
     patienceTicks: retransmitTicksOf(core),
@@ -89,19 +89,19 @@ function probe(turn: Turn, role: Leader, round: ReadRound): void {
   round.nonce = core.nextNonce;
   round.confirmed = new Set([core.self]);
   round.ticks = 0;
-  round.unasked = peersOf(core);
-  ask(turn, role, round);
-  completeIfConfirmed(turn, role, round);
-}
-
-function ask(turn: Turn, { ballot, quickest }: Leader, round: ReadRound): void {
-  const { epoch } = turn.core.membership;
-  const { nonce, unasked } = round;
-  round.unasked = unasked.filter((peer) => quickest?.has(peer) === false);
-  for (const peer of unasked) {
-    if (round.unasked.includes(peer)) continue;
-    sendNow(turn, peer, { type: 'confirmLeader', epoch, ballot, nonce });
+  const { epoch } = core.membership;
+  const peers = peersOf(core);
+  const asked = peers.filter((peer) => role.quickest?.has(peer) !== false);
+  round.isNarrow = asked.length < peers.length;
+  for (const peer of asked) {
+    sendNow(turn, peer, {
+      type: 'confirmLeader',
+      epoch,
+      ballot: role.ballot,
+      nonce: round.nonce,
+    });
   }
+  completeIfConfirmed(turn, role, round);
 }
 
 export function receiveLeaderConfirmed(
@@ -125,7 +125,7 @@ function completeIfConfirmed(turn: Turn, role: Leader, round: ReadRound): void {
   const { readIndex } = round;
   const { ballot } = role;
   role.round = undefined;
-  role.quickest = round.confirmed;
+  if (round.ticks === 0) role.quickest = round.confirmed;
   for (const { from, nonce } of round.waiters) {
     if (from === core.self) turn.effects.push({ type: 'readIndexed', nonce, readIndex, ballot });
     else sendNow(turn, from, { type: 'readIndexed', epoch, ballot, nonce, readIndex });
@@ -138,8 +138,9 @@ export function tickReads(turn: Turn, role: Leader): void {
   const { round } = role;
   role.quickest = undefined;
   if (round === undefined) return;
+  if (round.isNarrow) return probe(turn, role, round);
   round.ticks += 1;
-  if (round.ticks < round.patienceTicks) return ask(turn, role, round);
+  if (round.ticks < round.patienceTicks) return;
   const most = MOST_PATIENCE * turn.core.limits.retransmitTicks + turn.core.extraTicks;
   round.patienceTicks = Math.min(most, 2 * round.patienceTicks);
   probe(turn, role, round);

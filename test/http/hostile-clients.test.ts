@@ -154,6 +154,25 @@ test('1,000 pipelined requests are answered in order', async () => {
   expect(text.endsWith('\r\n\r\n9')).toBe(true);
 });
 
+test('other work runs between pipelined requests that are answered at once', async () => {
+  http = await startHttp();
+  const get = 'GET /v1/kv/a?consistency=local HTTP/1.1\r\nHost: a\r\n';
+  const read = http.replica.read.bind(http.replica);
+  let [inTurn, most] = [0, 0];
+  http.replica.read = (...args) => {
+    if (inTurn === 0) setImmediate(() => (inTurn = 0));
+    inTurn += 1;
+    most = Math.max(most, inTurn);
+    for (const untilMs = performance.now() + 1; performance.now() < untilMs;);
+    read(...args);
+  };
+  const text = await receiveAll(
+    await open(`${`${get}\r\n`.repeat(99)}${get}Connection: close\r\n\r\n`),
+  );
+  expect(text.match(/HTTP\/1\.1 404/g)).toHaveLength(100);
+  expect(most).toBeLessThan(20);
+});
+
 test('too many pipelined requests end the connection', async () => {
   http = await startHttp({ pipelinedRequests: 10 });
   http.replica.isHeld = true;

@@ -143,3 +143,17 @@ test('limits the depth and the number of members', () => {
     }),
   );
 });
+
+test('refuses more different names than any request has, but not many equal ones', () => {
+  const limits = { jsonDepth: 8, jsonMembers: 20_000 };
+  const listOf = (name: (at: number) => string) =>
+    JSON.stringify(Array.from({ length: 3_000 }, (_, at) => ({ [name(at)]: 0 })));
+  expect(
+    parse(
+      listOf(() => 'a'),
+      limits,
+    ),
+  ).toHaveLength(3_000);
+  const different = listOf((at) => `a${at}`);
+  expect(JSON.stringify(parse(different, limits))).toContain('1000 different names');
+});

@@ -104,7 +104,7 @@ describe('at the leader', () => {
     expect(cores.sentOf('readIndexed').map(({ to }) => to)).toEqual([2, 3]);
   });
 
-  test('a further round of a tick asks the quickest quorum, and the others at the next tick', () => {
+  test('a further round of a tick asks the quickest quorum, and all peers at the next tick', () => {
     const cores = new Cores({ replicas: 3 });
     const asked = () => cores.sentOf('confirmLeader').map(({ to }) => to);
     cores.elect(1);
@@ -117,7 +117,7 @@ describe('at the leader', () => {
     cores.tick(1, 1);
     cores.deliver();
     expect([asked(), indexes(cores, 1)]).toEqual([
-      [2, 3, 2, 3],
+      [2, 3, 2, 2, 3],
       [1, 1],
     ]);
   });

@@ -11,7 +11,9 @@ const FLOOD = 20_000;
 const RANGE = { key: Buffer.from('a') };
 const { pipelinedRequests: PIPELINED } = DEFAULT_HTTP_LIMITS;
 
-const FRAME = { data: 0, headers: 1, settings: 4, windowUpdate: 8 } as const;
+const FRAME = { data: 0, headers: 1, settings: 4, ping: 6, windowUpdate: 8 } as const;
+/** The payload of a PING after all streams. Its echo shows that the replica has read them. */
+const LAST_PING = 'the last';
 const END_STREAM = 1;
 const END_HEADERS = 4;
 /** In HPACK: a header that is added to the table, and the newest header of the table. */
@@ -50,6 +52,7 @@ function streamsOf({ token }: Site): Buffer {
       frameOf(FRAME.headers, END_HEADERS, 2 * n + 1, n === 0 ? first : again),
       frameOf(FRAME.data, END_STREAM, 2 * n + 1, range),
     ]).flat(),
+    frameOf(FRAME.ping, 0, 0, Buffer.from(LAST_PING)),
   ]);
 }
 
@@ -107,7 +110,9 @@ export const FLOOD_KINDS: readonly Kind[] = [
     api: 'gRPC',
     covers: [],
     run: async (site) => {
-      const response = await flood(site.replicas[0]?.etcdUrl, streamsOf(site));
+      const response = await flood(site.replicas[0]?.etcdUrl, streamsOf(site), (all) =>
+        all.includes(LAST_PING),
+      );
       expectThat(response.codePointAt(3), FRAME.settings, 'the first frame');
     },
   },

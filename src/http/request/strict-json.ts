@@ -18,6 +18,9 @@ export interface JsonLimits {
   readonly jsonMembers: number;
 }
 
+/** No request has so many. JSON.parse takes long for each name that it has not seen. */
+const MAX_DIFFERENT_NAMES = 1000;
+
 const SPACE = /[ \t\n\r]*/y;
 /** Finds the end of a string. JSON.parse then checks what is inside. */
 const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/sy;
@@ -78,12 +81,17 @@ function countNames(text: string, { jsonDepth, jsonMembers }: JsonLimits): numbe
   let depth = 0;
   /** At least the number of fields and elements. */
   let parts = 0;
+  let [start, end] = [0, 0];
+  const different = new Set<string>();
   for (let at = 0; at < text.length; at += 1) {
     const code = text.charCodeAt(at);
     if (code === QUOTE) {
-      at = endOfString(text, at);
+      start = at;
+      at = end = endOfString(text, at);
     } else if (code === COLON) {
       names += 1;
+      if (names > MAX_DIFFERENT_NAMES) different.add(text.slice(start, end));
+      if (different.size > MAX_DIFFERENT_NAMES) return undefined;
     } else if (code === COMMA) {
       parts += 1;
     } else if (code === OPEN_BRACE || code === OPEN_BRACKET) {
@@ -158,6 +166,7 @@ class MalformedJson extends Error {}
 class JsonChecker {
   readonly #text: string;
   readonly #limits: JsonLimits;
+  readonly #names = new Set<string>();
   #at = 0;
   #fields = 0;
 
@@ -204,6 +213,9 @@ class JsonChecker {
       const name = this.#readString();
       if (names.has(name)) this.#refuse(`the field ${quoteName(name)} appears twice`);
       names.add(name);
+      if (this.#names.add(name).size > MAX_DIFFERENT_NAMES) {
+        this.#refuse(`it has more than ${MAX_DIFFERENT_NAMES} different names of fields`);
+      }
       if (!this.#takes(':')) this.#refuse('a colon is missing');
       this.#count();
       this.#readValue(depth);

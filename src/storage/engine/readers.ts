@@ -6,12 +6,19 @@ import type { WatchScan } from '../database/scans.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
 import { type Disk, type Outcome, run, type Task } from './task.ts';
 
+/**
+ * A read that needs no disk ends in the call that began it, and its caller may begin the next from
+ * there. After so many, the stack is unwound and others get a turn.
+ */
+const MAX_NESTED = 16;
+
 export class Readers {
   readonly #disk: Disk;
   readonly #onDamage: (error: DamagedStateError) => void;
   /** The numbers of the reads in progress, lowest first. */
   readonly #running = new Set<number>();
   #begun = 0;
+  #nested = 0;
 
   constructor(disk: Disk, onDamage: (error: DamagedStateError) => void) {
     this.#disk = disk;
@@ -28,8 +35,14 @@ export class Readers {
     this.#begun += 1;
     this.#running.add(number);
     const end = (outcome: Outcome<Result>): void => {
+      if (this.#nested >= MAX_NESTED) return this.#disk.defer(() => end(outcome));
       this.#running.delete(number);
-      done(outcome);
+      this.#nested += 1;
+      try {
+        done(outcome);
+      } finally {
+        this.#nested -= 1;
+      }
     };
     run(this.#disk, task, end, watchRead);
   }

@@ -131,13 +131,14 @@ export class World {
       this.#clients.slotApplied(slot);
     };
     const engine = plan.keepsOldState ? undefined : plan.engine;
-    const fastestMs = (): number => time.nowMs() * (1 + plan.clockDrift);
+    const fastestMs = (): number =>
+      replicas.reduce((ms, { clock }) => ms + clock.jumpedMs, time.nowMs() * (1 + plan.clockDrift));
     const ghost = new Ghost({ limits: plan.limits, engine, fastestMs, trace, probes, onApplied });
     const shared = { plan, streams, choices, trace, time, ghost, probes };
     const network = new SimulatedNetwork({ ...shared, watch: ghost });
     const all = Array.from({ length: plan.replicas + plan.strangers }, (_, at) => memberOf(at + 1));
     const founders = all.slice(0, plan.replicas);
-    const replicas = all.map((self) => {
+    const replicas: readonly SimulatedReplica[] = all.map((self) => {
       const members = founders.includes(self) ? founders : [...founders, self];
       return new SimulatedReplica({ ...shared, id: self.id, members, network });
     });

@@ -6,6 +6,8 @@
 import type { Clock } from '../../../../src/replica/ports.ts';
 
 export class ReplicaClock implements Clock {
+  /** The sum of all its jumps. */
+  jumpedMs = 0;
   readonly #time: Clock;
   readonly #onChange: (what: string) => void;
   #rate = 1;
@@ -42,6 +44,7 @@ export class ReplicaClock implements Clock {
   jump(byMs: number): void {
     this.#rest();
     this.#shownMs += byMs;
+    this.jumpedMs += byMs;
     this.#onChange(`jumps by ${Math.round(byMs)} ms`);
   }
 
