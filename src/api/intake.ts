@@ -3,6 +3,7 @@
  * keep each step short, but one turn can bring thousands of requests. When a turn has had its share,
  * further steps wait: connections take turns, and the steps of each keep their order.
  */
+import type { Socket } from 'node:net';
 
 /** No step begins later than this after the first of its turn. */
 const SHARE_MS = 8;
@@ -55,4 +56,18 @@ export class Intake {
     }
     this.#endTurn();
   }
+}
+
+/** About one read of a socket holds so many short requests. */
+const PIPELINED_IN_TURN = 256;
+
+/**
+ * Call it for each pipelined request of HTTP/1.1, with the number that wait. Node would otherwise
+ * parse 2 MB of them in one turn.
+ */
+export function pacePipelined(socket: Pick<Socket, 'pause' | 'resume'>, waiting: number): void {
+  if (waiting % PIPELINED_IN_TURN !== 0) return;
+  // The parser resumes the socket after each request, until it has finished this read.
+  process.nextTick(() => socket.pause());
+  setImmediate(() => socket.resume());
 }

@@ -9,7 +9,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { keepAddress } from '../api/access/audit.ts';
-import type { Intake } from '../api/intake.ts';
+import { type Intake, pacePipelined } from '../api/intake.ts';
 import type { HttpExchange } from './exchange.ts';
 import type { HttpLimits } from './limits.ts';
 
@@ -149,7 +149,7 @@ export class Connections {
       return;
     }
     this.#waiting += 1;
-    connection.waiting.push({ request, response });
+    pacePipelined(socket, connection.waiting.push({ request, response }));
     if (connection.waiting.length === 1) this.#serveNextAfter(connection, serve);
   }
 

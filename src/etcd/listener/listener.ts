@@ -5,6 +5,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { pacePipelined } from '../../api/intake.ts';
 import { keepAddress } from '../../api/access/audit.ts';
 import type { PortTls } from '../../certificates/port-tls.ts';
 import {
@@ -142,7 +143,7 @@ export class Listener {
       const waiting = pipelined.get(socket) ?? waitingOn(socket);
       pipelined.set(socket, waiting);
       if (waiting.size >= limits.pipelinedRequests) return void socket.destroy();
-      waiting.add(response);
+      pacePipelined(socket, waiting.add(response).size);
       response.once('socket', () => waiting.delete(response));
       api.intake.run(socket, () => {
         if (!socket.destroyed) serveHttp(this.#context, request, response);
