@@ -60,14 +60,24 @@ export class Intake {
 
 /** About one read of a socket holds so many short requests. */
 const PIPELINED_IN_TURN = 256;
+const flooded = new WeakSet<Socket>();
 
 /**
  * Call it for each pipelined request of HTTP/1.1, with the number that wait. Node would otherwise
  * parse 2 MB of them in one turn.
  */
-export function pacePipelined(socket: Pick<Socket, 'pause' | 'resume'>, waiting: number): void {
+export function pacePipelined(socket: Socket, waiting: number): void {
   if (waiting % PIPELINED_IN_TURN !== 0) return;
+  if (!flooded.has(socket)) closeWithoutStacks(socket);
   // The parser resumes the socket after each request, until it has finished this read.
   process.nextTick(() => socket.pause());
   setImmediate(() => socket.resume());
+}
+
+/** Node makes an error for each request that waits. Their stack traces would take a whole turn. */
+function closeWithoutStacks(socket: Socket): void {
+  const { stackTraceLimit } = Error;
+  flooded.add(socket);
+  socket.prependOnceListener('close', () => (Error.stackTraceLimit = 0));
+  socket.once('close', () => (Error.stackTraceLimit = stackTraceLimit));
 }

@@ -23,6 +23,9 @@ function eventOf({ isExpired, item }: Change): 'put' | 'delete' | 'expire' {
   return isExpired ? 'expire' : 'delete';
 }
 
+/** With more changes than this, the text of each would make every garbage collection slow. */
+const SHARED_CHANGES = 4096;
+
 export class WatchEventTexts {
   readonly #ttl: TtlOf;
   readonly #json = {
@@ -50,16 +53,15 @@ export class WatchEventTexts {
     if (known !== undefined) return known;
     const events = changes.slice(from, to).map((change, at) => {
       const isLast = changes[from + at + 1]?.revision !== change.revision;
-      return this.#event(change, isLast, options);
+      const json =
+        changes.length > SHARED_CHANGES
+          ? jsonOf(change, withPrev, this.#ttl)
+          : this.#jsonOf(change, withPrev);
+      return eventText(format, eventOf(change), json, isLast ? change.revision : undefined);
     });
     const bytes = Buffer.from(events.join(''));
     texts.set(shape, bytes);
     return bytes;
-  }
-
-  #event(change: Change, isLast: boolean, { format, withPrev }: TextOptions): string {
-    const json = this.#jsonOf(change, withPrev);
-    return eventText(format, eventOf(change), json, isLast ? change.revision : undefined);
   }
 
   #jsonOf(change: Change, withPrev: boolean): string {
