@@ -30,6 +30,9 @@ export interface StateFlusherOptions {
   readonly onFlushed?: () => void;
 }
 
+/** With this share of `flushBytes` pending, the store's `flushFactor` applies to the time too. */
+const BUSY_SHARE = 1 / 8;
+
 export class StateFlusher {
   readonly #options: StateFlusherOptions;
   #flushedAtMs: number;
@@ -92,7 +95,10 @@ export class StateFlusher {
     const isNeeded = store.isMoving || store.appliedUpTo !== store.durablyApplied;
     if (store.flushing || !isNeeded) return false;
     if (store.pendingBytes >= limits.flushBytes * store.flushFactor) return true;
-    return clock.nowMs() - this.#flushedAtMs >= limits.flushMs;
+    const isBusy =
+      store.appliedUpTo !== store.durablyApplied &&
+      store.pendingBytes >= BUSY_SHARE * limits.flushBytes;
+    return clock.nowMs() - this.#flushedAtMs >= limits.flushMs * (isBusy ? store.flushFactor : 1);
   }
 
   #isSettled(): boolean {

@@ -144,10 +144,12 @@ test('limits the depth and the number of members', () => {
   );
 });
 
+function listOf(name: (at: number) => string): string {
+  return JSON.stringify(Array.from({ length: 3_000 }, (_, at) => ({ [name(at)]: 0 })));
+}
+
 test('refuses more different names than any request has, but not many equal ones', () => {
   const limits = { jsonDepth: 8, jsonMembers: 20_000 };
-  const listOf = (name: (at: number) => string) =>
-    JSON.stringify(Array.from({ length: 3_000 }, (_, at) => ({ [name(at)]: 0 })));
   expect(
     parse(
       listOf(() => 'a'),

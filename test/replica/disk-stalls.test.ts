@@ -26,6 +26,7 @@ function leader(inFlight: readonly number[]): Leader {
     heartbeatIn: 0,
     round: undefined,
     readQueue: [],
+    quickest: undefined,
     lease: undefined,
     transfer: undefined,
     recentVotes: new Map(),

@@ -124,6 +124,19 @@ test('the state is written after enough bytes or enough time, one write at a tim
   expect(bench.flushes).toBe(1);
 });
 
+test("under load, the store's factor applies to the time", () => {
+  const bench = new Bench();
+  bench.apply();
+  bench.endDiskWork();
+  Object.assign(bench.store, { flushFactor: 10, pendingBytes: 500 });
+  bench.nowMs = 999;
+  bench.flusher.run();
+  expect(bench.flushes).toBe(0);
+  bench.nowMs = 1_000;
+  bench.flusher.run();
+  expect(bench.flushes).toBe(1);
+});
+
 test('a failed write of the state stops the loop', () => {
   const bench = new Bench();
   bench.apply();

@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import { array, assert, integer, nat, property, tuple } from 'fast-check';
 import { expect, test } from 'vitest';
 import { RecordCache } from '../../../src/storage/engine/record-cache.ts';
 
 const recordAt = (place: number, length: number) => Buffer.alloc(length, `${place};`);
 
 test('gives the bytes that were added at a place, or nothing', () => {
-  const adds = fc.array(fc.tuple(fc.nat(7), fc.integer({ min: 1, max: 130 })), { size: 'large' });
-  const isExact = fc.property(adds, (all) => {
+  const adds = array(tuple(nat(7), integer({ min: 1, max: 130 })), { size: 'large' });
+  const isExact = property(adds, (all) => {
     const cache = new RecordCache(1024);
     const newest = new Map<number, number>();
     const spans = all.map(([key, length], place) => {
@@ -19,7 +19,7 @@ test('gives the bytes that were added at a place, or nothing', () => {
       expect(cache.peek(span) ?? bytes).toEqual(bytes);
     }
   });
-  fc.assert(isExact);
+  assert(isExact);
 });
 
 test('overwriting one key pushes no other out', () => {

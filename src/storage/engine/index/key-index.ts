@@ -8,6 +8,7 @@
 import { keyAfter } from '../../../kv/key-range.ts';
 import type { Key } from '../../../kv/key.ts';
 import type { IndexEntry } from './index-entry.ts';
+import { KeptLookups } from './kept-lookups.ts';
 import { PageTree } from './page-tree.ts';
 import type { Page } from './page.ts';
 import { Probe, untagged } from './probe.ts';
@@ -55,6 +56,7 @@ export class KeyIndex {
   #found = ~0;
   /** Whether the last two lookups ended in the same leaf, as those of a range do. */
   #isNear = false;
+  readonly #kept = new KeptLookups();
 
   /** `pageEntries`: the most keys in a page, at least 2. With few, few keys make a deep tree. */
   constructor(options: { readonly pageEntries?: number } = {}) {
@@ -96,10 +98,13 @@ export class KeyIndex {
     if (found < 0) {
       tree.account(leaf, 1 - deleted, deleted, entry.revision);
       tree.insert(leaf, ~found, this.#probe);
+      this.#kept.clear();
     } else {
       const change = deleted - (leaf.isDeleted(found) ? 1 : 0);
       tree.account(leaf, 0 - change, change, entry.revision);
+      const { count } = leaf;
       tree.replace(leaf, found, this.#probe);
+      if (leaf.count !== count) this.#kept.clear();
     }
   }
 
@@ -114,6 +119,7 @@ export class KeyIndex {
     const deleted = leaf.isDeleted(this.#found) ? 1 : 0;
     this.#tree.account(leaf, deleted - 1, 0 - deleted, 0);
     this.#tree.remove(leaf, this.#found);
+    this.#kept.clear();
   }
 
   /** Number of live entries in the range. It takes no longer for many than for few. */
@@ -171,6 +177,12 @@ export class KeyIndex {
     if (key === this.#sought) return;
     this.#sought = key;
     const probe = this.#probe.setKey(key);
+    const kept = this.#kept.get(key);
+    if (kept !== undefined) {
+      this.#leaf = kept.leaf;
+      this.#found = kept.cell;
+      return;
+    }
     const last = this.#leaf;
     if (this.#isNear && last !== undefined) {
       this.#found = last.search(probe);
@@ -180,6 +192,7 @@ export class KeyIndex {
     this.#leaf = this.#tree.leafOf(probe);
     this.#found = this.#leaf?.search(probe) ?? ~0;
     this.#isNear = this.#leaf === last;
+    if (this.#leaf !== undefined && this.#found >= 0) this.#kept.add(key, this.#leaf, this.#found);
   }
 
   #liveBelow(key: Key): number {

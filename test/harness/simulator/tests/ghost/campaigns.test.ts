@@ -43,6 +43,7 @@ function leaderOf(ballot = FIRST, inFlight: Leader['inFlight'] = new Map()): Lea
     heartbeatIn: 0,
     round: undefined,
     readQueue: [],
+    quickest: undefined,
     lease: undefined,
     transfer: undefined,
     recentVotes: new Map(),

@@ -21,6 +21,7 @@ function leaderOf(leader: number): Leader {
     heartbeatIn: 0,
     round: undefined,
     readQueue: [],
+    quickest: undefined,
     lease: newLease({ ...DEFAULT_CORE_LIMITS, leaseGrantMs: 300 }),
     transfer: undefined,
     recentVotes: new Map(),
