@@ -3,6 +3,7 @@
  * and those with an `O` were added for this code.
  */
 import { ON_OLD_STATE } from '../simulator/plan/state-worlds.ts';
+import { World } from '../simulator/world.ts';
 import { ACCESS } from './catalogue/access.ts';
 import { BALLOTS } from './catalogue/ballots.ts';
 import { COMPACTION } from './catalogue/compaction.ts';
@@ -54,7 +55,10 @@ const OF_OLD_WORLDS: readonly Mutant[] = [
   ...ETCD_OPERATIONS,
 ].map((mutant) => {
   const plan = mutant.plan === undefined ? ON_OLD_STATE : { ...ON_OLD_STATE, ...mutant.plan };
-  return Object.assign({}, mutant, { plan });
+  const { like: seed } = mutant;
+  return Object.assign({}, mutant, {
+    plan: seed === undefined ? plan : new World({ seed, plan }).plan,
+  });
 });
 
 export const CATALOGUE: readonly Mutant[] = [...OF_OLD_WORLDS, ...ENGINE].toSorted((a, b) =>

@@ -31,6 +31,8 @@ export interface Mutant {
   readonly mutations: readonly Mutation[];
   /** Replaces what the seeds draw, for a bug whose situation is too rare in the usual worlds. */
   readonly plan?: Partial<Plan>;
+  /** For the same purpose: all seeds get the plan of this one, and decide only what happens in it. */
+  readonly like?: number;
   /**
    * Seeds that find the bug. They go stale when the simulator or the code that it runs behaves
    * differently; `--quick` then searches on, and prints the new ones.

@@ -127,7 +127,7 @@ export const BALLOTS: readonly Mutant[] = [
 /** For each open slot, the reported`,
       },
     ],
-    hints: [79],
+    hints: [98],
   },
   {
     id: 'M06b',
@@ -135,7 +135,7 @@ export const BALLOTS: readonly Mutant[] = [
     title: 'a new leader proposes the command that was reported first',
     expected: ['I1', 'I8', 'I10'],
     mutations: [{ file: 'paxos/campaign.ts', find: IS_BEST, replace: 'best === undefined' }],
-    hints: [79],
+    hints: [98],
   },
   {
     id: 'M06c',
@@ -164,6 +164,6 @@ export const BALLOTS: readonly Mutant[] = [
         replace: 'best === undefined || isHigher(best.ballot, proposal.ballot)',
       },
     ],
-    hints: [79],
+    hints: [3],
   },
 ];

@@ -166,7 +166,8 @@ export const CLIENT_LEASES: readonly Mutant[] = [
           'for (const ticket of (yield* ticketsOf(draft.view, name, leases)).toReversed()) {',
       },
     ],
-    hints: [110],
+    like: 110,
+    hints: [1],
   },
   {
     id: 'O113',

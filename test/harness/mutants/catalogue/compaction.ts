@@ -43,7 +43,7 @@ export const COMPACTION: readonly Mutant[] = [
       },
       ...FLOOR_ASSERTIONS,
     ],
-    hints: [38],
+    hints: [10],
   },
   {
     id: 'M73a',
@@ -241,7 +241,8 @@ export const COMPACTION: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [100],
+    like: 100,
+    hints: [1],
   },
   {
     id: 'O70',
@@ -298,6 +299,7 @@ export const COMPACTION: readonly Mutant[] = [
         replace: '  void [checkItem, currentKey, key];\n',
       },
     ],
-    hints: [1259],
+    like: 1259,
+    hints: [1],
   },
 ];

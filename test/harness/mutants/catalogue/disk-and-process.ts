@@ -142,7 +142,7 @@ ${APPENDED}
         replace: '    this.#arrived.push(request);',
       },
     ],
-    hints: [5],
+    hints: [2],
   },
   {
     id: 'M107',

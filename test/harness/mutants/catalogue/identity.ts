@@ -56,7 +56,8 @@ export const IDENTITY: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [574],
+    like: 574,
+    hints: [1],
   },
   {
     id: 'O132',

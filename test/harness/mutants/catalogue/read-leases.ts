@@ -16,7 +16,8 @@ export const READ_LEASES: readonly Mutant[] = [
         replace: '!holdsLease(loop.core, this.#options.wallMs())',
       },
     ],
-    hints: [204919],
+    like: 204919,
+    hints: [1],
   },
   {
     id: 'M56',

@@ -148,7 +148,8 @@ export const READS: readonly Mutant[] = [
         replace: '  const atMs = nowMs;',
       },
     ],
-    hints: [538],
+    like: 538,
+    hints: [150],
   },
   {
     id: 'O17',

@@ -151,7 +151,7 @@ export const REPLICA: readonly Mutant[] = [
     else this.#round = { ...this.#round, requests: [...this.#round.requests, request] };`,
       },
     ],
-    hints: [5],
+    hints: [32],
   },
   {
     id: 'O30',

@@ -84,7 +84,8 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: 'const reason = new ForwardFilter().refusalOf(id);',
       },
     ],
-    hints: [72],
+    like: 72,
+    hints: [1],
   },
   {
     id: 'O208',

@@ -57,7 +57,7 @@ ${FLUSH.replace('writes,', 'items,')}
         file: 'paxos/learner.ts',
         find: '  learner.appliedUpTo = Math.max(learner.appliedUpTo, upTo);',
         replace: `  learner.appliedUpTo = Math.max(learner.appliedUpTo, upTo);
-  const isIdle = core.role.name === 'follower' && acceptor.accepted.size === 0;
+  const isIdle = turn.core.role.name === 'follower' && acceptor.accepted.size === 0;
   if (isIdle) acceptor.promised = { round: 0, leader: 0 };`,
       },
     ],
