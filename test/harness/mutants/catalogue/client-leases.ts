@@ -167,7 +167,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
       },
     ],
     like: 110,
-    hints: [1],
+    hints: [4],
   },
   {
     id: 'O113',

@@ -241,7 +241,6 @@ export const COMPACTION: readonly Mutant[] = [
         replace: '',
       },
     ],
-    like: 100,
     hints: [1],
   },
   {
@@ -299,7 +298,14 @@ export const COMPACTION: readonly Mutant[] = [
         replace: '  void [checkItem, currentKey, key];\n',
       },
     ],
-    like: 1259,
+    plan: {
+      flippedBitEveryMs: 100,
+      stopEveryMs: 0,
+      orderEveryMs: 0,
+      replicas: 3,
+      quorums: undefined,
+      clients: 6,
+    },
     hints: [1],
   },
 ];

@@ -217,8 +217,8 @@ export const ENGINE: readonly Mutant[] = [
         replace: 'return true;',
       },
     ],
-    plan: { ...BUSY, keys: 2 },
-    hints: [4],
+    plan: { ...BUSY, keys: 2, events: 20_000 },
+    hints: [1],
   },
   {
     id: 'O310',

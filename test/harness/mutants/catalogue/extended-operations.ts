@@ -43,7 +43,8 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
         replace: 'if (isMet !== undefined) return 0;',
       },
     ],
-    hints: [10],
+    like: 10,
+    hints: [1],
   },
   {
     id: 'O152a',

@@ -57,7 +57,7 @@ export const IDENTITY: readonly Mutant[] = [
       },
     ],
     like: 574,
-    hints: [1],
+    hints: [4],
   },
   {
     id: 'O132',

@@ -63,7 +63,7 @@ export const LEADERSHIP: readonly Mutant[] = [
       },
     ],
     like: 500,
-    hints: [1],
+    hints: [13],
   },
   {
     id: 'M44b',

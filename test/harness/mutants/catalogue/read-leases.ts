@@ -16,7 +16,7 @@ export const READ_LEASES: readonly Mutant[] = [
         replace: '!holdsLease(loop.core, this.#options.wallMs())',
       },
     ],
-    like: 204919,
+    plan: { directed: 'wallClockSetBack' },
     hints: [1],
   },
   {

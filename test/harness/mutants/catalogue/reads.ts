@@ -149,7 +149,7 @@ export const READS: readonly Mutant[] = [
       },
     ],
     like: 538,
-    hints: [150],
+    hints: [54],
   },
   {
     id: 'O17',

@@ -247,6 +247,6 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: 'const base = before === undefined ? 0 : (numberIn(before.value) ?? 0);',
       },
     ],
-    hints: [3],
+    hints: [2],
   },
 ];

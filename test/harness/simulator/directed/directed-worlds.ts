@@ -11,7 +11,7 @@ import { idsOf } from '../replica/replica-status.ts';
 import { type DirectedWorld, Director } from './director.ts';
 import { PEERS_REJOINED, PEERS_REPLACED, STATE_LOST_PEERS_REPLACED } from './long-absences.ts';
 import { LEADER_RETURNS, SLOW_GO_BETWEEN } from './rival-leaders.ts';
-import { STALE_COMMANDS, STALE_HEARTBEATS } from './stale-clocks.ts';
+import { STALE_COMMANDS, STALE_HEARTBEATS, WALL_CLOCK_SET_BACK } from './stale-clocks.ts';
 import { UNCHOSEN_LOG } from './unchosen-log.ts';
 
 const DIRECTED_WORLDS: Readonly<Record<DirectedName, DirectedWorld>> = {
@@ -23,6 +23,7 @@ const DIRECTED_WORLDS: Readonly<Record<DirectedName, DirectedWorld>> = {
   unchosenLog: UNCHOSEN_LOG,
   staleHeartbeats: STALE_HEARTBEATS,
   staleCommands: STALE_COMMANDS,
+  wallClockSetBack: WALL_CLOCK_SET_BACK,
 };
 
 /** The faulty phase ends before its first event, so no random fault strikes. */

@@ -118,6 +118,7 @@ export const DIRECTED_NAMES = [
   'unchosenLog',
   'staleHeartbeats',
   'staleCommands',
+  'wallClockSetBack',
 ] as const;
 
 export type DirectedName = (typeof DIRECTED_NAMES)[number];
