@@ -241,7 +241,7 @@ export const COMPACTION: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [1],
+    hints: [198],
   },
   {
     id: 'O70',

@@ -218,7 +218,7 @@ export const ENGINE: readonly Mutant[] = [
       },
     ],
     plan: { ...BUSY, keys: 2, events: 20_000 },
-    hints: [1],
+    hints: [25],
   },
   {
     id: 'O310',

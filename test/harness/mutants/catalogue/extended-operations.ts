@@ -44,7 +44,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
       },
     ],
     like: 10,
-    hints: [1],
+    hints: [6],
   },
   {
     id: 'O152a',
