@@ -298,14 +298,7 @@ export const COMPACTION: readonly Mutant[] = [
         replace: '  void [checkItem, currentKey, key];\n',
       },
     ],
-    plan: {
-      flippedBitEveryMs: 100,
-      stopEveryMs: 0,
-      orderEveryMs: 0,
-      replicas: 3,
-      quorums: undefined,
-      clients: 6,
-    },
+    plan: { directed: 'damagedPages' },
     hints: [1],
   },
 ];

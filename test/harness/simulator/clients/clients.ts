@@ -8,7 +8,7 @@ import type { WriteOutcome } from '../../../../src/replica/outcomes.ts';
 import type { Choices } from '../choices.ts';
 import type { Ghost } from '../ghost/ghost.ts';
 import type { Plan } from '../plan/plan.ts';
-import { keepsAllHistory } from '../plan/replica-limits.ts';
+import { keepsAllHistory, UNBOUNDED } from '../plan/replica-limits.ts';
 import type { Probes } from '../probes/probes.ts';
 import { Random, type RandomStreams } from '../random.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
@@ -155,6 +155,16 @@ export class Clients {
 
   get reads(): number {
     return this.#calls.granted;
+  }
+
+  /** Reads all keys as of each revision that the replica has. */
+  readEveryRevision(at: SimulatedReplica): void {
+    at.withState((store) => {
+      const all = { start: '', end: undefined, limit: UNBOUNDED, maxBytes: UNBOUNDED };
+      for (let revision = store.oldestRevision; revision <= store.revision; revision += 1) {
+        this.#calls.page(at, { store, revision: store.revision }, { ...all, revision });
+      }
+    });
   }
 
   /** Sends a write of the world itself. */

@@ -8,6 +8,7 @@ import { DEFAULT_REPLICA_LIMITS } from '../../../../src/replica/limits.ts';
 import type { HealedWorld } from '../liveness/healed-world.ts';
 import type { DirectedName, Plan } from '../plan/plan.ts';
 import { idsOf } from '../replica/replica-status.ts';
+import { DAMAGED_PAGES } from './damaged-state.ts';
 import { type DirectedWorld, Director } from './director.ts';
 import { PEERS_REJOINED, PEERS_REPLACED, STATE_LOST_PEERS_REPLACED } from './long-absences.ts';
 import { LEADER_RETURNS, SLOW_GO_BETWEEN } from './rival-leaders.ts';
@@ -23,6 +24,7 @@ const DIRECTED_WORLDS: Readonly<Record<DirectedName, DirectedWorld>> = {
   unchosenLog: UNCHOSEN_LOG,
   staleHeartbeats: STALE_HEARTBEATS,
   staleCommands: STALE_COMMANDS,
+  damagedPages: DAMAGED_PAGES,
   wallClockSetBack: WALL_CLOCK_SET_BACK,
 };
 

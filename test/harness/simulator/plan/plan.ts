@@ -118,6 +118,7 @@ export const DIRECTED_NAMES = [
   'unchosenLog',
   'staleHeartbeats',
   'staleCommands',
+  'damagedPages',
   'wallClockSetBack',
 ] as const;
 
