@@ -299,6 +299,6 @@ export const COMPACTION: readonly Mutant[] = [
       },
     ],
     plan: { directed: 'damagedPages' },
-    hints: [1],
+    hints: [2],
   },
 ];
