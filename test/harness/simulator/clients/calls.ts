@@ -192,7 +192,7 @@ export class Calls {
    * Reads a page at the granted revision or an older one. The page may arrive after the replica has
    * died.
    */
-  page(at: SimulatedReplica, { store, revision }: Seen, query: PageQuery): void {
+  page(at: SimulatedReplica, { store, revision }: Omit<Seen, 'item'>, query: PageQuery): void {
     const { ghost, keepsHistory, probes } = this.#options;
     const isBelow = query.revision < appliedCompaction(ghost.log, at.host);
     store.page(query, (error, page) => {
