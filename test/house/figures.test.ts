@@ -29,8 +29,8 @@ test.each([
     zh: /读吞吐是 ([\d.]+) 倍/,
   },
   {
-    what: 'the memory with 2.5 million keys',
-    measured: /^\| 2\.5 million keys(?:[^|]*\|){2} (\d+) MiB/m,
+    what: 'the memory with 10 million keys',
+    measured: /^\| 10 million keys(?:[^|]*\|){2} (\d+) MiB/m,
     en: /the leader takes (\d+) MiB/,
     zh: /leader 占用 (\d+) MiB/,
   },
