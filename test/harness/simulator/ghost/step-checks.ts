@@ -91,8 +91,8 @@ export class StepChecks implements StepWatcher {
     this.#checkEffects(core, input, effects);
     times.check(core, clock.nowMs());
     leases.checkStep(id, core.role);
+    if (input.type === 'propose') resources.checkProposed(core);
     if (input.type === 'propose' && core.role.name === 'leader') {
-      resources.checkProposed(core);
       times.proposed(core.role.nextSlot - 1, core.stampMs);
     }
     if (input.type !== 'tick') return;
