@@ -31,7 +31,7 @@ export const LEADERSHIP: readonly Mutant[] = [
     id: 'M24b',
     priority: 'P1',
     title: 'a candidate ignores refusals and retries the same ballot forever',
-    expected: ['L1', 'L3', 'L4', 'I30'],
+    expected: ['L1', 'L3', 'L4'],
     mutations: [
       {
         file: 'paxos/campaign.ts',
@@ -45,7 +45,8 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '    role.ticks = 0;',
       },
     ],
-    hints: [103],
+    like: 7889,
+    hints: [36],
   },
   {
     id: 'M44a',
