@@ -16,6 +16,7 @@ import { type Config, describeConfig, loadConfig, type RunnableConfig } from './
 import { type ConfigSources, secretVariablesOf } from './config/setting-sources.ts';
 import { toError } from './config/unknown-values.ts';
 import { Credentials } from './process/credentials.ts';
+import { rehearseElection } from './process/election-rehearsal.ts';
 import { openTls, ownAddresses, tlsComplaints } from './process/port-certificates.ts';
 import { onEndSignals, reload } from './process/signals.ts';
 import { complain } from './process/log-output.ts';
@@ -24,7 +25,7 @@ import { guardOutput } from './process/lost-output.ts';
 import { etcdAddressOf } from './config/etcd-settings.ts';
 import { mostConnectionsOf } from './config/connection-limit.ts';
 import { closePorts, exitInTime, killLater } from './process/forced-exit.ts';
-import { tuneV8 } from './process/v8-settings.ts';
+import { pauseOptimizer, tuneV8 } from './process/v8-settings.ts';
 import { openServer, type Server, type ServerOptions } from './server.ts';
 import { loadXxh64 } from './storage/xxh64.ts';
 
@@ -128,6 +129,7 @@ async function run(loaded: RunnableConfig, sources: ConfigSources): Promise<void
     droppedLines,
     version,
     webUiFolder: PAGE_FOLDER,
+    onRole: pauseOptimizer,
     onFatal: fatal,
   };
   const server = new RestartableServer(options, (error) => endNow(log, error, 'cannot start'));
@@ -139,6 +141,7 @@ async function run(loaded: RunnableConfig, sources: ConfigSources): Promise<void
   const address = etcdAddressOf(config);
   const etcd = address === undefined ? undefined : addressText(address);
   if (etcd !== undefined) logger.info({ etcd }, `serving clients of etcd on ${etcd}`);
+  rehearseElection();
 }
 
 /** A replica that has rejoined the cluster restarts within the same process. */
@@ -192,6 +195,7 @@ function endOnSignals(server: RestartableServer, config: Config, log: Log): void
   const end = (why: string): void => {
     if (isEnding) endNow(log, new Error(`${why} while shutting down`), 'exiting at once');
     isEnding = true;
+    pauseOptimizer();
     log.logger.info({ why }, `${why}: shutting down gracefully`);
     const { closeMs } = config.timing;
     const untilMs = performance.now() + closeMs;
