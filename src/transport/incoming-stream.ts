@@ -106,7 +106,8 @@ export class IncomingStream {
       request.pause();
       timers.after(0, () => {
         this.#release();
-        timers.after(0, () => request.resume());
+        // After the replica has acted on it. Another timer could fire before that.
+        setImmediate(() => request.resume());
       });
     }
     if (line.length > 0) this.#onFrame(this.#options.signer.verify(line));

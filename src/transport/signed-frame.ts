@@ -35,7 +35,7 @@ import {
   Malformed,
   refuse,
 } from './messages/json-checks.ts';
-import { parseLongAccept } from './messages/long-accept.ts';
+import { parseLongCommand } from './messages/long-command.ts';
 
 const WIRE_VERSION = 5;
 export const MIN_SECRET_BYTES = 16;
@@ -184,7 +184,7 @@ const ENVELOPE_FIELDS = [
 
 function parseEnvelope(frame: Buffer): Envelope | RefusalReason {
   try {
-    const value: unknown = parseLongAccept(frame) ?? JSON.parse(frame.toString());
+    const value: unknown = parseLongCommand(frame) ?? JSON.parse(frame.toString());
     if (!hasOurVersion(value)) return 'badVersion';
     const fields = exactFields(value, ENVELOPE_FIELDS);
     return {

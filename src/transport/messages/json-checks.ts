@@ -77,7 +77,7 @@ export function hex128OrEmpty(value: unknown): string {
 /**
  * Accepts base64 only in its canonical form: standard alphabet, padded, no spare bits. Node's
  * decoder skips unknown characters, so the result is encoded again and compared. That is also ten
- * times as fast as a regular expression. `long-accept.ts` has decoded the bytes already.
+ * times as fast as a regular expression. `long-command.ts` has decoded the bytes already.
  */
 export function bytes(value: unknown, maxBytes: number): Buffer {
   if (Buffer.isBuffer(value)) return value.length <= maxBytes ? value : refuse('too many bytes');

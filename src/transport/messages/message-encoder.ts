@@ -17,7 +17,7 @@ export function encodeMessage(message: StreamMessage): string {
     case 'promise':
       return promiseText(message);
     case 'forward':
-      return forwardText(message);
+      return forwardPieces(message).join('');
     case 'forwarded':
       return forwardedText(message);
     case 'checkCampaign':
@@ -50,6 +50,7 @@ export function encodeMessage(message: StreamMessage): string {
 
 /** The same text in UTF-8. */
 export function encodeBody(message: StreamMessage): Buffer {
+  if (message.type === 'forward') return asciiOf(forwardPieces(message));
   const isBatch = message.type === 'accept' && message.command.type === 'batch';
   return isBatch ? asciiOf(acceptPieces(message)) : Buffer.from(encodeMessage(message));
 }
@@ -89,12 +90,13 @@ function forwardedText({ id, outcome, stamp, trace }: Forwarded): string {
   return `{"type":"forwarded","id":"${id}","outcome":${outcomeText(outcome)}${attempt}${story}}`;
 }
 
-function forwardText(message: Forward): string {
+function forwardPieces(message: Forward): readonly string[] {
   const { id, ballot, command, epoch, remainingMs, trace } = message;
+  const inEpoch = epoch === undefined ? '' : `"epoch":${epoch},`;
   const wholeMs = Math.max(0, Math.floor(remainingMs));
-  return (
-    `{"type":"forward","id":"${id}","ballot":${ballotText(ballot)},` +
-    (epoch === undefined ? '' : `"epoch":${epoch},`) +
-    `"command":"${base64(command)}","remainingMs":${wholeMs}${trace === true ? ',"trace":true' : ''}}`
-  );
+  return [
+    `{"type":"forward","id":"${id}","ballot":${ballotText(ballot)},${inEpoch}"command":"`,
+    base64(command),
+    `","remainingMs":${wholeMs}${trace === true ? ',"trace":true' : ''}}`,
+  ];
 }

@@ -1,11 +1,12 @@
-/** Long `accept` messages are read in a quicker way, which must not make a difference. */
+/** Long `accept` and `forward` messages are read in a quicker way, which must not make a difference. */
 import { deepStrictEqual } from 'node:assert';
 import { Buffer } from 'node:buffer';
 import { describe, expect, it } from 'vitest';
 import { Malformed } from '../../../src/transport/messages/json-checks.ts';
-import { parseLongAccept } from '../../../src/transport/messages/long-accept.ts';
+import { parseLongCommand } from '../../../src/transport/messages/long-command.ts';
 import { parseMessage } from '../../../src/transport/messages/message-decoder.ts';
 import { encodeBody, encodeMessage } from '../../../src/transport/messages/message-encoder.ts';
+import type { Forward, StreamMessage } from '../../../src/transport/messages/messages.ts';
 import { accept, CLUSTER, incarnationOf } from '../network-kit.ts';
 
 const LONG = 6_000;
@@ -14,11 +15,16 @@ function bytesOf(length: number): Buffer {
   return Buffer.from(Array.from({ length }, (_, at) => (at * 89 + (at >> 5)) % 256));
 }
 
-function frameOf(command: Buffer): string {
+function forward(command: Buffer): Forward {
+  const ballot = { round: 3, leader: 2 };
+  return { type: 'forward', id: 'a7'.repeat(16), ballot, epoch: 4, command, remainingMs: 900 };
+}
+
+function frameOf(message: StreamMessage): string {
   const head =
     `{"version":5,"cluster":"${CLUSTER}","from":1,"fromIncarnation":"${incarnationOf(1)}",` +
     `"to":2,"toIncarnation":"${incarnationOf(2)}","sequence":12,"witnessed":7`;
-  return `${head},"body":${encodeMessage(accept(5, command))}}`;
+  return `${head},"body":${encodeMessage(message)}}`;
 }
 
 /** The message in a frame, or why there is none. */
@@ -40,7 +46,7 @@ function readTwice(text: string): { readonly message: unknown; readonly isQuick:
   const message = messageIn(() => JSON.parse(frame.toString()));
   let isQuick = false;
   const same = messageIn(() => {
-    const quick = parseLongAccept(frame);
+    const quick = parseLongCommand(frame);
     isQuick = quick !== undefined;
     return quick ?? JSON.parse(frame.toString());
   });
@@ -49,23 +55,26 @@ function readTwice(text: string): { readonly message: unknown; readonly isQuick:
   return { message, isQuick };
 }
 
-describe('a long accept', () => {
+describe.each([
+  { type: 'accept', field: '"bytes":"', messageOf: (bytes: Buffer) => accept(5, bytes) },
+  { type: 'forward', field: '"command":"', messageOf: forward },
+])('a long $type', ({ field, messageOf }) => {
   it.each([0, 1, 2])('is read the quicker way, with %i bytes after the last three', (rest) => {
-    const command = bytesOf(LONG + rest);
-    expect(readTwice(frameOf(command))).toEqual({ message: accept(5, command), isQuick: true });
+    const message = messageOf(bytesOf(LONG + rest));
+    expect(readTwice(frameOf(message))).toEqual({ message, isQuick: true });
   });
 
   it('is read like any other message if it is short', () => {
-    const command = bytesOf(100);
-    expect(readTwice(frameOf(command))).toEqual({ message: accept(5, command), isQuick: false });
+    const message = messageOf(bytesOf(100));
+    expect(readTwice(frameOf(message))).toEqual({ message, isQuick: false });
   });
 
   it('is accepted and refused like any other message, whatever is changed in it', () => {
     const pieces = ['', '-', '_', '=', '==', ' ', '/', 'A', '"', '\\', '\\/', '\\u0041', 'é', 'Ł'];
     const seen = new Set<unknown>();
     for (const rest of [0, 1, 2]) {
-      const text = frameOf(bytesOf(LONG + rest));
-      const start = text.indexOf('"bytes":"') + '"bytes":"'.length;
+      const text = frameOf(messageOf(bytesOf(LONG + rest)));
+      const start = text.indexOf(field) + field.length;
       const end = text.indexOf('"', start);
       const places = [
         start - 1,
@@ -89,7 +98,9 @@ describe('a long accept', () => {
     }
     expect(seen).toEqual(new Set(['a message', 'malformed', 'not JSON']));
   });
+});
 
+describe('the fields of a long accept', () => {
   it.each([
     ['a number with a leading zero', '"slot":5', '"slot":05'],
     ['a space', '"slot":5', '"slot": 5'],
@@ -101,8 +112,8 @@ describe('a long accept', () => {
     ['bytes after the bytes', '"},"chosenUpTo"', '","bytes":"AAAA"},"chosenUpTo"'],
     ['an unknown field', '"timeMs":', '"other":1,"timeMs":'],
     ['another type', '"type":"accept"', '"type":"accepted"'],
-  ])('is treated like any other message with %s', (_, part, changed) => {
-    const text = frameOf(bytesOf(LONG));
+  ])('are treated like those of any other message, with %s', (_, part, changed) => {
+    const text = frameOf(accept(5, bytesOf(LONG)));
     expect(text.split(part)).toHaveLength(2);
     readTwice(text.replace(part, changed));
   });
@@ -113,6 +124,7 @@ describe('the body of a message', () => {
     for (const message of [
       accept(5, bytesOf(10)),
       accept(5, bytesOf(LONG)),
+      forward(bytesOf(LONG)),
       { type: 'genesisRefused', clusterId: CLUSTER, reason: 'é Ł' } as const,
     ]) {
       expect(encodeBody(message).toString()).toBe(encodeMessage(message));

@@ -1,0 +1,102 @@
+/**
+ * Reads a frame with a long `accept` or `forward`. Nearly all bytes between replicas are the commands
+ * of such messages. So the command is decoded straight from the frame, and a regular expression reads
+ * the text around it. The result is the same as that of `JSON.parse`, except that the command's bytes
+ * are decoded already.
+ */
+import { Buffer } from 'node:buffer';
+
+/** Shorter frames are not worth it. */
+const MIN_FRAME_BYTES = 4_096;
+/** The most that comes before and after the command. */
+const MAX_START_BYTES = 640;
+const MAX_END_BYTES = 48;
+
+const NUMBER = '(0|[1-9]\\d*)';
+const DIGITS = '"([0-9a-f]*)"';
+
+const BALLOT = `"ballot":\\{"round":${NUMBER},"leader":${NUMBER}\\}`;
+
+/** Numbers and hexadecimal digits only, so there is no second way to read the text. */
+const ENVELOPE = new RegExp(
+  `^\\{"version":${NUMBER},"cluster":${DIGITS},"from":${NUMBER},"fromIncarnation":${DIGITS},` +
+    `"to":${NUMBER},"toIncarnation":${DIGITS},"sequence":${NUMBER},"witnessed":${NUMBER},"body":`,
+);
+
+interface Shape {
+  /** The text before and after the command. */
+  readonly start: RegExp;
+  readonly end: RegExp;
+  readonly bodyOf: (start: RegExpExecArray, bytes: Buffer, last: number) => object;
+}
+
+const ACCEPT: Shape = {
+  start: new RegExp(
+    `^\\{"type":"accept","epoch":${NUMBER},${BALLOT},"slot":${NUMBER},` +
+      `"command":\\{"type":"batch","timeMs":${NUMBER},"bytes":"`,
+  ),
+  end: new RegExp(`"\\},"chosenUpTo":${NUMBER}\\}\\}$`),
+  bodyOf(start, bytes, chosenUpTo) {
+    const [epoch, round, leader, slot, timeMs] = start.slice(1).map(Number);
+    const command = { type: 'batch', timeMs, bytes };
+    return { type: 'accept', epoch, ballot: { round, leader }, slot, command, chosenUpTo };
+  },
+};
+
+const FORWARD: Shape = {
+  start: new RegExp(`^\\{"type":"forward","id":${DIGITS},${BALLOT},"epoch":${NUMBER},"command":"`),
+  end: new RegExp(`","remainingMs":${NUMBER}\\}\\}$`),
+  bodyOf(start, command, remainingMs) {
+    const [round, leader, epoch] = start.slice(2).map(Number);
+    const ballot = { round, leader };
+    return { type: 'forward', id: start[1], ballot, epoch, command, remainingMs };
+  },
+};
+
+/** `undefined` for any other frame, which may still be valid. */
+export function parseLongCommand(frame: Buffer): unknown {
+  if (frame.length < MIN_FRAME_BYTES) return undefined;
+  const envelope = ENVELOPE.exec(frame.toString('latin1', 0, MAX_START_BYTES));
+  if (envelope === null) return undefined;
+  const text = frame.subarray(envelope[0].length);
+  const body = parseBody(text, ACCEPT) ?? parseBody(text, FORWARD);
+  return body === undefined ? undefined : frameOf(envelope, body);
+}
+
+function parseBody(text: Buffer, shape: Shape): object | undefined {
+  const start = shape.start.exec(text.toString('latin1', 0, MAX_START_BYTES));
+  const end = shape.end.exec(text.toString('latin1', text.length - MAX_END_BYTES));
+  if (start === null || end === null) return undefined;
+  const bytes = decodeBase64(text.toString('latin1', start[0].length, text.length - end[0].length));
+  return bytes === undefined ? undefined : shape.bodyOf(start, bytes, Number(end[1]));
+}
+
+function frameOf(envelope: RegExpExecArray, body: object): object {
+  const [, version, cluster, from, fromIncarnation, to, toIncarnation, sequence, witnessed] =
+    envelope;
+  return {
+    version: Number(version),
+    cluster,
+    from: Number(from),
+    fromIncarnation,
+    to: Number(to),
+    toIncarnation,
+    sequence: Number(sequence),
+    witnessed: Number(witnessed),
+    body,
+  };
+}
+
+/**
+ * `undefined` unless the text is the canonical base64 of some bytes. Each character must be a byte.
+ * Node skips characters that are not base64, so the result is then too short. It accepts two more
+ * letters, and it ignores spare bits at the end.
+ */
+function decodeBase64(text: string): Buffer | undefined {
+  if (text.length % 4 !== 0 || text.includes('-') || text.includes('_')) return undefined;
+  const padding = text.endsWith('==') ? 2 : Number(text.endsWith('='));
+  const bytes = Buffer.from(text, 'base64');
+  if (bytes.length !== (text.length / 4) * 3 - padding) return undefined;
+  const lastBytes = bytes.subarray(padding - 3);
+  return lastBytes.toString('base64') === text.slice(-4) ? bytes : undefined;
+}
