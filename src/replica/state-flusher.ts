@@ -30,12 +30,18 @@ export interface StateFlusherOptions {
   readonly onFlushed?: () => void;
 }
 
-/** With this share of `flushBytes` pending, the store's `flushFactor` applies to the time too. */
+/**
+ * With this share of `flushBytes` pending, the store's `flushFactor` applies to the time too, as long
+ * as writes keep coming. A replica that joins may be waiting for this flush.
+ */
 const BUSY_SHARE = 1 / 8;
 
 export class StateFlusher {
   readonly #options: StateFlusherOptions;
   #flushedAtMs: number;
+  /** The last applied slot that was seen, and when it was first seen. */
+  #seen: Slot = 0;
+  #seenAtMs = 0;
   readonly #onIdle: ((error: Error | undefined) => void)[] = [];
 
   constructor(options: StateFlusherOptions) {
@@ -95,10 +101,13 @@ export class StateFlusher {
     const isNeeded = store.isMoving || store.appliedUpTo !== store.durablyApplied;
     if (store.flushing || !isNeeded) return false;
     if (store.pendingBytes >= limits.flushBytes * store.flushFactor) return true;
+    const nowMs = clock.nowMs();
+    if (store.appliedUpTo !== this.#seen) [this.#seen, this.#seenAtMs] = [store.appliedUpTo, nowMs];
     const isBusy =
+      nowMs - this.#seenAtMs < limits.flushMs &&
       store.appliedUpTo !== store.durablyApplied &&
       store.pendingBytes >= BUSY_SHARE * limits.flushBytes;
-    return clock.nowMs() - this.#flushedAtMs >= limits.flushMs * (isBusy ? store.flushFactor : 1);
+    return nowMs - this.#flushedAtMs >= limits.flushMs * (isBusy ? store.flushFactor : 1);
   }
 
   #isSettled(): boolean {

@@ -137,6 +137,17 @@ test("under load, the store's factor applies to the time", () => {
   expect(bench.flushes).toBe(1);
 });
 
+test('once the writes have stopped, the factor no longer delays the flush', () => {
+  const bench = new Bench();
+  bench.apply();
+  bench.endDiskWork();
+  Object.assign(bench.store, { flushFactor: 10, pendingBytes: 500 });
+  bench.flusher.run();
+  bench.nowMs = 100;
+  bench.flusher.run();
+  expect(bench.flushes).toBe(1);
+});
+
 test('a failed write of the state stops the loop', () => {
   const bench = new Bench();
   bench.apply();
