@@ -9,6 +9,7 @@ import type { ScrubPass } from '../state/state.ts';
 import { readFrame } from './checkpoint.ts';
 import type { Flusher } from './flusher.ts';
 import { HEAD_NAME, readHead } from './head.ts';
+import { readMarks } from './history.ts';
 import type { Readers } from './readers.ts';
 import { type Segment, segmentName, type Segments } from './segments.ts';
 import { resultOf, type Task } from './task.ts';
@@ -72,6 +73,7 @@ export class EngineScrub implements ScrubPass {
       this.#position = yield* readFrame(head.checkpoint, position, ignore);
       return { bytes: this.#position - position, isLast: false };
     }
+    yield* readMarks(database);
     // A file that somebody has removed can still be read as long as it is open.
     checkFiles(head.segments, yield* resultOf((done) => database.files.list(done)));
     if (readHead(database) === undefined) throw new DamagedStateError(HEAD_NAME, 'it is missing');

@@ -9,6 +9,8 @@ import {
 } from '../../../src/storage/engine/open-engine.ts';
 import type { Changes, State } from '../../../src/storage/state/state.ts';
 import { EMPTY_META } from '../../../src/storage/state/state-meta.ts';
+import { scanRange } from '../../../src/storage/database/scans.ts';
+import { MARK_KEYS } from '../../../src/storage/engine/history.ts';
 import { flush, page, write as writeRecords } from '../calls.ts';
 import { IDENTITY, textOf } from '../records.ts';
 import { called, open, scrub, settle, write } from './engines.ts';
@@ -177,6 +179,20 @@ describe('damage', () => {
       }
     }
     await called((done) => scrub(store, done));
+  });
+
+  it('is found by the scrub in a mark of the history', async () => {
+    const database = new MemoryDatabase();
+    const store = await open(database, SMALL);
+    write(store, numbered(20, 'value'));
+    await settle(store);
+    const keys: Uint8Array[] = [];
+    await called((done) => scanRange(database, MARK_KEYS, ([key]) => keys.push(key) > 0, done));
+    const damaged = keys.slice(0, 1).map((key) => ({ key, value: Buffer.alloc(64) }));
+    await called((done) => database.write(damaged, { sync: true }, done));
+    await expect(called((done) => scrub(store, done))).rejects.toThrow(
+      /a mark of the state's history/,
+    );
   });
 
   it('includes a whole record in the place of another', async () => {
