@@ -46,6 +46,8 @@ export interface ConnectionOptions {
   };
   /** Calls `step` at the end of this turn of the event loop. */
   readonly later: (step: () => void) => unknown;
+  /** Calls `step` after about the time that a call takes. */
+  readonly soon: (step: () => void) => unknown;
   readonly onStream: (stream: Stream) => void;
   /** The header block of a response that tells the client why its request is refused. */
   readonly explain: (refusal: Refusal, headers: Headers) => Uint8Array;
@@ -83,6 +85,8 @@ export class Connection {
   /** The last stream that is served, once a GOAWAY has said so. */
   #finalStreamId: number | undefined;
   #hasSettings = false;
+  /** `#lastStreamId` at the last PING. */
+  #pingedAfterId = 0;
   /** What the client has used of the connection's window, and has not got back. */
   #receivedBytes = 0;
   /** `queued` waits for the intake, `blocked` for the socket or the next sweep. */
@@ -94,12 +98,12 @@ export class Connection {
   #lingeredSweeps = 0;
 
   constructor(link: Link, options: ConnectionOptions) {
-    const { later, limits } = options;
+    const { later, limits, soon } = options;
     const { connectionWindowBytes, streamWindowBytes } = HTTP2_LIMITS;
     this.#link = link;
     this.#options = options;
     this.#heads = new HeadReader(limits.headerBytes);
-    this.#writer = new FrameWriter(link, { later, onWritten: () => this.#onWritten() });
+    this.#writer = new FrameWriter(link, { later, soon, onWritten: () => this.#onWritten() });
     this.#sender = new Sender(this.#writer);
     this.#context = {
       writer: this.#writer,
@@ -323,7 +327,12 @@ export class Connection {
     requireNoStream(frame, 'PING');
     requireLength(frame, 'PING', frame.length === 8);
     this.#guard.noteIdle('PING');
-    if (!frame.has(FLAG.ack)) this.#writer.frame(FRAME.ping, FLAG.ack, 0, frame.payload());
+    if (frame.has(FLAG.ack)) return;
+    // Go's client sends a PING after each response, to estimate the bandwidth, and then its next
+    // call. To answer that PING by itself would double the writes to the socket.
+    if (this.#pingedAfterId < this.#lastStreamId) this.#writer.pongWithNext(frame.payload());
+    else this.#writer.frame(FRAME.ping, FLAG.ack, 0, frame.payload());
+    this.#pingedAfterId = this.#lastStreamId;
   }
 
   #onSettings(frame: FrameReader): void {

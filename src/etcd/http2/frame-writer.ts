@@ -17,6 +17,8 @@ export interface Link {
 export interface WriterOptions {
   /** Calls `step` at the end of this turn of the event loop. */
   readonly later: (step: () => void) => unknown;
+  /** Calls `step` after about the time that a call takes. */
+  readonly soon: (step: () => void) => unknown;
   /** The socket has taken a write. */
   readonly onWritten: () => void;
 }
@@ -37,6 +39,7 @@ export class FrameWriter {
   #callbacks: (() => void)[] = [];
   #isScheduled = false;
   #writes = 0;
+  #flushes = 0;
 
   constructor(link: Link, options: WriterOptions) {
     this.#link = link;
@@ -48,6 +51,22 @@ export class FrameWriter {
   }
 
   frame(type: number, flags: number, streamId: number, payload: Uint8Array): void {
+    this.#add(type, flags, streamId, payload);
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#options.later(this.#endTurn);
+  }
+
+  /** Answers a PING together with the next frame, or by itself if none comes soon. */
+  pongWithNext(payload: Uint8Array): void {
+    this.#add(FRAME.ping, FLAG.ack, 0, payload);
+    const flushes = this.#flushes;
+    this.#options.soon(() => {
+      if (this.#flushes === flushes && this.#writes === 0) this.flush();
+    });
+  }
+
+  #add(type: number, flags: number, streamId: number, payload: Uint8Array): void {
     const { length } = payload;
     assert(length <= FRAME_BYTES, 'a payload fits into a frame');
     if (this.#length >= WRITE_BYTES) this.flush();
@@ -59,9 +78,6 @@ export class FrameWriter {
     buffer[at + 4] = flags;
     buffer.writeInt32BE(streamId, at + 5);
     buffer.set(payload, at + FRAME_HEAD_BYTES);
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
-    this.#options.later(this.#endTurn);
   }
 
   headers(streamId: number, block: Uint8Array, isLast: boolean): void {
@@ -91,6 +107,7 @@ export class FrameWriter {
     this.#length = 0;
     this.#callbacks = [];
     this.#writes += 1;
+    this.#flushes += 1;
     this.#link.write(bytes, () => {
       this.#writes -= 1;
       for (const done of callbacks) done();

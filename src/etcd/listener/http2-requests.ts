@@ -11,6 +11,8 @@ import { GrpcExchange, grpcRefusal, isGrpc, statusOf } from './grpc-exchange.ts'
 import type { HttpRequest, HttpResponse, ResponseHeaders } from './http-messages.ts';
 import { foreignHostOf, type ListenerContext, serveHttp } from './http-requests.ts';
 
+/** How long the reply to a PING between calls may wait for a response to travel with. */
+const PONG_MS = 40;
 const UNKNOWN_METHOD = new Failure(CODE.unimplemented, 'unknown service or method');
 
 export function serveHttp2(context: ListenerContext, socket: Socket | TLSSocket): Connection {
@@ -18,6 +20,7 @@ export function serveHttp2(context: ListenerContext, socket: Socket | TLSSocket)
     limits: context.port.limits,
     intake: context.port.api.intake,
     later: setImmediate,
+    soon: (step) => setTimeout(step, PONG_MS).unref(),
     explain,
     onStream(body) {
       const { headers } = body;

@@ -122,6 +122,20 @@ describe('the start and the end', () => {
     expect(notices.map(({ payload }) => payload.readUInt32BE())).toEqual([1, 1]);
   });
 
+  test('the reply to a PING between calls waits for the next response, but not for ever', () => {
+    const rig = new Rig(echo);
+    const timers: (() => void)[] = [];
+    rig.soon = (step) => void timers.push(step);
+    const pongs = (...frames: Buffer[]) => ofType(FRAME.ping, rig.ask(...frames)).length;
+    rig.ask(OPENING, headers(1, END));
+    expect([pongs(ping()), pongs(headers(3, END)), pongs(ping())]).toEqual([0, 1, 0]);
+    timers.shift()?.();
+    expect(pongs()).toBe(0);
+    timers.shift()?.();
+    // Without a call since the last one, a PING is answered at once.
+    expect([pongs(), pongs(ping())]).toEqual([1, 1]);
+  });
+
   test('a response before the end of its request tells the client to stop', () => {
     const { rig } = opened(answerWith(1));
     expect(ofType(FRAME.reset, rig.ask(headers(1, 0)))).toMatchObject([

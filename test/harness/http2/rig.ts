@@ -24,6 +24,9 @@ export class Rig implements Link {
   hasTime = (): boolean => true;
   #steps: (() => void)[] = [];
 
+  /** In the next turn, unless a test holds it back. */
+  soon = (step: () => void): void => void this.#steps.push(step);
+
   constructor(onStream: (stream: Stream) => void) {
     const later = (step: () => void): void => void this.#steps.push(step);
     const hasTime = (): boolean => this.hasTime();
@@ -36,6 +39,7 @@ export class Rig implements Link {
         run: (_, step) => (hasTime() ? step() : later(step)),
       },
       later,
+      soon: (step) => this.soon(step),
       onStream,
       explain: ({ why }) => encodeHeaders({ ':status': 400, why }),
     });
