@@ -64,6 +64,11 @@ const BUSY_CLIENTS = 12;
 const WRITE_EVERY_MS = 2;
 /** The fault comes between this time and twice that, so at any moment between two heartbeats. */
 const BEFORE_FAULT_MS = 100;
+/**
+ * A rolling restart lets each replica serve for a while before it stops the next. Until then the
+ * machine is not calm: the process that has just started is still compiling its code.
+ */
+const BETWEEN_STOPS_MS = 3_000;
 const ASK_EVERY_MS = 25;
 /** Between two faults: a slow write does not make a cluster unhealthy. */
 const SETTLING_WRITE_MS = 2_000;
@@ -203,6 +208,7 @@ async function observeFault({ connect, system, writes }: Subject, fault: Fault) 
   }, WRITE_EVERY_MS);
   let pauseMs: number;
   try {
+    if (fault === 'ended') await pause(BETWEEN_STOPS_MS);
     await pause(BEFORE_FAULT_MS * (1 + Math.random()));
     writers = all.filter(({ replica }) => replica !== leader.id);
     const struckAtMs = performance.now();
