@@ -41,6 +41,7 @@ export type RouteRule =
   | 'readKeys'
   | 'transact'
   | 'writeKeys'
+  | 'readLocks'
   | 'readLeases'
   | 'useLeases'
   | 'readCluster'

@@ -128,8 +128,8 @@ export function whyUnrouted(app: FastifyInstance, request: FastifyRequest): Prob
   if (originalUrl.includes('#'))
     return new Problem('invalid_target', 'the URL must not contain #: write it as %23');
   const allowed = METHODS.filter((one) => app.findRoute({ method: one, url }) !== null).join(', ');
-  // OPTIONS alone is a health check of the server, and does not make the path a resource.
-  if (allowed === '' || allowed === 'OPTIONS')
+  // The root has a health check and a way to the web UI, but is not a resource.
+  if (allowed === '' || url === '/')
     return new Problem('route_not_found', 'there is no such path: /docs lists all paths');
   return new Problem('method_not_allowed', `this path supports ${allowed}, not ${method}`, {
     headers: ['Allow', allowed],

@@ -157,3 +157,12 @@ test('`idempotencyKey` in the log began with the name of the token, for every re
   await server.close();
   expect(body).toContain('"idempotencyKey":"k"');
 });
+
+test('`/v1/locks` without a name got a 404, and so did a browser at `/`', async () => {
+  expect((await call(http.port, 'GET', '/v1/locks')).status).toBe(200);
+  expect((await call(http.port, 'POST', '/v1/locks')).status).toBe(405);
+  expect((await call(http.port, 'GET', '/', { headers: { Accept: 'text/html' } })).status).toBe(
+    302,
+  );
+  expect((await call(http.port, 'GET', '/')).status).toBe(404);
+});

@@ -65,6 +65,10 @@ export const CLUSTER_KINDS: readonly Kind[] = [
   ),
   plainRow('the OpenAPI document', gets(['/openapi.json'])),
   plainRow('the reference and the web UI', gets(['/docs', '/ui', '/ui/{file}'])),
+  v1Row('lead a browser to the web UI', ['GET /'], async (v1) => {
+    const response = await v1.open('GET /', { headers: { accept: 'text/html' } });
+    expectThat(response.resume().statusCode, 302, 'the status');
+  }),
   v1Row('the events of a replica', ['GET /v1/events'], async (v1) => {
     let events = 0;
     for await (const line of linesOf(await v1.open('GET /v1/events'))) {

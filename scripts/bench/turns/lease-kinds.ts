@@ -98,6 +98,10 @@ export const LEASE_KINDS: readonly Kind[] = [
       await v1.json('DELETE /v1/locks/lock', { headers });
     }),
   ),
+  v1Row('list the most locks of a page', ['GET /v1/locks'], async (v1) => {
+    await many(256, 64, (n) => v1.json(`POST /v1/locks/listed-${n}`, { body: { ttl: '1h' } }));
+    expectAt(await v1.json('GET /v1/locks?prefix=listed-&limit=256'), 'items.length', 256);
+  }),
   ...etcdRows('100 clients take one lock in turn', ['LeaseGrant', 'Lock', 'Unlock'], (client) =>
     many(WAITERS, WAITERS, async () => {
       const lease = Number(at(await client.ask('LeaseGrant', { TTL: 3600 }), 'ID'));

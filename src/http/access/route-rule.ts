@@ -49,6 +49,8 @@ export function isAllowed(rule: RouteRule, rules: Rules, target: Target): boolea
       return hasKeys(rules);
     case 'writeKeys':
       return hasKeys(writing(rules));
+    case 'readLocks':
+      return hasLocks(rules);
     case 'readLeases':
       return mayReadLeases(rules);
     case 'useLeases':

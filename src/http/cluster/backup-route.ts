@@ -27,7 +27,7 @@ export const BACKUP = {
       about: 'The backup.',
       headers: ['Content-Disposition', 'Trailer'],
       content: {
-        'application/vnd.synod.backup': { type: 'bytes', about: 'A file for `npm run restore`.' },
+        'application/vnd.synod.backup': { type: 'bytes', about: 'A file for `synod restore`.' },
       },
     },
   },

@@ -23,13 +23,14 @@ import {
   readWith,
 } from '../request/consistency.ts';
 import { jsonBytesField } from '../request/key-encoding.ts';
-import { leaseIn, remainingMs } from '../leases/time-left.ts';
+import { leaseIn } from '../leases/time-left.ts';
 import { formatDuration } from '../request/numbers-and-durations.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
 import { parseKey } from '../keys/key-in-path.ts';
 import { waitFor } from '../request/waiting.ts';
 import { parseWriteOptions, write } from '../request/write.ts';
+import { lockJson, LOCKS, serveLocks } from './lock-list.ts';
 import {
   acquireLockSchema,
   lockAcquiredSchema,
@@ -53,6 +54,7 @@ import {
 import { route } from '../router.ts';
 
 export async function lockRoutes(app: FastifyInstance): Promise<void> {
+  app.get('/v1/locks', route(LOCKS, serveLocks));
   app.post('/v1/locks/:name', route(ACQUIRE, serveAcquire));
   app.get('/v1/locks/:name', route(LOCK, serveLock));
   app.delete('/v1/locks/:name', route(RELEASE, serveRelease));
@@ -289,11 +291,7 @@ function readLock(exchange: HttpExchange, name: Key, options: ConsistencyOptions
     if (lock === undefined || lease === undefined) {
       return exchange.refuse(lockFree(headers), grant.revision);
     }
-    const json =
-      `{${jsonBytesField('name', name)},"fence":${lock.fence},"lease":"${lock.lease}",` +
-      `"ttl":"${formatDuration(lease.ttlMs)}",` +
-      `"remaining":"${formatDuration(remainingMs(replica, lease.untilMs))}"}`;
-    exchange.respondJson(200, grant.revision, json, headers);
+    exchange.respondJson(200, grant.revision, lockJson(exchange, name, lock, lease), headers);
   });
 }
 

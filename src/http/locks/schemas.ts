@@ -24,6 +24,15 @@ export const lockSchema = z
   .describe('A lock that is held.')
   .register(COMPONENTS, { id: 'Lock' });
 
+export const lockPageSchema = z
+  .object({
+    revision,
+    items: z.array(lockSchema),
+    next: z.string().nullable().describe('the `cursor` of the next page; null after the last'),
+  })
+  .describe('One page of locks.')
+  .register(COMPONENTS, { id: 'LockPage' });
+
 export const lockRenewedSchema = z
   .object({ ...heldShape, remaining, ...TRACE_FIELD })
   .describe('A lock that was renewed.')

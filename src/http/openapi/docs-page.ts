@@ -77,14 +77,20 @@ export function renderDocs(document: OpenApiDocument): string {
   const { components, info, tags } = document;
   const resolve = (one: ParameterJson | RefJson): ParameterJson | undefined =>
     '$ref' in one ? components.parameters[one.$ref.replace(/^.*\//, '')] : one;
-  const listed = Object.entries(document.paths).flatMap(([path, methods]) =>
-    Object.entries(methods)
-      .filter(([method]) => methods['get'] === undefined || ALIKE[method] === undefined)
-      .map(([method, operation]) => {
-        const alike = method === 'get' ? Object.keys(ALIKE).filter((one) => methods[one]) : [];
-        return { path, method, operation, alike };
-      }),
-  );
+  const listed = Object.entries(document.paths).flatMap(([path, methods]) => {
+    const getId = methods['get']?.operationId;
+    const alike = Object.keys(ALIKE).filter(
+      (one) => getId && methods[one]?.operationId.startsWith(getId),
+    );
+    return Object.entries(methods)
+      .filter(([method]) => !alike.includes(method))
+      .map(([method, operation]) => ({
+        path,
+        method,
+        operation,
+        alike: method === 'get' ? alike : [],
+      }));
+  });
   const sections = tags.map(({ description, name }) => {
     const routes = listed.filter(({ operation }) => operation.tags.includes(name));
     return `<h2>${escapeHtml(name)}</h2>${prose(description)}${routes.map((one) => route(one, resolve)).join('')}`;

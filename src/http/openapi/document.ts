@@ -127,6 +127,7 @@ const RIGHTS: Readonly<Record<RouteRule, string>> = {
   transact: 'Needs the right to every key and range that it reads or writes.',
   readLock: 'Needs the right to read the lock.',
   useLock: 'Needs the right to write the lock.',
+  readLocks: 'Needs the right to read a lock, and shows only those that the token may read.',
   readLeases: 'Needs the right to read leases, and shows only keys that the token may read.',
   useLeases: 'Needs the right to write leases.',
   readCluster: 'Needs the right to read the cluster.',
@@ -153,8 +154,9 @@ const VARIANTS: Readonly<Partial<Record<Method, readonly [suffix: string, about:
 
 function operationOf(route: Route, limits: HttpLimits): OperationJson {
   const { method, spec, path } = route;
-  // The root has no GET.
-  const [suffix = '', about = ''] = path === '/' ? [] : (VARIANTS[method] ?? []);
+  // At the root, OPTIONS is not a variant of GET.
+  const [suffix = '', about = ''] =
+    path === '/' && method === 'OPTIONS' ? [] : (VARIANTS[method] ?? []);
   return {
     operationId: `${spec.id}${suffix}`,
     tags: [spec.tag],

@@ -42,7 +42,7 @@ const NOT_DONE: Readonly<Record<NotDoneReason, readonly [ProblemCode, string]>> 
 function needsLevel(level: Level): string {
   return (
     `this needs level ${level} of the cluster: upgrade every replica to version ` +
-    `${firstVersionOf(level)} or later, then raise the level with POST /v1/cluster/level`
+    `${firstVersionOf(level)} or later, then raise the level with "synod upgrade finish" or POST /v1/cluster/level`
   );
 }
 

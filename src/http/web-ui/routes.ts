@@ -8,6 +8,7 @@ import { expectNoInput } from '../request/body.ts';
 import { route } from '../router.ts';
 
 export async function webUiRoutes(app: FastifyInstance): Promise<void> {
+  app.get('/', route(HOME, serveHome));
   app.get('/ui', route(REDIRECT, serveRedirect));
   app.get('/ui/*', route(FILE, serveFile));
 }
@@ -29,6 +30,16 @@ const REDIRECT = {
   responses: { 308: { about: 'The web UI is at `/ui/`.', headers: ['Location'] } },
   problems: OF_LOCAL_READ,
   example: {},
+} as const satisfies RouteSpec;
+
+const HOME = {
+  ...REDIRECT,
+  id: 'home',
+  summary: 'Lead a browser to the web UI',
+  about: 'Redirects to `/ui/` if `Accept` has `text/html`. For programs, there is nothing here.',
+  responses: { 302: REDIRECT.responses[308] },
+  problems: [...OF_LOCAL_READ, 'route_not_found'],
+  example: { headers: { Accept: 'text/html' } },
 } as const satisfies RouteSpec;
 
 const FILE_HEADERS = ['ETag', 'Vary'] as const;
@@ -88,6 +99,15 @@ const TO_SAVE = 'learn.html';
 function serveRedirect(exchange: HttpExchange): void {
   expectNoInput(exchange);
   exchange.respond(308, exchange.context.replica.store.revision, ['Location', 'ui/'], '');
+}
+
+/** A load balancer would take a redirect for a sign of health. */
+function serveHome(exchange: HttpExchange): void {
+  if (exchange.request.headers.accept?.includes('text/html') !== true) {
+    throw notFound('there is no such path: /docs lists all paths, and /ui/ is the web UI');
+  }
+  expectNoInput(exchange);
+  exchange.respond(302, exchange.context.replica.store.revision, ['Location', 'ui/'], '');
 }
 
 function serveFile(exchange: HttpExchange): void {

@@ -218,6 +218,7 @@ export const GUARDED_REQUESTS: Readonly<Record<string, readonly GuardedRequest[]
     headers: JSON_BODY,
     body: '{"ttl":"10s"}',
   }),
+  'GET /v1/locks': [{ target: '/v1/locks', allows: ['readLocks', 'writeLocks'] }],
   'GET /v1/locks/{name}': both(['readLocks', 'writeLocks'], { target: '/v1/locks/a/jobs' }),
   'DELETE /v1/locks/{name}': both(['writeLocks'], {
     target: '/v1/locks/a/jobs',
@@ -309,6 +310,7 @@ export const GUARDED_REQUESTS: Readonly<Record<string, readonly GuardedRequest[]
     { target: '/?verbose', allows: CLUSTER },
   ],
   'GET /openapi.json': [{ target: '/openapi.json', allows: 'everyToken' }],
+  'GET /': [{ target: '/', allows: 'everybody' }],
   'GET /ui': [{ target: '/ui', allows: 'everybody' }],
   'GET /ui/{file}': [{ target: '/ui/', allows: 'everybody' }],
   'GET /docs': [{ target: '/docs', allows: 'everybody' }],

@@ -100,7 +100,7 @@ function ofLocks(): readonly BadInputCase[] {
     lock('__proto__', '{"ttl":"1s","__proto__":{}}'),
     { name: 'lock: without a body', bytes: post('/v1/locks/bad'), ...MEDIA_TYPE },
     { name: 'lock: empty name', bytes: send('POST /v1/locks/', '{"ttl":"1s"}'), ...BAD_KEY },
-    { name: 'lock: without a name', bytes: send('POST /v1/locks', '{"ttl":"1s"}'), ...NO_ROUTE },
+    { name: 'lock: without a name', bytes: send('POST /v1/locks', '{"ttl":"1s"}'), ...NO_METHOD },
     {
       name: 'lock: half a percent sign',
       bytes: send('POST /v1/locks/a%2', '{"ttl":"1s"}'),

@@ -51,8 +51,8 @@ describe('the document', () => {
     }
   });
 
-  test('has only OPTIONS at the root', async () => {
-    expect(Object.keys(API.paths['/'] ?? {})).toEqual(['options']);
+  test('has only OPTIONS at the root, unless a browser asks', async () => {
+    expect(Object.keys(API.paths['/'] ?? {})).toEqual(['options', 'get', 'head']);
     for (const method of METHODS.filter((one) => one !== 'OPTIONS')) {
       expect([method, (await call(http.port, method, '/')).status]).toEqual([method, 404]);
     }

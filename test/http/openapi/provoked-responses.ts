@@ -279,6 +279,7 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
   renewLease: { 200: { prepare: granted }, 404: {} },
   revokeLease: { 200: { prepare: leased }, 404: {} },
   acquireLock: { 201: {}, 409: { prepare: locked, body: '{"ttl":"10s"}' } },
+  listLocks: { 200: { prepare: locked }, 410: { prepare: forgotten } },
   getLock: { 200: { prepare: locked }, 404: {} },
   renewLock: { 200: { prepare: locked } },
   releaseLock: { 200: { prepare: locked } },
@@ -317,6 +318,7 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
   check: READINESS,
   openapi: { 200: {} },
   docs: { 200: {} },
+  home: { 302: {}, 404: { headers: { Accept: '*/*' } } },
   pageStart: { 308: {} },
   page: { 200: {}, 304: { headers: { 'If-None-Match': '*' } }, 404: { rest: 'absent.js' } },
 };
