@@ -87,6 +87,7 @@ export function checkOptions(call: string, options: unknown, kinds: Kinds, noun 
 
 /** The words of etcd, Consul and Redis, and ours for them. */
 const FOREIGN: readonly (readonly [RegExp, string])[] = [
+  [/^(ifnotexists|nx)$/i, 'ifAbsent: true'],
   [/^(ifabsent|ifnotexists|nx)$/i, 'ifRevision: 0'],
   [/^(cas|ifmatch|(mod)?revision)$/i, 'ifRevision'],
   [/^(ex|px|expir.*)$/i, 'ttlMs'],

@@ -39,14 +39,22 @@ export async function* pagesOf<One extends { readonly next?: string | null }>(
   } while (cursor !== undefined);
 }
 
-type ReadPage = (cursor: string | undefined) => Promise<Page<unknown>>;
+type ReadPage = (page: {
+  readonly cursor: string | undefined;
+  readonly limit: number | undefined;
+}) => Promise<Page<unknown>>;
+
+/** What a page has unless the request asks for less. */
+const PAGE_ITEMS = 1000;
 
 export class Listing<T> implements AsyncIterable<T> {
   readonly #page: ReadPage;
   readonly #read: (json: unknown) => T;
+  readonly #limit: number;
   #revision: number | undefined;
 
-  constructor(page: ReadPage, read: (json: unknown) => T) {
+  constructor(page: ReadPage, read: (json: unknown) => T, limit = Number.POSITIVE_INFINITY) {
+    this.#limit = limit;
     this.#page = page;
     this.#read = read;
   }
@@ -63,9 +71,13 @@ export class Listing<T> implements AsyncIterable<T> {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<T, void, undefined> {
-    for await (const { items, revision } of pagesOf(this.#page)) {
+    let left = this.#limit;
+    const limit = left < PAGE_ITEMS ? left : undefined;
+    for await (const { items, revision } of pagesOf((cursor) => this.#page({ cursor, limit }))) {
       this.#revision = revision;
-      for (const json of items) yield this.#read(json);
+      for (const json of items.slice(0, left)) yield this.#read(json);
+      left -= items.length;
+      if (left <= 0) return;
     }
   }
 

@@ -20,9 +20,11 @@ export function keyTarget(route: string, key: Key): KeyTarget {
   return { path: route, query: { key64: toBase64Url(bytesOf(key)) } };
 }
 
+export const EMPTY_NAME = 'a key or a name needs at least one character';
+
 /** Percent-encoded, for a path or a header. */
 export function encodeName(name: string): string {
-  if (name === '') throw new TypeError('a key or a name needs at least one character');
+  if (name === '') throw new TypeError(EMPTY_NAME);
   try {
     return encodeURIComponent(name);
   } catch {

@@ -48,6 +48,11 @@ export interface RevisionOptions extends ReadOptions {
   readonly revision?: number | undefined;
 }
 
+export interface ListOptions extends RevisionOptions {
+  /** The list ends after this many entries. */
+  readonly limit?: number | undefined;
+}
+
 export interface PageOptions extends ReadOptions {
   /** The most entries in the page. */
   readonly limit?: number | undefined;
@@ -65,6 +70,8 @@ export interface ConditionOptions extends WriteOptions {
 }
 
 export interface PutOptions extends ConditionOptions {
+  /** The write is executed only if the key does not exist, else `ConditionFailed` is thrown. */
+  readonly ifAbsent?: boolean | undefined;
   /** `text/plain` for text and `application/octet-stream` for bytes, unless given. */
   readonly contentType?: string | undefined;
   /** The key is deleted after this time. */
@@ -73,6 +80,16 @@ export interface PutOptions extends ConditionOptions {
   readonly lease?: string | undefined;
   /** Adds `prev` to the result. */
   readonly prev?: boolean | undefined;
+}
+
+/** `timeoutMs` is also how long it starts again while others are faster. */
+export type UpdateOptions = Pick<
+  PutOptions,
+  'contentType' | 'fence' | 'lease' | 'signal' | 'timeoutMs' | 'ttlMs'
+>;
+
+export function contentTypeOf(value: string | Uint8Array): string {
+  return typeof value === 'string' ? 'text/plain; charset=utf-8' : 'application/octet-stream';
 }
 
 export interface DeleteOptions extends ConditionOptions {
@@ -148,6 +165,8 @@ export const READ: Kinds<ReadOptions> = {
 };
 export const PAGE: Kinds<PageOptions> = { limit: NUMBER, cursor: TEXT, ...READ };
 export const READ_AT: Kinds<RevisionOptions> = { revision: NUMBER, ...READ };
+export const LIMIT = kind('a whole number from 1', (value) => /^[1-9]\d*$/.test(String(value)));
+export const LIST: Kinds<ListOptions> = { limit: LIMIT, ...READ_AT };
 
 export const WRITE: Kinds<WriteOptions> = {
   fence: FENCE,
@@ -160,7 +179,9 @@ export const WRITE: Kinds<WriteOptions> = {
 export const TRACED: Kinds<TracedOptions> = { trace: FLAG, ...WRITE };
 export const CONDITION: Kinds<ConditionOptions> = { ifRevision: NUMBER, ...WRITE };
 export const DELETE: Kinds<DeleteOptions> = { prev: FLAG, ...CONDITION };
-export const PUT: Kinds<PutOptions> = { ttlMs: NUMBER, lease: LEASE, contentType: TEXT, ...DELETE };
+const VALUED = { ttlMs: NUMBER, lease: LEASE, contentType: TEXT };
+export const PUT: Kinds<PutOptions> = { ...VALUED, ifAbsent: FLAG, ...DELETE };
+export const UPDATE: Kinds<UpdateOptions> = { ...VALUED, fence: FENCE, ...CALL };
 export const DELETE_PREFIX: Kinds = { all: FLAG, ...WRITE };
 export const DELETE_RANGE: Kinds<DeleteRangeOptions> = { all: FLAG, prev: FLAG, ...WRITE };
 

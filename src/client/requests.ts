@@ -111,6 +111,10 @@ export class Requests {
     this.#options = options;
   }
 
+  get timeoutMs(): number {
+    return this.#options.timeoutMs;
+  }
+
   get isClosed(): boolean {
     return this.#closing.signal.aborted;
   }

@@ -14,6 +14,7 @@ import {
 import { toBase64 } from './bytes.ts';
 import { apiDuration, deletedItemsIn, Item, itemOrUndefined, keyedOf } from './item.ts';
 import { type JsonObject, listIn, numberIn, objectOf, wrongResponse } from './json.ts';
+import { KeySpace } from './key-space.ts';
 import type { Range, Selection } from './listing.ts';
 import { type Key, type Keyed, keyField } from './names.ts';
 import { ORDER } from './options.ts';
@@ -75,12 +76,14 @@ export type Action =
   | (Transaction & { readonly op: 'txn' });
 
 /** If all guards hold, `then` is executed, else `else`: everything in it, or nothing. */
-export interface Transaction {
+export interface Transaction<Then extends Actions = Actions, Else extends Actions = Actions> {
   readonly if?: readonly Guard[];
-  readonly then: readonly Action[];
+  readonly then: Then;
   /** Without it, a guard that does not hold throws `ConditionFailed`. */
-  readonly else?: readonly Action[];
+  readonly else?: Else;
 }
+
+export type Actions = readonly Action[];
 
 interface Written {
   readonly revision: number;
@@ -117,6 +120,27 @@ export interface TransactionDone {
   /** One for each action, in the same order. */
   readonly results: readonly ActionResult[];
 }
+
+/** The result of each action has the type of that action. `succeeded` tells the branches apart. */
+export type TypedTransactionDone<Then extends Actions, Else extends Actions> = {
+  readonly revision: number;
+} & (Branch<true, Then> | ([Else] extends [never] ? never : Branch<false, Else>));
+
+interface Branch<Succeeded, Done extends Actions> {
+  readonly succeeded: Succeeded;
+  readonly results: { readonly [At in keyof Done]: ResultOf<Done[At]> };
+}
+
+/** `Action` itself ends the recursion, for transactions whose actions are not known. */
+type ResultOf<Done> = Action extends Done
+  ? ActionResult
+  : Done extends { readonly op: 'txn'; readonly then: infer Then extends Actions }
+    ? { readonly op: 'txn' } & (Branch<true, Then> | Branch<false, ElseOf<Done>>)
+    : Done extends Action
+      ? ActionResult & { readonly op: Done['op'] }
+      : never;
+
+type ElseOf<Done> = Done extends { readonly else?: infer Else extends Actions } ? Else : [];
 
 const LIST = kind('an array', Array.isArray);
 const FLAG = kind('true or false', (value) => typeof value === 'boolean');
@@ -171,28 +195,28 @@ const ACTIONS: Readonly<Record<Action['op'], Kinds>> = {
 };
 const OP = oneOf(...Object.keys(ACTIONS));
 
-export function transactionJson(transaction: Transaction): string {
+export function transactionJson(transaction: Transaction, space = new KeySpace()): string {
   checkOptions('transaction', transaction, { ...BRANCHES, op: oneOf('txn') }, 'field');
-  return JSON.stringify(branchesJson(transaction, 'transaction: '));
+  return JSON.stringify(branchesJson(transaction, 'transaction: ', space));
 }
 
 /** `where` begins the message of a `TypeError`. */
-function branchesJson(transaction: Transaction, where: string): JsonObject {
+function branchesJson(transaction: Transaction, where: string, space: KeySpace): JsonObject {
   check(`${where}then`, transaction.then, LIST);
   const actions = (name: 'then' | 'else') =>
-    transaction[name]?.map((action, at) => actionJson(action, `${where}${name}[${at}]`));
+    transaction[name]?.map((action, at) => actionJson(action, `${where}${name}[${at}]`, space));
   const guards = transaction.if?.map((guard, at) => {
     checkOptions(`${where}if[${at}]`, guard, GUARD, 'field');
-    return partJson(guard);
+    return partJson(space.part(guard));
   });
   // oxlint-disable-next-line no-thenable -- the name is the API's
   return { if: guards, then: actions('then'), else: actions('else') };
 }
 
-function actionJson(action: Action, where: string): JsonObject {
+function actionJson(action: Action, where: string, space: KeySpace): JsonObject {
   check(`${where}.op`, action?.op, OP);
   checkOptions(where, action, { op: OP, ...ACTIONS[action.op] }, 'field');
-  if (action.op === 'txn') return { op: 'txn', ...branchesJson(action, `${where}.`) };
+  if (action.op === 'txn') return { op: 'txn', ...branchesJson(action, `${where}.`, space) };
   if (action.op === 'put' && !('keepValue' in action))
     check(`${where}: value`, action.value, VALUE);
   if (
@@ -203,7 +227,9 @@ function actionJson(action: Action, where: string): JsonObject {
   ) {
     throw new TypeError(`${where}: give either ttlMs or ttl`);
   }
-  return partJson(action);
+  const json = partJson(space.part(action));
+  if (action.op !== 'deletePrefix' && action.op !== 'deleteRange') return json;
+  return { ...json, all: space.confirmAll(where, action, action.all) };
 }
 
 function partJson({ key, ttlMs, value, ...others }: PartFields): JsonObject {

@@ -6,17 +6,20 @@
  * one sends the whole revision again, and the events that were given out already are left out.
  */
 import { KEY, type Kinds, NUMBER } from './arguments.ts';
+import { toBase64 } from './bytes.ts';
 import { pause } from './cutoff.ts';
 import { HistoryGone, SynodError, Unavailable } from './errors.ts';
 import { type ServerEvent, serverEventsIn } from './event-stream.ts';
 import { Item, itemOrUndefined } from './item.ts';
-import { type JsonObject, numberIn, objectOf } from './json.ts';
+import { type JsonObject, numberIn } from './json.ts';
+import type { KeySpace } from './key-space.ts';
+import { type Page, pagesOf } from './listing.ts';
 import { type Key, Keyed, keyField } from './names.ts';
 import { CALL, FLAG, RANGE } from './options.ts';
 import type { CallOptions, Request, Requests } from './requests.ts';
 import type { StreamedResponse } from './responses.ts';
-import { get } from './routes/call.ts';
-import { rangeQuery } from './routes/kv.ts';
+import { get, send } from './routes/call.ts';
+import { KV, rangeQuery } from './routes/kv.ts';
 
 export interface WatchOptions extends CallOptions {
   /** Watches all keys that begin with this; every key, if it is empty. */
@@ -29,6 +32,11 @@ export interface WatchOptions extends CallOptions {
   readonly key?: Key | undefined;
   /** Begins with the changes after this revision, instead of those from now on. */
   readonly since?: number | undefined;
+  /**
+   * Begins with a `put` for each key that exists. If history is lost later, the watch reads the keys
+   * again and reports the differences, instead of throwing `HistoryGone`.
+   */
+  readonly initial?: boolean | undefined;
   /** Adds to each event what was there before. */
   readonly prev?: boolean | undefined;
   /** How long the watch may be without a replica that serves it; for ever unless given. */
@@ -57,6 +65,7 @@ export const WATCH: Kinds<WatchOptions> = {
   key: KEY,
   ...RANGE,
   since: NUMBER,
+  initial: FLAG,
   prev: FLAG,
   ...CALL,
 };
@@ -66,21 +75,38 @@ const AGAIN_MS = 100;
 export class Watch implements AsyncIterable<WatchEvent> {
   readonly #requests: Requests;
   readonly #options: WatchOptions;
+  readonly #space: KeySpace;
+  /** With `initial`: the revision of each key that exists, as far as the caller was told. */
+  readonly #known: Map<string, number> | undefined;
   /** The keys of the events that were given out of the latest revision. */
   readonly #given = new Set<string>();
   #givenRevision = 0;
   #revision: number | undefined;
   #hasBegun = false;
+  #onReady: (failure?: Promise<never>) => void = () => undefined;
+  /**
+   * Resolves when the loop over the watch has taken the keys that exist (with `initial`), and no
+   * later change can be missed. Rejects if the watch ends before that.
+   */
+  readonly ready = new Promise<void>((resolve) => {
+    this.#onReady = resolve;
+  });
 
-  constructor(requests: Requests, options: WatchOptions) {
+  /** `known`: an item that the caller has seen already. */
+  constructor(requests: Requests, options: WatchOptions, space: KeySpace, known?: Item) {
     const { end, key, prefix, since, start } = options;
     if ((key === undefined) === ((prefix ?? start ?? end) === undefined)) {
       throw new TypeError(
         'a watch needs either `prefix` or `key`, or a range with `start` or `end`',
       );
     }
+    if (String(options.initial) === 'true') {
+      if (since !== undefined) throw new TypeError('watch: give either `initial` or `since`');
+      this.#known = new Map(known && [[toBase64(known.keyBytes), known.revision]]);
+    }
     this.#requests = requests;
-    this.#options = options;
+    this.#options = space.part(options);
+    this.#space = space;
     this.#revision = since;
   }
 
@@ -93,9 +119,83 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void, undefined> {
+    let failure: unknown = new Error('the watch ended before it was ready');
+    try {
+      yield* this.#known === undefined ? this.#changes() : this.#state(this.#known);
+    } catch (error) {
+      failure = error;
+      throw error;
+    } finally {
+      // The loop gets the error too, so nobody has to wait for `ready`.
+      const failed = Promise.reject(failure);
+      for (const promise of [failed, this.ready]) promise.catch(() => undefined);
+      this.#onReady(failed);
+    }
+  }
+
+  async *#state(known: Map<string, number>): AsyncGenerator<WatchEvent, void, undefined> {
+    for (;;) {
+      try {
+        if (this.#revision === undefined) this.#revision = yield* this.#differences(known);
+        for await (const event of this.#changes()) {
+          if (event.item === undefined) known.delete(toBase64(event.keyBytes));
+          else known.set(toBase64(event.keyBytes), event.revision);
+          yield event;
+        }
+        return;
+      } catch (error) {
+        if (error instanceof SynodError && this.#requests.isClosed) return;
+        if (!(error instanceof HistoryGone)) throw error;
+        this.#revision = undefined;
+      }
+      await pause(AGAIN_MS, this.#options.signal);
+    }
+  }
+
+  /** Reads the keys, and gives out what differs from `known`. Returns the revision of what it read. */
+  async *#differences(known: Map<string, number>): AsyncGenerator<WatchEvent, number, undefined> {
+    const gone = new Set(known.keys());
+    let revision = 0;
+    for await (const page of pagesOf((cursor) => this.#read(cursor))) {
+      ({ revision } = page);
+      for (const json of page.items) {
+        const event = new WatchEvent('put', this.#space.relative(json));
+        const name = toBase64(event.keyBytes);
+        gone.delete(name);
+        if (known.get(name) === event.revision) continue;
+        known.set(name, event.revision);
+        yield event;
+      }
+    }
+    for (const key64 of gone) {
+      known.delete(key64);
+      yield new WatchEvent('delete', { key64, revision });
+    }
+    this.#given.clear();
+    return revision;
+  }
+
+  async #read(cursor: string | undefined): Promise<Page<unknown>> {
+    const { end, key, prefix, signal, start, timeoutMs = Number.POSITIVE_INFINITY } = this.#options;
+    const call = { signal, timeoutMs };
+    if (key === undefined) {
+      return send(this.#requests, KV.range({ prefix, start, end }, { ...call, cursor }));
+    }
+    try {
+      const response = await this.#requests.ask(KV.get(key, call));
+      return { revision: response.revision, items: [response.json()], next: null };
+    } catch (error) {
+      const isAbsent = error instanceof SynodError && error.code === 'key_not_found';
+      if (!isAbsent || error.revision === undefined) throw error;
+      return { revision: error.revision, items: [], next: null };
+    }
+  }
+
+  async *#changes(): AsyncGenerator<WatchEvent, void, undefined> {
     while (!this.#requests.isClosed) {
       const response = await this.#open();
       if (response === undefined) return;
+      this.#onReady();
       try {
         for await (const event of serverEventsIn(response)) {
           const found = this.#take(event);
@@ -132,7 +232,9 @@ export class Watch implements AsyncIterable<WatchEvent> {
   /** `undefined` if there is nothing to give out. */
   #take({ data, event, id }: ServerEvent): WatchEvent | undefined {
     const found =
-      event === undefined ? undefined : this.#eventOf(event, objectOf(JSON.parse(data)));
+      event === undefined
+        ? undefined
+        : this.#eventOf(event, this.#space.relative(JSON.parse(data)));
     if (id !== undefined) this.#revision = Number(id);
     return found;
   }

@@ -189,7 +189,7 @@ test('another server is not mistaken for a replica', async () => {
 
 test.each([
   [[], 'at least one'],
-  [['127.0.0.1:7600'], 'http://127.0.0.1:7600'],
+  [['7600'], 'http://127.0.0.1:7600'],
   [['ftp://a'], 'is not the URL of a replica'],
 ])('connect refuses %j', (urls, why) => {
   expect(() => connect(urls)).toThrow(why);

@@ -89,6 +89,7 @@ test('auth', () => {
 
 test('leases and locks', () => {
   expectTypeOf<Result<Leases['grant' | 'get']>>().toEqualTypeOf<Sends<typeof leases.leaseSchema>>();
+  expectTypeOf<Sends<typeof locks.lockPageSchema>>().toExtend<Result<Locks['list']>>();
   expectTypeOf<Sends<typeof leases.leasePageSchema>>().toExtend<Result<Leases['list']>>();
   expectTypeOf<Result<Leases['keepAlive']>>().toEqualTypeOf<
     Sends<typeof leases.leaseRenewedSchema>

@@ -14,7 +14,7 @@ const REPORT = { dryRun: false, after: {} };
 const done = () => answer(200, { ...REPORT, id: '1', remaining: '1s', members: [] });
 
 /** For browsers and load balancers. `HEAD` and `OPTIONS` say nothing that `GET` does not. */
-const NOT_FOR_PROGRAMS = /^(HEAD|OPTIONS) |^GET \/(docs|ui)\b/;
+const NOT_FOR_PROGRAMS = /^(HEAD|OPTIONS) |^GET \/(docs\b|ui\b|$)/;
 
 async function useKeys({ store: { kv }, store }: StoreFixture): Promise<void> {
   const put = await kv.put('app/a', 'one', { ttl: '1m', ifRevision: 0, trace: true });
@@ -52,6 +52,7 @@ async function useLeases({ store: { leases, locks } }: StoreFixture): Promise<vo
   expect(await leases.keepAlive(id)).toMatchObject({ remaining: '30s' });
   expect(await leases.revoke(id)).toMatchObject({ deleted: 0 });
   const { fence: number, name } = await locks.acquire('a/job', '5s');
+  expect((await locks.list({ prefix: 'a/' })).items).toMatchObject([{ name: 'a/job' }]);
   expect(await locks.get(name)).toMatchObject({ name: 'a/job', fence: number });
   expect(await locks.keepAlive({ name, number })).toMatchObject({ remaining: '5s' });
   expect(await locks.release({ name, number })).toMatchObject({ fence: number });

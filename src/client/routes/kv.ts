@@ -17,6 +17,7 @@ import { type Key, keyTarget } from '../names.ts';
 import {
   CONDITION,
   type ConditionOptions,
+  contentTypeOf,
   DELETE,
   DELETE_RANGE,
   type DeleteOptions,
@@ -110,7 +111,14 @@ const THE_KEY = argument('the key', KEY);
 const RANGE = { prefix: KEY, start: KEY, end: KEY };
 const SELECTED = options({ ...SELECTION, ...RANGE }, 'range option');
 const LISTED = [SELECTED, options({ delimiter: TEXT, withCount: FLAG, ...PAGE, ...READ_AT })];
-const PUT = { ttl: DURATION, lease: LEASE, contentType: TEXT, ...DELETE, ...TRACED };
+const PUT = {
+  ttl: DURATION,
+  lease: LEASE,
+  contentType: TEXT,
+  ifAbsent: FLAG,
+  ...DELETE,
+  ...TRACED,
+};
 const TRANSACTION = kind('a transaction or its JSON', (given) => given !== undefined);
 
 export const KV = {
@@ -146,8 +154,7 @@ export const KV = {
   put: route(
     [THE_KEY, argument('the value', VALUE), options(PUT)],
     (key: Key, body: string | Uint8Array, options: KvPutOptions = {}) => {
-      const type = typeof body === 'string' ? 'text/plain; charset=utf-8' : undefined;
-      const { contentType = type ?? 'application/octet-stream', lease, prev, ttl } = options;
+      const { contentType = contentTypeOf(body), lease, prev, ttl } = options;
       const parts = { query: { ttl, lease, prev }, headers: { 'content-type': contentType }, body };
       return returning<PutJson | Truncated>('revision', writeKey('PUT', key, options, parts));
     },
@@ -231,7 +238,11 @@ function writeKey(method: string, key: Key, options: ConditionOptions, parts: Wr
   });
 }
 
-function conditionHeaders(options: ConditionOptions): Readonly<Record<string, string>> {
+function conditionHeaders(options: PutOptions): Readonly<Record<string, string>> {
+  if (String(options.ifAbsent) === 'true') {
+    if ('ifRevision' in options) throw new TypeError('give either ifAbsent or ifRevision');
+    return { 'if-none-match': '*' };
+  }
   if (!('ifRevision' in options)) return {};
   const { ifRevision = 0 } = options;
   return String(ifRevision) === '0' ? { 'if-none-match': '*' } : { 'if-match': `"${ifRevision}"` };

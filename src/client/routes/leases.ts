@@ -96,6 +96,15 @@ export const LOCKS = {
       return returning<LockAcquired>('fence', request);
     },
   ),
+  /** A page of the locks that are held, sorted by name. */
+  list: route(
+    [options({ prefix: NAME, ...PAGE })],
+    (options: PageOptions & { readonly prefix?: string | undefined } = {}) => {
+      const { cursor, limit, prefix } = options;
+      const query = { prefix, limit, cursor };
+      return returning<Page<LockJson>>('items', read('/v1/locks', options, query));
+    },
+  ),
   /** Throws the code `lock_free` if nobody holds it. */
   get: route([LOCK_NAME, options(READ)], (name: string, options?: ReadOptions) =>
     returning<LockJson>('fence', read(lockPath(name), options)),

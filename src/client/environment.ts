@@ -1,0 +1,97 @@
+/// <reference types="node" />
+/** The settings in `SYNOD_*` variables, which `connect()` and the CLI read alike. */
+import type { ConnectOptions } from './options.ts';
+
+/** `SYNOD_KEY` is taken: `synod watch` gives it to its program. */
+export const FILE_VARIABLES = {
+  tokenFile: 'SYNOD_TOKEN_FILE',
+  cacert: 'SYNOD_CACERT',
+  cert: 'SYNOD_CERT',
+  key: 'SYNOD_CERT_KEY',
+} as const;
+
+/** Where `synod dev` listens. */
+const LOCAL_ENDPOINTS = ['http://127.0.0.1:7600', 'http://127.0.0.1:7610', 'http://127.0.0.1:7620'];
+const CLIENT_PORT = 7600;
+const HOST_AND_PORT = /^(?:[\w.-]+|\[[\da-f:.]+\])(:\d+)?$/i;
+const MS: Readonly<Record<string, number>> = {
+  ms: 1,
+  s: 1000,
+  m: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+};
+
+/** `NaN` if the text is not a duration. */
+export function msIn(text: string): number {
+  const [, amount = '', unit = ''] = /^(\d{1,12})(ms|s|m|h|d)$/.exec(text) ?? [];
+  return Number(amount) * (MS[unit] ?? Number.NaN);
+}
+
+/** Completes `HOST` and `HOST:PORT` to a URL. Anything else is returned as it is. */
+export function withScheme(endpoint: string, hasTls: boolean): string {
+  const [whole, port] = HOST_AND_PORT.exec(endpoint) ?? [];
+  // A number alone is a port without its host, which a URL would read as an IP address.
+  if (whole === undefined || /^\d+(:|$)/.test(whole)) return endpoint;
+  return `${hasTls ? 'https' : 'http'}://${whole}${port === undefined ? `:${CLIENT_PORT}` : ''}`;
+}
+
+/** Splits a list with commas. An empty one means the local cluster. */
+export function endpointsIn(list = ''): readonly string[] {
+  const endpoints = list.split(',').map((one) => one.trim());
+  return endpoints.some((one) => one !== '') ? endpoints.filter(Boolean) : LOCAL_ENDPOINTS;
+}
+
+/** Options that are given win over the variables. */
+export function fromEnvironment(given: ConnectOptions): [readonly string[], ConnectOptions] {
+  const { process } = globalThis;
+  if (process?.getBuiltinModule === undefined) {
+    throw new TypeError('connect: there are no environment variables here, so pass the URLs');
+  }
+  const read = (variable: string): string | undefined => {
+    const file = process.env[variable];
+    try {
+      return file ? process.getBuiltinModule('node:fs').readFileSync(file, 'utf8') : undefined;
+    } catch (cause) {
+      throw new TypeError(`connect: cannot read ${variable}: ${String(cause)}`, { cause });
+    }
+  };
+  const { cacert, cert, key, tokenFile } = FILE_VARIABLES;
+  const options = {
+    ...given,
+    token: given.token ?? tokenOf(() => read(tokenFile)),
+    ca: given.ca ?? read(cacert),
+    ...(given.cert === undefined && { cert: read(cert), key: given.key ?? read(key) }),
+    timeoutMs: given.timeoutMs ?? timeoutIn(process.env['SYNOD_TIMEOUT']),
+  };
+  return [endpointsIn(process.env['SYNOD_ENDPOINTS']), options];
+}
+
+/** The file is read for each request. While it is being replaced, the last token stays in use. */
+function tokenOf(read: () => string | undefined): (() => string) | undefined {
+  const first = read()?.trim();
+  if (first === undefined) return undefined;
+  if (!isToken(first)) {
+    throw new TypeError('connect: SYNOD_TOKEN_FILE must name a file with one word of ASCII');
+  }
+  let token = first;
+  return () => {
+    try {
+      const next = read()?.trim() ?? '';
+      if (isToken(next)) token = next;
+    } catch {
+      // The server says so if the last one is no longer valid.
+    }
+    return token;
+  };
+}
+
+export function isToken(text: string): boolean {
+  return /^[!-~]+$/.test(text);
+}
+
+function timeoutIn(text: string | undefined): number | undefined {
+  if (!text) return undefined;
+  if (msIn(text) > 0) return msIn(text);
+  throw new TypeError(`connect: SYNOD_TIMEOUT must be a duration such as 10s, not "${text}"`);
+}

@@ -1,0 +1,441 @@
+/** What can be done with keys, locks and leases: those of a whole cluster, or of a namespace. */
+import {
+  check,
+  checkOptions,
+  FUNCTION,
+  jsonOf,
+  KEY,
+  kind,
+  NAME,
+  NUMBER,
+  TEXT,
+  VALUE,
+} from './arguments.ts';
+import { LeaseLost, SynodError } from './errors.ts';
+import {
+  apiDuration,
+  deletedItemsIn,
+  type HistoryEntry,
+  historyEntryOf,
+  Item,
+  itemOf,
+  itemOrUndefined,
+  keyedOf,
+} from './item.ts';
+import { isObject, type JsonObject, numberIn, objectOf } from './json.ts';
+import { KeySpace } from './key-space.ts';
+import {
+  acquireLock,
+  GRANT,
+  grantLease,
+  type GrantOptions,
+  type Lease,
+  LOCK,
+  type Lock,
+  type LockOptions,
+} from './lease.ts';
+import { Listing, type Range, type Selection } from './listing.ts';
+import type { Key, Keyed } from './names.ts';
+import {
+  CALL,
+  checkedRange,
+  CONDITION,
+  type ConditionOptions,
+  DELETE,
+  DELETE_PREFIX,
+  DELETE_RANGE,
+  type DeleteOptions,
+  type DeleteRangeOptions,
+  LIMIT,
+  LIST,
+  type ListOptions,
+  PUT,
+  type PutOptions,
+  RANGE,
+  READ,
+  READ_AT,
+  type RevisionOptions,
+  SELECTION,
+  UPDATE,
+  type UpdateOptions,
+  WRITE,
+} from './options.ts';
+import type { CallOptions, Request, Requests } from './requests.ts';
+import type { BufferedResponse } from './responses.ts';
+import { type Call, send } from './routes/call.ts';
+import { KV } from './routes/kv.ts';
+import {
+  type Actions,
+  type Transaction,
+  transactionDone,
+  type TransactionDone,
+  transactionJson,
+  type TypedTransactionDone,
+  writtenOf,
+} from './transaction.ts';
+import { type Change, update } from './update.ts';
+import { WATCH, Watch, type WatchOptions } from './watch.ts';
+import type { Fence, WriteOptions } from './write.ts';
+
+export interface PutDone {
+  readonly revision: number;
+  /** How many times the key was written since it was created. */
+  readonly version: number;
+  readonly created: boolean;
+  /** What was there before, if `prev` was asked for and there was something. */
+  readonly prev: Item | undefined;
+}
+
+export interface DeleteDone {
+  /** How many keys there were. */
+  readonly deleted: number;
+  readonly revision: number;
+  readonly prev: Item | undefined;
+}
+
+export interface DeleteRangeDone {
+  /** How many keys there were. */
+  readonly deleted: number;
+  readonly revision: number;
+  /** The deleted items in the order of their keys; empty unless `prev` was asked for. */
+  readonly prev: readonly Item[];
+}
+
+/** What `elect` resolves to. */
+export type Elected = Lock & {
+  /** What the key of the election was before, if it existed. */
+  readonly prev: Item | undefined;
+};
+
+type LimitedSelection = Selection & Pick<ListOptions, 'limit'>;
+
+const KEYS = kind(
+  'an array of strings or Uint8Arrays',
+  (keys) => Array.isArray(keys) && keys.every(KEY.accepts),
+);
+/** As many as share one round trip to a quorum. */
+const READS_AT_ONCE = 32;
+
+export class Store {
+  readonly #requests: Requests;
+  readonly #space: KeySpace;
+
+  constructor(requests: Requests, space: KeySpace) {
+    this.#requests = requests;
+    this.#space = space;
+  }
+
+  /** `undefined` if there is no such key. */
+  async get(key: Key, options: RevisionOptions = {}): Promise<Item | undefined> {
+    check('get: the key', key, KEY);
+    checkOptions('get', options, READ_AT);
+    const response = await this.#send(KV.value(this.#space.key(key), options)).catch(unlessAbsent);
+    return response === undefined ? undefined : itemOf(key, response);
+  }
+
+  /** The value, parsed; `undefined` if there is no such key. Nothing checks that it is a `T`. */
+  async getJson<T = unknown>(key: Key, options: RevisionOptions = {}): Promise<T | undefined> {
+    const item = await this.get(key, options);
+    try {
+      return item?.json<T>();
+    } catch (cause) {
+      throw new SyntaxError(`getJson: the value of "${item?.key}" is not JSON`, { cause });
+    }
+  }
+
+  /** One entry for each key, in the same order, and all from the same revision. */
+  async getMany(
+    keys: readonly Key[],
+    options: RevisionOptions = {},
+  ): Promise<(Item | undefined)[]> {
+    check('getMany: the first argument', keys, KEYS);
+    checkOptions('getMany', options, READ_AT);
+    const [first] = keys;
+    if (first === undefined) return [];
+    const request = { ...KV.value(this.#space.key(first), options), expectedStatus: 404 };
+    const { revision = (await this.#requests.ask(request)).revision } = options;
+    const at = { ...options, revision, minRevision: revision };
+    const items: (Item | undefined)[] = [];
+    for (let from = 0; from < keys.length; from += READS_AT_ONCE) {
+      const some = keys.slice(from, from + READS_AT_ONCE);
+      items.push(...(await Promise.all(some.map((key) => this.get(key, at)))));
+    }
+    return items;
+  }
+
+  /** All items of a range, or with a prefix, in the order of their keys unless you give another. */
+  list(range: string | LimitedSelection = {}, options: ListOptions = {}): Listing<Item> {
+    const { limit, selection } = this.#selection('list', range, options);
+    return new Listing(
+      (page) => this.#send(KV.range(selection, { ...options, ...page })),
+      (json) => new Item(this.#space.relative(json)),
+      limit,
+    );
+  }
+
+  /** Like `list`, without the values. */
+  keys(range: string | LimitedSelection = {}, options: ListOptions = {}): Listing<Keyed> {
+    const { limit, selection } = this.#selection('keys', range, options);
+    return new Listing(
+      (page) => this.#send(KV.keys(selection, { ...options, ...page })),
+      (json) => keyedOf(this.#space.entry(json)),
+      limit,
+    );
+  }
+
+  /** `limit` may stand in the range, as it does in a transaction, or in the options. */
+  #selection(call: string, range: string | LimitedSelection, options: ListOptions) {
+    const given: LimitedSelection = checkedRange(call, range, { ...SELECTION, limit: LIMIT });
+    checkOptions(call, options, LIST);
+    const { limit, ...selection } = given;
+    if (limit !== undefined && options.limit !== undefined) {
+      throw new TypeError(`${call}: limit is given twice`);
+    }
+    return { limit: limit ?? options.limit, selection: this.#space.range(selection) };
+  }
+
+  async count(range: string | Range = {}, options: RevisionOptions = {}): Promise<number> {
+    const selection = checkedRange('count', range);
+    checkOptions('count', options, READ_AT);
+    return (await this.#send(KV.count(this.#space.range(selection), options))).count;
+  }
+
+  /** What the key was, the newest first, as far back as the history is kept. */
+  history(key: Key, options: Omit<ListOptions, 'revision'> = {}): Listing<HistoryEntry> {
+    check('history: the key', key, KEY);
+    checkOptions('history', options, { limit: LIMIT, ...READ });
+    return new Listing(
+      async (page) => {
+        const call = KV.history(this.#space.key(key), { ...options, ...page });
+        const found = await this.#send(call).catch(unlessAbsent);
+        return found ?? { revision: 0, items: [], next: null };
+      },
+      (json) => historyEntryOf(this.#space.relative(json)),
+      options.limit,
+    );
+  }
+
+  async put(key: Key, value: string | Uint8Array, options: PutOptions = {}): Promise<PutDone> {
+    check('put: the key', key, KEY);
+    check('put: the value', value, VALUE);
+    checkOptions('put', options, PUT);
+    return this.#put(key, value, options);
+  }
+
+  async putJson(key: Key, value: unknown, options: PutOptions = {}): Promise<PutDone> {
+    check('putJson: the key', key, KEY);
+    checkOptions('putJson', options, PUT);
+    const { contentType = 'application/json' } = options;
+    return this.#put(key, jsonOf(value), { ...options, contentType });
+  }
+
+  async #put(key: Key, body: string | Uint8Array, options: PutOptions): Promise<PutDone> {
+    const ttl = options.ttlMs === undefined ? undefined : apiDuration(options.ttlMs);
+    const json = await this.#write(KV.put(this.#space.key(key), body, { ...options, ttl }));
+    return { ...writtenOf(json), prev: itemOrUndefined(json['prev'] ?? null) };
+  }
+
+  /**
+   * Writes what `change` makes of the present item, and resolves to the new item. If somebody else
+   * changes the key meanwhile, `change` is called again.
+   */
+  async update(key: Key, change: Change, options: UpdateOptions = {}): Promise<Item | undefined> {
+    check('update: the key', key, KEY);
+    check('update: the second argument', change, FUNCTION);
+    checkOptions('update', options, UPDATE);
+    const { timeoutMs = this.#requests.timeoutMs } = options;
+    return update(this, key, change, { ...options, timeoutMs });
+  }
+
+  /** `deleted` is 0 if there was no such key. */
+  async delete(key: Key, options: DeleteOptions = {}): Promise<DeleteDone> {
+    check('delete: the key', key, KEY);
+    checkOptions('delete', options, DELETE);
+    try {
+      return deletedOf(await this.#write(KV.delete(this.#space.key(key), options)));
+    } catch (error) {
+      if (!(error instanceof SynodError) || error.code !== 'key_not_found') throw error;
+      return { deleted: 0, revision: error.revision ?? 0, prev: undefined };
+    }
+  }
+
+  /** Deletes all keys with this prefix, in one revision. An empty prefix needs `all`. */
+  async deletePrefix(
+    prefix: string,
+    options: WriteOptions & { readonly all?: boolean } = {},
+  ): Promise<DeleteDone> {
+    check('deletePrefix: the prefix', prefix, NAME);
+    checkOptions('deletePrefix', options, DELETE_PREFIX);
+    return deletedOf(await this.#deleteAll('deletePrefix', { prefix }, options));
+  }
+
+  /** Deletes all keys of the range, in one revision. */
+  async deleteRange(range: Range, options: DeleteRangeOptions = {}): Promise<DeleteRangeDone> {
+    const given = checkedRange('deleteRange', range, RANGE);
+    checkOptions('deleteRange', options, DELETE_RANGE);
+    const json = await this.#deleteAll('deleteRange', given, options);
+    const prev = deletedItemsIn(json);
+    return { deleted: numberIn(json, 'deleted'), revision: numberIn(json, 'revision'), prev };
+  }
+
+  #deleteAll(call: string, range: Range, options: DeleteRangeOptions): Promise<JsonObject> {
+    const all = this.#space.confirmAll(call, range, options.all);
+    return this.#write(KV.deleteRange(this.#space.range(range), { ...options, all }));
+  }
+
+  /** Resolves to the sum. A key that does not exist counts as 0. */
+  async increment(key: Key, by = 1, options: ConditionOptions = {}): Promise<number> {
+    check('increment: the key', key, KEY);
+    check('increment: the amount', by, NUMBER);
+    checkOptions('increment', options, CONDITION);
+    return this.#send(KV.increment(this.#space.key(key), by, options));
+  }
+
+  /** Changes several keys at once, in one revision, or none of them. */
+  transaction<const Then extends Actions, const Else extends Actions = never>(
+    transaction: Transaction<Then, Else>,
+    options?: WriteOptions,
+  ): Promise<TypedTransactionDone<Then, Else>>;
+  async transaction(
+    transaction: Transaction,
+    options: WriteOptions = {},
+  ): Promise<TransactionDone> {
+    checkOptions('transaction', options, WRITE);
+    const json = await this.#write(KV.txn(transactionJson(transaction, this.#space), options));
+    return transactionDone(transaction, json);
+  }
+
+  /** Changes as they happen. See `Watch` for what it promises. */
+  watch(options: WatchOptions): Watch {
+    checkOptions('watch', options, WATCH);
+    if (arguments[1] !== undefined) {
+      throw new TypeError('watch: all options go into one object; read it with `for await`');
+    }
+    return new Watch(this.#requests, options, this.#space);
+  }
+
+  /** A lease that is renewed until it is released. */
+  async lease(options: GrantOptions = {}): Promise<Lease> {
+    checkOptions('lease', options, GRANT);
+    return grantLease(this.#requests, options);
+  }
+
+  /** Waits for the lock, and holds it until it is released. */
+  async lock(name: string, options: LockOptions = {}): Promise<Lock> {
+    check('lock: the name', name, NAME);
+    checkOptions('lock', options, LOCK);
+    return acquireLock(this.#requests, this.#space.name(name), options);
+  }
+
+  /**
+   * Does some work under a lock. Its `signal` aborts if the lock is lost; then this throws
+   * `LeaseLost`, even if the work continued to its end.
+   */
+  async withLock<T>(
+    name: string,
+    work: (fence: Fence, signal: AbortSignal) => T | Promise<T>,
+    options: LockOptions = {},
+  ): Promise<T> {
+    check('withLock: the second argument', work, FUNCTION);
+    const lock = await this.lock(name, options);
+    try {
+      const result = await work(lock.fence, lock.signal);
+      await lock[Symbol.asyncDispose]();
+      return result;
+    } catch (error) {
+      await lock.release().catch(() => undefined);
+      throw error;
+    }
+  }
+
+  /**
+   * Waits until this client is elected. It holds the lock `name`, and a key of the same name has
+   * `value`, until it resigns with `release`, or disappears.
+   */
+  async elect(
+    name: string,
+    value: string | Uint8Array,
+    options: LockOptions = {},
+  ): Promise<Elected> {
+    check('elect: the name', name, TEXT);
+    check('elect: the value', value, VALUE);
+    for (;;) {
+      const lock = await this.lock(name, options);
+      const { fence, lease } = lock;
+      const { signal, timeoutMs } = options;
+      try {
+        const { prev } = await this.put(name, value, {
+          fence,
+          lease,
+          prev: true,
+          signal,
+          timeoutMs,
+        });
+        return Object.assign(lock, { prev });
+      } catch (error) {
+        const isWritten = error instanceof SynodError && error.code === 'answer_lost';
+        if (isWritten) return Object.assign(lock, { prev: undefined });
+        await lock.release().catch(() => undefined);
+        if (!(error instanceof LeaseLost)) throw error;
+      }
+    }
+  }
+
+  /**
+   * Who is elected, without standing for election: first at present, then after each change. The
+   * item has the `value` of `elect`, and is `undefined` while nobody is elected.
+   */
+  async *observe(name: string, options: CallOptions = {}): AsyncGenerator<Item | undefined, void> {
+    check('observe: the name', name, TEXT);
+    checkOptions('observe', options, CALL);
+    const elected = await this.get(name, options);
+    yield elected;
+    const watched = { ...options, key: name, initial: true };
+    for await (const { item } of new Watch(this.#requests, watched, this.#space, elected))
+      yield item;
+  }
+
+  /**
+   * The same calls for the keys and locks whose names begin with `prefix`. It is added to what you
+   * pass, and taken off the keys that you get.
+   */
+  namespace(prefix: string): Store {
+    check('namespace: the prefix', prefix, TEXT);
+    // In a program, this is a variable that was not set.
+    if (prefix === '') throw new TypeError('namespace: the prefix must not be empty');
+    return new Store(this.#requests, new KeySpace(this.#space.prefix + prefix));
+  }
+
+  #send<Result>(call: Call<Result>): Promise<Result> {
+    return send(this.#requests, call);
+  }
+
+  async #write(request: Request): Promise<JsonObject> {
+    return this.#space.relative(wholeJsonOf(await this.#requests.ask(request)));
+  }
+}
+
+function unlessAbsent(error: unknown): undefined {
+  if (error instanceof SynodError && error.code === 'key_not_found') return undefined;
+  throw error;
+}
+
+function deletedOf(json: JsonObject): DeleteDone {
+  const prev = itemOrUndefined(json['prev'] ?? null);
+  return { deleted: numberIn(json, 'deleted'), revision: numberIn(json, 'revision'), prev };
+}
+
+/** The server keeps only the start of a long response for those who ask again. */
+function wholeJsonOf(response: BufferedResponse): JsonObject {
+  const json = response.json();
+  if (!isObject(json) || json['truncated'] !== true) return objectOf(json);
+  throw new SynodError({
+    code: 'answer_lost',
+    detail: 'the write was done, but its response was lost on the way and is too long to be kept',
+    revision: response.revision,
+    outcome: 'applied',
+    retryable: false,
+    status: response.status,
+    problem: json,
+  });
+}

@@ -1,0 +1,94 @@
+/** Read, change, and write back unless somebody else was faster. Then it starts again. */
+import { check, KEY, kind } from './arguments.ts';
+import { bytesOf } from './bytes.ts';
+import { pause } from './cutoff.ts';
+import { ConditionFailed } from './errors.ts';
+import { apiDuration, Item } from './item.ts';
+import { type Key, keyField } from './names.ts';
+import { contentTypeOf, type PutOptions, type ReadOptions, type UpdateOptions } from './options.ts';
+import type { Transaction } from './transaction.ts';
+import type { WriteOptions } from './write.ts';
+
+/** Returns the new value, `null` to delete the key, or what it was given to leave it as it is. */
+export type Change = (item: Item | undefined) => Changed | Promise<Changed>;
+type Changed = string | Uint8Array | Item | null | undefined;
+
+type Write<Args extends unknown[]> = (...args: Args) => Promise<{ readonly revision: number }>;
+
+/** What it needs of a store. */
+interface Keys {
+  readonly get: (key: Key, options: ReadOptions) => Promise<Item | undefined>;
+  readonly put: Write<[Key, string | Uint8Array, PutOptions]>;
+  readonly delete: Write<[Key, PutOptions]>;
+  readonly transaction: Write<[Transaction, WriteOptions]>;
+}
+
+const CHANGED = kind(
+  'a string or a Uint8Array, null to delete the key, or the item to leave it as it is',
+  KEY.accepts,
+);
+const FIRST_PAUSE_MS = 4;
+const MAX_PAUSE_MS = 250;
+
+export async function update(
+  store: Keys,
+  key: Key,
+  change: Change,
+  options: UpdateOptions & { readonly timeoutMs: number },
+): Promise<Item | undefined> {
+  const { signal, timeoutMs } = options;
+  const untilMs = performance.now() + timeoutMs;
+  for (let tries = 0; ; tries += 1) {
+    const item = await store.get(key, { signal, timeoutMs });
+    const value = await change(item);
+    if (value === item || (value === null && item === undefined)) return item;
+    if (value !== null) check('update: the result of the function', value, CHANGED);
+    try {
+      return await replace(store, { key, item, value }, options);
+    } catch (error) {
+      if (!(error instanceof ConditionFailed) || performance.now() >= untilMs) throw error;
+    }
+    // Clients that met each other do not come back together.
+    await pause(Math.random() * Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** tries), signal);
+  }
+}
+
+/** The key keeps its content type and its lifetime, unless the options name others. */
+async function replace(
+  store: Keys,
+  { item, key, value }: { key: Key; item: Item | undefined; value: Changed },
+  options: UpdateOptions,
+): Promise<Item | undefined> {
+  const { fence, signal, timeoutMs } = options;
+  const call = { fence, signal, timeoutMs };
+  const ifRevision = item?.revision ?? 0;
+  if (value === null || value === undefined || value instanceof Item) {
+    await store.delete(key, { ...call, ifRevision });
+    return undefined;
+  }
+  const { contentType = item?.contentType ?? contentTypeOf(value) } = options;
+  const keeps = item !== undefined && (options.lease ?? options.ttlMs) === undefined;
+  const { lease, ttlMs } = keeps ? item : options;
+  const put = { op: 'put', key, value, contentType, keepLifetime: true } as const;
+  // Only a transaction can keep the time at which a key expires.
+  const { revision } =
+    keeps && lease === undefined && ttlMs !== undefined
+      ? // oxlint-disable-next-line no-thenable -- the name is the API's
+        await store.transaction({ if: [{ key, revision: ifRevision }], then: [put] }, call)
+      : await store.put(key, value, {
+          ...call,
+          ifRevision,
+          contentType,
+          ...(keeps ? { lease } : { lease, ttlMs }),
+        });
+  const json = {
+    ...keyField(key),
+    contentType,
+    revision,
+    createRevision: item?.createRevision ?? revision,
+    version: (item?.version ?? 0) + 1,
+    ttl: ttlMs === undefined ? undefined : apiDuration(ttlMs),
+    lease,
+  };
+  return new Item(json, bytesOf(value));
+}
