@@ -72,7 +72,7 @@ export const FAILURES = {
   removed: ofServer('unavailable', 'the member has been permanently removed from the cluster'),
   levelTooLow: ofServer(
     'unavailable',
-    'the etcd port needs cluster level 3: upgrade every replica, then POST /v1/cluster/level',
+    'the etcd port needs cluster level 3: upgrade every replica, then run "synod upgrade finish" or POST /v1/cluster/level',
   ),
   unreadable: ofServer('unavailable', 'this member could not read its state'),
   tooManyRequests: ofServer('resourceExhausted', 'too many requests'),

@@ -107,7 +107,7 @@ export class Bootstrap {
     if (missing.length === 0) return this.#waitsForFounder();
     return (
       `the cluster is not founded yet: waiting for replica ${missing.join(', ')}. If the cluster ` +
-      'exists already, add this replica to it with POST /v1/cluster/members'
+      'exists already, add this replica to it with "synod members add"'
     );
   }
 
@@ -284,7 +284,7 @@ export class Bootstrap {
   /** Version 0.1.0 gives a removed replica the same reason as one that has lost its disk. */
   #adviceAfter(reason: string, from: ReplicaId): string {
     if (reason === notMemberReason(this.#options.self)) {
-      return 'To let it join, add it like a new replica, with POST /v1/cluster/members';
+      return 'To let it join, add it like a new replica, with "synod members add"';
     }
     return (
       'If it was removed from the cluster, add it like a new replica. ' +
@@ -300,9 +300,7 @@ export class Bootstrap {
     if (asked === undefined || own === undefined)
       return 'docs/guide/operations.md, "Replace a replica"';
     const { id, peerUrl, clientUrl } = own;
-    const url = `${asked.clientUrl.replace(/\/$/, '')}/v1/cluster/members/${id}/replace`;
-    const body = JSON.stringify({ id, peerUrl, clientUrl });
-    return `curl --fail -H 'Content-Type: application/json' ${url} -d '${body}'`;
+    return `synod members replace ${id} ${id} ${peerUrl} ${clientUrl} --endpoints ${asked.clientUrl}`;
   }
 }
 

@@ -11,7 +11,7 @@ export interface MissingState {
 }
 
 const SET_ASIDE =
-  'its own state was damaged and was moved aside; if no peer has a complete one, `npm run recover` ' +
+  'its own state was damaged and was moved aside; if no peer has a complete one, `synod recover` ' +
   'can read what is left of it';
 
 /**

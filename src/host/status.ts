@@ -66,8 +66,8 @@ export function levelWarning(level: Level, members: readonly MemberStatus[]): st
   const unfinished = `the upgrade is unfinished: the cluster is at level ${level} of ${NEWEST_LEVEL}`;
   const problem = levelProblem(members, NEWEST_LEVEL);
   return problem === undefined
-    ? `${unfinished}. Every replica supports level ${NEWEST_LEVEL}; finish the upgrade with POST /v1/cluster/level`
-    : `${unfinished}. ${problem}; then finish the upgrade with POST /v1/cluster/level`;
+    ? `${unfinished}. Every replica supports level ${NEWEST_LEVEL}; finish the upgrade with "synod upgrade finish"`
+    : `${unfinished}. ${problem}; then finish the upgrade with "synod upgrade finish"`;
 }
 
 function reasonsOf(

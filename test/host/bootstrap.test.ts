@@ -251,9 +251,9 @@ describe('a member', () => {
     expect(bench.clusterOf(3)).toBeUndefined();
     expect(bench.refusals[0]).toContain('replace replica 3 by a new member');
     // The command comes last, so that it can be copied.
-    const call = / (http:\S+) -d '(\{.*\})'$/.exec(bench.refusals[0] ?? '') ?? [];
-    expect(call[1]).toMatch(/^http:\/\/replica-[12]:7600\/v1\/cluster\/members\/3\/replace$/);
-    expect(JSON.parse(call[2] ?? '')).toEqual(MEMBERS[2]);
+    const [, call] =
+      / (synod .*) --endpoints http:\/\/replica-[12]:7600$/.exec(bench.refusals[0] ?? '') ?? [];
+    expect(call).toBe(`synod members replace 3 3 ${MEMBERS[2]?.peerUrl} ${MEMBERS[2]?.clientUrl}`);
   });
 
   test('that was removed is told to join like a new replica', () => {

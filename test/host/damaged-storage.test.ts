@@ -93,7 +93,7 @@ describe('a state that is damaged', () => {
     damage(world, 1);
     const reasons = (): string => world.host(1).status().reasons.join('; ');
     world.until(() => reasons().includes('moved aside'), 'a reason', 20_000);
-    expect(reasons()).toContain('`npm run recover` can read what is left of it');
+    expect(reasons()).toContain('`synod recover` can read what is left of it');
     for (const _ of [1, 2]) {
       world.runMs(5_000);
       expect(world.replica(1).disk.staging.hasSetAside()).toBe(true);

@@ -23,7 +23,7 @@ import type { RequestedChange } from '../../transport/membership-request.ts';
 type Refusal = string;
 
 const UPGRADE_FIRST =
-  'peerUrl can only be https:// once the upgrade of the cluster is finished; see POST /v1/cluster/level';
+  'peerUrl can only be https:// once the upgrade of the cluster is finished; see "synod upgrade finish"';
 
 /** `incarnation`: reported by the replica that is added or that replaces another one. */
 export function planChange(

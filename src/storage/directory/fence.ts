@@ -38,6 +38,6 @@ export function refuseFenced(root: string): void {
   throw new StorageError(
     `${root} is fenced: a recovery without a quorum made ${cluster} from it${at}, and this directory ` +
       'is not part of that cluster. Move it away, start the replica with an empty directory, and ' +
-      'add it to that cluster with POST /v1/cluster/members.',
+      'add it to that cluster with "synod members add".',
   );
 }

@@ -79,7 +79,7 @@ describe('an upgrade', () => {
 
   test('causes a warning until it is finished', () => {
     const members = [memberWith(1, '0.4.0'), memberWith(2, '0.4.0')];
-    expect(levelWarning(1, members)).toContain('finish the upgrade with POST /v1/cluster/level');
+    expect(levelWarning(1, members)).toContain('finish the upgrade with "synod upgrade finish"');
     expect(levelWarning(1, [...members, memberWith(3, '0.1.0')])).toContain('replica 3');
     expect(levelWarning(NEWEST_LEVEL, members)).toBeUndefined();
   });
