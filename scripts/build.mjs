@@ -36,7 +36,7 @@ const COMPILER = path.join(ROOT, 'node_modules', '.bin', 'tsc');
 const PROJECTS = ['tsconfig.build.json', 'tsconfig.client.json'];
 const BUNDLER = path.join(ROOT, 'scripts', 'bundle.mjs');
 /** What the bundler makes, and `../lib`, where version 0.3 had it. */
-const BUNDLED = ['bundle', 'shared', 'client', 'ui', 'src/cli/main.js', '../lib'];
+const BUNDLED = ['bundle', 'shared', 'client', 'embed', 'paxos', 'ui', 'src/cli/main.js', '../lib'];
 const BUNDLE = path.join(DIST, 'bundle', 'replica-process.js');
 /** Beside the source. The lock file has the versions of the packages that go into the bundle. */
 const SETTINGS = [
@@ -57,6 +57,10 @@ if (unknown !== undefined) {
 }
 const isOnlyIfPossible = process.argv.includes('--if-possible');
 const isOnlyIfNeeded = isOnlyIfPossible || process.argv.includes('--if-needed');
+if (process.platform === 'win32') {
+  console.error('Synod cannot be built or run on Windows itself: use WSL (wsl --install).');
+  process.exit(1);
+}
 const source = hashOfSource();
 if (!isOnlyIfNeeded || !isCurrent()) {
   if (existsSync(COMPILER)) process.exitCode = hasPackages() ? buildAlone() : 1;

@@ -9,6 +9,7 @@
  *   dist/scripts    likewise
  *   dist/shared     what several of them use
  *   dist/client     the client in one file, and its types
+ *   dist/embed      likewise `synod/server` and `synod/paxos`
  *   dist/native     LevelDB for each system
  *   dist/ui         the web UI that every replica serves at `/ui/` (bundle-ui.mjs)
  *   dist/LICENSES   of the packages inside
@@ -39,6 +40,7 @@ const PROGRAMS = {
   'src/recover': 'src/cli/aliases/recover.ts',
   'scripts/cluster': 'src/cli/aliases/cluster.ts',
   'scripts/fault': 'src/cli/aliases/fault.ts',
+  'src/embed/cluster-main': 'src/embed/cluster-main.ts',
   'scripts/links': 'src/dev/links.ts',
   'scripts/draw-secret': 'src/dev/draw-secret.ts',
   'scripts/damage-data': 'src/dev/damage-data.ts',
@@ -69,8 +71,8 @@ const STORIES = 'src/dev/stories';
 const SHIM = 'src/dev/shim';
 const DATABASE = path.join(ROOT, 'node_modules', 'classic-level');
 const XXHASH = path.join(ROOT, 'node_modules', 'xxhash-wasm');
-/** Node is not published for these systems. */
-const WITHOUT_NODE = /^android|-ia32$/;
+/** Node is not published for these systems, or a replica does not run on them. */
+const UNSUPPORTED = /^android|^win32|-ia32$/;
 const NATIVE_PART = '\0native-part.cjs';
 const MIT_TERMS = `Permission is hereby granted, free of charge, to any person obtaining a copy
 of this software and associated documentation files (the "Software"), to deal
@@ -157,6 +159,13 @@ function nativePartIn(folder) {
   };
 }
 
+/** `synod/server` has the very classes of `synod/client`, not copies of them. */
+const oneClient = {
+  name: 'one-client',
+  resolveId: (id) =>
+    id === '../client/client.ts' ? { id: '../client/client.js', external: true } : undefined,
+};
+
 /** Stands for the URL of a compiled module until it is known which bundled file asks for it. */
 function moduleUrlOf(file) {
   return `MODULE_URL('${file}')`;
@@ -183,7 +192,9 @@ const keepModuleUrls = {
 
 await bundleServer();
 await bundlePrograms();
-await bundleClient();
+await bundleLibrary('client/client', 'neutral');
+await bundleLibrary('embed/paxos', 'neutral');
+await bundleLibrary('embed/server', 'node');
 await bundleUi({ target: path.join(DIST, 'ui'), plugins: [notePackages] });
 copyNativePart();
 cpSync(path.join(ROOT, STORIES), path.join(DIST, STORIES), { recursive: true });
@@ -270,34 +281,41 @@ async function bundlePrograms() {
 function copyNativePart() {
   cpSync(path.join(DATABASE, 'prebuilds'), path.join(DIST, 'native', 'prebuilds'), {
     recursive: true,
-    filter: (file) => !WITHOUT_NODE.test(path.basename(file)),
+    filter: (file) => !UNSUPPORTED.test(path.basename(file)),
   });
 }
 
-/**
- * One file, which a page can load as it is, and its types. The compiler leaves `./errors.ts` in
- * declarations, and not every tool finds `errors.d.cts` then. Those of sources that are gone stay
- * behind in `dist`.
- */
-async function bundleClient() {
-  const target = path.join(DIST, 'client');
-  const sources = path.join(ROOT, 'src', 'client');
-  const client = await rolldown({ input: path.join(sources, 'client.ts'), platform: 'neutral' });
-  await client.write({ dir: target, format: 'esm', codeSplitting: false });
+/** One file, which a page can load as it is if it is `neutral`, and its types. */
+async function bundleLibrary(name, platform) {
+  const [target, base] = [path.join(DIST, name), path.basename(name)];
+  const library = await rolldown({
+    input: path.join(ROOT, 'src', `${name}.ts`),
+    platform,
+    plugins: [oneClient, keepModuleUrls],
+  });
+  const entryFileNames = `${name}.js`;
+  await library.write({ dir: DIST, entryFileNames, format: 'esm', codeSplitting: false });
   // The same module for `require`, so that there is only one of each class of errors.
-  writeFileSync(path.join(target, 'client.cjs'), "module.exports = require('./client.js');\n");
-  // Only the types that a user of `client.ts` can meet.
-  const names = new Set(['client']);
+  writeFileSync(`${target}.cjs`, `module.exports = require('./${base}.js');\n`);
+  copyTypes(name);
+  // A module can import the types of CommonJS, so one set of them serves both.
+  writeFileSync(`${target}.d.ts`, `export * from './${base}.cjs';\n`);
+}
+
+/**
+ * Only the types that a user of the library can meet: those of sources that are gone stay behind in
+ * `dist`. The compiler leaves `./errors.ts` in them, and not every tool finds `errors.d.cts` then.
+ */
+function copyTypes(entry) {
+  const names = new Set([entry]);
   for (const name of names) {
     const types = readFileSync(path.join(DIST, 'types', `${name}.d.ts`), 'utf8');
     for (const [imported] of types.matchAll(IMPORTED_SOURCE)) {
       names.add(path.join(path.dirname(name), imported.replace(/^.*['"]|\.ts$/g, '')));
     }
-    mkdirSync(path.dirname(path.join(target, name)), { recursive: true });
-    writeFileSync(path.join(target, `${name}.d.cts`), types.replaceAll(IMPORTED_SOURCE, '$1.cjs'));
+    mkdirSync(path.dirname(path.join(DIST, name)), { recursive: true });
+    writeFileSync(path.join(DIST, `${name}.d.cts`), types.replaceAll(IMPORTED_SOURCE, '$1.cjs'));
   }
-  // A module can import the types of CommonJS, so one set of them serves both.
-  writeFileSync(path.join(target, 'client.d.ts'), "export * from './client.cjs';\n");
 }
 
 function licenseOf(folder) {

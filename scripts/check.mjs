@@ -53,6 +53,11 @@ if (options.includes('--all') && options.includes('--long')) {
   process.exit(2);
 }
 
+if (process.platform === 'win32') {
+  console.error('The tests of Synod do not run on Windows itself: use WSL (wsl --install).');
+  process.exit(1);
+}
+
 const reports = mkdtempSync(path.join(tmpdir(), 'synod-check-'));
 /** @type {{ passed: number, failed: number, skipped: string[] }} */
 const total = { passed: 0, failed: 0, skipped: [] };
@@ -85,7 +90,6 @@ async function run(name, [command, ...args], { isBuffered }) {
   if (!isBuffered) console.log(heading);
   const child = spawn(path.join('node_modules', '.bin', command), args, {
     stdio: isBuffered ? ['ignore', 'pipe', 'pipe'] : 'inherit',
-    shell: process.platform === 'win32',
   });
   const output = [];
   for (const stream of [child.stdout, child.stderr])

@@ -17,6 +17,7 @@ import { type ConfigSources, secretVariablesOf } from './config/setting-sources.
 import { toError } from './config/unknown-values.ts';
 import { Credentials } from './process/credentials.ts';
 import { rehearseElection } from './process/election-rehearsal.ts';
+import { endWithNpm } from './process/npm-parent.ts';
 import { openTls, ownAddresses, tlsComplaints } from './process/port-certificates.ts';
 import { onEndSignals, reload } from './process/signals.ts';
 import { complain } from './process/log-output.ts';
@@ -25,6 +26,7 @@ import { guardOutput } from './process/lost-output.ts';
 import { etcdAddressOf } from './config/etcd-settings.ts';
 import { mostConnectionsOf } from './config/connection-limit.ts';
 import { closePorts, exitInTime, killLater } from './process/forced-exit.ts';
+import type { Embedding } from './process/server-loader.ts';
 import { pauseOptimizer, tuneV8 } from './process/v8-settings.ts';
 import { openServer, type Server, type ServerOptions } from './server.ts';
 import { loadXxh64 } from './storage/xxh64.ts';
@@ -49,8 +51,9 @@ function versionOfThis(): string {
 }
 
 /** `argv` has its flags. */
-export async function runReplica(argv: readonly string[]): Promise<void> {
-  const sources = { argv, env: { ...process.env } };
+export async function runReplica(argv: readonly string[], embedding?: Embedding): Promise<void> {
+  const sources = { argv, env: { ...process.env }, settings: embedding?.settings };
+  endWithNpm();
   const loaded = loadConfig(sources);
   // Keeps the secrets out of child processes and crash reports.
   delete process.env['SYNOD_SECRET'];
@@ -70,7 +73,7 @@ export async function runReplica(argv: readonly string[]): Promise<void> {
     case 'checked':
       return check(loaded.config);
     case 'config':
-      return run(loaded, sources);
+      return run(loaded, sources, embedding?.onListening);
   }
 }
 
@@ -90,7 +93,11 @@ async function check(config: Config): Promise<void> {
   for (const { text } of complaints) process.stdout.write(`warning: ${text}\n`);
 }
 
-async function run(loaded: RunnableConfig, sources: ConfigSources): Promise<void> {
+async function run(
+  loaded: RunnableConfig,
+  sources: ConfigSources,
+  onListening?: () => void,
+): Promise<void> {
   const { adminToken, config, secrets } = loaded;
   try {
     // Now, and not when the cluster level is raised: from then on, no older version could take over.
@@ -141,6 +148,7 @@ async function run(loaded: RunnableConfig, sources: ConfigSources): Promise<void
   const address = etcdAddressOf(config);
   const etcd = address === undefined ? undefined : addressText(address);
   if (etcd !== undefined) logger.info({ etcd }, `serving clients of etcd on ${etcd}`);
+  onListening?.();
   rehearseElection();
 }
 

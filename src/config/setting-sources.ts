@@ -3,6 +3,7 @@
  * the schema: `timing.tickMs` is `SYNOD_TIMING_TICK_MS` and `--timing-tick-ms`. The schema checks
  * the values later, and errors say where a value came from.
  */
+import { dirname, resolve } from 'node:path';
 import { z } from 'zod';
 import { readConfigText, rereadProblem } from './config-file.ts';
 import { readJson } from './handwritten-json.ts';
@@ -15,6 +16,8 @@ export interface ConfigSources {
   /** Without `node` and the script. */
   readonly argv: readonly string[];
   readonly env: Readonly<Record<string, string | undefined>>;
+  /** Used in place of a configuration file. */
+  readonly settings?: Tree | undefined;
   /** Other flags of the CLI, to suggest them for misspelled ones. */
   readonly otherFlags?: readonly string[];
   /** The replica runs already. */
@@ -58,6 +61,7 @@ const OTHER_VARIABLES = [
  */
 const CLIENT_VARIABLES = [
   'SYNOD_ENDPOINTS',
+  'SYNOD_CONTEXT',
   'SYNOD_TOKEN_FILE',
   'SYNOD_TIMEOUT',
   'SYNOD_CACERT',
@@ -130,7 +134,10 @@ export function collectSources(sources: ConfigSources, schema: z.core.$ZodType):
   if (flags.version) return { type: 'version' };
   const variables = readVariables(sources.env, known);
   const configFile = flags.configFile ?? variables.configFile;
-  const file = configFile === undefined ? EMPTY_FILE : readConfigFile(configFile, sources);
+  const file =
+    configFile === undefined
+      ? { settings: sources.settings ?? {}, problems: [] }
+      : readConfigFile(configFile, sources);
   const problems = [...flags.problems, ...variables.problems, ...file.problems];
   const names = [...known.map(({ flag }) => flag), '--config', '--check', '--admin-token'];
   const kept = flagKeptByNpm(sources.env, 'start', names);
@@ -145,6 +152,9 @@ export function collectSources(sources: ConfigSources, schema: z.core.$ZodType):
     origins.set(setting.path.join('.'), ` (from ${from})`);
   }
   if (problems.length > 0) return { type: 'refused', problems };
+  if (configFile !== undefined && settings['relativePaths'] === 'file') {
+    resolvePaths(settings, dirname(configFile), (name) => !origins.has(name));
+  }
   const fromFile = configFile === undefined ? '' : ` (in ${configFile})`;
   return {
     type: 'settings',
@@ -154,6 +164,15 @@ export function collectSources(sources: ConfigSources, schema: z.core.$ZodType):
     isCheck: flags.check,
     originOf: (path) => originOf(path.map(String), origins) ?? fromFile,
   };
+}
+
+/** Those of a flag or a variable stay relative to the working directory. */
+function resolvePaths(tree: Tree, folder: string, isInFile: (name: string) => boolean): void {
+  for (const [name, value] of Object.entries(tree)) {
+    if (isTree(value)) resolvePaths(value, folder, (inner) => isInFile(`${name}.${inner}`));
+    const isPath = /(?:File|Dir)$/.test(name) && typeof value === 'string' && value !== '';
+    if (isPath && isInFile(name)) tree[name] = resolve(folder, value);
+  }
 }
 
 /** The origin of the setting or of the closest group above it. */
@@ -275,8 +294,6 @@ interface ConfigFile {
   readonly settings: Tree;
   readonly problems: readonly string[];
 }
-
-const EMPTY_FILE: ConfigFile = { settings: {}, problems: [] };
 
 function readConfigFile(file: string, { isReload = false }: ConfigSources): ConfigFile {
   const refused = (why: string) => ({ settings: {}, problems: [`${file}: ${why}`] });

@@ -355,6 +355,13 @@ export const configSchema = z.strictObject({
     .string()
     .min(1)
     .describe('directory for the data of this replica; replicas cannot share one'),
+  relativePaths: z
+    .enum(['cwd', 'file'])
+    .default('cwd')
+    .describe(
+      'where relative paths in the configuration file begin: cwd, the working directory, or file, ' +
+        'the folder of that file',
+    ),
   listen: listenSchema.prefault({}),
   members: z
     .array(memberSchema)

@@ -14,16 +14,35 @@ const nodeModule = process.getBuiltinModule('module');
 /** A start is over by then, and has compiled what the next one needs. */
 const FLUSH_MS = 3_000;
 
+/** What `startReplica` gives a replica in place of a configuration file and a log to watch. */
+export interface Embedding {
+  readonly settings: Record<string, unknown>;
+  /** All ports are open. */
+  readonly onListening: () => void;
+}
+
+type RunReplica = (argv: readonly string[], embedding?: Embedding) => Promise<void>;
+
 /** `argv` has the flags of the replica. */
-export async function startServer(argv: readonly string[]): Promise<void> {
+export async function startServer(argv: readonly string[], embedding?: Embedding): Promise<void> {
+  refuseWindows();
   // Before the server is loaded, which takes a while: debugger-signal.ts says why.
   process.on('SIGUSR1', () => undefined);
   useCompileCache();
   const { runReplica } = await loadServer();
-  void runReplica(argv);
+  void runReplica(argv, embedding);
   // Otherwise Node stores what it has compiled when the process exits, and one that is killed does not.
   const flush = 'flushCompileCache' in nodeModule ? nodeModule.flushCompileCache : undefined;
   if (typeof flush === 'function') setTimeout(() => void flush(), FLUSH_MS).unref();
+}
+
+/** A replica relies on signals, on Unix sockets, and on syncing directories. */
+export function refuseWindows(): void {
+  if (process.platform !== 'win32') return;
+  process.stderr.write(
+    'A replica of Synod does not run on Windows itself: use WSL (wsl --install).\n',
+  );
+  process.exit(1);
 }
 
 /** Node 20 has no compile cache. The folder is the project's own: other users must not write to it. */
@@ -33,7 +52,7 @@ export function useCompileCache(): void {
   }
 }
 
-async function loadServer(): Promise<{ runReplica: (argv: readonly string[]) => Promise<void> }> {
+async function loadServer(): Promise<{ runReplica: RunReplica }> {
   const bundle = fileURLToPath(new URL('../../bundle/replica-process.js', import.meta.url));
   if (existsSync(bundle)) return nodeModule.createRequire(import.meta.url)(bundle);
   // Stack traces name the TypeScript files. This has to come before the files are loaded.

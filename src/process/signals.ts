@@ -11,6 +11,7 @@ import {
 } from '../config/config.ts';
 import type { ConfigSources } from '../config/setting-sources.ts';
 import type { Credentials } from './credentials.ts';
+import { stopWatchingNpm } from './npm-parent.ts';
 
 const ECHO_MS = 500;
 
@@ -22,6 +23,7 @@ export function onEndSignals(end: (signal: NodeJS.Signals) => void): void {
   const isUnderNpm = process.env['npm_lifecycle_event'] !== undefined;
   const lastAtMs = new Map<NodeJS.Signals, number>();
   const receive = (signal: NodeJS.Signals): void => {
+    stopWatchingNpm();
     const nowMs = performance.now();
     const sinceMs = nowMs - (lastAtMs.get(signal) ?? Number.NEGATIVE_INFINITY);
     lastAtMs.set(signal, nowMs);

@@ -20,6 +20,7 @@ export const ORDER = [
   'src/client',
   'src/course',
   'src/dev',
+  'src/embed',
   'src/cli',
   'src/ui',
   'src',

@@ -1,6 +1,6 @@
 /** What `npm pack` puts into the package. `test/long/package.test.ts` installs it. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -15,7 +15,6 @@ const MOST_BYTES = 4_000_000;
 const MOST_FILES = 150;
 /** Counted apart, because each view of the web UI is a script of its own. */
 const MOST_PAGE_FILES = 50;
-/** What a user of the package does not need. `fault` uses some parts of `torture`. */
 
 const folder = mkdtempSync(path.join(tmpdir(), 'synod-package-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -38,9 +37,13 @@ test('it is small, and has nothing for development', () => {
   expect(packed.size).toBeLessThan(MOST_BYTES);
   const pageFiles = files.filter((file) => file.startsWith('dist/ui/')).length;
   expect(pageFiles).toBeLessThan(MOST_PAGE_FILES);
-  expect(files.length - pageFiles).toBeLessThan(MOST_FILES);
+  const code = files.filter((file) => /^(?:dist|config)\/(?!ui\/)/.test(file));
+  expect(code.length).toBeLessThan(MOST_FILES);
   expect(
-    files.filter((file) => !/^(?:dist|config)\/|^(?:LICENSE|README|package\.json)/.test(file)),
+    files.filter(
+      (file) =>
+        !/^(?:dist|config|docs|examples)\/|^(?:LICENSE|package\.json|[^/]+\.md)$/.test(file),
+    ),
   ).toEqual([]);
   // The bundler names the files whose code it puts together.
   const sources = files
@@ -48,7 +51,7 @@ test('it is small, and has nothing for development', () => {
     .map((file) => readFileSync(path.join(unpacked, file), 'utf8'))
     .flatMap((text) => text.match(/^\/\/ (?:src|scripts|test)\/\S+\.ts$/gm) ?? []);
   expect(sources).toContain('// src/server.ts');
-  expect(files.filter((file) => /torture|test/.test(file))).toEqual([]);
+  expect(code.filter((file) => /torture|test/.test(file))).toEqual([]);
   expect(sources.filter((name) => !name.startsWith('// src/'))).toEqual([]);
 });
 
@@ -115,6 +118,41 @@ test('the client has types, and works without any package', () => {
   const client = path.join(unpacked, manifest.exports['./client'].import.default);
   writeFileSync(program, `import { connect } from '${client}'; console.log(typeof connect);\n`);
   expect(run(process.execPath, program)).toEqual({ status: 0, output: 'function\n' });
+});
+
+test.for(['README.md', 'README.zh-CN.md'])(
+  'the links of %s lead to files of the package',
+  (name) => {
+    const links = readFileSync(path.join(unpacked, name), 'utf8').matchAll(
+      /\]\(([^)#:]+)[)#]|^\[\w+\]: ([^:\s]+)$/gm,
+    );
+    const targets = [...links].map(([, inline, named]) => inline ?? named ?? '');
+    expect(targets.length).toBeGreaterThan(20);
+    expect(targets.filter((target) => !existsSync(path.join(unpacked, target)))).toEqual([]);
+  },
+);
+
+test('no npm script needs a Unix shell', () => {
+  const steps = Object.values<string>(manifest.scripts).flatMap((script) =>
+    script.replaceAll(/"[^"]*"/g, 'TEXT').split(' && '),
+  );
+  expect(steps.filter((step) => !/^(?:node|oxfmt)(?: [\w./=-]+)*$/.test(step))).toEqual([]);
+});
+
+test('npm would publish it', { tags: 'long' }, () => {
+  expect(manifest).not.toHaveProperty('private');
+  const { output, status } = run(
+    'npm',
+    'publish',
+    '--dry-run',
+    '--ignore-scripts',
+    '--offline',
+    '--force',
+    unpacked,
+  );
+  expect({ status, output }).toMatchObject({ status: 0 });
+  expect(output).toContain(`+ synod@${manifest.version}`);
+  expect(output).not.toMatch(/auto-corrected|errors corrected/);
 });
 
 test('publint and attw find no mistakes', { tags: 'long' }, () => {

@@ -33,6 +33,7 @@ const SOURCES = [
   ...['cluster', 'fault', 'recover', 'restore'].map((name) => `src/cli/aliases/${name}`),
   'src/cli/main',
   'src/client/client',
+  ...['cluster-main', 'paxos', 'server'].map((name) => `src/embed/${name}`),
   'src/ui/first-paint',
   'src/dev/damage-data',
   'src/dev/draw-secret',
@@ -138,7 +139,7 @@ test(
   { tags: 'long' },
   () => {
     const { postprepare } = JSON.parse(readFileSync('package.json', 'utf8')).scripts;
-    expect(postprepare).toContain('scripts/build.mjs --if-possible');
+    expect(postprepare).toMatch(/scripts\/build\.mjs.* --if-possible$/);
     const checkout = new Checkout();
     checkout.writeSource('src/main.ts', 'first');
     checkout.removePackages();

@@ -1,0 +1,75 @@
+/** A process that a user's program starts, and that ends by itself when their channel closes. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
+import { isObject } from '../client/json.ts';
+
+/** A line of a replica's log, with the fields of pino. `level` is 30 for info and 40 for a warning. */
+export interface LogEntry {
+  readonly level: number;
+  readonly msg: string;
+  readonly [field: string]: unknown;
+}
+
+export interface Child {
+  readonly process: ChildProcess;
+  /** Resolves when it has ended. The error says why, and is `undefined` after status 0. */
+  readonly ended: Promise<Error | undefined>;
+}
+
+interface ChildOptions {
+  /** The program gets it as its argument, in JSON. */
+  readonly argument: object;
+  readonly variables?: Readonly<Record<string, string | undefined>>;
+  readonly onLog: ((entry: LogEntry) => void) | undefined;
+}
+
+const ERROR = 50;
+const FATAL = 60;
+const KEPT_LINES = 20;
+/** `NODE_OPTIONS` may load a test runner or open a debugger, and a setting must not come unasked. */
+const NOT_INHERITED = /^(?:SYNOD_|npm_|NODE_OPTIONS$)/;
+
+export function startChild(program: URL, { argument, onLog, variables }: ChildOptions): Child {
+  if (process.platform === 'win32') {
+    throw new Error('a replica of Synod does not run on Windows itself: use WSL');
+  }
+  const inherited = Object.entries(process.env).filter(([name]) => !NOT_INHERITED.test(name));
+  const words = ['--disable-proto=delete', fileURLToPath(program), JSON.stringify(argument)];
+  const child = spawn(process.execPath, words, {
+    // Ctrl-C reaches only the program, which may still need its replicas to shut down.
+    detached: true,
+    env: { ...Object.fromEntries(inherited), ...variables },
+    stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+  });
+  const lastWords: string[] = [];
+  for (const input of [child.stdout, child.stderr].filter((stream) => stream !== null)) {
+    createInterface({ input }).on('line', (line) => {
+      const entry = entryOf(line);
+      if (entry.level === FATAL || input === child.stderr) lastWords.push(entry.msg);
+      if (lastWords.length > KEPT_LINES) lastWords.shift();
+      onLog?.(entry);
+    });
+  }
+  const ended = new Promise<Error | undefined>((resolve) => {
+    child.on('error', (error) => {
+      if (child.pid === undefined) resolve(error);
+    });
+    child.once('close', (code, signal) => {
+      const why = lastWords.join('\n') || `it ended with ${signal ?? `status ${code}`}`;
+      resolve(code === 0 ? undefined : new Error(why));
+    });
+  });
+  return { process: child, ended };
+}
+
+/** What a process writes when it has no log is an error. */
+function entryOf(line: string): LogEntry {
+  try {
+    const json: unknown = JSON.parse(line);
+    if (isObject(json)) return { ...json, level: Number(json['level']), msg: String(json['msg']) };
+  } catch {
+    // It is plain text.
+  }
+  return { level: ERROR, msg: line };
+}

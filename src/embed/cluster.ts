@@ -1,0 +1,139 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+/** A cluster for tests, as the program sees it. Its work is done in `cluster-main.ts`. */
+import { type Client, connect } from '../client/client.ts';
+import { listIn, numberIn, objectOf, textIn } from '../client/json.ts';
+import { type Child, type LogEntry, startChild } from './child-process.ts';
+
+export interface ClusterOptions {
+  /** 1 unless given. Their ids count from 1. */
+  readonly replicas?: number | undefined;
+  /** Opens an etcd port on each replica. */
+  readonly etcd?: boolean | undefined;
+  /** Settings of every replica (docs/guide/configuration.md). */
+  readonly timing?: Readonly<Record<string, number>> | undefined;
+  readonly limits?: Readonly<Record<string, number>> | undefined;
+  readonly leaseReads?: boolean | undefined;
+  /** Gets each line of the logs. Its field `replica` says whose it is. */
+  readonly onLog?: ((entry: LogEntry) => void) | undefined;
+}
+
+export interface Cluster extends AsyncDisposable {
+  /** Connected to all replicas. */
+  readonly client: Client;
+  /** The URL of each replica, for clients of your own. That of replica 1 comes first. */
+  readonly endpoints: readonly string[];
+  /** Likewise for clients of etcd; empty without the option `etcd`. */
+  readonly etcdEndpoints: readonly string[];
+  /** Waits until a replica leads that is running and not isolated, and resolves to its id. */
+  leader(): Promise<number>;
+  /** Stops a replica gracefully. A leader hands over first. */
+  stop(id: number): Promise<void>;
+  /** Ends a replica at once, as a crash does. */
+  kill(id: number): Promise<void>;
+  /** Starts a replica again, with its data and its address. */
+  start(id: number): Promise<void>;
+  /** Cuts a replica off from its peers. Clients still reach it. */
+  isolate(id: number): Promise<void>;
+  /** Ends all isolation. */
+  heal(): Promise<void>;
+  /** Stops everything, and deletes the data. */
+  close(): Promise<void>;
+}
+
+export type Action = 'open' | 'leader' | 'stop' | 'kill' | 'start' | 'isolate' | 'heal';
+
+/** The process does one thing after the other, so its replies come in the order of the requests. */
+class Channel {
+  readonly child: Child;
+  readonly #waiting: ((reply: unknown) => void)[] = [];
+
+  constructor({ onLog, ...options }: ClusterOptions) {
+    const program = new URL('cluster-main.js', import.meta.url);
+    this.child = startChild(program, { argument: options, onLog });
+    this.child.process.on('message', (reply) => this.#waiting.shift()?.(reply));
+  }
+
+  async ask(action: Action, id?: number): Promise<unknown> {
+    const replied = new Promise((resolve) => this.#waiting.push(resolve));
+    // If it cannot be sent, the process has ended, and says why.
+    this.child.process.send({ action, id }, () => undefined);
+    const ended = this.child.ended.then((why) => ({ error: why?.message ?? 'it was closed' }));
+    const { error, result } = objectOf(await Promise.race([replied, ended]));
+    if (typeof error !== 'string') return result;
+    throw new Error(`${action === 'open' ? 'startCluster' : `cluster.${action}`}: ${error}`);
+  }
+
+  async close(): Promise<void> {
+    this.child.process.kill();
+    await this.child.ended;
+  }
+}
+
+export class TemporaryCluster implements Cluster {
+  readonly client: Client;
+  readonly endpoints: readonly string[];
+  readonly etcdEndpoints: readonly string[];
+  readonly #channel: Channel;
+
+  static async start(options: ClusterOptions): Promise<Cluster> {
+    const channel = new Channel(options);
+    try {
+      return new TemporaryCluster(channel, await channel.ask('open'));
+    } catch (error) {
+      await channel.close();
+      throw error;
+    }
+  }
+
+  private constructor(channel: Channel, opened: unknown) {
+    const replicas = listIn(objectOf(opened), 'replicas').map(objectOf);
+    this.endpoints = replicas.map((replica) => textIn(replica, 'url'));
+    this.etcdEndpoints = replicas.flatMap((one) => ('etcd' in one ? textIn(one, 'etcd') : []));
+    this.client = connect(this.endpoints);
+    this.#channel = channel;
+  }
+
+  async leader(): Promise<number> {
+    return numberIn(objectOf(await this.#channel.ask('leader')), 'id');
+  }
+
+  stop(id: number): Promise<void> {
+    return this.#do('stop', id);
+  }
+
+  kill(id: number): Promise<void> {
+    return this.#do('kill', id);
+  }
+
+  start(id: number): Promise<void> {
+    return this.#do('start', id);
+  }
+
+  isolate(id: number): Promise<void> {
+    return this.#do('isolate', id);
+  }
+
+  async heal(): Promise<void> {
+    await this.#channel.ask('heal');
+  }
+
+  async close(): Promise<void> {
+    await this.client.close();
+    await this.#channel.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #do(action: Action, id: number): Promise<void> {
+    const { length } = this.endpoints;
+    if (!Number.isInteger(id) || id < 1 || id > length) {
+      const advice = Object(id).then === undefined ? '' : '; await the promise first';
+      throw new TypeError(
+        `cluster.${action}: the id must be a number from 1 to ${length}${advice}`,
+      );
+    }
+    await this.#channel.ask(action, id);
+  }
+}

@@ -1,0 +1,134 @@
+/**
+ * `synod/paxos`: the Multi-Paxos core that the server runs, for a state machine of your own. It has
+ * no clock, disk or network: `step` takes an input, and returns the effects that you execute.
+ * docs/guide/embedding.md has the rules. Changes of the members and read leases are left out.
+ */
+import { type Ballot, isHigher, type ReplicaId, ZERO_BALLOT } from '../paxos/ballot.ts';
+import { CALM_CLUSTER } from '../paxos/cluster-level.ts';
+import type { Command, EpochProposal, Slot } from '../paxos/command.ts';
+import { startCore, step } from '../paxos/core.ts';
+import { DEFAULT_CORE_LIMITS } from '../paxos/core-limits.ts';
+import {
+  type CoreState,
+  leaderOf,
+  NOTHING_RECOVERED,
+  type Recovered,
+} from '../paxos/core-state.ts';
+import type { Effect as CoreEffect, Input as CoreInput, LogRecord } from '../paxos/effects.ts';
+import { canPropose } from '../paxos/leader.ts';
+import { majorities, MAX_MEMBERS, type Membership } from '../paxos/membership.ts';
+import type { Message } from '../paxos/messages.ts';
+
+export type { Ballot, Command, LogRecord, Message, ReplicaId, Slot };
+
+const INPUTS = [
+  'message',
+  'propose',
+  'read',
+  'applied',
+  'fetched',
+  'snapshotFailed',
+  'trimmed',
+  'transfer',
+  'linkClosed',
+] as const;
+
+export type Input =
+  /** One unit of time. With a tick of 10 ms, a silent leader is replaced after about 400 ms. */
+  { readonly type: 'tick' } | Extract<CoreInput, { readonly type: (typeof INPUTS)[number] }>;
+
+export type Effect = Exclude<CoreEffect, { readonly type: 'epochEnded' }>;
+
+export interface PaxosOptions {
+  readonly self: ReplicaId;
+  /** The ids of all replicas, from 1. They are the same everywhere, and never change. */
+  readonly members: readonly ReplicaId[];
+  /** After a restart: the durable records of all `write` effects, oldest first. */
+  readonly records?: Iterable<LogRecord>;
+  /** After a restart: the last slot that your durable state contains. */
+  readonly appliedUpTo?: Slot;
+  /** After a restart: the slot up to which you have deleted records, or installed a snapshot. */
+  readonly trimmedUpTo?: Slot;
+}
+
+export class Paxos {
+  readonly #core: CoreState;
+
+  constructor(options: PaxosOptions) {
+    const { members, self } = options;
+    const isList = members.every(isId) && new Set(members).size === members.length;
+    if (!isList || members.length > MAX_MEMBERS || !members.includes(self)) {
+      throw new TypeError(
+        `members must be up to ${MAX_MEMBERS} different whole numbers from 1, and include self`,
+      );
+    }
+    // There are no effects yet, because no slot above `appliedUpTo` is known to be chosen.
+    this.#core = startCore({
+      self,
+      membership: membershipOf(members),
+      limits: DEFAULT_CORE_LIMITS,
+      recovered: recoveredFrom(options),
+      seed: self,
+      firstNonce: 0,
+      nowMs: 0,
+    }).core;
+  }
+
+  /** The leader, as far as this replica knows. */
+  get leader(): ReplicaId | undefined {
+    return leaderOf(this.#core);
+  }
+
+  /** Whether this replica leads, and has room for another proposal. */
+  get canPropose(): boolean {
+    return canPropose(this.#core);
+  }
+
+  /** Returns the effects in the order in which you must execute them. */
+  step(input: Input): Effect[] {
+    if (input.type !== 'tick' && !INPUTS.includes(input.type)) {
+      throw new TypeError(`the type of an input is one of tick, ${INPUTS.join(', ')}`);
+    }
+    if (input.type === 'propose' && !this.canPropose) {
+      throw new Error('this replica cannot propose now: check canPropose first');
+    }
+    const whole = input.type === 'tick' ? { ...input, diskStalled: false } : input;
+    return step(this.#core, 0, whole).filter((effect) => effect.type !== 'epochEnded');
+  }
+}
+
+function isId(id: number): boolean {
+  return Number.isInteger(id) && id >= 1;
+}
+
+function membershipOf(ids: readonly ReplicaId[]): Membership {
+  const nothing = '0'.repeat(32);
+  const member = { incarnation: nothing, role: 'voter', peerUrl: '', clientUrl: '' } as const;
+  return {
+    clusterId: nothing,
+    epoch: 1,
+    members: ids.toSorted((a, b) => a - b).map((id) => ({ id, ...member })),
+    quorums: majorities(ids.length),
+    level: CALM_CLUSTER,
+  };
+}
+
+function recoveredFrom(options: PaxosOptions): Recovered {
+  const { appliedUpTo = 0, records = [], trimmedUpTo = 0 } = options;
+  if (trimmedUpTo > appliedUpTo) throw new TypeError('trimmedUpTo must not be above appliedUpTo');
+  let promised = ZERO_BALLOT;
+  const open = new Map<Slot, EpochProposal>();
+  for (const record of records) {
+    if (isHigher(record.ballot, promised)) promised = record.ballot;
+    if (record.type === 'accepted' && record.slot > appliedUpTo) open.set(record.slot, record);
+  }
+  return {
+    ...NOTHING_RECOVERED,
+    promised,
+    highestRound: promised.round,
+    chosenUpTo: appliedUpTo,
+    appliedUpTo,
+    floor: trimmedUpTo,
+    proposals: [...open.values()].toSorted((a, b) => a.slot - b.slot),
+  };
+}

@@ -1,0 +1,178 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+/** A lasting replica beside an application, which is started again when it fails. */
+import { readFileSync } from 'node:fs';
+import { type Client, connect, type ConnectOptions } from '../client/client.ts';
+import { pause } from '../client/cutoff.ts';
+import { type Child, type LogEntry, startChild } from './child-process.ts';
+
+interface Address {
+  readonly host?: string;
+  readonly port?: number;
+}
+
+interface PortTls {
+  readonly certFile: string;
+  readonly keyFile: string;
+  readonly caFile?: string;
+  readonly requireCertificate?: boolean;
+  readonly allowPlainText?: boolean;
+}
+
+/** What a configuration file has (docs/guide/configuration.md). */
+export interface FileSettings {
+  readonly replicaId: number;
+  readonly dataDir: string;
+  readonly members: readonly {
+    readonly id: number;
+    readonly peerUrl: string;
+    readonly clientUrl: string;
+  }[];
+  /** Unless given, the ports are those of this replica's entry in `members`. */
+  readonly listen?: {
+    readonly client?: Address;
+    readonly peer?: Address;
+    readonly etcd?: Address & { readonly url?: string };
+  };
+  readonly secretFile?: string;
+  readonly previousSecretFile?: string;
+  readonly adminTokenFile?: string;
+  readonly allowedHosts?: readonly string[];
+  readonly tls?: { readonly client?: PortTls; readonly peer?: PortTls };
+  readonly quorums?: { readonly phase1?: number; readonly phase2?: number };
+  readonly leaseReads?: boolean;
+  readonly timing?: Readonly<Record<string, number>>;
+  readonly limits?: Readonly<Record<string, number>>;
+  readonly log?: { readonly level?: 'debug' | 'info' | 'warn' | 'error' };
+}
+
+export interface ReplicaSettings extends FileSettings {
+  /** The secret of the cluster, in place of `secretFile`. */
+  readonly secret?: string | undefined;
+  /** Turns on access control, in place of `adminTokenFile`. */
+  readonly adminToken?: string | undefined;
+  /** Options of `replica.client`. Unless given, it has the admin token and the CA in `tls`. */
+  readonly client?: ConnectOptions | undefined;
+  /** Gets each line of the log. Without it, the log is discarded. */
+  readonly onLog?: ((entry: LogEntry) => void) | undefined;
+  /** The replica has failed, and is about to be started again. */
+  readonly onFailure?: ((error: Error) => void) | undefined;
+}
+
+export interface Replica extends AsyncDisposable {
+  /** Connected to all members, this one first. Its calls need a majority of them. */
+  readonly client: Client;
+  /** The id of its process; `undefined` while none runs. */
+  readonly pid: number | undefined;
+  /** Releases the client's locks, hands leadership over, and stops. The data stays. */
+  close(): Promise<void>;
+}
+
+const FIRST_PAUSE_MS = 250;
+const MAX_PAUSE_MS = 30_000;
+/** A replica that ran for this long was healthy, so the next pause is the shortest again. */
+const HEALTHY_MS = 60_000;
+const LOOPBACK = /^(?:127(?:\.\d+){3}|\[::1\])$/;
+
+export class LastingReplica implements Replica {
+  readonly client: Client;
+  readonly #settings: ReplicaSettings;
+  readonly #closing = new AbortController();
+  readonly #kept: Promise<void>;
+  #child: Child | undefined;
+
+  static async start(settings: ReplicaSettings): Promise<Replica> {
+    const child = launch(settings);
+    const listening = new Promise<true>((resolve) => {
+      child.process.once('message', () => resolve(true));
+    });
+    const first = await Promise.race([listening, child.ended]);
+    if (first !== true) throw new Error(`startReplica: ${first?.message ?? 'it was stopped'}`);
+    try {
+      return new LastingReplica(settings, child);
+    } catch (error) {
+      child.process.kill();
+      await child.ended;
+      throw error;
+    }
+  }
+
+  private constructor(settings: ReplicaSettings, child: Child) {
+    this.client = clientOf(settings);
+    this.#settings = settings;
+    this.#kept = this.#keepRunning(child);
+  }
+
+  get pid(): number | undefined {
+    return this.#child?.process.pid;
+  }
+
+  async close(): Promise<void> {
+    await this.client.close();
+    // A second signal would make it exit at once.
+    if (!this.#closing.signal.aborted) this.#child?.process.kill();
+    this.#closing.abort();
+    await this.#kept;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #keepRunning(first: Child): Promise<void> {
+    const { signal } = this.#closing;
+    let pauseMs = FIRST_PAUSE_MS;
+    for (let child = first; ; child = launch(this.#settings)) {
+      const startedMs = performance.now();
+      this.#child = child;
+      const error = await child.ended;
+      this.#child = undefined;
+      if (signal.aborted) return;
+      // Outside of this loop, which an error of the callback would end.
+      if (error !== undefined) queueMicrotask(() => this.#settings.onFailure?.(error));
+      if (performance.now() - startedMs > HEALTHY_MS) pauseMs = FIRST_PAUSE_MS;
+      await pause(pauseMs, signal);
+      if (signal.aborted) return;
+      pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS);
+    }
+  }
+}
+
+function launch(settings: ReplicaSettings): Child {
+  const { adminToken, client: _client, onFailure: _onFailure, onLog, secret, ...file } = settings;
+  const own = Array.isArray(file.members)
+    ? settings.members.find((member) => member?.id === file.replicaId)
+    : undefined;
+  const listen = {
+    ...file.listen,
+    client: { ...addressOf(own?.clientUrl), ...file.listen?.client },
+    peer: { ...addressOf(own?.peerUrl), ...file.listen?.peer },
+  };
+  return startChild(new URL('replica-main.js', import.meta.url), {
+    argument: { ...file, listen, log: { ...file.log, format: 'json' } },
+    variables: { SYNOD_SECRET: secret, SYNOD_ADMIN_TOKEN: adminToken },
+    onLog,
+  });
+}
+
+/** No port is opened to other machines unless the settings say so. The replica refuses a wrong URL. */
+function addressOf(url = ''): Address {
+  if (!URL.canParse(url)) return {};
+  const { hostname, port } = new URL(url);
+  return {
+    ...(LOOPBACK.test(hostname) && { host: hostname }),
+    ...(port && { port: Number(port) }),
+  };
+}
+
+function clientOf(settings: ReplicaSettings): Client {
+  const { adminToken, adminTokenFile, client, members, replicaId, tls } = settings;
+  const urls = members
+    .toSorted((a, b) => Number(b.id === replicaId) - Number(a.id === replicaId))
+    .map(({ clientUrl }) => clientUrl);
+  const caFile = client?.fetch ? undefined : tls?.client && (tls.client.caFile ?? tls.peer?.caFile);
+  return connect(urls, { token: adminToken ?? read(adminTokenFile), ca: read(caFile), ...client });
+}
+
+function read(file: string | undefined): string | undefined {
+  return file === undefined ? undefined : readFileSync(file, 'utf8');
+}

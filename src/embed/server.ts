@@ -1,0 +1,51 @@
+/**
+ * `synod/server`, and `synod` itself: starts replicas from a Node program, and has the client too.
+ *
+ * Each replica is a process of its own, so neither side can delay or end the other. It ends when
+ * the program does, however that happens. Nothing here prints, or handles a signal.
+ */
+/// <reference lib="esnext.disposable" preserve="true" />
+import { checkOptions, FUNCTION, isRecord, kind, TEXT } from '../client/arguments.ts';
+import { type Cluster, type ClusterOptions, TemporaryCluster } from './cluster.ts';
+import { LastingReplica, type Replica, type ReplicaSettings } from './replica.ts';
+import type { LogEntry } from './child-process.ts';
+
+export * from '../client/client.ts';
+export type { Cluster, ClusterOptions, LogEntry, Replica, ReplicaSettings };
+
+const MAX_REPLICAS = 9;
+const OBJECT = kind('an object', isRecord);
+const FLAG = kind('true or false', (value) => typeof value === 'boolean');
+
+/** A cluster for tests, on free ports and with temporary data. Resolves when it takes writes. */
+export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
+  checkOptions('startCluster', options, {
+    replicas: kind(
+      `a whole number from 1 to ${MAX_REPLICAS}`,
+      (count) => Number.isInteger(count) && Number(count) >= 1 && Number(count) <= MAX_REPLICAS,
+    ),
+    etcd: FLAG,
+    timing: OBJECT,
+    limits: OBJECT,
+    leaseReads: FLAG,
+    onLog: FUNCTION,
+  });
+  return TemporaryCluster.start(options);
+}
+
+/**
+ * A replica whose data lasts. Resolves when its ports are open, which needs none of its peers. It is
+ * started again whenever it fails.
+ */
+export async function startReplica(settings: ReplicaSettings): Promise<Replica> {
+  if (!isRecord(settings)) {
+    throw new TypeError('startReplica: expected an object with replicaId, dataDir and members');
+  }
+  const { adminToken, client, onFailure, onLog, secret } = settings;
+  checkOptions(
+    'startReplica',
+    { adminToken, client, onFailure, onLog, secret },
+    { adminToken: TEXT, client: OBJECT, onFailure: FUNCTION, onLog: FUNCTION, secret: TEXT },
+  );
+  return LastingReplica.start(settings);
+}

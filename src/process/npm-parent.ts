@@ -1,0 +1,25 @@
+/**
+ * npm passes SIGTERM on to the shell that runs a script, and some shells end without passing it on
+ * themselves. So a process that one of Synod's own scripts has started watches that shell.
+ */
+const SCRIPTS = ['start', 'cluster', 'restore', 'recover'];
+const LOOK_MS = 100;
+
+let timer: NodeJS.Timeout | undefined;
+
+export function endWithNpm(): void {
+  const { npm_lifecycle_event: script = '', npm_package_name: name } = process.env;
+  // The children of a launcher inherit its variables, but have a channel to it.
+  if (name !== 'synod' || !SCRIPTS.includes(script) || process.channel !== undefined) return;
+  const { ppid } = process;
+  timer ??= setInterval(() => {
+    if (process.ppid === ppid) return;
+    clearInterval(timer);
+    process.kill(process.pid, 'SIGTERM');
+  }, LOOK_MS).unref();
+}
+
+/** The process is ending already, and a second signal would cut that short. */
+export function stopWatchingNpm(): void {
+  clearInterval(timer);
+}
