@@ -17,6 +17,7 @@ ENV NODE_ENV=production
 WORKDIR /app
 # The files of the package, which needs no other packages.
 COPY --from=build /app/package/dist dist
+COPY config/install.sh config/synod.service config/
 COPY package.json LICENSE scripts/container-ready ./
 
 # 1000 is the user "node" of the base image. A new volume gets the owner of its mount point.

@@ -4,6 +4,8 @@ const LONG_MS = 600_000;
 
 const common = {
   exclude: ['test/data/**', 'node_modules/**', 'dist/**'],
+  // The contexts of whoever runs the tests must not send a command to their cluster.
+  env: { XDG_CONFIG_HOME: '/nonexistent' },
   testTimeout: 60_000,
   hookTimeout: 60_000,
   pool: 'forks' as const,

@@ -17,8 +17,18 @@ export function addClusterCommands(program: StrictCommand): void {
   });
   runs(health, async () => (await import('./cluster/health.ts')).health);
 
+  const metrics = declare(program, {
+    usage: 'metrics',
+    summary: "print one replica's metrics for Prometheus",
+    about: 'They are those of the first endpoint that responds.',
+    examples: [['metrics --endpoints 10.0.0.2', '']],
+  });
+  runs(metrics, async () => (await import('./cluster/status.ts')).metrics);
+
   addLeaderCommands(program);
   addMemberCommands(program);
+  addQuorumCommands(program);
+  addUpgradeCommands(program);
 
   const log = declare(
     program,
@@ -76,10 +86,13 @@ export function addClusterCommands(program: StrictCommand): void {
   const compact = declare(
     program,
     {
-      usage: 'compact REVISION',
+      usage: 'compact REVISION|now',
       summary: 'discard the history before a revision',
       about: 'Older revisions can no longer be read or watched. No key changes.',
-      examples: [['compact 42', 'revision 42 stays readable']],
+      examples: [
+        ['compact 42', 'revision 42 stays readable'],
+        ['compact now', 'only the present does'],
+      ],
     },
     '<revision>',
   );
@@ -138,7 +151,13 @@ function addMemberCommands(program: StrictCommand): void {
       ['members remove 3 --dry-run', 'what would follow from it'],
     ],
   });
-  runs(members, async () => (await import('./cluster/members.ts')).members);
+  runs(members.alias('member'), async () => (await import('./cluster/members.ts')).members);
+  const list = declare(members, {
+    usage: 'list',
+    summary: 'show the members',
+    examples: [['members list', '']],
+  }).alias('ls');
+  runs(list, async () => (await import('./cluster/members.ts')).members);
   const add = declare(
     members,
     {
@@ -197,6 +216,45 @@ function addMemberCommands(program: StrictCommand): void {
     '<clientUrl>',
   );
   runs(withDryRun(move), async () => (await import('./cluster/members.ts')).move);
+}
+
+function addQuorumCommands(program: StrictCommand): void {
+  const quorums = declare(program, {
+    usage: 'quorums [set]',
+    summary: 'show or change how many voters must agree',
+    examples: [['quorums', '']],
+  });
+  runs(quorums, async () => (await import('./cluster/quorums.ts')).quorums);
+  const set = declare(
+    quorums,
+    {
+      usage: 'set PHASE1 PHASE2',
+      summary: 'set the voters for an election and for a write',
+      about: 'Their sum must be greater than the number of voters.',
+      examples: [['quorums set 4 2 --dry-run', 'for five voters: faster writes']],
+    },
+    '<phase1>',
+    '<phase2>',
+  );
+  runs(withDryRun(set), async () => (await import('./cluster/quorums.ts')).set);
+}
+
+function addUpgradeCommands(program: StrictCommand): void {
+  const upgrade = declare(program, {
+    usage: 'upgrade [finish]',
+    summary: 'show the versions, or finish an upgrade',
+    examples: [['upgrade', '']],
+  });
+  runs(upgrade, async () => (await import('./cluster/upgrade.ts')).upgrade);
+  const finish = declare(upgrade, {
+    usage: 'finish',
+    summary: 'turn on the rules of the new version, for good',
+    examples: [
+      ['upgrade finish --dry-run', 'what it needs'],
+      ['upgrade finish', 'once every replica runs the new version'],
+    ],
+  }).option('-y, --yes', 'do not ask');
+  runs(withDryRun(finish), async () => (await import('./cluster/upgrade.ts')).finish);
 }
 
 function addAccessCommands(program: StrictCommand): void {

@@ -1,6 +1,7 @@
 /** How a command is declared. Its code is only loaded when it runs, so that each one starts quickly. */
 import type { OptionValues } from 'commander';
 import type { StrictCommand } from '../process/command-line/strict-command.ts';
+import type { Output } from './output.ts';
 import type { Session, SessionOptions } from './session.ts';
 import { undecodedVariables } from './undecoded-words.ts';
 
@@ -36,13 +37,15 @@ export function declare(
   const [name = '', ...rest] = usage.split(' ');
   const width = Math.max(...examples.map(([command]) => command.length));
   const lines = examples.map(([command, what]) => `  synod ${command.padEnd(width)}  ${what}`);
+  const shown = ['Examples:', ...lines.map((line) => line.trimEnd())];
   const sentence = `${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`;
   const command = parent
     .command(name)
     .usage(rest.join(' ') || ' ')
     .summary(summary)
     .description(about === undefined ? sentence : `${sentence} ${about}`)
-    .addHelpText('after', `\nExamples:\n${lines.map((line) => line.trimEnd()).join('\n')}`);
+    .addHelpText('after', `\n${shown.join('\n')}`);
+  command.examples = shown;
   for (const parameter of parameters) command.argument(parameter);
   return command;
 }
@@ -62,8 +65,26 @@ export function runs<Options extends OptionValues>(
       for (const name of program.length > 0 ? undecoded : []) {
         session.out.note(`Warning: ${name} is not UTF-8, so ${program[0]} gets it with U+FFFD.`);
       }
-      return run({ session, args, program, options: command.opts<Options>() });
+      const call = async () => run({ session, args, program, options: command.opts<Options>() });
+      return call().catch((error: unknown) => command.throwWithUsage(error));
     });
+  });
+}
+
+/** For a command that needs no cluster and no context. */
+export function runsAlone(
+  command: StrictCommand,
+  run: (out: Output) => Promise<void>,
+): StrictCommand {
+  return command.action(async () => {
+    const [{ runReported }, { Output }] = await Promise.all([
+      import('./session.ts'),
+      import('./output.ts'),
+    ]);
+    const out = new Output(process.stdout, process.stderr, process.env);
+    process.exitCode = await runReported(out, () =>
+      run(out).catch((error: unknown) => command.throwWithUsage(error)),
+    );
   });
 }
 

@@ -4,8 +4,7 @@ import type { RootCommand } from '@bomb.sh/tab';
 import { Client } from '../client/client.ts';
 import type { StrictCommand } from '../process/command-line/strict-command.ts';
 import { printable } from '../process/terminal-text.ts';
-import { Credentials } from './credentials.ts';
-import { endpointsOf } from './session.ts';
+import { destinationOf } from './destination.ts';
 
 const SHELLS = ['bash', 'zsh', 'fish', 'powershell'];
 /** The commands whose argument is a key, and the name of that argument. */
@@ -57,9 +56,8 @@ async function offerKeys(completion: RootCommand, words: readonly string[]): Pro
 /** Without a cluster there is nothing to complete, which is not an error. */
 async function keysWith(prefix: string): Promise<readonly string[]> {
   try {
-    const endpoints = endpointsOf(process.env['SYNOD_ENDPOINTS']);
-    const credentials = new Credentials({}, process.env, () => undefined).open();
-    const client = new Client(endpoints, { timeoutMs: RESPONSE_MS, ...credentials });
+    const { credentials, endpoints } = destinationOf({}, process.env, () => undefined);
+    const client = new Client(endpoints, { timeoutMs: RESPONSE_MS, ...credentials.open() });
     const { items } = await client.kv.keys({ prefix }, { limit: MOST_KEYS, consistency: 'local' });
     return items.filter((key) => typeof key === 'string');
   } catch {

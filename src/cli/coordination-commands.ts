@@ -23,6 +23,17 @@ export function addCoordinationCommands(program: StrictCommand): void {
     .option('--wait <time>', 'how long to wait for the lock; as long as it takes unless given');
   runs(lock, async () => (await import('./coordination/lock.ts')).lock);
 
+  const locks = declare(
+    program,
+    {
+      usage: 'locks [PREFIX]',
+      summary: 'list the locks that are held',
+      examples: [['locks', '']],
+    },
+    '[prefix]',
+  );
+  runs(locks, async () => (await import('./coordination/lock.ts')).locks);
+
   const elect = declare(
     program,
     {
@@ -97,6 +108,12 @@ export function addCoordinationCommands(program: StrictCommand): void {
       examples: [['lease show', '']],
     },
     '[id]',
-  );
+  ).aliases(['list', 'ls', 'timetolive']);
   runs(show, async () => (await import('./coordination/lease.ts')).show);
+  const leases = declare(program, {
+    usage: 'leases',
+    summary: 'list the leases, with their keys',
+    examples: [['leases', '']],
+  });
+  runs(leases, async () => (await import('./coordination/lease.ts')).show);
 }

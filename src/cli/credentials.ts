@@ -6,6 +6,7 @@ import { statSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../config/unknown-values.ts';
 import type { Fetch } from '../client/attempt.ts';
+import { FILE_VARIABLES as VARIABLES, isToken } from '../client/environment.ts';
 import { fetchWith } from '../client/tls.ts';
 import { UsageError } from '../process/exit-status.ts';
 import { readNamed } from './input.ts';
@@ -20,14 +21,6 @@ interface Opened {
   readonly token: (() => string) | undefined;
   readonly fetch: Fetch;
 }
-
-/** `SYNOD_KEY` is taken: `watch` gives it to its program. */
-const VARIABLES = {
-  tokenFile: 'SYNOD_TOKEN_FILE',
-  cacert: 'SYNOD_CACERT',
-  cert: 'SYNOD_CERT',
-  key: 'SYNOD_CERT_KEY',
-} as const;
 
 export class Credentials {
   readonly files: CredentialFiles;
@@ -50,6 +43,10 @@ export class Credentials {
     };
     this.#options = options;
     this.#note = note;
+  }
+
+  get hasTls(): boolean {
+    return (this.files.cacert ?? this.files.cert) !== undefined;
   }
 
   /** For a program that the CLI runs, which may change its directory. */
@@ -128,7 +125,7 @@ function readToken(name: string, file: string): string {
   const token = readNamed(name, file).trim();
   if (token === '') throw new UsageError(`the token file ${file} is empty`);
   // Whoever mixes up two files must not find a secret key in the error of `fetch`.
-  if (!/^[!-~]+$/.test(token)) {
+  if (!isToken(token)) {
     throw new UsageError(`${file} is not a token file: a token is one word of ASCII`);
   }
   return token;

@@ -1,7 +1,7 @@
 /** A request as a command for curl, for those who want to see or to keep it. */
 import { isUtf8 } from 'node:buffer';
 import { onTerminal } from '../process/terminal-text.ts';
-import { msIn } from './durations.ts';
+import { msIn } from '../client/environment.ts';
 import { shellCommand, shellWord } from './shell-words.ts';
 
 export interface CurlOptions {

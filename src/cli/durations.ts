@@ -1,13 +1,6 @@
 /** Durations and numbers, as people write and read them. */
+import { msIn } from '../client/environment.ts';
 import { UsageError } from '../process/exit-status.ts';
-
-const MS: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-};
 
 const LONG_UNITS = [
   ['d', 86_400],
@@ -15,12 +8,6 @@ const LONG_UNITS = [
   ['min', 60],
   ['s', 1],
 ] as const;
-
-/** `NaN` if the text is not a duration. */
-export function msIn(text: string): number {
-  const [, amount = '', unit = ''] = /^(\d{1,12})(ms|s|m|h|d)$/.exec(text) ?? [];
-  return Number(amount) * (MS[unit] ?? Number.NaN);
-}
 
 /** `18856ms`, as the API writes it, becomes `18.9 s`. */
 export function roundedDuration(text: string): string {

@@ -13,13 +13,15 @@ export function addKeyCommands(program: StrictCommand): void {
         ['get greeting', ''],
         ['get greeting --meta', 'revision, version, type and more'],
         ['get greeting --revision 42', 'what it was then'],
+        ['get --prefix config/', 'several keys, each with its value'],
       ],
     },
     '<key>',
   )
     .option('--meta', 'show what is known about the key, too')
+    .option('--prefix', 'print all keys that begin with KEY, with their values')
     .option('--revision <N>', 'read the store as it was at this revision');
-  get.advice.set('--prefix', 'to read several keys:  synod ls PREFIX');
+  get.advice.set('--keys-only', 'to list keys:  synod ls PREFIX');
   runs(withKey64(withConsistency(get)), async () => (await import('./keys/get.ts')).get);
 
   const put = declare(
@@ -39,6 +41,7 @@ export function addKeyCommands(program: StrictCommand): void {
     '<key>',
     '[value]',
   )
+    .alias('set')
     .option('--ttl <time>', 'delete the key after this time, such as 30s or 2h')
     .option('--lease <id>', 'delete the key when this lease ends')
     .option('--type <type>', 'media type of the value')
@@ -60,6 +63,7 @@ export function addKeyCommands(program: StrictCommand): void {
     },
     '[keys...]',
   )
+    .aliases(['rm', 'delete'])
     .addOption(
       new StrictOption('--prefix <prefix>', 'delete every key that begins with this').allowEmpty(),
     )
@@ -84,6 +88,8 @@ export function addKeyCommands(program: StrictCommand): void {
     },
     '[prefix]',
   )
+    .alias('list')
+    .option('--prefix', 'as in etcdctl; PREFIX is a prefix without it too')
     .option('-l, --long', 'show revision, size and remaining time of each key')
     .option('--count', 'print only how many there are')
     .option('--delimiter <text>', 'show keys only up to the next delimiter')

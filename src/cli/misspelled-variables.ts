@@ -1,7 +1,7 @@
 /** With `SYNOD_ENDPOINT`, a command would go to a cluster on this machine, and say nothing. */
 import { nearestName } from '../config/nearest-name.ts';
 
-const KNOWN = ['ENDPOINTS', 'TIMEOUT', 'TOKEN_FILE', 'CACERT', 'CERT', 'CERT_KEY'];
+const KNOWN = ['ENDPOINTS', 'CONTEXT', 'TIMEOUT', 'TOKEN_FILE', 'CACERT', 'CERT', 'CERT_KEY'];
 
 /** Only warns, and only of names that are close: the shell may also have the settings of a replica. */
 export function variableWarnings(environment: NodeJS.ProcessEnv): readonly string[] {

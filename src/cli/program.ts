@@ -13,6 +13,7 @@ import { UsageError } from '../process/exit-status.ts';
 import { addKeyCommands } from './key-commands.ts';
 import { addLearningCommands } from './learning-commands.ts';
 import { addServerCommands } from './server-commands.ts';
+import { addSetupCommands } from './setup-commands.ts';
 import { refuseUndecoded } from './undecoded-words.ts';
 
 const EXAMPLES = `
@@ -25,7 +26,8 @@ Examples:
   synod del --prefix logs/       delete every key that begins with logs/
 
 "synod help COMMAND" shows the options and examples of a command.
-The cluster is found at --endpoints or SYNOD_ENDPOINTS, else on this machine.`;
+The cluster is found at --endpoints or SYNOD_ENDPOINTS, else in the current
+context, else on this machine.`;
 
 /** These only print, so they have nothing left to do when a reader such as `head` has left. */
 const PRINTERS = new Set(['get', 'ls', 'history', 'watch', 'log', 'events']);
@@ -51,10 +53,10 @@ export function buildProgram(calledAs: CalledAs = INSTALLED): StrictCommand {
   addGlobalOptions(program);
   // What users of etcd, Consul and Redis type.
   program.advice
-    .set('set', 'to write a key:  synod put KEY VALUE')
     .set('keys', 'to list keys:  synod ls PREFIX')
+    .set('endpoint', 'to check the replicas:  synod status, or synod health')
     .set('kv', 'leave "kv" out:  synod put KEY VALUE')
-    .set('snapshot', 'to take one:  synod backup FILE');
+    .set('snapshot', 'to take one:  synod backup FILE; to restore it:  synod restore FILE');
   program.commandsGroup('Keys:');
   addKeyCommands(program);
   program.commandsGroup('Locks and leases:');
@@ -62,6 +64,7 @@ export function buildProgram(calledAs: CalledAs = INSTALLED): StrictCommand {
   program.commandsGroup('Cluster:');
   addClusterCommands(program);
   program.commandsGroup('Server:');
+  addSetupCommands(program);
   addServerCommands(program, calledAs);
   program.commandsGroup('Learning:');
   addLearningCommands(program, calledAs);
@@ -106,6 +109,7 @@ function addGlobalOptions(program: StrictCommand): void {
   );
   program
     .addOption(endpoints.repeatable().argParser(addEndpoints))
+    .option('--context <name>', 'a cluster that you have saved (SYNOD_CONTEXT)')
     .option('--token-file <file>', 'the file with your token (SYNOD_TOKEN_FILE)')
     .option('--timeout <time>', 'when to give up, such as 10s (SYNOD_TIMEOUT)')
     .option('--cacert <file>', 'the CA of their certificates (SYNOD_CACERT)')

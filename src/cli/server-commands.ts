@@ -3,7 +3,7 @@ import type { CalledAs } from '../dev/called-as.ts';
 import type { ClusterFlags } from '../dev/local-cluster/options.ts';
 import { wholeNumber } from '../process/command-line/option-values.ts';
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
-import { startServer } from '../process/server-loader.ts';
+import { refuseWindows, startServer } from '../process/server-loader.ts';
 import type { RecoveryOptions } from '../recovery/recover.ts';
 import { declare } from './command-tree.ts';
 
@@ -64,9 +64,19 @@ function addDev(program: StrictCommand, calledAs: CalledAs): void {
     )
     .addHelpText('after', DEV_SETTINGS);
   dev.action(async (flags: ClusterFlags) => {
+    refuseWindows();
+    await noteContext();
     const { runCluster } = await import('../dev/cluster.ts');
     await runCluster(flags, dev.settingSources, calledAs);
   });
+}
+
+async function noteContext(): Promise<void> {
+  const { LOCAL, readContexts } = await import('./contexts.ts');
+  const { current } = readContexts(process.env);
+  if (current === LOCAL) return;
+  const advice = `To send them to this cluster:  synod context use ${LOCAL}`;
+  process.stderr.write(`Warning: commands go to the context "${current}". ${advice}\n`);
 }
 
 function addServe(program: StrictCommand): void {
@@ -125,6 +135,7 @@ function addRestore(program: StrictCommand, { isInstalled }: CalledAs): void {
     .option('--config <file>', NEW_CONFIG)
     .addHelpText('after', SETTINGS_AND_STATUS);
   restore.action(async (named: string | undefined, options: { file?: string; config?: string }) => {
+    refuseWindows();
     const { config, file = named } = options;
     if (isInstalled && [file, config, ...restore.words.settings].every((one) => one === undefined))
       restore.help();
@@ -166,6 +177,7 @@ function addRecover(program: StrictCommand): void {
     .option('--config <file>', `with --write: ${NEW_CONFIG}`)
     .addHelpText('after', SETTINGS_AND_STATUS);
   recover.action(async (options: RecoveryOptions) => {
+    refuseWindows();
     await (await import('../recovery/recover.ts')).recover(options, recover.settingSources);
   });
 }

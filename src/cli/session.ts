@@ -5,7 +5,9 @@
 import { type Client, connect, pagesOf, SynodError } from '../client/client.ts';
 import { type Fetch, unsent } from '../client/attempt.ts';
 import { messageOf } from '../config/unknown-values.ts';
-import { type CredentialFiles, Credentials } from './credentials.ts';
+import type { Context } from './contexts.ts';
+import type { Credentials } from './credentials.ts';
+import { destinationOf, type DestinationOptions } from './destination.ts';
 import { onTerminal, printable } from '../process/terminal-text.ts';
 import { curlCommand } from './curl.ts';
 import { parseDuration } from './durations.ts';
@@ -15,8 +17,7 @@ import { Output } from './output.ts';
 import { shellCommand } from './shell-words.ts';
 
 /** The options of `synod` itself, which each client command takes. */
-export interface SessionOptions extends CredentialFiles {
-  readonly endpoints?: string;
+export interface SessionOptions extends DestinationOptions {
   readonly timeout?: string;
   readonly json?: boolean;
   readonly curl?: boolean;
@@ -39,11 +40,6 @@ export interface Write {
   readonly check?: readonly string[];
 }
 
-const DEFAULT_ENDPOINTS = [
-  'http://127.0.0.1:7600',
-  'http://127.0.0.1:7610',
-  'http://127.0.0.1:7620',
-];
 const DEFAULT_TIMEOUT_MS = 10_000;
 /** While every replica refuses connections. A cluster that is just starting may need a moment. */
 const REFUSED_MS = 2_000;
@@ -73,6 +69,8 @@ export class Session {
   readonly out: Output;
   readonly options: SessionOptions;
   readonly endpoints: readonly string[];
+  /** `undefined` if none is used. */
+  readonly context: Context | undefined;
   readonly timeoutMs: number;
   readonly tokenFile: string | undefined;
   readonly #credentials: Credentials;
@@ -94,15 +92,17 @@ export class Session {
   #nobodyAnswers = new AbortController();
 
   constructor(options: SessionOptions, out: Output, environment: NodeJS.ProcessEnv) {
-    const { SYNOD_ENDPOINTS, SYNOD_TIMEOUT } = environment;
+    const { SYNOD_TIMEOUT } = environment;
+    const destination = destinationOf(options, environment, (text) => out.note(text));
     this.options = options;
     this.out = out;
-    this.endpoints = endpointsOf(options.endpoints ?? SYNOD_ENDPOINTS);
+    this.endpoints = destination.endpoints;
+    this.context = destination.context;
     const source = options.timeout === undefined ? 'SYNOD_TIMEOUT' : '--timeout';
     const timeout = options.timeout ?? SYNOD_TIMEOUT;
     this.timeoutMs =
       timeout === undefined || timeout === '' ? DEFAULT_TIMEOUT_MS : parseDuration(source, timeout);
-    this.#credentials = new Credentials(options, environment, (text) => out.note(text));
+    this.#credentials = destination.credentials;
     this.tokenFile = this.#credentials.files.tokenFile;
     const isPlain = !this.endpoints.some((one) => /^https:/i.test(one));
     if (isPlain && (options.cacert ?? options.cert) !== undefined) {
@@ -156,6 +156,7 @@ export class Session {
       SYNOD_ENDPOINTS: this.endpoints.join(','),
       SYNOD_TIMEOUT: `${this.timeoutMs}ms`,
       ...this.#credentials.environment,
+      ...(this.options.context !== undefined && { SYNOD_CONTEXT: this.options.context }),
     };
   }
 
@@ -276,10 +277,14 @@ export class Session {
     return new CommandError(
       EXIT.notDone,
       `no replica can be reached at ${this.endpoints.join(', ')}`,
-      [
-        'start a cluster here:  synod dev',
-        'or name another one:   --endpoints http://HOST:PORT, or SYNOD_ENDPOINTS',
-      ],
+      this.context === undefined
+        ? [
+            'start a cluster here:  synod dev',
+            'or name another one:   --endpoints http://HOST:PORT, or SYNOD_ENDPOINTS',
+          ]
+        : [
+            `start the replicas of the context "${this.context.name}", or choose another:  synod context list`,
+          ],
     );
   }
 
@@ -342,17 +347,6 @@ export async function runReported(out: Output, run: () => Promise<number | void>
     if (isExpected) for (const hint of failure.hints) out.note(`  ${hint}`);
     return isExpected ? failure.status : EXIT.failed;
   }
-}
-
-export function endpointsOf(text: string | undefined): readonly string[] {
-  const endpoints = (text ?? '')
-    .split(',')
-    .map((one) => one.trim())
-    .filter((one) => one !== '');
-  if (endpoints.length === 0) return DEFAULT_ENDPOINTS;
-  const wrong = endpoints.find((one) => !URL.canParse(one) || !/^https?:/i.test(one));
-  if (wrong === undefined) return endpoints;
-  throw new UsageError(`--endpoints: "${wrong}" is not a URL; write it like http://127.0.0.1:7600`);
 }
 
 function isRefused(error: unknown): boolean {

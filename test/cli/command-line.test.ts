@@ -68,6 +68,7 @@ test.each(TREE)('$name uses one more word, or refuses it by name', ({ full, name
   const uses: Record<string, RegExp> = {
     del: /"args":\["keys","surplus"\]/,
     'fault partition': /"args":\["group","surplus"\]/,
+    init: /"args":\["hosts","surplus"\]/,
     lock: /"program":\["surplus"\]/,
     elect: /"program":\["surplus"\]/,
   };
@@ -163,8 +164,8 @@ test.each([
   ['put k -- -x --ttl 5s', 'options go before --'],
   ['put k v --tll 5s', 'did you mean --ttl?'],
   ['put k v --ttl', '--ttl needs a value'],
-  ['set a 1', 'synod put KEY VALUE'],
-  ['get a --prefix', 'synod ls PREFIX'],
+  ['snapshot save a', 'synod backup FILE'],
+  ['get a --keys-only', 'synod ls PREFIX'],
   ['ls -5', "unknown option '-5'"],
   ['put k v --type=', '--type is empty'],
   ['get k --endpoints=', '--endpoints is empty'],

@@ -12,7 +12,7 @@ import { runProgram, type Ended } from '../processes/launcher.ts';
 
 const LIMIT_MS = 300_000;
 const [, commands = ''] =
-  /^```sh docker\n([^]*?)^```$/m.exec(readFileSync('docs/guide/deployment.md', 'utf8')) ?? [];
+  /^```sh docker\n([^]*?)^```$/m.exec(readFileSync('docs/guide/containers.md', 'utf8')) ?? [];
 
 /** The reason to skip these tests, or `undefined`. */
 async function findObstacle(): Promise<string | undefined> {
@@ -58,7 +58,7 @@ describe.skipIf(obstacle !== undefined)('docker-compose.yml on a real engine', (
     rmSync(folder, { recursive: true });
   }, LIMIT_MS);
 
-  test('runs the commands of docs/guide/deployment.md', { timeout: LIMIT_MS }, async () => {
+  test('runs the commands of docs/guide/containers.md', { timeout: LIMIT_MS }, async () => {
     const before = await volumes();
     const lines = commands.trim().split('\n');
     expect([lines[0], lines.at(-1)]).toEqual(['docker compose up --wait', 'docker compose down']);
@@ -108,8 +108,8 @@ describe.skipIf(obstacle !== undefined)('docker-compose.yml on a real engine', (
       await succeeds('docker compose up --detach');
       const refused = await fault('restart 3');
       expect(refused.status).toBe(1);
-      const [call = ''] = /curl --fail .*'$/m.exec(refused.output) ?? [];
-      await succeeds(call);
+      const [call = ''] = /synod members replace .*$/m.exec(refused.output) ?? [];
+      await succeeds(`npx ${call}`);
       await succeeds('docker compose up --wait');
       const read = 'http://127.0.0.1:7620/v1/kv/volume?consistency=local';
       expect(await succeeds(`curl -sS --fail --retry 9 --retry-all-errors '${read}'`)).toBe('kept');

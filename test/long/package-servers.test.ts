@@ -1,7 +1,8 @@
 /**
- * Follows docs/guide/deployment.md from three bare machines to a secured cluster. Each machine is a
+ * Follows docs/guide/deployment.md from bare machines to a secured cluster, and then
+ * docs/guide/operations.md, with the installed package. Each machine is a
  * namespace of Linux with an address and a `/etc`, `/usr` and `/var` of its own, so the commands
- * run as they are written, and nothing of them stays. `sudo`, `scp` and `systemctl` are replaced by
+ * run as they are written, and nothing of them stays. `sudo`, `ssh`, `scp` and `systemctl` are replaced by
  * small scripts, because there is no systemd in a namespace.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -18,17 +19,26 @@ const TRIAL = `
   mkdir /mnt/new /mnt/work
   mount -t overlay overlay /srv -o lowerdir=/srv,upperdir=/mnt/new,workdir=/mnt/work`;
 const LIMIT_MS = 300_000;
-const COMMAND = path.resolve('dist/src/cli/main.js');
 
 const REPLACED = {
   sudo: 'exec "$@"',
-  npx: `shift; exec '${process.execPath}' '${COMMAND}' "$@"`,
+  ssh: `
+    machine=$1; shift
+    pid=$(cat "$FOLDER/$machine.pid")
+    exec nsenter --net="/proc/$pid/ns/net" --mount="/proc/$pid/ns/mnt" \\
+      env HOME="$FOLDER/home/$machine" PATH="$FOLDER/bin:$MACHINE_PATH" npm_config_prefix=/usr/local \\
+      sh -euc "cd; $*"`,
   scp: `
     [ "$1" != -rp ] || shift
     for target; do :; done
     while [ $# -gt 1 ]; do cp -r "$1" "$FOLDER/home/\${target%:}"; shift; done`,
   // Starts a service as its unit says.
   systemctl: `
+    case "$1" in
+      daemon-reload) exit ;;
+      is-active) exec test -e "$HOME/$3.pid" ;;
+      reload) exec kill -HUP "$(cat "$HOME/$2.pid")" ;;
+    esac
     [ "$1 $2" = 'enable --now' ]
     unit="/etc/systemd/system/$3.service"
     of() { sed -n "s/^$1=-\\{0,1\\}//p" "$unit"; }
@@ -36,10 +46,11 @@ const REPLACED = {
     for file in $(of EnvironmentFile); do [ ! -e "$file" ] || . "$file"; done
     install -d -m 700 -o synod "/var/lib/$(of StateDirectory)"
     setpriv --reuid="$(of User)" --regid="$(of Group)" --clear-groups $(of ExecStart) \\
-      >> "$HOME/$3.log" 2>&1 &`,
+      >> "$HOME/$3.log" 2>&1 &
+    echo $! > "$HOME/$3.pid"`,
 };
 
-/** Defines `on MACHINE SCRIPT`. The machines are connected by a bridge, where this one is too. */
+/** The machines are connected by a bridge, where this one is too. */
 const MACHINES = `
   eventually() {
     for _ in $(seq 100); do
@@ -52,7 +63,7 @@ const MACHINES = `
   ip link add bridge type bridge
   ip link set bridge up
   ip address add 10.0.0.254/24 dev bridge
-  for machine in 10.0.0.1 10.0.0.2 10.0.0.3; do
+  for machine in $(seq -f 10.0.0.%g 5); do
     mkdir -p "$FOLDER/home/$machine" "$FOLDER/disk/$machine"
     unshare --net --mount --propagation private sh -euc '
       disk="$FOLDER/disk/$1"
@@ -73,12 +84,7 @@ const MACHINES = `
       ip link set lo up
       ip address add $machine/24 dev eth0
       ip link set eth0 up"
-  done
-  on() {
-    pid=$(cat "$FOLDER/$1.pid")
-    nsenter --net="/proc/$pid/ns/net" --mount="/proc/$pid/ns/mnt" \\
-      env HOME="$FOLDER/home/$1" sh -euxc "cd; $2"
-  }`;
+  done`;
 
 function obstacle(): string | undefined {
   const tried = spawnSync('unshare', [...NAMESPACES, 'sh', '-c', TRIAL]);
@@ -87,21 +93,23 @@ function obstacle(): string | undefined {
   return process.execPath.startsWith('/usr/') ? undefined : 'Node is not installed in /usr';
 }
 
-/** The blocks with this label, as they stand on the page. */
-function blocksOf(label: string): string {
-  const page = readFileSync('docs/guide/deployment.md', 'utf8');
-  const blocks = [...page.matchAll(/^```sh (.*)\n([^]*?)^```$/gm)];
-  const found = blocks.filter(([, own]) => own === label).map(([, , text = '']) => text);
-  if (found.length === 0) throw new Error(`docs/guide/deployment.md has no block for ${label}`);
-  return found.join('\n');
+/** The blocks with one of these labels, as they stand on the page. */
+function blocksOf(page: string, ...labels: readonly string[]): readonly string[] {
+  const text = readFileSync(`docs/guide/${page}.md`, 'utf8');
+  const blocks = [...text.matchAll(/^( *)```sh ?(.*)\n([^]*?)^ *```$/gm)];
+  return blocks.flatMap(([, indent = '', label = '', lines = '']) =>
+    labels.includes(label) ? lines.replaceAll(new RegExp(`^${indent}`, 'gm'), '') : [],
+  );
 }
 
-/** As one word for the shell. */
-function quoted(text: string): string {
-  return `'${text.replaceAll("'", String.raw`'\''`)}'`;
-}
+test('docs/guide/deployment.md has at most eight commands', () => {
+  const lines = blocksOf('deployment', '').flatMap((block) => block.trim().split('\n'));
+  expect(lines.filter((line) => !/^(for .*; do|done)$/.test(line)).length).toBeLessThanOrEqual(8);
+});
 
-test('docs/guide/deployment.md leads from three bare machines to a secured cluster', ({ skip }) => {
+test('the guides lead from bare machines to a secured cluster, and through its routine', ({
+  skip,
+}) => {
   const why = obstacle();
   if (why !== undefined)
     console.error(`SKIPPED: docs/guide/deployment.md was not followed: ${why}`);
@@ -114,29 +122,37 @@ test('docs/guide/deployment.md leads from three bare machines to a secured clust
   for (const [name, text] of Object.entries(REPLACED)) {
     writeFileSync(path.join(folder, 'bin', name), `#!/bin/sh\nset -eu\n${text}\n`, { mode: 0o755 });
   }
-  const start = blocksOf('start');
+  // The rule of the runbook: one change at a time. No machine is 10.0.0.9, so that move is a dry run.
+  const settle = `eventually sh -c 'synod context sync && synod health && ! synod members | grep joining'`;
+  const routine = blocksOf('operations', '', 'move').map((block) =>
+    block.includes('members move')
+      ? `${block.trim().replace('10.0.0.9:7601', '10.0.0.2:7601')} --dry-run`
+      : block,
+  );
+  const member = '{"id":1,"peerUrl":"http://127.0.0.1:7601","clientUrl":"http://127.0.0.1:7600"}';
+  const [restore = ''] = blocksOf('operations', 'restore')[0]?.split('\n') ?? [];
   const script = [
     MACHINES,
     'set -x',
-    blocksOf('prepare'),
-    ...[1, 2, 3].map((id) => `on 10.0.0.${id} ${quoted(blocksOf('machine'))}`),
-    ...[1, 2, 3].map((id) => {
-      const own = start.replace('SYNOD_REPLICA_ID=1', `SYNOD_REPLICA_ID=${id}`);
-      return `on 10.0.0.${id} ${quoted(own)}`;
-    }),
-    'eventually curl --silent --fail --insecure --output /dev/null https://10.0.0.1:7600/readyz',
-    blocksOf('look'),
+    ...blocksOf('deployment', ''),
     // The token of an application may only do what its rules say.
-    'status=0; npx synod put other hello --token-file web.token || status=$?; [ $status = 7 ]',
-    `on 10.0.0.1 ${quoted(blocksOf('backup'))}`,
+    'status=0; synod put other hello --token-file web.token || status=$?; [ $status = 7 ]',
+    ...routine.flatMap((block) => [settle, block]),
+    `echo '{"replicaId":1,"dataDir":"restored","members":[${member}]}' > new-1.json`,
+    restore,
     'eventually grep verified home/10.0.0.1/synod-backup.log',
-    'tail -n 20 home/*/*.log',
+    'ssh 10.0.0.5 cmp 10.0.0.5/secret /etc/synod/secret',
+    // A machine keeps its own replica.
+    'if ssh 10.0.0.1 sh ../10.0.0.2/10.0.0.2/install.sh; then exit 1; fi',
+    'synod members',
+    'synod get web/greeting',
   ].join('\n');
   const env = {
-    PATH: `${folder}/bin:${process.env['PATH']}`,
+    PATH: `${folder}/bin:${folder}/global/bin:${process.env['PATH']}`,
+    MACHINE_PATH: process.env['PATH'],
     HOME: folder,
     FOLDER: folder,
-    npm_config_prefix: '/usr/local',
+    npm_config_prefix: `${folder}/global`,
     npm_config_offline: 'true',
   };
   const ran = spawnSync('unshare', [...NAMESPACES, 'sh', '-euc', script], {
@@ -147,6 +163,13 @@ test('docs/guide/deployment.md leads from three bare machines to a secured clust
   });
   const output = ran.stdout + ran.stderr;
   if (ran.status !== 0) throw new Error(`status ${ran.status}: ${output}`);
-  expect(output).toContain('3 of 3 voters answer');
-  expect(output).toContain('verified');
+  for (const text of [
+    '3 of 3 voters answer',
+    'verified',
+    'restored 1 keys',
+    'has another replica',
+  ]) {
+    expect(output).toContain(text);
+  }
+  expect(ran.stdout).toMatch(/\n1\t\w+\t.*\n2\tleader\t.*\n5\tfollower\t.*\nhello$/);
 });

@@ -2,8 +2,16 @@
  * Synod in an empty folder, as a user installs it: from the file that `npm pack` makes, and from a
  * git repository, which builds itself.
  */
-import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -53,12 +61,15 @@ function repository(): string {
   return folder;
 }
 
-async function isUsable(folder: string): Promise<void> {
+async function isUsable(folder: string, variables: NodeJS.ProcessEnv = {}): Promise<void> {
   const port = await freeBasePort();
   const lines: string[] = [];
   // What `npx synod dev` runs. npx itself would not pass a signal on.
   const command = `cd ${folder} && exec node_modules/.bin/synod dev --port ${port}`;
-  const cluster = startChild('sh', ['-c', command], { output: (line) => void lines.push(line) });
+  const cluster = startChild('sh', ['-c', command], {
+    output: (line) => void lines.push(line),
+    environment: { ...process.env, ...variables },
+  });
   onTestFinished(async () => {
     cluster.signal('SIGTERM');
     await cluster.ended;
@@ -70,7 +81,8 @@ async function isUsable(folder: string): Promise<void> {
     },
   );
   const endpoints = [0, 10, 20].map((more) => `http://127.0.0.1:${port + more}`).join(',');
-  const synod = (words: string) => sh(folder, `npx synod ${words}`, { SYNOD_ENDPOINTS: endpoints });
+  const synod = (words: string) =>
+    sh(folder, `npx synod ${words}`, { ...variables, SYNOD_ENDPOINTS: endpoints });
   synod('put greeting hello');
   expect(synod('get greeting').trim()).toBe('hello');
   expect(synod('status')).toContain('leader');
@@ -92,6 +104,74 @@ async function isUsable(folder: string): Promise<void> {
   const settings = `--replica-id 1 --data-dir restored --members '[${member}]'`;
   expect(synod(`restore today.backup ${settings}`)).toContain('into restored');
   expect(sh(folder, 'ls').split('\n')).toContain('data');
+  passesOwnTest(folder, variables);
+  await servesSecured(folder, variables);
+}
+
+/** The Vitest test of docs/guide/embedding.md, run by the Vitest of this checkout. */
+function passesOwnTest(folder: string, variables: NodeJS.ProcessEnv): void {
+  const [, program = ''] =
+    /^```ts vitest\n([^]*?)^```$/m.exec(readFileSync('docs/guide/embedding.md', 'utf8')) ?? [];
+  expect(program.trim().split('\n')).toHaveLength(10);
+  writeFileSync(path.join(folder, 'own.test.ts'), program);
+  writeFileSync(
+    path.join(folder, 'vitest.config.mjs'),
+    `export default { oxc: { target: 'node20' }, esbuild: { target: 'node20' } };`,
+  );
+  symlinkSync(path.resolve('node_modules/vitest'), path.join(folder, 'node_modules/vitest'));
+  const output = sh(folder, 'node node_modules/vitest/vitest.mjs run', {
+    ...variables,
+    NO_COLOR: '1',
+  });
+  expect(output).toMatch(/Tests +1 passed/);
+}
+
+async function servesSecured(folder: string, given: NodeJS.ProcessEnv): Promise<void> {
+  const variables = { ...given, XDG_CONFIG_HOME: path.join(folder, 'config') };
+  const port = await freeBasePort();
+  const hosts = [1, 2, 3].map((last) => `127.0.0.${last}:${port}`);
+  const said = sh(folder, `npx synod init ${hosts.join(' ')}`, variables);
+  const commands = said.match(/synod serve .*/g) ?? [];
+  expect(commands).toHaveLength(3);
+  for (const command of commands) {
+    const replica = startChild('sh', ['-c', `cd ${folder} && exec node_modules/.bin/${command}`], {
+      output: path.join(folder, 'secured.log'),
+      environment: { ...process.env, ...variables },
+    });
+    onTestFinished(async () => {
+      replica.signal('SIGKILL');
+      await replica.ended;
+    });
+  }
+  const isHealthy = () => sh(folder, 'npx synod health 2>&1', variables);
+  await waitFor(isHealthy, { what: 'healthy cluster', limitMs: READY_MS });
+  expect(sh(folder, 'npx synod put secured yes && npx synod get secured', variables)).toMatch(
+    /yes$/,
+  );
+}
+
+/** `TEST_NODES` has folders of other versions, with colons. Otherwise conda-forge's are fetched. */
+function folderOfNode(major: number): string | undefined {
+  const given = (process.env['TEST_NODES'] ?? '').split(':').filter((one) => one !== '');
+  const prefix = path.resolve('runs', `node-${major}`);
+  const isIt = (bin: string) =>
+    spawnSync(path.join(bin, 'node'), ['-v'], { encoding: 'utf8' }).stdout?.startsWith(
+      `v${major}.`,
+    );
+  const find = () =>
+    [...given, path.dirname(process.execPath), path.join(prefix, 'bin')].find(isIt);
+  if (find() === undefined) {
+    spawnSync('micromamba', [
+      'create',
+      '-qy',
+      '-p',
+      prefix,
+      '-c',
+      'conda-forge',
+      `nodejs=${major}`,
+    ]);
+  }
+  return find();
 }
 
 describe('installed in an empty folder, a cluster starts, takes a write and returns it', () => {
@@ -102,6 +182,20 @@ describe('installed in an empty folder, a cluster starts, takes a write and retu
     sh(folder, install, { NODE_ENV: 'production', npm_config_cache: path.join(folder, 'cache') });
     expect(sh(folder, 'ls node_modules').trim()).toBe('synod');
     await isUsable(folder);
+  });
+
+  test.for([22, 24])('on Node %i', async (major, { skip }) => {
+    const bin = folderOfNode(major);
+    skip(
+      bin === undefined,
+      `install micromamba, or name the folder of Node ${major} in TEST_NODES`,
+    );
+    const variables = { PATH: `${bin}:${process.env['PATH']}` };
+    const folder = emptyFolder();
+    execFileSync('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder]);
+    sh(folder, 'npm install --offline --no-audit --no-fund ./synod-*.tgz', variables);
+    expect(sh(folder, 'node -v', variables)).toContain(`v${major}.`);
+    await isUsable(folder, variables);
   });
 
   test('from a git repository, which builds itself', async ({ skip }) => {

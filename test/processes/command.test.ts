@@ -422,7 +422,7 @@ describe('what every command does', () => {
     [['get'], "missing required argument 'key'"],
     [['get', ''], 'the key is missing'],
     [['put', 'a', 'b', '--ttl', '5'], 'write it like 500ms'],
-    [['get', 'a', '--endpoints', '127.0.0.1:7600'], 'write it like http://127.0.0.1:7600'],
+    [['get', 'a', '--endpoints', '7600'], 'write it like http://127.0.0.1:7600'],
     [['get', 'a', '--token-file', '/nowhere/token'], '/nowhere/token'],
     [['get', 'a', '--token-file', 'package.json'], 'package.json is not a token file'],
   ])('wrong usage has status 2 and says what is right: %j', async (args, advice) => {

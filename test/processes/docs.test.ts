@@ -2,19 +2,15 @@
  * The commands of the pages in docs/, with the addresses and folders of a test in place of theirs.
  *
  *   sh, sh cluster   run from the top of the page to its end, in one shell, on a local cluster
- *   sh members       requests that change the members; run as dry runs
  *   other labels     say what the block needs, and are run by a test that has it
  */
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 import { freePorts } from '../../src/dev/processes/ports.ts';
-import { waitFor } from '../../src/dev/processes/wait.ts';
 import { layOutCluster } from '../support/cluster.ts';
 import { type Ended, makeFolder, runProgram, sharedLauncher } from './launcher.ts';
-
-const LIMIT_MS = 60_000;
+import { MAIN } from './synod-command.ts';
 
 /** Pages whose plain `sh` blocks need a cluster, and what their commands print. */
 const PAGES: Readonly<Record<string, readonly string[]>> = {
@@ -69,6 +65,10 @@ async function succeeds(script: string, env?: NodeJS.ProcessEnv): Promise<string
   return output;
 }
 
+function run(command: string): Promise<string> {
+  return succeeds(command.replace(/^synod/, MAIN));
+}
+
 function blocksOf(page: string, ...labels: readonly string[]): readonly string[] {
   const blocks = [...readFileSync(page, 'utf8').matchAll(/^( *)```sh ?(.*)\n([^]*?)^ *```$/gm)];
   return blocks.flatMap(([, indent = '', label = '', text = '']) =>
@@ -111,51 +111,17 @@ describe('on a local cluster, the commands of', () => {
   });
 });
 
-/** Replica 3 moves to `10.0.0.9`: here, to another name of this machine. */
-function onCluster(text: string, cluster: ReplicaCluster): string {
-  const addressOf = (id: number, port: string): string => {
-    const { clientUrl, peerUrl } = cluster.replica(id === 9 ? 3 : id).plan;
-    if (port === '7601') return peerUrl;
-    return id === 9 ? clientUrl.replace('127.0.0.1', 'localhost') : clientUrl;
-  };
-  return text
-    .replaceAll(/http:\/\/10\.0\.0\.(\d):(760[01])/g, (_, id, port) => addressOf(Number(id), port))
-    .replaceAll('http://127.0.0.1:7600', cluster.replica(1).clientUrl);
-}
-
+/** test/long/package-servers.test.ts runs the other commands of this page, on a secured cluster. */
 describe('docs/guide/operations.md', () => {
   const PAGE = 'docs/guide/operations.md';
 
-  test('back up, change the members, restore, and recover what is left', async ({ skip }) => {
-    skip(!hasCurl, 'curl is missing');
-    const cluster = await layOutCluster({ replicas: 4, founders: 3 });
+  test('restore a backup, and recover what is left', async () => {
+    const cluster = await layOutCluster({ replicas: 3 });
     await cluster.startOnly([1, 2, 3]);
-    const added = cluster.replica(4);
-    added.start();
-    await waitFor(
-      () =>
-        fetch(`${added.clientUrl}/livez`).then(
-          () => true,
-          () => undefined,
-        ),
-      { what: 'a replica that waits to be added', limitMs: LIMIT_MS },
-    );
-    await fetch(`${cluster.replica(1).clientUrl}/v1/kv/kept`, { method: 'PUT', body: 'value' });
-
+    const { clientUrl } = cluster.replica(1);
+    await fetch(`${clientUrl}/v1/kv/kept`, { method: 'PUT', body: 'value' });
     const folder = path.dirname(makeFolder());
-    const env = { ...process.env, TMPDIR: folder };
-    const run = (script: string) => succeeds(onCluster(script, cluster), env);
-    for (const block of blocksOf(PAGE, '')) await run(block);
-
-    const orders = blocksOf(PAGE, 'members').flatMap((block) => block.split(/\n(?=curl)/));
-    expect(orders.length).toBeGreaterThan(7);
-    for (const order of orders) {
-      const planned = order
-        .replace(/(\/v1\/cluster\/[\w/]+)(?![\w/?])/, '$1?dryRun')
-        // Sizes for five voters.
-        .replace('"phase1":4', '"phase1":3');
-      expect(await run(planned)).toContain('"dryRun":true');
-    }
+    await run(`synod backup ${folder}/today.backup --endpoints ${clientUrl}`);
 
     const [clientPort = 0, peerPort = 0] = await freePorts(2);
     const own = {
@@ -195,7 +161,7 @@ describe('docs/guide/operations.md', () => {
   test('the call for a container that lost its volume has the addresses of docker-compose.yml', () => {
     const [call = ''] = blocksOf(PAGE, 'containers');
     const compose = readFileSync('docker-compose.yml', 'utf8');
-    const { clientUrl, peerUrl } = JSON.parse(/'({.*})'/.exec(call)?.[1] ?? '');
+    const [peerUrl, clientUrl] = call.trim().split(' ').slice(-2);
     expect(compose).toContain(`{"id": 3, "peerUrl": "${peerUrl}", "clientUrl": "${clientUrl}"}`);
   });
 });

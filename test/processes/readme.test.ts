@@ -57,8 +57,9 @@ describe('the README', () => {
 
   test('has no commands that this test does not run', () => {
     const needs = blocks.map((block) => block.needs).toSorted();
-    expect(needs).toEqual(['', '', '', '', 'checks', 'docker', 'replicas']);
-    expect([...readme.matchAll(/^```/gm)]).toHaveLength(2 * blocks.length);
+    expect(needs).toEqual(['', '', '', '', 'checks', 'docker', 'install', 'replicas']);
+    // test/long/package-servers.test.ts installs the package, and embed.test.ts runs the program.
+    expect([...readme.matchAll(/^```/gm)]).toHaveLength(2 * (blocks.length + 1));
   });
 
   test('is the same in Chinese, command for command', () => {
@@ -70,7 +71,7 @@ describe('the README', () => {
     skip,
   }) => {
     skip(!hasCurl, 'curl is missing');
-    const [install, start, ...more] = linesOf(blockWith('npm ci'));
+    const [install, start, ...more] = linesOf(blockWith('npm ci\n'));
     // The first command has been run already, for this test. The second one runs with its own
     // folder and ports.
     expect([install, start, more]).toEqual(['npm ci', 'npm run cluster', []]);
@@ -161,14 +162,14 @@ describe('the README', () => {
   });
 
   test(
-    'the commands for Docker, here and in docs/guide/deployment.md, work with a fake docker',
+    'the commands for Docker, here and in docs/guide/containers.md, work with a fake docker',
     { tags: 'long' },
     async () => {
       const { folder, port, urlOf } = clusterOf();
       const { env, calls } = fakeDocker(folder, port);
       await fetch(`${urlOf(1)}/v1/kv/greeting`, { method: 'PUT', body: 'hello' });
       const [, more = ''] =
-        /^```sh docker\n([^]*?)^```$/m.exec(readFileSync('docs/guide/deployment.md', 'utf8')) ?? [];
+        /^```sh docker\n([^]*?)^```$/m.exec(readFileSync('docs/guide/containers.md', 'utf8')) ?? [];
       const own = linesOf(blocksOf('docker')[0]?.text ?? '');
       expect(linesOf(more).filter((line) => own.includes(line))).toEqual(own);
       for (const line of linesOf(more)) {

@@ -100,7 +100,9 @@ describe('Dockerfile', () => {
       .filter((line) => !/^#|^$/.test(line));
     expect(ignored[0]).toBe('*');
     for (const line of ignored.slice(1))
-      expect(line).toMatch(/^!(package|tsconfig|LICENSE|src|scripts|test\/harness$)/);
+      expect(line).toMatch(
+        /^!(package|tsconfig|LICENSE|src|scripts|test\/harness$|config\/(install\.sh|synod\.service)$)/,
+      );
   });
 });
 

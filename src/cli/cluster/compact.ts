@@ -1,9 +1,16 @@
 /** `synod compact`. */
+import { UsageError } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 
 export async function compact({ args, session }: Call<object>): Promise<void> {
-  const revision = parseWhole('REVISION', args[0] ?? '', 1);
+  const [given = ''] = args;
+  if (given === 'now' && session.isCurl)
+    throw new UsageError('--curl needs the number of a revision');
+  const revision =
+    given === 'now'
+      ? (await session.read(({ cluster }, call) => cluster.status(call))).revision
+      : parseWhole('REVISION', given, 1);
   const startMs = performance.now();
   const result = await session.write({ undone: 'not compacted' }, ({ kv }, call) =>
     kv.compact(revision, call),

@@ -55,7 +55,10 @@ function warningsOf(
         .filter((text) => !known.includes(text))
         .map((text) => `replica ${replica} says: ${text}`),
     );
-  return [...known, ...new Set(others)];
+  const notReady = views.flatMap((view) =>
+    view?.ready === false ? `replica ${view.replica} is not ready: ${view.reasons.join('; ')}` : [],
+  );
+  return [...known, ...new Set([...others, ...notReady])];
 }
 
 function leaderOf({ leader }: ClusterStatus): string {

@@ -81,6 +81,7 @@ async function execute(
   if (report === undefined) return;
   out.line(`${done}; voters: ${report.after.voters.join(', ')}`);
   for (const warning of report.warnings) out.note(`Warning: ${warning}`);
+  if (call.session.context !== undefined) out.note('To update your context:  synod context sync');
 }
 
 function replica(text: string | undefined): number {

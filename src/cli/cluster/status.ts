@@ -1,5 +1,6 @@
-/** `synod status`. */
+/** `synod status` and `synod metrics`. */
 import type { ClusterStatus, Member } from '../../client/routes/cluster.ts';
+import { UsageError } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { countVoters, viewCluster, votersSentence } from './cluster-view.ts';
 
@@ -15,6 +16,11 @@ export async function status({ session }: Call<object>): Promise<void> {
   );
   out.note(votersSentence(await countVoters(session, view)));
   if (view.leader === null) out.note('No replica leads at the moment.');
+}
+
+export async function metrics({ session }: Call<object>): Promise<void> {
+  if (session.isJson) throw new UsageError('--json: metrics are not JSON');
+  await session.out.bytes(await session.read(({ maintenance }, call) => maintenance.metrics(call)));
 }
 
 function rowOf(member: Member, view: ClusterStatus): readonly string[] {

@@ -1,4 +1,4 @@
-/** `synod lock`. */
+/** `synod lock` and `synod locks`. */
 import type { Lock } from '../../client/client.ts';
 import { messageOf } from '../../config/unknown-values.ts';
 import type { Call } from '../command-tree.ts';
@@ -29,6 +29,8 @@ export async function lock({
   if (program.length === 0) {
     out.line(session.isJson ? JSON.stringify(heldJson(held)) : fenceOf(held));
     out.note('Locked until you press Ctrl-C. Writes can be tied to it with --fence.');
+    if (/^(list|ls)$/.test(name))
+      out.note(`This is the lock "${name}". To list locks:  synod locks`);
     await untilSignal(held.signal);
   } else {
     const toRun = { words: program, environment, lost: held.signal };
@@ -67,4 +69,22 @@ export function untilSignal(lost: AbortSignal): Promise<void> {
     lost.addEventListener('abort', end);
     if (lost.aborted) end();
   });
+}
+
+export async function locks({ args: [prefix], session }: Call<object>): Promise<void> {
+  const { isJson, out } = session;
+  let hasHead = true;
+  for await (const { items } of session.pages((client, call) =>
+    client.locks.list({ prefix, ...call }),
+  )) {
+    const rows = items.map(({ fence, lease, name, remaining }) => [
+      name,
+      `${fence}`,
+      lease,
+      out.duration(remaining),
+    ]);
+    if (isJson) for (const item of items) out.json(item);
+    else out.table(['LOCK', 'FENCE', 'LEASE', 'ENDS IN'], rows, { hasHead });
+    hasHead = false;
+  }
 }

@@ -6,13 +6,16 @@ import type { ItemJson } from '../../client/routes/kv.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
+import { refuseBeside } from '../option-pairs.ts';
 import type { Output } from '../output.ts';
+import type { Session } from '../session.ts';
 import { shellCommand } from '../shell-words.ts';
 import { type KeyOptions, keyArgument, keyWords, shownKey } from './key-argument.ts';
 import { explained } from './explained-refusal.ts';
 
 export interface GetOptions extends KeyOptions {
   readonly meta?: boolean;
+  readonly prefix?: boolean;
   readonly revision?: string;
   readonly consistency?: ReadOptions['consistency'];
 }
@@ -23,11 +26,18 @@ const MOST_SHOWN = 120;
 export async function get({ args, options, session }: Call<GetOptions>): Promise<void> {
   const { consistency, meta = false } = options;
   const { out } = session;
-  const target = keyArgument(args[0], options);
   const revision =
     options.revision === undefined ? undefined : parseWhole('--revision', options.revision);
   const wanted = { revision, consistency };
   const [key = ''] = args;
+  if (options.prefix === true) {
+    refuseBeside(options, 'prefix', ['meta']);
+    const prefix = key === '' ? '' : keyArgument(key, options);
+    const pages = session.pages(({ kv }, call) => kv.range({ prefix }, { ...wanted, ...call }));
+    for await (const { items } of pages) await printItems(items, session);
+    return;
+  }
+  const target = keyArgument(args[0], options);
   if (meta || session.isJson) {
     const item = await explained({ key }, () =>
       session.read(({ kv }, call) => kv.get(target, { ...wanted, ...call })),
@@ -48,6 +58,15 @@ export async function get({ args, options, session }: Call<GetOptions>): Promise
   await out.bytes(value);
   // The prompt of the shell would follow on the same line.
   if (out.isTerminal && value.length > 0 && value.at(-1) !== NEWLINE) out.note('');
+}
+
+/** A line for each key, whatever its value contains. `--json` has the exact bytes. */
+function printItems(items: readonly ItemJson[], { isJson, out }: Session): Promise<void> {
+  const lineOf = (item: ItemJson): string =>
+    isJson
+      ? JSON.stringify(item)
+      : `${out.cell(shownKey(item))}\t${out.cell(shownValue(item, out))}`;
+  return out.bytes(items.map((item) => `${lineOf(item)}\n`).join(''));
 }
 
 function isText(value: Buffer): boolean {

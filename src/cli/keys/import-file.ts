@@ -2,7 +2,7 @@
 import { isObject, type JsonObject } from '../../client/json.ts';
 import { MAX_KEY_BYTES } from '../../kv/key.ts';
 import { apiDuration } from '../../client/item.ts';
-import { msIn } from '../durations.ts';
+import { msIn } from '../../client/environment.ts';
 import {
   checked,
   FIELDS,

@@ -3,7 +3,7 @@ import { isObject, type JsonObject } from '../../client/json.ts';
 import { nearestOf } from '../../config/nearest-name.ts';
 import { isMediaType } from '../../http/request/headers.ts';
 import { MAX_TTL_MS } from '../../kv/lifetime.ts';
-import { msIn } from '../durations.ts';
+import { msIn } from '../../client/environment.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
 import type { Located } from './import-json.ts';
 

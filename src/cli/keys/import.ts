@@ -2,7 +2,8 @@
 import { SynodError } from '../../client/client.ts';
 import { numberIn } from '../../client/json.ts';
 import type { Call } from '../command-tree.ts';
-import { msIn, parseDuration } from '../durations.ts';
+import { msIn } from '../../client/environment.ts';
+import { parseDuration } from '../durations.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { flagOf } from '../option-pairs.ts';
 import { amount, Progress } from '../progress.ts';

@@ -1,8 +1,7 @@
 /** `synod watch`. */
 import { isUtf8 } from 'node:buffer';
-import type { Item, Range, WatchEvent } from '../../client/client.ts';
+import type { Item, WatchEvent } from '../../client/client.ts';
 import type { JsonObject } from '../../client/json.ts';
-import type { Key } from '../../client/names.ts';
 import { printable } from '../../process/terminal-text.ts';
 import type { Call } from '../command-tree.ts';
 import { type Program, statusOf, withPrograms } from '../coordination/run-program.ts';
@@ -70,34 +69,11 @@ async function* changesOf(call: Call<WatchOptions>): AsyncGenerator<Change, void
     throw new UsageError('--initial and --since contradict each other');
   }
   const range = isRange ? { prefix, start, end } : { key: keyArgument(args[0], options) };
-  let since = options.since === undefined ? undefined : parseWhole('--since', options.since);
-  if (initial) since = yield* presentOf(call, range);
+  const since = options.since === undefined ? undefined : parseWhole('--since', options.since);
   // Not the variable, which is meant for commands that end by themselves.
   const timeoutMs = session.options.timeout === undefined ? undefined : session.timeoutMs;
-  for await (const event of session.client.watch({ ...range, since, timeoutMs }))
+  for await (const event of session.client.watch({ ...range, since, initial, timeoutMs }))
     yield changeOf(event);
-}
-
-/** Returns the revision from which a watch continues. */
-async function* presentOf(
-  { session }: Call<WatchOptions>,
-  range: Range & { readonly key?: Key },
-): AsyncGenerator<Change, number, undefined> {
-  const { key } = range;
-  const { client } = session;
-  if (key === undefined) {
-    const items = client.list(range);
-    for await (const item of items) yield putOf(item);
-    return items.revision;
-  }
-  const { revision } = await client.kv.count();
-  const item = await client.get(key, { revision });
-  if (item !== undefined) yield putOf(item);
-  return revision;
-}
-
-function putOf(item: Item): Change {
-  return { type: 'put', revision: item.revision, json: itemJson('put', item), item };
 }
 
 function changeOf(event: WatchEvent): Change {

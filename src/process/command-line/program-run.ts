@@ -44,7 +44,7 @@ export async function runProgram(
     const isExpected = error instanceof CommandError;
     if (showsBugs && !isExpected) throw error;
     const lines = [`${name}: ${messageOf(error)}`, ...(isExpected ? error.hints : [])];
-    process.stderr.write(onTerminal(`${lines.join('\n  ')}\n`));
+    process.stderr.write(onTerminal(`${lines.join('\n  ').replaceAll('\n  \n', '\n\n')}\n`));
     process.exitCode = isExpected ? error.status : EXIT.failed;
   }
 }

@@ -42,6 +42,8 @@ export class StrictCommand extends Command {
   takesSettings = false;
   /** What to say to somebody who types one of these unknown words after this command. */
   readonly advice = new Map<string, string>();
+  /** The lines that end its help. */
+  examples: readonly string[] = [];
   /** Adds what only help and completion need, if that takes long to load. */
   loadDetails: (() => Promise<void>) | undefined;
 
@@ -100,8 +102,38 @@ export class StrictCommand extends Command {
   /** commander reports every mistake here. Whoever runs the program prints it. */
   override error(message: string, advice?: string | object): never {
     const hints = typeof advice === 'string' ? [advice] : [];
-    const help = `("${this.fullName} --help" says more)`;
-    throw new UsageError(message.replace(/^error: /, ''), ...hints, help);
+    throw new UsageError(
+      message.replace(/^error: /, ''),
+      ...hints,
+      ...this.#shortHelp(),
+      this.#more,
+    );
+  }
+
+  /** For a mistake that the command's own code has found. Other errors are thrown as they are. */
+  throwWithUsage(error: unknown): never {
+    if (!(error instanceof UsageError)) throw error;
+    throw new UsageError(error.message, ...error.hints, this.#usageLine, this.#more);
+  }
+
+  get #usageLine(): string {
+    return `Usage: ${this.fullName} ${this.usage()}`.trimEnd();
+  }
+
+  get #more(): string {
+    return `("${this.fullName} --help" says more)`;
+  }
+
+  /** Without the common options, which would push the error off the screen. */
+  #shortHelp(): readonly string[] {
+    if (this.examples.length === 0) return [];
+    const rows = [
+      ...this.commands.map((one) => [one.name(), one.summary()] as const),
+      ...this.options.map((one) => [one.flags, one.description] as const),
+    ];
+    const width = Math.max(0, ...rows.map(([name]) => name.length));
+    const lines = rows.map(([name, about]) => `  ${name.padEnd(width)}  ${about}`);
+    return ['', this.#usageLine, ...lines, ...this.examples];
   }
 
   override createCommand(name?: string): StrictCommand {

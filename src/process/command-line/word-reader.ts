@@ -173,7 +173,7 @@ class WordReader {
   #readArgument(word: string): void {
     const { commands } = this.#command;
     if (commands.length > 0 && this.#args.length === 0) {
-      const inner = commands.find((one) => one.name() === word);
+      const inner = commands.find((one) => one.name() === word || one.aliases().includes(word));
       if (inner !== undefined) return this.#enter(inner);
       if (this.#mostArguments === 0) {
         if (word === 'help') return void (this.#wantsHelp = true);

@@ -1,0 +1,96 @@
+/** Contexts: the clusters that the CLI remembers, each with its endpoints and the names of its files. */
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { isObject } from '../client/json.ts';
+import { nearestOf } from '../config/nearest-name.ts';
+import { messageOf } from '../config/unknown-values.ts';
+import { UsageError } from '../process/exit-status.ts';
+import type { CredentialFiles } from './credentials.ts';
+
+export interface Context extends CredentialFiles {
+  readonly name: string;
+  readonly endpoints: readonly string[];
+}
+
+export interface Contexts {
+  /** `LOCAL` if none is in use. */
+  readonly current: string;
+  readonly contexts: readonly Context[];
+}
+
+/** Stands for no context: the cluster of `synod dev`. */
+export const LOCAL = 'local';
+const FILES = ['tokenFile', 'cacert', 'cert', 'key'];
+
+export function contextsFile({ HOME, XDG_CONFIG_HOME }: NodeJS.ProcessEnv): string {
+  const home = (): string => HOME || process.getBuiltinModule('node:os').homedir();
+  return path.join(XDG_CONFIG_HOME || path.join(home(), '.config'), 'synod', 'contexts.json');
+}
+
+export function readContexts(environment: NodeJS.ProcessEnv): Contexts {
+  let file = 'the file of contexts';
+  try {
+    file = contextsFile(environment);
+    const json: unknown = JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, ''));
+    if (isContexts(json)) return json;
+    throw new Error('it is not a list of contexts');
+  } catch (error) {
+    // A service may have no home, or one that it may not enter.
+    const code = isObject(error) ? String(error['code']) : '';
+    const isAbsent = /^(ENOENT|ENOTDIR|ERR_SYSTEM_ERROR)$/.test(code);
+    if (isAbsent || (code === 'EACCES' && !isVisible(file)))
+      return { current: LOCAL, contexts: [] };
+    throw new UsageError(`cannot read ${file}: ${messageOf(error)}`, 'correct it, or delete it');
+  }
+}
+
+function isVisible(file: string): boolean {
+  return process.getBuiltinModule('node:fs').existsSync(file);
+}
+
+function isContexts(json: unknown): json is Contexts {
+  const { contexts, current } = isObject(json) ? json : {};
+  return typeof current === 'string' && Array.isArray(contexts) && contexts.every(isContext);
+}
+
+function isContext(json: unknown): boolean {
+  const { endpoints, name, ...files } = isObject(json) ? json : {};
+  const isList = Array.isArray(endpoints) && endpoints.length > 0;
+  return (
+    isList &&
+    Object.keys(files).every((field) => FILES.includes(field)) &&
+    [name, ...endpoints, ...Object.values(files)].every((text) => typeof text === 'string')
+  );
+}
+
+/** Replaces the file in one step, because another command may be reading it. */
+export function writeContexts(environment: NodeJS.ProcessEnv, contexts: Contexts): void {
+  const file = contextsFile(environment);
+  const draft = `${file}.${process.pid}.new`;
+  mkdirSync(path.dirname(file), { recursive: true, mode: 0o700 });
+  writeFileSync(draft, `${JSON.stringify(contexts, undefined, 2)}\n`, { mode: 0o600 });
+  renameSync(draft, file);
+}
+
+/** The list with this context in the place of any other of its name. */
+export function withContext({ contexts }: Contexts, context: Context): readonly Context[] {
+  const others = contexts.filter(({ name }) => name !== context.name);
+  return [...others, context].toSorted((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** `undefined` for `LOCAL`. */
+export function contextNamed({ contexts }: Contexts, name: string): Context | undefined {
+  const found = contexts.find((context) => context.name === name);
+  if (found !== undefined || name === LOCAL) return found;
+  const names = [LOCAL, ...contexts.map((context) => context.name)];
+  throw new UsageError(
+    `there is no context "${name}"${nearestOf(name, names)}`,
+    'list them:  synod context list',
+  );
+}
+
+export function checkContextName(name: string): void {
+  if (name === LOCAL) throw new UsageError(`"${LOCAL}" stands for this machine: use another name`);
+  if (/^[\p{L}\p{N}_][\p{L}\p{N}_.-]*$/u.test(name)) return;
+  throw new UsageError(`"${name}" cannot be the name of a context: use letters, digits, - and _`);
+}

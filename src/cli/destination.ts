@@ -1,0 +1,65 @@
+/** Which cluster a command goes to: options win over variables, and those over the context. */
+import { endpointsIn, FILE_VARIABLES, withScheme } from '../client/environment.ts';
+import { UsageError } from '../process/exit-status.ts';
+import { type Context, contextNamed, readContexts } from './contexts.ts';
+import { type CredentialFiles, Credentials } from './credentials.ts';
+
+export interface DestinationOptions extends CredentialFiles {
+  readonly endpoints?: string;
+  readonly context?: string;
+}
+
+export interface Destination {
+  readonly endpoints: readonly string[];
+  readonly credentials: Credentials;
+  /** `undefined` if none is used. */
+  readonly context: Context | undefined;
+}
+
+export function destinationOf(
+  options: DestinationOptions,
+  variables: NodeJS.ProcessEnv,
+  note: (text: string) => void,
+): Destination {
+  // `--context` names another cluster than the one that the variables describe.
+  const environment = options.context === undefined ? variables : {};
+  const given = options.endpoints ?? (environment['SYNOD_ENDPOINTS']?.trim() || undefined);
+  const saved = readContexts(variables);
+  const named = options.context ?? (variables['SYNOD_CONTEXT'] || undefined);
+  const found = contextNamed(saved, named ?? saved.current);
+  // Its token goes to other addresses than its own only if the option says so.
+  const isOwn = (one: string): boolean => found?.endpoints.includes(originOf(one)) === true;
+  const applies = given === undefined || options.context !== undefined;
+  const context = applies || endpointsIn(given).every(isOwn) ? found : undefined;
+  const credentials = new Credentials(
+    options,
+    { ...variablesOf(context), ...set(environment) },
+    note,
+  );
+  const list = given ?? context?.endpoints.join(',');
+  return { endpoints: endpointsOf(list, credentials.hasTls), credentials, context };
+}
+
+function originOf(endpoint: string): string {
+  return withScheme(endpoint, true).replace(/\/$/, '');
+}
+
+function variablesOf(context: Context | undefined): NodeJS.ProcessEnv {
+  const { cacert, cert, key, tokenFile } = FILE_VARIABLES;
+  const own = { [cert]: context?.cert, [key]: context?.key };
+  return { [tokenFile]: context?.tokenFile, [cacert]: context?.cacert, ...own };
+}
+
+/** An empty variable counts as one that is not set. */
+function set(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const names = Object.values(FILE_VARIABLES).filter((name) => environment[name]);
+  return Object.fromEntries(names.map((name) => [name, environment[name]]));
+}
+
+/** An endpoint without a scheme gets `https` if there is a CA or a certificate. */
+export function endpointsOf(list: string | undefined, hasTls = false): readonly string[] {
+  const endpoints = endpointsIn(list).map((one) => withScheme(one, hasTls));
+  const wrong = endpoints.find((one) => !URL.canParse(one) || !/^https?:/i.test(one));
+  if (wrong === undefined) return endpoints;
+  throw new UsageError(`--endpoints: "${wrong}" is not a URL; write it like http://127.0.0.1:7600`);
+}

@@ -1,0 +1,108 @@
+/**
+ * The folder that `synod init` writes:
+ *
+ *     operator/   the CA with its key, the secret and the admin token. It stays with the operator
+ *     HOST/       all that one machine needs
+ */
+import { randomBytes } from 'node:crypto';
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+} from 'node:fs';
+import path from 'node:path';
+import { makeCertificates } from '../../certificates/trial-certificates.ts';
+import { loadConfig } from '../../config/config.ts';
+import type { Config } from '../../config/settings-schema.ts';
+import { UsageError } from '../../process/exit-status.ts';
+import { configOf, folderOf, type Machine, type Member } from './machines.ts';
+
+const SECRET_BYTES = 32;
+const PRIVATE_FOLDER = 0o700;
+const PRIVATE_FILE = 0o600;
+const SHIPPED = new URL('../../../../config/', import.meta.url);
+
+export class ClusterFolder {
+  readonly path: string;
+
+  constructor(folder: string) {
+    this.path = folder;
+  }
+
+  get isEmpty(): boolean {
+    return !existsSync(this.path) || readdirSync(this.path).length === 0;
+  }
+
+  operatorFile(name: 'admin-token' | 'ca.crt' | 'ca.key' | 'secret'): string {
+    return path.resolve(this.path, 'operator', name);
+  }
+
+  pathOf(machine: Machine): string {
+    return path.join(this.path, folderOf(machine));
+  }
+
+  create(): void {
+    mkdirSync(path.join(this.path, 'operator'), { recursive: true, mode: PRIVATE_FOLDER });
+    this.#draw('secret');
+    this.#draw('admin-token');
+  }
+
+  /** The configuration of each machine, by the path of its folder. */
+  read(): ReadonlyMap<string, Config> {
+    if (!existsSync(this.operatorFile('ca.key'))) {
+      throw new UsageError(
+        `${this.path} is not a folder of "synod init"`,
+        'name the one of this cluster:  --dir DIR',
+      );
+    }
+    const configs = new Map<string, Config>();
+    for (const name of readdirSync(this.path)) {
+      const file = path.join(this.path, name, 'config.json');
+      if (!existsSync(file)) continue;
+      const loaded = loadConfig({ argv: ['--config', file], env: {} });
+      if (loaded.type === 'refused') throw new UsageError(`${file} is wrong`, ...loaded.problems);
+      if (loaded.type === 'config') configs.set(path.dirname(file), loaded.config);
+    }
+    return configs;
+  }
+
+  async addMachine(machine: Machine, members: readonly Member[], hasEtcd: boolean): Promise<void> {
+    const folder = this.pathOf(machine);
+    mkdirSync(folder, { recursive: true, mode: PRIVATE_FOLDER });
+    await this.issueCertificate(folder, machine);
+    for (const name of ['ca.crt', 'secret', 'admin-token'] as const) {
+      copyFileSync(this.operatorFile(name), path.join(folder, name));
+    }
+    for (const name of ['synod.service', 'install.sh']) {
+      writeFileSync(path.join(folder, name), readFileSync(new URL(name, SHIPPED)));
+    }
+    const config = JSON.stringify(configOf(machine, members, hasEtcd), undefined, 2);
+    writeFileSync(path.join(folder, 'config.json'), `${config}\n`);
+  }
+
+  async issueCertificate(folder: string, { host, id }: Machine): Promise<void> {
+    const [operator, name] = [path.join(this.path, 'operator'), `replica-${id}`];
+    const made = await makeCertificates(operator, { hosts: [host], name, mayReplace: true });
+    if (made.type === 'refused') throw new UsageError(made.problem);
+    for (const end of ['key', 'crt']) {
+      renameSync(path.join(operator, `${name}.${end}`), path.join(folder, `replica.${end}`));
+    }
+  }
+
+  replaceSecret(folders: Iterable<string>): void {
+    this.#draw('secret');
+    for (const folder of folders) {
+      copyFileSync(this.operatorFile('secret'), path.join(folder, 'secret.new'));
+      renameSync(path.join(folder, 'secret.new'), path.join(folder, 'secret'));
+    }
+  }
+
+  #draw(name: 'admin-token' | 'secret'): void {
+    const text = `${randomBytes(SECRET_BYTES).toString('hex')}\n`;
+    writeFileSync(this.operatorFile(name), text, { mode: PRIVATE_FILE });
+  }
+}

@@ -1,0 +1,144 @@
+/** `synod init`: writes the files of a secured cluster, adds a machine to them, or renews them. */
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import path from 'node:path';
+import { connect } from '../../client/client.ts';
+import { isLoopback } from '../../config/loopback.ts';
+import { MAX_MEMBERS } from '../../paxos/membership.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import { noteVariables } from '../cluster/context.ts';
+import { checkContextName, readContexts, withContext, writeContexts } from '../contexts.ts';
+import { refuseBeside } from '../option-pairs.ts';
+import type { Output } from '../output.ts';
+import { shellCommand } from '../shell-words.ts';
+import { ClusterFolder } from './cluster-folder.ts';
+import { checkMachines, type Machine, machineOf, memberOf, parseMachine } from './machines.ts';
+
+export interface InitOptions {
+  readonly dir: string;
+  readonly name?: string;
+  readonly etcd?: boolean;
+  readonly add?: string;
+  readonly renew?: 'certificates' | 'secret';
+}
+
+export async function init(hosts: readonly string[], options: InitOptions, out: Output) {
+  const { add, dir, renew } = options;
+  for (const name of ['name', 'etcd'] as const) refuseBeside(options, name, ['add', 'renew']);
+  refuseBeside(options, 'add', ['renew']);
+  if ((hosts.length === 0) === ((add ?? renew) === undefined)) {
+    throw new UsageError('give the hosts of a new cluster, or one of --add and --renew');
+  }
+  const folder = new ClusterFolder(dir);
+  if (add !== undefined) return addMachine(folder, add, out);
+  if (renew !== undefined) return renewFiles(folder, renew, out);
+  return create(folder, hosts, options, out);
+}
+
+async function create(
+  folder: ClusterFolder,
+  hosts: readonly string[],
+  { etcd = false, name = path.basename(path.resolve(folder.path)) }: InitOptions,
+  out: Output,
+): Promise<void> {
+  const texts = hosts.flatMap((list) => list.split(','));
+  const machines = texts.map((text, at) => parseMachine(text, at + 1));
+  if (machines.length > MAX_MEMBERS) {
+    throw new UsageError(`a cluster has at most ${MAX_MEMBERS} replicas: use three or five`);
+  }
+  checkMachines(machines);
+  checkContextName(name);
+  if (!folder.isEmpty) {
+    throw new CommandError(EXIT.failed, `${folder.path} exists, and nothing was changed`, [
+      'add a machine to that cluster:  synod init --add HOST',
+      'or begin another one:           --dir DIR',
+    ]);
+  }
+  const tokenFile = folder.operatorFile('admin-token');
+  const saved = readContexts(process.env);
+  const other = saved.contexts.find((context) => context.name === name);
+  if (other !== undefined && other.tokenFile !== tokenFile) {
+    throw new CommandError(EXIT.failed, `the context "${name}" belongs to another cluster`, [
+      'give this one another name:  --name NAME',
+    ]);
+  }
+  const members = machines.map(memberOf);
+  const endpoints = members.map(({ clientUrl }) => clientUrl);
+  const context = { name, endpoints, tokenFile, cacert: folder.operatorFile('ca.crt') };
+  try {
+    folder.create();
+    for (const machine of machines) await folder.addMachine(machine, members, etcd);
+    writeContexts(process.env, { current: name, contexts: withContext(saved, context) });
+  } catch (error) {
+    if (existsSync(folder.path)) rmSync(folder.path, { recursive: true });
+    throw error;
+  }
+  out.line(`Wrote ${folder.path}, with TLS and access control on.`);
+  out.line(`Keep ${path.join(folder.path, 'operator')} safe: it has the key of the CA.`);
+  out.line(`Commands now go to the context "${name}".\n`);
+  showStart(folder, machines, out);
+  out.line('\nThen:  synod status');
+  if (machines.length % 2 === 0) {
+    const [count, fewer] = [machines.length, machines.length - 1];
+    out.note(`Warning: ${count} replicas survive no more failures than ${fewer}.`);
+  }
+  noteVariables(out);
+}
+
+/** The members may have changed since the folder was written, so the cluster is asked. */
+async function addMachine(folder: ClusterFolder, host: string, out: Output): Promise<void> {
+  const configs = [...folder.read().values()];
+  const wanted = parseMachine(host, 0);
+  const urls = configs.flatMap(({ members }) => members.map(({ clientUrl }) => clientUrl));
+  const client = connect([...new Set(urls)], {
+    token: readFileSync(folder.operatorFile('admin-token'), 'utf8'),
+    ca: readFileSync(folder.operatorFile('ca.crt'), 'utf8'),
+  });
+  const status = await client.cluster.status().finally(() => void client.close());
+  const members = status.members.map(({ clientUrl, id, peerUrl }) => ({ id, peerUrl, clientUrl }));
+  const ids = [...members.map(({ id }) => id), ...configs.map(({ replicaId }) => replicaId)];
+  const machine = { ...wanted, id: Math.max(...ids) + 1 };
+  if (existsSync(folder.pathOf(machine))) {
+    throw new CommandError(EXIT.failed, `${folder.pathOf(machine)} exists`, [
+      'if that replica is not a member, move its folder away and repeat this',
+    ]);
+  }
+  checkMachines([...members.map(machineOf), machine]);
+  const member = memberOf(machine);
+  const hasEtcd = configs.some(({ listen }) => listen.etcd.port !== undefined);
+  await folder.addMachine(machine, [...members, member], hasEtcd);
+  out.line(`Wrote ${folder.pathOf(machine)}, for replica ${member.id}.\n`);
+  showStart(folder, [machine], out);
+  out.line(`\nThen:  synod members add ${member.id} ${member.peerUrl} ${member.clientUrl}`);
+}
+
+async function renewFiles(folder: ClusterFolder, what: string, out: Output): Promise<void> {
+  const machines = [...folder.read()].flatMap(([place, { members, replicaId }]) =>
+    members.filter(({ id }) => id === replicaId).map((own) => [place, machineOf(own)] as const),
+  );
+  if (what === 'secret') folder.replaceSecret(machines.map(([place]) => place));
+  else for (const [place, machine] of machines) await folder.issueCertificate(place, machine);
+  out.line(`Renewed the ${what} in ${folder.path}.`);
+  const remote = machines.filter(([, { host }]) => !isLoopback(host));
+  if (remote.length > 0) out.line('Install each folder again. The replicas keep running:');
+  for (const [place, machine] of remote) out.line(`  ${installCommand(place, machine)}`);
+}
+
+function showStart(folder: ClusterFolder, machines: readonly Machine[], out: Output): void {
+  const isHere = machines.every(({ host }) => isLoopback(host));
+  out.line(
+    isHere
+      ? 'Start each replica in a terminal of its own:'
+      : 'Start each replica. If Synod is not installed there, give install.sh the packed file:',
+  );
+  for (const machine of machines) {
+    const place = folder.pathOf(machine);
+    const serve = shellCommand(['synod', 'serve', '--config', path.join(place, 'config.json')]);
+    out.line(`  ${isHere ? serve : installCommand(place, machine)}`);
+  }
+}
+
+function installCommand(place: string, { host }: Machine): string {
+  const target = host.includes(':') ? `[${host}]:` : `${host}:`;
+  const install = ['ssh', host, 'sudo', 'sh', `${path.basename(place)}/install.sh`];
+  return `${shellCommand(['scp', '-rp', place, target])} && ${shellCommand(install)}`;
+}

@@ -1,0 +1,91 @@
+/** The machines that `synod init` is given, and the configuration of each. */
+import { isIP } from 'node:net';
+import { isLoopback } from '../../config/loopback.ts';
+import { UsageError } from '../../process/exit-status.ts';
+
+export interface Machine {
+  readonly id: number;
+  /** A name or an address, without brackets. */
+  readonly host: string;
+  /** For clients. Peers use the next port, and clients of etcd the one after that. */
+  readonly port: number;
+}
+
+export interface Member {
+  readonly id: number;
+  readonly peerUrl: string;
+  readonly clientUrl: string;
+}
+
+const CLIENT_PORT = 7600;
+const PORTS = 3;
+const MAX_PORT = 65_535;
+const NAME = /^(?!\d+(?:\.|$))[a-z\d](?:[a-z\d-]*[a-z\d])?(?:\.[a-z\d](?:[a-z\d-]*[a-z\d])?)*$/;
+
+/** `text` is `HOST` or `HOST:PORT`. */
+export function parseMachine(text: string, id: number): Machine {
+  const [, host = '', port = `${CLIENT_PORT}`] =
+    isIP(text) === 6 ? ['', text] : (/^\[?(.*?)\]?(?::(\d+))?$/s.exec(text.toLowerCase()) ?? []);
+  const isHost = isIP(host) === 0 ? NAME.test(host) : !/^(?:0\.0\.0\.0|::)$|%/.test(host);
+  if (!isHost || Number(port) < 1 || Number(port) + PORTS - 1 > MAX_PORT) {
+    throw new UsageError(
+      `"${text}" is not a host`,
+      'give the name or address at which the others reach the machine, such as 10.0.0.1 or db1:7600',
+    );
+  }
+  return { id, host: host.toLowerCase(), port: Number(port) };
+}
+
+/** Refuses machines that cannot form one cluster. */
+export function checkMachines(machines: readonly Machine[]): void {
+  for (const [at, { host, port }] of machines.entries()) {
+    const isTaken = (other: Machine) => other.host === host && Math.abs(other.port - port) < PORTS;
+    if (machines.slice(0, at).some(isTaken)) {
+      throw new UsageError(
+        `two replicas would use the same ports on ${host}`,
+        `a replica takes ${PORTS} ports in a row, so write them like ${host}:7600 ${host}:7610`,
+      );
+    }
+  }
+  const local = machines.find(({ host }) => isLoopback(host));
+  if (local !== undefined && !machines.every(({ host }) => isLoopback(host))) {
+    throw new UsageError(`other machines cannot reach ${local.host}: give its real address`);
+  }
+}
+
+export function machineOf({ clientUrl, id }: Member): Machine {
+  const { host, port } = new URL(clientUrl);
+  return parseMachine(port === '' ? `${host}:443` : host, id);
+}
+
+export function memberOf({ host, id, port }: Machine): Member {
+  const origin = `https://${isIP(host) === 6 ? `[${host}]` : host}`;
+  return { id, peerUrl: `${origin}:${port + 1}`, clientUrl: `${origin}:${port}` };
+}
+
+export function folderOf({ host, port }: Machine): string {
+  return `${host.replaceAll(':', '_')}${port === CLIENT_PORT ? '' : `-${port}`}`;
+}
+
+/** Its paths are relative, so the folder works wherever it is put. */
+export function configOf(machine: Machine, members: readonly Member[], hasEtcd: boolean): object {
+  const { host: name, id, port } = machine;
+  const everywhere = isIP(name) === 6 ? '::' : '0.0.0.0';
+  const host = isLoopback(name) ? name : everywhere;
+  const own = { certFile: 'replica.crt', keyFile: 'replica.key' };
+  return {
+    replicaId: id,
+    relativePaths: 'file',
+    dataDir: 'data/replica',
+    listen: {
+      client: { host, port },
+      peer: { host, port: port + 1 },
+      ...(hasEtcd && { etcd: { port: port + 2 } }),
+    },
+    secretFile: 'secret',
+    adminTokenFile: 'admin-token',
+    tls: { client: own, peer: { ...own, caFile: 'ca.crt', requireCertificate: true } },
+    members,
+    log: { level: 'info' },
+  };
+}

@@ -1,0 +1,124 @@
+/** `synod init`, contexts, and the commands that an operator uses on such a cluster. */
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { waitFor } from '../../src/dev/processes/wait.ts';
+import { freeBasePort } from './launcher.ts';
+import { SynodCommand } from './synod-command.ts';
+
+function operator() {
+  const cwd = mkdtempSync(path.join(tmpdir(), 'synod-init-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true, force: true, maxRetries: 5 }));
+  const synod = new SynodCommand([], { XDG_CONFIG_HOME: cwd });
+  const run = (line: string, env = {}) => synod.run(line.split(' '), { cwd, env });
+  const output = async (line: string) => {
+    const { status, stderr, stdout } = await run(line);
+    if (status !== 0) throw new Error(`synod ${line}: status ${status}: ${stderr}`);
+    return stdout;
+  };
+  /** From another folder than the one of `init`. */
+  const serve = (said: string) =>
+    Promise.all(
+      [...said.matchAll(/serve --config (.*)/g)].map(([, file = '']) =>
+        synod
+          .start(['serve', '--config', path.join(cwd, file)], { cwd: tmpdir() })
+          .printed('serving clients'),
+      ),
+    );
+  return { cwd, output, run, serve };
+}
+
+test('three addresses become a secured cluster that needs no flag, and a fourth joins', async () => {
+  const { cwd, output, run, serve } = operator();
+  const port = await freeBasePort();
+  await serve(await output(`init 127.0.0.1:${port} 127.0.0.2:${port} 127.0.0.3:${port}`));
+  await output('set app/a 1');
+  await output('put app/b two\nlines');
+  expect(await output('get --prefix app/')).toBe('app/a\t1\napp/b\ttwo\\nlines\n');
+  await output('rm app/a');
+  expect([await output('ls --prefix app/'), await output('ls app/ --prefix')]).toEqual([
+    'app/b\n',
+    'app/b\n',
+  ]);
+  expect(await output(`metrics --endpoints 127.0.0.2:${port}`)).toContain('synod_ready');
+  expect(await output(`lock job -- ${path.resolve('dist/src/cli/main.js')} locks`)).toMatch(
+    /\njob\t\d+\t/,
+  );
+  expect(await output('upgrade')).toMatch(/^level\t4 of 4\nreplica 1\t/);
+  expect((await run('upgrade finish')).stderr).toContain('Confirm it with --yes');
+  expect(await output('quorums set 3 2')).toBe(await output('quorums'));
+
+  const file = (name: string) => path.join(cwd, 'synod-cluster', name);
+  const ca = `--endpoints 127.0.0.1:${port} --cacert ${file('operator/ca.crt')}`;
+  expect(await run(`get app/b --context local ${ca}`)).toMatchObject({ status: 7 });
+  // The token of a context does not go to an address that it lacks.
+  expect(await run(`get app/b ${ca.replace('127.0.0.1', 'localhost')}`)).toMatchObject({
+    status: 7,
+  });
+  const keys = [1, 2].map((id) => file(`127.0.0.${id}-${port}/replica.key`));
+  expect(new Set(keys.map((key) => readFileSync(key, 'utf8'))).size).toBe(2);
+  for (const name of [...keys, file('operator'), file('operator/admin-token')]) {
+    expect(statSync(name).mode & 0o077).toBe(0);
+  }
+  expect(existsSync(file(`127.0.0.1-${port}/ca.key`))).toBe(false);
+
+  const said = await output(`init --add 127.0.0.4:${port}`);
+  await serve(said);
+  await output(/synod (members add .*)/.exec(said)?.[1] ?? '');
+  const isVoter = async () => /\n4\tfollower/.exec(await output('member list')) ?? undefined;
+  await waitFor(isVoter, { what: 'fourth voter', limitMs: 60_000 });
+  expect((await output('context sync')).split(',')).toHaveLength(4);
+});
+
+test.for([
+  ['init', 'give the hosts'],
+  ['init https://db1', 'is not a host'],
+  ['init 10.0.0.256', 'is not a host'],
+  ['init 0.0.0.0', 'is not a host'],
+  ['init db1 DB1 db2', 'the same ports'],
+  ['init localhost db1 db2', 'cannot reach localhost'],
+  ['init db1 --add db2', 'give the hosts'],
+  ['init --add db4', 'is not a folder of "synod init"'],
+  ['context add prod', 'give --endpoints'],
+  ['context add prod --endpoints db1 --token-file none', '--token-file'],
+  ['context use prod', 'there is no context "prod"'],
+])('synod %s is refused, and writes nothing', async ([line = '', why = '']) => {
+  const { cwd, run } = operator();
+  expect(await run(line)).toMatchObject({ status: 2, stderr: expect.stringContaining(why) });
+  expect(['synod', 'synod-cluster'].filter((name) => existsSync(path.join(cwd, name)))).toEqual([]);
+});
+
+test('init overwrites no cluster, and contexts are added, chosen and removed', async () => {
+  const { cwd, output, run } = operator();
+  expect(await output('init db1,db2,db3')).toContain('ssh db2 sudo sh db2/install.sh');
+  const secret = () => readFileSync(path.join(cwd, 'synod-cluster/db1/secret'), 'utf8');
+  const first = secret();
+  expect(await run('init db1 db2 db3')).toMatchObject({ status: 1 });
+  expect(secret()).toBe(first);
+  await output('init --renew secret');
+  expect(secret()).not.toBe(first);
+  const target = async (env = {}) =>
+    /https?:\/\/[\w.]+/.exec((await run('get a --curl', env)).stdout)?.[0];
+  await output('context add test --endpoints other');
+  expect([await target(), await target({ SYNOD_CONTEXT: 'test' })]).toEqual([
+    'https://db1',
+    'http://other',
+  ]);
+  await output('context use test');
+  expect(await output('context list')).toContain('\n*\ttest\thttp://other:7600');
+  await output('context remove test');
+  expect(await target()).toBe('http://127.0.0.1');
+  writeFileSync(path.join(cwd, 'synod/contexts.json'), '{"current":');
+  expect((await run('get a')).stderr).toContain('contexts.json');
+});
+
+test('a usage error shows the help of its command', async () => {
+  const { output, run } = operator();
+  const usage = 'Usage: synod members add REPLICA PEER_URL CLIENT_URL';
+  expect(await output('help members add')).toContain(usage);
+  expect((await run('members add 4')).stderr).toMatch(
+    new RegExp(`${usage}\n.*--non-voting[^]*Examples:`),
+  );
+  expect((await run('members add four a b')).stderr).toContain(usage);
+});
