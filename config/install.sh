@@ -45,4 +45,10 @@ elif [ $# = 1 ]; then
 else
   systemctl reload synod
 fi
+node -e '
+  const { host, port } = JSON.parse(fs.readFileSync("/etc/synod/config.json")).listen.client;
+  const ask = () =>
+    net.connect(port, host, () => process.exit(0)).on("error", () => setTimeout(ask, 100));
+  setTimeout(() => process.exit(1), 120_000);
+  ask();' || fail 'the replica has not opened its port after two minutes: see "journalctl -u synod"'
 echo "The replica runs, and \"journalctl -u synod\" shows its log. You can delete $here."

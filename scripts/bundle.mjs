@@ -55,11 +55,13 @@ const GROUPS = {
     /^config\/nearest-name\.ts$/,
     /^process\/(?:debugger-signal|exit-status|lost-output|server-loader|terminal-text)\.ts$/,
     /^dev\/called-as\.ts$/,
+    /^process\/npm-parent\.ts$/,
     /^cli\/(?:durations|input|option-pairs|progress|shell-words|start|undecoded-words)\.ts$/,
     /^cli\/keys\/copy\/source(?:-failure)?\.ts$/,
   ],
   requests: [
-    /^client\//,
+    /^client\/(?!environment)/,
+    /^cli\/(?:contexts|destination|output|session|keys\/(?:get|put))\.ts$/,
     /^cli\/keys\/(?:explained-refusal|key-argument|write-options)\.ts$/,
     /^cli\/cluster\/membership-change\.ts$/,
   ],
@@ -158,6 +160,23 @@ function nativePartIn(folder) {
     },
   };
 }
+
+/**
+ * An `import` of these modules makes Node load all that they offer, such as `fs.promises`, at each
+ * start of the CLI. Its parser of command lines would also load what it needs to start programs.
+ */
+const requireBuiltins = {
+  name: 'require-builtins',
+  resolveId(id, importer = '') {
+    if (id === 'node:child_process' && importer.includes('commander')) return '\0nothing.cjs';
+    return /^node:(?:buffer|fs|path|util)$/.test(id) ? `\0${id}.cjs` : undefined;
+  },
+  load(id) {
+    if (id === '\0nothing.cjs') return 'module.exports = {};';
+    if (!id.startsWith('\0node:')) return undefined;
+    return `module.exports = process.getBuiltinModule('${id.slice(1, -'.cjs'.length)}');`;
+  },
+};
 
 /** `synod/server` has the very classes of `synod/client`, not copies of them. */
 const oneClient = {
@@ -267,6 +286,7 @@ async function bundlePrograms() {
       nativePartIn(`require('node:url').fileURLToPath(${moduleUrlOf('native')})`),
       inlineXxh64,
       keepModuleUrls,
+      requireBuiltins,
     ],
   });
   await programs.write({

@@ -5,7 +5,7 @@
 import { statSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../config/unknown-values.ts';
-import type { Fetch } from '../client/attempt.ts';
+import { type Fetch, fetchOf, transportOf } from '../client/transport.ts';
 import { FILE_VARIABLES as VARIABLES, isToken } from '../client/environment.ts';
 import { fetchWith } from '../client/tls.ts';
 import { UsageError } from '../process/exit-status.ts';
@@ -85,7 +85,7 @@ export class Credentials {
         tokenFile === undefined
           ? undefined
           : this.#latest([tokenFile], () => readToken(tokenName, tokenFile)),
-      fetch: (url, init) => send()(url, init),
+      fetch: fetchOf((url, request) => transportOf(send())(url, request)),
     };
   }
 

@@ -4,7 +4,6 @@ import type { Output } from './output.ts';
 const TERMINAL_MS = 200;
 const ELSEWHERE_MS = 10_000;
 const MS_PER_S = 1000;
-const NUMBER = new Intl.NumberFormat('en', { maximumFractionDigits: 1 });
 const UNITS = ['bytes', 'kB', 'MB', 'GB', 'TB'];
 
 export interface Work {
@@ -53,12 +52,12 @@ export class Progress {
 }
 
 export function amount(number: number, unit: string): string {
-  if (unit !== 'bytes') return `${NUMBER.format(Math.round(number))} ${unit}`;
+  if (unit !== 'bytes') return `${Math.round(number).toLocaleString('en')} ${unit}`;
   let size = number;
   let place = 0;
   while (size >= MS_PER_S && place < UNITS.length - 1) {
     size /= MS_PER_S;
     place += 1;
   }
-  return `${NUMBER.format(size)} ${UNITS[place]}`;
+  return `${size.toLocaleString('en', { maximumFractionDigits: 1 })} ${UNITS[place]}`;
 }

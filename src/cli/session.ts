@@ -3,7 +3,14 @@
  * errors. Its settings come from options, and from variables of the environment.
  */
 import { type Client, connect, pagesOf, SynodError } from '../client/client.ts';
-import { type Fetch, unsent } from '../client/attempt.ts';
+import { unsent } from '../client/attempt.ts';
+import {
+  fetchOf,
+  type PlainRequest,
+  type PlainResponse,
+  type Transport,
+  transportOf,
+} from '../client/transport.ts';
 import { messageOf } from '../config/unknown-values.ts';
 import type { Context } from './contexts.ts';
 import type { Credentials } from './credentials.ts';
@@ -142,11 +149,11 @@ export class Session {
       timeoutMs: this.timeoutMs,
       token: credentials.token,
       tokenGraceMs: this.timeoutMs,
-      fetch: (url, init) => {
+      fetch: fetchOf((url, init) => {
         if (givesUp) this.#endIfNobodyIsThere(init);
         else if (endpoints === this.endpoints) this.#noteIfNobodyIsThere();
-        return this.#fetch(credentials.fetch, url, init);
-      },
+        return this.#fetch(transportOf(credentials.fetch), url, init);
+      }),
     });
   }
 
@@ -231,11 +238,11 @@ export class Session {
       throw new CommandError(EXIT.failed, 'nothing was changed');
   }
 
-  async #fetch(send: Fetch, url: string, init: RequestInit): Promise<Response> {
+  async #fetch(send: Transport, url: string, init: PlainRequest): Promise<PlainResponse> {
     if (this.isCurl) return this.#print(url, init);
     const endpoint = new URL(url).origin;
     this.#lastEndpoint = endpoint;
-    this.#lastKey = new Headers(init.headers).get('idempotency-key') ?? this.#lastKey;
+    this.#lastKey = init.headers['idempotency-key'] ?? this.#lastKey;
     try {
       const response = await send(url, init);
       this.#unreachable.clear();
@@ -254,7 +261,7 @@ export class Session {
   }
 
   /** Called instead of an attempt. */
-  #endIfNobodyIsThere({ signal }: RequestInit): void {
+  #endIfNobodyIsThere({ signal }: PlainRequest): void {
     if (!this.#isNobodyThere() || performance.now() < this.#refusedUntilMs) return;
     if (signal) unsent.add(signal);
     this.#nobodyAnswers.abort();
@@ -289,7 +296,7 @@ export class Session {
   }
 
   /** Prints the request, and ends the command. */
-  #print(url: string, init: RequestInit): Promise<Response> {
+  #print(url: string, init: PlainRequest): Promise<never> {
     const { idempotencyKey, timeout } = this.options;
     const text = curlCommand(url, init, { ...this.#credentials.files, idempotencyKey, timeout });
     return new Promise(() => {

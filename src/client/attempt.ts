@@ -4,9 +4,6 @@ import type { Failure, Outcome } from './errors.ts';
 import { isObject, type JsonObject } from './json.ts';
 import type { BufferedResponse } from './responses.ts';
 
-/** What is needed of the platform's `fetch`. */
-export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
-
 /** `outcome` is that of this attempt alone. */
 export interface Failed extends Failure {
   /** No response arrived. */
@@ -83,10 +80,10 @@ function isLater(error: unknown): boolean {
  * the outcome of the attempt counts.
  */
 export function refusalOf(response: BufferedResponse, endpoint: string, isFirst: boolean): Failed {
-  const { headers, revision, status } = response;
+  const { revision, status } = response;
   const problem = problemIn(response);
   const { attempt, code, detail, outcome, retryable } = problem;
-  const retryAfter = Number(headers.get('retry-after') ?? 0);
+  const retryAfter = Number(response.header('retry-after') ?? 0);
   return {
     status,
     revision,

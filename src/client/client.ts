@@ -42,6 +42,7 @@ import { MAINTENANCE } from './routes/maintenance.ts';
 import { Store } from './store.ts';
 import { nodeFetch } from './tls.ts';
 import type { Transaction, TransactionDone } from './transaction.ts';
+import { transportOf } from './transport.ts';
 import type { Watch, WatchEvent, WatchOptions } from './watch.ts';
 import { type Fence, type WriteOptions, writeRequest } from './write.ts';
 
@@ -150,12 +151,11 @@ function openRequests(endpoints: readonly string[], options: ConnectOptions): Re
   }
   const { timeoutMs = TIMEOUT_MS, token, tokenGraceMs = 0 } = options;
   const node = options.fetch === undefined ? nodeFetch(options) : undefined;
-  // Not called as a method: a browser's `fetch` refuses to belong to an object.
   const { fetch = node?.fetch ?? globalThis.fetch } = options;
   const hasTls = (options.ca ?? options.cert) !== undefined;
   const urls = endpoints.map((one) => withScheme(one, hasTls));
   return new Requests(urls, {
-    fetch: (url, init) => fetch(url, init),
+    transport: transportOf(fetch),
     timeoutMs,
     token,
     tokenGraceMs,

@@ -71,8 +71,9 @@ export function historyEntryOf(json: unknown): HistoryEntry {
 }
 
 /** From the response to a read of its value. */
-export function itemOf(key: Key, { body, headers, revision }: BufferedResponse): Item {
-  const header = (name: string): string | undefined => headers.get(name) ?? undefined;
+export function itemOf(key: Key, response: BufferedResponse): Item {
+  const { body, revision } = response;
+  const header = (name: string): string | undefined => response.header(name) ?? undefined;
   const changed = Number(/^"([0-9]+)"$/.exec(header('etag') ?? '')?.[1] ?? revision);
   const json = {
     ...keyField(key),

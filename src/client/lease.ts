@@ -161,11 +161,12 @@ async function acquireOnce(
 async function confirm(
   requests: Requests,
   holding: Omit<Holding, 'sentAtMs'>,
-  { headers, sentAtMs }: BufferedResponse,
+  response: BufferedResponse,
   { signal, timeoutMs }: CallOptions,
 ): Promise<Holding> {
+  const { sentAtMs } = response;
   const isFresh = performance.now() - sentAtMs < holding.ttlMs / 3;
-  if (isFresh && headers.get('idempotency-replayed') === null) return { ...holding, sentAtMs };
+  if (isFresh && response.header('idempotency-replayed') === null) return { ...holding, sentAtMs };
   // It was granted, so a failure must not say that nothing happened.
   const renewed = await requests.ask({
     ...holding.keepAlive,

@@ -13,7 +13,7 @@ import {
   TEXT,
   VALUE,
 } from './arguments.ts';
-import type { Fetch } from './attempt.ts';
+import type { Fetch } from './transport.ts';
 import type { Range, Selection } from './listing.ts';
 import type { CallOptions, Query } from './requests.ts';
 import type { TlsOptions } from './tls.ts';

@@ -4,11 +4,12 @@
  * What has no effect twice is retried: reads, and writes with an `Idempotency-Key`. Any other write
  * is only retried if the attempt before certainly did nothing.
  */
-import { type Failed, failureOf, type Fetch, refusalOf, unsent } from './attempt.ts';
+import { type Failed, failureOf, refusalOf, unsent } from './attempt.ts';
 import { Cutoff, pause } from './cutoff.ts';
 import { Endpoints } from './endpoints.ts';
 import { Aborted, errorOf, type Outcome } from './errors.ts';
 import { BufferedResponse, StreamedResponse } from './responses.ts';
+import type { PlainRequest, PlainResponse, Transport } from './transport.ts';
 
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
@@ -44,7 +45,7 @@ export interface Request extends CallOptions {
 }
 
 export interface RequestsOptions {
-  readonly fetch: Fetch;
+  readonly transport: Transport;
   /** Called at the end. */
   readonly close: (() => void) | undefined;
   readonly timeoutMs: number;
@@ -82,11 +83,11 @@ interface Outgoing {
 
 type Endings = readonly (AbortSignal | undefined)[];
 
-type Read<T> = (response: Response, sent: Outgoing) => Promise<T>;
+type Read<T> = (response: PlainResponse, sent: Outgoing) => Promise<T>;
 
 interface Attempt<T> {
   readonly endpoint: string;
-  readonly headers: Headers;
+  readonly headers: PlainRequest['headers'];
   readonly limitMs: number;
   /** Added to the limit if there is a connection by then. */
   readonly extraMs: number;
@@ -204,7 +205,7 @@ export class Requests {
     const sent = { endpoint, sentAtMs: performance.now(), cutoff };
     try {
       const options = { method, headers, body: bodyOf(body), signal: cutoff.signal } as const;
-      const fetched = this.#options.fetch(url, { ...options, ...FETCH_OPTIONS });
+      const fetched = this.#options.transport(url, options);
       const response = await cutoff.race(fetched);
       this.#endpoints.follow(response.headers.get('synod-leader'));
       // A redirect is none of the responses that a replica gives.
@@ -236,16 +237,21 @@ function newKey(): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
-function headersOf(request: Request, token: unknown): Headers {
-  const headers = new Headers();
+function headersOf(request: Request, token: unknown): PlainRequest['headers'] {
+  const headers = new Map<string, string>();
   for (const [name, value] of Object.entries(request.headers ?? {})) {
-    if (value !== undefined) headers.set(name, value);
+    if (value !== undefined) headers.set(name.toLowerCase(), value);
   }
   // This client moves on to another replica, so one that is cut off need not keep it waiting.
-  headers.append('prefer', 'require-leader');
+  const prefer = headers.get('prefer');
+  headers.set('prefer', prefer === undefined ? 'require-leader' : `${prefer}, require-leader`);
   if (typeof token === 'string') headers.set('authorization', `Bearer ${token.trim()}`);
   else if (token !== undefined) throw new TypeError('the function `token` must return a string');
-  return headers;
+  const isPlain = [...headers].every(
+    ([name, text]) => /^[\w-]+$/.test(name) && /^[ -~]*$/.test(text),
+  );
+  // `Headers` knows what else is allowed, and throws for the rest.
+  return Object.fromEntries(isPlain ? headers : new Headers([...headers]));
 }
 
 function isPending(token: unknown): token is PromiseLike<unknown> {
@@ -271,9 +277,6 @@ async function inTime(
   }
 }
 
-/** A redirect could turn a write into a read, and a cache knows nothing of other clients. */
-const FETCH_OPTIONS = { redirect: 'error', cache: 'no-store' } as const;
-
 function bodyOf(body: Request['body']): string | Uint8Array<ArrayBuffer> | null {
   if (body === undefined || typeof body === 'string') return body ?? null;
   return isUnshared(body) ? body : new Uint8Array(body);
@@ -285,7 +288,7 @@ function isUnshared(bytes: Uint8Array): bytes is Uint8Array<ArrayBuffer> {
 }
 
 async function readWhole(
-  response: Response,
+  response: PlainResponse,
   { cutoff, sentAtMs }: Outgoing,
 ): Promise<BufferedResponse> {
   const body = new Uint8Array(await cutoff.race(response.arrayBuffer()));

@@ -2,19 +2,31 @@
 import { textOf } from './bytes.ts';
 import type { Cutoff } from './cutoff.ts';
 import { wrongResponse } from './json.ts';
+import { headersOf, type PlainResponse } from './transport.ts';
 
 export class BufferedResponse {
   readonly status: number;
-  readonly headers: Headers;
   readonly body: Uint8Array;
   /** When the attempt began that got this response, by `performance.now()`. */
   readonly sentAtMs: number;
+  readonly #fields: PlainResponse['headers'];
+  #headers: Headers | undefined;
 
-  constructor({ headers, status }: Response, body: Uint8Array, sentAtMs: number) {
+  constructor({ headers, status }: PlainResponse, body: Uint8Array, sentAtMs: number) {
     this.status = status;
-    this.headers = headers;
+    this.#fields = headers;
     this.body = body;
     this.sentAtMs = sentAtMs;
+  }
+
+  get headers(): Headers {
+    this.#headers ??= headersOf({ headers: this.#fields });
+    return this.#headers;
+  }
+
+  /** `name` is in lower case. */
+  header(name: string): string | null {
+    return this.#fields.get(name);
   }
 
   get text(): string {
@@ -23,7 +35,7 @@ export class BufferedResponse {
 
   /** The revision of the store that the response reflects. */
   get revision(): number {
-    return Number(this.headers.get('synod-revision') ?? Number.NaN);
+    return Number(this.header('synod-revision') ?? Number.NaN);
   }
 
   json(): unknown {
@@ -42,9 +54,9 @@ export class StreamedResponse implements AsyncIterable<Uint8Array> {
   readonly #body: ReadableStream<Uint8Array> | null;
   readonly #cutoff: Cutoff;
 
-  constructor(endpoint: string, { body, headers }: Response, cutoff: Cutoff) {
+  constructor(endpoint: string, { body, headers }: PlainResponse, cutoff: Cutoff) {
     this.endpoint = endpoint;
-    this.headers = headers;
+    this.headers = headersOf({ headers });
     this.#body = body;
     this.#cutoff = cutoff;
   }

@@ -7,8 +7,9 @@
  *
  * Node's modules are asked for here and not imported, so that a bundle for browsers has none.
  */
-import type { ClientRequest, IncomingMessage } from 'node:http';
-import { type Fetch, unsent } from './attempt.ts';
+import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
+import { unsent } from './attempt.ts';
+import { type Fetch, fetchOf, type PlainResponse, type Transport } from './transport.ts';
 
 /** PEM texts. */
 export interface TlsOptions {
@@ -42,18 +43,21 @@ export function nodeFetch({ ca, cert, key }: TlsOptions): NodeFetch | undefined 
     throw new TypeError('`ca`, `cert` and `key` need Node 20.16, 22.3 or later');
   }
   const http = process.getBuiltinModule('node:http');
-  const https = process.getBuiltinModule('node:https');
   // As in Go and curl, an intermediate CA can be trusted without its root.
   const trusted = ca === undefined ? {} : { ca: [ca].flat(), allowPartialTrustChain: true };
   const own = { ...(cert === undefined ? {} : { cert }), ...(key === undefined ? {} : { key }) };
   const plain = new http.Agent(KEPT_OPEN);
-  const secure = new https.Agent({ ...trusted, ...own, ...KEPT_OPEN });
-  const send: Fetch = (url, { body, headers, method = 'GET', signal }) =>
+  let secure: Agent | undefined;
+  // TLS takes a while to load.
+  const requestTo = (url: string, options: RequestOptions): ClientRequest => {
+    if (!url.startsWith('https:')) return http.request(url, { ...options, agent: plain });
+    const https = process.getBuiltinModule('node:https');
+    secure ??= new https.Agent({ ...trusted, ...own, ...KEPT_OPEN });
+    return https.request(url, { ...options, agent: secure });
+  };
+  const send: Transport = (url, { body, headers, method, signal }) =>
     new Promise((resolve, reject) => {
-      const options = { method, headers: Object.fromEntries(new Headers(headers)) };
-      const request = url.startsWith('https:')
-        ? https.request(url, { ...options, agent: secure })
-        : http.request(url, { ...options, agent: plain });
+      const request = requestTo(url, { method, headers });
       if (signal) markUntilConnected(request, signal);
       const abort = (): void => void request.destroy(new Error('the request was ended'));
       if (signal?.aborted === true) abort();
@@ -62,13 +66,13 @@ export function nodeFetch({ ca, cert, key }: TlsOptions): NodeFetch | undefined 
       request.once('response', (message) => resolve(responseOf(message)));
       // As the platform's `fetch` does it.
       request.on('error', (cause) => reject(new TypeError('fetch failed', { cause })));
-      request.end(typeof body === 'string' || body instanceof Uint8Array ? body : undefined);
+      request.end(body ?? undefined);
     });
   const close = (): void => {
     plain.destroy();
-    secure.destroy();
+    secure?.destroy();
   };
-  return { fetch: send, close };
+  return { fetch: fetchOf(send), close };
 }
 
 function markUntilConnected(request: ClientRequest, signal: AbortSignal): void {
@@ -92,14 +96,26 @@ export function fetchWith(options: TlsOptions): Fetch {
 /** The statuses that have no body. */
 const EMPTY: ReadonlySet<number> = new Set([204, 304]);
 
-function responseOf(message: IncomingMessage): Response {
-  const { headersDistinct, statusCode: status = 500 } = message;
-  const headers = new Headers();
-  for (const [name, values = []] of Object.entries(headersDistinct)) {
-    for (const value of values) headers.append(name, value);
-  }
+function responseOf(message: IncomingMessage): PlainResponse {
+  const { headersDistinct: fields, statusCode: status = 500 } = message;
   if (EMPTY.has(status)) message.resume();
-  return new Response(EMPTY.has(status) ? null : bodyOf(message), { status, headers });
+  return {
+    status,
+    headers: {
+      get: (name) => fields[name]?.join(', ') ?? null,
+      forEach(each) {
+        for (const [name, values = []] of Object.entries(fields)) each(values.join(', '), name);
+      },
+    },
+    get body() {
+      return EMPTY.has(status) ? null : bodyOf(message);
+    },
+    async arrayBuffer() {
+      const pieces: Uint8Array[] = [];
+      if (!EMPTY.has(status)) for await (const piece of message) pieces.push(piece);
+      return new Uint8Array(Buffer.concat(pieces)).buffer;
+    },
+  };
 }
 
 /** Reads no more than is asked for. */

@@ -96,7 +96,7 @@ it(
     old.start();
     expect(await old.child.ended).toBe(1);
     expect(old.wholeLog()).toContain(`made cluster ${clusterId} from it`);
-    expect(old.wholeLog()).toContain('add it to that cluster with "synod members add"');
+    expect(old.wholeLog()).toMatch(/add it to that cluster with \\"synod members add/);
 
     const third = inDirectory(cluster, 3, returned);
     third.start();

@@ -12,6 +12,7 @@ import {
   readdirSync,
   readFileSync,
   renameSync,
+  rmSync,
   writeFileSync,
 } from 'node:fs';
 import path from 'node:path';
@@ -47,8 +48,17 @@ export class ClusterFolder {
 
   create(): void {
     mkdirSync(path.join(this.path, 'operator'), { recursive: true, mode: PRIVATE_FOLDER });
+    // It may be inside a repository, and is full of secrets.
+    writeFileSync(path.join(this.path, '.gitignore'), '*\n');
     this.#draw('secret');
     this.#draw('admin-token');
+  }
+
+  /** For a folder that was empty before `create`. */
+  clear(): void {
+    for (const name of existsSync(this.path) ? readdirSync(this.path) : []) {
+      rmSync(path.join(this.path, name), { recursive: true });
+    }
   }
 
   /** The configuration of each machine, by the path of its folder. */

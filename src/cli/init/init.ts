@@ -1,8 +1,9 @@
 /** `synod init`: writes the files of a secured cluster, adds a machine to them, or renews them. */
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { connect } from '../../client/client.ts';
 import { isLoopback } from '../../config/loopback.ts';
+import { SYNOD } from '../../dev/called-as.ts';
 import { MAX_MEMBERS } from '../../paxos/membership.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { noteVariables } from '../cluster/context.ts';
@@ -69,14 +70,14 @@ async function create(
     for (const machine of machines) await folder.addMachine(machine, members, etcd);
     writeContexts(process.env, { current: name, contexts: withContext(saved, context) });
   } catch (error) {
-    if (existsSync(folder.path)) rmSync(folder.path, { recursive: true });
+    folder.clear();
     throw error;
   }
   out.line(`Wrote ${folder.path}, with TLS and access control on.`);
   out.line(`Keep ${path.join(folder.path, 'operator')} safe: it has the key of the CA.`);
   out.line(`Commands now go to the context "${name}".\n`);
   showStart(folder, machines, out);
-  out.line('\nThen:  synod status');
+  out.line(`\nThen:  ${SYNOD} status`);
   if (machines.length % 2 === 0) {
     const [count, fewer] = [machines.length, machines.length - 1];
     out.note(`Warning: ${count} replicas survive no more failures than ${fewer}.`);
@@ -108,7 +109,7 @@ async function addMachine(folder: ClusterFolder, host: string, out: Output): Pro
   await folder.addMachine(machine, [...members, member], hasEtcd);
   out.line(`Wrote ${folder.pathOf(machine)}, for replica ${member.id}.\n`);
   showStart(folder, [machine], out);
-  out.line(`\nThen:  synod members add ${member.id} ${member.peerUrl} ${member.clientUrl}`);
+  out.line(`\nThen:  ${SYNOD} members add ${member.id} ${member.peerUrl} ${member.clientUrl}`);
 }
 
 async function renewFiles(folder: ClusterFolder, what: string, out: Output): Promise<void> {
@@ -132,7 +133,12 @@ function showStart(folder: ClusterFolder, machines: readonly Machine[], out: Out
   );
   for (const machine of machines) {
     const place = folder.pathOf(machine);
-    const serve = shellCommand(['synod', 'serve', '--config', path.join(place, 'config.json')]);
+    const serve = shellCommand([
+      ...SYNOD.split(' '),
+      'serve',
+      '--config',
+      path.join(place, 'config.json'),
+    ]);
     out.line(`  ${isHere ? serve : installCommand(place, machine)}`);
   }
 }

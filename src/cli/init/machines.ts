@@ -64,7 +64,9 @@ export function memberOf({ host, id, port }: Machine): Member {
 }
 
 export function folderOf({ host, port }: Machine): string {
-  return `${host.replaceAll(':', '_')}${port === CLIENT_PORT ? '' : `-${port}`}`;
+  // `operator` is the name of another folder.
+  const isEnough = port === CLIENT_PORT && host !== 'operator';
+  return `${host.replaceAll(':', '_')}${isEnough ? '' : `-${port}`}`;
 }
 
 /** Its paths are relative, so the folder works wherever it is put. */

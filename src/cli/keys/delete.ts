@@ -19,7 +19,6 @@ export interface DeleteOptions extends KeyOptions, WriteOptions {
 
 /** In a transaction. */
 const STEP_KEYS = 1000;
-const COUNT = new Intl.NumberFormat('en');
 
 export async function del(call: Call<DeleteOptions>): Promise<void> {
   const { args, options } = call;
@@ -82,7 +81,7 @@ async function deleteRange(call: Call<DeleteOptions>, range: Range): Promise<voi
   const wanted = { all: range.prefix === '', fence: fenceOf(options.fence) };
   if (options.yes !== true && !session.isCurl) {
     const { count } = await session.read(({ kv }, given) => kv.count(range, given));
-    const keys = count === 1 ? '1 key' : `${COUNT.format(count)} keys`;
+    const keys = count === 1 ? '1 key' : `${count.toLocaleString('en')} keys`;
     await session.confirm(`Delete ${keys}, ${rangeText(range)}?`, options);
   }
   const startMs = performance.now();
@@ -96,7 +95,7 @@ async function deleteRange(call: Call<DeleteOptions>, range: Range): Promise<voi
     });
   if (result === undefined) return deleteInSteps(call, range);
   if (session.isJson) return session.out.json(result);
-  const deleted = `${COUNT.format(numberIn(objectOf(result), 'deleted'))} deleted`;
+  const deleted = `${numberIn(objectOf(result), 'deleted').toLocaleString('en')} deleted`;
   session.out.done(result.revision, startMs, deleted);
 }
 
@@ -114,7 +113,7 @@ async function deleteInSteps(call: Call<DeleteOptions>, range: Range): Promise<v
   const { options, session } = call;
   const { out } = session;
   const { count } = await session.read(({ kv }, given) => kv.count(range, given));
-  out.note(`${COUNT.format(count)} keys are too many to delete at once: deleting in steps`);
+  out.note(`${count.toLocaleString('en')} keys are too many to delete at once: deleting in steps`);
   const progress = new Progress(out, { unit: 'keys', total: count });
   const startMs = performance.now();
   let deleted = 0;
@@ -125,7 +124,7 @@ async function deleteInSteps(call: Call<DeleteOptions>, range: Range): Promise<v
     );
     if (keys.length === 0) break;
     const json = deletionOf(keys.map((key) => (typeof key === 'string' ? { key } : key)));
-    const undone = `stopped after ${COUNT.format(deleted)} keys`;
+    const undone = `stopped after ${deleted.toLocaleString('en')} keys`;
     const fence = fenceOf(options.fence);
     ({ revision } = await session.write({ undone }, ({ kv }, given) =>
       kv.txn(json, { fence, ...given }),
@@ -135,5 +134,5 @@ async function deleteInSteps(call: Call<DeleteOptions>, range: Range): Promise<v
   }
   progress.end();
   if (session.isJson) out.json({ deleted, revision });
-  else out.done(revision, startMs, `${COUNT.format(deleted)} deleted`);
+  else out.done(revision, startMs, `${deleted.toLocaleString('en')} deleted`);
 }

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
-import type { Fetch } from '../../client/attempt.ts';
+import type { Fetch } from '../../client/transport.ts';
 import type { Request } from '../../client/requests.ts';
 import { fetchWith } from '../../client/tls.ts';
 

@@ -79,8 +79,8 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/writes/stamp.ts',
-        find: 'if (level < CALM_CLUSTER) return timeMs;',
-        replace: "if (level < CALM_CLUSTER || command.type === 'batch') return timeMs;",
+        find: 'return ballot !== undefined && isHigher(before.ballot, ballot) ?',
+        replace: "return command.type !== 'batch' && ballot && isHigher(before.ballot, ballot) ?",
       },
     ],
     plan: { directed: 'staleCommands' },

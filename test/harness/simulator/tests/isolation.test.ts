@@ -5,6 +5,7 @@
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { afterEach, describe, expect, test, vi } from 'vitest';
+import { loadXxh64 } from '../../../../src/storage/xxh64.ts';
 import { World } from '../world.ts';
 
 const SEEDS = 12;
@@ -61,6 +62,8 @@ describe('a simulated world', () => {
 
   test('runs to its end without using the machine', { tags: 'long' }, () => {
     const hashes: string[] = [];
+    // This reads code, as an import does.
+    loadXxh64();
     trapped(() => {
       for (let seed = 1; seed <= SEEDS; seed += 1) hashes.push(hashOf(seed));
     });
