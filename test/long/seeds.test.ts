@@ -12,6 +12,7 @@ const SEEDS = 300;
  */
 const REGRESSIONS: readonly (readonly [number, string])[] = [
   [26, 'reads are answered even if a link is slower than the retry interval'],
+  [166, 'a log that has nothing to trim is not read again and again during an election'],
   [434, 'two candidates that keep preempting each other on slow disks wait longer each time'],
   [550, 'a state can be fetched from peers that all have new incarnations'],
   [1226, 'a promise that reached the disk in a torn write survives the crash'],

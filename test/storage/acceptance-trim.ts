@@ -1,5 +1,5 @@
 /** Requirements for trimming the acceptor's log on every database. */
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { LogRecord } from '../../src/paxos/effects.ts';
 import type { AcceptorLog } from '../../src/storage/log/acceptor-log.ts';
 import type { Database } from '../../src/storage/database/database.ts';
@@ -88,6 +88,19 @@ export function testTrimming(makeDisk: () => Disk): void {
       await trimmed(log, 9);
       const appending = append(log, { records: [accepted(6)], chosenUpTo: 10 });
       await expect(appending).rejects.toThrow('I19');
+    });
+
+    it('is not searched for again in vain, until the log or the request changes', async () => {
+      const log = await filled(database, 1);
+      const scans = vi.spyOn(database, 'scan');
+      const request = { margins: { ...MARGINS, slots: 0 }, upTo: 1, base: 0 };
+      expect(await floorOf(log, request)).toBeUndefined();
+      expect(scans).toHaveBeenCalled();
+      scans.mockClear();
+      expect(await floorOf(log, request)).toBeUndefined();
+      expect(scans).not.toHaveBeenCalled();
+      await append(log, { records: [accepted(2)], chosenUpTo: 1 });
+      expect((await floorOf(log, request))?.slot).toBe(1);
     });
 
     it('stays below the highest slot and below every chain record that may follow it', async () => {

@@ -54,6 +54,8 @@ export class TrimFloorKeeper {
   #next: TrimFloor | undefined;
   /** Written with the batch in progress. */
   #underWay: TrimFloor | undefined;
+  /** The last search that found no place. */
+  #inVain: string | undefined;
 
   constructor(
     parts: { readonly database: Database; readonly seal: LogSeal; readonly sweeper: LogSweeper },
@@ -81,7 +83,13 @@ export class TrimFloorKeeper {
    */
   find(request: TrimRequest & LogExtent, done: FloorFound): void {
     if (this.#next !== undefined || !canTrimAt(this.#floor, request, SLACK)) return done(undefined);
-    this.#findIn(request.pieces, request, done);
+    // A search reads the disk, which an election on a slow one would have to wait for.
+    const search = JSON.stringify([this.#floor, request]);
+    if (search === this.#inVain) return done(undefined);
+    this.#findIn(request.pieces, request, (error, floor) => {
+      if (error === undefined && floor === undefined) this.#inVain = search;
+      done(error, floor);
+    });
   }
 
   /**
