@@ -19,24 +19,36 @@ const AGAIN_MS = 1_000;
 
 export function elect(call: Call<ElectOptions>): Promise<number> {
   const { program, session } = call;
-  if (program.length > 0) return withPrograms(session.out, (run) => stand(call, run));
-  return stand(call, async ({ lost }) => {
-    await untilSignal(lost);
+  if (program.length > 0) {
+    return withPrograms(session.out, (run) =>
+      stand(call, (toRun, held) => {
+        announce(call, held);
+        return run(toRun);
+      }),
+    );
+  }
+  return stand(call, async ({ lost }, held) => {
+    // Whoever reads the announcement may send a signal at once.
+    const ended = untilSignal(lost);
+    announce(call, held);
+    await ended;
     return { status: EXIT.done, endedBy: undefined };
   });
 }
 
 async function stand(
   call: Call<ElectOptions>,
-  serve: (program: Program & { readonly lost: AbortSignal }) => Promise<Ran>,
+  serve: (program: Program & { readonly lost: AbortSignal }, held: Elected) => Promise<Ran>,
 ): Promise<number> {
   const { program, session } = call;
   const { out } = session;
   for (;;) {
     const held = await win(call);
-    announce(call, held);
     const environment = { ...session.environment, SYNOD_FENCE: fenceOf(held) };
-    const { endedBy, status } = await serve({ words: program, environment, lost: held.signal });
+    const { endedBy, status } = await serve(
+      { words: program, environment, lost: held.signal },
+      held,
+    );
     if (!held.signal.aborted) {
       // There the word after the name is the value.
       if (status === NOT_FOUND && program.length === 1)

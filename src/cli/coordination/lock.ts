@@ -27,11 +27,13 @@ export async function lock({
   const environment = { ...session.environment, SYNOD_FENCE: fenceOf(held) };
   let status: number = EXIT.done;
   if (program.length === 0) {
+    // Whoever reads the fence may send a signal at once.
+    const ended = untilSignal(held.signal);
     out.line(session.isJson ? JSON.stringify(heldJson(held)) : fenceOf(held));
     out.note('Locked until you press Ctrl-C. Writes can be tied to it with --fence.');
     if (/^(list|ls)$/.test(name))
       out.note(`This is the lock "${name}". To list locks:  synod locks`);
-    await untilSignal(held.signal);
+    await ended;
   } else {
     const toRun = { words: program, environment, lost: held.signal };
     ({ status } = await withPrograms(out, (run) => run(toRun)));
