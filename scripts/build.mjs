@@ -36,7 +36,17 @@ const COMPILER = path.join(ROOT, 'node_modules', '.bin', 'tsc');
 const PROJECTS = ['tsconfig.build.json', 'tsconfig.client.json'];
 const BUNDLER = path.join(ROOT, 'scripts', 'bundle.mjs');
 /** What the bundler makes, and `../lib`, where version 0.3 had it. */
-const BUNDLED = ['bundle', 'shared', 'client', 'embed', 'paxos', 'ui', 'src/cli/main.js', '../lib'];
+const BUNDLED = [
+  'bundle',
+  'shared',
+  'client',
+  'embed',
+  'native',
+  'paxos',
+  'ui',
+  'src/cli/main.js',
+  '../lib',
+];
 const BUNDLE = path.join(DIST, 'bundle', 'replica-process.js');
 /** Beside the source. The lock file has the versions of the packages that go into the bundle. */
 const SETTINGS = [

@@ -74,7 +74,7 @@ const SHIM = 'src/dev/shim';
 const DATABASE = path.join(ROOT, 'node_modules', 'classic-level');
 const XXHASH = path.join(ROOT, 'node_modules', 'xxhash-wasm');
 /** Node is not published for these systems, or a replica does not run on them. */
-const UNSUPPORTED = /^android|^win32|-ia32$/;
+const UNSUPPORTED = /^android|^win32|-ia32$|\.armv6\./;
 const NATIVE_PART = '\0native-part.cjs';
 const MIT_TERMS = `Permission is hereby granted, free of charge, to any person obtaining a copy
 of this software and associated documentation files (the "Software"), to deal

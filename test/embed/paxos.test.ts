@@ -1,4 +1,5 @@
 /** A driver that follows docs/guide/embedding.md, under lost messages, crashes and trimmed logs. */
+import assert from 'node:assert/strict';
 import { deserialize, serialize } from 'node:v8';
 import { expect, test } from 'vitest';
 import { type Input, type LogRecord, Paxos } from '../../src/embed/paxos.ts';
@@ -50,7 +51,7 @@ function runWorld(seed: number, seen: Set<string>): void {
   let drawn = seed;
   const below = (limit: number) => (drawn = (drawn * 48_271) % 2_147_483_647) % limit;
   const replicas = MEMBERS.map((id) => new Replica(id));
-  const replicaOf = (id: number) => replicas[id - 1] ?? expect.unreachable();
+  const replicaOf = (id: number) => replicas[id - 1] ?? assert.fail(`no replica ${id}`);
   const network: [number, Input][] = [];
   const chosen: string[] = [];
   let cutOff = 0;

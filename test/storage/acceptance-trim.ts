@@ -91,16 +91,18 @@ export function testTrimming(makeDisk: () => Disk): void {
     });
 
     it('is not searched for again in vain, until the log or the request changes', async () => {
-      const log = await filled(database, 1);
+      const log = await filled(database, 4);
       const scans = vi.spyOn(database, 'scan');
-      const request = { margins: { ...MARGINS, slots: 0 }, upTo: 1, base: 0 };
-      expect(await floorOf(log, request)).toBeUndefined();
-      expect(scans).toHaveBeenCalled();
-      scans.mockClear();
-      expect(await floorOf(log, request)).toBeUndefined();
-      expect(scans).not.toHaveBeenCalled();
-      await append(log, { records: [accepted(2)], chosenUpTo: 1 });
-      expect((await floorOf(log, request))?.slot).toBe(1);
+      const request = { margins: { ...MARGINS, slots: MANY }, upTo: 4, base: 1 };
+      const isSearched = async (): Promise<boolean> => {
+        scans.mockClear();
+        expect(await floorOf(log, request)).toBeUndefined();
+        return scans.mock.calls.length > 0;
+      };
+      expect([await isSearched(), await isSearched()]).toEqual([true, false]);
+      await append(log, { records: [accepted(5)], chosenUpTo: 4 });
+      expect([await isSearched(), await isSearched()]).toEqual([true, false]);
+      expect((await floorOf(log, { ...request, base: 3 }))?.slot).toBe(2);
     });
 
     it('stays below the highest slot and below every chain record that may follow it', async () => {
