@@ -2,10 +2,15 @@
  * What this replica knows about access control, for its client port. It stays known
  * while the state is being replaced.
  */
-import type { AccessState, IssuedToken } from '../kv/access/access-records.ts';
+import {
+  type AccessState,
+  type IssuedToken,
+  NO_ACCESS_CONTROL,
+} from '../kv/access/access-records.ts';
+import type { Users } from '../kv/access/users.ts';
 
 /** Cheap enough to be read for every request. */
-export interface Access {
+export interface Access extends Users {
   /**
    * Whether requests need a token. True if access control is on in the cluster, and also on a
    * replica with an admin token as long as nobody has decided it. False after an admin has turned
@@ -73,6 +78,14 @@ export class KnownAccess implements Access {
 
   get tokens(): ReadonlyMap<string, IssuedToken> {
     return this.#tokens;
+  }
+
+  get users(): Users['users'] {
+    return (this.#state ?? NO_ACCESS_CONTROL).users;
+  }
+
+  get roles(): Users['roles'] {
+    return (this.#state ?? NO_ACCESS_CONTROL).roles;
   }
 
   onChange(listener: () => void): () => void {

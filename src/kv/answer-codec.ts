@@ -7,6 +7,7 @@
  * Numbers and strings are written as in bytes.ts. An item is preceded by its length.
  */
 import { ACCESS_ANSWERS, isAccessAnswer } from './access/access-codec.ts';
+import { USERS_REFUSALS } from './access/users.ts';
 import type { ActionResult, KeptAnswer, ListedItem, TransactionDone } from './answer.ts';
 import { ByteCounter, ByteReader, type ByteSink, ByteWriter } from './bytes.ts';
 import { decodeItem, encodeItem, type Item } from './item.ts';
@@ -42,6 +43,7 @@ const TYPES = [
   'futureRevision',
   'hasRevision',
   'leaseExists',
+  'usersRefused',
 ] as const satisfies readonly KeptAnswer['type'][];
 const RESULTS = [
   'put',
@@ -100,6 +102,8 @@ function writeAnswer(sink: ByteSink, answer: KeptAnswer): void {
     case 'hasRevision':
     case 'leaseExists':
       return undefined;
+    case 'usersRefused':
+      return sink.writeByte(USERS_REFUSALS.indexOf(answer.reason));
     case 'keyAbsent':
       return sink.writeCount(answer.action);
     case 'compacted':
@@ -155,6 +159,10 @@ function readAnswer(reader: ByteReader): KeptAnswer {
     case 'notANumber': {
       const action = reader.readCount();
       return action === 0 ? { type, revision } : { type, revision, action: action - 1 };
+    }
+    case 'usersRefused': {
+      const reason = USERS_REFUSALS[reader.readByte()] ?? reader.refuse('an unknown reason');
+      return { type, revision, reason };
     }
     case 'accessChanged':
     case 'tokenExists':

@@ -2,6 +2,7 @@
  * The result of applying an operation. It depends only on the state and the operation, so every
  * replica gets the same one. `revision` is the store's revision afterwards.
  */
+import type { UsersRefusal } from './access/users.ts';
 import type { Item } from './item.ts';
 import type { CommandId } from './command-id.ts';
 import type { Key } from './key.ts';
@@ -26,7 +27,8 @@ export type KeptAnswer =
   | LeaseExists
   | RevisionAnswer
   | LeaseAnswer
-  | AccessAnswer;
+  | AccessAnswer
+  | UsersRefused;
 
 /** An answer without its revision, which is added once all writes are known. */
 export type Unrevised<Whole = KeptAnswer> = Whole extends unknown ? Omit<Whole, 'revision'> : never;
@@ -221,6 +223,11 @@ export type LeaseAnswer =
  */
 export interface AccessAnswer extends OfRevision {
   readonly type: 'accessChanged' | 'tokenExists' | 'tokenAbsent' | 'tooManyTokens' | 'forbidden';
+}
+
+interface UsersRefused extends OfRevision {
+  readonly type: 'usersRefused';
+  readonly reason: UsersRefusal;
 }
 
 interface OfRevision {

@@ -7,7 +7,7 @@
  * operation that changes nothing creates none.
  */
 import { isAccessOperation } from './access/access-codec.ts';
-import { applyAccess, usedByAccess } from './access/apply-access.ts';
+import { accessSteps } from './access/apply-access.ts';
 import {
   type Applied,
   type ApplyContext,
@@ -60,10 +60,7 @@ export function* applySteps(
     return applied;
   }
   if (isLeaseOperation(operation)) return yield* leaseSteps(view, operation, context, limits);
-  if (isAccessOperation(operation)) {
-    yield* loaded(view, usedByAccess(operation));
-    return applyAccess(view, operation, context);
-  }
+  if (isAccessOperation(operation)) return yield* accessSteps(view, operation, context);
   if (operation.type === 'compact') {
     yield* loaded(view, [COMPACTION_KEY]);
     return applyCompact(view, operation, context);

@@ -243,3 +243,12 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   }
   return a.length - b.length;
 }
+
+/** Runs `write` twice: to count the bytes, and to write them. */
+export function written(write: (sink: ByteSink) => void): Uint8Array {
+  const counter = new ByteCounter();
+  write(counter);
+  const writer = new ByteWriter(counter.length);
+  write(writer);
+  return writer.finish();
+}

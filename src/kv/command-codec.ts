@@ -203,6 +203,7 @@ function shapeOf(operation: Operation): number {
     case 'tokenChange':
     case 'tokenRenew':
     case 'tokenDelete':
+    case 'usersChange':
       return ACCESS;
     default:
       return unreachable(operation);

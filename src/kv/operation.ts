@@ -99,6 +99,7 @@ export function writesKey(operation: Operation, test: (key: Key) => boolean): bo
     case 'tokenChange':
     case 'tokenRenew':
     case 'tokenDelete':
+    case 'usersChange':
       return false;
     case 'transaction':
       return hasAction(

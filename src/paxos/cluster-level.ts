@@ -12,7 +12,8 @@
  *      - members may have a `peerUrl` with TLS
  *      - long items have a record of their own on the disk (storage/state/long-items.ts)
  *   3  the operations that etcd's clients need (kv/etcd-operations.ts)
- *   4  writes that survive their leader
+ *   4  - writes that survive their leader
+ *      - users and roles (kv/access/users.ts)
  *
  * To add a level, add it here and name its version in replica/membership/level-versions.ts.
  */
@@ -40,6 +41,8 @@ export const ACCESS_CONTROL: Level = 2;
 export const ETCD_OPERATIONS: Level = 3;
 /** From this level on, a write survives its leader, and peers may use what version 0.4.0 added. */
 export const CALM_CLUSTER: Level = 4;
+/** From this level on, there can be users and roles. */
+export const USERS_AND_ROLES: Level = 4;
 
 /**
  * Level 1 is not written to the record, because version 0.1.0 rejects fields that it does not

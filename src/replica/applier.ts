@@ -8,9 +8,11 @@
  * slot is visible until the last step, and the next slot waits until then.
  */
 import type { KeysQuery } from '../storage/state/state.ts';
-import { isForbidden } from '../kv/access/access-check.ts';
+import { isForbidden, rulesForLeases } from '../kv/access/access-check.ts';
 import { isAccessOperation } from '../kv/access/access-codec.ts';
 import { accessAfter, type AccessState } from '../kv/access/access-records.ts';
+import { usesForeignLease } from '../kv/access/foreign-leases.ts';
+import type { Rules } from '../kv/access/rules.ts';
 import type { CommandAnswer } from '../kv/answer.ts';
 import { type CommandLimits, commandSteps, plainOperation } from '../kv/apply-command.ts';
 import { applyToKey } from '../kv/apply.ts';
@@ -243,7 +245,11 @@ export class Applier {
       yield 'command';
       work.isLastCommand = work.answers.length === commands.length - 1;
       const decoded = decodeCommand(bytes);
-      if (isForbidden(work.access, decoded)) {
+      const rules = rulesForLeases(work.access, decoded);
+      if (
+        isForbidden(work.access, decoded) ||
+        (rules && (yield* this.#usesForeignLease(work, rules, decoded)))
+      ) {
         const answer = { type: 'forbidden', revision: work.revision } as const;
         work.answers.push({ id: decoded.id, answer });
         continue;
@@ -270,6 +276,18 @@ export class Applier {
     return membership === undefined ? firstLevel : levelOf(membership);
   }
 
+  #usesForeignLease(
+    work: SlotWork,
+    rules: Rules,
+    { operation }: ClientCommand,
+  ): Generator<Pause, boolean, void> {
+    return withScans(
+      work,
+      (bytes) => this.#goesOn(bytes),
+      (view) => usesForeignLease(view, rules, operation),
+    );
+  }
+
   *#applyCommand(work: SlotWork, command: ClientCommand): Generator<Pause, void, void> {
     const { limits, store } = this.#options;
     const { revision, timeMs } = work;
@@ -283,7 +301,8 @@ export class Applier {
     else work.note(deferred);
     if (isAccessOperation(command.operation) && writes.length > 0) {
       work.access = accessAfter(work.access, writes);
-      if (work.access.tokens.size > MANY_TOKENS) yield Infinity;
+      const { roles, tokens, users } = work.access;
+      if (tokens.size + users.size + roles.size > MANY_TOKENS) yield Infinity;
     }
     if (answer.type === 'compacted') work.isCompaction = true;
     work.answers.push({ id: command.id, answer });

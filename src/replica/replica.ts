@@ -15,6 +15,7 @@ import {
   type Level,
   levelOf,
   NEWEST_LEVEL,
+  USERS_AND_ROLES,
 } from '../paxos/cluster-level.ts';
 import { memberOf, type Membership } from '../paxos/membership.ts';
 import { DamagedStateError } from '../storage/database/storage-error.ts';
@@ -456,6 +457,7 @@ export class Replica {
   #levelRefusal(operation: Operation): NotDoneReason | undefined {
     const level = levelOf(this.core.membership);
     if (level < ACCESS_CONTROL && isAccessOperation(operation)) return 'levelTooLow';
+    if (level < USERS_AND_ROLES && operation.type === 'usersChange') return 'levelTooLow';
     return level < ETCD_OPERATIONS && isEtcdOperation(operation) ? 'levelTooLow' : undefined;
   }
 

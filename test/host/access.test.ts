@@ -158,7 +158,7 @@ describe('a token', () => {
 });
 
 describe('before its state is open, a replica', () => {
-  const on: AccessState = { isOn: true, tokens: new Map() };
+  const on: AccessState = { ...NO_ACCESS_CONTROL, isOn: true };
 
   test('asks for tokens if it has an admin token, or if its cluster did so before', () => {
     expect([isOnWith(false, false), isOnWith(true, false), isOnWith(false, true)]).toEqual([

@@ -39,7 +39,8 @@ describe('an operation is extended', () => {
     fc.assert(
       fc.property(anyCommand, ({ operation }) => {
         const isUnknown = unknownIn('operation', operation, '0.2.0') !== undefined;
-        expect(isEtcdOperation(operation)).toBe(isUnknown);
+        // Users need an even higher level.
+        expect(isEtcdOperation(operation) || operation.type === 'usersChange').toBe(isUnknown);
         if (operation.type === 'transaction') seen.add(isUnknown);
       }),
       { numRuns: 3000 },

@@ -7,6 +7,8 @@ import {
   MAX_RATE_PER_SECOND,
 } from '../../src/kv/access/access-operations.ts';
 import { isTokenName, type Rule } from '../../src/kv/access/rules.ts';
+import { PERMISSION_TYPES } from '../../src/kv/access/users-codec.ts';
+import { MAX_USER_NAME_BYTES, type UsersChange } from '../../src/kv/access/users.ts';
 import type { ActionResult, KeptAnswer } from '../../src/kv/answer.ts';
 import type { Item } from '../../src/kv/item.ts';
 import type { LeaseOperation } from '../../src/kv/leases/lease-operations.ts';
@@ -271,6 +273,35 @@ const grant = {
   ratePerSecond: fc.integer({ min: 1, max: MAX_RATE_PER_SECOND }),
 };
 
+const anyName = anyKey.map((key) => key.slice(0, MAX_USER_NAME_BYTES));
+const anyUsersChange: fc.Arbitrary<UsersChange> = fc.oneof(
+  fc.record(
+    {
+      type: fc.constantFrom('userAdd' as const, 'userPassword' as const),
+      user: anyName,
+      password: fc.record({ recipe: fc.string(), hash: anyTokenHash }),
+    },
+    { requiredKeys: ['type', 'user'] },
+  ),
+  fc.record({ type: fc.constant('userDelete' as const), user: anyName }),
+  fc.record({
+    type: fc.constantFrom('userGrant' as const, 'userRevoke' as const),
+    user: anyName,
+    role: anyName,
+  }),
+  fc.record({ type: fc.constantFrom('roleAdd' as const, 'roleDelete' as const), role: anyName }),
+  fc.record({
+    type: fc.constantFrom('roleGrant' as const, 'roleRevoke' as const),
+    role: anyName,
+    permission: fc.record({
+      allow: fc.constantFrom(...PERMISSION_TYPES),
+      key: anyPrefix,
+      rangeEnd: anyPrefix,
+    }),
+  }),
+  fc.record({ type: fc.constant('enable' as const) }),
+);
+
 const anyAccessOperation: fc.Arbitrary<AccessOperation> = fc.oneof(
   fc.record({ type: fc.constant('accessBegin' as const) }),
   fc.record({ type: fc.constant('accessSwitch' as const), isOn: fc.boolean() }),
@@ -288,10 +319,12 @@ const anyAccessOperation: fc.Arbitrary<AccessOperation> = fc.oneof(
     hash: anyTokenHash,
   }),
   fc.record({ type: fc.constant('tokenDelete' as const), name: anyTokenName }),
+  fc.record({ type: fc.constant('usersChange' as const), change: anyUsersChange }),
 );
 
 const anySender = fc.oneof(
   fc.record({ name: anyTokenName, issuedRevision: anyCount }),
+  fc.record({ name: anyName.map((name) => `user:${name}`), issuedRevision: anyCount }),
   fc.constant({ name: 'admin' }),
 );
 

@@ -1,5 +1,6 @@
 /** What a request is about, as the audit names it. */
 import { isUtf8 } from 'node:buffer';
+import { rangeOfPermission, USER_MARK, type UsersChange } from '../../kv/access/users.ts';
 import { type KeyRange, keyAfter, prefixEnd } from '../../kv/key-range.ts';
 import type { Operation } from '../../kv/operation.ts';
 import type { Action } from '../../kv/transactions/transaction.ts';
@@ -35,6 +36,8 @@ export function namesIn(operation: Operation): readonly string[] {
     case 'tokenRenew':
     case 'tokenDelete':
       return [operation.name];
+    case 'usersChange':
+      return namesInChange(operation.change);
     case 'accessSwitch':
       return [operation.isOn ? 'on' : 'off'];
     case 'accessBegin':
@@ -50,6 +53,15 @@ export function namesIn(operation: Operation): readonly string[] {
 export function namesInRefused(operation: Operation): readonly string[] {
   if (operation.type !== 'transaction') return namesIn(operation);
   return shortened([...new Set([...changedBy(operation), ...readBy(operation)])]);
+}
+
+function namesInChange(change: UsersChange): readonly string[] {
+  return [
+    ...('user' in change ? [USER_MARK + auditedName(change.user)] : []),
+    ...('role' in change ? [`role:${auditedName(change.role)}`] : []),
+    ...('permission' in change ? [auditedRange(rangeOfPermission(change.permission))] : []),
+    ...(change.type === 'enable' ? ['on'] : []),
+  ];
 }
 
 function readBy(action: Action): readonly string[] {

@@ -150,6 +150,7 @@ function jsonOperationFields(operation: Operation): Texts {
     case 'tokenChange':
     case 'tokenRenew':
     case 'tokenDelete':
+    case 'usersChange':
       return jsonAccessOperation(operation);
     default:
       return unreachable(operation);
@@ -161,6 +162,7 @@ function jsonAccessOperation(operation: AccessOperation): string {
   const op = `"op":"${operation.type}"`;
   if (operation.type === 'accessBegin') return op;
   if (operation.type === 'accessSwitch') return `${op},"enabled":${operation.isOn}`;
+  if (operation.type === 'usersChange') return `${op},"change":"${operation.change.type}"`;
   return `${op},"token":"${operation.name}"`;
 }
 

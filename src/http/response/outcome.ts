@@ -199,6 +199,8 @@ function replyOfAnswer(answer: CommandAnswer): WriteReply {
       const [code, detail] = TOKEN_PROBLEMS[answer.type];
       return { type: 'refused', revision, problem: new Problem(code, detail) };
     }
+    case 'usersRefused':
+      throw new Error('only the etcd port changes users');
     case 'leaseGone':
       return { type: 'refused', revision, problem: leaseGone(answer.action) };
     case 'lockBusy':

@@ -4,11 +4,10 @@
  * it. So this is decided again when the command is applied, in the order of the log: a write that
  * comes after the revocation of its token has no effect.
  */
-import type { ClientCommand, Operation } from '../operation.ts';
+import type { ClientCommand, Delete, Increment, Operation, Put } from '../operation.ts';
 import type { Action, Guard, Transaction } from '../transactions/transaction.ts';
-import type { RequestedLifetime } from '../lifetime.ts';
 import { unreachable } from '../unreachable.ts';
-import type { AccessState } from './access-records.ts';
+import type { AccessState, IssuedToken } from './access-records.ts';
 import {
   ADMIN,
   mayReadKey,
@@ -23,6 +22,7 @@ import {
   mayWriteRange,
   type Rules,
 } from './rules.ts';
+import { rulesOfUser, USER_MARK } from './users.ts';
 
 type Command = Pick<ClientCommand, 'operation' | 'fence' | 'by'>;
 
@@ -31,9 +31,25 @@ export function isForbidden(access: AccessState, command: Command): boolean {
   const { by } = command;
   if (by === undefined) return access.isOn === true && !isOfReplica(command.operation);
   if (by.name === ADMIN) return false;
-  const token = access.tokens.get(by.name);
+  const token = holderOf(access, by.name);
   const isCurrent = token !== undefined && token.issuedRevision === by.issuedRevision;
   return !isCurrent || !mayDo(token.rules, command);
+}
+
+/** The sender's rules, if they allow only some leases (foreign-leases.ts). */
+export function rulesForLeases(access: AccessState, { by }: Command): Rules | undefined {
+  if (by?.name.startsWith(USER_MARK) !== true) return undefined;
+  const rules = holderOf(access, by.name)?.rules;
+  return rules?.some((rule) => 'ownKeysOnly' in rule) === true ? rules : undefined;
+}
+
+function holderOf(
+  { roles, tokens, users }: AccessState,
+  name: string,
+): Pick<IssuedToken, 'issuedRevision' | 'rules'> | undefined {
+  if (!name.startsWith(USER_MARK)) return tokens.get(name);
+  const user = users.get(name.slice(USER_MARK.length));
+  return user && { issuedRevision: user.issuedRevision, rules: rulesOfUser(user, roles) };
 }
 
 /** Replicas order these by themselves. */
@@ -49,10 +65,9 @@ export function mayDo(
   if (fence !== undefined && !mayReadLock(rules, fence.name)) return false;
   switch (operation.type) {
     case 'put':
-      return mayPut(rules, operation);
     case 'delete':
     case 'increment':
-      return mayWriteKey(rules, operation.key);
+      return mayChangeKey(rules, operation);
     case 'deleteRange':
       return mayWritePrefix(rules, operation.prefix);
     case 'transaction':
@@ -78,18 +93,24 @@ export function mayDo(
     case 'tokenChange':
     case 'tokenRenew':
     case 'tokenDelete':
+    case 'usersChange':
       return mayWriteAccess(rules);
     default:
       return unreachable(operation);
   }
 }
 
-/** A key that belongs to a lease is deleted with it. */
-function mayPut(
+function mayChangeKey(
   rules: Rules,
-  { key, lifetime }: { readonly key: string; readonly lifetime?: RequestedLifetime | undefined },
+  change: Put | Delete | Increment | Extract<Action, { type: 'put' | 'delete' | 'increment' }>,
 ): boolean {
-  return mayWriteKey(rules, key) && (lifetime?.type !== 'lease' || mayUseLeases(rules));
+  const reads =
+    change.type === 'increment' ||
+    change.prev === true ||
+    ('condition' in change && change.condition !== undefined);
+  if (!mayWriteKey(rules, change.key) || (reads && !mayReadKey(rules, change.key))) return false;
+  // A key that belongs to a lease is deleted with it.
+  return change.type !== 'put' || change.lifetime?.type !== 'lease' || mayUseLeases(rules);
 }
 
 function mayTransact(rules: Rules, { guards, otherwise = [], whenMet }: Transaction): boolean {
@@ -108,14 +129,18 @@ function mayGuard(rules: Rules, { end, key }: Guard): boolean {
 function mayAct(rules: Rules, action: Action): boolean {
   switch (action.type) {
     case 'put':
-      return mayPut(rules, action);
     case 'delete':
     case 'increment':
-      return mayWriteKey(rules, action.key);
+      return mayChangeKey(rules, action);
     case 'deletePrefix':
       return mayWritePrefix(rules, action.prefix);
-    case 'deleteKeys':
-      return mayWriteRange(rules, { start: action.start, end: action.end });
+    case 'deleteKeys': {
+      const range = { start: action.start, end: action.end };
+      return (
+        mayWriteRange(rules, range) &&
+        (action.prev !== true || mayReadRange(rules, range) === 'all')
+      );
+    }
     case 'transaction':
       return mayTransact(rules, action);
     case 'get':

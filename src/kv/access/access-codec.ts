@@ -19,6 +19,9 @@ import {
   type Sender,
 } from './access-operations.ts';
 import { ADMIN, isTokenName, type Rule, type Rules } from './rules.ts';
+import { readTokenHash, writeTokenHash } from './token-hash.ts';
+import { readUsersChange, writeUsersChange } from './users-codec.ts';
+import { MAX_USER_NAME_BYTES, USER_MARK } from './users.ts';
 
 /** The index is the number in the log, so add new types at the end. */
 const TYPES = [
@@ -28,6 +31,7 @@ const TYPES = [
   'tokenChange',
   'tokenRenew',
   'tokenDelete',
+  'usersChange',
 ] as const satisfies readonly AccessOperation['type'][];
 
 const OPERATION_TYPES: ReadonlySet<string> = new Set(TYPES);
@@ -48,7 +52,7 @@ const KINDS = ['keys', 'locks', 'leases', 'cluster', 'access'] as const;
 const WRITE_UNIT = KINDS.length;
 
 const MAX_NAME_BYTES = 64;
-const HASH_BYTES = 32;
+const MAX_SENDER_BYTES = USER_MARK.length + MAX_USER_NAME_BYTES;
 
 export function isAccessOperation(
   operation: AccessOperation | { readonly type: string },
@@ -82,6 +86,8 @@ export function writeAccessOperation(sink: ByteSink, operation: AccessOperation)
       return writeTokenHash(sink, operation.hash);
     case 'tokenDelete':
       return writeTokenName(sink, operation.name);
+    case 'usersChange':
+      return writeUsersChange(sink, operation.change);
     default:
       return unreachable(operation);
   }
@@ -105,6 +111,8 @@ export function readAccessOperation(reader: ByteReader): AccessOperation {
       return { type, name: readTokenName(reader), hash: readTokenHash(reader) };
     case 'tokenDelete':
       return { type, name: readTokenName(reader) };
+    case 'usersChange':
+      return { type, change: readUsersChange(reader) };
     case undefined:
       return reader.refuse('an unknown operation on access control');
     default:
@@ -113,22 +121,28 @@ export function readAccessOperation(reader: ByteReader): AccessOperation {
 }
 
 export function writeSender(sink: ByteSink, { issuedRevision = 0, name }: Sender): void {
-  if (name !== ADMIN && !isTokenName(name)) throw new Error(`not the name of a token: ${name}`);
+  if (!isSenderName(name)) throw new Error(`not the name of a token: ${name}`);
   sink.writeString(name);
   sink.writeCount(issuedRevision);
 }
 
 export function readSender(reader: ByteReader): Sender {
-  const name = reader.readString(MAX_NAME_BYTES);
+  const name = reader.readString(MAX_SENDER_BYTES);
   const issuedRevision = reader.readCount();
-  if (name !== ADMIN && !isTokenName(name)) reader.refuse('a sender without a name');
+  if (!isSenderName(name)) reader.refuse('a sender without a name');
   return issuedRevision === 0 ? { name } : { name, issuedRevision };
+}
+
+function isSenderName(name: string): boolean {
+  if (name.startsWith(USER_MARK)) return name.length <= MAX_SENDER_BYTES;
+  return name === ADMIN || isTokenName(name);
 }
 
 export function writeRules(sink: ByteSink, rules: Rules): void {
   if (rules.length > MAX_RULES) throw new Error(`${rules.length} rules`);
   sink.writeCount(rules.length);
   for (const rule of rules) {
+    if ('range' in rule || 'ownKeysOnly' in rule) throw new Error('a rule that only users have');
     const kind = KINDS.findIndex((name) => name in rule);
     sink.writeByte(kind + (rule.allow === 'write' ? WRITE_UNIT : 0));
     if ('keys' in rule) writePrefix(sink, rule.keys);
@@ -190,16 +204,4 @@ function writeTokenName(sink: ByteSink, name: string): void {
 function readTokenName(reader: ByteReader): string {
   const name = reader.readString(MAX_NAME_BYTES);
   return isTokenName(name) ? name : reader.refuse('an invalid name of a token');
-}
-
-export function writeTokenHash(sink: ByteSink, hash: string): void {
-  if (!/^[0-9a-f]{64}$/.test(hash)) throw new Error('not the hash of a token');
-  for (let at = 0; at < hash.length; at += 2) {
-    sink.writeByte(Number.parseInt(hash.slice(at, at + 2), 16));
-  }
-}
-
-export function readTokenHash(reader: ByteReader): string {
-  const bytes = reader.readBytes(HASH_BYTES);
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }

@@ -13,9 +13,11 @@
  * While it is off, tokens stay as they are.
  */
 import type { Rules } from './rules.ts';
+import type { UsersChange } from './users.ts';
 
 /** Who sends a command, as the port of a replica has found out. */
 export interface Sender {
+  /** That of a token, or `user:` and that of a user. */
   readonly name: string;
   /**
    * The revision in which the text of the token was issued, so that nobody can keep writing with a
@@ -61,13 +63,20 @@ interface TokenDelete {
   readonly name: string;
 }
 
+/** Needs cluster level 4. */
+interface ChangeUsers {
+  readonly type: 'usersChange';
+  readonly change: UsersChange;
+}
+
 export type AccessOperation =
   | AccessBegin
   | AccessSwitch
   | TokenCreate
   | TokenChange
   | TokenRenew
-  | TokenDelete;
+  | TokenDelete
+  | ChangeUsers;
 
 /** Not configurable, because the states of replicas with different limits would differ. */
 export const MAX_TOKENS = 4_096;

@@ -8,18 +8,14 @@
  * command.
  */
 import type { View, Write } from '../apply-context.ts';
-import { ByteCounter, ByteReader, type ByteSink, ByteWriter } from '../bytes.ts';
+import { ByteReader, written } from '../bytes.ts';
 import type { Key } from '../key.ts';
 import { unprefixed, systemKey } from '../system-records.ts';
-import {
-  readRate,
-  readRules,
-  readTokenHash,
-  writeRate,
-  writeRules,
-  writeTokenHash,
-} from './access-codec.ts';
+import { readRate, readRules, writeRate, writeRules } from './access-codec.ts';
 import type { Token } from './rules.ts';
+import { readTokenHash, writeTokenHash } from './token-hash.ts';
+import { readUsers, usersAfter } from './user-records.ts';
+import type { Users } from './users.ts';
 
 /** A token in the replicated state. */
 export interface IssuedToken extends Token {
@@ -28,7 +24,7 @@ export interface IssuedToken extends Token {
   readonly issuedRevision: number;
 }
 
-export interface AccessState {
+export interface AccessState extends Users {
   /** `undefined` until a leader with an admin token or an admin has decided it. */
   readonly isOn: boolean | undefined;
   /** By name. */
@@ -40,9 +36,17 @@ interface AccessRecord {
   readonly names: readonly string[];
 }
 
+/** The new values of records; `undefined` deletes one. */
+export type Values = readonly (readonly [Key, Uint8Array | undefined])[];
+
 type StoredToken = Omit<IssuedToken, 'name' | 'createdRevision'>;
 
-export const NO_ACCESS_CONTROL: AccessState = { isOn: undefined, tokens: new Map() };
+export const NO_ACCESS_CONTROL: AccessState = {
+  isOn: undefined,
+  tokens: new Map(),
+  users: new Map(),
+  roles: new Map(),
+};
 
 export const ACCESS_KEY: Key = systemKey('a');
 const TOKENS = systemKey('t');
@@ -56,9 +60,7 @@ export function tokenKey(name: string): Key {
 
 /** Reads everything. Throws if the store does. */
 export function readAccess(store: Pick<View, 'item'>): AccessState {
-  const record = store.item(ACCESS_KEY);
-  if (record === undefined) return NO_ACCESS_CONTROL;
-  const { isOn, names } = decodeAccess(record.value);
+  const { isOn, names } = accessIn(store);
   const tokens = new Map<string, IssuedToken>();
   for (const name of names) {
     const item = store.item(tokenKey(name));
@@ -66,7 +68,7 @@ export function readAccess(store: Pick<View, 'item'>): AccessState {
     if (item === undefined) continue;
     tokens.set(name, { ...decodeToken(item.value), name, createdRevision: item.createRevision });
   }
-  return { isOn, tokens };
+  return { isOn, tokens, ...readUsers(store) };
 }
 
 /** The state after the writes of an operation on access control. */
@@ -81,7 +83,12 @@ export function accessAfter(before: AccessState, writes: readonly Write[]): Acce
     else
       tokens.set(name, { ...decodeToken(item.value), name, createdRevision: item.createRevision });
   }
-  return { isOn, tokens };
+  return { isOn, tokens, ...usersAfter(before, writes) };
+}
+
+export function accessIn(store: Pick<View, 'item'>): AccessRecord {
+  const item = store.item(ACCESS_KEY);
+  return item === undefined ? { isOn: undefined, names: [] } : decodeAccess(item.value);
 }
 
 export function encodeAccess({ isOn, names }: AccessRecord): Uint8Array {
@@ -92,7 +99,7 @@ export function encodeAccess({ isOn, names }: AccessRecord): Uint8Array {
   });
 }
 
-export function decodeAccess(bytes: Uint8Array): AccessRecord {
+function decodeAccess(bytes: Uint8Array): AccessRecord {
   const reader = new ByteReader(bytes, 'access control');
   const isOn = SWITCH[reader.readByte()];
   const names: string[] = [];
@@ -125,12 +132,4 @@ export function decodeToken(bytes: Uint8Array): StoredToken {
   const rules = readRules(reader);
   reader.finish();
   return { hash, issuedRevision, ...rate, rules };
-}
-
-function written(write: (sink: ByteSink) => void): Uint8Array {
-  const counter = new ByteCounter();
-  write(counter);
-  const writer = new ByteWriter(counter.length);
-  write(writer);
-  return writer.finish();
 }

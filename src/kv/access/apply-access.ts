@@ -1,33 +1,44 @@
 /** Applies operations on access control to a view of the store. */
 import type { AccessAnswer } from '../answer.ts';
-import type { Applied, Moment, View, Write } from '../apply-context.ts';
-import type { Key } from '../key.ts';
+import type { Applied, Applying, Moment, View, Write } from '../apply-context.ts';
 import { systemItem } from '../system-records.ts';
 import { unreachable } from '../unreachable.ts';
+import { loaded } from '../used-values.ts';
 import { type AccessOperation, MAX_TOKENS, type TokenCreate } from './access-operations.ts';
 import {
   ACCESS_KEY,
-  decodeAccess,
+  accessIn,
   decodeToken,
   encodeAccess,
   encodeToken,
   tokenKey,
+  type Values,
 } from './access-records.ts';
+import { changeUsers } from './apply-users.ts';
 
 type Items = Pick<View, 'item'>;
-/** The new values of records; `undefined` deletes one. */
-type Values = readonly (readonly [string, Uint8Array | undefined])[];
 
 const NOTHING: Values = [];
 
-export function applyAccess(
-  view: Items,
+export function* accessSteps(
+  view: View,
   operation: AccessOperation,
   { revision }: Moment,
-): Applied {
+): Applying<Applied> {
   const next = revision + 1;
+  if (operation.type === 'usersChange') {
+    const outcome = yield* changeUsers(view, operation.change, next);
+    if (typeof outcome !== 'string') return done(view, outcome, revision);
+    return { writes: [], answer: { type: 'usersRefused', reason: outcome, revision } };
+  }
+  yield* loaded(view, 'name' in operation ? [ACCESS_KEY, tokenKey(operation.name)] : [ACCESS_KEY]);
   const values = change(view, operation, next);
   if (typeof values === 'string') return { writes: [], answer: { type: values, revision } };
+  return done(view, values, revision);
+}
+
+function done(view: Items, values: Values, revision: number): Applied {
+  const next = revision + 1;
   const writes = values.map(([key, value]): Write => {
     const item = value === undefined ? undefined : systemItem(view.item(key), value, next);
     return { key, item };
@@ -36,20 +47,13 @@ export function applyAccess(
   return { writes, answer: { type: 'accessChanged', revision: after } };
 }
 
-/** The records that `applyAccess` reads. */
-export function usedByAccess(operation: AccessOperation): readonly Key[] {
-  return 'name' in operation ? [ACCESS_KEY, tokenKey(operation.name)] : [ACCESS_KEY];
-}
-
 /** Returns why the operation is refused, or what it writes. */
 function change(
   view: Items,
-  operation: AccessOperation,
+  operation: Exclude<AccessOperation, { readonly type: 'usersChange' }>,
   next: number,
 ): Values | AccessAnswer['type'] {
-  const access = view.item(ACCESS_KEY);
-  const { isOn, names } =
-    access === undefined ? { isOn: undefined, names: [] } : decodeAccess(access.value);
+  const { isOn, names } = accessIn(view);
   if (operation.type === 'accessBegin') {
     return isOn === undefined ? [[ACCESS_KEY, encodeAccess({ isOn: true, names })]] : NOTHING;
   }

@@ -1,12 +1,12 @@
 /**
  * What a token may do. Everything is forbidden unless a rule allows it, and rules only add rights,
- * so their order does not matter. `write` includes `read`.
+ * so their order does not matter. `write` includes `read`, unless a rule says otherwise.
  *
  * The functions here are pure and quick: they are called for every request, and again when a write
  * is applied (access-check.ts).
  */
-import { hasPrefix, type KeyRange, prefixEnd, rangeOfPrefix } from '../key-range.ts';
-import type { Key } from '../key.ts';
+import { hasPrefix, type KeyRange, rangeOfPrefix } from '../key-range.ts';
+import { compareKeys, type Key } from '../key.ts';
 import { END_OF_KEYS } from '../system-records.ts';
 
 export type Right = 'read' | 'write';
@@ -14,10 +14,15 @@ export type Right = 'read' | 'write';
 export type Rule =
   /** Keys with this prefix. The empty prefix matches all keys. */
   | { readonly allow: Right; readonly keys: Key }
+  /** Only users have these (users.ts). */
+  | { readonly allow: Right; readonly range: KeyRange; readonly withoutRead?: true }
   /** Locks whose name has this prefix. The empty prefix matches all locks. */
   | { readonly allow: Right; readonly locks: Key }
-  /** All leases. Ending a lease deletes its keys, whatever the rules say about keys. */
-  | { readonly allow: Right; readonly leases: true }
+  /**
+   * All leases. Ending a lease deletes its keys, whatever the rules say about keys. Only users have
+   * `ownKeysOnly` (foreign-leases.ts).
+   */
+  | { readonly allow: Right; readonly leases: true; readonly ownKeysOnly?: true }
   /**
    * `read`: status, metrics, log, events, limits. `write`: members, leader, level, backups,
    * compaction.
@@ -66,6 +71,11 @@ export function mayWriteKey(rules: Rules, key: Key): boolean {
   return key < endOfSpanAt(spansOf(rules).write, key);
 }
 
+/** The first key after this writable one that the rules do not allow to write. */
+export function endOfWritable(rules: Rules, key: Key): Key {
+  return endOfSpanAt(spansOf(rules).write, key);
+}
+
 /** Whether the token may write every key with this prefix, also those that do not exist yet. */
 export function mayWritePrefix(rules: Rules, prefix: Key): boolean {
   return mayWriteRange(rules, rangeOfPrefix(prefix));
@@ -111,16 +121,23 @@ function endOfSpanAt(spans: Spans, key: Key): Key {
 function spansOf(rules: Rules): Readonly<Record<Right, Spans>> {
   const known = SPANS.get(rules);
   if (known !== undefined) return known;
-  const spans = { read: joined(rules), write: joined(rules.filter(isWrite)) };
+  const spans = {
+    read: joined(rules.filter((rule) => !('withoutRead' in rule))),
+    write: joined(rules.filter(isWrite)),
+  };
   SPANS.set(rules, spans);
   return spans;
 }
 
 function joined(rules: Rules): Spans {
-  const prefixes = rules.flatMap((rule) => ('keys' in rule ? [rule.keys] : []));
+  const ranges = rules.flatMap((rule) => {
+    if ('keys' in rule) return [rangeOfPrefix(rule.keys)];
+    return 'range' in rule ? [rule.range] : [];
+  });
   const spans: { start: Key; end: Key }[] = [];
-  for (const start of prefixes.toSorted()) {
-    const end = prefixEnd(start) ?? END_OF_KEYS;
+  for (const { end = END_OF_KEYS, start } of ranges.toSorted((a, b) =>
+    compareKeys(a.start, b.start),
+  )) {
     const last = spans.at(-1);
     if (last === undefined || start > last.end) spans.push({ start, end });
     else if (end > last.end) last.end = end;

@@ -1,5 +1,6 @@
 /** The outcome of a forwarded command, as JSON. */
 import { ACCESS_ANSWERS } from '../../kv/access/access-codec.ts';
+import { USERS_REFUSALS } from '../../kv/access/users.ts';
 import type { CommandAnswer, KeptAnswer } from '../../kv/answer.ts';
 import { MAX_TRANSACTION_PARTS } from '../../kv/transactions/transaction.ts';
 import { unreachable } from '../../paxos/assert.ts';
@@ -67,6 +68,7 @@ function answerJson(answer: CommandAnswer): object {
     case 'tokenExists':
     case 'tokenAbsent':
     case 'tooManyTokens':
+    case 'usersRefused':
     case 'forbidden':
       return answer;
     case 'replayed':
@@ -127,6 +129,12 @@ function parseKept(value: unknown): KeptAnswer {
     case 'futureRevision':
     case 'hasRevision':
       return { type, revision: integer(exactFields(value, ['type', 'revision']).revision, 0) };
+    case 'usersRefused': {
+      const fields = exactFields(value, ['type', 'revision', 'reason']);
+      const reason =
+        USERS_REFUSALS.find((one) => one === fields.reason) ?? refuse('an unknown reason');
+      return { type, revision: integer(fields.revision, 0), reason };
+    }
     case 'conditionFailed': {
       const fields = exactFields(value, ['type', 'revision'], ['current']);
       const current = fields.current === undefined ? {} : { current: integer(fields.current, 1) };

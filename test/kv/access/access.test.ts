@@ -14,10 +14,11 @@ import {
   NO_ACCESS_CONTROL,
   readAccess,
 } from '../../../src/kv/access/access-records.ts';
-import { applyAccess } from '../../../src/kv/access/apply-access.ts';
+import { accessSteps } from '../../../src/kv/access/apply-access.ts';
 import { ADMIN_RULES, type Rule, type Rules } from '../../../src/kv/access/rules.ts';
 import type { CommandAnswer } from '../../../src/kv/answer.ts';
 import type { Operation, Put } from '../../../src/kv/operation.ts';
+import { runToEnd } from '../../../src/kv/pausable.ts';
 import { systemItem, systemKey } from '../../../src/kv/system-records.ts';
 import type { Transaction } from '../../../src/kv/transactions/transaction.ts';
 import { contextAt, Store } from '../store.ts';
@@ -31,7 +32,7 @@ class GuardedStore extends Store {
   access: AccessState = NO_ACCESS_CONTROL;
 
   change(operation: AccessOperation): CommandAnswer {
-    const { writes } = applyAccess(this, operation, contextAt(this.revision));
+    const { writes } = runToEnd(accessSteps(this, operation, contextAt(this.revision)));
     const answer = this.do(operation);
     this.access = accessAfter(this.access, writes);
     assert.deepEqual(this.access, readAccess(this));

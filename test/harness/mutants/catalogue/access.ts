@@ -10,8 +10,8 @@ export const ACCESS: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/applier.ts',
-        find: 'if (isForbidden(work.access, decoded)) {',
-        replace: 'if (decoded.by === undefined && isForbidden(work.access, decoded)) {',
+        find: 'isForbidden(work.access, decoded) ||',
+        replace: '(decoded.by === undefined && isForbidden(work.access, decoded)) ||',
       },
     ],
     hints: [54],
@@ -49,5 +49,33 @@ export const ACCESS: readonly Mutant[] = [
       },
     ],
     hints: [60],
+  },
+  {
+    id: 'O330',
+    priority: 'P1',
+    title: 'a user can renew and end a lease with keys that it may not write',
+    expected: ['I12', 'I14'],
+    mutations: [
+      {
+        file: 'kv/access/foreign-leases.ts',
+        find: '(lease?.keys ?? 0) > 0 &&',
+        replace: '(lease?.keys ?? 0) < 0 &&',
+      },
+    ],
+    hints: [],
+  },
+  {
+    id: 'O331',
+    priority: 'P1',
+    title: 'a user keeps the rules that its role had before',
+    expected: ['I12', 'I14'],
+    mutations: [
+      {
+        file: 'kv/access/users.ts',
+        find: 'role === granted[at]',
+        replace: 'role === granted[at] || at >= 0',
+      },
+    ],
+    hints: [],
   },
 ];

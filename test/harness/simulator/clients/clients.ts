@@ -91,6 +91,7 @@ export class Clients {
         ...shared,
         clients: this.#all.length,
         allowsCompaction: isExtended,
+        hasUsers: plan.hasUsers,
         everyMs: plan.tokensEveryMs,
         deadlineMs: plan.deadlineMs,
         random: streams.of('admin'),

@@ -6,6 +6,7 @@
  */
 import type { AccessOperation } from '../../../../src/kv/access/access-operations.ts';
 import type { Rules } from '../../../../src/kv/access/rules.ts';
+import type { UsersChange } from '../../../../src/kv/access/users.ts';
 import type { Choices } from '../choices.ts';
 import type { Ghost } from '../ghost/ghost.ts';
 import { check } from '../ghost/invariant.ts';
@@ -13,6 +14,7 @@ import type { Random } from '../random.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 import type { VirtualTime } from '../time/virtual-time.ts';
 import type { Calls } from './calls.ts';
+import { userChanges, userCreation } from './user-changes.ts';
 import { type Wallets, WORLD } from './wallets.ts';
 
 export interface AdminOptions {
@@ -21,6 +23,7 @@ export interface AdminOptions {
   readonly clients: number;
   /** Whether a token that may do everything else may also compact the history. */
   readonly allowsCompaction: boolean;
+  readonly hasUsers: boolean;
   readonly everyMs: number;
   readonly deadlineMs: number;
   readonly random: Random;
@@ -98,10 +101,12 @@ export class Admin {
     const client = random.between(1, clients);
     const rules = random.pick(RULES);
     const at = random.next();
+    const changes = this.#isUser(client) ? userChanges(random, `c${client}`) : [];
     time.after(random.next() * 2 * everyMs, () => {
       if (this.#isStopped) return;
       this.checkReplicas();
-      if (choices.makes('operation')) this.#send(at, this.#operation(kind, client, rules));
+      if (choices.makes('operation'))
+        this.#send(at, this.#operations(kind, client, { rules, changes }));
       this.#think();
     });
   }
@@ -110,8 +115,31 @@ export class Admin {
     const { random, time, everyMs } = this.#options;
     const at = random.next();
     time.after(random.next() * everyMs, () => {
-      if (!this.#isStopped) this.#send(at, this.#operation('create', client, EVERYTHING));
+      if (!this.#isStopped)
+        this.#send(at, this.#operations('create', client, { rules: EVERYTHING, changes: [] }));
     });
+  }
+
+  #isUser(client: number): boolean {
+    return this.#options.hasUsers && client % 2 === 0;
+  }
+
+  #operations(
+    kind: (typeof KINDS)[number],
+    client: number,
+    drawn: { readonly rules: Rules; readonly changes: readonly UsersChange[] },
+  ): readonly AccessOperation[] {
+    if (kind === 'switch' || !this.#isUser(client))
+      return [this.#operation(kind, client, drawn.rules)];
+    const user = `c${client}`;
+    const hash = this.#options.wallets.issue(client);
+    const changes: Record<typeof kind, readonly UsersChange[]> = {
+      create: userCreation(user, hash),
+      change: drawn.changes,
+      renew: [{ type: 'userPassword', user, password: { recipe: '', hash } }, ...drawn.changes],
+      delete: drawn.rules === EVERYTHING ? [{ type: 'userDelete', user }] : drawn.changes,
+    };
+    return changes[kind].map((change) => ({ type: 'usersChange', change }));
   }
 
   #operation(kind: (typeof KINDS)[number], client: number, drawn: Rules): AccessOperation {
@@ -133,16 +161,18 @@ export class Admin {
     }
   }
 
-  #send(share: number, operation: AccessOperation): void {
+  #send(share: number, operations: readonly AccessOperation[]): void {
     const { calls, deadlineMs, replicas } = this.#options;
     const up = replicas.filter(({ isUp }) => isUp);
     const at = up[Math.floor(share * up.length)];
     if (at === undefined) return;
-    calls.write(
-      { client: WORLD, at, deadlineMs },
-      () => operation,
-      () => undefined,
-    );
+    for (const operation of operations) {
+      calls.write(
+        { client: WORLD, at, deadlineMs },
+        () => operation,
+        () => undefined,
+      );
+    }
   }
 
   /**
@@ -155,10 +185,15 @@ export class Admin {
       const appliedUpTo = host?.replica?.store.appliedUpTo;
       const expected = appliedUpTo === undefined ? undefined : ghost.log.resultOf(appliedUpTo);
       if (host === undefined || expected === undefined) continue;
-      const { isOn, tokens } = host.access();
+      const { isOn, tokens, users } = host.access();
       const hashes = Array.from(expected.access.tokens.values(), ({ hash }) => hash);
       const isSame = tokens.size === hashes.length && hashes.every((hash) => tokens.has(hash));
-      const isRight = isSame && (expected.access.isOn ?? isOn) === isOn;
+      const hasUsers =
+        users.size === expected.access.users.size &&
+        [...expected.access.users].every(
+          ([name, { hash }]) => users.has(name) && users.get(name)?.password?.hash === hash,
+        );
+      const isRight = isSame && hasUsers && (expected.access.isOn ?? isOn) === isOn;
       check(
         isRight,
         'I28: a replica knows the tokens of its state',

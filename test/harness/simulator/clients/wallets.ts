@@ -22,9 +22,11 @@ export class Wallets {
   }
 
   /** As whom the replica lets the client in. `'refused'`: it knows none of the client's tokens. */
-  senderOf(client: number, { isOn, tokens }: Access): Sender | undefined | 'refused' {
+  senderOf(client: number, { isOn, tokens, users }: Access): Sender | undefined | 'refused' {
     if (client === WORLD) return ADMIN;
     if (!isOn) return undefined;
+    const user = users.get(`c${client}`);
+    if (user !== undefined) return { name: `user:c${client}`, issuedRevision: user.issuedRevision };
     for (const hash of this.#hashes.get(client) ?? []) {
       const token = tokens.get(hash);
       if (token !== undefined) return token;

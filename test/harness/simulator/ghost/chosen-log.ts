@@ -85,7 +85,7 @@ const BEFORE_ALL: SlotResult = {
   ballot: NO_RANK,
   hasMark: false,
   epochFrom: 1,
-  access: { isOn: undefined, tokens: new Map() },
+  access: { isOn: undefined, tokens: new Map(), users: new Map(), roles: new Map() },
 };
 
 export class ChosenLog {
@@ -239,8 +239,8 @@ export class ChosenLog {
     timeMs: number,
   ): Pick<CommandResult, 'writes'> & { readonly answer: CommandAnswer } {
     const { idempotency } = command;
-    const { access, revision } = this.model;
-    if (access.forbids(command)) {
+    const { revision } = this.model;
+    if (this.model.forbids(command)) {
       this.#probes.reached('forbidden');
       return { writes: [], answer: { type: 'forbidden', revision } };
     }

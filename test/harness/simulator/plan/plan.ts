@@ -184,6 +184,8 @@ export interface TokenPlan {
   readonly tokensEveryMs: number;
   /** The first this many replicas have no admin token in their configuration. */
   readonly withoutAdminToken: number;
+  /** Every second client is a user with a role instead. */
+  readonly hasUsers: boolean;
 }
 
 /** Some clients use the operations of level 3 (`clients/extended-client.ts`). */

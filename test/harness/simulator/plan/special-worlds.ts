@@ -169,10 +169,12 @@ export function withVersions(random: Random, plan: Plan): Plan {
   };
 }
 
-export const NO_TOKENS: TokenPlan = { tokensEveryMs: 0, withoutAdminToken: 0 };
+export const NO_TOKENS: TokenPlan = { tokensEveryMs: 0, withoutAdminToken: 0, hasUsers: false };
 
 /** The share of worlds. */
 const WITH_TOKENS = 0.12;
+/** The share of those. */
+const WITH_USERS = 0.4;
 /** As multiples of `thinkMs`. */
 const LEAST_TOKEN_PAUSE = 1;
 const MOST_TOKEN_PAUSE = 12;
@@ -181,7 +183,12 @@ export function withTokens(random: Random, plan: Plan): Plan {
   const everyMs = random.between(LEAST_TOKEN_PAUSE, MOST_TOKEN_PAUSE) * plan.thinkMs;
   const withoutAdminToken = random.between(0, plan.replicas - 1);
   if (!random.chance(WITH_TOKENS)) return plan;
-  return { ...plan, tokensEveryMs: everyMs, withoutAdminToken };
+  return {
+    ...plan,
+    tokensEveryMs: everyMs,
+    withoutAdminToken,
+    hasUsers: random.chance(WITH_USERS),
+  };
 }
 
 export const NOT_EXTENDED: ExtendedPlan = { extendedClients: 0, watchersStartOver: false };

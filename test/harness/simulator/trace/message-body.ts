@@ -150,6 +150,8 @@ function accessText(operation: AccessOperation): string {
       return `renew token ${operation.name}`;
     case 'tokenDelete':
       return `delete token ${operation.name}`;
+    case 'usersChange':
+      return JSON.stringify(operation.change);
     default:
       return unreachable(operation);
   }

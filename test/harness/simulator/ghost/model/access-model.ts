@@ -9,6 +9,8 @@ import type { Rules } from '../../../../../src/kv/access/rules.ts';
 import type { ClientCommand, Operation } from '../../../../../src/kv/operation.ts';
 import type { Action, Transaction } from '../../../../../src/kv/transactions/transaction.ts';
 import { unreachable } from '../../../../../src/paxos/assert.ts';
+import type { UsersChange, UsersRefusal } from '../../../../../src/kv/access/users.ts';
+import { type ModelUsers, usersAfter } from './users-model.ts';
 
 interface ModelToken {
   readonly hash: string;
@@ -18,34 +20,51 @@ interface ModelToken {
 }
 
 /** Never changes: each operation makes a new one. */
-export interface ModelAccess {
+export interface ModelAccess extends ModelUsers {
   readonly isOn: boolean | undefined;
   readonly tokens: ReadonlyMap<string, ModelToken>;
 }
 
 interface AccessOutcome {
-  readonly answer: AccessAnswer['type'];
+  readonly answer:
+    | { readonly type: AccessAnswer['type'] }
+    | { readonly type: 'usersRefused'; readonly reason: UsersRefusal };
   readonly hasChanged: boolean;
 }
 
 export class AccessModel {
-  state: ModelAccess = { isOn: undefined, tokens: new Map() };
+  state: ModelAccess = { isOn: undefined, tokens: new Map(), users: new Map(), roles: new Map() };
 
   apply(operation: AccessOperation, next: number): AccessOutcome {
     const before = this.state;
-    const answer = this.#do(operation, next);
+    const answer =
+      operation.type === 'usersChange'
+        ? this.#changeUsers(operation.change, next)
+        : { type: this.#do(operation, next) };
     return { answer, hasChanged: before !== this.state };
   }
 
-  #do(operation: AccessOperation, next: number): AccessAnswer['type'] {
+  #changeUsers(change: UsersChange, next: number): AccessOutcome['answer'] {
+    const isOn = this.state.isOn === true;
+    const after = usersAfter(this.state, change, { isOn, next });
+    if (typeof after === 'string') return { type: 'usersRefused', reason: after };
+    if (after !== this.state) this.state = { ...this.state, ...after };
+    else if (change.type === 'enable' && !isOn) this.state = { ...this.state, isOn: true };
+    return { type: 'accessChanged' };
+  }
+
+  #do(
+    operation: Exclude<AccessOperation, { type: 'usersChange' }>,
+    next: number,
+  ): AccessAnswer['type'] {
     const { isOn, tokens } = this.state;
     if (operation.type === 'accessBegin') {
-      if (isOn === undefined) this.state = { isOn: true, tokens };
+      if (isOn === undefined) this.state = { ...this.state, isOn: true };
       return 'accessChanged';
     }
     if (operation.type === 'accessSwitch') {
       const isEarly = isOn === undefined && !operation.isOn;
-      if (isOn !== operation.isOn && !isEarly) this.state = { isOn: operation.isOn, tokens };
+      if (isOn !== operation.isOn && !isEarly) this.state = { ...this.state, isOn: operation.isOn };
       return 'accessChanged';
     }
     const { name } = operation;
@@ -68,25 +87,52 @@ export class AccessModel {
     const tokens = new Map(this.state.tokens);
     if (token === undefined) tokens.delete(name);
     else tokens.set(name, token);
-    this.state = { isOn: this.state.isOn, tokens };
+    this.state = { ...this.state, tokens };
   }
 
   /** I28: whether the command must have no effect. */
-  forbids({ by, fence, operation }: ClientCommand): boolean {
+  forbids({ by, fence, operation }: ClientCommand, holdingOf: (lease: number) => Holding): boolean {
     const isOfReplica = ['expire', 'accessBegin', 'firstRevision'].includes(operation.type);
     if (by === undefined) return this.state.isOn === true && !isOfReplica;
     if (by.name === 'admin') return false;
-    const token = this.state.tokens.get(by.name);
-    if (token?.issued !== by.issuedRevision || token === undefined) return true;
     const needs = [
       ...needsOf(operation),
       ...(fence === undefined ? [] : [reads('locks', fence.name)]),
     ];
+    if (by.name.startsWith('user:')) {
+      const user = this.state.users.get(by.name.slice('user:'.length));
+      if (user?.issued !== by.issuedRevision || user === undefined) return true;
+      if (user.roles.has('root')) return needs.some(({ what }) => what === 'nobody');
+      const permissions = [...user.roles].flatMap((role) => [
+        ...(this.state.roles.get(role) ?? []),
+      ]);
+      return !needs.every((need) => permits(permissions, need, holdingOf));
+    }
+    const token = this.state.tokens.get(by.name);
+    if (token?.issued !== by.issuedRevision || token === undefined) return true;
     return !needs.every((need) => token.rules.some((rule) => gives(rule, need)));
   }
 }
 
-/** A right that a command needs. For a range of keys, `name` is a prefix that all of them have. */
+/** What a living lease holds. */
+export type Holding = 'lock' | readonly string[];
+
+function permits(
+  permissions: readonly (readonly [string, string])[],
+  { allow, name, what }: Need,
+  holdingOf: (lease: number) => Holding,
+): boolean {
+  if (what === 'keys') {
+    return permissions.some(([prefix, given]) => name.startsWith(prefix) && given.includes(allow));
+  }
+  if (what !== 'leases' || permissions.length === 0) return false;
+  const held = name === '' ? [] : holdingOf(Number(name));
+  return (
+    held !== 'lock' && held.every((key) => permits(permissions, writes('keys', key), holdingOf))
+  );
+}
+
+/** A right that a command needs. For a range of keys, `name` is a prefix that all of them have; for a lease, its id. */
 interface Need {
   readonly allow: 'read' | 'write';
   readonly what: 'keys' | 'locks' | 'leases' | 'cluster' | 'access' | 'nobody';
@@ -123,9 +169,10 @@ function needsOf(operation: Operation): readonly Need[] {
     case 'firstRevision':
       return [];
     case 'leaseGrant':
+      return [writes('leases')];
     case 'leaseRenew':
     case 'leaseRevoke':
-      return [writes('leases')];
+      return [writes('leases', `${operation.lease}`)];
     case 'lockAcquire':
     case 'lockLeave':
     case 'lockRenew':
@@ -139,6 +186,7 @@ function needsOf(operation: Operation): readonly Need[] {
     case 'tokenChange':
     case 'tokenRenew':
     case 'tokenDelete':
+    case 'usersChange':
       return [writes('access')];
     default:
       return unreachable(operation);
@@ -148,8 +196,16 @@ function needsOf(operation: Operation): readonly Need[] {
 function needsOfKey(
   operation: Extract<Operation | Action, { type: 'put' | 'delete' | 'increment' }>,
 ): readonly Need[] {
-  const isOnLease = operation.type === 'put' && operation.lifetime?.type === 'lease';
-  return [writes('keys', operation.key), ...(isOnLease ? [writes('leases')] : [])];
+  const lifetime = operation.type === 'put' ? operation.lifetime : undefined;
+  const isReading =
+    operation.type === 'increment' ||
+    operation.prev === true ||
+    Reflect.get(operation, 'condition') !== undefined;
+  return [
+    writes('keys', operation.key),
+    ...(isReading ? [reads('keys', operation.key)] : []),
+    ...(lifetime?.type === 'lease' ? [writes('leases', `${lifetime.lease}`)] : []),
+  ];
 }
 
 function needsOfTransaction({ guards, otherwise = [], whenMet }: Transaction): readonly Need[] {
@@ -184,8 +240,10 @@ function needsOfAction(action: Action): readonly Need[] {
       return [reads('keys', action.key)];
     case 'list':
       return [reads('keys', prefixOfRange(action.start, action.end))];
-    case 'deleteKeys':
-      return [writes('keys', prefixOfRange(action.start, action.end))];
+    case 'deleteKeys': {
+      const prefix = prefixOfRange(action.start, action.end);
+      return [writes('keys', prefix), ...(action.prev === true ? [reads('keys', prefix)] : [])];
+    }
     case 'transaction':
       return needsOfTransaction(action);
     default:

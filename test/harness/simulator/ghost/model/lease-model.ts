@@ -11,6 +11,7 @@ import type {
 } from '../../../../../src/kv/leases/lease-operations.ts';
 import type { Lifetime, RequestedLifetime } from '../../../../../src/kv/lifetime.ts';
 import { unreachable } from '../../../../../src/paxos/assert.ts';
+import type { Holding } from './access-model.ts';
 
 interface ModelLease {
   readonly ttlMs: number;
@@ -87,6 +88,16 @@ export class LeaseModel {
     if (requested.type === 'ttl')
       return { type: 'until', untilMs: Math.ceil(timeMs + requested.ttlMs) };
     return this.#living(requested.lease) === undefined ? 'gone' : requested;
+  }
+
+  holdingOf(id: number, items: Items): Holding {
+    const lease = this.#living(id);
+    if (lease === undefined) return [];
+    if (lease.lock !== undefined) return 'lock';
+    const held = [...items].filter(
+      ([, { lifetime }]) => lifetime?.type === 'lease' && lifetime.lease === id,
+    );
+    return held.map(([key]) => key);
   }
 
   overdue(timeMs: number): string | undefined {

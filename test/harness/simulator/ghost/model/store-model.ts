@@ -12,6 +12,7 @@ import {
 } from '../../../../../src/kv/leases/lease-operations.ts';
 import type { RequestedLifetime } from '../../../../../src/kv/lifetime.ts';
 import type {
+  ClientCommand,
   Condition,
   Delete,
   Increment,
@@ -100,10 +101,15 @@ export class StoreModel {
       case 'tokenChange':
       case 'tokenRenew':
       case 'tokenDelete':
+      case 'usersChange':
         return this.#changeAccess(operation);
       default:
         return this.#lease(operation, at);
     }
+  }
+
+  forbids(command: ClientCommand): boolean {
+    return this.access.forbids(command, (lease) => this.leases.holdingOf(lease, this.#items));
   }
 
   #compact(upTo: number): ModelResult {
@@ -125,8 +131,8 @@ export class StoreModel {
   #changeAccess(operation: AccessOperation): ModelResult {
     const next = this.#revision + 1;
     const { answer, hasChanged } = this.access.apply(operation, next);
-    if (!hasChanged) return this.#unchanged({ type: answer, revision: 0 });
-    return this.#changed({ type: answer, revision: next }, []);
+    if (!hasChanged) return this.#unchanged({ ...answer, revision: 0 });
+    return this.#changed({ ...answer, revision: next }, []);
   }
 
   #put(operation: Put, { timeMs }: ModelMoment): ModelResult {

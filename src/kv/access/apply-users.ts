@@ -1,0 +1,144 @@
+/** What a change of users or roles writes, or why it is refused. The outcomes are those of etcd. */
+import type { Applying, View } from '../apply-context.ts';
+import { compareKeys } from '../key.ts';
+import { KEY_BYTES } from '../pausable.ts';
+import { unreachable } from '../unreachable.ts';
+import { loaded } from '../used-values.ts';
+import { ACCESS_KEY, accessIn, encodeAccess, type Values } from './access-records.ts';
+import {
+  DIRECTORY_KEY,
+  directoryIn,
+  encodeDirectory,
+  encodeRole,
+  encodeUser,
+  roleIn,
+  roleKey,
+  userIn,
+  userKey,
+} from './user-records.ts';
+import {
+  MAX_PERMISSIONS,
+  MAX_ROLES,
+  MAX_ROLES_OF_USER,
+  MAX_USERS,
+  ROOT,
+  type User,
+  type UsersChange,
+  type UsersRefusal,
+} from './users.ts';
+
+type Outcome = Values | UsersRefusal;
+type OfUser = Extract<UsersChange, { readonly user: string }>;
+
+/** `next` is the revision that a write creates. */
+export function* changeUsers(view: View, change: UsersChange, next: number): Applying<Outcome> {
+  const user = userKey('user' in change ? change.user : ROOT);
+  yield* loaded(view, [
+    ACCESS_KEY,
+    DIRECTORY_KEY,
+    user,
+    ...('role' in change ? [roleKey(change.role)] : []),
+  ]);
+  if (removesRoot(change) && accessIn(view).isOn === true) return 'rootNeeded';
+  if (change.type === 'enable') return enable(view);
+  if ('user' in change) return changeUser(view, change, next);
+  const name = change.role;
+  const role = roleIn(view, name);
+  if (change.type === 'roleAdd') return role === undefined ? addRole(view, name) : 'roleExists';
+  if (role === undefined) return 'roleAbsent';
+  if (!('permission' in change)) return yield* deleteRole(view, name);
+  const { permission } = change;
+  const others = role.filter(
+    ({ key, rangeEnd }) => key !== permission.key || rangeEnd !== permission.rangeEnd,
+  );
+  if (change.type === 'roleRevoke') {
+    return others.length === role.length
+      ? 'permissionNotGranted'
+      : [[roleKey(name), encodeRole(others)]];
+  }
+  if (others.length >= MAX_PERMISSIONS) return 'tooMany';
+  const all = [...others, permission].toSorted((a, b) => compareKeys(a.key, b.key));
+  return [[roleKey(name), encodeRole(all)]];
+}
+
+function removesRoot(change: UsersChange): boolean {
+  if (change.type === 'userDelete') return change.user === ROOT;
+  if (change.type === 'roleDelete') return change.role === ROOT;
+  return change.type === 'userRevoke' && change.user === ROOT && change.role === ROOT;
+}
+
+function enable(view: View): Outcome {
+  const { isOn, names } = accessIn(view);
+  if (isOn === true) return [];
+  const root = userIn(view, ROOT);
+  if (root === undefined) return 'rootAbsent';
+  if (!root.roles.includes(ROOT)) return 'rootWithoutRole';
+  return [[ACCESS_KEY, encodeAccess({ isOn: true, names })]];
+}
+
+function changeUser(view: View, change: OfUser, next: number): Outcome {
+  const name = change.user;
+  const user = userIn(view, name);
+  const put = (after: User): Values => [[userKey(name), encodeUser(after)]];
+  if (change.type === 'userAdd') {
+    if (user !== undefined) return 'userExists';
+    const { roles, users } = directoryIn(view);
+    if (users.length >= MAX_USERS) return 'tooMany';
+    const added = put({ password: change.password, issuedRevision: next, roles: [] });
+    return [[DIRECTORY_KEY, encodeDirectory({ roles, users: [...users, name] })], ...added];
+  }
+  if (user === undefined) return 'userAbsent';
+  switch (change.type) {
+    case 'userPassword':
+      return put({ ...user, password: change.password, issuedRevision: next });
+    case 'userDelete': {
+      const { roles, users } = directoryIn(view);
+      return [
+        [DIRECTORY_KEY, encodeDirectory({ roles, users: without(users, name) })],
+        [userKey(name), undefined],
+      ];
+    }
+    case 'userGrant':
+      if (change.role !== ROOT && view.item(roleKey(change.role)) === undefined)
+        return 'roleAbsent';
+      if (user.roles.includes(change.role)) return [];
+      if (user.roles.length >= MAX_ROLES_OF_USER) return 'tooMany';
+      return put({ ...user, roles: [...user.roles, change.role].toSorted() });
+    case 'userRevoke':
+      if (!user.roles.includes(change.role)) return 'roleNotGranted';
+      return put({ ...user, roles: without(user.roles, change.role) });
+    default:
+      return unreachable(change);
+  }
+}
+
+function addRole(view: View, name: string): Outcome {
+  const { roles, users } = directoryIn(view);
+  if (roles.length >= MAX_ROLES) return 'tooMany';
+  return [
+    [DIRECTORY_KEY, encodeDirectory({ roles: [...roles, name], users })],
+    [roleKey(name), encodeRole([])],
+  ];
+}
+
+/** Its users lose it, so that a later role with this name gives them nothing. */
+function* deleteRole(view: View, role: string): Applying<Outcome> {
+  const { roles, users } = directoryIn(view);
+  const values: Values[number][] = [
+    [DIRECTORY_KEY, encodeDirectory({ roles: without(roles, role), users })],
+    [roleKey(role), undefined],
+  ];
+  for (const name of users) {
+    yield* loaded(view, [userKey(name)]);
+    const user = userIn(view, name);
+    if (user?.roles.includes(role) === true) {
+      values.push([userKey(name), encodeUser({ ...user, roles: without(user.roles, role) })]);
+    }
+    yield KEY_BYTES * (user?.roles.length ?? 0);
+  }
+  return values;
+}
+
+function without(names: readonly string[], name: string): readonly string[] {
+  return names.filter((other) => other !== name);
+}

@@ -1,0 +1,159 @@
+/**
+ * The records that the store keeps about users and roles, under system keys (system-records.ts):
+ *
+ *   'U'        the names of all users, and those of all roles
+ *   'u' name   a user: the revision of its password, the password, the names of its roles
+ *   'r' name   a role: its permissions
+ *
+ * A list is preceded by its length. The parts are written as in users-codec.ts.
+ */
+import type { View, Write } from '../apply-context.ts';
+import { ByteReader, type ByteSink, written } from '../bytes.ts';
+import type { Key } from '../key.ts';
+import { systemKey } from '../system-records.ts';
+import {
+  readName,
+  readPassword,
+  readPermission,
+  writeName,
+  writePassword,
+  writePermission,
+} from './users-codec.ts';
+import type { Role, User, Users } from './users.ts';
+
+export interface Directory {
+  readonly users: readonly string[];
+  readonly roles: readonly string[];
+}
+
+type Items = Pick<View, 'item'>;
+
+export const DIRECTORY_KEY: Key = systemKey('U');
+const USERS = systemKey('u');
+const ROLES = systemKey('r');
+
+export function userKey(name: string): Key {
+  return USERS + name;
+}
+
+export function roleKey(name: string): Key {
+  return ROLES + name;
+}
+
+export function directoryIn(store: Items): Directory {
+  const item = store.item(DIRECTORY_KEY);
+  if (item === undefined) return { users: [], roles: [] };
+  return decoded(item.value, 'users and roles', (reader) => ({
+    users: readList(reader, readName),
+    roles: readList(reader, readName),
+  }));
+}
+
+export function userIn(store: Items, name: string): User | undefined {
+  const item = store.item(userKey(name));
+  return item && decodeUser(item.value);
+}
+
+export function roleIn(store: Items, name: string): Role | undefined {
+  const item = store.item(roleKey(name));
+  return item && decodeRole(item.value);
+}
+
+/** A record that the disk has lost is found by the scrub. Until then, it gives nobody a right. */
+export function readUsers(store: Items): Users {
+  const { roles, users } = directoryIn(store);
+  const found = <Value>(
+    names: readonly string[],
+    find: (store: Items, name: string) => Value | undefined,
+  ) =>
+    new Map(
+      names.flatMap((name) => {
+        const value = find(store, name);
+        return value === undefined ? [] : [[name, value] as const];
+      }),
+    );
+  return { users: found(users, userIn), roles: found(roles, roleIn) };
+}
+
+export function usersAfter(before: Users, writes: readonly Write[]): Users {
+  return {
+    users: changed(before.users, writes, USERS, decodeUser),
+    roles: changed(before.roles, writes, ROLES, decodeRole),
+  };
+}
+
+function changed<Value>(
+  before: ReadonlyMap<string, Value>,
+  writes: readonly Write[],
+  prefix: Key,
+  decode: (bytes: Uint8Array) => Value,
+): ReadonlyMap<string, Value> {
+  const own = writes.filter(({ key }) => key.startsWith(prefix));
+  if (own.length === 0) return before;
+  const after = new Map(before);
+  for (const { item, key } of own) {
+    if (item === undefined) after.delete(key.slice(prefix.length));
+    else after.set(key.slice(prefix.length), decode(item.value));
+  }
+  return after;
+}
+
+export function encodeDirectory({ roles, users }: Directory): Uint8Array {
+  return written((sink) => {
+    writeList(sink, users, writeName);
+    writeList(sink, roles, writeName);
+  });
+}
+
+export function encodeUser({ issuedRevision, password, roles }: User): Uint8Array {
+  return written((sink) => {
+    sink.writeCount(issuedRevision);
+    writePassword(sink, password);
+    writeList(sink, roles, writeName);
+  });
+}
+
+export function encodeRole(role: Role): Uint8Array {
+  return written((sink) => writeList(sink, role, writePermission));
+}
+
+function decodeUser(bytes: Uint8Array): User {
+  return decoded(bytes, 'user', (reader) => ({
+    issuedRevision: reader.readCount(),
+    ...readPassword(reader),
+    roles: readList(reader, readName),
+  }));
+}
+
+function decodeRole(bytes: Uint8Array): Role {
+  return decoded(bytes, 'role', (reader) => readList(reader, readPermission));
+}
+
+function decoded<Value>(
+  bytes: Uint8Array,
+  what: string,
+  read: (reader: ByteReader) => Value,
+): Value {
+  const reader = new ByteReader(bytes, what);
+  const value = read(reader);
+  reader.finish();
+  return value;
+}
+
+function writeList<Value>(
+  sink: ByteSink,
+  values: readonly Value[],
+  write: (sink: ByteSink, value: Value) => void,
+): void {
+  sink.writeCount(values.length);
+  for (const value of values) write(sink, value);
+}
+
+function readList<Value>(
+  reader: ByteReader,
+  read: (reader: ByteReader) => Value,
+): readonly Value[] {
+  const values: Value[] = [];
+  for (let left = reader.readCount(); left > 0; left -= 1) values.push(read(reader));
+  return values;
+}

@@ -1,0 +1,108 @@
+/**
+ * The bytes of a change of users or roles within a command (access-codec.ts), and of the parts that
+ * their records have too (user-records.ts):
+ *
+ *   change: type (1 byte)  the fields of that type, in the order in which they are declared
+ *   password: 0, or 1  recipe  hash (32 bytes)
+ *   permission: allow (1 byte)  key  rangeEnd
+ */
+import type { ByteReader, ByteSink } from '../bytes.ts';
+import { MAX_KEY_BYTES } from '../key.ts';
+import { unreachable } from '../unreachable.ts';
+import { readTokenHash, writeTokenHash } from './token-hash.ts';
+import { MAX_USER_NAME_BYTES, type Password, type Permission, type UsersChange } from './users.ts';
+
+/** The index is the number in the log, so add new types at the end. */
+const TYPES = [
+  'userAdd',
+  'userPassword',
+  'userDelete',
+  'userGrant',
+  'userRevoke',
+  'roleAdd',
+  'roleDelete',
+  'roleGrant',
+  'roleRevoke',
+  'enable',
+] as const satisfies readonly UsersChange['type'][];
+
+/** The index is the number in the log and on disk, and in etcd's messages. */
+export const PERMISSION_TYPES = ['read', 'write', 'readwrite'] as const;
+
+const MAX_RECIPE_BYTES = 128;
+/** Clients end a range after the longest key by adding a byte to it. */
+export const MAX_BOUND_BYTES = MAX_KEY_BYTES + 1;
+
+/** Throws if `readUsersChange` would reject the change. */
+export function writeUsersChange(sink: ByteSink, change: UsersChange): void {
+  sink.writeByte(TYPES.indexOf(change.type));
+  if ('user' in change) writeName(sink, change.user);
+  if ('role' in change) writeName(sink, change.role);
+  if ('permission' in change) writePermission(sink, change.permission);
+  if (change.type === 'userAdd' || change.type === 'userPassword')
+    writePassword(sink, change.password);
+}
+
+export function readUsersChange(reader: ByteReader): UsersChange {
+  const type = TYPES[reader.readByte()];
+  switch (type) {
+    case 'userAdd':
+    case 'userPassword':
+      return { type, user: readName(reader), ...readPassword(reader) };
+    case 'userDelete':
+      return { type, user: readName(reader) };
+    case 'userGrant':
+    case 'userRevoke':
+      return { type, user: readName(reader), role: readName(reader) };
+    case 'roleAdd':
+    case 'roleDelete':
+      return { type, role: readName(reader) };
+    case 'roleGrant':
+    case 'roleRevoke':
+      return { type, role: readName(reader), permission: readPermission(reader) };
+    case 'enable':
+      return { type };
+    case undefined:
+      return reader.refuse('an unknown change of users');
+    default:
+      return unreachable(type);
+  }
+}
+
+export function writeName(sink: ByteSink, name: string): void {
+  if (name === '') throw new Error('an empty name');
+  writeBounded(sink, name, MAX_USER_NAME_BYTES);
+}
+
+export function readName(reader: ByteReader): string {
+  return reader.readString(MAX_USER_NAME_BYTES) || reader.refuse('an empty name');
+}
+
+export function writePassword(sink: ByteSink, password: Password | undefined): void {
+  sink.writeByte(password === undefined ? 0 : 1);
+  if (password === undefined) return;
+  writeBounded(sink, password.recipe, MAX_RECIPE_BYTES);
+  writeTokenHash(sink, password.hash);
+}
+
+export function readPassword(reader: ByteReader): { readonly password?: Password } {
+  if (!reader.readFlag()) return {};
+  return { password: { recipe: reader.readString(MAX_RECIPE_BYTES), hash: readTokenHash(reader) } };
+}
+
+export function writePermission(sink: ByteSink, { allow, key, rangeEnd }: Permission): void {
+  sink.writeByte(PERMISSION_TYPES.indexOf(allow));
+  writeBounded(sink, key, MAX_BOUND_BYTES);
+  writeBounded(sink, rangeEnd, MAX_BOUND_BYTES);
+}
+
+export function readPermission(reader: ByteReader): Permission {
+  const allow = PERMISSION_TYPES[reader.readByte()] ?? reader.refuse('an unknown permission');
+  const key = reader.readString(MAX_BOUND_BYTES);
+  return { allow, key, rangeEnd: reader.readString(MAX_BOUND_BYTES) };
+}
+
+function writeBounded(sink: ByteSink, text: string, maxBytes: number): void {
+  if (text.length > maxBytes) throw new Error(`${text.length} bytes where ${maxBytes} fit`);
+  sink.writeString(text);
+}
