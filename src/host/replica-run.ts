@@ -3,6 +3,7 @@
  * state, then the replica itself. A process may have several runs, one after the other
  * (lifecycle.ts).
  */
+import { DamagedStateError } from '../storage/database/storage-error.ts';
 import type { OpenedStorage } from '../replica/opened-storage.ts';
 import type { Replica } from '../replica/replica.ts';
 import { type HostOptions, runOrFail } from './host-options.ts';
@@ -74,7 +75,9 @@ export class ReplicaRun {
     this.#snapshots.stop();
     if (ended === undefined) return;
     const resume = (error?: Error): void => {
-      if (error !== undefined) this.#options.onFatal(error);
+      // A flush can meet damage. That state is about to be replaced, or opened and checked again.
+      if (error !== undefined && !(error instanceof DamagedStateError))
+        this.#options.onFatal(error);
       else if (!this.#isClosed) runOrFail(this.#options, ended);
     };
     if (replica === undefined) resume();

@@ -40,6 +40,7 @@ const REGRESSIONS: readonly (readonly [number, string])[] = [
   [1900000380, 'the log may be trimmed while a flush reads on after its write'],
   [7400207, 'the state is written soon after the last write, for a replica that joins'],
   [7501540, 'a snapshot whose marks of history were damaged on the disk is not installed'],
+  [7703462, 'a flush that meets damage while the state is moved aside does not end the process'],
   [8000059, 'a replica that is shutting down fetches no snapshot'],
   [660, 'the next trim floor is searched after the last one was reached'],
   [8000603, 'a campaign that begins and ends in the same step is noticed'],
