@@ -41,6 +41,8 @@ const REGRESSIONS: readonly (readonly [number, string])[] = [
   [7400207, 'the state is written soon after the last write, for a replica that joins'],
   [7501540, 'a snapshot whose marks of history were damaged on the disk is not installed'],
   [7703462, 'a flush that meets damage while the state is moved aside does not end the process'],
+  [7802250, 'a snapshot whose record of the compaction was damaged on the disk is fetched again'],
+  [7902210, 'a segment that is lost between its write and its sync is damage, which is repaired'],
   [8000059, 'a replica that is shutting down fetches no snapshot'],
   [660, 'the next trim floor is searched after the last one was reached'],
   [8000603, 'a campaign that begins and ends in the same step is noticed'],

@@ -1,5 +1,6 @@
 /** Requirements for the files of every database. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { DamagedStateError } from '../../src/storage/database/storage-error.ts';
 import type { Files } from '../../src/storage/database/files.ts';
 import type { Disk } from './disks.ts';
 import { change, list, read, whole } from './file-calls.ts';
@@ -27,6 +28,7 @@ export function testFiles(makeDisk: () => Disk): void {
       await change((done) => files.remove('a', done));
       await expect(change((done) => files.sync('a', done))).rejects.toThrow(/\ba\b/);
       await expect(change((done) => files.truncate('a', 0, done))).rejects.toThrow(/\ba\b/);
+      await expect(change((done) => files.sync('a', done))).rejects.toThrow(DamagedStateError);
       expect(await list(files)).toEqual({});
     });
 

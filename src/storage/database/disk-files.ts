@@ -8,7 +8,7 @@ import type { FileDone, FileRange, Files, ListDone, ReadDone } from './files.ts'
 import { type OpenFile, OpenFiles } from './open-files.ts';
 import { distribute, spansOf } from './read-spans.ts';
 import { ReadThread } from './read-thread.ts';
-import { DiskFullError, StorageError } from './storage-error.ts';
+import { DamagedStateError, DiskFullError, StorageError } from './storage-error.ts';
 
 /** So many spans of one call wait at a time, so that a long call does not hold up a short one. */
 const WAITING_SPANS = 64;
@@ -188,6 +188,8 @@ export class DiskFiles implements Files {
   }
 
   #errorOf(action: string, cause: unknown): StorageError {
+    if (codeOf(cause) === 'ENOENT')
+      return new DamagedStateError(`cannot ${action} in ${this.#folder}`, 'it is missing');
     const problem = `cannot ${action} in ${this.#folder}: ${messageOf(cause)}`;
     return FULL_DISK_CODES.has(codeOf(cause))
       ? new DiskFullError(`the disk is full: ${problem}`, { cause })

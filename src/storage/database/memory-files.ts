@@ -3,7 +3,7 @@
  * they have no clock and no randomness of their own.
  */
 import type { FileDone, FileRange, Files, ListDone, ReadDone } from './files.ts';
-import { StorageError } from './storage-error.ts';
+import { DamagedStateError } from './storage-error.ts';
 
 /** Whatever changes or syncs anything is a write. A read that blocks is a get, any other a scan. */
 export type Operation = 'write' | 'get' | 'scan';
@@ -221,8 +221,8 @@ export class MemoryFiles implements Files {
   }
 }
 
-function missing(name: string): StorageError {
-  return new StorageError(`there is no file ${name}`);
+function missing(name: string): DamagedStateError {
+  return new DamagedStateError(`the state's file ${name}`, 'it is missing');
 }
 
 function fileOf(bytes: Buffer): MemoryFile {

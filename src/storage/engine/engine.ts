@@ -355,7 +355,7 @@ export class Engine implements State, Importer {
 
   /**
    * The engine is a state from now on, and on the disk after its next flush. A new cluster calls
-   * it again to skip slots and revisions (directory/new-state.ts).
+   * it again to skip slots and revisions (directory/new-state.ts). Reads the disk, so it may throw.
    */
   endImport(meta: StateMeta): void {
     this.progress = undefined;

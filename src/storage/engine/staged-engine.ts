@@ -54,7 +54,8 @@ export class StagedEngine implements StagedState {
     const end = this.#lock((error) => {
       done(error instanceof DamagedStateError ? undefined : error, error === undefined);
     });
-    engine.endImport(meta);
+    const damage = caught(() => engine.endImport(meta));
+    if (damage instanceof Error) return end(damage);
     engine.flush((error) => (error === undefined ? scrubWhole(engine, end) : end(error)));
   }
 

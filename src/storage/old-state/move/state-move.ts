@@ -7,7 +7,7 @@
 import { assert } from '../../../paxos/assert.ts';
 import { CALM_CLUSTER, type Level, levelOf } from '../../../paxos/cluster-level.ts';
 import type { Database, WriteDone } from '../../database/database.ts';
-import { DamagedStateError } from '../../database/storage-error.ts';
+import { caught, DamagedStateError } from '../../database/storage-error.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { discardEngine, type EngineOptions, openEngine } from '../../engine/open-engine.ts';
 import type { StateIdentity, StateMeta } from '../../state/state-meta.ts';
@@ -129,7 +129,8 @@ export class StateMove {
       const { engine } = copy;
       this.#steps += 1;
       if (this.#steps % LOGGED_STEPS === 0) log('info', this.report);
-      if (isAtEnd === true) engine.endImport(this.#meta);
+      const unread = isAtEnd === true && caught(() => engine.endImport(this.#meta));
+      if (unread instanceof Error) return done(unread);
       engine.flush((error) => {
         this.#isStepping = false;
         done(error, isAtEnd === true ? engine : undefined);
