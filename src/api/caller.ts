@@ -5,13 +5,14 @@
  * own error.
  */
 import { randomUUID } from 'node:crypto';
+import { clientNameOf } from '../certificates/client-names.ts';
 import { mayDo } from '../kv/access/access-check.ts';
 import type { Sender } from '../kv/access/access-operations.ts';
 import type { Rules } from '../kv/access/rules.ts';
 import type { Operation } from '../kv/operation.ts';
 import type { AccessControl, KnownToken } from './access/access-control.ts';
 import type { AuditedRequest } from './access/audit.ts';
-import { namesIn, namesInRefused } from './access/audited-names.ts';
+import { auditedName, namesIn, namesInRefused } from './access/audited-names.ts';
 import type { ApiContext } from './api-context.ts';
 
 /** What a request needs, such as `mayReadLeases`. */
@@ -37,7 +38,7 @@ export type Subject = Operation | readonly string[];
 export const anyRules: Right = () => true;
 
 /** Whether the rules allow anything on any key. It can be asked before a request is read. */
-export const hasKeys: Right = (rules) => rules.some((rule) => 'keys' in rule);
+export const hasKeys: Right = (rules) => rules.some((rule) => 'keys' in rule || 'range' in rule);
 
 /** The right to propose this command. It is checked again when the command is applied. */
 export function mayPropose(command: Parameters<typeof mayDo>[1]): Right {
@@ -63,9 +64,19 @@ export class Caller {
     this.isStranger = isOn && this.token === undefined;
   }
 
-  /** The token of the request if it is valid now, even while access control is off. */
+  /**
+   * The token of the request if it is valid now, even while access control is off. A request without
+   * one acts as the user that its certificate names.
+   */
   get sentToken(): KnownToken | undefined {
-    return this.#access.tokenWith(this.#origin.secret);
+    const { secret, socket } = this.#origin;
+    return secret === undefined
+      ? this.#access.tokenNamed(clientNameOf(socket))
+      : this.#access.tokenWith(secret);
+  }
+
+  get address(): string | undefined {
+    return this.#origin.socket.remoteAddress;
   }
 
   /** `token` as it is now; also `undefined` if it has been revoked. */
@@ -107,8 +118,10 @@ export class Caller {
     const { token } = this;
     if (token === undefined) {
       if (!this.isStranger) return undefined;
-      if (this.#origin.secret === undefined) return { type: 'noToken' };
-      return { type: this.#access.knowsTokens ? 'invalidToken' : 'tokensUnknown' };
+      const { secret, socket } = this.#origin;
+      if (!this.#access.knowsTokens && (secret ?? clientNameOf(socket)) !== undefined)
+        return { type: 'tokensUnknown' };
+      return { type: secret === undefined ? 'noToken' : 'invalidToken' };
     }
     const waitS = this.#access.countRequest(token);
     if (waitS > 0) return { type: 'overRate', ratePerSecond: token.ratePerSecond ?? 0, waitS };
@@ -154,9 +167,10 @@ export class Caller {
   }
 
   #audited(names: readonly string[]): Omit<AuditedRequest, 'status'> {
-    const { operation, socket } = this.#origin;
+    const { operation } = this.#origin;
     // A change of the tokens needs a token also while access control is off.
-    const token = (this.token ?? this.sentToken)?.name;
-    return { requestId: this.requestId, client: socket.remoteAddress, token, operation, names };
+    const name = (this.token ?? this.sentToken)?.name;
+    const token = name === undefined ? undefined : auditedName(name);
+    return { requestId: this.requestId, client: this.address, token, operation, names };
   }
 }

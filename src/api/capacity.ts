@@ -9,6 +9,8 @@ const PAGES_AT_ONCE = 8;
 export class Capacity {
   readonly turns = new Turns();
   readonly memory: MemoryBudget;
+  /** How many backups are being read. */
+  backups = 0;
   readonly #waiting = new Set<() => void>();
   #pages = 0;
 

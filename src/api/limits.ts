@@ -1,5 +1,5 @@
 /**
- * The limits that both ports have. Each port counts for itself, except for `unsentBytes`. A limit with
+ * The limits that both ports have. Each port counts for itself, unless it is said otherwise. A limit with
  * the same name as a setting (`limits.valueBytes`) has the value of that setting.
  */
 export interface ApiLimits {
@@ -24,6 +24,8 @@ export interface ApiLimits {
   readonly unsentBytes: number;
   /** Requests that wait on one connection for earlier ones to be answered. */
   readonly pipelinedRequests: number;
+  /** Backups that are being read at the same time, on both ports together. */
+  readonly backups: number;
 }
 
 export const DEFAULT_API_LIMITS: ApiLimits = {
@@ -41,4 +43,5 @@ export const DEFAULT_API_LIMITS: ApiLimits = {
   heldBodyBytes: 134_217_728,
   unsentBytes: 268_435_456,
   pipelinedRequests: 2048,
+  backups: 2,
 };

@@ -7,6 +7,7 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import { noteClientName } from './client-names.ts';
 import { createTerminator, type PortTls, renewTerminator } from './port-tls.ts';
 import {
   addressOf,
@@ -30,6 +31,8 @@ export interface TlsServerOptions {
   readonly maxHandshakes?: number;
   /** For ALPN, the preferred one first; only HTTP/1.1 unless given. */
   readonly protocols?: readonly string[];
+  /** Whether a port with a CA asks for a certificate although it needs none (client-names.ts). */
+  readonly namesClients?: boolean;
 }
 
 const HANDSHAKE_MS = 10_000;
@@ -45,8 +48,11 @@ const BEGINNING_CHARS = 64;
 export function speakTls(server: Server, options: TlsServerOptions): () => void {
   const { maxHandshakes = MAX_HANDSHAKES, protocols = ['http/1.1'] } = options;
   const { onFailure, refuse, tls } = options;
-  // Node asks for certificates either always or never, so SIGHUP cannot change this.
+  // SIGHUP does not change this.
   const { requireCertificate } = tls.settings;
+  // Without a CA of its own, Node would trust every public one.
+  const asks = (): boolean =>
+    requireCertificate || (options.namesClients === true && tls.context.ca !== undefined);
   const listeners = server.listeners('connection');
   const serve = (socket: Socket): void => {
     for (const listener of listeners) listener.call(server, socket);
@@ -59,9 +65,12 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
   const terminator = createTerminator(tls, {
     ALPNProtocols: [...protocols],
     handshakeTimeout: HANDSHAKE_MS,
-    requestCert: requireCertificate,
+    requestCert: asks(),
   });
-  const stopListening = tls.onReplaced(() => renewTerminator(terminator, tls));
+  const stopListening = tls.onReplaced(() => {
+    renewTerminator(terminator, tls);
+    Object.assign(terminator, { requestCert: asks() });
+  });
   /** Why a handshake has failed, by connection, until that has closed. */
   const errors = new WeakMap<Socket, string | undefined>();
   terminator.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
@@ -73,8 +82,9 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
     opening.delete(remoteEndOf(socket));
     // As every connection of an HTTP server.
     socket.allowHalfOpen = true;
-    const why = requireCertificate ? certificateProblem(socket) : undefined;
-    if (why === undefined) serve(socket);
+    const why = certificateProblem(socket);
+    if (why === undefined) noteClientName(socket);
+    if (why === undefined || !requireCertificate) serve(socket);
     else refuseWith(socket, { type: 'badCertificate', why });
   });
 

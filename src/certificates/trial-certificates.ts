@@ -21,6 +21,8 @@ export interface CertificateRequest {
   readonly hosts: readonly string[];
   /** Of the replica's files, `NAME.crt` and `NAME.key`. Default: `replica`. */
   readonly name?: string | undefined;
+  /** Makes only a client's certificate, with `name` as its common name. */
+  readonly isForUser?: boolean;
   /** How long the certificates are valid. Default: 365. That of the CA lasts ten years. */
   readonly days?: number | undefined;
   /** Whether the certificates and keys of replica and client may be replaced. The CA never is. */
@@ -54,8 +56,8 @@ export async function makeCertificates(
   folder: string,
   order: CertificateRequest,
 ): Promise<CertificatesMade> {
-  const { days = DEFAULT_DAYS, mayReplace = false, name = 'replica' } = order;
-  const hosts = [...new Set([...order.hosts.map(plainHost), ...OWN_HOSTS])];
+  const { days = DEFAULT_DAYS, isForUser = false, mayReplace = false, name = 'replica' } = order;
+  const hosts = isForUser ? [] : [...new Set([...order.hosts.map(plainHost), ...OWN_HOSTS])];
   const problem = problemOf(hosts, name, days);
   if (problem !== undefined) return { type: 'refused', problem };
   const isNew = (file: string): boolean => !existsSync(path.join(folder, file));
@@ -67,12 +69,12 @@ export async function makeCertificates(
     const ca = isNew('ca.crt') && isNew('ca.key') ? await newCa() : await readCa(folder);
     if (typeof ca === 'string') return { type: 'refused', problem: ca };
     const validUntil = new Date(Math.min(Date.now() + days * DAY_MS, ca.untilMs));
-    const replica = await issue(ca, { name, hosts, validUntil });
-    const needsClient = mayReplace || (isNew('client.crt') && isNew('client.key'));
+    const own = await issue(ca, { name, validUntil, ...(isForUser ? {} : { hosts }) });
+    const needsClient = !isForUser && (mayReplace || (isNew('client.crt') && isNew('client.key')));
     const client = needsClient ? await issue(ca, { name: 'client', validUntil }) : undefined;
     const files = [
       ...(ca.isNew ? filesOf('ca', ca, 'the certificate authority') : []),
-      ...filesOf(name, replica, 'a replica'),
+      ...filesOf(name, own, isForUser ? `the user ${name}` : 'a replica'),
       ...(client === undefined ? [] : filesOf('client', client, 'a client')),
     ];
     mkdirSync(folder, { recursive: true });

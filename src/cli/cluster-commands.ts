@@ -110,7 +110,8 @@ export function addClusterCommands(program: StrictCommand): void {
     '<dir>',
   )
     .option('--host <name...>', 'names and addresses of the replicas')
-    .option('--name <name>', 'of the files for the replica', 'replica')
+    .option('--name <name>', 'of the files for the replica (default: replica)')
+    .option('--user <name>', 'make only a client certificate, for this user or token')
     .option('--days <N>', 'how long the certificates are valid', '365')
     .option('--force', 'replace certificates that exist; the CA stays');
   runs(withoutCluster(certs), async () => (await import('./cluster/certs.ts')).certs);

@@ -16,10 +16,12 @@ export interface CredentialFiles extends TlsFiles {
   readonly tokenFile?: string | undefined;
 }
 
-/** As `connect` takes them. */
-interface Opened {
+/** The first two as `connect` takes them. */
+export interface Opened {
   readonly token: (() => string) | undefined;
   readonly fetch: Fetch;
+  /** For a connection that is not the client's. */
+  readonly tls: () => ReturnType<typeof readTlsFiles>;
 }
 
 export class Credentials {
@@ -77,15 +79,17 @@ export class Credentials {
     };
     const tokenName = options.tokenFile === undefined ? VARIABLES.tokenFile : '--token-file';
     // To load the platform's `fetch` takes longer than all the rest of a command.
-    const send = this.#latest([cacert, cert, key], () =>
-      fetchWith(readTlsFiles(this.files, names)),
-    );
+    const tls = this.#latest([cacert, cert, key], () => {
+      const pems = readTlsFiles(this.files, names);
+      return { pems, send: fetchWith(pems) };
+    });
     return {
       token:
         tokenFile === undefined
           ? undefined
           : this.#latest([tokenFile], () => readToken(tokenName, tokenFile)),
-      fetch: fetchOf((url, request) => transportOf(send())(url, request)),
+      fetch: fetchOf((url, request) => transportOf(tls().send)(url, request)),
+      tls: () => tls().pems,
     };
   }
 

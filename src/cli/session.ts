@@ -13,7 +13,7 @@ import {
 } from '../client/transport.ts';
 import { messageOf } from '../config/unknown-values.ts';
 import type { Context } from './contexts.ts';
-import type { Credentials } from './credentials.ts';
+import type { Credentials, Opened } from './credentials.ts';
 import { destinationOf, type DestinationOptions } from './destination.ts';
 import { onTerminal, printable } from '../process/terminal-text.ts';
 import { curlCommand } from './curl.ts';
@@ -119,6 +119,12 @@ export class Session {
 
   get isJson(): boolean {
     return this.options.json === true;
+  }
+
+  /** For a connection to another port of the cluster. */
+  secrets(): { readonly tls: ReturnType<Opened['tls']>; readonly token: string | undefined } {
+    const { tls, token } = this.#credentials.open();
+    return { tls: tls(), token: token?.() };
   }
 
   /** The CLI only prints its request. */

@@ -67,11 +67,19 @@ function listenContradictions({ listen }: Config): readonly Contradiction[] {
 }
 
 function etcdContradictions({ listen }: Config): readonly Contradiction[] {
-  const { host, port, url } = listen.etcd;
+  const { host, port, url, version } = listen.etcd;
   const path = ['listen', 'etcd', 'port'];
   if (port === undefined) {
-    const isMeant = host !== undefined || url !== undefined;
-    return isMeant ? [{ path, message: 'is needed for listen.etcd.host and listen.etcd.url' }] : [];
+    const isMeant = (host ?? url ?? version) !== undefined;
+    return isMeant
+      ? [
+          {
+            path,
+            message:
+              'is needed for listen.etcd.host and listen.etcd.url, and for listen.etcd.version',
+          },
+        ]
+      : [];
   }
   const other = (['client', 'peer'] as const).find((name) => listen[name].port === port);
   return other === undefined ? [] : [{ path, message: `${port} is already the ${other} port` }];

@@ -5,6 +5,8 @@
 import { isIP } from 'node:net';
 import { z } from 'zod';
 import { clientUrlProblem, peerUrlProblem } from './member-url.ts';
+import { MAX_TRANSACTION_PARTS } from '../kv/transactions/transaction.ts';
+import { ETCD_TXN_OPERATIONS, ETCD_VERSION } from './etcd-defaults.ts';
 
 /** Keeps campaigns and the table of members small. Paxos itself has no such limit. */
 const MAX_MEMBERS = 9;
@@ -79,6 +81,11 @@ const listenSchema = z.strictObject({
           'where clients of etcd reach this port, as the list of members tells them; unless ' +
             "given, the host of this member's clientUrl with listen.etcd.port",
         ),
+      version: z
+        .string()
+        .regex(/^3\.\d{1,3}\.\d{1,3}$/, `must be a version of etcd 3, such as ${ETCD_VERSION}`)
+        .exactOptional()
+        .describe(`version of etcd that this port reports; ${ETCD_VERSION} unless given`),
     })
     .prefault({}),
 });
@@ -218,6 +225,14 @@ const limitsSchema = z.strictObject({
     .max(4_194_304)
     .default(1_048_576)
     .describe('maximum size of a value; with listen.etcd.port the default is 1572864'),
+  etcdTxnOperations: z
+    .int()
+    .min(1)
+    .max(MAX_TRANSACTION_PARTS)
+    .default(ETCD_TXN_OPERATIONS)
+    .describe(
+      'how many comparisons a Txn on the etcd port may have, and how many operations in each branch',
+    ),
   slotBytes: z
     .int()
     .min(1)

@@ -31,7 +31,7 @@ export interface FileSettings {
   readonly listen?: {
     readonly client?: Address;
     readonly peer?: Address;
-    readonly etcd?: Address & { readonly url?: string };
+    readonly etcd?: Address & { readonly url?: string; readonly version?: string };
   };
   readonly secretFile?: string;
   readonly previousSecretFile?: string;

@@ -7,6 +7,7 @@
  */
 import { type Caller, mayPropose, type Right, type Subject } from '../api/caller.ts';
 import type { Share } from '../api/memory-budget.ts';
+import { isAccessOperation } from '../kv/access/access-codec.ts';
 import type { CommandAnswer } from '../kv/answer.ts';
 import type { Operation } from '../kv/operation.ts';
 import type { ReadOptions, WriteOutcome } from '../replica/outcomes.ts';
@@ -51,6 +52,7 @@ export class Call<Response = never> {
   #onDrain: (() => void) | undefined;
   #subject: (() => Subject) | undefined;
   #isOver = false;
+  #isFull = false;
   #isLongLived = false;
 
   constructor(port: PortContext, wire: Wire<Response>, head: CallHead) {
@@ -124,7 +126,15 @@ export class Call<Response = never> {
    * `onDrain` is called. A client that then reads nothing for `sendMs` loses the call.
    */
   send(response: Response): boolean {
-    return !this.#isOver && this.#wire.send(response);
+    this.#isFull = this.#isOver || !this.#wire.send(response);
+    return !this.#isFull;
+  }
+
+  /** For a stream that does not use `onDrain`: calls `resume` once, unless the call ends before. */
+  whenRoom(resume: () => void): void {
+    this.#onDrain = undefined;
+    if (this.#isFull) this.#onDrain = () => this.whenRoom(resume);
+    else resume();
   }
 
   /** Replaces the listener, which is called each time that a full stream has room again. */
@@ -249,7 +259,8 @@ export class Call<Response = never> {
 
   /** Notes a change in the audit. `write` and `tryWrite` do this themselves. */
   record(subject: Subject, result: Failure | { readonly revision?: number }): void {
-    if (!this.caller.isAudited) return;
+    // Changes of access are recorded also while it is off, because they decide who gets in later.
+    if (!this.caller.isAudited && !('type' in subject && isAccessOperation(subject))) return;
     if (result instanceof Failure) {
       // To the audit, 504 means that the outcome is unknown.
       const status = result === FAILURES.unknownOutcome ? 504 : result.httpStatus;
@@ -259,6 +270,7 @@ export class Call<Response = never> {
 
   /** For the wire: the client has read what was sent. */
   drained(): void {
+    this.#isFull = false;
     if (!this.#isOver) this.#onDrain?.();
   }
 

@@ -1,5 +1,12 @@
 /** The errors of the etcd port. Clients go by the code, and some by the text, so both are etcd's. */
 import type { Denial } from '../api/caller.ts';
+import {
+  MAX_PERMISSIONS,
+  MAX_ROLES,
+  MAX_ROLES_OF_USER,
+  MAX_USERS,
+  type UsersRefusal,
+} from '../kv/access/users.ts';
 import type { CommandAnswer } from '../kv/answer.ts';
 import { MAX_KEY_BYTES } from '../kv/key.ts';
 import { MEMORY_REFUSAL } from '../replica/memory-pressure.ts';
@@ -101,12 +108,28 @@ export const FAILURES = {
 
   authNotEnabled: ofServer('failedPrecondition', 'authentication is not enabled'),
   authFailed: ofServer('invalidArgument', 'authentication failed, invalid user ID or password'),
+  invalidAuthChange: ofServer('invalidArgument', 'invalid auth management'),
   /** At this and the next one, etcd's clients authenticate again. */
   noToken: ofServer('invalidArgument', 'user name is empty'),
   invalidToken: ofServer('unauthenticated', 'invalid auth token'),
   rulesChanged: ofServer('unavailable', 'the rules of the token have changed, try again'),
   permissionDenied: ofServer('permissionDenied', 'permission denied'),
 } as const;
+
+const TOO_MANY = `there can be ${MAX_USERS} users with ${MAX_ROLES_OF_USER} roles each, and ${MAX_ROLES} roles with ${MAX_PERMISSIONS} permissions each`;
+
+export const USERS_FAILURES: Readonly<Record<UsersRefusal, Failure>> = {
+  userExists: ofServer('failedPrecondition', 'user name already exists'),
+  userAbsent: ofServer('failedPrecondition', 'user name not found'),
+  roleExists: ofServer('failedPrecondition', 'role name already exists'),
+  roleAbsent: ofServer('failedPrecondition', 'role name not found'),
+  roleNotGranted: ofServer('failedPrecondition', 'role is not granted to the user'),
+  permissionNotGranted: ofServer('failedPrecondition', 'permission is not granted to the role'),
+  rootAbsent: ofServer('failedPrecondition', 'root user does not exist'),
+  rootWithoutRole: ofServer('failedPrecondition', 'root user does not have root role'),
+  rootNeeded: FAILURES.invalidAuthChange,
+  tooMany: ofServer('failedPrecondition', TOO_MANY),
+};
 
 const NOT_DONE: Readonly<Record<NotDoneReason, Failure>> = {
   noLeader: FAILURES.noLeader,
@@ -150,6 +173,6 @@ const REFUSALS: Readonly<Partial<Record<CommandAnswer['type'], Failure>>> = {
 };
 
 /** The error for an answer of the state machine that refuses a command; else `undefined`. */
-export function refusalIn({ type }: CommandAnswer): Failure | undefined {
-  return REFUSALS[type];
+export function refusalIn(answer: CommandAnswer): Failure | undefined {
+  return answer.type === 'usersRefused' ? USERS_FAILURES[answer.reason] : REFUSALS[answer.type];
 }

@@ -1,5 +1,6 @@
 /** The limits of the etcd port. */
 import type { ApiLimits } from '../api/limits.ts';
+import { ETCD_TXN_OPERATIONS } from '../config/etcd-defaults.ts';
 
 export interface EtcdLimits extends ApiLimits {
   /** One request in the binary format. */
@@ -22,7 +23,7 @@ export const ETCD_LIMITS = {
   requestBytes: 1_572_864,
   smallRequestBytes: 16_384,
   rangeBytes: 268_435_456,
-  transactionOperations: 128,
+  transactionOperations: ETCD_TXN_OPERATIONS,
   streams: 32_768,
   progressMs: 5000,
 } as const satisfies Partial<EtcdLimits>;

@@ -1,5 +1,6 @@
 /** What all calls on the etcd port share. */
 import type { ApiContext } from '../api/api-context.ts';
+import { ETCD_VERSION } from '../config/etcd-defaults.ts';
 import type { ReplicaApi } from '../host/api.ts';
 import type { BriefStatus } from '../host/status.ts';
 import type { Clock } from '../api/deadline.ts';
@@ -16,6 +17,8 @@ export interface PortOptions {
   readonly limits: EtcdLimits;
   readonly clock: Clock;
   readonly api: ApiContext;
+  /** The version of etcd that the port reports. */
+  readonly version?: string | undefined;
 }
 
 /** A stream, or a call that waits for other clients. */
@@ -34,6 +37,7 @@ export class PortContext {
   readonly limits: EtcdLimits;
   readonly clock: Clock;
   readonly api: ApiContext;
+  readonly version: string;
   readonly longLived = new Set<LongLivedCall>();
   /** Calls in flight that are not long-lived. */
   requests = 0;
@@ -45,7 +49,8 @@ export class PortContext {
   #clusterNumber = 1;
   #term = 1;
 
-  constructor({ api, clock, limits, replica }: PortOptions) {
+  constructor({ api, clock, limits, replica, version = ETCD_VERSION }: PortOptions) {
+    this.version = version;
     this.replica = replica;
     this.limits = limits;
     this.clock = clock;

@@ -15,6 +15,7 @@ import type { OnTlsFailure } from '../certificates/tls-failures.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { MemberUrls, type UrlOptions } from './cluster/member-urls.ts';
 import { stateSizeIn } from './cluster/state-size.ts';
+import { metricsPage } from './etcd-metrics.ts';
 import { type Failure, FAILURES } from './failures.ts';
 import { ETCD_LIMITS, type EtcdLimits } from './limits.ts';
 import { Listener } from './listener/listener.ts';
@@ -22,7 +23,7 @@ import { Load } from './listener/load.ts';
 import { routesOf } from './listener/routes.ts';
 import { metricsOf } from './metrics.ts';
 import { type LongLivedCall, PortContext, type PortOptions } from './port-context.ts';
-import { AUTH_SERVICE } from './auth-service.ts';
+import { authService } from './auth/auth-service.ts';
 import { clusterService } from './cluster/cluster-service.ts';
 import { HEALTH_SERVICE } from './cluster/health-service.ts';
 import { maintenanceService } from './cluster/maintenance-service.ts';
@@ -48,6 +49,7 @@ export class EtcdPort {
   readonly #port: PortContext;
   readonly #listener: Listener;
   readonly #urls: MemberUrls;
+  readonly #load = new Load();
   #timer: NodeJS.Timeout | undefined;
   #ticks = 0;
 
@@ -56,12 +58,18 @@ export class EtcdPort {
     const requestBytes = Math.max(ETCD_LIMITS.requestBytes, options.limits.valueBytes);
     const limits = { ...ETCD_LIMITS, requestBytes, ...options.limits };
     const port = new PortContext({ ...options, limits });
-    const load = new Load();
+    const load = this.#load;
     this.#port = port;
     this.#urls = new MemberUrls(options);
-    const handlers = handlersOf(this.#urls, stateSizeIn(dataDir, clock));
+    const stateBytes = stateSizeIn(dataDir, clock);
+    const handlers = handlersOf(this.#urls, stateBytes);
+    const metricsText = metricsPage(port, {
+      load,
+      stateBytes,
+      traffic: () => this.#listener.traffic,
+    });
     this.#listener = new Listener(
-      { port, load, routes: routesOf(handlers) },
+      { port, load, routes: routesOf(handlers), metricsText },
       tls,
       options.onTlsFailure,
     );
@@ -101,6 +109,7 @@ export class EtcdPort {
     if (this.#port.isLongLeaderless) {
       this.#endLongLived(FAILURES.noLeader, (call) => call.needsLeader);
     }
+    for (const look of this.#load.awaitingStart) look();
     this.#ticks += 1;
     if (this.#ticks % TICKS_PER_SWEEP !== 0) return;
     // A replica that was removed will never see what these calls are waiting for.
@@ -125,7 +134,7 @@ function handlersOf(urls: MemberUrls, stateBytes: () => Promise<number>): Handle
     ...KV_SERVICE,
     ...clusterService(urls),
     ...maintenanceService(stateBytes),
-    ...AUTH_SERVICE,
+    ...authService(),
     ...HEALTH_SERVICE,
   };
 }

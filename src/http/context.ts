@@ -38,6 +38,8 @@ export interface HttpOptions {
   readonly pages?: ApiPages;
   /** The folder of the web UI at `/ui/`; if absent, there is none. */
   readonly webUiFolder?: string;
+  /** Absent if the etcd port is off. */
+  readonly etcdUrl?: (() => string) | undefined;
   /** More limits to show in `GET /v1/limits`. */
   readonly otherLimits?: OtherLimits;
   /** How many messages and requests the peer port has refused since the start, by reason. */
@@ -75,6 +77,7 @@ export class HttpContext implements ApiContext {
   readonly limits: HttpLimits;
   readonly clock: Clock;
   readonly logger: HttpLogger | undefined;
+  readonly etcdUrl: (() => string) | undefined;
   readonly otherLimits: Readonly<Record<string, number>>;
   readonly peerRefusals: HttpOptions['peerRefusals'];
   readonly droppedLogLines: () => number;
@@ -90,8 +93,6 @@ export class HttpContext implements ApiContext {
   readonly capacity: Capacity;
   readonly intake: Intake;
   isClosing = false;
-  /** How many backups are being read. */
-  backups = 0;
   listStreams = 0;
   /** Open watches. Each one ends its stream when the server closes. */
   readonly watches = new Set<{ end(): void }>();
@@ -121,6 +122,7 @@ export class HttpContext implements ApiContext {
     this.limits = options.limits;
     this.clock = options.clock;
     this.logger = options.logger;
+    this.etcdUrl = options.etcdUrl;
     this.otherLimits = options.otherLimits ?? {};
     this.peerRefusals = options.peerRefusals;
     this.droppedLogLines = options.droppedLogLines ?? (() => 0);

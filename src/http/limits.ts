@@ -40,8 +40,6 @@ export interface HttpLimits extends ApiLimits {
   readonly logItems: number;
   /** Size of a page of keys, leases, tokens or the log. A page has at least one item, whatever its size. */
   readonly listBytes: number;
-  /** Backups that are being read at the same time. */
-  readonly backups: number;
   /** Lists that are being streamed at the same time. */
   readonly listStreams: number;
   /** Open streams of `GET /v1/events`. They do not count as requests in flight. */
@@ -112,7 +110,6 @@ export const DEFAULT_HTTP_LIMITS: HttpLimits = {
   leaseItems: 256,
   listBytes: 4_194_304,
   logItems: 1000,
-  backups: 2,
   listStreams: 64,
   eventReaders: 64,
   watchHeartbeatMs: 15_000,

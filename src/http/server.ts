@@ -75,6 +75,7 @@ export function buildHttpServer({ onTlsFailure, tls, ...options }: ServerOptions
       if (tls !== undefined) {
         closeTls = speakTls(server, {
           tls,
+          namesClients: true,
           refuse: (refusal) => refuseTls(context, refusal),
           onFailure: (failure, address) => {
             if (probeIn(failure) === undefined) onTlsFailure?.(failure, address);

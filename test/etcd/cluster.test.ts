@@ -13,13 +13,12 @@ test('MemberList has the URLs that the members tell; they are changed elsewhere'
     })),
   );
   await expect(ask('MemberAdd', {})).rejects.toThrow(/^12 .*\/v1\/cluster\/members/);
-  await expect(ask('Snapshot', {})).rejects.toThrow(/^12 .*\/v1\/snapshot/);
 });
 
 test('MoveLeader works on a follower, and the term grows', async () => {
   const { ask, cluster, id } = await servePort();
   const before = await ask('Status', {});
-  expect(before).toMatchObject({ version: '3.5.21', leader: cluster.leader, errors: [] });
+  expect(before).toMatchObject({ version: '3.5.30', leader: cluster.leader, errors: [] });
   await expect(ask('MoveLeader', { targetID: 9 })).rejects.toThrow(
     '9 etcdserver: bad leader transferee',
   );

@@ -25,7 +25,12 @@ test('the fields are those of the definitions that come with the client etcd3', 
       const fullName = `${type.name}.${name}`;
       const theirRule = repeated ? 'repeated' : partOf === null ? undefined : 'oneof';
       const theirType = ours === 'Empty' ? ours : theirs.replace(/.*\./, '');
-      expect([fullName, number, ours, rule]).toEqual([fullName, id, theirType, theirRule]);
+      expect([fullName, number, ours.replace('exactId', 'int64'), rule]).toEqual([
+        fullName,
+        id,
+        theirType,
+        theirRule,
+      ]);
     }
     for (const one of type.nestedArray.filter((nested) => nested instanceof protobuf.Enum)) {
       // That client spells the names in its own way, such as `NotEqual`.

@@ -3,7 +3,7 @@
  * stands still unless a test moves it, so no limit is reached by a slow machine.
  */
 import { createHash } from 'node:crypto';
-import { Client, credentials, Metadata } from '@grpc/grpc-js';
+import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { onTestFinished } from 'vitest';
 import { createApiContext } from '../../src/api/api-context.ts';
 import { DEFAULT_API_LIMITS } from '../../src/api/limits.ts';
@@ -118,6 +118,28 @@ export async function servePort(options: Options = {}) {
       );
     });
 
+  /** All messages of a stream of responses. Rejects as `ask` does. */
+  const all = async <Name extends MethodName>(
+    name: Name,
+    request: Request<Name>,
+    headers: Record<string, string> = {},
+  ) => {
+    const { encode } = binaryCodecOf<(typeof METHODS)[Name]['request']>(METHODS[name].request);
+    const { decode } = binaryCodecOf<(typeof METHODS)[Name]['response']>(METHODS[name].response);
+    const serialize = (message: Request<Name>): Buffer => Buffer.from(encode(message));
+    const stream = client.makeServerStreamRequest(
+      grpcPathOf(name),
+      serialize,
+      decode,
+      request,
+      Metadata.fromHttp2Headers(headers),
+    );
+    const responses: Response<Name>[] = await stream.toArray().catch((error: ServiceError) => {
+      throw new Error(`${error.code} ${error.details}`);
+    });
+    return responses;
+  };
+
   /** The value of a metric of the port. */
   const metric = async (name: string): Promise<number> => {
     const lines = (await metrics.text()).split('\n');
@@ -142,6 +164,7 @@ export async function servePort(options: Options = {}) {
     time,
     audited,
     ask,
+    all,
     close,
     metric,
     write,

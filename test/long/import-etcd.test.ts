@@ -19,6 +19,9 @@ beforeEach(({ skip }) => {
   skip(!findProgram('etcd') || !findProgram('etcdctl'), 'etcd or etcdctl is not installed');
 });
 
+const at = (url: string, command: string) =>
+  outputOf('etcdctl', [`--endpoints=${url}`, ...command.split(' ')]);
+
 function failure(status: number, text: string) {
   return { status, stderr: expect.stringContaining(text) };
 }
@@ -68,6 +71,41 @@ test('copies many pages, any bytes, and leases with ids of 63 bits', async () =>
 
   await etcd.post('lease/revoke', { ID: LARGE_ID });
   expect((await copy()).stdout).toMatch(/^0 written\t1 deleted\t5,002 unchanged\t2 leases/);
+});
+
+test('copies roles with their permissions, and users with their roles', async () => {
+  const server = await startSingleEtcd(makeFolder());
+  onTestFinished(() => server.stop());
+  const { clientUrl, etcdUrl } = (await startCluster({ replicas: 1, etcd: true })).replica(1);
+  const copy = (...args: readonly string[]) =>
+    new SynodCommand([clientUrl]).run(['import', '--from-etcd', server.url, ...args]);
+  const grants = ['readwrite app/ --prefix', 'read m p', 'write w'].map(
+    (grant) => `role grant-permission app ${grant}`,
+  );
+  for (const command of [
+    'role add app',
+    ...grants,
+    'user add web:secret',
+    'user grant-role web app',
+  ])
+    await at(server.url, command);
+  const expectSame = async () =>
+    expect(await at(etcdUrl, 'user get web --detail')).toBe(
+      await at(server.url, 'user get web --detail'),
+    );
+
+  expect((await copy('--dry-run')).stdout).toContain('1 user\t1 role');
+  expect(await at(etcdUrl, 'role list')).toBe('');
+  expect(await copy()).toMatchObject(failure(0, 'etcdctl user passwd'));
+  await expectSame();
+  await at(server.url, 'role grant-permission app read w');
+  expect(await copy()).toMatchObject(failure(4, 'role app'));
+  expect(await copy('--overwrite')).toMatchObject({ status: 0 });
+  await expectSame();
+  const { clientUrl: plain } = (await startCluster({ replicas: 1 })).replica(1);
+  expect(await new SynodCommand([plain]).run(['import', '--from-etcd', server.url])).toMatchObject(
+    failure(0, 'set listen.etcd.port'),
+  );
 });
 
 test('a lease lives while the copy is held up, and ends when nobody renews it', async () => {
@@ -173,7 +211,7 @@ test('signs in over TLS, with a password or a certificate, and says what is miss
     stderr: '',
   });
   expect(await textsOf(store, '')).toEqual({ 'app/a': '1' });
-  expect(await copy(...secure)).toMatchObject({ status: 0, stderr: '' });
+  expect(await copy(...secure)).toMatchObject(failure(0, 'users and roles were not copied'));
   expect(await textsOf(store, '')).toEqual({ 'app/a': '1', other: '2' });
 });
 

@@ -9,7 +9,7 @@ import { ImportFile } from '../../src/cli/keys/import-file.ts';
 import { buildProgram } from '../../src/cli/program.ts';
 import { FIRST_LEVEL, NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
 import { firstRevision } from '../../src/storage/directory/unused-numbers.ts';
-import { bytes, servePort } from '../etcd/served-port.ts';
+import { ADMIN_TOKEN, bytes, servePort } from '../etcd/served-port.ts';
 import { addToken, bearer, turnOn } from '../http/access/tokens.ts';
 import { type HttpFixture, startHttp } from '../http/http-fixture.ts';
 import { JsonCalls } from '../http/json-calls.ts';
@@ -66,6 +66,20 @@ test('etcd port: a token without a right to any key could use a range without ke
 test('etcd port: a call that needs no token could have 1.5 MiB', async () => {
   const { ask } = await servePort({ isGuarded: true });
   await expect(ask('Authenticate', { password: 'x'.repeat(20_000) })).rejects.toThrow('too large');
+});
+
+test('etcd port: a lease id beyond 2^53 was an invalid argument, and the version was 3.5.21', async () => {
+  const { ask } = await servePort();
+  await expect(ask('LeaseRevoke', { ID: 2 ** 60 })).rejects.toThrow('lease not found');
+  expect((await ask('Status', {})).version).toBe('3.5.30');
+});
+
+test('etcd port: the admin could not authenticate while access control was off', async () => {
+  const { ask, write } = await servePort({ isGuarded: true });
+  await write({ type: 'accessSwitch', isOn: false });
+  expect(await ask('Authenticate', { name: 'admin', password: ADMIN_TOKEN })).toMatchObject({
+    token: ADMIN_TOKEN,
+  });
 });
 
 test('a replica without a leader refused at once, and now does so only if the client prefers it', async () => {

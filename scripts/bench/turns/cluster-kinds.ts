@@ -1,7 +1,9 @@
 /** Requests about the cluster, the tokens and the server itself. */
 import { METHOD_NAMES, METHODS } from '../../../src/etcd/protocol/methods.ts';
+import { MAX_PERMISSIONS, MAX_USER_NAME_BYTES, MAX_USERS } from '../../../src/kv/access/users.ts';
+import { MAX_KEY_BYTES } from '../../../src/kv/key.ts';
 import { ALL_TOKENS, RULES, TOKENS } from './data.ts';
-import { etcdRows, type Kind, type Site, v1Row } from './site.ts';
+import { etcdRows, type Kind, many, type Site, times, v1Row } from './site.ts';
 import { expectAt, expectThat, type HttpAsk, HttpClient, linesOf, textAt } from './turn-clients.ts';
 
 const ADDRESS = { peerUrl: 'http://127.0.0.1:1', clientUrl: 'http://127.0.0.1:2' };
@@ -14,7 +16,10 @@ const STATUS = [
   '/readyz',
   '/metrics',
 ];
+const USER_METHODS = METHOD_NAMES.filter((name) => /^(?:User|Role|Auth(?:En|Dis)able)/.test(name));
 const NOT_OFFERED = METHOD_NAMES.filter((name) => METHODS[name].response === 'Empty');
+
+const keyOf = (n: number): Buffer => Buffer.from(`${n}`.padEnd(MAX_KEY_BYTES, '.'));
 
 /** A row of requests that need only succeed. `{id}` and the like are filled in. */
 function plainRow(what: string, requests: Readonly<Record<string, HttpAsk>>, query = ''): Kind {
@@ -59,7 +64,7 @@ export const CLUSTER_KINDS: readonly Kind[] = [
       }
       const http = new HttpClient(site.replicas[0]?.etcdUrl ?? '', site.token);
       return Promise.all(
-        ['/version', '/health', '/metrics'].map((path) => http.bytes(`GET ${path}`)),
+        ['/version', '/health', '/readyz', '/metrics'].map((path) => http.bytes(`GET ${path}`)),
       );
     },
   ),
@@ -98,6 +103,32 @@ export const CLUSTER_KINDS: readonly Kind[] = [
   ...etcdRows('authenticate', ['Authenticate', 'AuthStatus'], async (client, { token }) => {
     expectAt(await client.ask('Authenticate', { name: 'admin', password: token }), 'token', token);
     expectAt(await client.ask('AuthStatus', {}), 'enabled', true);
+  }),
+  ...etcdRows('the largest role, for many users', USER_METHODS, async (client, { keys }) => {
+    const role = 'large';
+    const users = times(Math.min(MAX_USERS, keys / 25), (n) =>
+      `${n}`.padEnd(MAX_USER_NAME_BYTES, '.'),
+    );
+    const [name = ''] = users;
+    await client.ask('RoleAdd', { name: role });
+    await many(Math.min(MAX_PERMISSIONS, users.length), 16, (n) =>
+      client.ask('RoleGrantPermission', { name: role, perm: { key: keyOf(n) } }),
+    );
+    await many(users.length, 16, async (n) => {
+      await client.ask('UserAdd', { name: users[n], options: { no_password: true } });
+      await client.ask('UserGrantRole', { user: users[n], role });
+    });
+    await client.ask('UserChangePassword', { name, password: 'secret' });
+    await client.ask('Authenticate', { name, password: 'secret' });
+    expectAt(await client.ask('UserList', {}), 'users.length', users.length);
+    expectAt(await client.ask('UserGet', { name }), 'roles.0', role);
+    for (const method of ['RoleList', 'AuthDisable', 'AuthEnable'] as const)
+      await client.ask(method, {});
+    await client.ask('RoleGet', { role });
+    await client.ask('RoleRevokePermission', { role, key: keyOf(0) });
+    await client.ask('UserRevokeRole', { name, role });
+    await client.ask('RoleDelete', { role });
+    await many(users.length, 16, (n) => client.ask('UserDelete', { name: users[n] }));
   }),
   v1Row('list many tokens', ['GET /v1/access'], TOKENS, ALL_TOKENS, async (v1) => {
     expectAt(await v1.json('GET /v1/access'), 'tokens.0.rules.length', 0);

@@ -187,6 +187,13 @@ const RANGES: readonly Kind[] = [
   v1Row('a backup', ['GET /v1/snapshot'], MANY_KEYS, async (v1, { keys }) => {
     expectThat((await v1.bytes('GET /v1/snapshot')).length > 400 * keys, true, 'a whole backup');
   }),
+  ...etcdRows('a backup', ['Snapshot'], MANY_KEYS, async (client) => {
+    expectThat((await countOf(client.stream('Snapshot', [{}]))) > 2, true, 'a whole backup');
+  }),
+  ...etcdRows('stream all keys', ['RangeStream'], MANY_KEYS, async (client) => {
+    const all = { key: Buffer.of(0), range_end: Buffer.of(0) };
+    expectThat((await countOf(client.stream('RangeStream', [all]))) > 1, true, 'several messages');
+  }),
   v1Row('the pages of the log', ['GET /v1/log', 'GET /v1/log/{slot}'], MANY_KEYS, async (v1) => {
     const last = Number(textAt(await v1.json('GET /v1/cluster'), 'appliedUpTo'));
     // These are the largest transactions and values of the rows above.
@@ -238,3 +245,9 @@ const WATCHES: readonly Kind[] = [
 ];
 
 export const KEY_KINDS: readonly Kind[] = [...ONE_KEY, ...TRANSACTIONS, ...RANGES, ...WATCHES];
+
+async function countOf(messages: AsyncIterator<unknown>): Promise<number> {
+  let count = 0;
+  while ((await messages.next()).done !== true) count += 1;
+  return count;
+}

@@ -4,14 +4,16 @@
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IssuedToken } from '../../kv/access/access-records.ts';
-import { ADMIN, ADMIN_RULES, type Token } from '../../kv/access/rules.ts';
+import { ADMIN, ADMIN_RULES, isTokenName, type Token } from '../../kv/access/rules.ts';
+import { keyFromText } from '../../kv/key.ts';
+import { rulesOfUser, USER_MARK } from '../../kv/access/users.ts';
 import type { Access } from '../../host/access.ts';
 import type { ReplicaApi } from '../../host/api.ts';
 import type { Clock } from '../deadline.ts';
 import { OwnNames } from './own-names.ts';
 import { RateLimits } from './rate-limits.ts';
 
-/** That of the admin is not in the store, so it was never issued. */
+/** That of the admin is not in the store, so it was never issued. A user is one too. */
 export type KnownToken = Token & Pick<Partial<IssuedToken>, 'issuedRevision'>;
 
 export interface AccessOptions {
@@ -26,18 +28,28 @@ export interface AccessOptions {
   readonly hostNames?: readonly string[] | undefined;
 }
 
+/** Made anew after each change. */
+interface Index {
+  readonly tokens: Access['tokens'];
+  /** Tokens, and the users that were asked for. */
+  readonly byName: Map<string, KnownToken>;
+  /** The names of users, by the hash of their text. */
+  readonly users: ReadonlyMap<string, string>;
+}
+
 export class AccessControl {
   readonly #names: OwnNames;
   readonly #known: Access;
   readonly #admin: KnownToken | undefined;
   readonly #rates: RateLimits;
+  #index: Index | undefined;
 
   constructor({ adminToken, clock, hostNames, replica }: AccessOptions) {
     this.#names = new OwnNames(replica, hostNames);
     this.#known = replica.access();
     this.#rates = new RateLimits(clock);
     if (adminToken !== undefined) {
-      this.#admin = { name: ADMIN, hash: hashOf(adminToken), rules: ADMIN_RULES };
+      this.#admin = { name: ADMIN, hash: hashOfToken(adminToken), rules: ADMIN_RULES };
     }
   }
 
@@ -67,13 +79,21 @@ export class AccessControl {
   /** The token that has this secret, if there is one. */
   tokenWith(secret: string | undefined): KnownToken | undefined {
     if (secret === undefined) return undefined;
-    const hash = hashOf(secret);
+    const hash = hashOfToken(secret);
     const admin = this.#admin;
     if (admin !== undefined && timingSafeEqual(Buffer.from(hash), Buffer.from(admin.hash))) {
       return admin;
     }
     // How long this takes depends on the hash only, from which nobody can guess a token.
-    return this.#known.tokens.get(hash);
+    const token = this.#known.tokens.get(hash);
+    const user = token === undefined ? this.#indexed.users.get(hash) : undefined;
+    return user === undefined ? token : this.#named(USER_MARK + user);
+  }
+
+  /** The user, or else the token, with the common name of a certificate. Never the admin. */
+  tokenNamed(commonName: string | undefined): KnownToken | undefined {
+    const name = keyFromText(commonName ?? '') ?? '';
+    return this.#named(USER_MARK + name) ?? (isTokenName(name) ? this.#named(name) : undefined);
   }
 
   /**
@@ -98,7 +118,8 @@ export class AccessControl {
   /** The token as it is now; `undefined` if it has been revoked. */
   currentOf(token: KnownToken): KnownToken | undefined {
     if (token === this.#admin) return token;
-    return this.#known.tokens.get(token.hash);
+    const now = this.#named(token.name);
+    return now?.issuedRevision === token.issuedRevision ? now : undefined;
   }
 
   /** Whether the token still exists and has the same rules. */
@@ -106,12 +127,40 @@ export class AccessControl {
     const now = this.currentOf(token);
     return now === token || (now !== undefined && hasSameRules(now, token));
   }
+
+  get #indexed(): Index {
+    const { tokens, users } = this.#known;
+    if (this.#index?.tokens === tokens) return this.#index;
+    const hashes = [...users].flatMap(([name, { password }]) =>
+      password === undefined ? [] : [[password.hash, name] as const],
+    );
+    const byName = new Map(Array.from(tokens.values(), (token) => [token.name, token]));
+    this.#index = { tokens, byName, users: new Map(hashes) };
+    return this.#index;
+  }
+
+  #named(name: string): KnownToken | undefined {
+    const { byName } = this.#indexed;
+    const known = byName.get(name);
+    if (known !== undefined || !name.startsWith(USER_MARK)) return known;
+    const user = this.#known.users.get(name.slice(USER_MARK.length));
+    if (user === undefined) return undefined;
+    const { issuedRevision, password } = user;
+    const token = {
+      name,
+      hash: password?.hash ?? '',
+      issuedRevision,
+      rules: rulesOfUser(user, this.#known.roles),
+    };
+    byName.set(name, token);
+    return token;
+  }
 }
 
 function hasSameRules(a: KnownToken, b: KnownToken): boolean {
-  return JSON.stringify(a.rules) === JSON.stringify(b.rules);
+  return a.rules === b.rules || JSON.stringify(a.rules) === JSON.stringify(b.rules);
 }
 
-function hashOf(token: string): string {
+export function hashOfToken(token: string): string {
   return createHash('sha256').update(token).digest('hex');
 }

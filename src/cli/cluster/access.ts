@@ -1,6 +1,6 @@
 /** `synod access`: tokens, and what each of them may do. */
 import { existsSync, writeFileSync } from 'node:fs';
-import type { IssuedToken, Permissions, Rule, Token } from '../../client/routes/auth.ts';
+import type { IssuedToken, OwnRule, Permissions, Rule, Token } from '../../client/routes/auth.ts';
 import { messageOf } from '../../config/unknown-values.ts';
 import { needWholeOutput } from '../../process/lost-output.ts';
 import type { Call } from '../command-tree.ts';
@@ -171,7 +171,11 @@ function rulesIn({ rules }: Permissions): string {
   return rules.map(tellRule).join(', ');
 }
 
-function tellRule({ allow, ...what }: Rule): string {
+function tellRule({ allow, range, withoutRead, ...what }: OwnRule): string {
+  if (range !== undefined) {
+    const bounds = [range.start ?? range.start64, range.end ?? range.end64].join('..');
+    return `${allow}${withoutRead ? ' only' : ''} keys ${bounds.replaceAll('\0', '\\0')}`;
+  }
   const [[kind, prefix] = ['', '']] = Object.entries(what);
   const which = typeof prefix === 'string' && prefix !== '' ? `${kind}:${prefix}` : kind;
   return `${allow} ${which}`;

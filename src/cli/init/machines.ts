@@ -74,7 +74,7 @@ export function configOf(machine: Machine, members: readonly Member[], hasEtcd: 
   const { host: name, id, port } = machine;
   const everywhere = isIP(name) === 6 ? '::' : '0.0.0.0';
   const host = isLoopback(name) ? name : everywhere;
-  const own = { certFile: 'replica.crt', keyFile: 'replica.key' };
+  const own = { certFile: 'replica.crt', keyFile: 'replica.key', caFile: 'ca.crt' };
   return {
     replicaId: id,
     relativePaths: 'file',
@@ -86,7 +86,7 @@ export function configOf(machine: Machine, members: readonly Member[], hasEtcd: 
     },
     secretFile: 'secret',
     adminTokenFile: 'admin-token',
-    tls: { client: own, peer: { ...own, caFile: 'ca.crt', requireCertificate: true } },
+    tls: { client: own, peer: { ...own, requireCertificate: true } },
     members,
     log: { level: 'info' },
   };

@@ -36,7 +36,22 @@ export interface AuthStatus {
   readonly next?: string;
 }
 
+/** Only etcd's users have these fields. */
+export interface OwnRule extends Rule {
+  /** Keys from `start`, up to but without `end`. */
+  readonly range?: {
+    readonly start?: string;
+    readonly start64?: string;
+    readonly end?: string;
+    readonly end64?: string;
+  };
+  readonly withoutRead?: true;
+  /** Only leases whose keys the user may all write. */
+  readonly ownKeysOnly?: true;
+}
+
 export interface OwnAccess extends Permissions {
+  readonly rules: readonly OwnRule[];
   readonly enabled: boolean;
   /** `null` if clients need no token. */
   readonly name: string | null;

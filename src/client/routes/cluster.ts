@@ -58,6 +58,8 @@ export interface ClusterStatus {
   readonly leaderUrl: string | null;
   /** The replica that responded. The fields below are its own. */
   readonly replica: number;
+  /** Its etcd port, if that is on. */
+  readonly etcdUrl?: string;
   readonly role: 'leader' | 'follower' | 'candidate' | 'starting';
   readonly ballot: Ballot;
   readonly ready: boolean;

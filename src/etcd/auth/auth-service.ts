@@ -1,31 +1,61 @@
 /**
- * etcd's Auth service. A user is a token of Synod, and the password is its secret. `Authenticate` gives
- * that secret back as etcd's token, so it works on every member and for as long as Synod's token does.
+ * The part of etcd's Auth service that lets clients in. A token of Synod is a user too, whose password
+ * is its text. `Authenticate` gives a text that works on every member (passwords.ts).
  */
-import { anyRules } from '../api/caller.ts';
-import { FAILURES } from './failures.ts';
-import type { CallOf, Handlers } from './handlers.ts';
-import type { RequestOf } from './protocol/methods.ts';
+import { anyRules } from '../../api/caller.ts';
+import { mayWriteAccess } from '../../kv/access/rules.ts';
+import { ROOT } from '../../kv/access/users.ts';
+import { keyFromText } from '../../kv/key.ts';
+import { FAILURES } from '../failures.ts';
+import type { CallOf, Handlers } from '../handlers.ts';
+import type { RequestOf } from '../protocol/methods.ts';
+import { Passwords } from './passwords.ts';
+import { changeAccess, needsManager, userService } from './user-service.ts';
 
-export const AUTH_SERVICE: Handlers = {
-  AuthStatus(_request, call) {
-    call.respond({ header: headerFor(call), enabled: call.port.api.access.isOn, authRevision: 1 });
-  },
-  // This replica may not have applied yet that the token was created.
-  Authenticate: (request, call) =>
-    call.read({ consistency: 'linearizable' }, anyRules, () => authenticate(request, call)),
-};
+export function authService(): Handlers {
+  const passwords = new Passwords();
+  return {
+    ...userService(passwords),
+    AuthStatus(_request, call) {
+      call.respond({
+        header: headerFor(call),
+        enabled: call.port.api.access.isOn,
+        authRevision: 1,
+      });
+    },
+    // This replica may not have applied yet that the user was added.
+    Authenticate: (request, call) =>
+      call.read({ consistency: 'linearizable' }, anyRules, () =>
+        authenticate(request, call, passwords),
+      ),
+    AuthEnable(_request, call) {
+      // Without an admin token, only root could manage the cluster afterwards.
+      if (call.port.api.access.hasAdmin) changeAccess(call, { type: 'accessSwitch', isOn: true });
+      else changeAccess(call, { type: 'usersChange', change: { type: 'enable' } });
+    },
+    AuthDisable: (_request, call) => changeAccess(call, { type: 'accessSwitch', isOn: false }),
+  };
+}
 
+/** While access control is off, only those get a token who need one to manage it. */
 function authenticate(
-  { name, password }: RequestOf<'Authenticate'>,
+  { name, password: secret }: RequestOf<'Authenticate'>,
   call: CallOf<'Authenticate'>,
+  passwords: Passwords,
 ): void {
-  const { access } = call.port.api;
-  if (!access.isOn) return call.fail(FAILURES.authNotEnabled);
-  if (access.tokenWith(password)?.name === name)
-    return call.respond({ header: call.header(), token: password });
-  call.caller.recordRefusal([], FAILURES.authFailed.httpStatus);
-  call.fail(FAILURES.authFailed);
+  const { isOn } = call.port.api.access;
+  const grant = (token: string | undefined): void => {
+    if (token !== undefined) return call.respond({ header: call.header(), token });
+    if (!isOn) return call.fail(FAILURES.authNotEnabled);
+    call.caller.recordRefusal([], FAILURES.authFailed.httpStatus);
+    call.fail(FAILURES.authFailed);
+  };
+  if (!isOn && !needsManager(call)) return grant(undefined);
+  const token = call.port.api.access.tokenWith(secret);
+  if (token?.name === name) return grant(isOn || mayWriteAccess(token.rules) ? secret : undefined);
+  const user = call.replica.access().users.get(keyFromText(name) ?? '');
+  if (user?.password === undefined || !(isOn || user.roles.includes(ROOT))) return grant(undefined);
+  passwords.check(call, secret, user.password, grant);
 }
 
 /** A caller without a token learns nothing about the store. */

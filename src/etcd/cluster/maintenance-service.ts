@@ -2,22 +2,18 @@
 import { crc32 } from 'node:zlib';
 import type { Walk } from '../../api/range-scan.ts';
 import { mayReadCluster, mayWriteCluster } from '../../kv/access/rules.ts';
-import { Failure, FAILURES, notDone, ofServer } from '../failures.ts';
+import { Failure, FAILURES, notDone } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';
 import { respondByReading, type Reading, type Work } from '../kv/reading.ts';
 import { bytesOf } from '../keys.ts';
 import type { RequestOf, ResponseOf } from '../protocol/methods.ts';
 import type { TransferOutcome } from '../../replica/outcomes.ts';
 import { isLearner } from './cluster-service.ts';
-import { ETCD_VERSION } from './version.ts';
+import { snapshot } from './snapshot.ts';
 
 const GET = 0;
 const NO_ALARM = 0;
 const NO_SPACE = 1;
-const NO_SNAPSHOT = ofServer(
-  'unimplemented',
-  "take a backup with GET /v1/snapshot on Synod's client port",
-);
 
 /** `stateBytes` measures the files of the state. */
 export function maintenanceService(stateBytes: () => Promise<number>): Handlers {
@@ -36,7 +32,7 @@ export function maintenanceService(stateBytes: () => Promise<number>): Handlers 
       });
     },
     MoveLeader: moveLeader,
-    Snapshot: (_request, call) => call.fail(NO_SNAPSHOT),
+    Snapshot: (_request, call) => snapshot(call),
   };
 }
 
@@ -45,7 +41,7 @@ function statusOf(call: CallOf<'Status'>, stateBytes: number): ResponseOf<'Statu
   const alarms = fullMembers(call).map((id) => `memberID:${id} alarm:NOSPACE `);
   return {
     header: call.header(),
-    version: ETCD_VERSION,
+    version: call.port.version,
     dbSize: stateBytes,
     leader,
     raftIndex: chosenUpTo,

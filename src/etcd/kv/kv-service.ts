@@ -21,6 +21,7 @@ import type { Outgoing } from '../protocol/messages.ts';
 import type { RequestOf } from '../protocol/methods.ts';
 import { hasDuplicates } from './duplicates.ts';
 import { queryOf } from './range-query.ts';
+import { rangeStream } from './range-stream.ts';
 import { readRange } from './range.ts';
 import { readTxn } from './read-only-txn.ts';
 import { respondByReading, deadlineOf } from './reading.ts';
@@ -39,6 +40,7 @@ const PARTS_AT_ONCE = 1_000;
 
 export const KV_SERVICE: Handlers = {
   Range: range,
+  RangeStream: rangeStream,
   Put: put,
   DeleteRange: deleteRange,
   Txn: (request, call) => call.port.api.capacity.turns.run(txn(request, call), ignore),

@@ -8,18 +8,13 @@ import { livingLease } from '../../kv/leases/lease-draft.ts';
 import { type Lease, leaseKey } from '../../kv/leases/lease-records.ts';
 import type { LeaseId } from '../../kv/lifetime.ts';
 import type { Call } from '../call.ts';
-import { CODE, Failure } from '../failures.ts';
+import type { WideId } from '../protocol/wide-id.ts';
 
 export const SECOND_MS = 1_000;
 
-export const INVALID_LEASE_ID = new Failure(
-  CODE.invalidArgument,
-  'etcdserver: a lease ID must be from 1 to 2^53 - 1',
-);
-
-/** 0 stands for no lease, so it is never found. */
-export function isLeaseIdOrZero(id: number): boolean {
-  return Number.isSafeInteger(id) && id >= 0;
+/** Whether the store could have such a lease. 0 stands for no lease, so it is never found. */
+export function isLeaseIdOrZero(id: number | WideId): id is number {
+  return typeof id === 'number' && Number.isSafeInteger(id) && id >= 0;
 }
 
 export function isShown({ ending, lock }: Lease): boolean {
@@ -38,14 +33,18 @@ export function shownLease(store: StoreReader, id: LeaseId): Lease | undefined {
  */
 export function findLease(
   call: Call<unknown>,
-  { id, right }: { readonly id: LeaseId; readonly right: Right },
-  done: (isFound: boolean) => void,
+  { id, right }: { readonly id: number | WideId; readonly right: Right },
+  done: (found: LeaseId | undefined) => void,
 ): void {
+  if (!isLeaseIdOrZero(id)) return call.allows(right) ? done(undefined) : undefined;
   const isFound = (): boolean => shownLease(call.replica.store, id) !== undefined;
   const keys = [leaseKey(id)];
   call.read({ consistency: 'local', keys }, right, () => {
-    if (isFound()) done(true);
-    else call.read({ consistency: 'linearizable', keys }, right, () => done(isFound()));
+    if (isFound()) done(id);
+    else
+      call.read({ consistency: 'linearizable', keys }, right, () =>
+        done(isFound() ? id : undefined),
+      );
   });
 }
 

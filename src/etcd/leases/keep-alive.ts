@@ -1,14 +1,14 @@
 /** A stream of renewals. Several are on their way at once, and their responses keep their order. */
 import { mayUseLeases } from '../../kv/access/rules.ts';
-import type { LeaseId } from '../../kv/lifetime.ts';
 import { Failure, FAILURES } from '../failures.ts';
 import type { CallOf, StreamListener } from '../handlers.ts';
 import type { Incoming } from '../protocol/messages.ts';
-import { findLease, INVALID_LEASE_ID, isLeaseIdOrZero, ttlSecondsOf } from './client-leases.ts';
+import type { WideId } from '../protocol/wide-id.ts';
+import { findLease, ttlSecondsOf } from './client-leases.ts';
 import { writeUntilKnown } from './retried-write.ts';
 
 interface Renewal {
-  readonly id: LeaseId;
+  readonly id: number | WideId;
   /** Taken before the renewal, so a lease that is renewed was alive at this revision. */
   readonly revision: number;
   /** The time to live in seconds; 0 if the lease is gone. */
@@ -54,13 +54,12 @@ export class KeepAliveStream implements StreamListener<Incoming<'LeaseKeepAliveR
     this.#respond();
   }
 
-  #renew(id: LeaseId, done: (result: number | Failure) => void): void {
+  #renew(id: Renewal['id'], done: (result: number | Failure) => void): void {
     const call = this.#call;
-    if (!isLeaseIdOrZero(id)) return done(INVALID_LEASE_ID);
-    findLease(call, { id, right: mayUseLeases }, (isFound) => {
-      if (!isFound) return done(0);
+    findLease(call, { id, right: mayUseLeases }, (lease) => {
+      if (lease === undefined) return done(0);
       const retries = { forMs: call.deadlineMs, isWanted: () => !call.isOver };
-      writeUntilKnown(call, { type: 'leaseRenew', lease: id }, retries, (result) => {
+      writeUntilKnown(call, { type: 'leaseRenew', lease }, retries, (result) => {
         if (result instanceof Failure) done(result === FAILURES.leaseNotFound ? 0 : result);
         else if (result.type === 'leaseRenewed') done(ttlSecondsOf(result.ttlMs));
         else throw new Error(`unexpected answer: ${result.type}`);

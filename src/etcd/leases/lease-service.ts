@@ -12,7 +12,7 @@ import {
   leasesRange,
 } from '../../kv/leases/lease-records.ts';
 import { MAX_LEASE_TTL_MS } from '../../kv/lifetime.ts';
-import { FAILURES } from '../failures.ts';
+import { FAILURES, ofServer } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';
 import { bytesOf } from '../keys.ts';
 import { respondByReading, type Reading, type Work } from '../kv/reading.ts';
@@ -20,7 +20,6 @@ import type { Outgoing } from '../protocol/messages.ts';
 import type { RequestOf } from '../protocol/methods.ts';
 import {
   findLease,
-  INVALID_LEASE_ID,
   isLeaseIdOrZero,
   isShown,
   SECOND_MS,
@@ -33,6 +32,7 @@ import { KeepAliveStream } from './keep-alive.ts';
 const MIN_TTL_MS = 2_000;
 /** The time to live of a lease that is gone. */
 const GONE = -1;
+const INVALID_LEASE_ID = ofServer('invalidArgument', 'a lease ID must be from 1 to 2^53 - 1');
 
 export function leaseService(): Handlers {
   return {
@@ -56,23 +56,22 @@ function grant({ ID: id, TTL: ttl }: RequestOf<'LeaseGrant'>, call: CallOf<'Leas
 }
 
 function revoke({ ID: id }: RequestOf<'LeaseRevoke'>, call: CallOf<'LeaseRevoke'>): void {
-  if (!isLeaseIdOrZero(id)) return call.fail(INVALID_LEASE_ID);
-  findLease(call, { id, right: mayUseLeases }, (isFound) => {
-    if (!isFound) return call.fail(FAILURES.leaseNotFound);
-    call.write({ type: 'leaseRevoke', lease: id }, ({ revision }) => {
+  findLease(call, { id, right: mayUseLeases }, (lease) => {
+    if (lease === undefined) return call.fail(FAILURES.leaseNotFound);
+    call.write({ type: 'leaseRevoke', lease }, ({ revision }) => {
       call.respond({ header: call.header(revision) });
     });
   });
 }
 
 function timeToLive(request: RequestOf<'LeaseTimeToLive'>, call: CallOf<'LeaseTimeToLive'>): void {
-  const { ID: id, keys: wantsKeys } = request;
-  if (!isLeaseIdOrZero(id)) return call.fail(INVALID_LEASE_ID);
+  const { ID, keys: wantsKeys } = request;
+  const id = isLeaseIdOrZero(ID) ? ID : 0;
   function* work(reading: Reading): Work<Outgoing<'LeaseTimeToLiveResponse'>> {
     const { replica } = call;
     const header = call.header(reading.revision);
     const lease = shownLease(replica.store, id);
-    if (lease === undefined) return { header, ID: id, TTL: GONE };
+    if (lease === undefined) return { header, ID, TTL: GONE };
     const leftMs = Math.min(lease.ttlMs, Math.max(0, lease.untilMs - replica.clusterTimeMs()));
     const times = { TTL: Math.floor(leftMs / SECOND_MS), grantedTTL: ttlSecondsOf(lease.ttlMs) };
     if (!wantsKeys || lease.keys === 0) return { header, ID: id, ...times };

@@ -2,9 +2,11 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { anyRules, Caller, hasKeys, type Origin, type Right } from '../../api/caller.ts';
 import {
+  mayReadAccess,
   mayReadCluster,
   mayReadLeases,
   mayUseLeases,
+  mayWriteAccess,
   mayWriteCluster,
 } from '../../kv/access/rules.ts';
 import { ETCD_OPERATIONS } from '../../paxos/cluster-level.ts';
@@ -29,6 +31,7 @@ const PUBLIC: ReadonlySet<MethodName> = new Set([
  */
 const NEEDS: Readonly<Partial<Record<MethodName, Right>>> = {
   Range: hasKeys,
+  RangeStream: hasKeys,
   Put: hasKeys,
   DeleteRange: hasKeys,
   Txn: hasKeys,
@@ -41,6 +44,20 @@ const NEEDS: Readonly<Partial<Record<MethodName, Right>>> = {
   Defragment: mayWriteCluster,
   HashKV: mayReadCluster,
   MoveLeader: mayWriteCluster,
+  Snapshot: mayWriteCluster,
+  AuthEnable: mayWriteAccess,
+  AuthDisable: mayWriteAccess,
+  UserAdd: mayWriteAccess,
+  UserDelete: mayWriteAccess,
+  UserChangePassword: mayWriteAccess,
+  UserGrantRole: mayWriteAccess,
+  UserRevokeRole: mayWriteAccess,
+  RoleAdd: mayWriteAccess,
+  RoleDelete: mayWriteAccess,
+  RoleGrantPermission: mayWriteAccess,
+  RoleRevokePermission: mayWriteAccess,
+  UserList: mayReadAccess,
+  RoleList: mayReadAccess,
   Lock: hasKeys,
   Unlock: hasKeys,
   Campaign: hasKeys,
@@ -95,6 +112,15 @@ function timeoutOf(text: string | string[] | undefined): number | undefined {
   return Number.parseInt(text, 10) * (UNIT_MS[text.slice(-1)] ?? 1);
 }
 
+/** Until it runs, a replica can judge neither a token nor a request. */
+export function waitsForStart({ isClosing, replica }: PortContext, method: MethodName): boolean {
+  return replica.briefStatus() === undefined && !isClosing && !isHealthCheck(method);
+}
+
+function isHealthCheck(method: MethodName): boolean {
+  return method === 'Check' || method === 'HealthWatch';
+}
+
 /** The token comes first, so that nobody without one learns anything about the cluster. */
 export function admit(
   port: PortContext,
@@ -119,7 +145,7 @@ function refusalOf(port: PortContext, { method, needsLeader }: CallHead): Failur
   const { limits, replica } = port;
   if (port.isClosing) return FAILURES.stopped;
   if (port.requests >= limits.inFlightRequests) return FAILURES.tooManyRequests;
-  if (method === 'Check' || method === 'HealthWatch') return undefined;
+  if (isHealthCheck(method)) return undefined;
   const status = replica.briefStatus();
   if (status === undefined) return FAILURES.noLeader;
   if (status.level < ETCD_OPERATIONS) return FAILURES.levelTooLow;

@@ -2,7 +2,6 @@
  * One call on its way between a connection and a handler. This is the part that gRPC and JSON share:
  * the order of requests, the memory that they hold, and clients that are slow.
  */
-import type { IncomingHttpHeaders } from 'node:http';
 import { type Share, SMALL_BYTES } from '../../api/memory-budget.ts';
 import type { Call, CallHead, Wire } from '../call.ts';
 import { CODE, type Code, Failure, FAILURES, ofServer } from '../failures.ts';
@@ -16,9 +15,10 @@ import {
   makeFirstRevision,
   needsFirstRevision,
   requestBytesOf,
+  waitsForStart,
 } from './admission.ts';
 import { ArrivedBytes } from './arrived-bytes.ts';
-import type { Body } from './http-messages.ts';
+import type { Body, HttpRequest } from './http-messages.ts';
 import type { Load } from './load.ts';
 import { Outbox } from './outbox.ts';
 import { toldFailure } from './transient-failures.ts';
@@ -60,6 +60,8 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
   #listener: StreamListener<Message> | undefined;
   /** The only request of a method that takes one. */
   #request: Message | undefined;
+  /** It has come while the replica starts, and is not admitted yet. */
+  #isEarly = false;
   #isPaused = false;
   #isDelivering = false;
   /** For a later turn of the event loop, or for the rate of the token. */
@@ -88,9 +90,9 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
     this.#connection = connection;
     this.share = port.api.capacity.memory.open(connection, () => this.cut());
     load.open.add(this);
+    load.begun.set(route.name, (load.begun.get(route.name) ?? 0) + 1);
   }
 
-  abstract get remoteAddress(): string | undefined;
   /** Takes the next request from `arrived`, if it is complete, or gives `Unfinished`. `isLast`: no more bytes will come. */
   protected abstract nextRequest(maxBytes: number, isLast: boolean): Message | Failure | undefined;
   /** Writes the only response and ends, or writes one message of a stream. */
@@ -103,9 +105,33 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
   /** Ends the exchange at once, and causes `closed`. */
   protected abstract cut(): void;
 
-  begin(headers: IncomingHttpHeaders): void {
+  /**
+   * A call waits for a replica that is starting, as it waits for a leader. gRPC's clients use a connection
+   * as soon as it is open, and do not retry a write that is refused.
+   */
+  begin(request: Pick<HttpRequest, 'headers' | 'socket'>): void {
     const { port, route } = this;
-    const head = headOf(port, route.name, { headers, socket: this });
+    const { awaitingStart } = this.#load;
+    if (!waitsForStart(port, route.name) || awaitingStart.size >= port.limits.inFlightRequests) {
+      return this.#admit(request, () => this.#body.read(this));
+    }
+    const untilMs = port.clock.nowMs() + port.limits.requestMs;
+    const look = (): void => {
+      const isOver = this.#isClosed || this.#endedAtMs !== Infinity;
+      if (!isOver && waitsForStart(port, route.name) && port.clock.nowMs() < untilMs) return;
+      awaitingStart.delete(look);
+      this.#isEarly = false;
+      if (!isOver) this.#admit(request, () => route.open === undefined && this.#deliver());
+    };
+    awaitingStart.add(look);
+    this.#isEarly = true;
+    this.#body.read(this);
+    this.#body.pause();
+  }
+
+  #admit(request: Pick<HttpRequest, 'headers' | 'socket'>, readBody: () => unknown): void {
+    const { port, route } = this;
+    const head = headOf(port, route.name, request);
     if (head instanceof Failure) return this.end(head);
     this.#head = head;
     const call = admit(port, this, head);
@@ -115,7 +141,7 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
       return call.fail(ofServer('unimplemented', `Synod does not offer ${route.name}`));
     }
     if (route.open === undefined) this.#receivingSinceMs = port.clock.nowMs();
-    this.#body.read(this);
+    readBody();
     if (route.open === undefined) return;
     this.pause();
     this.#whenReady(call, () => {
@@ -128,10 +154,10 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
   onData(chunk: Buffer, isLast: boolean): void {
     const call = this.#call;
     if (isLast) this.#input = 'ended';
-    if (call === undefined || call.isOver) return;
+    if (this.#endedAtMs !== Infinity || (call === undefined ? !this.#isEarly : call.isOver)) return;
     if (chunk.length > 0) {
       const failure = this.holdMore(chunk.length);
-      if (failure !== undefined) return call.fail(failure);
+      if (failure !== undefined) return (call ?? this).end(failure);
       this.arrived.add(chunk);
     }
     if (this.#isWaiting) this.#body.pause();

@@ -8,7 +8,6 @@ import { countBinary, PREFIX_BYTES } from '../protocol/binary.ts';
 import { BadRequest, PartCount } from '../protocol/part-count.ts';
 import { binaryPieces, type Pieces } from '../protocol/pieces.ts';
 import { Exchange, type ExchangeContext, Unfinished } from './exchange.ts';
-import type { HttpRequest } from './http-messages.ts';
 import { sliced } from './outbox.ts';
 import type { Message, Route } from './routes.ts';
 
@@ -34,22 +33,11 @@ export function grpcRefusal(failure: Failure | undefined): Uint8Array {
 
 export class GrpcExchange extends Exchange {
   readonly #stream: Stream;
-  readonly #socket: HttpRequest['socket'];
 
-  constructor(
-    context: ExchangeContext,
-    route: Route,
-    stream: Stream,
-    { connection, socket }: Pick<HttpRequest, 'connection' | 'socket'>,
-  ) {
+  constructor(context: ExchangeContext, route: Route, stream: Stream, connection: object) {
     super(context, route, stream, connection);
     this.#stream = stream;
-    this.#socket = socket;
     stream.onClose = () => this.closed();
-  }
-
-  override get remoteAddress(): string | undefined {
-    return this.#socket.remoteAddress;
   }
 
   protected override nextRequest(maxBytes: number): Message | Failure | undefined {

@@ -1,10 +1,9 @@
-/** Everything on the etcd port that is not gRPC: calls in JSON, `/version`, `/health` and `/metrics`. */
+/** Everything on the etcd port that is not gRPC: calls in JSON, `/version`, the probes and `/metrics`. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { Caller } from '../../api/caller.ts';
 import { mayReadCluster } from '../../kv/access/rules.ts';
 import { hostsOfBrowser } from '../../transport/browser-requests.ts';
-import { illnessOf } from '../cluster/health-service.ts';
-import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from '../cluster/version.ts';
+import { probe, PROBE_PATHS } from '../cluster/probes.ts';
 import { CODE, denied, Failure, FAILURES } from '../failures.ts';
 import type { PortContext } from '../port-context.ts';
 import { tokenIn } from './admission.ts';
@@ -22,6 +21,7 @@ import type { Routes } from './routes.ts';
 
 export interface ListenerContext extends ExchangeContext {
   readonly routes: Routes;
+  readonly metricsText: () => Promise<string>;
 }
 
 interface WholeResponse {
@@ -30,8 +30,7 @@ interface WholeResponse {
   readonly headers?: ResponseHeaders;
 }
 
-const VERSION = JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: ETCD_CLUSTER_VERSION });
-const OTHER_PATHS = new Set(['/version', '/health', '/metrics']);
+const OTHER_PATHS = new Set(['/version', '/metrics', ...PROBE_PATHS]);
 const NOT_FOUND = new Failure(CODE.notFound, 'Not Found');
 const WRONG_METHOD = new Failure(CODE.unimplemented, 'Method Not Allowed');
 const CROSS_SITE = new Failure(
@@ -50,7 +49,7 @@ export function serveHttp(
   const route = context.routes.json.get(path);
   const foreign = foreignHostOf(context.port, request);
   if (foreign === undefined && route !== undefined && method === 'POST' && !isCrossSite(headers)) {
-    return new JsonExchange(context, route, request, response).begin(headers);
+    return new JsonExchange(context, route, request, response).begin(request);
   }
   const respond = responderOf(context, request, response);
   if (foreign !== undefined) respond(errorResponse(foreign));
@@ -58,9 +57,9 @@ export function serveHttp(
     respond(method === 'POST' ? errorResponse(CROSS_SITE) : wrongMethod('POST'));
   else if (!OTHER_PATHS.has(path)) respond(errorResponse(NOT_FOUND));
   else if (method !== 'GET' && method !== 'HEAD') respond(wrongMethod('GET, HEAD'));
-  else if (path === '/version') respond({ status: 200, body: VERSION });
-  else if (path === '/health') respond(healthOf(context.port));
-  else serveMetrics(context.port, request, respond);
+  else if (path === '/version') respond(versionOf(context.port));
+  else if (path === '/metrics') serveMetrics(context, request, respond);
+  else void probe(context.port, path, new URLSearchParams(url.slice(path.length))).then(respond);
 }
 
 /** Like the response to a call, this one counts against the budget, and must be read in time. */
@@ -119,16 +118,13 @@ function isCrossSite(headers: IncomingHttpHeaders): boolean {
   );
 }
 
-function healthOf(port: PortContext): WholeResponse {
-  const reason = illnessOf(port);
-  return {
-    status: reason === '' ? 200 : 503,
-    body: JSON.stringify({ health: `${reason === ''}`, reason }),
-  };
+function versionOf({ version }: PortContext): WholeResponse {
+  const versions = { etcdserver: version, etcdcluster: version.replace(/\d+$/, '0') };
+  return { status: 200, body: JSON.stringify(versions) };
 }
 
 function serveMetrics(
-  { api }: PortContext,
+  { metricsText, port: { api } }: ListenerContext,
   { headers, socket }: HttpRequest,
   respond: (whole: WholeResponse) => void,
 ): void {
@@ -141,7 +137,7 @@ function serveMetrics(
     return respond(errorResponse(failure));
   }
   const { metrics } = api;
-  metrics.text().then(
+  metricsText().then(
     (body) => respond({ status: 200, body, headers: { 'content-type': metrics.contentType } }),
     () => respond(errorResponse(NO_METRICS)),
   );

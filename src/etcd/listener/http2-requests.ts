@@ -44,7 +44,7 @@ function serveGrpc(context: ListenerContext, request: HttpRequest, stream: Strea
   const route = request.method === 'POST' ? context.routes.grpc.get(request.url ?? '') : undefined;
   if (foreign !== undefined || route === undefined)
     stream.end(grpcRefusal(foreign ?? UNKNOWN_METHOD));
-  else new GrpcExchange(context, route, stream, request).begin(request.headers);
+  else new GrpcExchange(context, route, stream, request.connection).begin(request);
 }
 
 /** A client of JSON gets the same two headers: a body could not be sent without its window. */

@@ -26,7 +26,6 @@ const CHUNK_BYTES = 8 * 1024 * 1024;
 export class JsonExchange extends Exchange {
   readonly #response: HttpResponse;
   readonly #series: JsonSeries | undefined;
-  readonly #remoteAddress: string | undefined;
   #hasRequest = false;
 
   constructor(
@@ -36,14 +35,9 @@ export class JsonExchange extends Exchange {
     response: HttpResponse,
   ) {
     super(context, route, request.body, request.connection);
-    this.#remoteAddress = request.socket.remoteAddress;
     this.#response = response;
     if (route.method.streams === 'both') this.#series = new JsonSeries();
     response.on('close', () => this.closed());
-  }
-
-  override get remoteAddress(): string | undefined {
-    return this.#remoteAddress;
   }
 
   protected override nextRequest(maxBytes: number, isLast: boolean): Message | Failure | undefined {

@@ -34,6 +34,8 @@ export class Listener {
   /** Accepts all connections, and serves those of HTTP/1.1. */
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
+  /** The bytes of connections that have closed. */
+  readonly #closed = { received: 0, sent: 0 };
   readonly #http2 = new Set<Connection>();
   readonly #closeTls: (() => void) | undefined;
   readonly #onTlsFailure: OnTlsFailure | undefined;
@@ -53,6 +55,7 @@ export class Listener {
     this.#closeTls = speakTls(server, {
       tls,
       protocols: ['h2', 'http/1.1'],
+      namesClients: true,
       refuse: refuseTls,
       onFailure,
     });
@@ -60,6 +63,13 @@ export class Listener {
 
   get connections(): number {
     return this.#sockets.size;
+  }
+
+  /** The bytes of all connections so far, without those of TLS itself. */
+  get traffic(): { readonly received: number; readonly sent: number } {
+    const sum = { ...this.#closed };
+    for (const socket of this.#sockets) addBytes(sum, socket);
+    return sum;
   }
 
   /** Resolves to the port that it listens on; port 0 picks a free one. */
@@ -95,7 +105,10 @@ export class Listener {
     keepAddress(socket);
     this.#sockets.add(socket);
     socket.on('error', end);
-    socket.once('close', () => this.#sockets.delete(socket));
+    socket.once('close', () => {
+      this.#sockets.delete(socket);
+      addBytes(this.#closed, socket);
+    });
     if ('alpnProtocol' in socket) {
       return socket.alpnProtocol === 'h2' ? this.#serveHttp2(socket) : serveHttp1(socket);
     }
@@ -152,6 +165,11 @@ export class Listener {
     server.maxConnections = limits.connections;
     return server;
   }
+}
+
+function addBytes(sum: { received: number; sent: number }, socket: Socket): void {
+  sum.received += socket.bytesRead;
+  sum.sent += socket.bytesWritten;
 }
 
 function requestOf(message: IncomingMessage): HttpRequest {

@@ -13,6 +13,10 @@ export interface Open {
 
 export class Load {
   readonly open = new ChurnSet<Open>();
+  /** Each lets its call go on if the replica runs now, or its time is up. */
+  readonly awaitingStart = new Set<() => void>();
+  /** How many calls have begun, by method. */
+  readonly begun = new Map<MethodName, number>();
   /** How many calls have ended, by method and status. */
   readonly ended = new Map<MethodName, Map<Code, number>>();
   /** Of requests that are arriving, or wait for their handler or their response. */

@@ -19,7 +19,7 @@ import type { Guard, Transaction } from '../../kv/transactions/transaction.ts';
 import type { Call } from '../call.ts';
 import { CODE, Failure, FAILURES } from '../failures.ts';
 import { CONTENT_TYPE } from '../keys.ts';
-import { findLease, INVALID_LEASE_ID, isLeaseIdOrZero } from '../leases/client-leases.ts';
+import { findLease } from '../leases/client-leases.ts';
 import { writeUntilKnown } from '../leases/retried-write.ts';
 import { contenderKey, createdAt, mayReadQueue, prefixOf } from './queue-keys.ts';
 import { awaitChange, type Position, readQueueWhenReady } from './queue-reader.ts';
@@ -59,7 +59,6 @@ export function contend(
 ): void {
   const prefix = prefixOf(request.name);
   if (prefix instanceof Failure) return call.fail(prefix);
-  if (!isLeaseIdOrZero(request.lease)) return call.fail(INVALID_LEASE_ID);
   if ((request.value?.length ?? 0) > call.port.limits.valueBytes)
     return call.fail(FAILURES.tooLarge);
   const right = (rules: Rules): boolean =>
@@ -70,9 +69,9 @@ export function contend(
   if (!call.allows(right) || !call.makeLongLived()) return;
   const contender = new Contender(call, prefix, onWon);
   if (request.lease === 0) return contender.joinWithOwnLease(request.value);
-  findLease(call, { id: request.lease, right }, (isFound) => {
-    if (isFound) contender.join(request.lease, request.value);
-    else call.fail(FAILURES.leaseNotFound);
+  findLease(call, { id: request.lease, right }, (lease) => {
+    if (lease === undefined) call.fail(FAILURES.leaseNotFound);
+    else contender.join(lease, request.value);
   });
 }
 

@@ -13,25 +13,17 @@ export class Observer {
   readonly #prefix: Key;
   /** The revision at which the last value that was told had been written. */
   #told = 0;
-  #isFull = false;
-  #onRoom: (() => void) | undefined;
 
   constructor(call: CallOf<'Observe'>, prefix: Key) {
     this.#call = call;
     this.#prefix = prefix;
-    call.onDrain(() => {
-      const resume = this.#onRoom;
-      this.#isFull = false;
-      this.#onRoom = undefined;
-      resume?.();
-    });
   }
 
   start(): void {
     readQueueWhenReady(this.#call, { prefix: this.#prefix }, ({ first, revision }) => {
       if (first === undefined) return this.#awaitCandidate(revision);
       if (first.item.revision !== this.#told) this.#tell(first, revision);
-      this.#whenRoom(() => this.#follow(first.key, revision));
+      this.#call.whenRoom(() => this.#follow(first.key, revision));
     });
   }
 
@@ -43,7 +35,7 @@ export class Observer {
       if (first?.item === undefined) return this.start();
       const { item, key, revision } = first;
       this.#tell({ key, item }, revision);
-      this.#whenRoom(() => this.#follow(key, revision));
+      this.#call.whenRoom(() => this.#follow(key, revision));
     });
   }
 
@@ -51,22 +43,16 @@ export class Observer {
     awaitChange(this.#call, { after, watched: [{ type: 'key', key }] }, (result, upTo) => {
       if (result.type === 'compacted') return this.start();
       for (const { item, revision } of result.changes) {
-        if (item === undefined) return this.#whenRoom(() => this.start());
+        if (item === undefined) return this.#call.whenRoom(() => this.start());
         this.#tell({ key, item }, revision);
       }
-      this.#whenRoom(() => this.#follow(key, upTo));
+      this.#call.whenRoom(() => this.#follow(key, upTo));
     });
   }
 
   #tell({ item, key }: PageEntry, revision: number): void {
     const call = this.#call;
     this.#told = item.revision;
-    if (!call.send({ header: call.header(revision), kv: keyValueOf(key, item) }))
-      this.#isFull = true;
-  }
-
-  #whenRoom(resume: () => void): void {
-    if (this.#isFull) this.#onRoom = resume;
-    else resume();
+    call.send({ header: call.header(revision), kv: keyValueOf(key, item) });
   }
 }

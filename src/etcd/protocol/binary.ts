@@ -10,6 +10,7 @@ import {
   type Outgoing,
 } from './messages.ts';
 import type { PartCount } from './part-count.ts';
+import { WideId } from './wide-id.ts';
 
 export interface BinaryCodec<Name extends MessageName> {
   /** Throws if the bytes are malformed, or nested too deeply. */
@@ -22,6 +23,7 @@ export interface BinaryCodec<Name extends MessageName> {
 export const PREFIX_BYTES = 5;
 
 /** Wire types. */
+const VARINT = 0;
 const SIZED = 2;
 const GROUP_START = 3;
 const GROUP_END = 4;
@@ -45,8 +47,11 @@ export function binaryCodecOf(
   name: MessageName,
 ): Generated & Pick<BinaryCodec<MessageName>, 'encode' | 'frame'> {
   const type = ROOT.lookupType(name);
+  const fields: Readonly<Record<string, Field>> = MESSAGES[name];
+  const id = fields['ID']?.[1] === 'exactId' ? fields['ID'][0] : undefined;
   return {
-    decode: (bytes) => type.decode(bytes),
+    decode: (bytes) =>
+      id === undefined ? type.decode(bytes) : withExactId(type.decode(bytes), bytes, id),
     encode: (message) => type.encode(message).finish(),
     frame(message) {
       const prefix = protobuf.Writer.create().bool(false).fixed32(0);
@@ -56,6 +61,23 @@ export function binaryCodecOf(
       return bytes;
     },
   };
+}
+
+/** protobufjs has rounded the field with this number, if it is beyond 2^53. */
+function withExactId(message: object, bytes: Uint8Array, number: number): object {
+  if (Number.isSafeInteger(Reflect.get(message, 'ID'))) return message;
+  const reader = protobuf.Reader.create(bytes);
+  while (reader.pos < reader.len) {
+    const tag = reader.uint32();
+    const from = reader.pos;
+    reader.skipType(tag & 7, 0, tag >>> 3);
+    if (tag !== (number << 3) + VARINT) continue;
+    const id = bytes
+      .subarray(from, reader.pos)
+      .reduceRight((high, byte) => (high << 7n) + BigInt(byte & 0x7f), 0n);
+    Object.assign(message, { ID: new WideId(id) });
+  }
+  return message;
 }
 
 /** Reads a message as `decode` would, but builds nothing. Throws if it is malformed or too much. */
@@ -101,7 +123,7 @@ function describe(message: Readonly<Record<string, Field>>): protobuf.IType {
   const fields = Object.fromEntries(
     entries.map(([name, [id, type, rule]]) => [
       name,
-      rule === 'repeated' ? { id, type, rule } : { id, type },
+      rule === 'repeated' ? { id, type, rule } : { id, type: type === 'exactId' ? 'int64' : type },
     ]),
   );
   const oneof = entries.filter(([, [, , rule]]) => rule === 'oneof').map(([name]) => name);

@@ -7,6 +7,7 @@ import { JsonTokens } from './json-tokens.ts';
 import { ENUM_NAMES, type NamedField, namedFieldsOf } from './json.ts';
 import { type Field, MESSAGES, type MessageName, type Incoming } from './messages.ts';
 import { BadRequest, type PartCount } from './part-count.ts';
+import { WideId } from './wide-id.ts';
 
 interface Layout {
   /** By their names in both spellings: `range_end` and `rangeEnd`. */
@@ -65,7 +66,12 @@ function readValue(json: JsonTokens, { name, type }: NamedField, depth: number):
   if (type === 'string') return typeof value === 'string' ? value : refuse(name, 'a string');
   if (type === 'bool') return typeof value === 'boolean' ? value : refuse(name, 'true or false');
   const names = ENUM_NAMES.get(type);
-  if (names === undefined) return integerOf(value) ?? refuse(name, 'a whole number');
+  if (names === undefined) {
+    const number = integerOf(value) ?? refuse(name, 'a whole number');
+    if (type !== 'exactId' || Number.isSafeInteger(number)) return number;
+    const digits = typeof value === 'string' ? value : json.lastNumber;
+    return new WideId(BigInt(/^-?\d{1,20}$/.test(digits) ? digits : number));
+  }
   const named = typeof value === 'string' ? names.indexOf(value) : -1;
   return named >= 0 ? named : (integerOf(value) ?? refuse(name, `one of ${names.join(', ')}`));
 }

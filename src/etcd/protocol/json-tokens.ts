@@ -13,6 +13,8 @@ const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 const FIELDS_OF_ESCAPED = 4;
 
 export class JsonTokens {
+  /** The last number, as it was written. */
+  lastNumber = '';
   /** Counts each field and element. */
   readonly count: PartCount;
   readonly #bytes: Buffer;
@@ -67,7 +69,8 @@ export class JsonTokens {
     if (this.takes('null')) return null;
     const from = this.#at;
     this.#skip(NUMBER);
-    return Number(this.#text.slice(from, this.#at));
+    this.lastNumber = this.#text.slice(from, this.#at);
+    return Number(this.lastNumber);
   }
 
   #skipUpTo(bracket: '}' | ']', depth: number): undefined {

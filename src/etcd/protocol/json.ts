@@ -1,6 +1,7 @@
 /** Writes the messages in JSON, as etcd's gateway does. json-reader.ts reads them. */
 import { isObject } from '../../config/unknown-values.ts';
 import { ENUMS, type Field, MESSAGES, type MessageName, type Outgoing } from './messages.ts';
+import { WideId } from './wide-id.ts';
 
 export interface NamedField {
   readonly name: string;
@@ -29,6 +30,7 @@ function writeValue(value: unknown, type: string): string {
   }
   if (Array.isArray(value))
     return `[${value.map((one: unknown) => writeValue(one, type)).join(',')}]`;
+  if (value instanceof WideId) return `"${value.toString()}"`;
   if (isObject(value)) return writeMessage(value, TYPES.get(type) ?? []);
   if (typeof value !== 'number' || type === 'uint32') return JSON.stringify(value);
   return `"${ENUM_NAMES.get(type)?.[value] ?? value}"`;

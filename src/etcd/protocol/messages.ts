@@ -3,6 +3,8 @@
  * TypeScript types, the binary format and the JSON format are all derived from this table.
  */
 
+import type { WideId } from './wide-id.ts';
+
 /** The position of a name in its list is its number. */
 export const ENUMS = {
   EventType: ['PUT', 'DELETE'],
@@ -13,6 +15,7 @@ export const ENUMS = {
   FilterType: ['NOPUT', 'NODELETE'],
   AlarmAction: ['GET', 'ACTIVATE', 'DEACTIVATE'],
   AlarmType: ['NONE', 'NOSPACE', 'CORRUPT'],
+  PermissionType: ['READ', 'WRITE', 'READWRITE'],
   ServingStatus: ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'],
 } as const;
 
@@ -69,6 +72,7 @@ export const MESSAGES = {
     more: [3, 'bool'],
     count: [4, 'int64'],
   },
+  RangeStreamResponse: { range_response: [1, 'RangeResponse'] },
   PutRequest: {
     key: [1, 'bytes'],
     value: [2, 'bytes'],
@@ -141,12 +145,12 @@ export const MESSAGES = {
   LeaseGrantRequest: { TTL: [1, 'int64'], ID: [2, 'int64'] },
   LeaseGrantResponse: { header, ID: [2, 'int64'], TTL: [3, 'int64'], error: [4, 'string'] },
   LeaseRevokeRequest: { ID: [1, 'int64'] },
-  LeaseKeepAliveRequest: { ID: [1, 'int64'] },
-  LeaseKeepAliveResponse: { header, ID: [2, 'int64'], TTL: [3, 'int64'] },
-  LeaseTimeToLiveRequest: { ID: [1, 'int64'], keys: [2, 'bool'] },
+  LeaseKeepAliveRequest: { ID: [1, 'exactId'] },
+  LeaseKeepAliveResponse: { header, ID: [2, 'exactId'], TTL: [3, 'int64'] },
+  LeaseTimeToLiveRequest: { ID: [1, 'exactId'], keys: [2, 'bool'] },
   LeaseTimeToLiveResponse: {
     header,
-    ID: [2, 'int64'],
+    ID: [2, 'exactId'],
     TTL: [3, 'int64'],
     grantedTTL: [4, 'int64'],
     keys: [5, 'bytes', 'repeated'],
@@ -186,11 +190,34 @@ export const MESSAGES = {
     compact_revision: [3, 'int64'],
     hash_revision: [4, 'int64'],
   },
+  SnapshotResponse: { header, remaining_bytes: [2, 'uint64'], blob: [3, 'bytes'] },
   MoveLeaderRequest: { targetID: [1, 'uint64'] },
 
   AuthStatusResponse: { header, enabled: [2, 'bool'], authRevision: [3, 'uint64'] },
   AuthenticateRequest: { name: [1, 'string'], password: [2, 'string'] },
   AuthenticateResponse: { header, token: [2, 'string'] },
+  NameRequest: { name: [1, 'string'] },
+  RoleRequest: { role: [1, 'string'] },
+  UserAddOptions: { no_password: [1, 'bool'] },
+  UserAddRequest: {
+    name: [1, 'string'],
+    password: [2, 'string'],
+    options: [3, 'UserAddOptions'],
+    hashedPassword: [4, 'string'],
+  },
+  UserPasswordRequest: {
+    name: [1, 'string'],
+    password: [2, 'string'],
+    hashedPassword: [3, 'string'],
+  },
+  UserGrantRoleRequest: { user: [1, 'string'], role: [2, 'string'] },
+  UserRevokeRoleRequest: { name: [1, 'string'], role: [2, 'string'] },
+  UsersResponse: { header, users: [2, 'string', 'repeated'] },
+  RolesResponse: { header, roles: [2, 'string', 'repeated'] },
+  Permission: { permType: [1, 'PermissionType'], key: [2, 'bytes'], range_end: [3, 'bytes'] },
+  RoleGetResponse: { header, perm: [2, 'Permission', 'repeated'] },
+  RoleGrantPermissionRequest: { name: [1, 'string'], perm: [2, 'Permission'] },
+  RoleRevokePermissionRequest: { role: [1, 'string'], key: [2, 'bytes'], range_end: [3, 'bytes'] },
 
   LockRequest: { name: [1, 'bytes'], lease: [2, 'int64'] },
   LockResponse: { header, key: [2, 'bytes'] },
@@ -215,7 +242,7 @@ export type MessageName = keyof Messages;
 /**
  * A message that has arrived. A field that was left out is 0, false or empty; a message or an
  * alternative that was left out is `null`. An integer beyond 2^53 is rounded, so it fails
- * `Number.isSafeInteger`. An enum is a number, and may be one that has no name. Bytes are views of the
+ * `Number.isSafeInteger`; only an `exactId` is a `WideId` then. An enum is a number, and may be one that has no name. Bytes are views of the
  * request: copy what you keep for long.
  */
 export type Incoming<Name extends MessageName> = {
@@ -250,4 +277,6 @@ type Scalar<Type> = Type extends 'bytes'
     ? string
     : Type extends 'bool'
       ? boolean
-      : number;
+      : Type extends 'exactId'
+        ? number | WideId
+        : number;

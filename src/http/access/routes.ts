@@ -5,8 +5,9 @@
  * Repeating a change does no harm, so none of these requests takes an `Idempotency-Key`. If the
  * response to the creation of a token is lost, its name is taken: renewing it gives a new text.
  */
-import { createHash, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import type { FastifyInstance } from 'fastify';
+import { hashOfToken } from '../../api/access/access-control.ts';
 import {
   ADMIN_RULES,
   isTokenName,
@@ -23,7 +24,7 @@ import { invalidJson } from '../request/strict-json.ts';
 import { expectNoBody, expectNoInput, readJson } from '../request/body.ts';
 import { consistencyHeaders, parseReadOptions, readWith } from '../request/consistency.ts';
 import { digestOf, formatCursor, parseCursor } from '../request/cursor.ts';
-import { jsonBytesField, parseKey64 } from '../request/key-encoding.ts';
+import { jsonBytesField, jsonOfUtf8, parseKey64 } from '../request/key-encoding.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { CURSOR, parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
 import { quoteBytes } from '../request/quoting.ts';
@@ -267,7 +268,7 @@ function serveSelf(exchange: HttpExchange): void {
   const { caller, context } = exchange;
   expectNoInput(exchange);
   const { name = null, ...grant } = caller.currentToken ?? { rules: ADMIN_RULES };
-  const json = `{"enabled":${caller.token !== undefined},"name":${JSON.stringify(name)},${jsonGrant(grant)}}`;
+  const json = `{"enabled":${caller.token !== undefined},"name":${name === null ? null : jsonOfUtf8(name)},${jsonGrant(grant)}}`;
   exchange.respondJson(200, context.replica.store.revision, json);
 }
 
@@ -357,7 +358,7 @@ function parseTokenName(exchange: HttpExchange): string {
 
 function drawToken(name: string): { readonly text: string; readonly hash: string } {
   const text = `synod_${name}_${randomBytes(SECRET_BYTES).toString('base64url')}`;
-  return { text, hash: createHash('sha256').update(text).digest('hex') };
+  return { text, hash: hashOfToken(text) };
 }
 
 function rulesOf(given: readonly RuleJson[]): Rules {
@@ -401,6 +402,13 @@ function jsonRule(rule: Rule): string {
   const allow = `"allow":"${rule.allow}"`;
   if ('keys' in rule) return `{${allow},${jsonBytesField('keys', rule.keys)}}`;
   if ('locks' in rule) return `{${allow},${jsonBytesField('locks', rule.locks)}}`;
+  if ('range' in rule) {
+    const { end, start } = rule.range;
+    const bounds =
+      jsonBytesField('start', start) + (end === undefined ? '' : `,${jsonBytesField('end', end)}`);
+    return `{${allow},"range":{${bounds}}${rule.withoutRead ? ',"withoutRead":true' : ''}}`;
+  }
+  if ('ownKeysOnly' in rule) return `{${allow},"leases":true,"ownKeysOnly":true}`;
   const what = 'leases' in rule ? 'leases' : 'cluster' in rule ? 'cluster' : 'access';
   return `{${allow},"${what}":true}`;
 }

@@ -45,12 +45,29 @@ const ruleShape = {
   ),
   access: all.describe('the tokens themselves; `write` is enough to get every other right'),
 };
-const oneThing = exactlyOne('keys', 'keys64', 'locks', 'locks64', 'leases', 'cluster', 'access');
+const THINGS = ['keys', 'keys64', 'locks', 'locks64', 'leases', 'cluster', 'access'] as const;
+const oneThing = exactlyOne(...THINGS);
 
 export const ruleSchema = withRules(closedObject(ruleShape), [oneThing])
   .describe('Something that the token may do. Everything else is forbidden.')
   .register(COMPONENTS, { id: 'Rule' });
 const toldRules = z.array(withRules(z.object(ruleShape), [oneThing]));
+
+const bound = z.string().optional();
+const ownRules = z.array(
+  withRules(
+    z.object({
+      ...ruleShape,
+      range: z
+        .object({ start: bound, start64: prefix64, end: bound, end64: prefix64 })
+        .optional()
+        .describe("only of etcd's users: keys from `start`, up to but without `end`"),
+      withoutRead: all.describe('with `range`: `write` does not include `read`'),
+      ownKeysOnly: all.describe('with `leases`: only those whose keys the user may all write'),
+    }),
+    [exactlyOne(...THINGS, 'range')],
+  ),
+);
 
 export type RuleJson = z.infer<typeof ruleSchema>;
 
@@ -122,8 +139,8 @@ export const selfSchema = z
     enabled: z.boolean().describe('whether clients need a token'),
     name: z
       .union([z.string(), z.null()])
-      .describe('the name of the token; null if clients need none'),
-    rules: toldRules,
+      .describe('the name of the token, or `user:` and that of a user; null if clients need none'),
+    rules: ownRules,
     ratePerSecond,
   })
   .describe('What the caller may do.')

@@ -4,7 +4,7 @@
  * sees the end of the stream has a complete backup.
  */
 import { createHash } from 'node:crypto';
-import type { Backup } from '../../host/api.ts';
+import { type BackupSink, streamBackup } from '../../api/backup-stream.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
@@ -40,63 +40,50 @@ const TYPE = 'application/vnd.synod.backup';
 export function serveBackup(exchange: HttpExchange): void {
   const { context } = exchange;
   expectNoInput(exchange);
-  if (context.backups >= context.limits.backups) {
-    throw new Problem(
-      'overloaded',
-      `${context.limits.backups} backups are already being read, the limit (\`backups\`): ` +
-        'try again later',
-    );
-  }
-  context.backups += 1;
-  context.replica.backup({ deadlineMs: context.limits.requestMs }, (outcome) => {
-    if (outcome.type === 'backup') return stream(exchange, outcome.backup);
-    context.backups -= 1;
-    exchange.refuse(notDone(outcome.reason));
-  });
+  if (streamBackup(context, sinkOf(exchange))) return;
+  throw new Problem(
+    'overloaded',
+    `${context.limits.backups} backups are already being read, the limit (\`backups\`): ` +
+      'try again later',
+  );
 }
 
-function stream(exchange: HttpExchange, backup: Backup): void {
+function sinkOf(exchange: HttpExchange): BackupSink {
   const { context, response } = exchange;
   const hash = createHash('sha256');
-  const name = `synod-${backup.clusterId.slice(0, 8)}-slot-${backup.slot}.backup`;
-  let isReading = false;
-  let isOver = false;
-  const end = (): void => {
-    if (isOver) return;
-    isOver = true;
-    context.backups -= 1;
-    exchange.endStream();
-    // A read in progress still needs the backup.
-    if (!isReading) backup.close();
-  };
-  const next = (): void => {
-    isReading = true;
-    backup.next((error, piece) => {
-      isReading = false;
-      if (isOver) return backup.close();
-      if (error !== undefined) {
-        context.logger?.error({ err: error }, 'a backup could not be read');
-        response.destroy();
-      } else if (piece === undefined) {
+  return {
+    accepts() {
+      if (response.destroyed) exchange.endStream();
+      return !response.destroyed;
+    },
+    refuse: (reason) => exchange.refuse(notDone(reason)),
+    begin({ clusterId, slot }, stop) {
+      response.once('close', () => {
+        stop();
+        exchange.endStream();
+      });
+      exchange.beginStream(context.replica.store.revision, [
+        'Content-Type',
+        TYPE,
+        'Content-Disposition',
+        `attachment; filename="synod-${clusterId.slice(0, 8)}-slot-${slot}.backup"`,
+        'Trailer',
+        'Repr-Digest',
+      ]);
+    },
+    write(piece, next) {
+      hash.update(piece);
+      if (response.write(piece)) setImmediate(next);
+      else response.once('drain', next);
+    },
+    end(error) {
+      if (error === undefined) {
         response.addTrailers([['Repr-Digest', `sha-256=:${hash.digest('base64')}:`]]);
         response.end();
       } else {
-        hash.update(piece);
-        if (response.write(piece)) setImmediate(next);
-        else response.once('drain', next);
+        context.logger?.error({ err: error }, 'a backup could not be read');
+        response.destroy();
       }
-    });
+    },
   };
-  // The client may have left while the backup was being prepared.
-  if (response.destroyed) return end();
-  response.once('close', end);
-  exchange.beginStream(context.replica.store.revision, [
-    'Content-Type',
-    TYPE,
-    'Content-Disposition',
-    `attachment; filename="${name}"`,
-    'Trailer',
-    'Repr-Digest',
-  ]);
-  next();
 }

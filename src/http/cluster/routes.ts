@@ -109,7 +109,7 @@ function serveCluster(exchange: HttpExchange): void {
   exchange.respondJson(200, status.revision, jsonStatus(status, context));
 }
 
-function jsonStatus(status: ReplicaStatus, { leaderUrl, replica }: HttpContext): string {
+function jsonStatus(status: ReplicaStatus, { etcdUrl, leaderUrl, replica }: HttpContext): string {
   const { clusterId, epoch, leader, members, replicaId, role, ballot } = status;
   return JSON.stringify({
     clusterId: clusterId ?? null,
@@ -119,6 +119,7 @@ function jsonStatus(status: ReplicaStatus, { leaderUrl, replica }: HttpContext):
     leader: leader ?? null,
     leaderUrl: leaderUrl ?? null,
     replica: replicaId,
+    etcdUrl: etcdUrl?.(),
     role,
     ballot,
     ready: status.ready,

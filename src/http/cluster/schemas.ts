@@ -48,6 +48,7 @@ export const clusterSchema = z
     leader: z.union([replicaId, z.null()]),
     leaderUrl: z.union([z.string(), z.null()]),
     replica: replicaId.describe('the replica that responded'),
+    etcdUrl: z.string().optional().describe('its etcd port, if that is on'),
     role: z.enum(['leader', 'follower', 'candidate', 'starting']),
     ballot,
     ready: z.boolean(),

@@ -7,6 +7,7 @@
 import { createHash } from 'node:crypto';
 import { mayPropose } from '../../api/caller.ts';
 import { ADMIN } from '../../kv/access/rules.ts';
+import { USER_MARK } from '../../kv/access/users.ts';
 import { MAX_IDEMPOTENCY_KEY_BYTES, type IdempotencyKey } from '../../kv/idempotency.ts';
 import type { Operation } from '../../kv/operation.ts';
 import { BARE_REQUESTS } from '../../paxos/cluster-level.ts';
@@ -100,8 +101,10 @@ function refuse(exchange: HttpExchange, problem: Problem, revision: number | und
  */
 function keyOfOwner(key: string, token = ADMIN): string {
   if (token === ADMIN) return key;
-  const own = `${token}:${key}`;
-  return own.length <= MAX_IDEMPOTENCY_KEY_BYTES
+  // The name of a user may have colons itself.
+  const isUser = token.startsWith(USER_MARK);
+  const own = isUser ? JSON.stringify([token, key]) : `${token}:${key}`;
+  return !isUser && own.length <= MAX_IDEMPOTENCY_KEY_BYTES
     ? own
     : createHash('sha256').update(own).digest('base64url');
 }

@@ -18,7 +18,7 @@ export interface Permission {
 }
 
 export interface Password {
-  /** How the text of the user's token is derived from the password (api/access/passwords.ts). */
+  /** How the text of the user's token is derived from the password (etcd/auth/passwords.ts). */
   readonly recipe: string;
   /** The SHA-256 of that text, in lower-case hex digits. */
   readonly hash: string;

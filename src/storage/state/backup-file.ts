@@ -4,6 +4,7 @@
  *   a line of JSON    format, version, cluster, epoch, slot and revision
  *   frames            a length in four bytes, then that many bytes of records (snapshot-chunk.ts)
  *   the end           a length of 0, and the SHA-256 of everything before that length
+ *   a trailer         only if etcdctl has saved it (etcd-trailer.ts)
  *
  * It contains the records of the state in key order; the last one is the meta record. A backup that
  * is truncated, or in which one bit is wrong, is refused as a whole.
@@ -15,6 +16,7 @@ import { FIRST_LEVEL, type Level, NEWEST_LEVEL } from '../../paxos/cluster-level
 import type { Epoch } from '../../paxos/membership.ts';
 import { UINT32_BYTES } from '../database/bytes.ts';
 import type { Entry } from '../database/database.ts';
+import { EtcdTrailer } from './etcd-trailer.ts';
 import { decodeRecords, encodeRecords } from './snapshot-chunk.ts';
 import { StorageError } from '../database/storage-error.ts';
 
@@ -140,7 +142,9 @@ async function checkEnd(bytes: ByteReader, digest: Buffer): Promise<void> {
   if (!(await bytes.exactly(DIGEST_BYTES)).equals(digest)) {
     throw new StorageError('damaged backup: its checksum is wrong');
   }
-  if (!(await bytes.isAtEnd()))
+  if (await bytes.isAtEnd()) return;
+  const trailer = bytes.trailer();
+  if (!(await bytes.goesOnWith(trailer)) || !(await bytes.isAtEnd()))
     throw new StorageError('damaged backup: it continues after its end');
 }
 
@@ -149,6 +153,7 @@ class ByteReader {
   readonly #source: AsyncIterator<Buffer>;
   readonly #hash: Hash = createHash('sha256');
   #held: Buffer = Buffer.alloc(0);
+  #takenBytes = 0;
 
   constructor(stream: AsyncIterable<Buffer>) {
     this.#source = stream[Symbol.asyncIterator]();
@@ -157,6 +162,16 @@ class ByteReader {
   /** Covers everything read so far. */
   digest(): Buffer {
     return this.#hash.copy().digest();
+  }
+
+  /** The trailer for everything read so far. */
+  trailer(): Buffer {
+    return new EtcdTrailer(this.#hash.copy(), this.#takenBytes).bytes();
+  }
+
+  async goesOnWith(expected: Buffer): Promise<boolean> {
+    while (this.#held.length < expected.length) if (!(await this.#more())) return false;
+    return this.#take(expected.length).equals(expected);
   }
 
   async exactly(bytes: number): Promise<Buffer> {
@@ -191,6 +206,7 @@ class ByteReader {
     const taken = this.#held.subarray(0, bytes);
     this.#held = this.#held.subarray(bytes);
     this.#hash.update(taken);
+    this.#takenBytes += taken.length;
     return taken;
   }
 }

@@ -16,6 +16,7 @@ const TEXT = texts(
       cluster: 'the cluster',
       access: 'tokens',
     } satisfies Record<Part, string>,
+    range: 'the keys',
     under: { keys: 'keys that begin with', locks: 'locks that begin with' },
   },
   {
@@ -30,6 +31,7 @@ const TEXT = texts(
       cluster: '集群',
       access: '令牌',
     },
+    range: '以下范围内的键：',
     under: { keys: '具有此前缀的键：', locks: '具有此前缀的锁：' },
   },
 );
@@ -39,15 +41,16 @@ export function RuleList({ rules }: { readonly rules: readonly Rule[] }): JSX.El
   if (rules.length === 0) return <p>{text.nothing}</p>;
   return (
     <ul>
-      {rules.map(({ allow, isBinary, part, prefix }) => {
+      {rules.map(({ allow, isBinary, part, prefix, range }) => {
         const hasPrefix = prefix !== '' && (part === 'keys' || part === 'locks');
+        const what = range === undefined ? text.all[part] : text.range;
         return (
-          <li key={`${allow} ${part} ${prefix} ${isBinary}`}>
-            {text.rule(text[allow], hasPrefix ? text.under[part] : text.all[part])}
-            {hasPrefix && (
+          <li key={`${allow} ${part} ${prefix} ${isBinary} ${range}`}>
+            {text.rule(text[allow], hasPrefix ? text.under[part] : what)}
+            {(hasPrefix || range !== undefined) && (
               <>
                 {' '}
-                <code>{isBinary ? `base64:${prefix}` : prefix}</code>
+                <code>{range ?? (isBinary ? `base64:${prefix}` : prefix)}</code>
               </>
             )}
           </li>

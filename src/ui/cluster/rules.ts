@@ -1,7 +1,7 @@
 /** The rules of a token, and what they allow. */
 import { bytesOf, fromBase64 } from '../../client/bytes.ts';
 import type { Key } from '../../client/names.ts';
-import type { Rule as RuleJson } from '../../client/routes/auth.ts';
+import type { OwnRule as RuleJson } from '../../client/routes/auth.ts';
 
 export type Part = 'keys' | 'locks' | 'leases' | 'cluster' | 'access';
 
@@ -11,6 +11,8 @@ export interface Rule {
   /** Of keys and locks; empty for all of them. In base64url if `isBinary`. */
   readonly prefix: string;
   readonly isBinary: boolean;
+  /** Instead of a prefix. Only the replica decides whether a key is in it. */
+  readonly range?: string;
 }
 
 export interface Right {
@@ -26,7 +28,13 @@ export function ruleOf(json: RuleJson): Rule {
   const part = PARTS.find((one) => one in json || `${one}64` in json) ?? 'keys';
   const encoded = json.keys64 ?? json.locks64;
   const prefix = encoded ?? json.keys ?? json.locks ?? '';
-  return { allow: json.allow, part, prefix, isBinary: encoded !== undefined };
+  const rule = { allow: json.allow, part, prefix, isBinary: encoded !== undefined };
+  if (json.range === undefined) return rule;
+  const { end, end64, start, start64 } = json.range;
+  return {
+    ...rule,
+    range: end === `${start}\0` ? `${start}` : [start ?? start64, end ?? end64].join('..'),
+  };
 }
 
 /** The right to write includes the right to read. */

@@ -79,7 +79,7 @@ function writablePrefix(): string {
   const rules = rights.value?.rules.filter(
     ({ allow, part }) => allow === 'write' && part === 'keys',
   );
-  return rules?.find(({ isBinary }) => !isBinary)?.prefix ?? '';
+  return rules?.find(({ isBinary, range }) => !isBinary && range === undefined)?.prefix ?? '';
 }
 
 async function write(request: KeyWrite): Promise<void> {

@@ -5,7 +5,7 @@ const NOT_FOUND = 'etcdserver: requested lease not found';
 const INVALID_ID = 'etcdserver: a lease ID must be from 1 to 2^53 - 1';
 const DENIED = 'etcdserver: permission denied';
 
-function renewalsOf({ responses }: Client<'LeaseKeepAlive'>): (number | undefined)[][] {
+function renewalsOf({ responses }: Client<'LeaseKeepAlive'>): unknown[][] {
   return responses.map(({ ID, TTL }) => [ID, TTL]);
 }
 
@@ -132,12 +132,15 @@ describe('a stream of renewals', () => {
     expect(stream.responses.map(({ header }) => header?.revision)).toEqual([3, 3, 3, 3]);
   });
 
-  test('answers what came before an invalid id', () => {
+  test('goes on after an id that no lease can have', () => {
     const world = new ServiceWorld();
     const stream = world.open('LeaseKeepAlive');
-    stream.request({ ID: world.grant(1, 5_000) }, { ID: -1 });
-    expect(world.resultOf(stream)).toBe(INVALID_ID);
-    expect(renewalsOf(stream)).toEqual([[1, 5]]);
+    stream.request({ ID: -1 }, { ID: world.grant(1, 5_000) }, null);
+    world.resultOf(stream);
+    expect(renewalsOf(stream)).toEqual([
+      [-1, 0],
+      [1, 5],
+    ]);
   });
 
   test('keeps a lease alive, also while the leader is lost', () => {

@@ -5,6 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../src/dev/processes/wait.ts';
 import { destroySoon } from '../../../src/cli/keys/copy/http2-teardown.ts';
 import { binaryCodecOf } from '../../../src/etcd/protocol/binary.ts';
+import { type Field, type MessageName, MESSAGES } from '../../../src/etcd/protocol/messages.ts';
 import {
   grpcPathOf,
   METHOD_NAMES,
@@ -13,6 +14,7 @@ import {
 } from '../../../src/etcd/protocol/methods.ts';
 import { ADMIN_TOKEN, bytes, servePort } from '../served-port.ts';
 
+const MESSAGE_NAMES = Object.keys(MESSAGES).filter((name): name is MessageName => name in MESSAGES);
 const GZIP = { 'grpc-encoding': 'gzip' };
 const AS_NONE = { token: 'secret-none' };
 const NO_KEYS = { key: bytes('b'), range_end: bytes('a') };
@@ -116,6 +118,30 @@ test('a token without any right is refused before its request is read, and takes
   await Promise.all(others.map((name) => open(url, name, AS_NONE).send(Buffer.alloc(5))));
   await catchUp();
   expect(cluster.host(id).status().chosenUpTo).toBe(slots);
+});
+
+test('every method responds to a request whose fields are absent, also in its inner messages', async () => {
+  const { url } = await servePort();
+  const withInner = (name: MessageName, depth = 2): object => {
+    const inner = Object.entries<Field>(MESSAGES[name]).flatMap(([field, [, type, rule]]) => {
+      const known = MESSAGE_NAMES.find((one) => one === type);
+      if (known === undefined || depth === 0) return type === 'string' ? [[field, 'a']] : [];
+      return [
+        [field, rule === 'repeated' ? [withInner(known, depth - 1)] : withInner(known, depth - 1)],
+      ];
+    });
+    return Object.fromEntries(inner);
+  };
+  const unary = METHOD_NAMES.filter(
+    (name) => !('streams' in METHODS[name]) && !/^(?:Lock|Campaign)$/.test(name),
+  );
+  for (const name of unary) {
+    const { request } = METHODS[name];
+    const status = await open(url, name).send(
+      Buffer.from(binaryCodecOf(request).frame(withInner(request))),
+    );
+    expect([name, status]).toEqual([name, expect.stringMatching(/^\d/)]);
+  }
 });
 
 test.each([

@@ -201,11 +201,34 @@ describe.each(['Watch', 'LeaseKeepAlive'] as const)('a %s stream is opened again
     vi.spyOn(host, 'leader').mockReturnValue(undefined);
     vi.spyOn(host.access(), 'knowsTokens', 'get').mockReturnValue(false);
     port.time.ms += 60_000;
+    const clock = setInterval(() => (port.time.ms += 1000), 10);
+    onTestFinished(() => clearInterval(clock));
     for (const token of [AS_APP.token, 'not-read-yet'])
       expect(await reopenedAt(open(port, name, { token, hasleader: 'true' }))).toContain(
         'starting',
       );
   });
+});
+
+test('calls that come while the replica starts wait for it, and the health check does not', async () => {
+  const port = await servePort({ isGuarded: true });
+  await port.createToken({ name: 'app', rules: [{ allow: 'write', keys: '' }] });
+  const host = port.cluster.host(port.id);
+  const spies = [
+    vi.spyOn(host, 'briefStatus').mockReturnValue(undefined),
+    vi.spyOn(host.access(), 'knowsTokens', 'get').mockReturnValue(false),
+  ];
+  const large = port.ask('Put', { key: Buffer.from('a'), value: Buffer.alloc(1_000_000) }, AS_APP);
+  const json = port.post('/v3/kv/put', '{"key":"Yg=="}', AS_APP);
+  const watch = port.post('/v3/watch', '{"create_request":{"key":"Yg=="}}', AS_APP);
+  expect((await port.ask('Check', {})).status).toBe(1);
+  await eventually(async () => (await port.metric('request_bytes')) > 60_000, 'the first bytes');
+  for (const spy of spies) spy.mockRestore();
+  expect((await large).header?.revision).toBeGreaterThan(1);
+  expect((await json).status).toBe(200);
+  const events = (await watch).body?.getReader();
+  expect(Buffer.from((await events?.read())?.value ?? []).toString()).toContain('"created":true');
+  await events?.cancel();
 });
 
 test('the call that gets the token for a stream is retried under overload', async () => {

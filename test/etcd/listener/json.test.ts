@@ -112,7 +112,7 @@ test('watches end with their connection, also one that waits behind another', as
 test('/version, /metrics, and /health with and without a leader', async () => {
   const { isolate, url } = await servePort();
   expect(await shown(fetch(`${url}/version`))).toBe(
-    '200 {"etcdserver":"3.5.21","etcdcluster":"3.5.0"}',
+    '200 {"etcdserver":"3.5.30","etcdcluster":"3.5.0"}',
   );
   expect(await shown(fetch(`${url}/metrics`))).toMatch(
     /^200 [^]*\nsynod_ready 1\n[^]*\nsynod_etcd_streams 0\n/,

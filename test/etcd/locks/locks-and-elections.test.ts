@@ -124,7 +124,7 @@ describe('a lock', () => {
     ];
     expect(requests.map((request) => world.ask('Lock', request, { token }))).toEqual([
       'etcdserver: requested lease not found',
-      'etcdserver: a lease ID must be from 1 to 2^53 - 1',
+      'etcdserver: requested lease not found',
       'etcdserver: key is too long: a key has at most 1024 bytes',
       'etcdserver: permission denied',
     ]);

@@ -14,7 +14,7 @@ import { ChangeWriter } from './change-writer.ts';
 import { CopiedLeases } from './copied-leases.ts';
 import { type CopyOptions, sourceOf } from './copy-options.ts';
 import { type Comparison, differences, type Finding } from './differences.ts';
-import { Outdated, type Source, type SourceView } from './source.ts';
+import { type CopiedUsers, Outdated, type Source, type SourceView } from './source.ts';
 import { Survey } from './survey.ts';
 import { targetKeys } from './target-keys.ts';
 
@@ -91,7 +91,9 @@ class Copy {
       await this.#write(survey.changes ?? compare(), survey);
       await this.#leases.renewAll();
     }
-    return this.#report(view, survey);
+    const users =
+      prefix === '' ? await this.#source.copyUsers?.(this.#session, this.#options) : undefined;
+    return this.#report(view, survey, users);
   }
 
   async #survey(view: SourceView, findings: AsyncIterable<Finding>): Promise<Survey> {
@@ -144,7 +146,11 @@ class Copy {
     }
   }
 
-  #report({ moment, notes, origin }: SourceView, survey: Survey): number {
+  #report(
+    { moment, notes, origin }: SourceView,
+    survey: Survey,
+    users: CopiedUsers | undefined,
+  ): number {
     const { isJson, out } = this.#session;
     const { dryRun = false } = this.#options;
     const { conflict: conflicts, own, tooLarge: skipped, unchanged } = survey.counts;
@@ -158,7 +164,14 @@ class Copy {
         'not copied, because Synod has another value that is not a copy from this source';
       this.#list(what, [...survey.named('conflict'), 'replace them:  --overwrite']);
     }
-    const counts = { written, deleted, unchanged, own, conflicts, skipped, leases };
+    const disputed = users?.conflicts ?? [];
+    if (disputed.length > 0) {
+      this.#list('not copied, because Synod grants them what the source does not', [
+        ...disputed,
+        'replace them:  --overwrite',
+      ]);
+    }
+    const counts = { written, deleted, unchanged, own, conflicts, skipped, leases, access: users };
     if (isJson) out.json({ source: origin, moment, dryRun, ...counts });
     else {
       out.fields(
@@ -166,10 +179,16 @@ class Copy {
         amount(deleted, dryRun ? 'to delete' : 'deleted'),
         amount(unchanged, 'unchanged'),
         amount(leases, leases === 1 ? 'lease' : 'leases'),
+        ...(users === undefined
+          ? []
+          : [
+              amount(users.users, users.users === 1 ? 'user' : 'users'),
+              amount(users.roles, users.roles === 1 ? 'role' : 'roles'),
+            ]),
         `as of ${moment}`,
       );
     }
-    return conflicts > 0 ? EXIT.conditionFailed : EXIT.done;
+    return conflicts + disputed.length > 0 ? EXIT.conditionFailed : EXIT.done;
   }
 
   #list(title: string, lines: readonly string[]): void {

@@ -24,13 +24,40 @@ const MESSAGES = `syntax = "proto3";
   message LeaseLeasesRequest {}
   message LeaseLeasesResponse { repeated LeaseStatus leases = 2; }
   message AuthenticateRequest { string name = 1; string password = 2; }
-  message AuthenticateResponse { string token = 2; }`;
+  message AuthenticateResponse { string token = 2; }
+  message RoleListRequest {}
+  message RoleListResponse { repeated string roles = 2; }
+  message UserListRequest {}
+  message UserListResponse { repeated string users = 2; }
+  message Permission { int32 permType = 1; bytes key = 2; bytes range_end = 3; }
+  message RoleGetRequest { string role = 1; }
+  message RoleGetResponse { repeated Permission perm = 2; }
+  message UserGetRequest { string name = 1; }
+  message UserGetResponse { repeated string roles = 2; }
+  message RoleAddRequest { string name = 1; }
+  message RoleGrantPermissionRequest { string name = 1; Permission perm = 2; }
+  message RoleRevokePermissionRequest { string role = 1; bytes key = 2; bytes range_end = 3; }
+  message UserAddOptions { bool no_password = 1; }
+  message UserAddRequest { string name = 1; UserAddOptions options = 3; }
+  message UserGrantRoleRequest { string user = 1; string role = 2; }
+  message UserRevokeRoleRequest { string name = 1; string role = 2; }
+  message Empty {}`;
 
 const SERVICES = {
   Range: 'KV',
   LeaseTimeToLive: 'Lease',
   LeaseLeases: 'Lease',
   Authenticate: 'Auth',
+  RoleList: 'Auth',
+  RoleGet: 'Auth',
+  RoleAdd: 'Auth',
+  RoleGrantPermission: 'Auth',
+  RoleRevokePermission: 'Auth',
+  UserList: 'Auth',
+  UserGet: 'Auth',
+  UserAdd: 'Auth',
+  UserGrantRole: 'Auth',
+  UserRevokeRole: 'Auth',
 } as const;
 export type Method = keyof typeof SERVICES;
 
@@ -43,6 +70,7 @@ export const GRPC = {
   invalidArgument: 3,
   permissionDenied: 7,
   resourceExhausted: 8,
+  unimplemented: 12,
   unavailable: 14,
   unauthenticated: 16,
 } as const;
@@ -72,10 +100,13 @@ export class EtcdCalls {
   /** Numbers of 64 bits are decimal strings, and bytes are buffers. No field is left out. */
   async call(method: Method, request: JsonObject): Promise<JsonObject> {
     const asked = this.#messages.lookupType(`${method}Request`);
-    const answered = this.#messages.lookupType(`${method}Response`);
+    const response = `${method}Response`;
+    const answered = this.#messages.lookupType(
+      MESSAGES.includes(` ${response} `) ? response : 'Empty',
+    );
     const path = `/etcdserverpb.${SERVICES[method]}/${method}`;
-    const response = await this.#send(path, asked.encode(asked.fromObject(request)).finish());
-    return answered.toObject(answered.decode(response), { longs: String, defaults: true });
+    const bytes = await this.#send(path, asked.encode(asked.fromObject(request)).finish());
+    return answered.toObject(answered.decode(bytes), { longs: String, defaults: true });
   }
 
   close(): void {

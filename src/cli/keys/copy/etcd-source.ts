@@ -3,8 +3,12 @@ import { type JsonObject, listIn, objectOf, textIn } from '../../../client/json.
 import { prefixEnd } from '../../../kv/key-range.ts';
 import type { Key } from '../../../kv/key.ts';
 import { CommandError, EXIT } from '../../../process/exit-status.ts';
+import type { Session } from '../../session.ts';
 import { EtcdCalls, EtcdRefusal, GRPC, type Method } from './etcd-calls.ts';
+import { copyUsers } from './etcd-users.ts';
 import {
+  type CopiedUsers,
+  type CopyRules,
   Outdated,
   type Source,
   type SourceKey,
@@ -63,6 +67,10 @@ export class EtcdSource implements Source {
   async leaseTtlMs(id: string): Promise<number | undefined> {
     const { TTL: left, grantedTTL: granted } = await this.#ask('LeaseTimeToLive', { ID: id });
     return Number(left) < 0 ? undefined : Number(granted) * MS_PER_S;
+  }
+
+  copyUsers(session: Session, options: CopyRules): Promise<CopiedUsers | undefined> {
+    return copyUsers(session, (method, request) => this.#ask(method, request), options);
   }
 
   close(): void {

@@ -1,5 +1,6 @@
 /** A running store of another kind, from which `synod import` copies. */
 import type { Key } from '../../../kv/key.ts';
+import type { Session } from '../../session.ts';
 
 export interface SourceKey {
   readonly key: Key;
@@ -23,12 +24,28 @@ export interface SourceView {
   pages(): AsyncIterable<readonly SourceKey[]> | Iterable<readonly SourceKey[]>;
 }
 
+export interface CopyRules {
+  readonly dryRun?: boolean;
+  readonly overwrite?: boolean;
+}
+
+export interface CopiedUsers {
+  readonly roles: number;
+  readonly users: number;
+  /** How many changes were made, or would be. */
+  readonly changes: number;
+  /** Those that have a grant in Synod which the source lacks. They are left alone. */
+  readonly conflicts: readonly string[];
+}
+
 export interface Source {
   view(prefix: Key): Promise<SourceView>;
   /** The ids of all leases, also of those without keys. */
   leases(): Promise<readonly string[]>;
   /** The time to live that a renewal gives. `undefined` if the lease has ended. */
   leaseTtlMs(id: string): Promise<number | undefined>;
+  /** Only of a source that has users. `undefined` if none were copied. */
+  copyUsers?(session: Session, rules: CopyRules): Promise<CopiedUsers | undefined>;
   close(): void;
 }
 

@@ -53,20 +53,6 @@ export const ACCESS: readonly Mutant[] = [
   {
     id: 'O330',
     priority: 'P1',
-    title: 'a user can renew and end a lease with keys that it may not write',
-    expected: ['I12', 'I14'],
-    mutations: [
-      {
-        file: 'kv/access/foreign-leases.ts',
-        find: '(lease?.keys ?? 0) > 0 &&',
-        replace: '(lease?.keys ?? 0) < 0 &&',
-      },
-    ],
-    hints: [],
-  },
-  {
-    id: 'O331',
-    priority: 'P1',
     title: 'a user keeps the rules that its role had before',
     expected: ['I12', 'I14'],
     mutations: [
@@ -76,6 +62,6 @@ export const ACCESS: readonly Mutant[] = [
         replace: 'role === granted[at] || at >= 0',
       },
     ],
-    hints: [],
+    hints: [63],
   },
 ];

@@ -206,6 +206,7 @@ export const COMPACTION: readonly Mutant[] = [
         replace: 'floor: recovered.floor,',
       },
     ],
+    plan: { hasUsers: false },
     hints: [8762],
   },
   {

@@ -14,7 +14,7 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: 'isHigher(ballot, ballot) && mark.round > 0 ? []',
       },
     ],
-    hints: [65],
+    hints: [3],
   },
   {
     id: 'O201',

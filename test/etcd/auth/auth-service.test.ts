@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import { expect, test } from 'vitest';
-import { until } from '../support/until.ts';
-import { ADMIN_TOKEN, bytes, servePort } from './served-port.ts';
+import { until } from '../../support/until.ts';
+import { ADMIN_TOKEN, bytes, servePort } from '../served-port.ts';
 
 const APP = {
   name: 'app',
@@ -20,7 +20,6 @@ test('without access control, nobody can authenticate, and a token does no harm'
   await expect(ask('Authenticate', { name: 'a', password: 'b' })).rejects.toThrow(
     '9 etcdserver: authentication is not enabled',
   );
-  await expect(ask('UserAdd', {})).rejects.toThrow(/^12 /);
   expect((await ask('Put', { key }, AS_APP)).header?.revision).toBe(2);
 });
 

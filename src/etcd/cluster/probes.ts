@@ -1,0 +1,80 @@
+/** `/health`, `/livez` and `/readyz`, as etcd 3.5 has them. They need no token, so their reasons say little. */
+import type { ReadOptions } from '../../replica/outcomes.ts';
+import { notDone } from '../failures.ts';
+import type { PortContext } from '../port-context.ts';
+import { isLearner } from './cluster-service.ts';
+import { illnessOf } from './health-service.ts';
+
+export interface ProbeResponse {
+  readonly status: number;
+  readonly body: string;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** Resolves to what is wrong, or to an empty string. */
+type Check = (port: PortContext) => Promise<string> | string;
+
+const TEXT = { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' };
+
+const CHECKS: Readonly<Record<string, Readonly<Record<string, Check>>>> = {
+  // A restart does not help a replica that is opening or fetching its state.
+  livez: { serializable_read: (port) => (port.replica.isRemoved() ? notDone('removed').text : '') },
+  readyz: {
+    data_corruption: ({ replica }) =>
+      replica.status().reasons.some((reason) => reason.startsWith('suspect'))
+        ? 'this member may have lost data'
+        : '',
+    serializable_read: (port) => read(port, 'local'),
+    linearizable_read: (port) => illnessOf(port) || read(port, 'linearizable'),
+    non_learner: (port) =>
+      isLearner(port, { id: port.replica.replicaId }) ? 'not supported for learner' : '',
+  },
+};
+
+export const PROBE_PATHS: ReadonlySet<string> = new Set([
+  '/health',
+  ...Object.entries(CHECKS).flatMap(([kind, checks]) => [
+    `/${kind}`,
+    ...Object.keys(checks).map((name) => `/${kind}/${name}`),
+  ]),
+]);
+
+/** `path` is one of `PROBE_PATHS`. */
+export async function probe(
+  port: PortContext,
+  path: string,
+  query: URLSearchParams,
+): Promise<ProbeResponse> {
+  if (path === '/health') {
+    const reason =
+      query.get('serializable') === 'true' ? await read(port, 'local') : illnessOf(port);
+    return {
+      status: reason === '' ? 200 : 503,
+      body: JSON.stringify({ health: `${reason === ''}`, reason }),
+    };
+  }
+  const [, kind = '', only] = path.split('/');
+  const checks = Object.entries(CHECKS[kind] ?? {}).filter(
+    ([name]) => name === (only ?? name) && !query.getAll('exclude').includes(name),
+  );
+  const results = await Promise.all(
+    checks.map(async ([name, check]) => [name, await check(port)] as const),
+  );
+  const lines = results
+    .map(([name, wrong]) => (wrong === '' ? `[+]${name} ok\n` : `[-]${name} failed: ${wrong}\n`))
+    .join('');
+  if (results.some(([, wrong]) => wrong !== ''))
+    return { status: 503, body: `${lines}\n`, headers: TEXT };
+  return { status: 200, body: `${query.has('verbose') ? lines : ''}ok\n`, headers: TEXT };
+}
+
+function read(
+  { limits, replica }: PortContext,
+  consistency: ReadOptions['consistency'],
+): Promise<string> {
+  return new Promise((resolve) => {
+    replica.read({ consistency, deadlineMs: limits.requestMs, requiresLeader: true }, (grant) =>
+      resolve(grant.type === 'refused' ? notDone(grant.reason).text : ''),
+    );
+  });
+}

@@ -1,0 +1,75 @@
+/**
+ * `RangeStream`: the keys of a `Range` at one revision, a page for each message, as fast as the client
+ * reads. Only the last message has the header and the count. It holds one page, so it has no limit of size.
+ */
+import { auditedRange } from '../../api/access/audited-names.ts';
+import { RangeScan, type ScanStop } from '../../api/range-scan.ts';
+import { mayReadRange } from '../../kv/access/rules.ts';
+import { withoutValue } from '../../kv/item.ts';
+import type { Key } from '../../kv/key.ts';
+import { Failure, FAILURES, ofServer } from '../failures.ts';
+import type { CallOf } from '../handlers.ts';
+import { keyValueOf } from '../keys.ts';
+import type { RequestOf } from '../protocol/methods.ts';
+import { queryOf, type RangeQuery } from './range-query.ts';
+import { failureOf } from './reading.ts';
+
+const NEEDS_ALL_KEYS = ofServer(
+  'unimplemented',
+  'RangeStream cannot sort, or filter by revision: use Range',
+);
+
+export function rangeStream(request: RequestOf<'RangeStream'>, call: CallOf<'RangeStream'>): void {
+  const query = queryOf(request);
+  if (query instanceof Failure) return call.fail(query);
+  if (query.options.order !== undefined || query.options.filter !== undefined)
+    return call.fail(NEEDS_ALL_KEYS);
+  call.asksFor(() => [auditedRange(query.range)]);
+  call.read(
+    { consistency: request.serializable ? 'local' : 'linearizable' },
+    (rules) => mayReadRange(rules, query.range) === 'all',
+    (latest) => {
+      if (query.revision > latest) call.fail(FAILURES.futureRevision);
+      else sendPages(call, query, latest);
+    },
+  );
+}
+
+function sendPages(call: CallOf<'RangeStream'>, query: RangeQuery, latest: number): void {
+  const { keysOnly, limit, range } = query;
+  const { api, replica } = call.port;
+  const revision = query.revision > 0 ? query.revision : latest;
+  const scan = new RangeScan({ capacity: api.capacity, replica, isAbandoned: () => call.isOver });
+  let sent = 0;
+  let rest: Key | undefined = range.start;
+  const finish = (others: number | ScanStop): void => {
+    if (typeof others !== 'number')
+      return call.fail(others.type === 'compacted' ? FAILURES.compacted : failureOf(others));
+    const more = limit > 0 && others > 0;
+    call.send({ range_response: { header: call.header(latest), more, count: sent + others } });
+    call.end();
+  };
+  const countRest = (stop?: ScanStop): void => {
+    if (stop !== undefined || rest === undefined) finish(stop ?? 0);
+    else scan.count({ start: rest, end: range.end }, revision, finish);
+  };
+  if (limit === 0) return countRest();
+  scan.walk(
+    {
+      ...range,
+      revision,
+      pageLimit: () => limit - sent,
+      take({ entries, next }) {
+        const kvs = entries.map(({ item, key }) =>
+          keyValueOf(key, keysOnly ? withoutValue(item) : item),
+        );
+        if (kvs.length > 0) call.send({ range_response: { kvs } });
+        sent += kvs.length;
+        rest = next;
+        return sent < limit ? next : undefined;
+      },
+      afterPage: (resume) => call.whenRoom(resume),
+    },
+    countRest,
+  );
+}

@@ -1,0 +1,29 @@
+/**
+ * What follows a backup that etcdctl has saved: zeros up to a multiple of 512 bytes, and the SHA-256 of
+ * everything before it. etcdctl keeps a snapshot only if it has that length.
+ */
+import { createHash } from 'node:crypto';
+
+const BLOCK_BYTES = 512;
+
+export class EtcdTrailer {
+  readonly #hash;
+  #length;
+
+  /** By default nothing has been added yet. */
+  constructor(hash = createHash('sha256'), length = 0) {
+    this.#hash = hash;
+    this.#length = length;
+  }
+
+  add(piece: Uint8Array): void {
+    this.#hash.update(piece);
+    this.#length += piece.length;
+  }
+
+  /** Call it once, after the last piece. */
+  bytes(): Buffer {
+    const zeros = Buffer.alloc((BLOCK_BYTES - (this.#length % BLOCK_BYTES)) % BLOCK_BYTES);
+    return Buffer.concat([zeros, this.#hash.update(zeros).digest()]);
+  }
+}
