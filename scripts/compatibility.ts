@@ -10,9 +10,12 @@ import {
   scriptCommand,
 } from '../src/process/command-line/program-run.ts';
 import { Checks } from '../test/harness/compatibility/checks.ts';
+import { ETCD_TOOLS } from '../test/harness/compatibility/etcd-tools.ts';
 import { ETCDCTL } from '../test/harness/compatibility/etcdctl.ts';
 import { ANSWERS } from '../test/harness/compatibility/answers/answers.ts';
-import { KUBERNETES } from '../test/harness/compatibility/kubernetes.ts';
+import { KUBERNETES } from '../test/harness/compatibility/kubernetes/control-plane.ts';
+import { PODS } from '../test/harness/compatibility/kubernetes/pods.ts';
+import { STORAGE_TESTS } from '../test/harness/compatibility/kubernetes/storage-tests.ts';
 import { MOVE } from '../test/harness/compatibility/move.ts';
 import { NGHTTP } from '../test/harness/compatibility/nghttp.ts';
 import { PATRONI } from '../test/harness/compatibility/patroni.ts';
@@ -23,6 +26,7 @@ import { TRAEFIK } from '../test/harness/compatibility/traefik.ts';
 
 const NAMES = [
   'etcdctl',
+  'tools',
   'nghttp',
   'python',
   'haproxy',
@@ -31,10 +35,13 @@ const NAMES = [
   'patroni',
   'move',
   'traefik',
+  'storage',
   'kubernetes',
+  'pods',
 ] as const;
 const PARTS = {
   etcdctl: ETCDCTL,
+  tools: ETCD_TOOLS,
   nghttp: NGHTTP,
   python: PYTHON,
   haproxy: HAPROXY,
@@ -43,11 +50,14 @@ const PARTS = {
   patroni: PATRONI,
   move: MOVE,
   traefik: TRAEFIK,
+  storage: STORAGE_TESTS,
   kubernetes: KUBERNETES,
+  pods: PODS,
 } as const;
 
 const EPILOGUE = `Parts:
   etcdctl      its commands, also with a user
+  tools        users and roles, snapshots, probes and metrics, beside etcd
   nghttp       nghttp and h2load, without TLS and with it
   python       Python's etcd3 on grpcio
   haproxy      etcdctl through HAProxy
@@ -56,7 +66,9 @@ const EPILOGUE = `Parts:
   patroni      three PostgreSQL servers; Synod's leader is killed, then the primary
   move         Patroni moves from etcd to Synod, and back
   traefik      routes from the etcd provider
-  kubernetes   kube-apiserver
+  storage      Kubernetes' own tests of its storage layer
+  kubernetes   a control plane on Synod, and the same on etcd
+  pods         config/kubernetes.yaml on a kubelet; needs root and --image
 
 Exit status: 0 if no check failed, 1 if one did, 2 for wrong usage.`;
 
@@ -68,11 +80,12 @@ const command = scriptCommand(
 )
   .addArgument(new Argument('[part...]').choices(NAMES))
   .option('--seed <N>', 'of the random requests', wholeNumber(), 1)
-  .option('--requests <N>', 'how many random requests', wholeNumber(), 2000);
+  .option('--requests <N>', 'how many random requests', wholeNumber(), 2000)
+  .option('--image <file>', 'for the part pods: what "docker save" wrote of the image');
 
 async function runPart(name: (typeof NAMES)[number], options: SandboxOptions): Promise<void> {
   const { checks } = options;
-  const missing = PARTS[name].missing();
+  const missing = PARTS[name].missing(options);
   if (missing.length > 0) return checks.skip(name, `not installed: ${missing.join(', ')}`);
   const sandbox = new Sandbox({ ...options, directory: join(options.directory, name) });
   mkdirSync(sandbox.directory);
@@ -86,17 +99,21 @@ async function runPart(name: (typeof NAMES)[number], options: SandboxOptions): P
 }
 
 async function run(): Promise<number> {
-  const { requests, seed } = parseCommandLine(command, process.argv.slice(2)).opts<
-    Record<'seed' | 'requests', number>
+  const options = parseCommandLine(command, process.argv.slice(2)).opts<
+    Omit<SandboxOptions, 'checks' | 'directory'>
   >();
   const asked = command.args;
-  if (asked.length > 0 && !asked.includes('answers')) {
-    command.refuseUnused(() => true, 'without the part answers');
+  for (const [part, names] of [
+    ['answers', ['seed', 'requests']],
+    ['pods', ['image']],
+  ] as const) {
+    if (asked.length === 0 || asked.includes(part)) continue;
+    command.refuseUnused((name) => names.some((one) => one === name), `without the part ${part}`);
   }
   const checks = new Checks(console.log);
   const directory = mkdtempSync(join(tmpdir(), 'synod-compatibility-'));
   for (const name of NAMES.filter((one) => asked.length === 0 || asked.includes(one))) {
-    await runPart(name, { checks, directory, seed, requests });
+    await runPart(name, { ...options, checks, directory });
   }
   if (checks.hasFailed) console.log(`The logs are in ${directory}`);
   else rmSync(directory, { recursive: true, force: true, maxRetries: 5 });

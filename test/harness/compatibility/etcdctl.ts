@@ -213,7 +213,7 @@ function clusterChecks(sandbox: Sandbox, ctl: Etcdctl, cluster: ReplicaCluster) 
     },
     // Clients up to 3.4 send such an endpoint whole as `:authority`.
     'endpoint status of a URL': () =>
-      new Etcdctl(sandbox, urlsOf(cluster)).says('endpoint status', /(3\.5\.21[^]*){3}/),
+      new Etcdctl(sandbox, urlsOf(cluster)).says('endpoint status', /(3\.5\.30[^]*){3}/),
     'endpoint health': () => ctl.says('endpoint health', /(is healthy[^]*){3}/),
     async 'endpoint hashkv'() {
       const schema = z.array(z.object({ HashKV: headed.extend({ hash: z.number() }) }));

@@ -19,8 +19,13 @@ export interface Ran {
 }
 
 /** Runs a program to its end. It inherits no variable that could point it at another server. */
-export function runProgram(program: string, args: readonly string[], input = ''): Promise<Ran> {
-  const options = { env: bareEnvironment(), timeout: RUN_LIMIT_MS, maxBuffer: OUTPUT_BYTES };
+export function runProgram(
+  program: string,
+  args: readonly string[],
+  input = '',
+  limitMs = RUN_LIMIT_MS,
+): Promise<Ran> {
+  const options = { env: bareEnvironment(), timeout: limitMs, maxBuffer: OUTPUT_BYTES };
   return new Promise((resolve) => {
     const child = execFile(program, args, options, (error, stdout, stderr) => {
       resolve({ isOk: error === null, stdout, stderr });
@@ -35,8 +40,9 @@ export async function outputOf(
   program: string,
   args: readonly string[],
   input = '',
+  limitMs = RUN_LIMIT_MS,
 ): Promise<string> {
-  const { isOk, stderr, stdout } = await runProgram(program, args, input);
+  const { isOk, stderr, stdout } = await runProgram(program, args, input, limitMs);
   if (isOk) return stdout;
   throw new Error(`${program} ${args.join(' ')} failed: ${stderr}${stdout}`);
 }

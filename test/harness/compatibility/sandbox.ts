@@ -1,4 +1,5 @@
 /** What one part of `npm run compatibility` works with: a folder, clusters, and other programs. */
+import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
 import { type Child, startChild } from '../../../src/dev/processes/child.ts';
 import { ReplicaCluster } from '../processes/replica-cluster.ts';
@@ -8,7 +9,7 @@ import { bareEnvironment } from './programs.ts';
 
 export interface Part {
   /** The programs that it needs and that are not installed. */
-  missing(): readonly string[];
+  missing(options: SandboxOptions): readonly string[];
   run(sandbox: Sandbox): Promise<void>;
 }
 
@@ -17,6 +18,8 @@ export interface SandboxOptions {
   readonly directory: string;
   readonly seed: number;
   readonly requests: number;
+  /** A file of `docker save`, with Synod's image. */
+  readonly image?: string | undefined;
 }
 
 /** A program that runs in the background. */
@@ -73,15 +76,21 @@ export class Sandbox {
     return cluster;
   }
 
-  start(program: string, args: readonly string[]): Started {
+  /** With `logName`, all of its output is kept in a file too. */
+  start(program: string, args: readonly string[], logName?: string): Started {
+    const log =
+      logName === undefined
+        ? undefined
+        : createWriteStream(join(this.directory, `${logName}.log`), { flags: 'a' });
     const lines: string[] = [];
     const output = (line: string): void => {
+      log?.write(`${line}\n`);
       if (lines.push(line) > KEPT_LINES) lines.shift();
     };
     const child = startChild(program, args, { output, environment: bareEnvironment() });
     this.atEnd(() => {
       child.signal('SIGKILL');
-      return child.ended;
+      return child.ended.then(() => log?.end());
     });
     const text = (): string => lines.join('\n');
     const printed = async (pattern: RegExp): Promise<void> => {

@@ -73,7 +73,6 @@ const REFUSED: readonly (readonly [what: string, path: string, JsonObject, code:
     UNIMPLEMENTED,
   ],
   ['a change of members', 'cluster/member/remove', { ID: 3 }, UNIMPLEMENTED],
-  ['users and roles', 'auth/user/list', {}, UNIMPLEMENTED],
 ];
 
 export const ANSWERS: Part = {

@@ -9,6 +9,8 @@ export const ALLOWED = {
   order: 'leases, and the keys of a lease, come in no fixed order',
   chosenId: 'the server chooses the id of a lease that asks for none',
   parserText: 'the text that explains a malformed request is that of another parser',
+  gateway:
+    'Debian builds etcd with a newer JSON gateway: an error lacks the field `error`, and 412 and 405 are 400 and 501',
   addition: 'Synod sends a field that etcd leaves out, at least in version 3.4',
   lockCode: 'an error of a lock or an election has its own code, where etcd says Unknown',
   lockAgain: 'a second call for a lock with the same lease writes its key again',
@@ -21,6 +23,8 @@ export type Allowed = keyof typeof ALLOWED;
 export const REVISION = /(^|_)revision$|Revision$|^rev$/;
 const IDENTITY = new Set(['cluster_id', 'member_id', 'raft_term']);
 const UNORDERED = new Set(['leases', 'keys']);
+/** That of etcd, and that of Synod. The code of gRPC in the body must still be the same. */
+const NEWER_STATUSES = new Set(['400 412', '501 405']);
 const TTL_SLACK_S = 5;
 
 export interface Comparing {
@@ -36,8 +40,12 @@ export function differencesOf(etcd: unknown, synod: unknown, how: Comparing, pat
   const name = path.slice(path.lastIndexOf('.') + 1);
   const free = how.free?.[name];
   if (free !== undefined) return allowed(how, free, textOf(etcd) !== textOf(synod));
+  if (path === '.status' && NEWER_STATUSES.has(`${String(etcd)} ${String(synod)}`))
+    return allowed(how, 'gateway', true);
   if (isObject(etcd) && isObject(synod)) {
     const names = new Set([...Object.keys(etcd), ...Object.keys(synod)]);
+    const lacksError = 'code' in etcd && !('error' in etcd) && synod['error'] === synod['message'];
+    if (lacksError) allowed(how, 'gateway', names.delete('error'));
     const own = 'grantedTTL' in etcd && isNear(etcd['TTL'], synod['TTL']);
     if (own) allowed(how, 'remaining', names.delete('TTL') && etcd['TTL'] !== synod['TTL']);
     return [...names].flatMap((one) => differencesOf(etcd[one], synod[one], how, `${path}.${one}`));

@@ -1,0 +1,95 @@
+/** kube-apiserver, and the programs that use it. */
+import assert from 'node:assert/strict';
+import { generateKeyPairSync, randomBytes } from 'node:crypto';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fetchWith } from '../../../../src/client/tls.ts';
+import { freePorts } from '../../../../src/dev/processes/ports.ts';
+import { eventually, LIMIT_MS, type Sandbox } from '../sandbox.ts';
+
+export interface ApiServer {
+  /** For kubectl and the other programs, as an admin. */
+  readonly kubeconfig: string;
+  ask(method: string, path: string, json?: object, signal?: AbortSignal): Promise<Response>;
+  /** The body of a response with this status. */
+  expect(status: number, method: string, path: string, json?: object): Promise<string>;
+}
+
+const TOKEN = randomBytes(16).toString('hex');
+const ACCOUNT_KEY = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({
+  type: 'sec1',
+  format: 'pem',
+});
+
+/** Resolves when it is ready. `flags` name its store, and may replace others. */
+export async function startApiServer(
+  sandbox: Sandbox,
+  name: string,
+  flags: readonly string[],
+): Promise<ApiServer> {
+  const folder = join(sandbox.directory, name);
+  mkdirSync(folder);
+  const [key = '', tokens = '', ca = '', kubeconfig = ''] = [
+    'account.key',
+    'tokens.csv',
+    'apiserver.crt',
+    'kubeconfig',
+  ].map((file) => join(folder, file));
+  writeFileSync(key, ACCOUNT_KEY);
+  writeFileSync(tokens, `${TOKEN},admin,admin,system:masters\n`);
+  const [port] = await freePorts(1);
+  const server = `https://127.0.0.1:${port}`;
+  const all = [
+    '--bind-address=127.0.0.1',
+    '--advertise-address=127.0.0.1',
+    '--endpoint-reconciler-type=none',
+    `--secure-port=${port}`,
+    `--cert-dir=${folder}`,
+    `--token-auth-file=${tokens}`,
+    '--authorization-mode=RBAC',
+    '--service-cluster-ip-range=10.96.0.0/24',
+    '--service-account-issuer=https://127.0.0.1',
+    `--service-account-key-file=${key}`,
+    `--service-account-signing-key-file=${key}`,
+  ];
+  await sandbox.start('kube-apiserver', [...all, ...flags], name).printed(/Serving securely/);
+  const config = {
+    apiVersion: 'v1',
+    kind: 'Config',
+    clusters: [{ name, cluster: { server, 'certificate-authority': ca } }],
+    users: [{ name, user: { token: TOKEN } }],
+    contexts: [{ name, context: { cluster: name, user: name } }],
+    'current-context': name,
+  };
+  writeFileSync(kubeconfig, JSON.stringify(config));
+  const send = fetchWith({ ca: readFileSync(ca, 'utf8') });
+  const ask: ApiServer['ask'] = (method, path, json, signal = AbortSignal.timeout(LIMIT_MS)) =>
+    send(server + path, {
+      method,
+      headers: { authorization: `Bearer ${TOKEN}`, 'content-type': 'application/json' },
+      signal,
+      ...(json !== undefined && { body: JSON.stringify(json) }),
+    });
+  const expect: ApiServer['expect'] = async (status, ...request) => {
+    const response = await ask(...request);
+    const text = await response.text();
+    assert.equal(response.status, status, text);
+    return text;
+  };
+  await eventually('readiness', () => expect(200, 'GET', '/readyz'));
+  await eventually('namespace', () => expect(200, 'GET', '/api/v1/namespaces/default'));
+  return { kubeconfig, ask, expect };
+}
+
+/** Resolves when the controller manager works. */
+export async function startControllers(
+  sandbox: Sandbox,
+  api: ApiServer,
+  name: string,
+): Promise<void> {
+  const flags = [`--kubeconfig=${api.kubeconfig}`, '--secure-port=0'];
+  sandbox.start('kube-controller-manager', flags, `${name}-controllers`);
+  sandbox.start('kube-scheduler', flags, `${name}-scheduler`);
+  const account = '/api/v1/namespaces/default/serviceaccounts/default';
+  await eventually('the default service account', () => api.expect(200, 'GET', account));
+}
