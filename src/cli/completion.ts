@@ -57,7 +57,8 @@ async function offerKeys(completion: RootCommand, words: readonly string[]): Pro
 async function keysWith(prefix: string): Promise<readonly string[]> {
   try {
     const { credentials, endpoints } = destinationOf({}, process.env, () => undefined);
-    const client = new Client(endpoints, { timeoutMs: RESPONSE_MS, ...credentials.open() });
+    const { fetch, token } = credentials.open();
+    const client = new Client(endpoints, { timeoutMs: RESPONSE_MS, fetch, token });
     const { items } = await client.kv.keys({ prefix }, { limit: MOST_KEYS, consistency: 'local' });
     return items.filter((key) => typeof key === 'string');
   } catch {
