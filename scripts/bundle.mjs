@@ -65,6 +65,11 @@ const GROUPS = {
     /^cli\/keys\/(?:explained-refusal|key-argument|write-options)\.ts$/,
     /^cli\/cluster\/membership-change\.ts$/,
   ],
+  commands: [
+    /^cli\/cluster\/(?:access|cluster-view|compact|events|health|leader|log|members|quorums|status|upgrade)\.ts$/,
+    /^cli\/keys\/(?:delete|export|history|increment|list|transaction|watch)\.ts$/,
+  ],
+  coordination: [/^cli\/coordination\//],
 };
 const IMPORTED_SOURCE = /((?:from |import\()['"]\..*?)\.ts(?=['"])/g;
 /** Scripts for the shell, which `learn` starts. */
@@ -178,6 +183,30 @@ const requireBuiltins = {
   },
 };
 
+/**
+ * For a module that is loaded on demand and is part of a group, rolldown writes a file that only exports
+ * it again. Its importers load the group instead.
+ */
+const withoutFacades = {
+  name: 'without-facades',
+  generateBundle(_options, chunks) {
+    for (const [file, { code, isDynamicEntry }] of Object.entries(chunks)) {
+      const [, list, group] = /^export \{ (.*) \} from "\.\/(.*)";\n*$/.exec(code) ?? [];
+      if (!isDynamicEntry || list === undefined) continue;
+      const fields = list.replaceAll(/(\w+) as (\w+)/g, '$2: all.$1');
+      if (fields.split(', ').some((field) => !field.includes(':'))) continue;
+      const loading = new RegExp(`import\\("([^"]*/)${path.basename(file, '.js')}\\.js"\\)`, 'g');
+      for (const chunk of Object.values(chunks)) {
+        chunk.code = chunk.code.replaceAll(
+          loading,
+          `import("$1${group}").then((all) => ({ ${fields} }))`,
+        );
+      }
+      delete chunks[file];
+    }
+  },
+};
+
 /** `synod/server` has the very classes of `synod/client`, not copies of them. */
 const oneClient = {
   name: 'one-client',
@@ -287,6 +316,7 @@ async function bundlePrograms() {
       inlineXxh64,
       keepModuleUrls,
       requireBuiltins,
+      withoutFacades,
     ],
   });
   await programs.write({
