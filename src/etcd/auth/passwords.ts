@@ -34,7 +34,9 @@ export class Passwords {
   make(call: Asking, secret: string, done: (password: Password) => void): void {
     const recipe = RECIPE + randomBytes(SALT_BYTES).toString('base64url');
     this.#inTurn(call, () =>
-      this.#derive(call, secret, recipe, (text) => done({ recipe, hash: hashOfToken(text) })),
+      this.#derive(call, secret, recipe, (text) => {
+        if (!call.isOver) done({ recipe, hash: hashOfToken(text) });
+      }),
     );
   }
 
@@ -88,7 +90,7 @@ export class Passwords {
     scrypt(secret, recipe, TEXT_BYTES, COST, (error, bytes) => {
       this.#isBusy = false;
       if (error !== null) call.fail(FAILURES.tooManyRequests);
-      else if (!call.isOver) done(`synod_${bytes.toString('base64url')}`);
+      else done(`synod_${bytes.toString('base64url')}`);
       this.#next();
     });
     return true;

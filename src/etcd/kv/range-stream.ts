@@ -58,12 +58,15 @@ function sendPages(call: CallOf<'RangeStream'>, query: RangeQuery, latest: numbe
     {
       ...range,
       revision,
+      keptIn: call.share,
+      keysOnly,
       pageLimit: () => limit - sent,
       take({ entries, next }) {
         const kvs = entries.map(({ item, key }) =>
           keyValueOf(key, keysOnly ? withoutValue(item) : item),
         );
         if (kvs.length > 0) call.send({ range_response: { kvs } });
+        call.share.release();
         sent += kvs.length;
         rest = next;
         return sent < limit ? next : undefined;

@@ -139,6 +139,20 @@ test.each([
   },
 );
 
+test('unread streams of ranges stay within the budget too', async () => {
+  const port = await servePort({ limits: { unsentBytes: 4 * BUDGET_BYTES } });
+  await port.put('k', 'v'.repeat(BIG_BYTES));
+  const peak = peakOf(port);
+  const open = clientOf(port);
+  const streams = Array.from({ length: 60 }, () => open('RangeStream', BIG));
+  await port.untilMetric('requests', 0);
+  await port.ask('Range', BIG);
+  const responses = await Promise.all(streams.map((stream) => buffer(stream)));
+  expect(Math.min(...responses.map(({ length }) => length))).toBeGreaterThan(BIG_BYTES);
+  expect(peak()).toBeLessThan(1.5 * BUDGET_BYTES);
+  await untilFree(port);
+});
+
 test('many connections that do not read make room for one that does', async () => {
   const port = await servePort({ limits: { unsentBytes: BUDGET_BYTES } });
   await port.put('k', 'v'.repeat(BIG_BYTES));
