@@ -50,6 +50,8 @@ export interface GhostOptions {
 }
 
 export class Ghost {
+  /** How often a replica has found its state damaged. */
+  damagedStates = 0;
   readonly epochs = new Epochs();
   readonly #learners = new Learners(this.epochs);
   readonly #times: ClusterTimes;
@@ -126,7 +128,10 @@ export class Ghost {
     if (event.type === 'snapshot' && event.fact === 'installed') {
       this.#compactions.installed(id, event.slot, this.#states.appliedUpTo(id));
     }
-    if (event.type === 'damagedState') this.#compactions.discarded(id);
+    if (event.type === 'damagedState') {
+      this.damagedStates += 1;
+      this.#compactions.discarded(id);
+    }
     this.#replicaProbes.event(event);
     this.#trace.event(id, event);
     this.note(`replica ${id}: ${JSON.stringify(event)}`);

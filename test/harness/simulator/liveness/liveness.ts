@@ -251,6 +251,7 @@ export class Liveness {
     }
     check(clients.open === 0, 'L2: every request is answered', `${clients.open} open`);
     if (!this.#bounds.canSettle) return;
+    const { damagedStates } = ghost;
     const changes = ghost.leaders - leaders;
     // A replica that was away may finish an old campaign, and if it had promised a higher ballot,
     // an election must follow.
@@ -263,6 +264,12 @@ export class Liveness {
     // The cluster also changes its membership by itself, for a replica that rejoins.
     const mayBeChanging = plan.orderEveryMs > 0 || ghost.epochs.latest > epoch;
     if (mayBeChanging) awaitLateEpoch(this.#options, this.#boundMs);
+    // The scrub may have found old damage only now, and that replica starts again.
+    if (ghost.damagedStates > damagedStates)
+      this.#waitForProgress(
+        () => this.#members,
+        () => this.#members.every(isReady),
+      );
     checkReadiness(this.#options);
     checkWatches(this.#options, this.#boundMs);
     checkExpired(this.#options, this.#boundMs);
