@@ -23,7 +23,7 @@ const SPARE_MS = 10;
 
 /** Returns whether the links have been made slow. */
 export function checkReadsOverLongLinks(world: HealedWorld): boolean {
-  const { network, plan, probes, replicas, runWhile, record, time } = world;
+  const { ghost, network, plan, probes, replicas, runWhile, record, time } = world;
   const oneWayMs = ONE_WAY * longestRetryMs(plan);
   const random = world.streams.of('far reads');
   if (!random.chance(FAR) || !isPossible(world, oneWayMs) || !world.choices.makes('farLinks'))
@@ -34,10 +34,12 @@ export function checkReadsOverLongLinks(world: HealedWorld): boolean {
   const untilMs = time.nowMs() + withinMs;
   const waiting = new Set(replicas.map((replica) => replica.id));
   const refused: string[] = [];
+  const { damagedStates } = ghost;
+  const mayRestart = (): boolean => mayBeDamaged(plan) || ghost.damagedStates > damagedStates;
   for (const { host, id } of replicas) {
     host?.read({ consistency: 'linearizable', deadlineMs: 2 * withinMs }, (grant) => {
       waiting.delete(id);
-      if (grant.type === 'refused' && !(grant.reason === 'notReady' && mayBeDamaged(plan)))
+      if (grant.type === 'refused' && !(grant.reason === 'notReady' && mayRestart()))
         refused.push(`${id}: ${grant.reason}`);
     });
   }
