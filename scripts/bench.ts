@@ -28,6 +28,8 @@ import { atExit } from '../src/dev/processes/at-exit.ts';
 const REPLICAS = 3;
 /** With the default, a run would end before Synod had to delete any history. */
 const SHORT_HISTORY = { limits: { historyBytes: 16 * 1024 * 1024 } };
+/** Two segments. A slow machine would need most of the run to fill the default. */
+const REWRITE_HISTORY = { limits: { historyBytes: 128 * 1024 * 1024 } };
 
 class Bench {
   readonly #options: BenchOptions;
@@ -187,7 +189,7 @@ class Bench {
 
   async #rewrites(): Promise<void> {
     const directory = join(this.#directory, 'rewrites');
-    const synod = await startSynod({ replicas: REPLICAS, directory });
+    const synod = await startSynod({ replicas: REPLICAS, directory, settings: REWRITE_HISTORY });
     this.#report.rewrites = await measureRewrites(synod, this.#options);
     await synod.stop();
   }
