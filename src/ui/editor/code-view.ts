@@ -1,0 +1,173 @@
+/**
+ * CodeMirror, in a shadow root. There it uses a constructed style sheet; in the document it would
+ * add a `style` element, which the policy of the page forbids. `editor.css` has its colours.
+ */
+import { defaultKeymap, history, historyKeymap, isolateHistory } from '@codemirror/commands';
+import {
+  bracketMatching,
+  HighlightStyle,
+  indentOnInput,
+  syntaxHighlighting,
+} from '@codemirror/language';
+import { setDiagnostics } from '@codemirror/lint';
+import { Compartment, EditorState, type Extension } from '@codemirror/state';
+import {
+  Decoration,
+  EditorView,
+  highlightSpecialChars,
+  keymap,
+  lineNumbers,
+} from '@codemirror/view';
+import { tags } from '@lezer/highlight';
+
+export interface Content {
+  /** With LF as its line end. A value from outside is one step that can be undone. */
+  readonly value: string;
+  /** Without it, the text can only be read. */
+  readonly onChange?: ((value: string) => void) | undefined;
+  /** Called for Ctrl+Enter or ⌘+Enter. */
+  readonly onSubmit?: (() => void) | undefined;
+  /** Its name for screen readers. */
+  readonly label: string;
+  /** From 1. It is scrolled into view when it changes, unless the reader is typing. */
+  readonly markedLine?: number | undefined;
+  /** Underlined at this offset. */
+  readonly problem?: { readonly at: number; readonly message: string } | undefined;
+}
+
+const COLOURS = HighlightStyle.define([
+  { tag: [tags.keyword, tags.bool, tags.null], color: 'var(--editor-keyword)' },
+  { tag: [tags.string, tags.regexp], color: 'var(--good)' },
+  { tag: [tags.number, tags.escape], color: 'var(--warn)' },
+  { tag: tags.propertyName, color: 'var(--link)' },
+  { tag: [tags.typeName, tags.className], color: 'var(--editor-type)' },
+  { tag: [tags.comment, tags.meta], color: 'var(--dim)' },
+]);
+
+const THEME = EditorView.theme({
+  '&': { maxHeight: 'var(--editor-max-height, 24rem)' },
+  '&.cm-focused': { outline: 'none' },
+  '.cm-scroller': { overflow: 'auto', fontFamily: 'inherit', lineHeight: 'inherit' },
+  '.cm-content, .cm-gutter': { minHeight: 'var(--editor-min-height, 9rem)' },
+  '.cm-content': { caretColor: 'var(--ink)' },
+  '.cm-gutters': { background: 'var(--wash)', color: 'var(--dim)', borderColor: 'var(--line)' },
+  '.cm-marked': { background: 'var(--mark)' },
+  '.cm-specialChar': { color: 'var(--bad)' },
+  '&.cm-focused .cm-matchingBracket': { background: 'var(--line)' },
+  '.cm-tooltip': { background: 'var(--wash)', borderColor: 'var(--edge)' },
+});
+
+const MARKED = Decoration.line({ class: 'cm-marked' });
+
+export class CodeView {
+  readonly #view: EditorView;
+  readonly #language = new Compartment();
+  readonly #settings = new Compartment();
+  #content: Content;
+  #text: string;
+
+  constructor(host: HTMLElement, content: Content) {
+    this.#content = content;
+    this.#text = content.value;
+    const root = host.attachShadow({ mode: 'open' });
+    const submit = (): boolean => {
+      this.#content.onSubmit?.();
+      return this.#content.onSubmit !== undefined;
+    };
+    this.#view = new EditorView({
+      root,
+      parent: root,
+      doc: content.value,
+      extensions: [
+        keymap.of([{ key: 'Mod-Enter', run: submit }, ...defaultKeymap, ...historyKeymap]),
+        history(),
+        lineNumbers(),
+        highlightSpecialChars(),
+        indentOnInput(),
+        bracketMatching(),
+        syntaxHighlighting(COLOURS),
+        EditorView.lineWrapping,
+        THEME,
+        this.#language.of([]),
+        this.#settings.of(settingsOf(content)),
+        EditorView.updateListener.of(({ docChanged, state }) => {
+          if (!docChanged) return;
+          this.#text = state.doc.toString();
+          if (this.#text !== this.#content.value) this.#content.onChange?.(this.#text);
+        }),
+      ],
+    });
+    this.#underline();
+    this.#reveal();
+  }
+
+  show(content: Content): void {
+    const [before, view] = [this.#content, this.#view];
+    this.#content = content;
+    if (content.value !== this.#text) {
+      const changes = { from: 0, to: view.state.doc.length, insert: content.value };
+      view.dispatch({ changes, annotations: isolateHistory.of('full') });
+    }
+    if (settingsKey(content) === settingsKey(before)) return;
+    view.dispatch({ effects: this.#settings.reconfigure(settingsOf(content)) });
+    this.#underline();
+    if (content.markedLine !== before.markedLine && !view.hasFocus) this.#reveal();
+  }
+
+  setLanguage(language: Extension): void {
+    this.#view.dispatch({ effects: this.#language.reconfigure(language) });
+  }
+
+  /** Also takes the focus. */
+  select(anchor: number, head: number): void {
+    this.#view.dispatch({ selection: { anchor, head }, scrollIntoView: true });
+    this.#view.focus();
+  }
+
+  destroy(): void {
+    this.#view.destroy();
+  }
+
+  #underline(): void {
+    const { state } = this.#view;
+    const { problem } = this.#content;
+    const diagnostics = (problem === undefined ? [] : [problem]).map(({ at, message }) => {
+      const from = Math.min(at, state.doc.length);
+      const to = Math.min(from + 1, state.doc.lineAt(from).to);
+      return { from, to, message, severity: 'error' as const };
+    });
+    this.#view.dispatch(setDiagnostics(state, diagnostics));
+  }
+
+  #reveal(): void {
+    const start = lineStart(this.#view.state, this.#content.markedLine);
+    if (start === undefined) return;
+    this.#view.dispatch({
+      effects: EditorView.scrollIntoView(start, { y: 'nearest', yMargin: 48 }),
+    });
+  }
+}
+
+function settingsKey({ label, markedLine, onChange, problem }: Content): string {
+  return JSON.stringify([label, markedLine, onChange === undefined, problem]);
+}
+
+function settingsOf({ label, markedLine, onChange, problem }: Content): Extension {
+  return [
+    EditorState.readOnly.of(onChange === undefined),
+    EditorView.contentAttributes.of({
+      tabindex: '0',
+      'aria-label': label,
+      // An id cannot be referred to from inside a shadow root.
+      ...(problem !== undefined && { 'aria-invalid': 'true', 'aria-description': problem.message }),
+    }),
+    EditorView.decorations.compute(['doc'], (state) => {
+      const start = lineStart(state, markedLine);
+      return start === undefined ? Decoration.none : Decoration.set(MARKED.range(start));
+    }),
+  ];
+}
+
+function lineStart({ doc }: EditorState, line: number | undefined): number | undefined {
+  return line === undefined || line < 1 || line > doc.lines ? undefined : doc.line(line).from;
+}
