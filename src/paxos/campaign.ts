@@ -18,9 +18,12 @@ import { graceTicksOf, leaderTimeoutTicksOf } from './timeouts.ts';
 import { peersOf, reportRole, sendAfter, sendNow, type Turn } from './turn.ts';
 
 /** Advances the timeouts of a follower or candidate by one tick. */
-export function tickElection(turn: Turn, diskStalled: boolean): void {
+export function tickElection(turn: Turn, diskStalled: boolean, isPromisePending: boolean): void {
   const { core } = turn;
   const { election, limits, role } = core;
+  // The election waits for this replica's own disk, which is nobody's silence. Another campaign
+  // would only queue one more promise behind this one.
+  if (isPromisePending && election.leader === undefined && !diskStalled) return;
   election.ticksSinceLeader += 1;
   if (role.name === 'follower') {
     if (election.ticksSinceLeader < election.timeoutTicks + graceTicksOf(core)) return;

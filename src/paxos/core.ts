@@ -88,7 +88,7 @@ function handleInput(turn: Turn, input: Input): void {
     case 'tick':
       core.extraTicks = input.extraTicks ?? 0;
       if (core.role.name === 'leader') core.role.heartbeatIn -= input.missedTicks ?? 0;
-      tick(turn, input.diskStalled);
+      tick(turn, input.diskStalled, input.isPromisePending ?? false);
       break;
     case 'propose':
       propose(turn, input.bytes);
@@ -133,11 +133,11 @@ function handleInput(turn: Turn, input: Input): void {
   }
 }
 
-function tick(turn: Turn, diskStalled: boolean): void {
+function tick(turn: Turn, diskStalled: boolean, isPromisePending: boolean): void {
   const { role } = turn.core;
   turn.core.diskStalled = diskStalled;
   if (role.name === 'leader') tickLeader(turn, role, diskStalled);
-  else tickElection(turn, diskStalled);
+  else tickElection(turn, diskStalled, isPromisePending);
   tickLearner(turn);
 }
 

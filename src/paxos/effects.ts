@@ -17,12 +17,14 @@ export type Input =
    * One unit of logical time. `diskStalled`: a write has been pending for too long to lead.
    * `extraTicks`: how much longer than the least to wait for others (timeouts.ts); 0 if absent.
    * `missedTicks`: how many ticks the replica was not running. They are nobody's silence.
+   * `isPromisePending`: the write of the latest promise is not durable yet.
    */
   | {
       readonly type: 'tick';
       readonly diskStalled: boolean;
       readonly extraTicks?: number;
       readonly missedTicks?: number;
+      readonly isPromisePending?: boolean;
     }
   /** Proposes a batch in the next slot. Only allowed while `canPropose` is true. */
   | { readonly type: 'propose'; readonly bytes: Uint8Array }

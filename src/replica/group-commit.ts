@@ -65,6 +65,11 @@ export class GroupCommit {
     return settled;
   }
 
+  /** Whether record number `write` is durable. */
+  isDurable(write: number): boolean {
+    return write <= this.#durable;
+  }
+
   /** How long the write in progress has taken, in ms; 0 if there is none. */
   busyMs(nowMs: number): number {
     return this.#startedAtMs === undefined ? 0 : nowMs - this.#startedAtMs;
@@ -86,7 +91,7 @@ export class GroupCommit {
    * same `topic` wait for the same record, only the last one runs, in the place of the first.
    */
   hold(after: number, release: () => void, topic?: string): void {
-    if (after <= this.#durable) return release();
+    if (this.isDurable(after)) return release();
     const earlier = topic === undefined ? undefined : this.#latest.get(topic);
     if (earlier?.after === after) {
       earlier.release = release;

@@ -220,7 +220,8 @@ export class Housekeeping {
     const madeUp = Math.min(lateTicks, Math.floor(extraTicks / limits.core.leaderTimeoutTicks));
     for (let left = ticks + madeUp; left > 0; left -= 1) {
       const missedTicks = left === 1 ? lateTicks - madeUp : 0;
-      loop.input({ type: 'tick', diskStalled, extraTicks, missedTicks });
+      const isPromisePending = !loop.commit.isDurable(loop.core.acceptor.promisedWrite);
+      loop.input({ type: 'tick', diskStalled, extraTicks, missedTicks, isPromisePending });
     }
   }
 

@@ -45,6 +45,8 @@ const REGRESSIONS: readonly (readonly [number, string])[] = [
   [7902210, 'a segment that is lost between its write and its sync is damage, which is repaired'],
   [8105733, 'damage that is found just before the last checks is repaired first'],
   [8107392, 'a replica that finds a damaged segment refuses the reads that wait'],
+  [8122726, 'a replica does not campaign while its own promise waits for a slow disk'],
+  [8122835, 'five replicas with slow disks and a fixed timeout elect a leader'],
   [8000059, 'a replica that is shutting down fetches no snapshot'],
   [660, 'the next trim floor is searched after the last one was reached'],
   [8000603, 'a campaign that begins and ends in the same step is noticed'],

@@ -276,3 +276,37 @@ function leadersOf(cores: Cores): number {
     cores.effects(id, 'roleChanged').filter(({ role }) => role === 'leader'),
   ).length;
 }
+
+describe('the time that a promise takes to reach the disk', () => {
+  function wait(cores: Cores, id: number, diskStalled = false): void {
+    for (let tick = 0; tick < 20 * cores.limits.leaderTimeoutTicks; tick += 1) {
+      cores.input(id, { type: 'tick', diskStalled, isPromisePending: true });
+    }
+  }
+
+  test('does not count against the candidate, at the candidate or at the acceptor', () => {
+    const cores = new Cores({ replicas: 3 });
+    cores.cut('2>1', '3>1');
+    cores.input(1, { type: 'campaign' });
+    cores.run(1);
+    wait(cores, 1);
+    wait(cores, 2);
+    expect(cores.roles().slice(0, 2)).toEqual(['candidate', 'follower']);
+    expect(cores.core(2).election.ticksSinceLeader).toBeLessThan(2);
+  });
+
+  test('counts if the disk hangs, so that its campaign ends', () => {
+    const cores = new Cores({ replicas: 3 });
+    cores.isolate(1);
+    cores.input(1, { type: 'campaign' });
+    wait(cores, 1, true);
+    expect(cores.core(1).role.name).toBe('follower');
+  });
+
+  test('counts against a leader that is silent', () => {
+    const cores = new Cores({ replicas: 3 });
+    cores.elect(1);
+    wait(cores, 2);
+    expect(cores.core(2).election.leader).toBeUndefined();
+  });
+});
