@@ -10,20 +10,23 @@
  * A deposed leader goes on counting while the time stands still for the others, so its stamps are
  * ahead of its successor's. That is why a stamp only counts together with its ballot. A batch is
  * opaque here and names none: its stamp arrives as the time of the store, once it is applied.
+ *
+ * A higher ballot only outranks a lower one once its `NOOP` is chosen. Until then, commands of the
+ * lower one that it missed can still enter the log, and the time must go on from theirs.
  */
 import { type Ballot, isHigher, isSame } from './ballot.ts';
-import type { Command } from './command.ts';
+import type { Command, Proposal } from './command.ts';
 import type { CoreState } from './core-state.ts';
 import type { Turn } from './turn.ts';
 
-/** Records a stamp that the leader of this ballot gave. That of a higher ballot may be lower. */
+/** Records a stamp of a ballot whose `NOOP` is chosen. That of a higher ballot may be lower. */
 export function noteStamp(core: CoreState, ballot: Ballot, stampMs: number): void {
   if (isHigher(core.stampBallot, ballot)) return;
   core.stampMs = isSame(core.stampBallot, ballot) ? Math.max(core.stampMs, stampMs) : stampMs;
   core.stampBallot = ballot;
 }
 
-/** Records a command of this epoch that is chosen or inherited. */
+/** Records a command of this epoch that is chosen. */
 export function noteCommand(core: CoreState, command: Command): void {
   if (command.type === 'noop') noteStamp(core, command.ballot, command.timeMs);
 }
@@ -36,10 +39,16 @@ export function noteStoreTime({ core, nowMs }: Turn, timeMs: number): void {
   core.stampMs = Math.max(core.stampMs, timeMs);
 }
 
-/** Continues from the latest stamp that the new leader knows. */
-export function startClusterTime(turn: Turn, ballot: Ballot): void {
-  turn.core.stampBallot = ballot;
-  turn.core.leadingSince = { stampMs: turn.core.stampMs, atMs: turn.nowMs };
+/** Continues from the stamp of the highest ballot that the new leader's log will have. */
+export function startClusterTime(turn: Turn, inherited: Iterable<Proposal>): void {
+  const { core } = turn;
+  let highest = core.stampBallot;
+  for (const { command } of inherited) {
+    if (command.type !== 'noop' || !isHigher(command.ballot, highest)) continue;
+    highest = command.ballot;
+    core.stampMs = command.timeMs;
+  }
+  core.leadingSince = { stampMs: core.stampMs, atMs: turn.nowMs };
 }
 
 /** The stamp that the leader would give to a command now. */

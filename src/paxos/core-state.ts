@@ -266,7 +266,7 @@ export interface CoreState {
   writes: number;
   readonly firstNonce: number;
   nextNonce: number;
-  /** Cluster time: the latest stamp of the highest ballot that is known to have given one. */
+  /** Cluster time: the latest stamp of the highest ballot whose `NOOP` is known to be chosen. */
   stampMs: number;
   stampBallot: Ballot;
   /** The cluster time and the monotonic time at which this replica last became leader. */

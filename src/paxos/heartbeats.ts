@@ -17,7 +17,7 @@ export function sendHeartbeats(turn: Turn, role: Leader): void {
   const { ballot } = role;
   const beat = nextBeat(turn, role);
   const heartbeat: Heartbeat = { type: 'heartbeat', epoch, ballot, beat, chosenUpTo };
-  const isTimed = levelOf(core.membership) >= TIMED_HEARTBEATS;
+  const isTimed = levelOf(core.membership) >= TIMED_HEARTBEATS && chosenUpTo >= role.firstOwnSlot;
   const message = {
     ...heartbeat,
     ...(role.lease === undefined ? {} : { sentAtMs: Math.floor(turn.nowMs) }),

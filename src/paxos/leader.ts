@@ -13,7 +13,7 @@ import { accept } from './acceptor.ts';
 import { assert } from './assert.ts';
 import { type Ballot, isSame, type ReplicaId } from './ballot.ts';
 import { CALM_CLUSTER, levelOf } from './cluster-level.ts';
-import { clusterTimeMs, noteCommand, startClusterTime } from './cluster-time.ts';
+import { clusterTimeMs, startClusterTime } from './cluster-time.ts';
 import { type Command, commandBytes, type Proposal, type Slot } from './command.ts';
 import { type CoreState, FORGOTTEN, type InFlight, type Leader } from './core-state.ts';
 import { hearFollower, stepDown } from './election.ts';
@@ -63,8 +63,7 @@ export function lead(turn: Turn, ballot: Ballot, inherited: ReadonlyMap<Slot, Pr
   core.role = role;
   core.election.leader = undefined;
   reportRole(turn, 'a quorum promised');
-  for (const { command } of inherited.values()) noteCommand(core, command);
-  startClusterTime(turn, ballot);
+  startClusterTime(turn, inherited.values());
   while (role.nextSlot <= lastInherited) {
     const command = inherited.get(role.nextSlot)?.command ?? noop(turn, ballot);
     proposeCommand(turn, role, command);

@@ -47,6 +47,7 @@ const REGRESSIONS: readonly (readonly [number, string])[] = [
   [8107392, 'a replica that finds a damaged segment refuses the reads that wait'],
   [8122726, 'a replica does not campaign while its own promise waits for a slow disk'],
   [8122835, 'five replicas with slow disks and a fixed timeout elect a leader'],
+  [8203925, 'the time of a leader whose NOOP was never chosen does not count'],
   [8000059, 'a replica that is shutting down fetches no snapshot'],
   [660, 'the next trim floor is searched after the last one was reached'],
   [8000603, 'a campaign that begins and ends in the same step is noticed'],

@@ -40,6 +40,7 @@ export interface CoresOptions {
   /** Members that do not vote at first. */
   readonly nonVoting?: readonly ReplicaId[];
   readonly quorums?: QuorumSizes;
+  readonly level?: Membership['level'];
   readonly limits?: Partial<CoreLimits>;
   /** If false, the test itself reports slots as `applied`. */
   readonly applies?: boolean;
@@ -61,7 +62,8 @@ export class Cores {
   readonly sent: Envelope[] = [];
 
   constructor(options: CoresOptions) {
-    this.membership = foundingMembership(options);
+    const { level } = options;
+    this.membership = { ...foundingMembership(options), ...(level && { level }) };
     this.limits = { ...DEFAULT_CORE_LIMITS, ...options.limits };
     this.#applies = options.applies ?? true;
     for (const { id } of this.membership.members) this.#start(id, [], 0);

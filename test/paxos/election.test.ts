@@ -277,13 +277,13 @@ function leadersOf(cores: Cores): number {
   ).length;
 }
 
-describe('the time that a promise takes to reach the disk', () => {
-  function wait(cores: Cores, id: number, diskStalled = false): void {
-    for (let tick = 0; tick < 20 * cores.limits.leaderTimeoutTicks; tick += 1) {
-      cores.input(id, { type: 'tick', diskStalled, isPromisePending: true });
-    }
+function wait(cores: Cores, id: number, diskStalled = false): void {
+  for (let tick = 0; tick < 20 * cores.limits.leaderTimeoutTicks; tick += 1) {
+    cores.input(id, { type: 'tick', diskStalled, isPromisePending: true });
   }
+}
 
+describe('the time that a promise takes to reach the disk', () => {
   test('does not count against the candidate, at the candidate or at the acceptor', () => {
     const cores = new Cores({ replicas: 3 });
     cores.cut('2>1', '3>1');

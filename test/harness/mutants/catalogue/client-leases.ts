@@ -63,9 +63,9 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/cluster-time.ts',
-        find: "  if (command.type === 'noop') noteStamp(",
-        replace: `  core.stampMs = Math.max(core.stampMs, command.timeMs);
-  if (command.type === 'noop') noteStamp(`,
+        find: "    if (command.type !== 'noop' || !isHigher(",
+        replace: `    core.stampMs = Math.max(core.stampMs, command.timeMs);
+    if (command.type !== 'noop' || !isHigher(`,
       },
     ],
     plan: { directed: 'staleCommands' },
