@@ -8,6 +8,7 @@ import { type ApiContext, createApiContext } from './api/api-context.ts';
 import type { Logger } from './api/logger.ts';
 import { Monitor } from './api/metrics/monitor.ts';
 import { runningMetrics } from './api/metrics/replica-metrics.ts';
+import { PastEvents } from './api/reports/past-events.ts';
 import { tlsFailureLog } from './certificates/failure-log.ts';
 import { MAX_TTL_MS } from './kv/lifetime.ts';
 import type { Config } from './config/config.ts';
@@ -37,6 +38,7 @@ import { type OpeningOptions, openStateStore } from './storage/state/state-recov
 import type { Room } from './storage/state/state.ts';
 import { openHttpNetwork, type HttpNetwork } from './transport/http-network.ts';
 import type { MoveRoom } from './transport/messages/probe-messages.ts';
+import type { Figures } from './transport/messages/report-schema.ts';
 import { NO_KNOWN_WRITES } from './transport/network.ts';
 import { SYSTEM_TIMERS } from './transport/timers.ts';
 
@@ -74,6 +76,8 @@ const STOP_SHARE = 0.25;
 /** Closing would compete with the first writes of a successor on the same machine. */
 const SUCCESSOR_MS = 100;
 const BOOT_NONCE_BYTES = 8;
+/** How often the past events look for members that have fallen silent. */
+const REVIEW_MS = 500;
 
 const CLOCK: Clock = { nowMs: () => performance.now() };
 
@@ -110,7 +114,8 @@ export async function openServer(options: ServerOptions): Promise<Server> {
       core: () => parts.host?.replica?.core,
     });
     opened.push(async () => monitor.close());
-    const parts: Parts = { options, directory, diskSpace, monitor };
+    const events = new PastEvents(Date.now);
+    const parts: Parts = { options, directory, diskSpace, monitor, events };
     const network = await openNetwork(parts);
     opened.push(() => network.close());
     const stopFollowing = options.credentials.follow(network);
@@ -122,6 +127,8 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     monitor.metrics.add(runningMetrics(host));
     const stopMs = STOP_SHARE * config.timing.closeMs;
     opened.push(() => new Promise((done) => host.close(stopMs, done)));
+    const stopReviews = SCHEDULER.every(REVIEW_MS, () => events.review(host.status().members));
+    opened.push(async () => stopReviews());
     const { tls } = options.credentials;
     const api = createApiContext({
       replica: host,
@@ -132,7 +139,12 @@ export async function openServer(options: ServerOptions): Promise<Server> {
       adminToken: options.adminToken,
       hostNames: hostNamesOf(config),
       logger,
+      reportSources: {
+        figures: () => figuresOf(parts),
+        askPeer: (peer, done) => network.fetchReport(peer, done),
+      },
     });
+    parts.api = api;
     const http = buildHttpServer({
       api,
       replica: host,
@@ -179,7 +191,9 @@ interface Parts {
   readonly directory: DataDirectory;
   readonly diskSpace: DiskMonitor;
   readonly monitor: Monitor;
+  readonly events: PastEvents;
   host?: Host;
+  api?: ApiContext;
   etcd?: EtcdPort;
 }
 
@@ -259,6 +273,7 @@ function openNetwork(parts: Parts): Promise<HttpNetwork> {
     },
     etcdUrl: config.listen.etcd.port === undefined ? undefined : () => ownEtcdUrl(parts),
     moveRoom: () => moveRoomOf(parts),
+    report: () => parts.api?.reports.own(),
     onLinkChange: (change) => {
       const { fields, text } = linkLine(change);
       logger.debug(fields, text);
@@ -333,6 +348,7 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
       const { level, fields, text } = replicaLine(event);
       logger[level](fields, text);
       monitor.observe(event);
+      parts.events.observe(event);
       // Once there is a role, the state is open, which says whether access control is on.
       if (!('role' in event) || isPortReported) return;
       isPortReported = true;
@@ -386,6 +402,19 @@ function openStorage(parts: Parts, genesis: Membership, done: StorageOpened): vo
     const logOptions = { witness, chainBytes, isIntact, onFailed: onFatal };
     openAcceptorLog(directory.log, identity, durablyApplied, opened, logOptions);
   });
+}
+
+function figuresOf({ diskSpace, events, host, monitor }: Parts): Figures {
+  const { log, store } = host?.replica ?? {};
+  return {
+    keys: store?.size?.keys ?? null,
+    dataBytes: store?.size?.bytes ?? null,
+    historyBytes: store?.historyBytes ?? null,
+    logBytes: log?.bytes ?? null,
+    diskFreeBytes: diskSpace.measuredBytes ?? null,
+    syncs: monitor.recentSyncs.summary(CLOCK.nowMs()),
+    events: [...events.all],
+  };
 }
 
 function moveRoomOf(parts: Parts): MoveRoom {

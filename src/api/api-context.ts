@@ -10,6 +10,8 @@ import { Intake } from './intake.ts';
 import type { ApiLimits } from './limits.ts';
 import { Metrics } from './metrics/metrics.ts';
 import { certificateMetrics, statusMetrics, type Validity } from './metrics/replica-metrics.ts';
+import { Traffic } from './metrics/traffic.ts';
+import { ClusterReports, NO_SOURCES, type ReportSources } from './reports/cluster-reports.ts';
 import { ResumePoints } from './resume-points.ts';
 
 export interface ApiContext {
@@ -18,7 +20,9 @@ export interface ApiContext {
   readonly capacity: Capacity;
   readonly intake: Intake;
   readonly metrics: Metrics;
+  readonly reports: ClusterReports;
   readonly resumePoints: ResumePoints;
+  readonly traffic: Traffic;
 }
 
 export interface ApiOptions extends AccessOptions, AuditOptions {
@@ -28,11 +32,14 @@ export interface ApiOptions extends AccessOptions, AuditOptions {
   readonly metrics?: Metrics;
   /** The certificate in use on each port with TLS. */
   readonly certificates?: () => Readonly<Record<string, Validity>>;
+  readonly reportSources?: ReportSources;
 }
 
 export function createApiContext(options: ApiOptions): ApiContext {
   const { certificates = () => ({}), clock, limits, metrics = new Metrics(), replica } = options;
   const capacity = new Capacity(limits, clock);
+  const traffic = new Traffic(clock.nowMs());
+  const sources = options.reportSources ?? NO_SOURCES;
   metrics.add({ ...statusMetrics(replica), ...certificateMetrics(certificates) });
   return {
     access: new AccessControl(options),
@@ -40,6 +47,8 @@ export function createApiContext(options: ApiOptions): ApiContext {
     capacity,
     intake: new Intake(),
     metrics,
+    reports: new ClusterReports({ replica, clock, traffic, sources }),
     resumePoints: new ResumePoints(replica, capacity.turns),
+    traffic,
   };
 }

@@ -3,6 +3,8 @@ import type { ServerResponse } from 'node:http';
 import type { Caller } from '../api/caller.ts';
 import type { ApiContext } from '../api/api-context.ts';
 import type { Metrics } from '../api/metrics/metrics.ts';
+import type { Traffic } from '../api/metrics/traffic.ts';
+import type { ClusterReports } from '../api/reports/cluster-reports.ts';
 import type { AccessControl } from '../api/access/access-control.ts';
 import type { Capacity } from '../api/capacity.ts';
 import type { Clock } from '../api/deadline.ts';
@@ -17,7 +19,6 @@ import type { HttpLimits, OtherLimits } from './limits.ts';
 import type { ReplicaApi } from '../host/api.ts';
 import { WebUiFiles } from './web-ui/files.ts';
 import { WatchEventTexts } from './watches/watch-events.ts';
-import { Traffic } from './status/traffic.ts';
 
 interface HttpLogger {
   readonly error: WriteLine;
@@ -85,6 +86,7 @@ export class HttpContext implements ApiContext {
   readonly unsent: UnsentResponses;
   readonly responses = new ResponseCounts();
   readonly traffic: Traffic;
+  readonly reports: ClusterReports;
   readonly metrics: Metrics;
   readonly pages: ApiPages;
   readonly webUi: WebUiFiles;
@@ -134,7 +136,8 @@ export class HttpContext implements ApiContext {
     this.metrics = api.metrics;
     this.resumePoints = api.resumePoints;
     this.unsent = new UnsentResponses(options.limits, options.clock, this.capacity.memory);
-    this.traffic = new Traffic(options.clock.nowMs());
+    this.traffic = api.traffic;
+    this.reports = api.reports;
     this.access.onChange(() => this.#endLostRequests());
     this.keepAlive = `timeout=${Math.floor(options.limits.keepAliveMs / MS_PER_S)}`;
     this.#replicaId = `${options.replica.replicaId}`;

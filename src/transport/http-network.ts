@@ -5,7 +5,7 @@
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { CALM_CLUSTER, levelOf } from '../paxos/cluster-level.ts';
-import type { Incarnation, Membership } from '../paxos/membership.ts';
+import { type Incarnation, MAX_MEMBERS, type Membership } from '../paxos/membership.ts';
 import { AddressBook, type FindAddresses } from './address-book.ts';
 import { HeartbeatLane } from './heartbeat-lane.ts';
 import { CHOSEN } from './messages/chosen-messages.ts';
@@ -36,8 +36,10 @@ import {
   type EtcdUrl,
   MOVE_ROOM,
   type MoveRoom,
+  OWN_REPORT,
   PROBE,
 } from './messages/probe-messages.ts';
+import type { Report } from './messages/report-schema.ts';
 import { RequestClient } from './request-client.ts';
 import type { PortTls } from '../certificates/port-tls.ts';
 import type { OnTlsFailure } from '../certificates/tls-failures.ts';
@@ -67,6 +69,7 @@ export interface HttpNetworkOptions extends PeerSecrets {
   /** What this replica tells its peers about its etcd port; absent if it has none. */
   readonly etcdUrl?: (() => string) | undefined;
   readonly moveRoom?: () => MoveRoom;
+  readonly report?: () => Report | undefined;
   readonly onLinkChange: (change: LinkChange) => void;
   /** A peer cannot work with this replica, or can again. */
   readonly onPeerWarning: (news: PeerWarning) => void;
@@ -113,6 +116,7 @@ export class HttpNetwork implements Network {
   readonly #membershipClient: RequestClient<MembershipRequest, MembershipOutcome>;
   readonly #etcdUrlClient: RequestClient<undefined, EtcdUrl>;
   readonly #moveRoomClient: RequestClient<undefined, MoveRoom>;
+  readonly #reportClient: RequestClient<undefined, Report>;
   readonly #links = new Map<ReplicaId, PeerLink>();
   readonly #lanes = new Map<ReplicaId, HeartbeatLane>();
   /** Peers whose stream to us was reported to the replica. */
@@ -157,6 +161,8 @@ export class HttpNetwork implements Network {
     this.#membershipClient = new RequestClient(MEMBERSHIP, shared);
     this.#etcdUrlClient = new RequestClient(ETCD_URL, { ...shared, limits: quick });
     this.#moveRoomClient = new RequestClient(MOVE_ROOM, { ...shared, limits: quick });
+    const ofAll = { ...this.#limits, fetchMs: this.#limits.reportMs, fetches: MAX_MEMBERS };
+    this.#reportClient = new RequestClient(OWN_REPORT, { ...shared, limits: ofAll });
     this.#warnings = new PeerWarnings(timers, options.onPeerWarning);
     this.#server = new PeerServer({
       ...shared,
@@ -175,6 +181,7 @@ export class HttpNetwork implements Network {
       serveProbe: () => (this.#isClosed ? undefined : options.handlers.serveProbe()),
       serveEtcdUrl: () => ({ url: options.etcdUrl?.() ?? null }),
       serveMoveRoom: () => options.moveRoom?.(),
+      serveReport: () => options.report?.(),
       serveMembershipRequest: (request, done) =>
         this.#isClosed
           ? done({ type: 'notApplied', reason: 'closing' })
@@ -299,6 +306,10 @@ export class HttpNetwork implements Network {
     this.#askMember(this.#moveRoomClient, to, done);
   }
 
+  fetchReport(to: ReplicaId, done: (response: Report | undefined) => void): void {
+    this.#askMember(this.#reportClient, to, done);
+  }
+
   #askMember<Response>(
     client: RequestClient<undefined, Response>,
     to: ReplicaId,
@@ -322,6 +333,7 @@ export class HttpNetwork implements Network {
     this.#membershipClient.close();
     this.#etcdUrlClient.close();
     this.#moveRoomClient.close();
+    this.#reportClient.close();
     const links = [...this.#links.values(), ...this.#lanes.values()];
     this.#links.clear();
     this.#lanes.clear();

@@ -29,6 +29,8 @@ export interface TransportLimits {
    * the response has a longer limit.
    */
   readonly probeMs: number;
+  /** Asking a member for its report, for which a client waits. */
+  readonly reportMs: number;
   /** Requests of one kind in progress with all peers together: sent and served. */
   readonly fetches: number;
   readonly fetchesServed: number;
@@ -58,6 +60,7 @@ export const DEFAULT_LIMITS: TransportLimits = {
   maxBackOffMs: 1_000,
   fetchMs: 10_000,
   probeMs: 4_000,
+  reportMs: 2_000,
   fetches: 4,
   fetchesServed: 8,
   chosenBytes: 4 * MIB,

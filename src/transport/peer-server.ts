@@ -36,8 +36,10 @@ import {
   type EtcdUrl,
   MOVE_ROOM,
   type MoveRoom,
+  OWN_REPORT,
   PROBE,
 } from './messages/probe-messages.ts';
+import type { Report } from './messages/report-schema.ts';
 import {
   sendProblem,
   problemText,
@@ -54,6 +56,7 @@ import {
   MOVE_ROOM_PATH,
   PROBE_PATH,
   PROBLEM_TYPE,
+  REPORT_PATH,
   SNAPSHOT_PATH,
   STREAM_PATH,
   STREAM_TYPE,
@@ -81,6 +84,7 @@ export interface PeerServerOptions {
   readonly serveMembershipRequest: NetworkHandlers['serveMembershipRequest'];
   readonly serveEtcdUrl: () => EtcdUrl;
   readonly serveMoveRoom: () => MoveRoom | undefined;
+  readonly serveReport: () => Report | undefined;
 }
 
 type Serve = (request: IncomingMessage, response: ServerResponse) => void;
@@ -144,6 +148,13 @@ export class PeerServer {
         new RequestServer(MOVE_ROOM, {
           ...shared,
           serve: (_from, _request, done) => done(options.serveMoveRoom()),
+        }),
+      ],
+      [
+        REPORT_PATH,
+        new RequestServer(OWN_REPORT, {
+          ...shared,
+          serve: (_from, _request, done) => done(options.serveReport()),
         }),
       ],
     ]);
@@ -346,6 +357,7 @@ const PATHS: readonly (string | undefined)[] = [
   MEMBERSHIP_PATH,
   ETCD_URL_PATH,
   MOVE_ROOM_PATH,
+  REPORT_PATH,
 ];
 
 /**

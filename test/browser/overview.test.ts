@@ -1,22 +1,71 @@
 /** The overview and the log: what an operator sees when replicas fail, and the lanes of a write. */
+import { resolve } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Trace } from '../../src/client/client.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { timeText } from '../../src/ui/log/write-drawing.ts';
 import { done, order } from '../support/members.ts';
-import { hasBrowser, sharedPage } from './support/page.ts';
+import { buildRelease, whyNoRelease } from '../support/released-build.ts';
+import { beginUpgrade, install } from '../support/upgrade.ts';
+import { hasBrowser, sharedPage, UiPage, type View } from './support/page.ts';
 import { storeOf } from './support/store.ts';
 
 const page = sharedPage();
 const HEALTHY = /3 of 3 replicas answer, replica \d leads, one may fail\./;
 
+function cardOf({ tab }: View, id: number) {
+  return tab.locator('.cluster-card', { has: tab.getByRole('heading', { name: `Replica ${id}` }) });
+}
+
 describe.skipIf(!hasBrowser)('the overview', () => {
-  test('shows the traffic from before it was opened', async () => {
-    for (const key of 'abc') await fetch(`${page().url}/v1/kv/${key}`, { method: 'PUT' });
-    await fetch(`${page().url}/v1/kv/a`);
+  test('shows the figures and the traffic of every replica, from before it was opened', async () => {
+    const { clientUrl } = page().cluster.replica(2);
+    for (const key of 'abc') await fetch(`${clientUrl}/v1/kv/${key}`, { method: 'PUT', body: 'x' });
+    await fetch(`${page().cluster.replica(3).clientUrl}/v1/kv/a`);
     const view = await page().open();
     await view.sees('Writes 3 in all');
     await view.sees('Reads 1 in all');
     expect(await view.tab.getByText(/^\s*p(50|99) [\d.,]+ ms$/).count()).toBe(4);
+    await view.tab.locator('.cluster-totals', { hasText: /Keys3Data[1-9]/ }).waitFor();
+    for (const id of [1, 2, 3]) {
+      const figures = `Keys3Data[1-9].*Log[1-9].*Free disk[1-9].*p50.* msSync p99.* msWrites, 15 min${id === 2 ? 3 : 0}`;
+      await cardOf(view, id).getByText(new RegExp(figures)).waitFor();
+    }
+  });
+
+  test('shows the events from before it was opened, and no figures of a replica that is down', async () => {
+    const { cluster } = page();
+    await done(() => order(cluster, 1, 'POST', 'leader', { to: 2 }));
+    await cluster.replica(3).kill();
+    const isNoticed = async () =>
+      (await (await fetch(`${page().url}/v1/cluster/reports`)).text()).includes('"unreachable"') ||
+      undefined;
+    await waitFor(isNoticed, { what: 'the event', limitMs: 20_000, everyMs: 200 });
+    const view = await page().open();
+    await view.sees(/Replica 3 stopped answering\s+seen by replicas 1, 2/);
+    await view.sees('Replica 2 started');
+    await view.sees('Replica 2 leads, in ballot');
+    await view.sees(/Writes at least \d/);
+    await cardOf(view, 3).getByText('Silent since').waitFor();
+    expect(await cardOf(view, 3).getByText('unknown').count()).toBe(7);
+  });
+
+  test('shows the figures of version 0.3.0 as unknown, and does not ask it', async ({ skip }) => {
+    const built = whyNoRelease('73bd81f6') ?? buildRelease('73bd81f6');
+    const upgrade = await beginUpgrade(typeof built === 'string' ? skip(built) : built.folder);
+    const { cluster } = upgrade;
+    await cluster.replica(1).stop();
+    install(upgrade, resolve('.'), cluster.replica(1));
+    await cluster.start();
+    const view = await new UiPage(page().browser, cluster).open();
+    await cardOf(view, 2).getByText('Its version is too old to report figures.').waitFor();
+    await view.sees('Writes at least 0');
+    expect(await cardOf(view, 2).getByText('unknown').count()).toBe(7);
+    await view.shoot('upgrade');
+    expect(await view.faults()).toEqual([]);
+    const metrics = await (await fetch(`${cluster.replica(2).clientUrl}/metrics`)).text();
+    expect(metrics).toContain('synod_peer_refusals_total');
+    expect(metrics).not.toContain('noRoute');
   });
 
   test('follows the loss of the leader, the loss of the quorum, and the recovery', async () => {
@@ -28,7 +77,6 @@ describe.skipIf(!hasBrowser)('the overview', () => {
     await view.sees(
       /Replica 3 does not answer\. 2 of 3 .* replica [12] leads, no other may fail\./,
     );
-    // Only the event stream tells this.
     await view.sees(/Replica [12] leads, in ballot/);
     await cluster.replica(2).kill();
     await view.sees(

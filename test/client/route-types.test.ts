@@ -40,6 +40,7 @@ type Maintenance = Client['maintenance'];
 test('cluster', () => {
   type Report = Sends<typeof cluster.changeReportSchema>;
   expectTypeOf<Result<Cluster['status']>>().toEqualTypeOf<Sends<typeof cluster.clusterSchema>>();
+  expectTypeOf<Result<Cluster['reports']>>().toEqualTypeOf<Sends<typeof cluster.reportsSchema>>();
   expectTypeOf<
     Result<Cluster[`member${'Add' | 'Update' | 'Remove' | 'Promote' | 'Replace'}`]>
   >().toEqualTypeOf<Report>();

@@ -14,6 +14,7 @@ import { type EventLoopOptions, MeasuredScheduler } from './event-loop.ts';
 import { counter, Metrics, MS_PER_S, type TimedRequest } from './metrics.ts';
 import { isTooSlow, type Resource, slowWarning, WINDOW_MS } from './slow-warnings.ts';
 import { Spans } from './spans.ts';
+import { RecentTimes } from './traffic.ts';
 
 export interface MonitorOptions extends Omit<EventLoopOptions, 'onDelay'> {
   readonly self: ReplicaId;
@@ -34,6 +35,7 @@ export class Monitor implements Meter {
   readonly metrics = new Metrics((request) => this.#onRequest(request));
   /** For all timers of the replica. */
   readonly scheduler: MeasuredScheduler;
+  readonly recentSyncs: RecentTimes;
   readonly #options: MonitorOptions;
   readonly #elections: Elections;
   readonly #logs: Readonly<Record<'requests' | 'syncs' | 'elections', BoundedLog>>;
@@ -61,6 +63,7 @@ export class Monitor implements Meter {
     const { clock, logger } = options;
     this.#options = options;
     this.#elections = new Elections(clock.nowMs());
+    this.recentSyncs = new RecentTimes(clock.nowMs());
     const warn: WriteLine = (fields, text) => logger.warn(fields, text);
     this.#logs = {
       requests: new BoundedLog('slow requests', warn),
@@ -92,6 +95,7 @@ export class Monitor implements Meter {
     const diskMs = this.#noteSync(nowMs);
     this.#syncBeganAtMs = undefined;
     this.#syncs.observe(tookMs / MS_PER_S);
+    this.recentSyncs.add(nowMs - tookMs, nowMs);
     if (tookMs < SLOW_SYNC_MS) return;
     this.#logs.syncs.add(nowMs, () => {
       const cause = diskMs >= tookMs / 2 ? 'disk' : 'processor';

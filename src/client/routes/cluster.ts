@@ -3,6 +3,7 @@ import { argument, fields, oneOf, options, TEXT, WHOLE } from '../arguments.ts';
 import { CALL, FLAG } from '../options.ts';
 import type { CallOptions, Request } from '../requests.ts';
 import { type Ballot, change, get, jsonBody, returning, route } from './call.ts';
+import type { RequestFigures, Traffic } from './maintenance.ts';
 
 /** How many voters each phase of Paxos needs. */
 export interface Quorums {
@@ -74,6 +75,42 @@ export interface ClusterStatus {
   readonly members: readonly Member[];
 }
 
+export interface PastEvent {
+  /** A kind of `/v1/events`; `started`; or `joined`, `left`, `unreachable`, `reachable`. */
+  readonly event: string;
+  /** By the wall clock of the replica, in ISO 8601. */
+  readonly at: string;
+  /** The new leader, the sender of a snapshot, or the member that the event is about. */
+  readonly member?: number;
+  readonly ballot?: Ballot;
+  readonly epoch?: number;
+  /** Of the disk, the memory or a snapshot. */
+  readonly state?: string;
+  readonly reason?: string;
+}
+
+/** What a replica says about itself. A figure is `null` while the replica does not know it. */
+export interface ReplicaReport {
+  readonly keys: number | null;
+  readonly dataBytes: number | null;
+  readonly historyBytes: number | null;
+  readonly logBytes: number | null;
+  readonly diskFreeBytes: number | null;
+  /** The writes of its log in the last 15 minutes. */
+  readonly syncs: RequestFigures;
+  /** The latest since it started, the oldest first. */
+  readonly events: readonly PastEvent[];
+  readonly uptimeMs: number;
+  readonly traffic: Traffic;
+}
+
+export interface MemberReport {
+  readonly id: number;
+  readonly report: ReplicaReport | null;
+  /** Why there is no report. */
+  readonly missing?: 'noAnswer' | 'oldVersion';
+}
+
 export interface QuorumReport {
   readonly voters: readonly number[];
   readonly nonVoting: readonly number[];
@@ -110,6 +147,13 @@ export const CLUSTER = {
   /** The cluster as the replica that responds sees it, with its members. */
   status: route([options(CALL)], (options?: CallOptions) =>
     returning<ClusterStatus>('members', get('/v1/cluster', options)),
+  ),
+  /** The figures, traffic and latest events of every replica. */
+  reports: route([options(CALL)], (options?: CallOptions) =>
+    returning<{ readonly replicas: readonly MemberReport[] }>(
+      'replicas',
+      get('/v1/cluster/reports', options),
+    ),
   ),
   memberAdd: route(
     [fields({ id: WHOLE, ...ADDRESS }, { role: oneOf('voter', 'nonVoting') }), CHANGE],

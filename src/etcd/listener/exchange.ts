@@ -3,6 +3,7 @@
  * the order of requests, the memory that they hold, and clients that are slow.
  */
 import { type Share, SMALL_BYTES } from '../../api/memory-budget.ts';
+import type { TrafficKind } from '../../api/metrics/traffic.ts';
 import type { Call, CallHead, Wire } from '../call.ts';
 import { CODE, type Code, Failure, FAILURES, ofServer } from '../failures.ts';
 import type { StreamListener } from '../handlers.ts';
@@ -28,6 +29,14 @@ export interface ExchangeContext {
   readonly port: PortContext;
   readonly load: Load;
 }
+
+/** The calls that count in `GET /v1/traffic`. */
+const TRAFFIC: Partial<Record<Route['name'], TrafficKind>> = {
+  Range: 'reads',
+  Put: 'writes',
+  DeleteRange: 'writes',
+  Txn: 'writes',
+};
 
 /** A stream is full when its client has this much to read. */
 const FULL_BYTES = 256 * 1024;
@@ -379,7 +388,9 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
     const fromMs = this.#arrivedAtMs;
     this.#load.count(kind, code);
     if (fromMs === undefined || this.#call?.isLongLived !== false) return;
-    api.metrics.timeRequest({ port: 'etcd', kind, fromMs, toMs: clock.nowMs() });
+    const toMs = clock.nowMs();
+    api.metrics.timeRequest({ port: 'etcd', kind, fromMs, toMs });
+    if (TRAFFIC[kind] !== undefined) api.traffic.add(TRAFFIC[kind], fromMs, toMs);
   }
 
   #hold(bytes: number): void {

@@ -16,6 +16,7 @@ import {
   clusterSchema,
   compactDoneSchema,
   compactSchema,
+  reportsSchema,
   transferResponseSchema,
   transferLeadershipSchema,
 } from './schemas.ts';
@@ -37,6 +38,7 @@ import { route } from '../router.ts';
 
 export async function clusterRoutes(app: FastifyInstance): Promise<void> {
   app.get('/v1/cluster', route(CLUSTER, serveCluster));
+  app.get('/v1/cluster/reports', route(REPORTS, serveReports));
   app.post('/v1/cluster/leader', route(TRANSFER, serveLeaderTransfer));
   app.post('/v1/compact', route(COMPACT, serveCompact));
   app.get('/v1/snapshot', { ...route(BACKUP, serveBackup), exposeHeadRoute: false });
@@ -55,6 +57,27 @@ const CLUSTER = {
     200: {
       about: 'The state of the cluster.',
       content: { 'application/json': { type: 'json', schema: clusterSchema } },
+    },
+  },
+  problems: OF_LOCAL_READ,
+  example: {},
+} as const satisfies RouteSpec;
+
+const REPORTS = {
+  id: 'clusterReports',
+  tag: 'Cluster',
+  summary: 'Figures and events of every replica',
+  about:
+    'The keys, sizes, free disk space, sync times, traffic and latest events of each replica. ' +
+    'This replica asks the others, waits up to two seconds for them, and reuses their reports for ' +
+    'a second. It needs no quorum.',
+  access: 'readCluster',
+  query: {},
+  headers: [],
+  responses: {
+    200: {
+      about: 'The reports, by the id of the replica.',
+      content: { 'application/json': { type: 'json', schema: reportsSchema } },
     },
   },
   problems: OF_LOCAL_READ,
@@ -107,6 +130,16 @@ function serveCluster(exchange: HttpExchange): void {
   const { context } = exchange;
   const status = context.replica.status();
   exchange.respondJson(200, status.revision, jsonStatus(status, context));
+}
+
+function serveReports(exchange: HttpExchange): void {
+  expectNoInput(exchange);
+  const { replica, reports } = exchange.context;
+  void reports
+    .all()
+    .then((replicas) =>
+      exchange.respondJson(200, replica.store.revision, JSON.stringify({ replicas })),
+    );
 }
 
 function jsonStatus(status: ReplicaStatus, { etcdUrl, leaderUrl, replica }: HttpContext): string {

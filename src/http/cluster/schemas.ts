@@ -1,6 +1,7 @@
 /** The JSON about the cluster, its members and its compaction. */
 import { z } from 'zod';
 import { clientUrlProblem, peerUrlProblem } from '../../config/member-url.ts';
+import { REPORT } from '../../transport/messages/report-schema.ts';
 import {
   ballot,
   closedObject,
@@ -11,6 +12,7 @@ import {
   slot,
 } from '../openapi/building-blocks.ts';
 import { TRACE_FIELD } from '../response/trace-schema.ts';
+import { trafficSchema } from '../status/schemas.ts';
 
 const Member = z.object({
   id: replicaId,
@@ -65,6 +67,20 @@ export const clusterSchema = z
   })
   .describe('The cluster as this replica sees it.')
   .register(COMPONENTS, { id: 'Cluster' });
+
+const MemberReport = z.object({
+  id: replicaId,
+  report: z.union([REPORT.extend({ traffic: trafficSchema }), z.null()]),
+  missing: z
+    .enum(['noAnswer', 'oldVersion'])
+    .optional()
+    .describe('why `report` is null: the replica did not answer, or is older than 0.4.0'),
+});
+
+export const reportsSchema = z
+  .object({ replicas: z.array(MemberReport) })
+  .describe('What each replica reports about itself.')
+  .register(COMPONENTS, { id: 'Reports' });
 
 export const leaderTransferredSchema = z
   .object({ leader: replicaId })

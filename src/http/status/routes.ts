@@ -148,7 +148,7 @@ const DOCS = {
   id: 'docs',
   tag: 'Server',
   summary: 'This document as a web page',
-  about: 'A single HTML page without scripts, which loads nothing else.',
+  about: 'A single HTML page with a search, which loads nothing else.',
   access: 'anyone',
   query: {},
   headers: [],
@@ -169,8 +169,8 @@ const TRAFFIC = {
   summary: 'Recent reads and writes',
   about:
     'How many reads and writes of keys this replica served in the last 15 minutes, and how ' +
-    'long they took. A transaction counts as one write. Streams and reads that wait for a ' +
-    'change are left out.',
+    'long they took, on both ports. A transaction counts as one write. Streams and reads that ' +
+    'wait for a change are left out.',
   access: 'readCluster',
   query: {},
   headers: [],

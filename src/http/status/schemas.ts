@@ -1,5 +1,6 @@
 /** The JSON about limits, probes and problems. */
 import { z } from 'zod';
+import { TRAFFIC } from '../../transport/messages/report-schema.ts';
 import { DEFAULT_HTTP_LIMITS, HISTORY_AND_LOG_LIMITS } from '../limits.ts';
 import { COMPONENTS } from '../openapi/building-blocks.ts';
 
@@ -26,22 +27,6 @@ export const openApiSchema = z
   .describe('This document.')
   .register(COMPONENTS, { id: 'OpenApi' });
 
-const latency = z
-  .union([z.number(), z.null()])
-  .describe('from the request to its response, up to 10 % too high; null without requests');
-
-const requests = z.object({ count: z.int().min(0), p50Ms: latency, p99Ms: latency });
-
-const span = z.object({
-  agoMs: z.int().min(0).describe('how long ago it ended'),
-  lengthMs: z.int().min(0).describe('ten seconds; less for the newest span'),
-  reads: requests,
-  writes: requests,
-});
-
-export const trafficSchema = z
-  .object({ reads: requests, writes: requests, spans: z.array(span).describe('the oldest first') })
-  .describe('The reads and writes of the last 15 minutes: in all, and for each span of time.')
-  .register(COMPONENTS, { id: 'Traffic' });
-
-export type TrafficReport = z.infer<typeof trafficSchema>;
+export const trafficSchema = TRAFFIC.describe(
+  'The reads and writes of the last 15 minutes: in all, and for each span of time.',
+).register(COMPONENTS, { id: 'Traffic' });

@@ -51,6 +51,8 @@ export async function openDiskMonitor(
 export class DiskMonitor {
   /** Space that does not count as free, because it is needed even if no client writes any more. */
   neededBytes = (): number => 0;
+  /** As `df` shows it. `undefined` until it could be measured. */
+  measuredBytes: number | undefined;
   readonly #path: string;
   readonly #options: DiskMonitorOptions;
   readonly #freeBytes: () => Promise<number>;
@@ -107,7 +109,8 @@ export class DiskMonitor {
   async #poll(): Promise<void> {
     const { marks, onFailed } = this.#options;
     try {
-      const freeBytes = (await this.#freeBytes()) + this.#reservedBytes;
+      this.measuredBytes = await this.#freeBytes();
+      const freeBytes = this.measuredBytes + this.#reservedBytes;
       const roomBytes = Math.max(0, freeBytes - this.neededBytes());
       this.#level = roomLevelOf(roomBytes, this.#level, marks);
       this.#roomBytes = roomBytes;

@@ -1,8 +1,9 @@
 /** The requests that ask a replica about itself. They change nothing. */
 import { z } from 'zod';
 import type { Probed } from '../membership-request.ts';
-import { ETCD_URL_PATH, MOVE_ROOM_PATH, PROBE_PATH } from '../routes.ts';
+import { ETCD_URL_PATH, MOVE_ROOM_PATH, PROBE_PATH, REPORT_PATH } from '../routes.ts';
 import { PROBE_TYPE } from './messages.ts';
+import { REPORT, type Report } from './report-schema.ts';
 import { type RequestKind, requestParser, responseParser } from './request-kind.ts';
 import {
   CLIENT_URL,
@@ -58,6 +59,13 @@ export const MOVE_ROOM = question<MoveRoom>(
   variant('moveRoom', { room: ROOM, needs: ROOM.nullable(), stateBytes: COUNT }).transform(
     withoutType,
   ),
+);
+
+/** The figures, traffic and events of a member. Versions before 0.4.0 lack this route. */
+export const OWN_REPORT = question<Report>(
+  REPORT_PATH,
+  'report',
+  REPORT.extend({ type: z.literal('report') }).transform(withoutType),
 );
 
 function withoutType<Body extends { type: string }>(body: Body): Omit<Body, 'type'> {

@@ -1,112 +1,169 @@
-/** The latest events of the cluster, the newest first. */
+/** The latest events of all replicas, the newest first. */
+import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import type { MemberReport } from '../../client/routes/cluster.ts';
 import { texts } from '../app/language.ts';
-import { timeText } from './clock.ts';
-import { factOf, type Happening, happeningsOf } from './happenings.ts';
-import { live } from './live.ts';
-import type { TimedChange } from './observations.ts';
-import { replicaEvents } from './replica-events.ts';
+import { momentText } from './clock.ts';
+import { type Happening, happeningsOf } from './happenings.ts';
 
-const SHOWN = 30;
+const SHOWN_AT_FIRST = 12;
 
-/** `of` gives a field of the event as text. */
-type Tell = (of: (name: string) => string) => string;
+interface Facts {
+  /** The replica that told it. */
+  readonly own: string;
+  readonly member: string;
+  readonly ballot: string;
+  readonly epoch: string;
+  readonly state: string;
+}
 
-const TEXT = texts(
+type ByName<Value> = Readonly<Record<string, Value>>;
+
+interface EventTexts {
+  readonly title: string;
+  readonly all: (count: number) => string;
+  readonly fewer: string;
+  readonly seenBy: (ids: readonly number[]) => string;
+  readonly states: ByName<string>;
+  readonly events: ByName<(facts: Facts) => string>;
+}
+
+const TEXT = texts<EventTexts>(
   {
     title: 'Latest events',
-    nothing: 'Nothing has happened while the web UI was open.',
-    silent: (id: number) => `Replica ${id} does not answer`,
-    back: (id: number) => `Replica ${id} answers again`,
-    joined: (id: number) => `Replica ${id} is a member`,
-    left: (id: number) => `Replica ${id} is no longer a member`,
-    leads: (id: number) => `Replica ${id} leads`,
-    told: new Map<string, Tell>([
-      ['leader', (of) => `Replica ${of('leader')} leads, in ballot ${of('ballot')}`],
-      ['leaderLost', () => 'The leader is lost'],
-      ['steppedDown', () => 'This replica stopped leading'],
-      ['campaignFailed', () => 'This replica was not elected'],
-      ['epoch', (of) => `New members or quorums: epoch ${of('epoch')}`],
-      ['disk', (of) => `The disk of this replica: ${of('level')}`],
-      ['memory', (of) => `The memory of this replica: ${of('level')}`],
-      ['snapshotSent', (of) => `Replica ${of('to')} fetches the state: ${of('fact')}`],
-      [
-        'snapshot',
-        (of) => `This replica fetches the state from replica ${of('from')}: ${of('fact')}`,
-      ],
-      ['suspect', () => 'This replica may have lost votes, and does not vote'],
-      ['letIn', () => 'This replica votes again'],
-      ['diverged', () => 'The state of this replica differs from another one'],
-      ['damagedState', () => 'The state of this replica is damaged, and is repaired'],
-    ]),
+    all: (count) => `Show all ${count} events`,
+    fewer: 'Show fewer',
+    seenBy: (ids) => `seen by ${ids.length === 1 ? 'replica' : 'replicas'} ${ids.join(', ')}`,
+    states: {
+      ok: 'has enough room again',
+      low: 'is nearly full',
+      full: 'is full',
+      begunAnew: 'begun anew',
+      refusedChunk: 'a chunk was damaged',
+      damagedStaging: 'the stored part was damaged',
+      complete: 'received',
+    },
+    events: {
+      started: ({ own }) => `Replica ${own} started`,
+      unreachable: ({ member }) => `Replica ${member} stopped answering`,
+      reachable: ({ member }) => `Replica ${member} answers again`,
+      joined: ({ member }) => `Replica ${member} is a member`,
+      left: ({ member }) => `Replica ${member} is no longer a member`,
+      leader: ({ ballot, member }) => `Replica ${member} leads, in ballot ${ballot}`,
+      leaderLost: () => 'The leader is lost',
+      steppedDown: ({ own }) => `Replica ${own} stopped leading`,
+      campaignFailed: ({ own }) => `Replica ${own} was not elected`,
+      epoch: ({ epoch }) => `New members or quorums: epoch ${epoch}`,
+      disk: ({ own, state }) => `The disk of replica ${own} ${state}`,
+      memory: ({ own, state }) => `The memory of replica ${own} ${state}`,
+      snapshot: ({ member, own, state }) =>
+        `Replica ${own} fetches a snapshot from replica ${member}: ${state}`,
+      suspect: ({ own }) => `Replica ${own} may have lost votes, and does not vote`,
+      letIn: ({ own }) => `Replica ${own} may vote again`,
+      notLetIn: ({ own }) => `Replica ${own} could not rejoin`,
+      diverged: ({ own }) => `The state of replica ${own} differs from that of the others`,
+      damagedState: ({ own }) => `The state of replica ${own} is damaged, and is repaired`,
+      rebuilds: ({ own }) => `Replica ${own} needs the state of a peer to start`,
+      cutDamaged: ({ own }) => `Replica ${own} cut its log at a damaged record`,
+      alarm: ({ member, own }) => `Replica ${own} raised an alarm about replica ${member}`,
+      refused: ({ own }) => `Replica ${own} refused to form a cluster`,
+    },
   },
   {
     title: '最近事件',
-    nothing: '打开 Web UI 以来没有发生任何事件。',
-    silent: (id: number) => `副本 ${id} 没有响应`,
-    back: (id: number) => `副本 ${id} 恢复响应`,
-    joined: (id: number) => `副本 ${id} 成为成员`,
-    left: (id: number) => `副本 ${id} 已不是成员`,
-    leads: (id: number) => `副本 ${id} 成为领导者`,
-    told: new Map<string, Tell>([
-      ['leader', (of) => `副本 ${of('leader')} 成为领导者，提案编号 ${of('ballot')}`],
-      ['leaderLost', () => '失去领导者'],
-      ['steppedDown', () => '本副本不再是领导者'],
-      ['campaignFailed', () => '本副本未能当选'],
-      ['epoch', (of) => `成员或多数派已变更：纪元 ${of('epoch')}`],
-      ['disk', (of) => `本副本的磁盘状态：${of('level')}`],
-      ['memory', (of) => `本副本的内存状态：${of('level')}`],
-      ['snapshotSent', (of) => `副本 ${of('to')} 正在获取状态：${of('fact')}`],
-      ['snapshot', (of) => `本副本正在从副本 ${of('from')} 获取状态：${of('fact')}`],
-      ['suspect', () => '本副本可能丢失了投票，暂不投票'],
-      ['letIn', () => '本副本恢复投票'],
-      ['diverged', () => '本副本的状态与其他副本不一致'],
-      ['damagedState', () => '本副本的状态已损坏，正在修复'],
-    ]),
+    all: (count) => `显示全部 ${count} 条`,
+    fewer: '收起',
+    seenBy: (ids) => `来源：副本 ${ids.join('、')}`,
+    states: {
+      ok: '已恢复正常',
+      low: '即将耗尽',
+      full: '已耗尽',
+      begun: '开始传输',
+      resumed: '继续传输',
+      begunAnew: '重新传输',
+      refusedChunk: '数据块损坏',
+      damagedStaging: '已接收的部分损坏',
+      complete: '接收完毕',
+      installed: '已安装',
+      failed: '失败',
+    },
+    events: {
+      started: ({ own }) => `副本 ${own} 启动`,
+      unreachable: ({ member }) => `副本 ${member} 失联`,
+      reachable: ({ member }) => `副本 ${member} 恢复在线`,
+      joined: ({ member }) => `副本 ${member} 加入集群`,
+      left: ({ member }) => `副本 ${member} 已移出集群`,
+      leader: ({ ballot, member }) => `副本 ${member} 当选领导者，提案编号 ${ballot}`,
+      leaderLost: () => '与领导者失去联系',
+      steppedDown: ({ own }) => `副本 ${own} 卸任领导者`,
+      campaignFailed: ({ own }) => `副本 ${own} 竞选失败`,
+      epoch: ({ epoch }) => `集群配置变更，进入纪元 ${epoch}`,
+      disk: ({ own, state }) => `副本 ${own} 的磁盘空间${state}`,
+      memory: ({ own, state }) => `副本 ${own} 的可用内存${state}`,
+      snapshot: ({ member, own, state }) => `副本 ${own} 从副本 ${member} 拉取快照：${state}`,
+      suspect: ({ own }) => `副本 ${own} 的投票记录可能丢失，已暂停投票`,
+      letIn: ({ own }) => `副本 ${own} 获准重新加入集群`,
+      notLetIn: ({ own }) => `副本 ${own} 重新加入集群失败`,
+      diverged: ({ own }) => `副本 ${own} 的数据与其他副本不一致`,
+      damagedState: ({ own }) => `副本 ${own} 的数据损坏，正在修复`,
+      rebuilds: ({ own }) => `副本 ${own} 需先从其他副本同步数据才能启动`,
+      cutDamaged: ({ own }) => `副本 ${own} 的日志有记录损坏，已从该处截断`,
+      alarm: ({ member, own }) => `副本 ${own} 发现副本 ${member} 异常`,
+      refused: ({ own }) => `副本 ${own} 拒绝组建集群`,
+    },
   },
 );
 
-export function EventList(): JSX.Element {
+const GOOD = new Set(['started', 'reachable', 'letIn', 'ok', 'installed']);
+const PLAIN = new Set(['leader', 'steppedDown', 'epoch', 'joined', 'left', 'snapshot']);
+/** In a network partition it matters who says so. */
+const WITH_WITNESS = new Set(['unreachable', 'reachable', 'leaderLost']);
+
+export function EventList({
+  replicas,
+}: {
+  readonly replicas: readonly MemberReport[];
+}): JSX.Element {
   const text = TEXT.value;
-  const happenings = happeningsOf(live.value.changes, replicaEvents.value).slice(0, SHOWN);
+  const isWhole = useSignal(false);
+  const happenings = happeningsOf(replicas);
   return (
     <section aria-labelledby="cluster-events">
       <h2 id="cluster-events">{text.title}</h2>
-      {happenings.length === 0 ? (
-        <p>{text.nothing}</p>
-      ) : (
-        <ol class="cluster-events">
-          {happenings.map((happening) => (
-            <li key={JSON.stringify(happening)}>
-              <time dateTime={new Date(happening.atMs).toISOString()}>
-                {timeText(happening.atMs)}
-              </time>{' '}
-              <OneHappening happening={happening} />
-            </li>
-          ))}
-        </ol>
+      <ol class="cluster-events">
+        {happenings.slice(0, isWhole.value ? undefined : SHOWN_AT_FIRST).map((happening) => (
+          <Row key={JSON.stringify(happening)} happening={happening} />
+        ))}
+      </ol>
+      {happenings.length > SHOWN_AT_FIRST && (
+        <button type="button" class="small" onClick={() => (isWhole.value = !isWhole.value)}>
+          {isWhole.value ? text.fewer : text.all(happenings.length)}
+        </button>
       )}
     </section>
   );
 }
 
-function OneHappening({ happening }: { readonly happening: Happening }): JSX.Element {
-  if (happening.source === 'ui') return <>{changeText(happening.change)}</>;
-  const { facts, type } = happening.event;
-  const reason = factOf(facts, 'why') || factOf(facts, 'reason');
+function Row({ happening }: { readonly happening: Happening }): JSX.Element {
+  const { at, atMs, ballot, by, epoch, event, member, reason, state = '' } = happening;
+  const text = TEXT.value;
+  const facts = {
+    own: `${by[0]}`,
+    member: `${member}`,
+    ballot: `${ballot?.round}.${ballot?.leader}`,
+    epoch: `${epoch}`,
+    state: text.states[state] ?? state,
+  };
+  const isGood = GOOD.has(event) || GOOD.has(state);
   return (
-    <>
-      {TEXT.value.told.get(type)?.((name) => factOf(facts, name)) ?? type}
-      {reason !== '' && (
-        <span class="dim" lang="en">
-          {': '}
-          {reason}
-        </span>
-      )}
-    </>
+    <li class={isGood ? 'good' : PLAIN.has(event) ? 'info' : 'warn'}>
+      <time dateTime={at}>{momentText(atMs)}</time>
+      <span>
+        {/* A replica of a later version may have other events. */}
+        {text.events[event]?.(facts) ?? `${event} (${facts.own})`}{' '}
+        {reason !== undefined && <small lang="en">{reason}</small>}{' '}
+        {WITH_WITNESS.has(event) && <small>{text.seenBy(by)}</small>}
+      </span>
+    </li>
   );
-}
-
-function changeText(change: TimedChange): string {
-  return TEXT.value[change.type](change.replica);
 }

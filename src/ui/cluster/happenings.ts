@@ -1,37 +1,57 @@
-/** What happened in the cluster: as this replica tells it, and as the web UI saw it by itself. */
-import { isObject } from '../../client/json.ts';
-import type { TimedChange } from './observations.ts';
+/** What happened in the cluster, from the events that its replicas have kept. */
+import type { MemberReport, PastEvent } from '../../client/routes/cluster.ts';
 
-export interface ReplicaEvent {
+export interface Happening extends PastEvent {
   readonly atMs: number;
-  readonly type: string;
-  /** The fields of the event, as the API names them. */
-  readonly facts: Readonly<Record<string, unknown>>;
+  /** The replicas that told it. */
+  readonly by: readonly number[];
 }
 
-export type Happening =
-  | { readonly source: 'ui'; readonly atMs: number; readonly change: TimedChange }
-  | { readonly source: 'replica'; readonly atMs: number; readonly event: ReplicaEvent };
+/** Every replica tells these. All other events are about the replica that tells them. */
+const SHARED = new Set([
+  'leader',
+  'leaderLost',
+  'epoch',
+  'joined',
+  'left',
+  'unreachable',
+  'reachable',
+]);
+/** Replicas notice the same thing at different times, and their clocks differ. */
+const SAME_MS = 5_000;
 
-/** The newest first, without changes of the leader that the replica told too. */
-export function happeningsOf(
-  changes: readonly TimedChange[],
-  events: readonly ReplicaEvent[],
-): readonly Happening[] {
-  const elections = events.filter(({ type }) => type === 'leader');
-  const told = new Set(elections.map(({ facts }) => factOf(facts, 'ballot')));
-  const news = changes.filter((change) => {
-    return change.type !== 'leads' || !told.has(`${change.round}.${change.replica}`);
-  });
-  return [
-    ...news.map((change) => ({ source: 'ui', atMs: change.atMs, change }) as const),
-    ...events.map((event) => ({ source: 'replica', atMs: event.atMs, event }) as const),
-  ].toSorted((a, b) => b.atMs - a.atMs);
+/** The newest first. What several replicas told is there once. */
+export function happeningsOf(replicas: readonly MemberReport[]): readonly Happening[] {
+  const told = replicas
+    .flatMap(({ id, report }) =>
+      (report?.events ?? []).map((event) => ({ ...event, atMs: Date.parse(event.at), by: [id] })),
+    )
+    .toSorted((a, b) => a.atMs - b.atMs);
+  const happenings: typeof told = [];
+  for (const one of told) {
+    const first = SHARED.has(one.event)
+      ? happenings.findLast((other) => isSame(other, one))
+      : undefined;
+    if (first === undefined) happenings.push(one);
+    else first.by = [...first.by, ...one.by].toSorted((a, b) => a - b);
+  }
+  return happenings.toReversed();
 }
 
-/** A field of an event as text: a ballot as `4.1`, its round and its leader. Empty if it is missing. */
-export function factOf(facts: ReplicaEvent['facts'], name: string): string {
-  const fact = facts[name];
-  if (isObject(fact)) return `${factOf(fact, 'round')}.${factOf(fact, 'leader')}`;
-  return typeof fact === 'string' || typeof fact === 'number' ? String(fact) : '';
+function isSame(first: Happening, later: Happening): boolean {
+  const isAlike = (['event', 'member', 'epoch'] as const).every(
+    (name) => first[name] === later[name],
+  );
+  return (
+    isAlike &&
+    first.ballot?.round === later.ballot?.round &&
+    later.atMs - first.atMs <= SAME_MS &&
+    !later.by.some((id) => first.by.includes(id))
+  );
+}
+
+/** Since when a replica has not heard a member; `undefined` if it has not since it started. */
+export function silentSinceMs(events: readonly PastEvent[], id: number): number | undefined {
+  const last = events.findLast(({ event, member }) => member === id && event.endsWith('reachable'));
+  return last?.event === 'unreachable' ? Date.parse(last.at) : undefined;
 }

@@ -1,17 +1,46 @@
-/** The first view of the web UI: which replica is down, and whether another may fail. */
+/** The first view of the web UI: whether the cluster is well, what it holds, and what it does. */
 import type { JSX } from 'preact';
+import { useRef } from 'preact/hooks';
 import { texts } from '../app/language.ts';
-import type { ClusterStatus } from '../../client/routes/cluster.ts';
-import { lostAtMs } from './connection.ts';
+import type { ClusterStatus, MemberReport } from '../../client/routes/cluster.ts';
+import { client, lostAtMs } from './connection.ts';
 import { EventList } from './event-list.tsx';
+import { countText, Figures, known } from './figures.tsx';
+import { silentSinceMs } from './happenings.ts';
 import { live } from './live.ts';
+import { changesPerSecond } from './observations.ts';
 import { ProblemList } from './problem-list.tsx';
-import { RateCharts } from './rate-charts.tsx';
+import { RateCharts, type Reports } from './rate-charts.tsx';
+import { useReading } from './reading.ts';
+import { ReadingState } from './reading-state.tsx';
 import { ReplicaCard } from './replica-card.tsx';
 import { READ_CLUSTER, Screen } from './screen.tsx';
+import { sizeText } from './size.ts';
+import { valueText } from './time-chart.tsx';
 import { WithStatus } from './with-status.tsx';
 
-const TEXT = texts({ title: 'Cluster', replicas: 'Replicas' }, { title: '集群', replicas: '副本' });
+const TEXT = texts(
+  {
+    title: 'Cluster',
+    replicas: 'Replicas',
+    keys: 'Keys',
+    data: 'Data',
+    history: 'History',
+    revision: 'Revision',
+    changes: 'Changes now',
+  },
+  {
+    title: '集群',
+    replicas: '副本',
+    keys: '键数量',
+    data: '数据量',
+    history: '历史版本',
+    revision: '修订号',
+    changes: '当前变更速率',
+  },
+);
+
+const EVERY_MS = 2_000;
 
 export function Overview(): JSX.Element {
   return (
@@ -24,24 +53,66 @@ export function Overview(): JSX.Element {
 function State({ status }: { readonly status: ClusterStatus }): JSX.Element {
   const { leader, members, replica } = status;
   const isOld = lostAtMs.value !== undefined;
+  const reading = useReading('reports', readReports, EVERY_MS);
+  // While this replica is lost, the last reports stay, like the last status.
+  const last = useRef<Reports>(undefined);
+  const reports = reading.value ?? (isOld ? last.current : undefined);
+  last.current = reports;
+  const toldBy = (id: number) => reports?.replicas.find((one) => one.id === id);
+  const ownEvents = toldBy(replica)?.report?.events ?? [];
   return (
     <>
+      <Totals status={status} replicas={reports?.replicas ?? []} />
       <h2 class="hidden-text">{TEXT.value.replicas}</h2>
       <ul class={isOld ? 'cards cluster-old' : 'cards'}>
         {members.map((member) => (
           <ReplicaCard
             key={member.id}
             member={member}
+            told={toldBy(member.id)}
             isLeader={member.id === leader}
             isOwn={member.id === replica}
             isLost={isOld && member.id === replica}
-            silentSinceMs={live.value.silentSinceMs.get(member.id)}
+            silentSinceMs={silentSinceMs(ownEvents, member.id)}
           />
         ))}
       </ul>
       {!isOld && <ProblemList status={status} />}
-      <RateCharts replica={replica} />
-      <EventList />
+      {!isOld && <ReadingState of={reading} />}
+      {reports !== undefined && <RateCharts {...reports} />}
+      {reports !== undefined && <EventList replicas={reports.replicas} />}
     </>
+  );
+}
+
+async function readReports(signal: AbortSignal): Promise<Reports> {
+  return { ...(await client.cluster.reports({ signal })), readAtMs: Date.now() };
+}
+
+interface TotalsProps {
+  readonly status: ClusterStatus;
+  readonly replicas: readonly MemberReport[];
+}
+
+/** Every replica has the whole store, so these are the figures of the one that is furthest. */
+function Totals({ replicas, status }: TotalsProps): JSX.Element {
+  const text = TEXT.value;
+  const [furthest] = status.members
+    .toSorted((a, b) => a.lag - b.lag)
+    .flatMap(({ id }) => replicas.find((one) => one.id === id)?.report ?? [])
+    .filter(({ keys }) => keys !== null);
+  const isStarting = status.role === 'starting';
+  const rate = isStarting ? undefined : changesPerSecond(live.value);
+  const figures = [
+    { name: text.keys, value: known(furthest?.keys, countText) },
+    { name: text.data, value: known(furthest?.dataBytes, sizeText) },
+    { name: text.history, value: known(furthest?.historyBytes, sizeText) },
+    { name: text.revision, value: isStarting ? undefined : countText(status.revision) },
+    { name: text.changes, value: known(rate, (value) => valueText(value, '/s')) },
+  ];
+  return (
+    <div class="cluster-totals">
+      <Figures figures={figures} />
+    </div>
   );
 }

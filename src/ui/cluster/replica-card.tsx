@@ -1,9 +1,12 @@
-/** One replica of the cluster: what it does, and how far it is. */
+/** One replica of the cluster: what it does, how far it is, and its figures. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
-import { durationText, nowMs, timeText } from './clock.ts';
-import type { Member } from '../../client/routes/cluster.ts';
+import { durationText, momentText, nowMs } from './clock.ts';
+import type { Member, MemberReport, ReplicaReport } from '../../client/routes/cluster.ts';
+import { countText, type Figure, Figures, known } from './figures.tsx';
 import { webUiAt } from './replica-url.ts';
+import { sizeText } from './size.ts';
+import { valueText } from './time-chart.tsx';
 
 const TEXT = texts(
   {
@@ -15,75 +18,91 @@ const TEXT = texts(
     suspect: 'may have lost votes',
     silent: 'does not answer',
     lost: 'does not answer the web UI',
-    since: (time: string, duration: string) => `since ${time}, for ${duration}`,
-    sinceBefore: 'since before the web UI was opened',
+    since: (time: string, duration: string) => `Silent since ${time}, for ${duration}.`,
+    oldVersion: 'Its version is too old to report figures.',
+    noAnswer: 'It did not report its figures in time.',
     own: 'serves this web UI',
     open: 'Open its web UI',
-    ballot: 'Ballot',
-    applied: 'Applied',
-    slot: (slot: string) => `slot ${slot}`,
-    lag: 'Lag',
-    slots: (count: number) => (count === 0 ? 'none' : `${count} ${count === 1 ? 'slot' : 'slots'}`),
-    disk: 'Disk',
-    ok: 'enough room',
+    keys: 'Keys',
+    data: 'Data',
+    log: 'Log',
+    disk: 'Free disk',
     low: 'nearly full',
     full: 'full',
-    version: 'Version',
-    unknown: 'unknown',
-    last: 'last known',
+    sync: (quantile: string) => `Sync ${quantile}`,
+    writes: 'Writes, 15 min',
+    applied: 'Applied slot',
+    lag: 'Slots behind',
+    ballot: (ballot: string) => `Ballot ${ballot}`,
+    version: (version: string) => `version ${version}`,
+    uptime: (duration: string) => `up ${duration}`,
   },
   {
     name: (id: number) => `副本 ${id}`,
     leader: '领导者',
     voter: '跟随者',
-    nonVoting: '跟随者，无投票权',
-    joining: '正在加入',
-    suspect: '可能丢失了投票',
-    silent: '没有响应',
-    lost: '没有响应 Web UI',
-    since: (time: string, duration: string) => `自 ${time} 起，已 ${duration}`,
-    sinceBefore: '打开 Web UI 之前就没有响应',
-    own: '此 Web UI 由它提供',
-    open: '打开它的 Web UI',
-    ballot: '提案编号',
-    applied: '已执行',
-    slot: (slot: string) => `槽位 ${slot}`,
-    lag: '落后',
-    slots: (count: number) => (count === 0 ? '无' : `${count} 个槽位`),
-    disk: '磁盘',
-    ok: '空间充足',
+    nonVoting: '无投票权成员',
+    joining: '加入中',
+    suspect: '投票记录可能丢失',
+    silent: '无响应',
+    lost: '无法连接',
+    since: (time: string, duration: string) => `${time} 起无响应，已持续 ${duration}。`,
+    oldVersion: '该副本版本较旧，不支持上报指标。',
+    noAnswer: '获取该副本的指标超时。',
+    own: '当前连接的副本',
+    open: '打开其 Web UI',
+    keys: '键数量',
+    data: '数据量',
+    log: '日志大小',
+    disk: '磁盘可用空间',
     low: '即将写满',
-    full: '已满',
-    version: '版本',
-    unknown: '未知',
-    last: '最后所知',
+    full: '已写满',
+    sync: (quantile: string) => `刷盘 ${quantile}`,
+    writes: '15 分钟写入',
+    applied: '已执行槽位',
+    lag: '落后槽位数',
+    ballot: (ballot: string) => `提案编号 ${ballot}`,
+    version: (version: string) => `版本 ${version}`,
+    uptime: (duration: string) => `已运行 ${duration}`,
   },
 );
 
+const MINUTE_MS = 60_000;
+
 interface CardProps {
   readonly member: Member;
+  /** `undefined` until the reports have arrived. */
+  readonly told: MemberReport | undefined;
   readonly isLeader: boolean;
   /** Whether this web UI comes from it. */
   readonly isOwn: boolean;
   /** It serves this web UI, and has stopped responding. */
   readonly isLost: boolean;
-  /** `undefined` if it has not answered as long as the web UI has looked. */
   readonly silentSinceMs: number | undefined;
 }
 
 export function ReplicaCard(props: CardProps): JSX.Element {
-  const { isLost, isOwn, member } = props;
-  const { clientUrl, id, reachable } = member;
+  const { isLeader, isLost, isOwn, member, silentSinceMs, told } = props;
+  const { ballot, clientUrl, id, reachable, version } = member;
   const text = TEXT.value;
+  const report = reachable ? told?.report : undefined;
+  const look = !reachable || isLost ? 'cluster-silent' : isLeader ? 'cluster-leader' : '';
+  const details = [
+    version === '' ? undefined : text.ballot(`${ballot.round}.${ballot.leader}`),
+    version === '' ? undefined : text.version(version),
+    report ? text.uptime(uptimeText(report.uptimeMs)) : undefined,
+  ];
   return (
-    <li class={`card cluster-card ${reachable && !isLost ? '' : 'cluster-silent'}`}>
-      <h3>{text.name(id)}</h3>
-      <p>
+    <li class={`card cluster-card ${look}`}>
+      <div class="row">
+        <h3>{text.name(id)}</h3>
         <RoleBadge {...props} />
-      </p>
-      {!reachable && <Silence {...props} />}
-      <Facts member={member} />
-      <p class="fine">{isOwn ? text.own : <a href={webUiAt(clientUrl)}>{text.open}</a>}</p>
+        <p class="fine dim">{isOwn ? text.own : <a href={webUiAt(clientUrl)}>{text.open}</a>}</p>
+      </div>
+      <Figures figures={figuresOf(member, report ?? undefined)} />
+      {!reachable && silentSinceMs !== undefined && <Silence sinceMs={silentSinceMs} />}
+      {reachable && told?.missing !== undefined && <p class="fine">{text[told.missing]}</p>}
+      <p class="fine dim">{details.filter((one) => one !== undefined).join(' · ')}</p>
     </li>
   );
 }
@@ -110,32 +129,38 @@ function toneOf({ isLeader, isLost, member: { reachable, role } }: RoleProps): s
   return isLeader ? 'info' : 'good';
 }
 
-function Silence({ silentSinceMs }: CardProps): JSX.Element {
-  const text = TEXT.value;
-  if (silentSinceMs === undefined) return <p>{text.sinceBefore}</p>;
-  const duration = durationText(nowMs.value - silentSinceMs);
-  return <p>{text.since(timeText(silentSinceMs), duration)}</p>;
+/** Without the seconds after the first minute. */
+function uptimeText(ms: number): string {
+  return durationText(ms < MINUTE_MS ? ms : ms - (ms % MINUTE_MS));
 }
 
-function Facts({ member }: { readonly member: Member }): JSX.Element {
-  const { appliedUpTo, ballot, disk, reachable, lag, version } = member;
+function Silence({ sinceMs }: { readonly sinceMs: number }): JSX.Element {
+  const duration = durationText(nowMs.value - sinceMs);
+  return <p class="fine">{TEXT.value.since(momentText(sinceMs), duration)}</p>;
+}
+
+function figuresOf(member: Member, report: ReplicaReport | undefined): readonly Figure[] {
+  const { appliedUpTo, disk, lag, version } = member;
   const text = TEXT.value;
-  const room = disk === 'low' || disk === 'full' ? text[disk] : text.ok;
-  const facts = [
-    [text.ballot, `${ballot.round}.${ballot.leader}`, false],
-    [text.applied, text.slot(appliedUpTo.toLocaleString('en')), false],
-    [text.lag, text.slots(lag), false],
-    [text.disk, room, disk !== 'ok'],
-    [text.version, version === '' ? text.unknown : version, false],
-  ] as const;
-  return (
-    <dl class="facts" aria-label={reachable ? undefined : text.last}>
-      {facts.map(([name, value, isBad]) => (
-        <div key={name}>
-          <dt>{name}</dt>
-          <dd class={isBad ? 'cluster-worse' : undefined}>{value}</dd>
-        </div>
-      ))}
-    </dl>
-  );
+  // Of a member that this replica has never heard, the status has zeros.
+  const isHeard = version !== '';
+  const sync = (quantile: 'p50' | 'p99'): Figure => ({
+    name: text.sync(quantile),
+    value: report && valueText(report.syncs[`${quantile}Ms`] ?? undefined, 'ms'),
+  });
+  return [
+    { name: text.keys, value: known(report?.keys, countText) },
+    { name: text.data, value: known(report?.dataBytes, sizeText) },
+    { name: text.log, value: known(report?.logBytes, sizeText) },
+    {
+      name: text.disk,
+      value: known(report?.diskFreeBytes, sizeText),
+      warning: disk === 'ok' ? undefined : text[disk],
+    },
+    sync('p50'),
+    sync('p99'),
+    { name: text.writes, value: known(report?.traffic.writes.count, countText) },
+    { name: text.applied, value: isHeard ? countText(appliedUpTo) : undefined },
+    { name: text.lag, value: isHeard ? countText(lag) : undefined },
+  ];
 }

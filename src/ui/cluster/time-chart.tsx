@@ -23,10 +23,12 @@ interface ChartProps {
 }
 
 const TEXT = texts({ table: 'As a table', time: 'Time' }, { table: '以表格显示', time: '时间' });
-const HEIGHT = 160;
+const HEIGHT = 130;
 const MS_PER_S = 1000;
 const TICK_PX = 80;
-const SHOWN_MS = 900_000;
+/** A cluster that has just started gets a shorter axis, but not shorter than this. */
+const LEAST_S = 60;
+const S_PER_MINUTE = 60;
 /** Of the first and the second line. */
 const COLOURS = ['--link', '--warn'];
 const DASHES = [[], [6, 4]];
@@ -38,7 +40,7 @@ export function TimeChart({ lines, title, unit }: ChartProps): JSX.Element {
     (a, b) => a - b,
   );
   return (
-    <figure class="cluster-chart">
+    <figure class="card cluster-chart">
       <figcaption>
         {title}
         <Legend lines={lines} />
@@ -159,12 +161,17 @@ function optionsFor(element: HTMLElement, lines: readonly Line[], unit: string):
     legend: { show: false },
     cursor: { show: false },
     scales: {
-      x: { range: () => [(Date.now() - SHOWN_MS) / MS_PER_S, Date.now() / MS_PER_S] },
+      x: { range: (_, first, last) => [Math.min(first, last - LEAST_S), last] },
       y: { range: (_, __, most) => [0, Math.max(1, most * 1.1)] },
     },
     axes: [
-      { ...axis, size: 28, space: TICK_PX, values: (_, ticks) => ticks.map(tickText) },
-      { ...axis, size: 72, values: (_, ticks) => ticks.map((tick) => `${tick} ${unit}`) },
+      { ...axis, size: 28, space: TICK_PX, values: (_, ticks) => tickTexts(ticks) },
+      {
+        ...axis,
+        size: 64,
+        space: 24,
+        values: (_, ticks) => ticks.map((tick) => `${tick} ${unit}`),
+      },
     ],
     series: [
       {},
@@ -172,6 +179,7 @@ function optionsFor(element: HTMLElement, lines: readonly Line[], unit: string):
         stroke: colourIn(element, colour),
         width: 2,
         dash: DASHES[at] ?? [],
+        ...(at === 0 && { fill: colourIn(element, '--info-wash') }),
         // A value between two gaps has no line.
         points: { show: true, size: 3, fill: colourIn(element, colour) },
       })),
@@ -179,8 +187,11 @@ function optionsFor(element: HTMLElement, lines: readonly Line[], unit: string):
   };
 }
 
-function tickText(seconds: number): string {
-  return timeText(seconds * MS_PER_S).slice(0, 5);
+function tickTexts(ticks: readonly number[]): string[] {
+  const length = ticks.every((seconds) => seconds % S_PER_MINUTE === 0)
+    ? 'HH:MM'.length
+    : undefined;
+  return ticks.map((seconds) => timeText(seconds * MS_PER_S).slice(0, length));
 }
 
 /** As a canvas needs it: `light-dark()` is resolved only in a property that takes a colour. */

@@ -284,6 +284,7 @@ export const GUARDED_REQUESTS: Readonly<Record<string, readonly GuardedRequest[]
   'GET /v1/snapshot': [{ target: '/v1/snapshot', allows: ['writeCluster'] }],
   'GET /v1/log': [{ target: '/v1/log', allows: CLUSTER }],
   'GET /v1/log/{slot}': [{ target: '/v1/log/1', allows: CLUSTER }],
+  'GET /v1/cluster/reports': [{ target: '/v1/cluster/reports', allows: CLUSTER }],
   'GET /v1/traffic': [{ target: '/v1/traffic', allows: CLUSTER }],
   'GET /v1/limits': [{ target: '/v1/limits', allows: CLUSTER }],
   'GET /livez': [

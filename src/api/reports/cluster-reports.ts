@@ -1,0 +1,91 @@
+/**
+ * The figures, traffic and events of every replica. This replica asks its peers over the peer port,
+ * so a client needs to reach only one replica, and its token goes nowhere else.
+ */
+import type { ReplicaApi } from '../../host/api.ts';
+import type { ReplicaId } from '../../paxos/ballot.ts';
+import type { MemberStatus } from '../../replica/peers.ts';
+import type { Figures, Report } from '../../transport/messages/report-schema.ts';
+import type { Clock } from '../deadline.ts';
+import type { Traffic } from '../metrics/traffic.ts';
+
+export interface ReportSources {
+  readonly figures: () => Figures;
+  /** `undefined` if the peer did not answer in time. */
+  readonly askPeer: (peer: ReplicaId, done: (report: Report | undefined) => void) => void;
+}
+
+export type MemberReport =
+  | { readonly id: ReplicaId; readonly report: Report }
+  | { readonly id: ReplicaId; readonly report: null; readonly missing: 'noAnswer' | 'oldVersion' };
+
+interface ClusterReportsOptions {
+  readonly replica: Pick<ReplicaApi, 'status'>;
+  readonly clock: Clock;
+  readonly traffic: Traffic;
+  readonly sources: ReportSources;
+}
+
+/** However many clients ask, the peers are asked at most this often. */
+export const REUSE_MS = 1_000;
+/** These lack the route. They would count each request as refused, which raises an alert. */
+const OLD_VERSION = /^0\.[1-3]\./;
+
+export class ClusterReports {
+  readonly #options: ClusterReportsOptions;
+  #latest: Promise<readonly MemberReport[]> | undefined;
+  /** Infinite while the peers are being asked. */
+  #staleAtMs = 0;
+
+  constructor(options: ClusterReportsOptions) {
+    this.#options = options;
+  }
+
+  own(): Report {
+    const { clock, sources, traffic } = this.#options;
+    const nowMs = clock.nowMs();
+    const uptimeMs = Math.round(nowMs - traffic.startMs);
+    return { ...sources.figures(), uptimeMs, traffic: traffic.report(nowMs) };
+  }
+
+  /** By id. Always has this replica, even while it knows no members. */
+  all(): Promise<readonly MemberReport[]> {
+    const { clock } = this.#options;
+    if (this.#latest === undefined || clock.nowMs() >= this.#staleAtMs) {
+      this.#staleAtMs = Number.POSITIVE_INFINITY;
+      this.#latest = this.#gather().finally(() => (this.#staleAtMs = clock.nowMs() + REUSE_MS));
+    }
+    return this.#latest;
+  }
+
+  async #gather(): Promise<readonly MemberReport[]> {
+    const { members, replicaId } = this.#options.replica.status();
+    const own = { id: replicaId, report: this.own() };
+    const peers = members.filter(({ id }) => id !== replicaId);
+    const others = await Promise.all(peers.map((peer) => this.#ask(peer)));
+    return [own, ...others].toSorted((a, b) => a.id - b.id);
+  }
+
+  async #ask({ id, reachable, version }: MemberStatus): Promise<MemberReport> {
+    const silent = { id, report: null, missing: 'noAnswer' } as const;
+    if (!reachable || version === '') return silent;
+    if (OLD_VERSION.test(version)) return { id, report: null, missing: 'oldVersion' };
+    const { askPeer } = this.#options.sources;
+    const report = await new Promise<Report | undefined>((done) => askPeer(id, done));
+    return report === undefined ? silent : { id, report };
+  }
+}
+
+/** Of a port that has no process around it. */
+export const NO_SOURCES: ReportSources = {
+  figures: () => ({
+    keys: null,
+    dataBytes: null,
+    historyBytes: null,
+    logBytes: null,
+    diskFreeBytes: null,
+    syncs: { count: 0, p50Ms: null, p99Ms: null },
+    events: [],
+  }),
+  askPeer: (_, done) => done(undefined),
+};

@@ -1,0 +1,110 @@
+/**
+ * The latest events of this replica that an operator would ask about. They are kept in memory, and
+ * never contain a key or a value.
+ */
+import { electionOf, type RoleEvent, withoutKey } from '../../host/replica-events.ts';
+import { unreachable } from '../../paxos/assert.ts';
+import type { ReplicaId } from '../../paxos/ballot.ts';
+import type { MemberStatus } from '../../replica/peers.ts';
+import type { ReplicaEvent } from '../../replica/ports.ts';
+import { MAX_REASON_CHARS } from '../../transport/limits.ts';
+import type { PastEvent } from '../../transport/messages/report-schema.ts';
+
+export const KEPT_EVENTS = 100;
+
+type Facts = Omit<PastEvent, 'at'>;
+
+export class PastEvents {
+  readonly #wallMs: () => number;
+  #events: readonly PastEvent[] = [];
+  #role: Pick<RoleEvent, 'role' | 'leader'> = { role: 'follower', leader: undefined };
+  /** A member is `unheard` from the start until it first answers, which is no news. */
+  #members = new Map<ReplicaId, 'unheard' | 'reachable' | 'unreachable'>();
+
+  constructor(wallMs: () => number) {
+    this.#wallMs = wallMs;
+    this.#add({ event: 'started' });
+  }
+
+  /** The oldest first. */
+  get all(): readonly PastEvent[] {
+    return this.#events;
+  }
+
+  observe(event: ReplicaEvent): void {
+    const facts = event.type === 'role' ? this.#factsOfRole(event) : factsOf(event);
+    if (facts !== undefined) this.#add(facts);
+  }
+
+  /** Call it regularly, because no event says that a member has fallen silent. */
+  review(members: readonly Pick<MemberStatus, 'id' | 'reachable'>[]): void {
+    // A replica that starts or repairs itself knows no members.
+    if (members.length === 0) return;
+    const before = this.#members;
+    this.#members = new Map();
+    for (const { id, reachable } of members) {
+      const was = before.get(id) ?? 'unheard';
+      const is = reachable ? 'reachable' : was === 'unheard' ? was : 'unreachable';
+      this.#members.set(id, is);
+      if (before.size > 0 && !before.has(id)) this.#add({ event: 'joined', member: id });
+      if (was !== 'unheard' && is !== was) this.#add({ event: is, member: id });
+    }
+    for (const id of before.keys()) {
+      if (!this.#members.has(id)) this.#add({ event: 'left', member: id });
+    }
+  }
+
+  #factsOfRole(event: RoleEvent): Facts | undefined {
+    const before = this.#role;
+    this.#role = event;
+    const { ballot, leader, type, why } = electionOf(event, before.role);
+    // A follower still names the old leader while a successor campaigns.
+    if (type === 'leader') {
+      return leader === ballot.leader ? { event: type, member: leader, ballot } : undefined;
+    }
+    const isNews = type !== 'campaign' && (type !== 'leaderLost' || before.leader !== undefined);
+    const reason = why.replace(/^ballot /, 'overtaken by ballot ');
+    return isNews ? { event: type, reason } : undefined;
+  }
+
+  #add({ reason, ...others }: Facts): void {
+    const facts = { ...others, reason: reason?.slice(0, MAX_REASON_CHARS) };
+    const event = { ...facts, at: new Date(this.#wallMs()).toISOString() };
+    // What fails again and again must not push out the event that explains it.
+    const last = this.#events.at(-1);
+    if (JSON.stringify({ ...last, at: event.at }) === JSON.stringify(event)) return;
+    this.#events = [...this.#events, event].slice(-KEPT_EVENTS);
+  }
+}
+
+function factsOf(happened: Exclude<ReplicaEvent, RoleEvent>): Facts | undefined {
+  const event = happened.type;
+  switch (event) {
+    case 'epoch':
+    case 'letIn':
+      return { event, epoch: happened.epoch };
+    case 'disk':
+    case 'memory':
+      return { event, state: happened.level };
+    case 'snapshot':
+      return { event, member: happened.from, state: happened.fact };
+    case 'alarm':
+      return { event, member: happened.from, reason: happened.reason };
+    case 'refused':
+    case 'diverged':
+    case 'suspect':
+    case 'notLetIn':
+    case 'damagedState':
+    case 'rebuilds':
+      return { event, reason: withoutKey(happened.reason) };
+    case 'cutDamaged':
+      return { event };
+    case 'caughtUp':
+    case 'genesis':
+    case 'logHeld':
+    case 'logLetGo':
+      return undefined;
+    default:
+      return unreachable(event);
+  }
+}

@@ -1,0 +1,58 @@
+/**
+ * What a replica reports about itself: to a peer that asks, and through it to a client. Unknown
+ * fields are dropped and not refused, so that a later version may report more.
+ */
+import { z } from 'zod';
+
+const count = z.int().min(0);
+const ifKnown = (about: string) => z.union([count, z.null()]).describe(about);
+const latency = z
+  .union([z.number(), z.null()])
+  .describe('from the request to its response, up to 10 % too high; null without requests');
+
+const TIMES = z.object({ count, p50Ms: latency, p99Ms: latency });
+
+const SPAN = z.object({
+  agoMs: count.describe('how long ago it ended'),
+  lengthMs: count.describe('ten seconds; less for the newest span'),
+  reads: TIMES,
+  writes: TIMES,
+});
+
+export const TRAFFIC = z.object({
+  reads: TIMES,
+  writes: TIMES,
+  spans: z.array(SPAN).describe('the oldest first'),
+});
+
+const PAST_EVENT = z.object({
+  event: z
+    .string()
+    .describe(
+      'a kind of `/v1/events`; `started`; or, about `member`: `joined`, `left`, `unreachable`, `reachable`',
+    ),
+  at: z.iso.datetime().describe('the time by the wall clock of the replica'),
+  member: count.optional().describe('the new leader, the sender of a snapshot, or another member'),
+  ballot: z.object({ round: count, leader: count }).optional(),
+  epoch: count.optional(),
+  state: z.string().optional().describe('of the disk, the memory or a snapshot'),
+  reason: z.string().optional(),
+});
+
+export const FIGURES = z.object({
+  keys: ifKnown('keys in its store; null until it has counted them'),
+  dataBytes: ifKnown('size of the keys with their current values, before compression'),
+  historyBytes: ifKnown('size of the older values that it keeps'),
+  logBytes: ifKnown('size of the records in its log'),
+  diskFreeBytes: ifKnown('free space on the disk of its data directory'),
+  syncs: TIMES.describe('the writes of its log in the last 15 minutes, until they were synced'),
+  events: z.array(PAST_EVENT).describe('its latest events since it started, the oldest first'),
+});
+
+export const REPORT = FIGURES.extend({ uptimeMs: count, traffic: TRAFFIC });
+
+export type Times = z.infer<typeof TIMES>;
+export type TrafficReport = z.infer<typeof TRAFFIC>;
+export type PastEvent = z.infer<typeof PAST_EVENT>;
+export type Figures = z.infer<typeof FIGURES>;
+export type Report = z.infer<typeof REPORT>;
