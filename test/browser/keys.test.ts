@@ -33,7 +33,7 @@ describe.skipIf(!hasBrowser)('keys', () => {
     await view.sees('There are no such keys.');
   });
 
-  test('a conflict shows both values, even if a watch has seen the other one', async () => {
+  test('a conflict shows a diff, even if a watch has seen the other one', async () => {
     const store = storeOf(page());
     await store.put('colour', 'blue');
     const view = await page().open('keys?key=colour');
@@ -44,7 +44,10 @@ describe.skipIf(!hasBrowser)('keys', () => {
     await view.tab.locator('.keys-item pre', { hasText: 'red' }).waitFor();
     await view.press('Save');
     await view.sees('Nothing was saved');
-    expect(await view.tab.locator('.keys-conflict pre').allInnerTexts()).toEqual(['red', 'green']);
+    expect(await view.tab.locator('.keys-conflict :is(del, ins)').allInnerTexts()).toEqual([
+      'red',
+      'green',
+    ]);
     // The second half of a double click on “Save” lands on the button that overwrites.
     const overwrite = view.tab.getByRole('button', { name: 'Overwrite' });
     await overwrite.dispatchEvent('click', { detail: 2 });
@@ -87,7 +90,7 @@ describe.skipIf(!hasBrowser)('keys', () => {
       await view.go(`keys?key=${key}`);
       await view.tab.getByRole('heading', { name: key }).waitFor();
       await view.press('Edit');
-      await view.tab.locator('textarea').press('Control+End');
+      await view.tab.locator('dialog .cm-content').press('Control+End');
       await view.tab.keyboard.type('b\n');
       await view.press('Save');
       await view.sees('was saved');
@@ -127,6 +130,9 @@ describe.skipIf(!hasBrowser)('keys', () => {
     await view.press('Edit');
     await view.fill('Value', '00 f');
     await view.sees('Enter two hexadecimal digits');
+    // Another format would lose these digits.
+    await view.tab.getByRole('radio', { name: 'Text' }).click();
+    expect(await view.tab.getByRole('radio', { name: 'Hexadecimal' }).isChecked()).toBe(true);
     await view.fill('Value', '00 ff 80');
     await view.press('Save');
     await view.sees('was saved');

@@ -87,6 +87,7 @@ export class CodeView {
         bracketMatching(),
         syntaxHighlighting(COLOURS),
         EditorView.lineWrapping,
+        EditorView.domEventHandlers({ beforeinput: typeOverSelection }),
         THEME,
         this.#language.of([]),
         this.#settings.of(settingsOf(content)),
@@ -146,6 +147,15 @@ export class CodeView {
       effects: EditorView.scrollIntoView(start, { y: 'nearest', yMargin: 48 }),
     });
   }
+}
+
+/** Chromium would keep the colour of the replaced text in a `style` attribute, which the policy forbids. */
+function typeOverSelection({ data, inputType }: InputEvent, view: EditorView): boolean {
+  const { state } = view;
+  if (inputType !== 'insertText' || data === null) return false;
+  if (state.readOnly || state.selection.main.empty) return false;
+  view.dispatch(state.replaceSelection(data), { scrollIntoView: true, userEvent: 'input.type' });
+  return true;
 }
 
 function settingsKey({ label, markedLine, onChange, problem }: Content): string {

@@ -9,6 +9,7 @@ import { ChangeForm } from '../cluster/change-form.tsx';
 import { send } from '../cluster/connection.ts';
 import { keyText } from './key-name.ts';
 import { deleteRequest } from './key-writes.ts';
+import { NoQuorum } from './quorum.tsx';
 import type { Written } from './written-notice.tsx';
 
 const TEXT = texts(
@@ -19,8 +20,8 @@ const TEXT = texts(
   },
   {
     title: (key: string) => `删除 ${key}`,
-    effect: (revision: number) => `仅当该键的修订号仍为 ${revision} 时才会删除它。`,
-    button: '删除该键',
+    effect: (revision: number) => `仅当该键的修订号仍为 ${revision} 时才会删除。`,
+    button: '确认删除',
   },
 );
 
@@ -46,6 +47,7 @@ export function DeleteDialog({ item, name, onClose }: DeleteDialogProps): JSX.El
         onCancel={() => onClose()}
       >
         <p>{text.effect(item.revision)}</p>
+        <NoQuorum />
       </ChangeForm>
     </Dialog>
   );

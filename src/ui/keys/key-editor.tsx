@@ -1,99 +1,127 @@
 /**
- * Creates or edits a key. The write names the revision that the reader saw, so it never overwrites
- * a change unseen. After a conflict, the reader sees both values and decides.
+ * Creates, edits or restores a key. The write names the revision that the reader saw, so it never
+ * overwrites a change unseen. After a conflict, the reader sees the difference and decides.
  */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { useMemo } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
+import { textOf } from '../../client/bytes.ts';
 import { ConditionFailed } from '../../client/errors.ts';
-import type { Item } from '../../client/item.ts';
-import type { Key } from '../../client/names.ts';
 import { Dialog } from '../app/dialog.tsx';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
+import { Notice } from '../app/notice.tsx';
 import { useAction } from '../cluster/action.ts';
 import { ChangeForm } from '../cluster/change-form.tsx';
 import { send } from '../cluster/connection.ts';
 import { TtlField } from '../cluster/ttl-field.tsx';
+import type { EditorHandle } from '../editor/editor.tsx';
 import { Conflict } from './conflict.tsx';
+import { type Edit, type Fields, forgetSaved, keepDraft } from './edits.tsx';
+import { isJsonType, isMeantAsJson, type JsonProblem, jsonProblem } from './json-text.ts';
 import { keyText } from './key-name.ts';
 import { type KeyState, readKey } from './key-reader.ts';
 import { type KeyWrite, type Put, putRequest } from './key-writes.ts';
-import { ValueField } from './value-field.tsx';
-import { bytesIn, draftOf } from './value-text.ts';
+import { NoQuorum } from './quorum.tsx';
+import { ValueDiff } from './value-diff.tsx';
+import { ValueField, wrongAt } from './value-field.tsx';
+import { bytesIn, isSameBytes, withoutBom } from './value-text.ts';
 import type { Written } from './written-notice.tsx';
 
 const TEXT = texts(
   {
     create: 'New key',
     edit: (key: string) => `Edit ${key}`,
+    restoreOf: (key: string, revision: number) => `Restore revision ${revision} of ${key}`,
     key: 'Key',
     type: 'Content type',
     wrongType: 'A content type has only ASCII characters, such as text/plain.',
+    notJson: 'Nothing was saved: the value is not valid JSON. Correct it, or save it as text.',
+    asText: 'Save it as text (text/plain)',
+    present: (revision: number) => `Now, revision ${revision}`,
+    restored: 'After restoring',
     creates: 'This creates the key, unless it exists already.',
     replaces: (revision: number) =>
       `This replaces the value, if the key is still at revision ${revision}.`,
     expires: (ttl: string) => `The key is deleted ${ttl} later.`,
     leased: (lease: string) => `The key is deleted when lease ${lease} ends.`,
     save: 'Save',
+    restore: 'Restore',
     overwrite: 'Overwrite with your value',
   },
   {
     create: '新建键',
     edit: (key: string) => `编辑 ${key}`,
-    key: '键',
+    restoreOf: (key: string, revision: number) => `将 ${key} 恢复到修订号 ${revision}`,
+    key: '键名',
     type: '内容类型',
     wrongType: '内容类型只能包含 ASCII 字符，例如 text/plain。',
+    notJson: '未保存：JSON 有语法错误。请先改正，或按纯文本保存。',
+    asText: '按纯文本（text/plain）保存',
+    present: (revision: number) => `当前（修订号 ${revision}）`,
+    restored: '恢复后',
     creates: '仅当该键不存在时才会创建。',
-    replaces: (revision: number) => `仅当该键的修订号仍为 ${revision} 时才会替换它的值。`,
-    expires: (ttl: string) => `该键将在保存 ${ttl} 后删除。`,
-    leased: (lease: string) => `该键将在租约 ${lease} 结束时删除。`,
+    replaces: (revision: number) => `仅当该键的修订号仍为 ${revision} 时才会写入。`,
+    expires: (ttl: string) => `保存 ${ttl} 后自动删除。`,
+    leased: (lease: string) => `租约 ${lease} 结束时自动删除。`,
     save: '保存',
-    overwrite: '用你的值覆盖',
+    restore: '恢复',
+    overwrite: '仍然覆盖',
   },
 );
 
-const MS_PER_S = 1_000;
+const PLAIN = 'text/plain; charset=utf-8';
 
 interface KeyEditorProps {
-  readonly name: Key;
-  /** The reader enters the key, and `name` is only its start. */
-  readonly isNameOpen?: boolean;
-  /** What the reader saw; `undefined` for a new key. */
-  readonly item: Item | undefined;
+  readonly edit: Edit;
   readonly onClose: (written?: Written) => void;
 }
 
-export function KeyEditor({
-  isNameOpen = false,
-  item,
-  name,
-  onClose,
-}: KeyEditorProps): JSX.Element {
+export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
   const text = TEXT.value;
+  const { isNameOpen, item, restores } = edit;
   const action = useAction();
-  const key = useSignal(name);
-  const draft = useSignal(useMemo(() => draftOf(item?.bytes ?? new Uint8Array()), [item]));
-  const chosenType = useSignal(item?.contentType);
-  const ttl = useSignal(ownTtlOf(item));
+  const editor = useRef<EditorHandle>(null);
+  const key = useSignal(edit.fields.key);
+  const draft = useSignal(edit.fields.draft);
+  const chosenType = useSignal(edit.fields.contentType);
+  const ttl = useSignal(edit.fields.ttl);
   const conflict = useSignal<KeyState | undefined>(undefined);
+  /** What has become of broken JSON. */
+  const verdict = useSignal<'refused' | 'asText' | undefined>(undefined);
 
+  const fields = useMemo<Fields>(
+    () => ({ key: key.value, draft: draft.value, contentType: chosenType.value, ttl: ttl.value }),
+    [key.value, draft.value, chosenType.value, ttl.value],
+  );
+  const { bytes, contentType, isChanged, json } = useMemo(() => examine(edit, fields), [fields]);
+  useLayoutEffect(() => keepDraft(edit, isChanged ? fields : undefined), [fields]);
+
+  const isBroken = json?.problem !== undefined;
+  const isAsText = isBroken && verdict.value === 'asText';
   const seen = conflict.value === undefined ? item : conflict.value.item;
-  const bytes = bytesIn(draft.value);
-  const usualType =
-    draft.value.type === 'text' ? 'text/plain; charset=utf-8' : 'application/octet-stream';
   const put: Put = {
     key: key.value,
-    contentType: chosenType.value ?? usualType,
+    contentType: isAsText && !contentType.startsWith('text/plain') ? PLAIN : contentType,
     revision: seen?.revision,
     ttl: ttl.value === '' || seen?.lease !== undefined ? undefined : ttl.value,
     lease: seen?.lease,
     file: draft.value.type === 'file' ? draft.value.name : undefined,
   };
+  const yours = useMemo(
+    () => bytes && { bytes, contentType: put.contentType },
+    [bytes, put.contentType],
+  );
 
   async function save(request: KeyWrite): Promise<void> {
+    if (isBroken && !isAsText) {
+      verdict.value = 'refused';
+      return;
+    }
     try {
-      onClose({ type: 'saved', name: put.key, result: await send(request) });
+      const result = await send(request);
+      forgetSaved(fields);
+      onClose({ type: 'saved', name: put.key, result });
     } catch (error) {
       if (!(error instanceof ConditionFailed)) throw error;
       const present = await readKey(put.key);
@@ -101,52 +129,127 @@ export function KeyEditor({
     }
   }
 
+  function showProblem(): void {
+    const at = isAsText ? undefined : wrongAt(draft.value, json);
+    if (at !== undefined) editor.current?.goTo(at);
+  }
+
+  function cancel(): void {
+    // A write that is under way may still fail.
+    if (!action.isBusy) keepDraft(edit, undefined);
+    onClose();
+  }
+
   function rename(value: string): void {
     key.value = value;
     conflict.value = undefined;
   }
 
+  function retype(value: string): void {
+    chosenType.value = value;
+    verdict.value = undefined;
+  }
+
   const isOverwriting = conflict.value?.item !== undefined;
+  const usualButton = restores === undefined ? text.save : text.restore;
   return (
-    <Dialog title={isNameOpen ? text.create : text.edit(keyText(name))} isWide onClose={onClose}>
-      <ChangeForm
-        request={bytes === undefined || put.key.length === 0 ? undefined : putRequest(put, bytes)}
-        action={action}
-        button={isOverwriting ? text.overwrite : text.save}
-        isDangerous={isOverwriting}
-        onSubmit={save}
-        onCancel={() => onClose()}
-      >
-        {isNameOpen && typeof put.key === 'string' && (
-          <Field label={text.key} value={put.key} onInput={rename} isRequired isFirst />
-        )}
-        <ValueField
-          draft={draft}
-          onFile={(type) => (chosenType.value = type || chosenType.value)}
-        />
-        <div class="fields">
-          <Field
-            label={text.type}
-            value={put.contentType}
-            problem={/^[ -~]*$/.test(put.contentType) ? undefined : text.wrongType}
-            onInput={(value) => (chosenType.value = value)}
-            isRequired
+    <Dialog title={titleOf(edit)} isWide onClose={onClose}>
+      <div onSubmit={showProblem}>
+        <ChangeForm
+          request={bytes === undefined || put.key.length === 0 ? undefined : putRequest(put, bytes)}
+          action={action}
+          button={isOverwriting ? text.overwrite : usualButton}
+          isDangerous={isOverwriting}
+          onSubmit={save}
+          onCancel={cancel}
+        >
+          {isNameOpen && typeof put.key === 'string' && (
+            <Field label={text.key} value={put.key} onInput={rename} isRequired isFirst />
+          )}
+          {restores !== undefined && seen && yours && conflict.value === undefined && (
+            <ValueDiff
+              before={seen}
+              after={yours}
+              labels={[text.present(seen.revision), text.restored]}
+            />
+          )}
+          <ValueField
+            draft={draft}
+            bytes={bytes}
+            json={json}
+            editor={editor}
+            onFile={(type) => type !== '' && retype(type)}
           />
-          {put.lease === undefined && <TtlField ttl={ttl} />}
-        </div>
-        {conflict.value !== undefined && (
-          <Conflict key={conflict.value.revision} name={put.key} stored={seen} yours={bytes} />
-        )}
-        <Effect put={put} />
-      </ChangeForm>
+          {isBroken && verdict.value !== undefined && (
+            <Notice tone={isAsText ? 'warn' : 'bad'}>
+              <p class="keys-tight">{text.notJson}</p>
+              <label>
+                <input
+                  type="checkbox"
+                  checked={isAsText}
+                  onChange={() => (verdict.value = isAsText ? 'refused' : 'asText')}
+                />
+                {text.asText}
+              </label>
+            </Notice>
+          )}
+          <div class="fields">
+            <Field
+              label={text.type}
+              value={put.contentType}
+              problem={/^[ -~]*$/.test(put.contentType) ? undefined : text.wrongType}
+              onInput={retype}
+              isRequired
+            />
+            {put.lease === undefined && <TtlField ttl={ttl} />}
+          </div>
+          {conflict.value !== undefined && (
+            <Conflict key={conflict.value.revision} stored={seen} yours={yours} />
+          )}
+          <Effect put={put} />
+          <NoQuorum />
+        </ChangeForm>
+      </div>
     </Dialog>
   );
 }
 
-/** A put without a time to live would make the key permanent, so the field starts with it. */
-function ownTtlOf(item: Item | undefined): string {
-  if (item?.ttlMs === undefined || item.lease !== undefined) return '';
-  return `${Math.max(1, Math.ceil(item.ttlMs / MS_PER_S))}s`;
+interface Examined {
+  readonly bytes: Uint8Array | undefined;
+  readonly contentType: string;
+  readonly json: { readonly problem: JsonProblem | undefined } | undefined;
+  readonly isChanged: boolean;
+}
+
+function examine({ first }: Edit, { contentType: chosen, draft, key, ttl }: Fields): Examined {
+  const [bytes, firstBytes] = [bytesIn(draft), bytesIn(first.draft)];
+  const isSame = bytes !== undefined && firstBytes !== undefined && isSameBytes(bytes, firstBytes);
+  const isChanged =
+    !isSame || key !== first.key || chosen !== first.contentType || ttl !== first.ttl;
+  if (draft.type !== 'text') {
+    const contentType = chosen ?? 'application/octet-stream';
+    const isJson = bytes !== undefined && isJsonType(contentType);
+    const json = isJson ? { problem: jsonProblem(withoutBom(textOf(bytes))) } : undefined;
+    return { bytes, contentType, json, isChanged };
+  }
+  const contentType = chosen ?? (isMeantAsJson(draft.text, PLAIN) ? 'application/json' : PLAIN);
+  // A value that was JSON stays JSON, also if its first bracket is lost.
+  const was = first.draft.type === 'text' ? first.draft.text : '';
+  const isJson =
+    isMeantAsJson(draft.text, contentType) ||
+    (isMeantAsJson(was, contentType) && jsonProblem(was) === undefined);
+  return {
+    bytes,
+    contentType,
+    json: isJson ? { problem: jsonProblem(draft.text) } : undefined,
+    isChanged,
+  };
+}
+
+function titleOf({ first, isNameOpen, restores }: Edit): string {
+  const [text, name] = [TEXT.value, keyText(first.key)];
+  if (isNameOpen) return text.create;
+  return restores === undefined ? text.edit(name) : text.restoreOf(name, restores);
 }
 
 function Effect({ put: { lease, revision, ttl } }: { readonly put: Put }): JSX.Element {

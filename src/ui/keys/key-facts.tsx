@@ -19,8 +19,8 @@ const TEXT = texts(
   {
     type: '内容类型',
     revision: '修订号',
-    created: '创建时的修订号',
-    version: '版本',
+    created: '创建修订号',
+    version: '版本号',
     ttl: '存活时间',
     stays: '永不过期',
     lease: '租约',

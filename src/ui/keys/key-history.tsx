@@ -1,8 +1,9 @@
-/** The revisions of a key that the store still keeps, the newest first. */
+/** The revisions of a key that the store still keeps, the newest first, and what each changed. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { type HistoryEntry, historyEntryOf } from '../../client/item.ts';
+import { HistoryGone } from '../../client/errors.ts';
+import { historyEntryOf, Item } from '../../client/item.ts';
 import type { Key } from '../../client/names.ts';
 import { texts } from '../app/language.ts';
 import { client, ifPresent } from '../cluster/connection.ts';
@@ -10,6 +11,8 @@ import { CursorPages, FIRST_PAGE } from '../cluster/cursor-pages.tsx';
 import { useReading } from '../cluster/reading.ts';
 import { ReadingState } from '../cluster/reading-state.tsx';
 import { byteString } from './key-name.ts';
+import { isCutOff, readOptions } from './quorum.tsx';
+import { ValueDiff } from './value-diff.tsx';
 import { previewOf } from './value-text.ts';
 import { ValueView } from './value-view.tsx';
 
@@ -19,12 +22,20 @@ const TEXT = texts(
     about: 'Older revisions are kept for a limited time: five minutes by default.',
     revision: (revision: number) => `Revision ${revision}`,
     deleted: 'deleted',
+    created: 'This revision created the key.',
+    oldest: 'The revision before this one is no longer kept.',
+    whole: 'Whole value',
+    restore: 'Restore this version',
   },
   {
-    title: '历史',
-    about: '旧的修订只保留一段时间，默认为五分钟。',
+    title: '历史版本',
+    about: '历史版本只保留一段时间，默认 5 分钟。',
     revision: (revision: number) => `修订号 ${revision}`,
     deleted: '已删除',
+    created: '这是该键创建时的值。',
+    oldest: '更早的版本已被清理，无法比较。',
+    whole: '完整内容',
+    restore: '恢复此版本',
   },
 );
 
@@ -34,15 +45,18 @@ interface KeyHistoryProps {
   readonly name: Key;
   /** The history is read again when this changes. */
   readonly revision: number | undefined;
+  readonly present: Item | undefined;
+  /** `undefined` if the reader may not write. */
+  readonly onRestore: ((earlier: Item) => void) | undefined;
 }
 
-export function KeyHistory({ name, revision }: KeyHistoryProps): JSX.Element {
+export function KeyHistory({ name, onRestore, present, revision }: KeyHistoryProps): JSX.Element {
   const text = TEXT.value;
   const cursors = useSignal(FIRST_PAGE);
   const cursor = cursors.value.at(-1);
-  const page = useReading(`${byteString(name)} ${cursor}`, async (signal) => {
+  const page = useReading(`${byteString(name)} ${cursor} ${isCutOff.value}`, async (signal) => {
     const found = await ifPresent(
-      client.kv.history(name, { limit: PAGE_REVISIONS, cursor, signal }),
+      client.kv.history(name, { limit: PAGE_REVISIONS, cursor, ...readOptions(signal) }),
     );
     return { entries: found?.items.map(historyEntryOf) ?? [], next: found?.next };
   });
@@ -56,9 +70,20 @@ export function KeyHistory({ name, revision }: KeyHistoryProps): JSX.Element {
       <p class="dim">{text.about}</p>
       <ReadingState of={page} />
       <ol class="keys-history">
-        {page.value?.entries.map((entry) => (
-          <li key={entry.revision}>
-            <Revision name={name} {...entry} />
+        {page.value?.entries.map(({ item, revision: own }, at, all) => (
+          <li key={own}>
+            {item === undefined ? (
+              <p>
+                {text.revision(own)} <span class="badge">{text.deleted}</span>
+              </p>
+            ) : (
+              <Revision
+                name={name}
+                item={item}
+                older={all[at + 1]?.item}
+                onRestore={own === present?.revision ? undefined : onRestore}
+              />
+            )}
           </li>
         ))}
       </ol>
@@ -67,21 +92,80 @@ export function KeyHistory({ name, revision }: KeyHistoryProps): JSX.Element {
   );
 }
 
-function Revision({ item, name, revision }: HistoryEntry & { readonly name: Key }): JSX.Element {
-  const text = TEXT.value;
+interface RevisionProps extends Pick<KeyHistoryProps, 'name' | 'onRestore'> {
+  readonly item: Item;
+  /** The version before it, if that is on the same page. */
+  readonly older: Item | undefined;
+}
+
+function Revision(props: RevisionProps): JSX.Element {
   const isOpen = useSignal(false);
-  if (item === undefined)
-    return (
-      <p>
-        {text.revision(revision)} <span class="badge">{text.deleted}</span>
-      </p>
-    );
+  const { bytes, revision } = props.item;
   return (
     <details onToggle={(event) => (isOpen.value = event.currentTarget.open)}>
       <summary>
-        {text.revision(revision)} <span class="mono dim">{previewOf(item.bytes)}</span>
+        {TEXT.value.revision(revision)} <span class="mono dim">{previewOf(bytes)}</span>
       </summary>
-      {isOpen.value && <ValueView name={name} bytes={item.bytes} />}
+      {isOpen.value && <Change {...props} />}
     </details>
   );
+}
+
+function Change({ item, name, older, onRestore }: RevisionProps): JSX.Element {
+  const text = TEXT.value;
+  const isWhole = useSignal(false);
+  const reading = useReading(
+    `${isCutOff.value}`,
+    async (signal) => older ?? readOlder(name, item, signal),
+  );
+  const before = reading.value;
+  return (
+    <>
+      <ReadingState of={reading} />
+      {typeof before === 'string' && <p class="fine dim keys-tight">{text[before]}</p>}
+      {typeof before === 'object' && (
+        <ValueDiff
+          before={before}
+          after={item}
+          labels={[text.revision(before.revision), text.revision(item.revision)]}
+        />
+      )}
+      {(isWhole.value || typeof before === 'string' || reading.failure !== undefined) && (
+        <ValueView name={name} item={item} />
+      )}
+      <div class="row keys-actions">
+        {onRestore !== undefined && (
+          <button type="button" class="small" onClick={() => onRestore(item)}>
+            {text.restore}
+          </button>
+        )}
+        {typeof before === 'object' && (
+          <button
+            type="button"
+            class="small"
+            aria-pressed={isWhole.value}
+            onClick={() => (isWhole.value = !isWhole.value)}
+          >
+            {text.whole}
+          </button>
+        )}
+      </div>
+    </>
+  );
+}
+
+async function readOlder(
+  name: Key,
+  { revision, version }: Item,
+  signal: AbortSignal,
+): Promise<Item | 'created' | 'oldest'> {
+  if (version === 1) return 'created';
+  try {
+    return new Item({
+      ...(await client.kv.get(name, { revision: revision - 1, ...readOptions(signal) })),
+    });
+  } catch (error) {
+    if (error instanceof HistoryGone) return 'oldest';
+    throw error;
+  }
 }

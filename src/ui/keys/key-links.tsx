@@ -5,7 +5,7 @@ import { texts } from '../app/language.ts';
 import { linkTo } from '../app/route.ts';
 import { foldersOf, keyParameter, keyText } from './key-name.ts';
 
-const TEXT = texts({ label: 'Folders', all: 'All keys' }, { label: '目录', all: '所有键' });
+const TEXT = texts({ label: 'Folders', all: 'All keys' }, { label: '目录', all: '全部键' });
 
 export function linkToKey(key: Key): string {
   return linkTo(['keys'], keyParameter('key', key));

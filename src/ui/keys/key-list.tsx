@@ -1,179 +1,194 @@
-/** Searches keys by their prefix, a page at a time. */
+/** Searches keys by their prefix and by a part of their name, and acts on the folder that is open. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { useEffect, useRef } from 'preact/hooks';
+import { useMemo } from 'preact/hooks';
+import { pause } from '../../client/cutoff.ts';
+import type { Key } from '../../client/names.ts';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
-import { linkTo, replaceRoute } from '../app/route.ts';
+import { replaceRoute } from '../app/route.ts';
 import { may } from '../cluster/access.ts';
 import { client } from '../cluster/connection.ts';
 import { useReading } from '../cluster/reading.ts';
 import { ReadingState } from '../cluster/reading-state.tsx';
 import { ShownRequest } from '../cluster/shown-request.tsx';
+import { type Edit, newKeyEdit, UnsavedDrafts } from './edits.tsx';
+import { keysText, useCounts } from './folder-counts.ts';
+import { FolderDelete, type FolderDeleted, FolderDeletedNotice } from './folder-delete.tsx';
+import { FolderExport } from './folder-export.tsx';
 import { KeyEditor } from './key-editor.tsx';
-import { Folders, linkToKey, linkToPrefix } from './key-links.tsx';
+import { Entries } from './key-entries.tsx';
+import { Folders } from './key-links.tsx';
 import { byteString, keyText } from './key-name.ts';
-import { type Found, foundIn, type Search, searchQuery, searchRequest } from './key-search.ts';
+import { find, type Found, type Search, searchQuery, searchRequest } from './key-search.ts';
+import { isCutOff, NoQuorum, readOptions } from './quorum.tsx';
 import { type Written, WrittenNotice } from './written-notice.tsx';
 
 const TEXT = texts(
   {
+    part: 'Name contains',
     prefix: 'Keys that begin with',
     search: 'Search',
     group: 'Group into folders at “/”',
     create: 'New key',
-    folder: 'folder',
-    none: 'There are no such keys.',
-    count: (count: number) => `${count} ${count === 1 ? 'entry' : 'entries'} on this page`,
-    pages: 'Pages of keys',
-    first: 'First page',
-    previous: 'Previous page',
-    next: 'Next page',
+    exportAll: 'Export all keys',
+    export: 'Export the folder',
+    remove: 'Delete the folder',
+    names: 'The request for the names, which your browser searches',
   },
   {
-    prefix: '键的前缀',
+    part: '键名包含',
+    prefix: '键名前缀',
     search: '搜索',
-    group: '按“/”分成目录',
+    group: '按“/”分目录显示',
     create: '新建键',
-    folder: '目录',
-    none: '没有符合条件的键。',
-    count: (count: number) => `本页共 ${count} 项`,
-    pages: '键列表分页',
-    first: '第一页',
-    previous: '上一页',
-    next: '下一页',
+    exportAll: '导出全部键',
+    export: '导出目录',
+    remove: '删除目录',
+    names: '读取键名的请求（筛选在浏览器中进行）',
   },
 );
 
-/** The store lists only forwards, so the web UI remembers from which link it came to each page. */
-const cameFrom = new Map<string, string>();
+/** A search for a part reads many names, so it waits for the next letter. */
+const TYPING_MS = 200;
+
+type State =
+  | { readonly type: 'editing'; readonly edit: Edit }
+  | { readonly type: 'deleting'; readonly prefix: Key }
+  | FolderDeleted
+  | Written;
 
 export function KeyList({ search }: { readonly search: Search }): JSX.Element {
   const text = TEXT.value;
-  const { isFlat, prefix } = search;
-  const request = searchRequest(search);
-  const page = useReading(JSON.stringify(request.query), async (signal) => ({
-    search,
-    found: foundIn(await client.send({ ...request, signal })),
-  }));
-  const state = useSignal<'creating' | Written | undefined>(undefined);
+  const { isFlat, part, prefix } = search;
+  const subject = JSON.stringify(searchQuery(search));
+  const page = useReading(`${subject} ${isCutOff.value}`, async (signal) => {
+    if (part !== '') await pause(TYPING_MS, signal);
+    const options = readOptions(signal);
+    const found = await find(search, (cursor) =>
+      client.send(searchRequest(search, { cursor, ...options })),
+    );
+    return { subject, search, found };
+  });
+  const countOf = useCounts(
+    useMemo(() => (page.value === undefined ? [] : foldersIn(page.value)), [page.value]),
+  );
+  const state = useSignal<State | undefined>(undefined);
+  /** It continues while the reader looks at other folders. */
+  const exported = useSignal<{ readonly prefix: Key; readonly atMs: number } | undefined>(
+    undefined,
+  );
   const change = (next: Partial<Search>): void =>
     replaceRoute(['keys'], searchQuery({ ...search, start: '', ...next }));
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
     page.again();
   };
+  const open = (edit: Edit): void => void (state.value = { type: 'editing', edit });
+  const close = (outcome?: State): void => {
+    state.value = outcome;
+    page.again();
+  };
+  const [now, count] = [state.value, countOf(prefix)];
+  const isBusy = page.value !== undefined && page.value.subject !== subject;
   return (
     <>
-      {typeof state.value === 'object' && <WrittenNotice written={state.value} />}
-      <form role="search" class="row toolbar" onSubmit={submit}>
+      <NoQuorum />
+      {now?.type === 'saved' && <WrittenNotice written={now} />}
+      {now?.type === 'folderDeleted' && <FolderDeletedNotice {...now} />}
+      {now?.type !== 'editing' && <UnsavedDrafts onResume={open} />}
+      <form role="search" class="row toolbar keys-search" onSubmit={submit}>
+        <Field
+          type="search"
+          label={text.part}
+          value={part}
+          onInput={(value) => change({ part: value })}
+        />
         <Field
           type="search"
           label={text.prefix}
           value={typeof prefix === 'string' ? prefix : keyText(prefix)}
           onInput={(value) => change({ prefix: value })}
         />
-        <button type="submit">{text.search}</button>
+        <button type="submit" aria-busy={isBusy && part !== ''}>
+          {text.search}
+        </button>
         {may({ allow: 'write', part: 'keys' }) && (
-          <button type="button" class="primary" onClick={() => (state.value = 'creating')}>
+          <button
+            type="button"
+            class="primary"
+            onClick={() => open(newKeyEdit(typeof prefix === 'string' ? prefix : ''))}
+          >
             {text.create}
           </button>
         )}
         <label>
-          <input type="checkbox" checked={!isFlat} onChange={() => change({ isFlat: !isFlat })} />
+          <input
+            type="checkbox"
+            checked={!isFlat && part === ''}
+            disabled={part !== ''}
+            onChange={() => change({ isFlat: !isFlat })}
+          />
           {text.group}
         </label>
       </form>
-      {prefix.length > 0 && <Folders of={prefix} />}
-      <ReadingState of={page} />
-      {page.value !== undefined && <Entries {...page.value} />}
-      <ShownRequest request={request} />
-      {state.value === 'creating' && (
-        <KeyEditor
-          name={typeof prefix === 'string' ? prefix : ''}
-          isNameOpen
-          item={undefined}
-          onClose={(written) => {
-            state.value = written;
-            page.again();
-          }}
+      <div class="row keys-folder">
+        <Folders of={prefix} />
+        {isWholeFolder(search) && typeof count === 'number' && (
+          <span class="badge">{keysText(count)}</span>
+        )}
+        {isWholeFolder(search) && (
+          <div class="row keys-tools">
+            <button
+              type="button"
+              class="small"
+              onClick={() => (exported.value = { prefix, atMs: Date.now() })}
+            >
+              {prefix.length === 0 ? text.exportAll : text.export}
+            </button>
+            {prefix.length > 0 && may({ allow: 'write', part: 'keys', name: prefix }) && (
+              <button
+                type="button"
+                class="small"
+                onClick={() => (state.value = { type: 'deleting', prefix })}
+              >
+                {text.remove}
+              </button>
+            )}
+          </div>
+        )}
+      </div>
+      {exported.value !== undefined && (
+        <FolderExport
+          key={exported.value.atMs}
+          prefix={exported.value.prefix}
+          onStop={() => (exported.value = undefined)}
         />
       )}
+      <ReadingState of={page} />
+      {page.value !== undefined && (
+        <Entries search={page.value.search} found={page.value.found} countOf={countOf} />
+      )}
+      <ShownRequest request={searchRequest(search)} {...(part !== '' && { label: text.names })} />
+      {now?.type === 'editing' && <KeyEditor edit={now.edit} onClose={close} />}
+      {now?.type === 'deleting' && <FolderDelete prefix={now.prefix} onClose={close} />}
     </>
   );
 }
 
-interface PageProps {
-  readonly search: Search;
+/** Otherwise the reader might take the buttons to act on the matches alone. */
+function isWholeFolder({ part, prefix }: Search): boolean {
+  return part === '' && (prefix.length === 0 || byteString(prefix).endsWith('/'));
+}
+
+/** The open folder comes last, because it takes longest to count. */
+function foldersIn({
+  found,
+  search,
+}: {
   readonly found: Found;
-}
-
-function Entries({ found, search }: PageProps): JSX.Element {
-  const text = TEXT.value;
-  const { entries } = found;
-  const summary = useRef<HTMLParagraphElement>(null);
-  const shown = useRef(search);
-  useEffect(() => {
-    // A reader who followed a link continues at the top of the new page. One who types stays.
-    const isInForm = document.activeElement?.closest('form') instanceof Element;
-    if (shown.current !== search && !isInForm) summary.current?.focus();
-    shown.current = search;
-  }, [search]);
-  return (
-    <>
-      <p
-        ref={summary}
-        role="status"
-        tabIndex={-1}
-        class={entries.length === 0 ? 'empty' : 'fine dim keys-count'}
-      >
-        {entries.length === 0 ? text.none : text.count(entries.length)}
-      </p>
-      <ul class="keys-list">
-        {entries.map(({ isFolder, key }) => (
-          <li key={byteString(key)}>
-            <a href={isFolder ? linkToPrefix(key) : linkToKey(key)}>
-              <span class="mono">{keyText(key)}</span>
-              {isFolder && (
-                <>
-                  {' '}
-                  <span class="badge">{text.folder}</span>
-                </>
-              )}
-            </a>
-          </li>
-        ))}
-      </ul>
-      <Pages found={found} search={search} />
-    </>
-  );
-}
-
-function Pages({ found: { next }, search }: PageProps): JSX.Element | null {
-  const text = TEXT.value;
-  const linkFrom = (start: Search['start']): string =>
-    linkTo(['keys'], searchQuery({ ...search, start }));
-  const here = linkFrom(search.start);
-  const previous = cameFrom.get(here);
-  const isFirst = search.start.length === 0;
-  if (isFirst && next === undefined) return null;
-  return (
-    <nav class="row toolbar" aria-label={text.pages}>
-      {!isFirst && (
-        <a class="button" href={linkFrom('')}>
-          {text.first}
-        </a>
-      )}
-      {previous !== undefined && (
-        <a class="button" href={previous}>
-          {text.previous}
-        </a>
-      )}
-      {next !== undefined && (
-        <a class="button" href={linkFrom(next)} onClick={() => cameFrom.set(linkFrom(next), here)}>
-          {text.next}
-        </a>
-      )}
-    </nav>
-  );
+  readonly search: Search;
+}): readonly Key[] {
+  const listed = found.entries.filter(({ isFolder }) => isFolder).map(({ key }) => key);
+  return isWholeFolder(search) ? [...listed, search.prefix] : listed;
 }

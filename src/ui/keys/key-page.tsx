@@ -12,11 +12,13 @@ import { useReading } from '../cluster/reading.ts';
 import { ReadingState } from '../cluster/reading-state.tsx';
 import { ShownRequest } from '../cluster/shown-request.tsx';
 import { DeleteDialog } from './delete-dialog.tsx';
+import { type Edit, editOf, UnsavedDrafts } from './edits.tsx';
 import { KeyEditor } from './key-editor.tsx';
 import { KeyFacts } from './key-facts.tsx';
 import { KeyHistory } from './key-history.tsx';
 import { Folders } from './key-links.tsx';
 import { readKey, useWatch } from './key-reader.ts';
+import { isCutOff, NoQuorum } from './quorum.tsx';
 import { ValueView } from './value-view.tsx';
 import { type Written, WrittenNotice } from './written-notice.tsx';
 
@@ -41,7 +43,7 @@ const TEXT = texts(
     watching: '变更会实时显示。',
     absent: '该键不存在。',
     value: '值',
-    curl: '使用 curl',
+    curl: 'curl 命令',
     readIt: '读取值',
     watchIt: '监听该键',
   },
@@ -49,33 +51,32 @@ const TEXT = texts(
 
 /** A dialog keeps the item that the reader saw, even if a watch brings a newer one. */
 type State =
-  | { readonly type: 'editing'; readonly item: Item | undefined }
+  | { readonly type: 'editing'; readonly edit: Edit }
   | { readonly type: 'deleting'; readonly item: Item }
   | Written;
 
 export function KeyPage({ name }: { readonly name: Key }): JSX.Element {
   const text = TEXT.value;
-  const reading = useReading('key', (signal) => readKey(name, signal));
+  const reading = useReading(`${isCutOff.value}`, (signal) => readKey(name, signal));
   const watch = useWatch(name, reading.again);
   const state = useSignal<State | undefined>(undefined);
   const close = (written?: Written): void => {
     state.value = written;
     reading.again();
   };
+  const open = (edit: Edit): void => void (state.value = { type: 'editing', edit });
   const [now, read] = [state.value, reading.value];
   const item = read?.item;
   const mayWrite = read !== undefined && may({ allow: 'write', part: 'keys', name });
   return (
     <>
+      <NoQuorum />
       <Folders of={name} />
       {(now?.type === 'saved' || now?.type === 'deleted') && <WrittenNotice written={now} />}
+      {now?.type !== 'editing' && <UnsavedDrafts onResume={open} />}
       <div class="row buttons">
         {mayWrite && (
-          <button
-            type="button"
-            class="primary"
-            onClick={() => (state.value = { type: 'editing', item })}
-          >
+          <button type="button" class="primary" onClick={() => open(editOf(name, item))}>
             {item === undefined ? text.create : text.edit}
           </button>
         )}
@@ -96,13 +97,20 @@ export function KeyPage({ name }: { readonly name: Key }): JSX.Element {
       {read !== undefined && item === undefined && <p class="empty">{text.absent}</p>}
       {read !== undefined && item !== undefined && (
         <section class="keys-item" aria-label={text.value}>
-          <ValueView name={name} bytes={item.bytes} />
+          <ValueView name={name} item={item} />
           <KeyFacts item={item} readAtMs={read.readAtMs} onExpiry={reading.again} />
         </section>
       )}
-      {read !== undefined && <KeyHistory name={name} revision={read.revision} />}
+      {read !== undefined && (
+        <KeyHistory
+          name={name}
+          revision={read.revision}
+          present={item}
+          onRestore={mayWrite ? (earlier) => open(editOf(name, item, earlier)) : undefined}
+        />
+      )}
       <Requests name={name} />
-      {now?.type === 'editing' && <KeyEditor name={name} item={now.item} onClose={close} />}
+      {now?.type === 'editing' && <KeyEditor edit={now.edit} onClose={close} />}
       {now?.type === 'deleting' && <DeleteDialog name={name} item={now.item} onClose={close} />}
     </>
   );

@@ -6,6 +6,7 @@ import { Item } from '../../client/item.ts';
 import type { Key } from '../../client/names.ts';
 import { KV } from '../../client/routes/kv.ts';
 import { client } from '../cluster/connection.ts';
+import { readOptions } from './quorum.tsx';
 
 export interface KeyState {
   /** `undefined` if there is no such key. */
@@ -18,7 +19,7 @@ export interface KeyState {
 
 export async function readKey(key: Key, signal?: AbortSignal): Promise<KeyState> {
   try {
-    const call = KV.get(key, { signal });
+    const call = KV.get(key, readOptions(signal));
     const response = await client.send({ ...call, parse: (whole) => whole });
     const item = new Item({ ...call.parse(response) });
     return { item, revision: response.revision, readAtMs: Date.now() };

@@ -2,13 +2,16 @@
  * One page of the keys with a prefix. It starts at a key and not at a cursor, so that a link to it
  * never expires. It has no values, so it is small whatever the store holds.
  */
+import { pagesOf } from '../../client/listing.ts';
 import type { Key } from '../../client/names.ts';
 import type { Call } from '../../client/routes/call.ts';
-import { type KeyJson, KV, type RangePage } from '../../client/routes/kv.ts';
-import { byteString, keyIn, keyOf, keyParameter } from './key-name.ts';
+import { type KeyJson, KV, type RangeOptions, type RangePage } from '../../client/routes/kv.ts';
+import { byteString, keyIn, keyOf, keyParameter, keyText } from './key-name.ts';
 
 export interface Search {
   readonly prefix: Key;
+  /** What the name must contain, in any case. With it, there are no folders. */
+  readonly part: string;
   /** Empty on the first page. */
   readonly start: Key;
   /** Lists every key, in place of one folder for all that continue after a slash. */
@@ -19,33 +22,76 @@ export interface Found {
   readonly entries: readonly { readonly key: Key; readonly isFolder: boolean }[];
   /** Where the next page starts. */
   readonly next: Key | undefined;
+  /** How many names were searched for a part. */
+  readonly searched?: number;
 }
 
+type ReadPage = (cursor: string | undefined) => Promise<RangePage<KeyJson>>;
+
 const PAGE_KEYS = 50;
+/** The store has no index of parts, so the browser reads the names: this many for one page. */
+const SEARCHED_KEYS = 20_000;
 
 export function searchIn(query: URLSearchParams): Search {
   return {
     prefix: keyIn(query, 'prefix'),
+    part: query.get('part') ?? '',
     start: keyIn(query, 'start'),
     isFlat: query.has('flat'),
   };
 }
 
-export function searchQuery({ isFlat, prefix, start }: Search): Readonly<Record<string, string>> {
+export function searchQuery({
+  isFlat,
+  part,
+  prefix,
+  start,
+}: Search): Readonly<Record<string, string>> {
   return {
     ...keyParameter('prefix', prefix),
+    ...keyParameter('part', part),
     ...keyParameter('start', start),
     ...(isFlat && { flat: '1' }),
   };
 }
 
-/** Asks for one key more than a page shows: it is the start of the next one. */
-export function searchRequest({ isFlat, prefix, start }: Search): Call<RangePage<KeyJson>> {
+export function searchRequest(
+  { isFlat, part, prefix, start }: Search,
+  options?: RangeOptions,
+): Call<RangePage<KeyJson>> {
   const range = { ...(prefix.length > 0 && { prefix }), ...(start.length > 0 && { start }) };
-  return KV.keys(range, { delimiter: isFlat ? undefined : '/', limit: PAGE_KEYS + 1 });
+  if (part !== '') return KV.keys(range, options);
+  // One key more than a page shows: it is the start of the next one.
+  return KV.keys(range, { delimiter: isFlat ? undefined : '/', limit: PAGE_KEYS + 1, ...options });
 }
 
-export function foundIn({ items, next, prefixes }: RangePage<KeyJson>): Found {
+/** `read` sends `searchRequest`. */
+export async function find({ part }: Search, read: ReadPage): Promise<Found> {
+  return part === '' ? foundIn(await read(undefined)) : findPart(partPattern(part), read);
+}
+
+/** It has one group, so `split` keeps what it matches. */
+export function partPattern(part: string): RegExp {
+  return new RegExp(`(${part.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)})`, 'iu');
+}
+
+async function findPart(pattern: RegExp, read: ReadPage): Promise<Found> {
+  const entries = [];
+  let searched = 0;
+  for await (const { items } of pagesOf(read)) {
+    for (const key of items.map(keyOf)) {
+      const isMatch = pattern.test(keyText(key)) || (typeof key === 'string' && pattern.test(key));
+      if (searched === SEARCHED_KEYS || (isMatch && entries.length === PAGE_KEYS)) {
+        return { entries, next: key, searched };
+      }
+      searched += 1;
+      if (isMatch) entries.push({ key, isFolder: false });
+    }
+  }
+  return { entries, next: undefined, searched };
+}
+
+function foundIn({ items, next, prefixes }: RangePage<KeyJson>): Found {
   const all = [
     ...prefixes.map((one) => ({ key: keyOf(one), isFolder: true })),
     ...items.map((one) => ({ key: keyOf(one), isFolder: false })),

@@ -1,34 +1,68 @@
 /** Enters a value: as text, in hexadecimal, or from a file. */
 import { type Signal, useSignal } from '@preact/signals';
-import type { JSX } from 'preact';
+import type { JSX, RefObject } from 'preact';
+import { useRef } from 'preact/hooks';
 import { texts } from '../app/language.ts';
 import { sizeText } from '../cluster/size.ts';
-import { bytesIn, type Draft, draftAs } from './value-text.ts';
+import { Editor, type EditorHandle } from '../editor/editor.tsx';
+import { formatJson, type JsonProblem } from './json-text.ts';
+import { type Draft, draftAs, wrongHexAt } from './value-text.ts';
+import { HexDump, loadJson } from './value-view.tsx';
 
 const TEXT = texts(
   {
     value: 'Value',
-    format: 'Format',
+    format: 'Enter as',
     text: 'Text',
     hex: 'Hexadecimal',
     file: 'File',
     wrongHex: 'Enter two hexadecimal digits for each byte, such as 00 ff.',
-    kept: (size: string) => `The value (${size}) stays as it is unless you choose a file.`,
+    kept: (size: string) => `The value (${size}) is saved as it is unless you choose a file.`,
     unfit: 'The earlier value cannot be edited in this format. What you enter replaces it.',
     tooLarge: (size: string) => `This file has ${size}, which is too large for a value.`,
     unreadable: 'This file could not be read.',
+    valid: 'valid JSON',
+    tidy: 'Format JSON',
+    tooDeep: 'This JSON is nested too deeply to be formatted.',
+    show: 'Go to the error',
+    broken: ({ column, line }: JsonProblem) => `Broken JSON in line ${line}, column ${column}: `,
+    expected: {
+      value: 'expected a value, such as "text", 12, true or null.',
+      name: 'expected a name in double quotes. No comma may follow the last field.',
+      colon: 'expected a colon.',
+      restOfObject: 'expected a comma or }.',
+      restOfArray: 'expected a comma or ].',
+      end: 'nothing may follow the value.',
+      quote: String.raw`expected a closing quote. In a string, write \n and \t for line breaks and tabs.`,
+      escape: String.raw`this is not a valid escape. For a backslash, write \\.`,
+    },
   },
   {
     value: '值',
-    format: '格式',
+    format: '输入方式',
     text: '文本',
     hex: '十六进制',
     file: '文件',
-    wrongHex: '每个字节请输入两位十六进制数，例如 00 ff。',
-    kept: (size: string) => `如果不选择文件，值（${size}）保持不变。`,
-    unfit: '原来的值无法以这种格式编辑，输入的内容将取代它。',
-    tooLarge: (size: string) => `该文件有 ${size}，超过了值的大小上限。`,
+    wrongHex: '每个字节须为两位十六进制数，例如 00 ff。',
+    kept: (size: string) => `不选择文件，则按原值（${size}）保存。`,
+    unfit: '原值无法用这种方式编辑，输入的内容会将其替换。',
+    tooLarge: (size: string) => `文件大小为 ${size}，超过了值的上限。`,
     unreadable: '无法读取该文件。',
+    valid: 'JSON 语法正确',
+    tidy: '格式化 JSON',
+    tooDeep: 'JSON 嵌套过深，无法格式化。',
+    show: '定位错误',
+    broken: ({ column, line }: JsonProblem) => `JSON 第 ${line} 行第 ${column} 列有误：`,
+    expected: {
+      value: '此处应为一个值，例如 "text"、12、true 或 null。',
+      name: '此处应为带双引号的字段名；最后一个字段后不能有逗号。',
+      colon: '此处缺少冒号。',
+      restOfObject: '此处缺少逗号或 }。',
+      restOfArray: '此处缺少逗号或 ]。',
+      end: '值的后面有多余的内容。',
+      quote: String.raw`字符串缺少结尾的引号；其中的换行和制表符须写成 \n 和 \t。`,
+      escape: String.raw`转义序列无效；反斜杠本身须写成 \\。`,
+    },
   },
 );
 
@@ -38,54 +72,81 @@ const MAX_FILE_BYTES = 4_194_304;
 
 interface ValueFieldProps {
   readonly draft: Signal<Draft>;
+  /** Of the draft. */
+  readonly bytes: Uint8Array | undefined;
+  /** `undefined` unless the value is meant as JSON. */
+  readonly json: { readonly problem: JsonProblem | undefined } | undefined;
+  readonly editor: RefObject<EditorHandle | null>;
   /** Tells the content type of a file that was chosen; it may be empty. */
   readonly onFile: (type: string) => void;
 }
 
-export function ValueField({ draft, onFile }: ValueFieldProps): JSX.Element {
+/** Where the text in the editor is wrong. */
+export function wrongAt(draft: Draft, json: ValueFieldProps['json']): number | undefined {
+  if (draft.type === 'hex') return wrongHexAt(draft.text);
+  return draft.type === 'text' ? json?.problem?.at : undefined;
+}
+
+export function ValueField({ bytes, draft, editor, json, onFile }: ValueFieldProps): JSX.Element {
   const text = TEXT.value;
   const now = draft.value;
-  /** A value that does not fit the chosen format. It comes back unless the reader types. */
-  const setAside = useSignal<Uint8Array | undefined>(undefined);
-  const fileProblem = useSignal<string | undefined>(undefined);
-  const bytes = bytesIn(now);
-  const problem = bytes === undefined ? text.wrongHex : fileProblem.value;
+  const field = useRef<HTMLDivElement>(null);
+  /** Why a file was not taken, or the text not formatted. */
+  const refusal = useSignal<string | undefined>(undefined);
+  const broken =
+    json?.problem && `${text.broken(json.problem)}${text.expected[json.problem.expected]}`;
+  const problem = bytes === undefined ? text.wrongHex : (refusal.value ?? broken);
+  const at = wrongAt(now, json);
 
-  function switchTo(type: Draft['type']): void {
-    const value = setAside.value ?? bytes ?? new Uint8Array();
+  function change(next: Draft, setAside?: Uint8Array): void {
+    refusal.value = undefined;
+    draft.value = { ...next, setAside };
+  }
+
+  function switchTo(type: Draft['type'], event: Event): void {
+    const value = now.setAside ?? bytes;
+    // Digits that are not yet bytes would be lost.
+    if (value === undefined) {
+      event.preventDefault();
+      return editor.current?.goTo(at ?? 0);
+    }
     const next = draftAs(type, value);
-    setAside.value = next === undefined ? value : undefined;
-    fileProblem.value = undefined;
-    draft.value = next ?? draftAs(type, new Uint8Array()) ?? now;
+    change(next ?? draftAs(type, new Uint8Array()) ?? now, next === undefined ? value : undefined);
   }
 
   async function choose(file: File | undefined): Promise<void> {
-    fileProblem.value = undefined;
+    refusal.value = undefined;
     if (file === undefined) return;
     const isTooLarge = file.size > MAX_FILE_BYTES;
     const content = isTooLarge ? undefined : await file.arrayBuffer().catch(() => undefined);
     if (content === undefined) {
-      fileProblem.value = isTooLarge ? text.tooLarge(sizeText(file.size)) : text.unreadable;
+      refusal.value = isTooLarge ? text.tooLarge(sizeText(file.size)) : text.unreadable;
       return;
     }
-    draft.value = { type: 'file', bytes: new Uint8Array(content), name: file.name };
+    change({ type: 'file', bytes: new Uint8Array(content), name: file.name });
     onFile(file.type);
   }
 
-  const control = {
-    id: 'keys-value',
-    'data-first': '',
-    'aria-describedby': 'keys-value-note',
-    'aria-invalid': problem !== undefined,
-    ref: (element: HTMLInputElement | HTMLTextAreaElement | null) =>
-      element?.setCustomValidity(problem ?? ''),
-  };
+  function tidy(): void {
+    if (now.type !== 'text') return;
+    if (at !== undefined) return editor.current?.goTo(at);
+    const formatted = formatJson(now.text);
+    if (formatted === undefined) refusal.value = text.tooDeep;
+    else change({ ...now, text: formatted });
+  }
+
   const size = sizeText(bytes?.length ?? 0);
-  const hint = now.type === 'file' && now.name === undefined ? text.kept(size) : size;
+  const facts = [
+    now.type === 'file' && now.name === undefined ? text.kept(size) : size,
+    now.type === 'file' && now.name,
+    json !== undefined && text.valid,
+    now.type === 'text' && now.lineEnd === '\r\n' && 'CRLF',
+    now.type === 'text' && now.hasBom && 'BOM',
+  ].filter((fact) => typeof fact === 'string');
   return (
-    <div class="field">
+    <div class="field keys-field" ref={field}>
       <div class="row spread">
-        <label for={control.id}>{text.value}</label>
+        <span class="keys-label">{text.value}</span>
         <div role="radiogroup" aria-label={text.format}>
           {FORMATS.map((type) => (
             <label key={type}>
@@ -93,7 +154,7 @@ export function ValueField({ draft, onFile }: ValueFieldProps): JSX.Element {
                 type="radio"
                 name="format"
                 checked={type === now.type}
-                onChange={() => switchTo(type)}
+                onClick={(event) => type !== now.type && switchTo(type, event)}
               />
               {text[type]}
             </label>
@@ -102,26 +163,39 @@ export function ValueField({ draft, onFile }: ValueFieldProps): JSX.Element {
       </div>
       {now.type === 'file' ? (
         <input
-          {...control}
           type="file"
+          data-first=""
+          aria-label={text.value}
+          aria-describedby="keys-value-note"
+          aria-invalid={problem !== undefined}
+          ref={(element) => element?.setCustomValidity(refusal.value ?? '')}
           onChange={(event) => void choose(event.currentTarget.files?.[0])}
         />
       ) : (
-        <textarea
-          {...control}
-          rows={6}
-          spellcheck={false}
-          autocapitalize="off"
+        <Editor
+          key={now.type}
+          label={text.value}
           value={now.text}
-          onInput={(event) => {
-            setAside.value = undefined;
-            draft.value = { ...now, text: event.currentTarget.value };
-          }}
+          language={now.type === 'text' && json !== undefined ? loadJson : undefined}
+          problem={at === undefined || problem === undefined ? undefined : { at, message: problem }}
+          markedLine={now.type === 'text' ? json?.problem?.line : undefined}
+          handle={editor}
+          isFirst
+          onChange={(value) => change({ ...now, text: value })}
+          onSubmit={() => field.current?.closest('form')?.requestSubmit()}
         />
       )}
-      <p id="keys-value-note" class={problem === undefined ? 'hint' : 'error'}>
-        {problem ?? (setAside.value === undefined ? hint : text.unfit)}
-      </p>
+      <div class="keys-note">
+        <p id="keys-value-note" class={problem === undefined ? 'hint' : 'error'}>
+          {problem ?? (now.setAside === undefined ? facts.join(' · ') : text.unfit)}
+        </p>
+        {now.type === 'text' && json !== undefined && (
+          <button type="button" class="small" onClick={tidy}>
+            {at === undefined ? text.tidy : text.show}
+          </button>
+        )}
+      </div>
+      {now.type === 'hex' && bytes !== undefined && bytes.length > 0 && <HexDump bytes={bytes} />}
     </div>
   );
 }

@@ -3,18 +3,29 @@ import { bytesOf } from '../../client/bytes.ts';
 import { plainTextOf } from '../cluster/plain-text.ts';
 
 /** A value while it is edited. */
-export type Draft =
-  /** A text area turns every line end into LF, so the draft remembers what they were. */
-  | { readonly type: 'text'; readonly text: string; readonly lineEnd: '\n' | '\r\n' }
+export type Draft = Entered & {
+  /** A value that does not fit the chosen format. It comes back unless the reader types. */
+  readonly setAside?: Uint8Array | undefined;
+};
+
+type Entered =
+  /** The editor has LF for every line end, and no byte order mark, so the draft remembers them. */
+  | {
+      readonly type: 'text';
+      readonly text: string;
+      readonly lineEnd: '\n' | '\r\n';
+      readonly hasBom: boolean;
+    }
   | { readonly type: 'hex'; readonly text: string }
   /** Without a name, no file was chosen yet and the bytes are the earlier value. */
   | { readonly type: 'file'; readonly bytes: Uint8Array; readonly name: string | undefined };
 
-/** Above these sizes, typing in a text area is slow. */
+/** Above these sizes, typing is slow. */
 const TEXT_BYTES = 262_144;
 const HEX_BYTES = 65_536;
 const LINE_BYTES = 16;
 const PREVIEW_CHARACTERS = 60;
+const BOM = '\ufeff';
 
 export function draftOf(bytes: Uint8Array): Draft {
   return (
@@ -26,27 +37,61 @@ export function draftOf(bytes: Uint8Array): Draft {
 export function draftAs(type: Draft['type'], bytes: Uint8Array): Draft | undefined {
   if (type === 'file') return { type, bytes, name: undefined };
   if (type === 'hex') return bytes.length > HEX_BYTES ? undefined : { type, text: hexOf(bytes) };
-  const text = bytes.length > TEXT_BYTES ? undefined : plainTextOf(bytes);
-  if (text === undefined) return undefined;
-  if (!text.includes('\r')) return { type, text, lineEnd: '\n' };
+  const whole = bytes.length > TEXT_BYTES ? undefined : plainTextOf(bytes);
+  if (whole === undefined) return undefined;
+  const [text, hasBom] = [withoutBom(whole), whole.startsWith(BOM)];
+  if (!text.includes('\r')) return { type, text, lineEnd: '\n', hasBom };
   const isMixed = /\r(?!\n)|(?<!\r)\n/.test(text);
-  return isMixed ? undefined : { type, text: text.replaceAll('\r\n', '\n'), lineEnd: '\r\n' };
+  return isMixed
+    ? undefined
+    : { type, text: text.replaceAll('\r\n', '\n'), lineEnd: '\r\n', hasBom };
+}
+
+export function withoutBom(text: string): string {
+  return text.startsWith(BOM) ? text.slice(1) : text;
 }
 
 /** `undefined` if hexadecimal digits are wrong or incomplete. */
 export function bytesIn(draft: Draft): Uint8Array | undefined {
   if (draft.type === 'file') return draft.bytes;
-  if (draft.type === 'text') return bytesOf(draft.text.replaceAll('\n', draft.lineEnd));
-  const pairs = draft.text.match(/\S\S?/g) ?? [];
-  if (!pairs.every((pair) => /^[\da-f]{2}$/i.test(pair))) return undefined;
-  return Uint8Array.from(pairs, (pair) => Number.parseInt(pair, 16));
+  if (draft.type === 'text') {
+    return bytesOf(`${draft.hasBom ? BOM : ''}${draft.text.replaceAll('\n', draft.lineEnd)}`);
+  }
+  if (wrongHexAt(draft.text) !== undefined) return undefined;
+  return Uint8Array.from(draft.text.match(/\S\S/g) ?? [], (pair) => Number.parseInt(pair, 16));
 }
 
-export function hexOf(bytes: Uint8Array): string {
+/** The offset of the first byte that does not have two hexadecimal digits. */
+export function wrongHexAt(text: string): number | undefined {
+  const at = /^(?:\s|[\da-f]{2})*/i.exec(text)?.[0].length;
+  return at === text.length ? undefined : at;
+}
+
+export function isSameBytes(a: Uint8Array, b: Uint8Array): boolean {
+  return a.length === b.length && a.every((byte, at) => byte === b[at]);
+}
+
+function hexOf(bytes: Uint8Array): string {
   const parts = Array.from(bytes, (byte, at) => {
     return `${at % LINE_BYTES === 0 ? '\n' : ' '}${byte.toString(16).padStart(2, '0')}`;
   });
   return parts.join('').slice(1);
+}
+
+/** As `hexdump -C` has them: the offset, the bytes, and those that are ASCII as text. */
+export function hexLines(
+  bytes: Uint8Array,
+  lineBytes = LINE_BYTES,
+): readonly (readonly [offset: string, hex: string, text: string])[] {
+  const digits = Math.max(4, (bytes.length - 1).toString(16).length);
+  return Array.from({ length: Math.ceil(bytes.length / lineBytes) }, (_, line) => {
+    const part = bytes.subarray(line * lineBytes, (line + 1) * lineBytes);
+    return [
+      (line * lineBytes).toString(16).padStart(digits, '0'),
+      hexOf(part).padEnd(3 * lineBytes - 1),
+      String.fromCharCode(...part).replaceAll(/[^ -~]/g, '.'),
+    ];
+  });
 }
 
 /** The start of a value, for a list. */

@@ -1,16 +1,26 @@
-/** A value to read: as text if it is text, else in hexadecimal. Of a long one, only the start. */
+/** A value to read: as formatted JSON, as text or in hexadecimal. Of a long one, only the start. */
+import type { Extension } from '@codemirror/state';
+import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { useMemo } from 'preact/hooks';
+import type { Item } from '../../client/item.ts';
 import type { Key } from '../../client/names.ts';
 import { download } from '../app/download.ts';
 import { texts } from '../app/language.ts';
 import { plainTextOf } from '../cluster/plain-text.ts';
 import { sizeText } from '../cluster/size.ts';
+import { Editor } from '../editor/editor.tsx';
+import { formatJson, isMeantAsJson } from './json-text.ts';
 import { keyText } from './key-name.ts';
-import { hexOf } from './value-text.ts';
+import { hexLines, withoutBom } from './value-text.ts';
 
 const TEXT = texts(
   {
     empty: 'The value is empty.',
+    showAs: 'Show as',
+    views: { json: 'JSON', text: 'Text', hex: 'Hex' },
+    formatted: 'The value, formatted',
+    json: (size: string) => `${size} of JSON, shown formatted.`,
     text: (size: string) => `${size} of text.`,
     binary: (size: string) => `${size} of binary data, in hexadecimal.`,
     cut: 'Only the start is shown.',
@@ -18,42 +28,104 @@ const TEXT = texts(
   },
   {
     empty: '值为空。',
-    text: (size: string) => `文本，${size}。`,
-    binary: (size: string) => `二进制数据，${size}，以十六进制显示。`,
-    cut: '这里只显示开头部分。',
+    showAs: '显示方式',
+    views: { json: 'JSON', text: '文本', hex: '十六进制' },
+    formatted: '格式化后的值',
+    json: (size: string) => `JSON，共 ${size}，已格式化显示。`,
+    text: (size: string) => `文本，共 ${size}。`,
+    binary: (size: string) => `二进制数据，共 ${size}，以十六进制显示。`,
+    cut: '仅显示开头部分。',
     download: '下载',
   },
 );
 
+const VIEWS = ['json', 'text', 'hex'] as const;
 const SHOWN_CHARACTERS = 20_000;
 const SHOWN_BYTES = 2_048;
 
-interface ValueViewProps {
-  readonly name: Key;
-  readonly bytes: Uint8Array;
+export async function loadJson(): Promise<Extension> {
+  return (await import('@codemirror/lang-json')).json();
 }
 
-export function ValueView({ bytes, name }: ValueViewProps): JSX.Element {
+interface ValueViewProps {
+  readonly name: Key;
+  readonly item: Item;
+}
+
+export function ValueView({ item, name }: ValueViewProps): JSX.Element {
   const text = TEXT.value;
+  const chosen = useSignal<(typeof VIEWS)[number] | undefined>(undefined);
+  const forms = useMemo(() => formsOf(item), [item]);
+  const { hex: bytes, json, text: plain } = forms;
   if (bytes.length === 0) return <p class="dim">{text.empty}</p>;
-  const plain = plainTextOf(bytes);
-  const isCut = plain === undefined ? bytes.length > SHOWN_BYTES : plain.length > SHOWN_CHARACTERS;
+  const views = VIEWS.filter((one) => forms[one] !== undefined);
+  const view = views.find((one) => one === chosen.value) ?? views[0];
+  const isCut =
+    view === 'hex'
+      ? bytes.length > SHOWN_BYTES
+      : view === 'text' && item.text.length > SHOWN_CHARACTERS;
+  const kind = plain === undefined ? 'binary' : 'text';
   const save = (): void =>
     download(keyText(name).split('/').at(-1) || 'value', [new Uint8Array(bytes)]);
   return (
     <div class="keys-value">
-      <pre tabIndex={0}>
-        {plain?.slice(0, SHOWN_CHARACTERS) ?? hexOf(bytes.subarray(0, SHOWN_BYTES))}
-      </pre>
-      <div class="row">
+      {view === 'json' && <Editor label={text.formatted} value={json ?? ''} language={loadJson} />}
+      {view === 'text' && <pre tabIndex={0}>{plain?.slice(0, SHOWN_CHARACTERS)}</pre>}
+      {view === 'hex' && <HexDump bytes={bytes} />}
+      <div class="row spread">
         <p class="fine dim">
-          {text[plain === undefined ? 'binary' : 'text'](sizeText(bytes.length))}{' '}
-          {isCut && text.cut}
+          {text[view === 'json' ? view : kind](sizeText(bytes.length))} {isCut && text.cut}
         </p>
-        <button type="button" class="small quiet" onClick={save}>
-          {text.download}
-        </button>
+        <div class="row keys-tools">
+          {views.length > 1 && (
+            <div class="row keys-tools" role="group" aria-label={text.showAs}>
+              {views.map((one) => (
+                <button
+                  key={one}
+                  type="button"
+                  class="small"
+                  aria-pressed={one === view}
+                  onClick={() => (chosen.value = one)}
+                >
+                  {text.views[one]}
+                </button>
+              ))}
+            </div>
+          )}
+          <button type="button" class="small quiet" onClick={save}>
+            {text.download}
+          </button>
+        </div>
       </div>
     </div>
+  );
+}
+
+function formsOf({ bytes, contentType }: Item): {
+  readonly json: string | undefined;
+  readonly text: string | undefined;
+  readonly hex: Uint8Array;
+} {
+  const text = plainTextOf(bytes);
+  const isJson = text !== undefined && isMeantAsJson(text, contentType);
+  return { json: isJson ? formatJson(withoutBom(text)) : undefined, text, hex: bytes };
+}
+
+/** The start of the bytes. The style sheet shows the lines that fit. */
+export function HexDump({ bytes }: { readonly bytes: Uint8Array }): JSX.Element {
+  return (
+    <pre class="keys-hex" tabIndex={0}>
+      {[16, 8].map((lineBytes) => (
+        <span key={lineBytes} class={`keys-hex-${lineBytes}`}>
+          {hexLines(bytes.subarray(0, SHOWN_BYTES), lineBytes).map(([offset, hex, text]) => (
+            <span key={offset}>
+              <span class="dim">{offset}</span>
+              {`  ${hex}  `}
+              <span class="dim">{`${text}\n`}</span>
+            </span>
+          ))}
+        </span>
+      ))}
+    </pre>
   );
 }

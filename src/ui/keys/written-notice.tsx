@@ -19,7 +19,7 @@ const TEXT = texts(
   {
     saved: (revision: number) => `已保存，修订号为 ${revision}。`,
     deleted: (revision: number) => `已删除，修订号为 ${revision}。`,
-    lanes: '查看各副本如何达成一致',
+    lanes: '查看这次写入的共识过程',
   },
 );
 

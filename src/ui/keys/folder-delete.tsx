@@ -1,0 +1,130 @@
+/** Deletes all keys of a folder in one revision, and never more than the reader has confirmed. */
+import { useSignal } from '@preact/signals';
+import type { JSX } from 'preact';
+import { ConditionFailed, SynodError } from '../../client/errors.ts';
+import { isObject, numberIn } from '../../client/json.ts';
+import type { Key } from '../../client/names.ts';
+import type { Call } from '../../client/routes/call.ts';
+import { KV, rangeQuery, type TransactionJson, type Truncated } from '../../client/routes/kv.ts';
+import { Dialog } from '../app/dialog.tsx';
+import { texts } from '../app/language.ts';
+import { Outcome } from '../app/outcome.tsx';
+import { useAction } from '../cluster/action.ts';
+import { ChangeForm } from '../cluster/change-form.tsx';
+import { Command } from '../cluster/command.tsx';
+import { client, send } from '../cluster/connection.ts';
+import { shellWord } from '../cluster/curl.ts';
+import { useReading } from '../cluster/reading.ts';
+import { ReadingState } from '../cluster/reading-state.tsx';
+import { keysText } from './folder-counts.ts';
+import { keyText } from './key-name.ts';
+import { isCutOff, NoQuorum, readOptions } from './quorum.tsx';
+
+const TEXT = texts(
+  {
+    title: (folder: string) => `Delete the folder ${folder}`,
+    effect: (keys: string) =>
+      `This deletes ${keys}: all in this folder and in the folders below it. It cannot be undone. If a key is added meanwhile, nothing is deleted.`,
+    empty: 'This folder has no keys.',
+    added: 'Nothing was deleted: keys were added meanwhile. Check the new count.',
+    button: (keys: string) => `Delete ${keys}`,
+    cli: 'The web UI cannot delete this folder. The CLI can, in steps if it is large:',
+    deleted: (keys: string, folder: string, revision: number) =>
+      `Deleted ${keys} of ${folder} in revision ${revision}.`,
+  },
+  {
+    title: (folder: string) => `删除目录 ${folder}`,
+    effect: (keys: string) =>
+      `将删除该目录及其子目录下的全部 ${keys}，且无法撤销。若确认前有新键写入，则不会删除任何键。`,
+    empty: '该目录下没有键。',
+    added: '未删除：目录中刚刚新增了键，请核对最新的数量。',
+    button: (keys: string) => `删除 ${keys}`,
+    cli: '无法在 Web UI 中删除该目录。请改用命令行，键较多时会自动分批删除：',
+    deleted: (keys: string, folder: string, revision: number) =>
+      `已删除 ${folder} 下的 ${keys}，修订号为 ${revision}。`,
+  },
+);
+
+/** Too many keys for one transaction, or a cluster that has no guards on ranges yet. */
+const FOR_THE_CLI = new Set(['too_many_keys', 'too_many_scanned', 'level_too_low']);
+
+export interface FolderDeleted {
+  readonly type: 'folderDeleted';
+  readonly prefix: Key;
+  readonly keys: number;
+  readonly revision: number;
+}
+
+interface FolderDeleteProps {
+  readonly prefix: Key;
+  readonly onClose: (deleted?: FolderDeleted) => void;
+}
+
+export function FolderDelete({ onClose, prefix }: FolderDeleteProps): JSX.Element {
+  const text = TEXT.value;
+  const action = useAction();
+  const counted = useReading(`${isCutOff.value}`, (signal) =>
+    client.kv.count({ prefix }, readOptions(signal)),
+  );
+  /** The revision of the count that was too old. */
+  const outdated = useSignal<number | undefined>(undefined);
+  const { count, revision = 0 } = counted.value ?? {};
+
+  async function remove(request: Call<TransactionJson | Truncated>): Promise<void> {
+    try {
+      const result = await send(request);
+      const [first] = 'results' in result ? result.results : [];
+      const keys = isObject(first) ? numberIn(first, 'deleted') : (count ?? 0);
+      onClose({ type: 'folderDeleted', prefix, keys, revision: result.revision });
+    } catch (error) {
+      if (!(error instanceof ConditionFailed)) throw error;
+      outdated.value = revision;
+      counted.again();
+    }
+  }
+
+  const { failure } = action;
+  const isForCli = failure instanceof SynodError && FOR_THE_CLI.has(failure.code);
+  return (
+    <Dialog title={text.title(keyText(prefix))} onClose={onClose}>
+      {outdated.value !== undefined && (
+        <Outcome key={outdated.value} tone="warn">
+          {text.added}
+        </Outcome>
+      )}
+      <NoQuorum />
+      <ReadingState of={counted} />
+      {count === 0 && <p>{text.empty}</p>}
+      {count !== undefined && count > 0 && (
+        <ChangeForm
+          request={deletionOf(prefix, revision)}
+          action={action}
+          button={text.button(keysText(count))}
+          isDangerous
+          onSubmit={remove}
+          onCancel={() => onClose()}
+        >
+          <p>{text.effect(keysText(count))}</p>
+          {isForCli && typeof prefix === 'string' && (
+            <figure class="request">
+              <figcaption>{text.cli}</figcaption>
+              <Command text={`synod del --prefix ${shellWord(prefix)}`} />
+            </figure>
+          )}
+        </ChangeForm>
+      )}
+    </Dialog>
+  );
+}
+
+/** Unless the folder has a key that was created after this revision. */
+function deletionOf(prefix: Key, revision: number): Call<TransactionJson | Truncated> {
+  const range = rangeQuery({ prefix });
+  const guard = { ...range, createRevision: revision + 1, op: '<' };
+  // oxlint-disable-next-line no-thenable -- the name is the API's
+  return KV.txn(JSON.stringify({ if: [guard], then: [{ op: 'deletePrefix', ...range }] }));
+}
+
+export function FolderDeletedNotice({ keys, prefix, revision }: FolderDeleted): JSX.Element {
+  return <Outcome>{TEXT.value.deleted(keysText(keys), keyText(prefix), revision)}</Outcome>;
+}

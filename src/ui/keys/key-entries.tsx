@@ -1,0 +1,145 @@
+/** A page of keys and folders, how far the search went, and the links to the other pages. */
+import type { JSX } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
+import { texts } from '../app/language.ts';
+import { linkTo } from '../app/route.ts';
+import { type CountOf, keysText } from './folder-counts.ts';
+import { linkToKey, linkToPrefix } from './key-links.tsx';
+import { byteString, keyText } from './key-name.ts';
+import { type Found, partPattern, type Search, searchQuery } from './key-search.ts';
+
+const TEXT = texts(
+  {
+    folder: 'folder',
+    uncounted: 'folder, not counted',
+    none: 'There are no such keys.',
+    count: (count: number) => `${count} ${count === 1 ? 'entry' : 'entries'} on this page`,
+    matches: (count: number, keys: string) =>
+      `${count} ${count === 1 ? 'match' : 'matches'} among ${keys}.`,
+    from: (key: string) => ` This page starts at ${key}.`,
+    rest: (key: string) => ` Not searched yet: ${key} and the keys after it.`,
+    end: ' The search reached the end.',
+    pages: 'Pages of keys',
+    first: 'First page',
+    previous: 'Previous page',
+    next: 'Next page',
+    further: 'Search further',
+  },
+  {
+    folder: '目录',
+    uncounted: '目录，未统计',
+    none: '没有符合条件的键。',
+    count: (count: number) => `本页共 ${count} 项`,
+    matches: (count: number, keys: string) => `已搜索 ${keys}，找到 ${count} 个。`,
+    from: (key: string) => `本页从 ${key} 开始。`,
+    rest: (key: string) => `${key} 及之后的键尚未搜索。`,
+    end: '已搜索到末尾。',
+    pages: '键列表分页',
+    first: '第一页',
+    previous: '上一页',
+    next: '下一页',
+    further: '继续搜索',
+  },
+);
+
+/** The store lists only forwards, so the web UI remembers from which link it came to each page. */
+const cameFrom = new Map<string, string>();
+
+interface PageProps {
+  readonly search: Search;
+  readonly found: Found;
+}
+
+export function Entries({
+  countOf,
+  found,
+  search,
+}: PageProps & { readonly countOf: CountOf }): JSX.Element {
+  const { entries } = found;
+  const summary = useRef<HTMLParagraphElement>(null);
+  const shown = useRef(search);
+  useEffect(() => {
+    // A reader who followed a link continues at the top of the new page. One who types stays.
+    const isInForm = document.activeElement?.closest('form') instanceof Element;
+    if (shown.current !== search && !isInForm) summary.current?.focus();
+    shown.current = search;
+  }, [search]);
+  return (
+    <>
+      <p
+        ref={summary}
+        role="status"
+        tabIndex={-1}
+        class={`keys-summary ${entries.length === 0 ? 'empty' : 'fine dim keys-count'}`}
+      >
+        {summaryOf({ found, search })}
+      </p>
+      <ul class="keys-list">
+        {entries.map(({ isFolder, key }) => (
+          <li key={byteString(key)}>
+            <a href={isFolder ? linkToPrefix(key) : linkToKey(key)}>
+              <span class="mono">{marked(keyText(key), search.part)}</span>
+              {isFolder && (
+                <>
+                  {' '}
+                  <span class="badge">{badgeOf(countOf(key))}</span>
+                </>
+              )}
+            </a>
+          </li>
+        ))}
+      </ul>
+      <Pages found={found} search={search} />
+    </>
+  );
+}
+
+function summaryOf({ found: { entries, next, searched }, search: { start } }: PageProps): string {
+  const text = TEXT.value;
+  if (searched === undefined) return entries.length === 0 ? text.none : text.count(entries.length);
+  return [
+    text.matches(entries.length, keysText(searched)),
+    start.length === 0 ? '' : text.from(keyText(start)),
+    next === undefined ? text.end : text.rest(keyText(next)),
+  ].join('');
+}
+
+function badgeOf(count: ReturnType<CountOf>): string {
+  if (count === undefined) return TEXT.value.folder;
+  return count === null ? TEXT.value.uncounted : keysText(count);
+}
+
+function marked(name: string, part: string): readonly (string | JSX.Element)[] {
+  if (part === '') return [name];
+  const pieces = name.split(partPattern(part));
+  return pieces.map((piece, at) => (at % 2 === 0 ? piece : <mark key={at}>{piece}</mark>));
+}
+
+function Pages({ found: { next }, search }: PageProps): JSX.Element | null {
+  const text = TEXT.value;
+  const linkFrom = (start: Search['start']): string =>
+    linkTo(['keys'], searchQuery({ ...search, start }));
+  const here = linkFrom(search.start);
+  const previous = cameFrom.get(here);
+  const isFirst = search.start.length === 0;
+  if (isFirst && next === undefined) return null;
+  return (
+    <nav class="row toolbar" aria-label={text.pages}>
+      {!isFirst && (
+        <a class="button" href={linkFrom('')}>
+          {text.first}
+        </a>
+      )}
+      {previous !== undefined && (
+        <a class="button" href={previous}>
+          {text.previous}
+        </a>
+      )}
+      {next !== undefined && (
+        <a class="button" href={linkFrom(next)} onClick={() => cameFrom.set(linkFrom(next), here)}>
+          {search.part === '' ? text.next : text.further}
+        </a>
+      )}
+    </nav>
+  );
+}

@@ -1,0 +1,66 @@
+/**
+ * Without a quorum, a read waits until its deadline. So the views of keys ask the replica whether it
+ * can serve, which needs no right, and show its own copy while it cannot.
+ */
+import { signal } from '@preact/signals';
+import type { JSX } from 'preact';
+import { pause } from '../../client/cutoff.ts';
+import type { ReadOptions } from '../../client/options.ts';
+import { MAINTENANCE } from '../../client/routes/maintenance.ts';
+import { texts } from '../app/language.ts';
+import { Notice } from '../app/notice.tsx';
+import { client } from '../cluster/connection.ts';
+
+const TEXT = texts(
+  {
+    what: 'This replica has no quorum, or is not ready.',
+    effect:
+      'You see its own copy of the keys, which may be out of date. Expect changes to fail until it is back.',
+  },
+  {
+    what: '当前副本联系不上多数派，或尚未就绪。',
+    effect: '页面显示的是它的本地数据，可能不是最新的；恢复之前，写入很可能失败。',
+  },
+);
+
+const EVERY_MS = 500;
+
+let asking: AbortController | undefined;
+
+/** The replica is asked only while a component reads this. */
+export const isCutOff = signal(false, {
+  watched: () => {
+    asking = new AbortController();
+    void keepAsking(asking.signal);
+  },
+  unwatched: () => asking?.abort(),
+});
+
+async function keepAsking(ending: AbortSignal): Promise<void> {
+  // Without `verbose`, which needs the right to read the cluster.
+  const probe = { ...MAINTENANCE.health({ signal: ending }), query: {} };
+  while (!ending.aborted) {
+    if (!document.hidden) {
+      // `connection.ts` notices a replica that does not answer at all.
+      const call = client.send({ ...probe, parse: ({ status }) => status !== 200 });
+      isCutOff.value = await call.catch(() => isCutOff.peek());
+    }
+    await pause(EVERY_MS, ending);
+  }
+}
+
+/** For every read of keys. A view reads again when `isCutOff` changes. */
+export function readOptions(ending?: AbortSignal): ReadOptions {
+  return { signal: ending, consistency: isCutOff.peek() ? 'local' : undefined };
+}
+
+export function NoQuorum(): JSX.Element | null {
+  if (!isCutOff.value) return null;
+  return (
+    <Notice tone="warn">
+      <p class="keys-no-quorum">
+        <strong>{TEXT.value.what}</strong> {TEXT.value.effect}
+      </p>
+    </Notice>
+  );
+}

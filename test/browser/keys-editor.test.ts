@@ -1,0 +1,230 @@
+/** The editor of values: JSON, drafts, and the history with its diffs. */
+import { describe, expect, test } from 'vitest';
+import { hasBrowser, LOOKS, sharedPage, type View } from './support/page.ts';
+import { storeOf } from './support/store.ts';
+
+const page = sharedPage({ replicas: 1 });
+
+const JSON_TYPE = { contentType: 'application/json' };
+
+async function edit(key: string): Promise<View> {
+  const view = await page().open(`keys?key=${key}`);
+  await view.press('Edit');
+  await view.tab.locator('dialog .cm-focused').waitFor();
+  return view;
+}
+
+function changedLines({ tab }: View, within: string): Promise<string[]> {
+  return tab.locator(`${within} :is(del, ins)`).allTextContents();
+}
+
+describe.skipIf(!hasBrowser)('the editor', () => {
+  test('is loaded only when it is needed, and the value can be edited without it', async () => {
+    const store = storeOf(page());
+    await store.put('plain', 'one');
+    const view = await page().open('keys?key=plain');
+    await view.sees('3 B of text');
+    await view.tab.route('**/ui/*.js', (route) => route.abort());
+    await Promise.all([view.tab.waitForEvent('requestfailed'), view.press('Edit')]);
+    await view.tab.locator('textarea').fill('two');
+    await view.press('Save');
+    await view.sees('was saved');
+    expect((await store.get('plain'))?.text).toBe('two');
+  });
+
+  test('says where JSON is broken, and saves it only as text and on purpose', async () => {
+    const store = storeOf(page());
+    await store.put('broken', '{}', JSON_TYPE);
+    const view = await edit('broken');
+    const text = '{\n"a": 1\n"b": 2}';
+    await view.fill('Value', text);
+    await view.sees('Broken JSON in line 3, column 1: expected a comma or }.');
+    await view.press('Save');
+    await view.sees('Nothing was saved: the value is not valid JSON.');
+    // The cursor is at the error.
+    await view.tab.keyboard.type(',');
+    await view.sees('valid JSON');
+    await view.tab.keyboard.press('Backspace');
+    await view.tab.keyboard.press('Control+Enter');
+    await view.tab.getByRole('checkbox', { name: 'Save it as text' }).check();
+    expect((await store.get('broken'))?.version).toBe(1);
+    await view.press('Save');
+    await view.sees('was saved');
+    expect(await store.get('broken')).toMatchObject({
+      text,
+      contentType: 'text/plain; charset=utf-8',
+    });
+  });
+
+  test('checks a file of JSON, and gives a new key of JSON its content type', async () => {
+    const view = await page().open('keys');
+    await view.press('New key');
+    await view.fill('Key', 'typed');
+    await view.fill('Value', '{"a":1}');
+    await view.press('Save');
+    await view.sees('was saved');
+    expect((await storeOf(page()).get('typed'))?.contentType).toBe('application/json');
+    await view.press('New key');
+    await view.fill('Key', 'from-file');
+    await view.tab.getByRole('radio', { name: 'File' }).check();
+    const file = { name: 'a.json', mimeType: 'application/json', buffer: Buffer.from('[1,]') };
+    await view.tab.locator('[type=file]').setInputFiles(file);
+    await view.sees('Broken JSON in line 1, column 4');
+    await view.press('Save');
+    await view.sees('Nothing was saved');
+  });
+
+  test('colours and formats JSON, and changes nothing but its spaces', async () => {
+    const store = storeOf(page());
+    await store.put('exact', '\ufeff{"2":12345678901234567890,"1":"\\u00e9","1":1.0}\r\n');
+    const view = await edit('exact');
+    await view.tab
+      .locator('dialog .cm-line span')
+      .getByText('12345678901234567890', { exact: true })
+      .waitFor();
+    await view.sees('valid JSON · CRLF · BOM');
+    await view.press('Format JSON');
+    await view.press('Save');
+    await view.sees('was saved');
+    expect((await store.get('exact'))?.text).toBe(
+      '\ufeff{\r\n  "2": 12345678901234567890,\r\n  "1": "\\u00e9",\r\n  "1": 1.0\r\n}\r\n',
+    );
+  });
+
+  test('keeps a draft through Escape, a click outside, other views and a reload', async () => {
+    const store = storeOf(page());
+    await store.put('draft', 'old');
+    const view = await edit('draft');
+    const { tab } = view;
+    await tab.keyboard.type('not ');
+    await tab.mouse.click(2, 2);
+    expect(await tab.locator('dialog[open]').count()).toBe(1);
+    await tab.keyboard.press('Escape');
+    await tab.keyboard.press('Escape');
+    await view.sees('Your draft of draft is not saved.');
+    await view.press('Edit');
+    await view.sees('not old');
+    await view.go('locks');
+    const asked = tab.waitForEvent('dialog');
+    await tab.evaluate('setTimeout(() => location.reload())');
+    expect((await asked).type()).toBe('beforeunload');
+    await (await asked).dismiss();
+    await store.put('draft', 'theirs');
+    await view.go('keys');
+    await view.press('Continue editing');
+    await view.press('Save');
+    await view.sees('a value that you have not seen');
+    await view.press('Overwrite with your value');
+    await view.sees('was saved');
+    expect((await store.get('draft'))?.text).toBe('not old');
+    expect(await tab.getByText('Your draft').count()).toBe(0);
+  });
+
+  test('has no draft without a change, or after it was discarded', async () => {
+    await storeOf(page()).put('kept', 'old');
+    const view = await edit('kept');
+    for (const [typed, ...buttons] of [
+      ['', 'Close'],
+      ['x', 'Cancel'],
+      ['x', 'Close', 'Discard the draft'],
+    ]) {
+      await view.fill('Value', `old${typed}`);
+      for (const button of buttons) await view.press(button);
+      await view.tab.locator('dialog').waitFor({ state: 'detached' });
+      expect(await view.tab.getByText('Your draft').count()).toBe(0);
+      await view.press('Edit');
+      await view.tab.locator('dialog .cm-content').getByText('old', { exact: true }).waitFor();
+    }
+  });
+});
+
+describe.skipIf(!hasBrowser)('the history', () => {
+  test('shows what a revision changed, also at the end of a page and of what is kept', async () => {
+    const store = storeOf(page());
+    const revisions = [];
+    for (let at = 0; at < 12; at += 1)
+      revisions.push((await store.putJson('steps', { name: 'x', at })).revision);
+    await store.compact(revisions[1] ?? 0);
+    const view = await page().open('keys?key=steps');
+    await view.tab.locator('summary', { hasText: '"at":2}' }).click();
+    await view.sees('Both are shown formatted.');
+    expect(await changedLines(view, '.keys-history')).toEqual(['  "at": 1', '  "at": 2']);
+    await view.press('Next page');
+    await view.tab.locator('summary', { hasText: '"at":1}' }).click();
+    await view.sees('The revision before this one is no longer kept.');
+  });
+
+  test('restores a version with its content type, but not over a change unseen', async () => {
+    const store = storeOf(page());
+    await store.put('back', 'first\r\nmixed\n', { contentType: 'text/csv' });
+    await store.put('back', 'second', { ttlMs: 600_000 });
+    const view = await page().open('keys?key=back');
+    await view.tab.locator('summary', { hasText: 'first' }).click();
+    await view.press('Restore this version');
+    await view.sees('After restoring');
+    expect(await changedLines(view, 'dialog')).toEqual(['second', 'first‹CR›', 'mixed', '']);
+    await store.put('back', 'third', { ttlMs: 600_000 });
+    await view.press('Restore');
+    await view.sees('Nothing was saved');
+    expect((await store.get('back'))?.text).toBe('third');
+    await view.press('Overwrite with your value');
+    await view.sees('was saved');
+    expect(await store.get('back')).toMatchObject({
+      text: 'first\r\nmixed\n',
+      contentType: 'text/csv',
+      ttlMs: expect.any(Number),
+    });
+  });
+
+  test('restores a key that was deleted', async () => {
+    const store = storeOf(page());
+    await store.put('gone', 'missed');
+    await store.delete('gone');
+    const view = await page().open('keys?key=gone');
+    await view.tab.locator('summary').click();
+    await view.press('Restore this version');
+    await view.press('Restore');
+    await view.sees('was saved');
+    expect((await store.get('gone'))?.text).toBe('missed');
+  });
+});
+
+describe.skipIf(!hasBrowser)('a key', () => {
+  test.each(LOOKS)('can be used in $language, $theme, $width px', async (look) => {
+    const store = storeOf(page());
+    const key = `app/${look.language}-${look.theme}.json`;
+    const config = { colour: 'blue', retries: 3, hosts: ['10.0.0.7', '10.0.0.8'], debug: false };
+    await store.putJson(key, config);
+    await store.putJson(key, { ...config, retries: 5, owner: '<b>运维</b>' });
+    await store.put('logo', Buffer.from('\x89PNG\r\n\x1a\n\0\0\0\rIHDR and more of it', 'latin1'));
+    const view = await page().open(`keys?key=${key}`, look);
+    const { tab } = view;
+    view.expectFailures(412);
+    async function inspect(name: string, shown: string): Promise<void> {
+      await tab.locator(shown).first().waitFor();
+      await view.shoot(name);
+      expect([name, ...(await view.faults())]).toEqual([name]);
+    }
+    const submit = () => tab.locator('dialog [type=submit]').click();
+
+    for (const at of [0, 1]) await tab.locator('summary').nth(at).click();
+    await tab.locator('.keys-history .cm-line span').first().waitFor();
+    await inspect('key', '.keys-diff ins');
+    await tab.locator('.keys-actions button').last().click();
+    await inspect('restore', 'dialog .cm-line span');
+    await tab.locator('dialog .cm-content').fill('{\n  "colour": "green"\n  "retries": 3\n}');
+    await submit();
+    await inspect('broken-json', 'dialog [role=alert]');
+    await tab.keyboard.type(',');
+    await store.putJson(key, { colour: 'red', retries: 3 });
+    await submit();
+    await inspect('diff-of-conflict', '.keys-conflict ins');
+    await view.go('keys?key=logo');
+    await inspect('hex-and-draft', '.keys-hex');
+    expect(await tab.locator('.keys-hex').innerText()).toMatch(
+      look.width === 320
+        ? /^0000 {2}89 50 4e 47 0d 0a 1a 0a {2}\.PNG\.{4}\n0008 /
+        : /^0000 {2}89 50 .* 44 52 {2}\.PNG\.{8}IHDR\n0010 /,
+    );
+  });
+});

@@ -1,0 +1,156 @@
+/** The list of keys: the search for a part, folders, and a cluster without a quorum. */
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { hasBrowser, LOOKS, sharedPage, type View } from './support/page.ts';
+import { storeOf } from './support/store.ts';
+
+const page = sharedPage();
+
+const CLI = 'dist/src/cli/main.js';
+
+/** `PREFIX00000` and so on. */
+async function putMany(prefix: string, count: number): Promise<void> {
+  const store = storeOf(page());
+  for (let from = 0; from < count; from += 1000) {
+    const puts = Array.from({ length: Math.min(1000, count - from) }, (_, at) => {
+      return { op: 'put', key: `${prefix}${`${from + at}`.padStart(5, '0')}`, value: '' };
+    });
+    await store.kv.txn(`{"then":${JSON.stringify(puts)}}`);
+  }
+}
+
+function namesIn({ tab }: View): Promise<string[]> {
+  return tab.locator('.keys-list .mono').allInnerTexts();
+}
+
+describe.skipIf(!hasBrowser)('the search for a part of a name', () => {
+  test('ignores case, and takes every character as it is', async () => {
+    const store = storeOf(page());
+    for (const key of ['a/deep/My(DB).url', 'b/my(db).url', 'b/mydb-url']) await store.put(key, '');
+    const view = await page().open('keys');
+    await view.fill('Name contains', '(db).');
+    await view.sees(/^2 matches among \d+ keys\. The search reached the end\./);
+    expect(await namesIn(view)).toEqual(['a/deep/My(DB).url', 'b/my(db).url']);
+    expect(await view.tab.locator('.keys-list mark').allInnerTexts()).toEqual(['(DB).', '(db).']);
+    await view.fill('Keys that begin with', 'b/');
+    await view.sees('1 match among 2 keys.');
+    expect(await view.tab.getByRole('button', { name: 'Delete the folder' }).count()).toBe(0);
+  });
+
+  test('stops after 50 matches or 20,000 names, says where, and continues there', async () => {
+    await putMany('many/', 20_060);
+    const view = await page().open('keys?prefix=many/&part=/200');
+    await view.sees('0 matches among 20,000 keys. Not searched yet: many/20000 and the keys after');
+    const further = view.tab.getByRole('link', { name: 'Search further' });
+    await further.click();
+    await view.sees('50 matches among 50 keys. This page starts at many/20000. Not searched yet');
+    await further.click();
+    await view.sees('10 matches among 10 keys. This page starts at many/20050. The search reached');
+    expect((await namesIn(view)).at(-1)).toBe('many/20059');
+  });
+});
+
+describe.skipIf(!hasBrowser)('a folder', () => {
+  test('is exported as the CLI does it, and the CLI imports the file', async () => {
+    const store = storeOf(page());
+    await putMany('out/sub/', 1_001);
+    await store.put(Buffer.from('out/\xff', 'latin1'), Uint8Array.of(0, 0xfe));
+    await store.putJson('out/配置', { a: 'b\n' });
+    await store.put('outside', '');
+    const view = await page().open('keys?prefix=out/');
+    await view.tab.getByRole('link', { name: 'out/sub/ 1,001 keys' }).waitFor();
+    await view.sees('1,003 keys');
+    const [file] = await Promise.all([
+      view.tab.waitForEvent('download'),
+      view.press('Export the folder'),
+    ]);
+    await view.sees(/Exported 1,003 keys.* synod import out\.ndjson/);
+    const synod = (...args: string[]): string =>
+      execFileSync(process.execPath, [CLI, ...args, '--endpoints', page().url], {
+        encoding: 'utf8',
+        stdio: 'pipe',
+        env: {},
+      });
+    expect(readFileSync(await file.path(), 'utf8')).toBe(synod('export', 'out/'));
+    await store.kv.deleteRange({ prefix: 'out/' });
+    synod('import', await file.path());
+    expect((await store.kv.count({ prefix: 'out/' })).count).toBe(1_003);
+  });
+
+  test.each([
+    ['prefix=old/', Buffer.from('old/')],
+    ['prefix64=_y8', Buffer.of(0xff, 0x2f)],
+  ])('at %s is deleted, but never with more keys than were confirmed', async (query, prefix) => {
+    const store = storeOf(page());
+    const below = (name: string): Buffer => Buffer.concat([prefix, Buffer.from(name)]);
+    const neighbour = prefix.subarray(0, -1);
+    for (const key of [below('a'), below('sub/b'), neighbour]) await store.put(key, '');
+    const view = await page().open(`keys?${query}`);
+    await view.press('Delete the folder');
+    await view.sees('This deletes 2 keys');
+    await store.put(below('late'), '');
+    await view.press('Delete 2 keys');
+    await view.sees('Nothing was deleted: keys were added meanwhile.');
+    expect((await store.kv.count({ prefix })).count).toBe(3);
+    await view.press('Delete 3 keys');
+    await view.sees('Deleted 3 keys');
+    await view.sees('There are no such keys.');
+    expect((await store.kv.count({ prefix: neighbour })).count).toBe(1);
+  });
+
+  test.each(LOOKS)('can be used in $language, $theme, $width px', async (look) => {
+    const store = storeOf(page());
+    await putMany('app/workers/', 12);
+    for (const key of ['app/config', 'app/db/config', `app/${'long'.repeat(30)}/config`])
+      await store.put(key, '');
+    const view = await page().open('keys?prefix=app/', look);
+    const { tab } = view;
+    async function inspect(name: string, shown: string): Promise<void> {
+      await tab.locator(shown).first().waitFor();
+      await view.shoot(name);
+      expect([name, ...(await view.faults())]).toEqual([name]);
+    }
+
+    await tab.locator('.keys-folder button').first().click();
+    await tab.locator('.notice.good code').waitFor();
+    await inspect('folder', '.keys-folder > .badge');
+    await tab.locator('.keys-folder button').last().click();
+    await inspect('delete-folder', 'dialog .dangerous');
+    await tab.keyboard.press('Escape');
+    await view.go('keys?prefix=app/&part=conf');
+    await inspect('search', '.keys-list mark');
+  });
+});
+
+describe.skipIf(!hasBrowser)('without a quorum', () => {
+  test('a key and the list say so, and show the copy of the replica until it is back', async () => {
+    const { cluster } = page();
+    const store = storeOf(page());
+    await store.put('alone/key', 'last known');
+    const view = await page().open('keys?key=alone/key');
+    await view.sees('last known');
+    await Promise.all([2, 3].map((id) => cluster.replica(id).kill()));
+    await view.sees('This replica has no quorum');
+    // No read may be left to its deadline: those that need a quorum never get a response here.
+    await view.tab.route(/\/v1\/(kv|history)(?!.*consistency=local)/, () => undefined);
+    await view.tab.reload();
+    await view.sees(/Revision \d+ last known/);
+    await view.sees('This replica has no quorum');
+    await view.go('keys?prefix=alone/');
+    await view.sees('1 key');
+    await view.sees('This replica has no quorum');
+    expect(await namesIn(view)).toEqual(['alone/key']);
+    for (const look of LOOKS) {
+      const other = await page().open('keys?key=alone/key', look);
+      other.expectFailures(503, 504);
+      await other.sees('last known');
+      await other.shoot('no-quorum');
+      expect(await other.faults()).toEqual([]);
+      await other.tab.close();
+    }
+    await view.tab.unrouteAll();
+    await cluster.start();
+    await view.tab.locator('.keys-no-quorum').waitFor({ state: 'detached' });
+  });
+});
