@@ -45,7 +45,7 @@ const command = scriptCommand(
   .option('--dir <dir>', 'the folder of your files', LABS_FOLDER);
 
 /** This program runs in `dist`, and the exercises stay with the source. */
-const EXERCISES = path.join(import.meta.dirname, '../../scripts/lab/exercises');
+const EXERCISES = path.join(import.meta.dirname, '../../src/course/labs/exercises');
 
 function main(): void {
   const values = parseCommandLine(command, process.argv.slice(2)).opts<Flags>();

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import type { Lab } from '../../src/course/labs.ts';
 import type { Language } from '../../src/course/engine/words.ts';
+import { TEST_SECONDS, TOO_SLOW } from '../../src/course/labs/limits.ts';
 import type { Verdict } from './verdict.ts';
 import { WORDS } from './words.ts';
 
@@ -10,7 +11,6 @@ import { WORDS } from './words.ts';
 export const VERDICT_DESCRIPTOR = 3;
 const WORKER = path.join(import.meta.dirname, 'worker.js');
 const HEAP_MIB = 256;
-const TEST_SECONDS = 60;
 
 export interface Job {
   readonly lab: Lab;
@@ -29,7 +29,7 @@ export function testInIsolation(job: Job): Verdict {
   const words = WORDS[job.language];
   const failed = (why: string): Verdict => ({ hasPassed: false, text: words.failed + why });
   if (error !== undefined) {
-    if ('code' in error && error.code === 'ETIMEDOUT') return failed(words.tooSlow(TEST_SECONDS));
+    if ('code' in error && error.code === 'ETIMEDOUT') return failed(TOO_SLOW[job.language]);
     throw error;
   }
   const verdict = output[VERDICT_DESCRIPTOR];

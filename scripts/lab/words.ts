@@ -12,13 +12,10 @@ const ENGLISH = {
     second === undefined
       ? `'${first}' is chosen`
       : `TWO VALUES ARE CHOSEN: '${first}' and '${second}'`,
-  passed: (runs: number) =>
-    `PASSED. Your code kept the rules in ${runs} runs with lost, late and repeated messages.`,
+  passed: 'PASSED. ',
   failed: 'FAILED. ',
   failedAt: (step: number) => `FAILED at step ${step}. `,
   outOfMemory: 'Your code ran out of memory. Look for an endless loop.',
-  tooSlow: (seconds: number) =>
-    `The test did not end within ${seconds} seconds. Look for a very long loop.`,
   ended: 'The process ended before the test was over. Does your code call process.exit?',
   again: (lab: number, file: string) =>
     `Edit ${file} and run this command again.\nFor a hint: npm run lab -- ${lab} --hint`,
@@ -34,11 +31,10 @@ const CHINESE: typeof ENGLISH = {
   legend: 'P 是提议者，A 是接受者，L 是学习者。没有画出的消息都未送达。',
   chosen: ([first, second]) =>
     second === undefined ? `'${first}' 被选定` : `两个值都被选定了：'${first}' 和 '${second}'`,
-  passed: (runs) => `通过。在 ${runs} 次有消息丢失、延迟和重复的运行中，你的代码都遵守了规则。`,
+  passed: '通过。',
   failed: '未通过。',
   failedAt: (step) => `未通过，错在第 ${step} 步。`,
   outOfMemory: '你的代码耗尽了内存，请检查是否有死循环。',
-  tooSlow: (seconds) => `测试过了 ${seconds} 秒仍未结束，请检查是否有耗时过长的循环。`,
   ended: '测试还没结束，进程就退出了。你的代码是不是调用了 process.exit？',
   again: (lab, file) =>
     `请修改 ${file}，然后再运行一次。\n查看提示：npm run lab -- ${lab} --hint --lang zh`,

@@ -34,6 +34,15 @@ test('the web UI may load only from its own replica, and no other page may frame
   expect(headers.get('x-content-type-options')).toBe('nosniff');
 });
 
+test('only the sandbox of the labs may evaluate code, and it may load nothing', async () => {
+  const { headers } = await call(http.port, 'GET', '/ui/sandbox-0123abcd.html');
+  expect(headers.get('content-security-policy')).toBe(
+    "sandbox allow-scripts; default-src 'none'; script-src 'unsafe-inline' 'unsafe-eval'; " +
+      "worker-src blob:; frame-ancestors 'self'",
+  );
+  expect(headers.get('cache-control')).toBe('max-age=31536000, immutable');
+});
+
 async function cachingOf(name: string): Promise<string | undefined> {
   return (await call(http.port, 'HEAD', `/ui/${name}`)).headers.get('cache-control');
 }
@@ -85,6 +94,12 @@ test.each([
 test('the course is saved, because its script is inside', async () => {
   const { headers } = await call(http.port, 'GET', '/ui/learn.html');
   expect(headers.get('content-disposition')).toBe('attachment; filename="paxos.html"');
+});
+
+test('a script that only the course has is served from there', async () => {
+  const response = await fetch(`${http.url}/ui/course-Y4C-iS4r.js`);
+  expect(response.headers.get('content-type')).toBe('text/javascript; charset=utf-8');
+  expect((await response.text()).trim()).toBe('学习();');
 });
 
 describe('nothing but the files of the web UI can be read', () => {

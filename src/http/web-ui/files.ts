@@ -16,8 +16,11 @@ const TYPES: ReadonlyMap<string, string> = new Map([
   ['.js', 'text/javascript; charset=utf-8'],
 ]);
 const START = 'index.html';
+/** The course as one file. It holds the only copy of the scripts that it shares with the web UI. */
+export const COURSE = 'learn.html';
+const INNER_SCRIPT = /<script type="text\/plain" data-file="([\w-]+\.js)">(.*?)<\/script>/gs;
 /** The bundler puts a hash of the content into the name, so the content never changes. */
-const HASHED_NAME = /-[\w-]{8}\.(?:css|js)$/;
+const HASHED_NAME = /-[\w-]{8}\.(?:css|html|js)$/;
 const TAG_LENGTH = 16;
 /** Higher levels take many times as long, and save a few percent. */
 const BROTLI_LEVEL = 9;
@@ -82,12 +85,23 @@ async function readFiles(folder: string | undefined): Promise<ReadonlyMap<string
   const names = await readdir(folder);
   // The bundler writes it last.
   if (!names.includes(START)) throw new Error(`${folder} has no ${START}`);
-  const files = names.map(async (name): Promise<readonly [string, WebUiFile][]> => {
+  const files = new Map<string, WebUiFile>();
+  const add = (name: string, bytes: Buffer): void => {
     const type = TYPES.get(path.extname(name));
-    if (type === undefined) return [];
-    return [[name, new WebUiFile(name, type, await readFile(path.join(folder, name)))]];
-  });
-  return new Map((await Promise.all(files)).flat());
+    if (type !== undefined) files.set(name, new WebUiFile(name, type, bytes));
+  };
+  const reads = names
+    .filter((name) => TYPES.has(path.extname(name)))
+    .map(async (name) => {
+      const bytes = await readFile(path.join(folder, name));
+      add(name, bytes);
+      if (name !== COURSE) return;
+      for (const [, inner = '', script = ''] of bytes.toString().matchAll(INNER_SCRIPT)) {
+        add(inner, Buffer.from(script));
+      }
+    });
+  await Promise.all(reads);
+  return files;
 }
 
 /** The best coding that a client takes, by its `Accept-Encoding`. */

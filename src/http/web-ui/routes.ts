@@ -1,7 +1,7 @@
 /** The web UI at `/ui/`: the cluster to look at, and Paxos to learn. */
 import type { FastifyInstance } from 'fastify';
 import type { HttpExchange } from '../exchange.ts';
-import { codingFor, type WebUiFile } from './files.ts';
+import { codingFor, COURSE, type WebUiFile } from './files.ts';
 import { Problem } from '../problem.ts';
 import { OF_LOCAL_READ, type PathParameter, type RouteSpec } from '../route-spec.ts';
 import { expectNoInput } from '../request/body.ts';
@@ -80,20 +80,21 @@ const FILE = {
   example: {},
 } as const satisfies RouteSpec;
 
-/** Scripts, styles and connections from this replica only; `data:` for small pictures. */
+/** Scripts, styles, connections and frames from this replica only; `data:` for small pictures. */
 const POLICY =
-  "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; " +
+  "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; frame-src 'self'; " +
   "img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+/** The frame in which the labs run a reader's code. It has an origin of its own, and no network. */
+const SANDBOX = /^sandbox-[\w-]+\.html$/;
+const SANDBOX_POLICY =
+  "sandbox allow-scripts; default-src 'none'; script-src 'unsafe-inline' 'unsafe-eval'; " +
+  "worker-src blob:; frame-ancestors 'self'";
 const SECURITY = [
-  ['Content-Security-Policy', POLICY],
   ['Cross-Origin-Opener-Policy', 'same-origin'],
   ['Cross-Origin-Resource-Policy', 'same-origin'],
   ['Referrer-Policy', 'no-referrer'],
   ['X-Content-Type-Options', 'nosniff'],
 ].flat();
-
-/** Has its script inside, which the policy forbids, so browsers save it instead of showing it. */
-const TO_SAVE = 'learn.html';
 
 /** The way is relative, so that it also works behind a proxy that adds a path of its own. */
 function serveRedirect(exchange: HttpExchange): void {
@@ -138,8 +139,10 @@ function respondWithFile(exchange: HttpExchange, file: WebUiFile): void {
   }
   const coding = codingFor(request.headers['accept-encoding']);
   const headers = ['Content-Type', file.type, ...shared, ...SECURITY];
+  headers.push('Content-Security-Policy', SANDBOX.test(target.rest) ? SANDBOX_POLICY : POLICY);
   if (coding !== 'identity') headers.push('Content-Encoding', coding);
-  if (target.rest === TO_SAVE)
+  // It has its scripts inside, which the policy forbids, so browsers save it instead of showing it.
+  if (target.rest === COURSE)
     headers.push('Content-Disposition', 'attachment; filename="paxos.html"');
   file.coded(coding).then(
     (bytes) => exchange.respond(200, context.replica.store.revision, headers, bytes),

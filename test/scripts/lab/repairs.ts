@@ -11,7 +11,7 @@ export function labOf(number: number): Lab {
 }
 
 export function edited(number: number, edits: readonly Edit[]): string {
-  let source = readFileSync(`scripts/lab/exercises/${labOf(number).file}`, 'utf8');
+  let source = readFileSync(`src/course/labs/exercises/${labOf(number).file}`, 'utf8');
   for (const [find, replace] of edits) {
     if (!source.includes(find)) throw new Error(`lab ${number} does not contain ${find}`);
     source = source.replace(find, replace);

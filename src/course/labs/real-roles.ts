@@ -1,8 +1,8 @@
 /** The roles that the reader does not write are played by `src/paxos`. */
-import type { Ballot } from '../../src/paxos/ballot.ts';
-import { newAcceptor, stepAcceptor } from '../../src/paxos/single-decree/acceptor.ts';
-import type { ToAcceptor } from '../../src/paxos/single-decree/messages.ts';
-import { newProposer, stepProposer } from '../../src/paxos/single-decree/proposer.ts';
+import type { Ballot } from '../../paxos/ballot.ts';
+import { newAcceptor, stepAcceptor } from '../../paxos/single-decree/acceptor.ts';
+import type { ToAcceptor } from '../../paxos/single-decree/messages.ts';
+import { newProposer, stepProposer } from '../../paxos/single-decree/proposer.ts';
 import type { Acceptor, Context, Proposer } from './roles.ts';
 
 /** No two proposers of a run use the same round, so one id serves them all. */

@@ -1,5 +1,5 @@
 /** The three roles as a lab sees them. Ballots are plain numbers here. */
-import type { Bilingual } from '../../src/course/labs.ts';
+import type { Bilingual } from '../labs.ts';
 
 export interface Vote {
   readonly ballot: number;

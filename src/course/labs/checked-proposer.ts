@@ -1,5 +1,5 @@
 /** Runs the reader's proposer, and checks that its promises justify each proposal (PMS 2.2, P2c). */
-import type { Bilingual } from '../../src/course/labs.ts';
+import type { Bilingual } from '../labs.ts';
 import { returnedValue } from './answers.ts';
 import {
   type Context,

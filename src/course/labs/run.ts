@@ -8,12 +8,12 @@
  * A message can arrive any number of times. A move for a message that was never sent does nothing,
  * so any part of a list of moves is a possible run too.
  */
-import type { Role } from '../../src/paxos/single-decree/messages.ts';
-import type { Bilingual } from '../../src/course/labs.ts';
+import type { Role } from '../../paxos/single-decree/messages.ts';
+import type { Bilingual } from '../labs.ts';
 import { CheckedAcceptor } from './checked-acceptor.ts';
 import { CheckedLearner } from './checked-learner.ts';
 import { CheckedProposer } from './checked-proposer.ts';
-import type { ReaderCode } from './reader-code.ts';
+import { type Compiled, instantiate, type Mistake } from './reader-code.ts';
 import { realAcceptor, realProposer } from './real-roles.ts';
 import {
   type Acceptor,
@@ -40,6 +40,10 @@ export interface Step {
   readonly from: string;
   readonly to?: string;
   readonly text: string;
+  readonly phase?: 1 | 2;
+  /** The index of the step in which the message was sent. */
+  readonly sentAt?: number;
+  isRefused?: boolean;
   /** What the receiver did. */
   result?: Bilingual;
   /** All values that are chosen, if this step added one. */
@@ -49,7 +53,7 @@ export interface Step {
 }
 
 export interface Setup {
-  readonly code: ReaderCode;
+  readonly code: Compiled;
   readonly role: Role;
   readonly acceptors: number;
 }
@@ -61,7 +65,7 @@ export class Run {
   /** The moves that deliver the messages which have not arrived yet, oldest first. */
   readonly underWay = new Set<string>();
   /** The first one. Steps count from 1. */
-  mistake: { readonly step: number; readonly text: Bilingual } | undefined;
+  mistake: (Mistake & { readonly step: number }) | undefined;
   readonly #setup: Setup;
   readonly #tally: Tally;
   readonly #deliveries = new Map<string, () => void>();
@@ -90,8 +94,8 @@ export class Run {
     else this.#deliveries.get(move)?.();
   }
 
-  report(text: Bilingual): void {
-    this.mistake ??= { step: this.steps.length, text };
+  report(mistake: Mistake): void {
+    this.mistake ??= { ...mistake, step: this.steps.length };
   }
 
   #start(from: string, ballot: number): void {
@@ -109,9 +113,10 @@ export class Run {
   }
 
   #sendPrepare(from: string, to: string, ballot: number): void {
-    this.#send(`prepare ${ballot} ${to}`, { from, to, text: `prepare(${ballot})` }, () => {
+    const text = `prepare(${ballot})`;
+    this.#send(`prepare ${ballot} ${to}`, { from, to, text, phase: 1 }, (step) => {
       const promise = this.#acceptor(to).onPrepare(ballot);
-      if (promise === undefined) return refusal(to);
+      if (promise === undefined) return refuse(step);
       this.#sendPromise(promise, from);
       const vote = promise.accepted && voteText(promise.accepted);
       return {
@@ -124,7 +129,7 @@ export class Run {
   #sendPromise(promise: PromiseMessage, to: string): void {
     const { accepted, ballot, from } = promise;
     const text = `promise(${ballot}${accepted ? `, accepted ${voteText(accepted)}` : ''})`;
-    this.#send(`promise ${ballot} ${from}`, { from, to, text }, () => {
+    this.#send(`promise ${ballot} ${from}`, { from, to, text, phase: 1 }, () => {
       const proposal = this.#proposer(to).onPromise(promise);
       if (proposal === undefined) return undefined;
       for (const acceptor of this.acceptorNames) this.#sendAccept(to, acceptor, proposal);
@@ -137,8 +142,8 @@ export class Run {
 
   #sendAccept(from: string, to: string, proposal: Vote): void {
     const text = `accept${voteText(proposal)}`;
-    this.#send(`accept ${proposal.ballot} ${to}`, { from, to, text }, (step) => {
-      if (!this.#acceptor(to).onAccept(proposal)) return refusal(to);
+    this.#send(`accept ${proposal.ballot} ${to}`, { from, to, text, phase: 2 }, (step) => {
+      if (!this.#acceptor(to).onAccept(proposal)) return refuse(step);
       const isNew = !this.#tally.chosen.has(proposal.value);
       if (this.#tally.add(to, proposal) && isNew) step.chosen = [...this.#tally.chosen];
       if (this.#setup.role === 'learner') this.#sendAccepted(to, proposal);
@@ -148,7 +153,7 @@ export class Run {
 
   #sendAccepted(from: string, vote: Vote): void {
     const text = `accepted${voteText(vote)}`;
-    this.#send(`accepted ${vote.ballot} ${from}`, { from, to: LEARNER, text }, () => {
+    this.#send(`accepted ${vote.ballot} ${from}`, { from, to: LEARNER, text, phase: 2 }, () => {
       this.#learner ??= new CheckedLearner(this.#contextOf(LEARNER));
       const value = this.#learner.onAccepted(from, vote);
       if (value === undefined) return undefined;
@@ -162,9 +167,10 @@ export class Run {
     receive: (step: Step) => Bilingual | undefined,
   ): void {
     if (!this.#deliveries.has(move)) this.underWay.add(move);
+    const sentAt = this.steps.length - 1;
     this.#deliveries.set(move, () => {
       // The step is recorded first, because the reader's code may never return.
-      const step: Step = { ...message, printed: [] };
+      const step: Step = { ...message, sentAt, printed: [] };
       this.steps.push(step);
       const result = receive(step);
       if (result !== undefined) step.result = result;
@@ -203,12 +209,13 @@ export class Run {
     return {
       name,
       acceptors,
-      create: (...args) => code(CLASSES[role], args, print),
-      report: (text) => this.report(text),
+      create: (...args) => instantiate(code, { name: CLASSES[role], args }, print),
+      report: (text) => this.report({ text }),
     };
   }
 }
 
-function refusal(name: string): Bilingual {
-  return { en: `${name} refuses`, 'zh-CN': `${name} 拒绝` };
+function refuse(step: Step): Bilingual {
+  step.isRefused = true;
+  return { en: `${step.to} refuses`, 'zh-CN': `${step.to} 拒绝` };
 }

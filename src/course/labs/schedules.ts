@@ -1,6 +1,7 @@
 /** The orders in which messages arrive in the runs of a lab. `run.ts` explains the moves. */
-import { Random } from '../../test/harness/simulator/random.ts';
-import type { Lab } from '../../src/course/labs.ts';
+import { assert } from '../../paxos/assert.ts';
+import { draw } from '../../paxos/random.ts';
+import type { Lab } from '../labs.ts';
 import { type Run, VALUES } from './run.ts';
 
 const MOVES_PER_ACCEPTOR = 30;
@@ -52,7 +53,7 @@ function bothPhases(ballot: number, proposer: string, acceptors: string): readon
 
 /** Draws each move from what the run has sent by then, until its first mistake. */
 export function* randomMoves(run: Run, seed: number, hasCrashes: boolean): Generator<string> {
-  const random = new Random(seed);
+  const random = randomOf(seed);
   const { acceptorNames, underWay } = run;
   // Proposers see conflicting votes only if many accepts are lost.
   const acceptLoss = random.pick([0, 0.5, 0.8]);
@@ -74,4 +75,18 @@ export function* randomMoves(run: Run, seed: number, hasCrashes: boolean): Gener
       else yield move;
     }
   }
+}
+
+function randomOf(seed: number) {
+  const state = { random: seed };
+  const between = (low: number, high: number): number => draw(state, low, high);
+  return {
+    between,
+    chance: (share: number): boolean => between(0, 99) < share * 100,
+    pick<T>(items: readonly T[]): T {
+      const item = items[between(0, items.length - 1)];
+      assert(item !== undefined, 'there is something to pick');
+      return item;
+    },
+  };
 }

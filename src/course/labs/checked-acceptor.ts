@@ -2,8 +2,7 @@
  * Runs the reader's acceptor, and compares each answer with its earlier ones (PMS 2.2, P1a). Where
  * Paxos leaves a choice, as for a repeated prepare, both answers pass.
  */
-import { isDeepStrictEqual } from 'node:util';
-import { answerToAccept, answerToPrepare } from './answers.ts';
+import { isAcceptance, promiseIn } from './answers.ts';
 import {
   type Acceptor,
   type Context,
@@ -31,12 +30,12 @@ export class CheckedAcceptor implements Acceptor {
   }
 
   onPrepare(ballot: number): PromiseMessage | undefined {
-    const answer = answerToPrepare(this.#call('onPrepare', ballot));
-    if (answer?.type !== 'promise') {
+    const answer = promiseIn(this.#call('onPrepare', ballot));
+    if (answer === undefined) {
       if (ballot > this.#highestBallot()) this.#reportRefusal(`prepare(${ballot})`);
       return undefined;
     }
-    const accepted = answer.accepted ?? undefined;
+    const { accepted } = answer;
     this.#checkReport(ballot, accepted);
     this.#promised = Math.max(this.#promised, ballot);
     return { from: this.#context.name, ballot, accepted };
@@ -45,7 +44,7 @@ export class CheckedAcceptor implements Acceptor {
   onAccept(proposal: Vote): boolean {
     const { name, report } = this.#context;
     const { ballot, value } = proposal;
-    if (answerToAccept(this.#call('onAccept', ballot, value))?.type !== 'accepted') {
+    if (!isAcceptance(this.#call('onAccept', ballot, value))) {
       if (ballot >= this.#highestBallot()) this.#reportRefusal(`accept${voteText(proposal)}`);
       return false;
     }
@@ -78,8 +77,8 @@ export class CheckedAcceptor implements Acceptor {
     const { name, report } = this.#context;
     const last = highest(this.#votes);
     const earlier = highest(this.#votes.filter((vote) => vote.ballot < ballot));
-    if (isDeepStrictEqual(reported, last) || isDeepStrictEqual(reported, earlier)) return;
-    const [said, truth] = [reported, last].map((vote) => vote && voteText(vote));
+    const [said, truth, below] = [reported, last, earlier].map((vote) => vote && voteText(vote));
+    if (said === truth || said === below) return;
     report({
       en: `${name} reported ${said ?? 'no vote'}, but ${truth ? `its highest vote is ${truth}` : 'it has never voted'}. A promise must report the vote with the highest ballot. That is the only way for a proposer to find a value that may be chosen already.`,
       'zh-CN': `${name} ${said ? `报告的票是 ${said}` : '说自己没投过票'}，可它${truth ? `编号最大的票是 ${truth}` : '从未投过票'}。承诺必须如实报告编号最大的那张票，提议者只能靠它发现可能已被选定的值。`,

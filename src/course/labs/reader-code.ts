@@ -1,0 +1,97 @@
+/** Runs the reader's code, once `npm run lab` or the web UI has compiled it. */
+import type { Bilingual } from '../labs.ts';
+import type { Instance } from './roles.ts';
+import { valueText } from './value-text.ts';
+
+/** The name of the compiled code in stack traces. */
+export const COMPILED = 'compiled-lab';
+const IN_STACK = new RegExp(`${COMPILED}:(\\d+):(\\d+)`);
+const MAX_PRINTED_CHARS = 1_000;
+
+/** What is wrong with the reader's code. */
+export interface Mistake {
+  /** A sentence. Further lines quote an error. */
+  readonly text: Bilingual;
+  readonly place?: Place | undefined;
+}
+
+export interface Place {
+  /** Absent in the web UI, where there is only one. */
+  readonly file?: string;
+  /** From 1. */
+  readonly line: number;
+}
+
+/** The reader's code cannot run, or cannot continue. */
+export class CodeError extends Error {
+  override readonly name = 'CodeError';
+  readonly mistake: Mistake;
+
+  constructor(text: Bilingual, place?: Place) {
+    super(text.en);
+    this.mistake = { text, place };
+  }
+}
+
+export interface Compiled {
+  /** Runs the module, which fills `exports`. */
+  readonly load: (exports: object, console: object) => void;
+  /** Where a position of the compiled code is in the source. */
+  readonly placeOf: (line: number, column: number) => Place | undefined;
+}
+
+/**
+ * Creates an object of an exported class. `print` gets what the code writes to the console. Throws
+ * `CodeError`, and so does what it returns.
+ */
+export function instantiate(
+  code: Compiled,
+  { args, name }: { readonly name: string; readonly args: readonly unknown[] },
+  print: (line: string) => void,
+): Instance {
+  const log = (...values: readonly unknown[]): void => {
+    const texts = values.map((value) => (typeof value === 'string' ? value : valueText(value)));
+    print(texts.join(' ').slice(0, MAX_PRINTED_CHARS));
+  };
+  const exports: Record<string, unknown> = {};
+  // Each object gets a new module, so that not even a variable of the module survives a crash.
+  guarded(code, () =>
+    code.load(exports, { ...console, log, info: log, debug: log, warn: log, error: log }),
+  );
+  const Class = exports[name];
+  if (typeof Class !== 'function') throw missing(`export class ${name}`);
+  const object: Record<string, unknown> = guarded(code, () => Reflect.construct(Class, args));
+  return (method, ...values) => {
+    const found = object[method];
+    if (typeof found !== 'function') throw missing(`${name}.${method}()`);
+    return guarded(code, () => Reflect.apply(found, object, values));
+  };
+}
+
+export function notCompiled(problem: string, place?: Place): CodeError {
+  return new CodeError(
+    { en: `Your code does not compile:\n${problem}`, 'zh-CN': `你的代码无法编译：\n${problem}` },
+    place,
+  );
+}
+
+function guarded<T>(code: Compiled, call: () => T): T {
+  try {
+    return call();
+  } catch (error) {
+    if (error instanceof CodeError) throw error;
+    const found = error instanceof Error ? IN_STACK.exec(error.stack ?? '') : null;
+    const problem = valueText(error).slice(0, MAX_PRINTED_CHARS);
+    throw new CodeError(
+      { en: `Your code threw an error:\n${problem}`, 'zh-CN': `你的代码抛出了异常：\n${problem}` },
+      found === null ? undefined : code.placeOf(Number(found[1]), Number(found[2])),
+    );
+  }
+}
+
+function missing(what: string): CodeError {
+  return new CodeError({
+    en: `Your code must have "${what}".`,
+    'zh-CN': `你的代码里缺少“${what}”。`,
+  });
+}

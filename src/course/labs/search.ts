@@ -1,0 +1,84 @@
+/**
+ * Looks for a run in which the reader's code makes a mistake, and makes that run short. `npm run lab`
+ * and the web UI both test with this.
+ */
+import type { Lab } from '../labs.ts';
+import { ENDLESS, SEEDS, SIZES } from './limits.ts';
+import { CodeError, type Compiled, type Mistake } from './reader-code.ts';
+import { Run, type Setup, type Step } from './run.ts';
+import { randomMoves, STORIES } from './schedules.ts';
+
+/** Only the acceptor of this lab has a disk. */
+const LAB_WITH_CRASHES = 2;
+
+/** Plain data, which can be sent to another thread. */
+export interface Failure extends Mistake {
+  /** Absent if the code never ran. */
+  readonly run?: FailedRun;
+}
+
+export interface FailedRun {
+  /** Proposers, acceptors, and the learner. */
+  readonly names: readonly string[];
+  readonly steps: readonly Step[];
+  /** The step with the first mistake, from 1. */
+  readonly failedAt: number;
+}
+
+/** Executes one run. It may end one that takes too long, by throwing `CodeError(ENDLESS)`. */
+export type Supervisor = (run: () => void) => void;
+
+/** `undefined` if the code passes. The seeds are fixed, so the same code gets the same result. */
+export function findFailure(lab: Lab, code: Compiled, supervise: Supervisor): Failure | undefined {
+  const { number, role } = lab;
+  const story = runMoves({ code, role, acceptors: 3 }, () => STORIES[number], supervise);
+  if (story.mistake !== undefined) return failureOf(story);
+  for (const acceptors of SIZES) {
+    const setup = { code, role, acceptors };
+    for (let seed = 1; seed <= SEEDS; seed += 1) {
+      const moves = (run: Run) => randomMoves(run, seed, number === LAB_WITH_CRASHES);
+      const run = runMoves(setup, moves, supervise);
+      if (run.mistake !== undefined) return failureOf(shrink(setup, run, supervise));
+    }
+  }
+  return undefined;
+}
+
+function runMoves(
+  setup: Setup,
+  movesOf: (run: Run) => Iterable<string>,
+  supervise: Supervisor,
+): Run {
+  const run = new Run(setup);
+  try {
+    supervise(() => {
+      for (const move of movesOf(run)) run.make(move);
+    });
+  } catch (error) {
+    if (!(error instanceof CodeError)) throw error;
+    run.report(error.mistake);
+  }
+  return run;
+}
+
+/** Leaves out moves until each one is needed. With an endless loop, that would take too long. */
+function shrink(setup: Setup, failed: Run, supervise: Supervisor): Run {
+  let shortest = failed;
+  for (let index = failed.moves.length - 1; index >= 0; index -= 1) {
+    if (shortest.mistake?.text === ENDLESS) return shortest;
+    const moves = shortest.moves.toSpliced(index, 1);
+    const run = runMoves(setup, () => moves, supervise);
+    if (run.mistake !== undefined) shortest = run;
+  }
+  const isShorter = shortest.moves.length < failed.moves.length;
+  return isShorter ? shrink(setup, shortest, supervise) : shortest;
+}
+
+function failureOf({ acceptorNames, mistake, steps }: Run): Failure | undefined {
+  if (mistake === undefined) return undefined;
+  const seen = [...new Set(steps.flatMap(({ from, to = from }) => [from, to]))].toSorted();
+  const named = (letter: string): string[] => seen.filter((name) => name.startsWith(letter));
+  const names = [...named('P'), ...acceptorNames, ...named('L')];
+  const { place, step, text } = mistake;
+  return { text, place, run: { names, steps, failedAt: step } };
+}

@@ -1,0 +1,51 @@
+/** Tests the reader's code in a new sandbox (`sandbox/frame.ts`), and ends it if it hangs. */
+import { ENDLESS, RUN_SECONDS, TEST_SECONDS, TOO_SLOW } from '../../course/labs/limits.ts';
+import type { Job, Report } from './sandbox/messages.ts';
+
+/** The frame and the script of its worker, from `scripts/bundle-ui.mjs`. */
+declare const LAB_SANDBOX: { readonly src: string; readonly srcdoc: string };
+declare const LAB_WORKER: string;
+
+const START_SECONDS = 10;
+
+export type TestState = Report | { readonly type: 'notStarted' };
+
+/** Every state but `running` is the last one. Returns a function that ends the test early. */
+export function startTest(job: Job, onState: (state: TestState) => void): () => void {
+  const frame = document.createElement('iframe');
+  const { port1: reports, port2 } = new MessageChannel();
+  const after = (seconds: number, state: TestState) =>
+    setTimeout(() => take(state), seconds * 1_000);
+  let silence = after(START_SECONDS, { type: 'notStarted' });
+  const limit = after(TEST_SECONDS, { type: 'failed', failure: { text: TOO_SLOW } });
+
+  function end(): void {
+    clearTimeout(silence);
+    clearTimeout(limit);
+    reports.close();
+    frame.remove();
+  }
+
+  function take(state: TestState): void {
+    clearTimeout(silence);
+    if (state.type !== 'running') end();
+    else silence = after(RUN_SECONDS, { type: 'failed', failure: { text: ENDLESS } });
+    onState(state);
+  }
+
+  reports.addEventListener('message', ({ data }: MessageEvent<Report>) => take(data));
+  reports.start();
+  frame.setAttribute('sandbox', 'allow-scripts');
+  frame.hidden = true;
+  // With `srcdoc`, it has the policy of the page too. That of a replica's page forbids its script.
+  const { src, srcdoc } = LAB_SANDBOX;
+  const isOneFile = document.querySelector('script[data-file]') !== null;
+  Object.assign(frame, isOneFile ? { srcdoc } : { src });
+  // The origin of a sandbox has no name.
+  const send = (): void =>
+    frame.contentWindow?.postMessage({ job, worker: LAB_WORKER }, '*', [port2]);
+  frame.addEventListener('load', send, { once: true });
+  document.body.append(frame);
+  onState({ type: 'running', runs: 0 });
+  return end;
+}
