@@ -177,6 +177,6 @@ describe.skipIf(!hasBrowser)('a lab', () => {
     await view.go('labs/1');
     await write(view, '// mine');
     await view.sees('This browser does not keep your code');
-    await view.sees('The test did not start');
+    expect(await verdict(view)).toContain('The test did not start');
   });
 });

@@ -163,14 +163,14 @@ export class Run {
 
   #send(
     move: string,
-    message: Omit<Step, 'printed'>,
+    { from, phase, text, to }: Required<Pick<Step, 'from' | 'to' | 'text' | 'phase'>>,
     receive: (step: Step) => Bilingual | undefined,
   ): void {
     if (!this.#deliveries.has(move)) this.underWay.add(move);
     const sentAt = this.steps.length - 1;
     this.#deliveries.set(move, () => {
       // The step is recorded first, because the reader's code may never return.
-      const step: Step = { ...message, sentAt, printed: [] };
+      const step: Step = { from, to, text, phase, sentAt, printed: [] };
       this.steps.push(step);
       const result = receive(step);
       if (result !== undefined) step.result = result;

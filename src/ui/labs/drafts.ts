@@ -18,13 +18,15 @@ export const isKept = signal(true);
 
 /** The broken file, with its comments in the reader's language only. */
 export function startingCode({ file }: Lab): string {
-  const isInOtherLanguage = (line: string): boolean =>
-    /^ *\* /.test(line) && CHINESE.test(line) === (language.value === 'en');
   return (LAB_EXERCISES[file] ?? '')
     .replace(FIRST_COMMENT, '')
     .split('\n')
     .filter((line) => !isInOtherLanguage(line))
     .join('\n');
+}
+
+function isInOtherLanguage(line: string): boolean {
+  return /^ *\* /.test(line) && CHINESE.test(line) === (language.value === 'en');
 }
 
 /** `undefined` while the reader has changed nothing. */
