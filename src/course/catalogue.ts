@@ -1,15 +1,17 @@
-/** Everything that opens at `#/learn/NAME`: the scenarios, and two sandboxes without a script. */
+/**
+ * Everything that opens at `#/learn/NAME`: the scenarios, and two stories without a script. Without
+ * a `step`, the addresses of these two open the sandbox with its running cluster.
+ */
 import { assert } from '../paxos/assert.ts';
 import { readStory, type Scenario } from './engine/scenario.ts';
 import { STORIES } from './engine/stories.ts';
 
 export const SCENARIOS: readonly Scenario[] = STORIES.map(readStory);
 
-export const CATALOGUE: readonly Scenario[] = [
-  ...SCENARIOS,
+export const BY_HAND: readonly Scenario[] = [
   {
     name: 'sandbox',
-    title: { en: 'Sandbox: one value', 'zh-CN': '自由演练：单个值' },
+    title: { en: 'By hand: one value', 'zh-CN': '手动演练：单个值' },
     sentence: {
       en: 'You control the network. Try to get two values chosen without breaking a rule or wiping a disk.',
       'zh-CN': '网络由你掌控。试试看：不破坏规则，也不清空磁盘，能让两个值都被选定吗？',
@@ -20,7 +22,7 @@ export const CATALOGUE: readonly Scenario[] = [
   },
   {
     name: 'sandbox-log',
-    title: { en: 'Sandbox: a log', 'zh-CN': '自由演练：日志' },
+    title: { en: 'By hand: a log', 'zh-CN': '手动演练：日志' },
     sentence: {
       en: 'Three replicas and an empty log. Let one start a ballot, and then give it commands.',
       'zh-CN': '三个副本，一份空日志。先让一个副本发起新一轮，再把命令交给它。',
@@ -30,6 +32,8 @@ export const CATALOGUE: readonly Scenario[] = [
     notes: [],
   },
 ];
+
+export const CATALOGUE: readonly Scenario[] = [...SCENARIOS, ...BY_HAND];
 
 /** For names in our own code. A name in an address may be unknown: see `address.ts`. */
 export function scenarioNamed(wanted: string): Scenario {

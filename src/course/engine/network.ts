@@ -142,15 +142,17 @@ export class Network<Message extends Typed> {
       isUp: !down.has(name),
       isPaused: paused.has(name),
       rows: this.#processes.rowsOf(name).map((row) => ({ ...row, isNew: false })),
+      office: this.#processes.officeOf?.(name),
     }));
   }
 
   /** `before`: the tables before the last action. */
   scene(before: readonly Table[]): Omit<Scene, 'ignored'> {
-    const inFlight = this.#inFlight.map(({ from, id, message, sentInLine, to }) => {
-      const sentAt = Math.max(0, sentInLine - 1);
-      return { id, from, to, text: this.#processes.show(message), sentAt };
-    });
+    const inFlight = this.#inFlight.map((each) => ({
+      id: each.id,
+      ...this.#drawn(each),
+      ticks: [each.sentAtTick, each.dueAtTick] as const,
+    }));
     return {
       actors: this.#processes.actors,
       moments: this.moments,

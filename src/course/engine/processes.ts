@@ -1,5 +1,5 @@
 /** What the network of a run asks of its processes: single-decree Paxos, or replicas of a log. */
-import type { Actor, Row, Rule, Scene } from './run.ts';
+import type { Actor, Office, Row, Rule, Scene } from './run.ts';
 import type { Reason } from './why.ts';
 
 export interface Typed {
@@ -23,6 +23,7 @@ export interface Processes<Message extends Typed> {
   /** A message as the drawing shows it. */
   show(message: Message): string;
   rowsOf(name: string): readonly Omit<Row, 'isNew'>[];
+  officeOf?(name: string): Office;
   log(): Scene['log'];
   /** All states, as data by which two runs can be compared. */
   states(): unknown;

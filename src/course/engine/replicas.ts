@@ -10,7 +10,7 @@ import { canPropose } from '../../paxos/leader.ts';
 import { majorities, type Membership } from '../../paxos/membership.ts';
 import { tellReplica, whyBroken } from './broken-rules.ts';
 import { type LogMessage, plainCommand, showCommand, showMessage } from './log-messages.ts';
-import type { Actor, Row, Rule, Scene, Setting } from './run.ts';
+import type { Actor, Office, Row, Rule, Scene, Setting } from './run.ts';
 import type { Choice, Order, Processes, Reaction, Verb } from './processes.ts';
 import { type Disk, logOf, type Replica, replicaRows } from './replica-rows.ts';
 import { whyReplica } from './why-log.ts';
@@ -23,6 +23,7 @@ const EMPTY_DISK: Disk = { promised: ZERO_BALLOT, proposals: new Map(), chosenUp
 export class Replicas implements Processes<LogMessage> {
   readonly actors: readonly Actor[];
   readonly #membership: Membership;
+  readonly #setting: Setting;
   readonly #words: Words;
   readonly #showBallot: (ballot: Ballot) => string;
   readonly #replicas = new Map<string, Replica>();
@@ -32,7 +33,9 @@ export class Replicas implements Processes<LogMessage> {
   #broken: ReadonlySet<Rule> = new Set();
   #sharesRound = false;
 
-  constructor({ actors, hasFullBallots, rounds }: Setting, words: Words) {
+  constructor(setting: Setting, words: Words) {
+    const { actors, hasFullBallots, rounds } = setting;
+    this.#setting = setting;
     this.actors = actors.map((name) => ({ name, role: 'replica' }));
     this.#words = words;
     this.#showBallot = (ballot) =>
@@ -75,6 +78,7 @@ export class Replicas implements Processes<LogMessage> {
   /** The connections of the process end, and its peers notice that. */
   crash(name: string): void {
     this.#start(name, this.#of(name).disk);
+    if (this.#setting.areCrashesSilent === true) return;
     for (const peer of this.#replicas.keys()) {
       if (peer !== name) this.#step(peer, { type: 'linkClosed', peer: idOf(name) });
     }
@@ -99,6 +103,12 @@ export class Replicas implements Processes<LogMessage> {
     return replicaRows(this.#of(name), this.#words, this.#showBallot);
   }
 
+  officeOf(name: string): Office {
+    const { election, role } = this.#of(name).core;
+    const left = 1 - election.ticksSinceLeader / election.timeoutTicks;
+    return { role: role.name, timer: role.name === 'follower' ? Math.max(0, left) : 0 };
+  }
+
   log(): Scene['log'] {
     return logOf(this.#replicas, this.#votes, this.#showBallot);
   }
@@ -116,7 +126,7 @@ export class Replicas implements Processes<LogMessage> {
     const { core, effects } = startCore({
       self: idOf(name),
       membership: this.#membership,
-      limits: DEFAULT_CORE_LIMITS,
+      limits: { ...DEFAULT_CORE_LIMITS, ...this.#setting.limits },
       recovered: {
         ...NOTHING_RECOVERED,
         promised,

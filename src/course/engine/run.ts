@@ -4,6 +4,8 @@
  * actions always lead to the same scene (`scene.ts`), so going back is a shorter list, and an action
  * there starts a branch.
  */
+import type { CoreLimits } from '../../paxos/core-limits.ts';
+import type { Role } from '../../paxos/core-state.ts';
 
 export interface Run {
   readonly setting: Setting;
@@ -28,6 +30,10 @@ export interface Setting {
   readonly backOff?: BackOff;
   /** Shows ballots as `round.proposer`, even if no two proposers use the same round. */
   readonly hasFullBallots?: boolean;
+  /** Replaces the timeouts of the server. Links do not hold this and the next field. */
+  readonly limits?: Partial<CoreLimits>;
+  /** A crash is a power cut: no connection is closed, so the others only notice the silence. */
+  readonly areCrashesSilent?: boolean;
 }
 
 /** When a proposer whose ballot was refused tries again by itself, while the clock runs. */
@@ -113,6 +119,8 @@ export interface Moment {
 }
 
 export interface Why {
+  /** Its key in `why.ts`. */
+  readonly name: string;
   readonly sentence: string;
   readonly rule?: '1a' | '1b' | '2a' | '2b';
   /** A section, such as `PMS 2.2`: Paxos Made Simple. */
@@ -128,6 +136,8 @@ export interface MessageInFlight {
   readonly text: string;
   /** Index of the moment in which it was sent. */
   readonly sentAt: number;
+  /** When it left and when it arrives, if the clock runs. */
+  readonly ticks: readonly [sent: number, due: number];
 }
 
 export interface Row {
@@ -144,6 +154,14 @@ export interface Table {
   readonly isUp: boolean;
   readonly isPaused: boolean;
   readonly rows: readonly Row[];
+  /** Only a replica has one. */
+  readonly office?: Office | undefined;
+}
+
+export interface Office {
+  readonly role: Role['name'];
+  /** How much of a follower's election timer is left, from 1 to 0. */
+  readonly timer: number;
 }
 
 /** A slot of the log at one replica. */

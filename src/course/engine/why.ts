@@ -191,5 +191,5 @@ const NOBODY: SentenceParts = {
 export function explain({ name, ...details }: Reason, language: Language): Why {
   const { en, 'zh-CN': chinese, ...why }: Explanation = EXPLANATIONS[name];
   const tell = language === 'en' ? en : chinese;
-  return { ...why, sentence: tell({ ...NOBODY, ...details }) };
+  return { ...why, name, sentence: tell({ ...NOBODY, ...details }) };
 }

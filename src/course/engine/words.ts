@@ -18,7 +18,7 @@ export interface SentenceParts {
   readonly need: number;
 }
 
-export interface Explanation extends Omit<Why, 'sentence'> {
+export interface Explanation extends Omit<Why, 'name' | 'sentence'> {
   readonly en: (parts: SentenceParts) => string;
   readonly 'zh-CN': (parts: SentenceParts) => string;
 }
@@ -64,12 +64,13 @@ export interface Words {
   readonly roles: Readonly<Record<Role['name'], string>>;
 }
 
-const ENGLISH_RULES: Readonly<Record<Rule, string>> = {
-  remember: 'acceptors remember',
-  majority: 'a majority decides',
-  inherit: 'a proposer gives up its value',
-  promise: 'a promise is kept',
-  bind: 'accepting also promises',
+/** What happens while a rule holds, and while it is broken. */
+const ENGLISH_RULES: Readonly<Record<Rule, readonly [string, string]>> = {
+  remember: ['acceptors remember', 'acceptors forget'],
+  majority: ['a majority decides', 'one vote decides'],
+  inherit: ['a proposer gives up its value', 'a proposer keeps its own value'],
+  promise: ['a promise is kept', 'promises are ignored'],
+  bind: ['accepting also promises', 'accepting promises nothing'],
 };
 
 const ENGLISH: Words = {
@@ -95,7 +96,8 @@ const ENGLISH: Words = {
   linkIsCut: (from, to) => `the link from ${from} to ${to} is cut`,
   isDown: (who) => `${who} is down`,
   stopsItself: (who, why) => `${who} stops: ${why}`,
-  rule: (rule, isBroken) => `${isBroken ? 'broken' : 'mended'}: ${ENGLISH_RULES[rule]}`,
+  rule: (rule, isBroken) =>
+    `rule ${isBroken ? 'broken' : 'mended'}: ${ENGLISH_RULES[rule][isBroken ? 1 : 0]}`,
   rows: {
     promised: 'promised',
     accepted: 'accepted',
@@ -124,12 +126,12 @@ const ENGLISH: Words = {
   },
 };
 
-const CHINESE_RULES: Readonly<Record<Rule, string>> = {
-  remember: '接受者不会忘记',
-  majority: '由多数派决定',
-  inherit: '提议者放弃自己的值',
-  promise: '承诺必须遵守',
-  bind: '接受即承诺',
+const CHINESE_RULES: typeof ENGLISH_RULES = {
+  remember: ['接受者不会忘记', '接受者会忘记'],
+  majority: ['由多数派决定', '一票就能决定'],
+  inherit: ['提议者放弃自己的值', '提议者坚持自己的值'],
+  promise: ['承诺必须遵守', '承诺可以不守'],
+  bind: ['接受即承诺', '接受不算承诺'],
 };
 
 const CHINESE: Words = {
@@ -155,7 +157,8 @@ const CHINESE: Words = {
   linkIsCut: (from, to) => `从 ${from} 到 ${to} 的链路已断开`,
   isDown: (who) => `${who} 已停机`,
   stopsItself: (who, why) => `${who} 自行停止：${why}`,
-  rule: (rule, isBroken) => `${isBroken ? '已破坏' : '已恢复'}规则：${CHINESE_RULES[rule]}`,
+  rule: (rule, isBroken) =>
+    `规则${isBroken ? '被破坏' : '已恢复'}：${CHINESE_RULES[rule][isBroken ? 1 : 0]}`,
   rows: {
     promised: '已承诺',
     accepted: '已接受',

@@ -1,4 +1,5 @@
 /** Moves a player through its steps. */
+import type { Signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import type { Player } from './player.ts';
@@ -75,21 +76,31 @@ export function Controls({ player }: { readonly player: Player }): JSX.Element {
           onInput={({ currentTarget }) => player.goTo(currentTarget.valueAsNumber)}
         />
         <span class="course-count">{`${step} / ${length}`}</span>
-        <select
-          aria-label={words.speed}
-          value={player.speed.value}
-          onChange={({ currentTarget }) => {
-            player.speed.value = Number(currentTarget.value);
-          }}
-        >
-          {SPEEDS.map((speed) => (
-            <option key={speed} value={speed}>
-              {speed}×
-            </option>
-          ))}
-        </select>
+        <Speed speed={player.speed} speeds={SPEEDS} />
       </div>
     </div>
+  );
+}
+
+export function Speed(props: {
+  readonly speed: Signal<number>;
+  readonly speeds: readonly number[];
+}): JSX.Element {
+  const { speed, speeds } = props;
+  return (
+    <select
+      aria-label={TEXT.value.speed}
+      value={speed.value}
+      onChange={({ currentTarget }) => {
+        speed.value = Number(currentTarget.value);
+      }}
+    >
+      {speeds.map((each) => (
+        <option key={each} value={each}>
+          {each}×
+        </option>
+      ))}
+    </select>
   );
 }
 

@@ -1,11 +1,13 @@
 /** The course: its text at `#/learn`, a chapter at `#/learn?at=NAME`, a scenario at `#/learn/NAME`. */
 import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
+import { BY_HAND } from '../../course/catalogue.ts';
 import { language, texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
 import { type Route, route } from '../app/route.ts';
 import { openAddress } from './address.ts';
 import { Lesson } from './lesson.tsx';
+import { Sandbox } from './live/sandbox.tsx';
 import { ScenarioList } from './scenario-list.tsx';
 import { ScenarioPage } from './scenario-page.tsx';
 
@@ -22,6 +24,8 @@ export function Course(): JSX.Element {
   }, [here]);
   useFocusAt(here);
   if (opening === undefined) return <Lesson />;
+  const isLive = here.query.size === 0 && BY_HAND.some(({ name }) => name === here.path[1]);
+  if (isLive) return <Sandbox />;
   if (opening.type === 'story') {
     return <ScenarioPage key={here} scenario={opening.scenario} start={opening.timeline} />;
   }

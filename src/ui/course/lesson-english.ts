@@ -3,14 +3,14 @@ import { PAPERS } from './papers.ts';
 
 export const ENGLISH = {
   title: 'Paxos, step by step',
-  lead: 'How can computers agree when messages get lost and machines crash? The answer rests on one odd rule: sometimes you must give up your own value and propose somebody else’s. In ten minutes you will know why.',
-  live: 'You need no background. The drawings run Synod’s own protocol code, here in your browser.',
+  lead: 'How can computers agree when messages get lost and machines crash? The answer rests on one odd rule: sometimes you must give up your own value and propose somebody else’s. In ten minutes you will know why, and you need no background.',
+  live: 'These five machines run Synod’s own protocol code, here in your browser, and so does every drawing below. The [sandbox](#/learn/sandbox) has more to break.',
   contents: 'Contents',
   consensus: {
     title: 'What consensus is for',
     before: [
       'A shop keeps its stock on three computers, so that one may fail. Two customers order the last lamp at the same moment, through different computers. Unless the computers agree on who was first, the lamp is sold twice.',
-      '**Consensus** is this problem in its smallest form. Several values are proposed. One of them is chosen, and it stays chosen for ever.',
+      '**Consensus** is this problem in its smallest form. Several values are proposed. One of them is chosen, and it stays chosen for ever. Below, three machines want different values, and three others vote.',
     ],
     after: [
       'It does not matter which value wins, as long as all agree. If the value is a name, you have elected a leader or handed out a lock. If it is the next command, you are replicating a database.',
@@ -60,9 +60,9 @@ export const ENGLISH = {
       ],
     ],
     reading:
-      "Below, time runs downwards and each arrow is a message. `accept(1,'cat')` means “vote for cat in ballot 1”. Press **Next** to see who finds out what.",
+      "Below, each dot is a message: blue in phase 1, green in phase 2, and hollow if it is an answer. `accept(1,'cat')` means “vote for cat in ballot 1”. Watch who finds out what.",
     after: [
-      'The value is chosen in line 7, but each acceptor knows only its own vote. P1 **learns** the result in line 10. If those last messages were lost, the value would still be chosen. Remember this: **a value can be chosen while nobody knows it**.',
+      'The value is chosen in step 7, but each acceptor knows only its own vote. P1 **learns** the result in step 10. If those last messages were lost, the value would still be chosen. Remember this: **a value can be chosen while nobody knows it**.',
     ],
   },
   why: {
@@ -76,7 +76,7 @@ export const ENGLISH = {
     proof: [
       'Could you miss a chosen value? No. A quorum voted for it, your quorum overlaps that one, and the acceptor in both reports that vote, or one from a higher ballot. Could an older ballot win behind your back, with a value that nobody reported? No. Your quorum has promised to refuse it.',
       'If several votes are reported, take the one from the **highest ballot**. Once a value is chosen, every later ballot obeys this rule and carries the same value. Only older votes can differ.',
-      'Here is the rule in a whole run. This time it is P1 that comes too late. It wants `cat`, is refused, and starts a new ballot (a campaign). In line 21 it hears of `dog`.',
+      'Here is the rule in a whole run. This time it is P1 that comes too late. It wants `cat`, is refused, and starts a new ballot (a campaign). In step 21 it hears of `dog`.',
     ],
     check: 'Answer in your own words, and then compare',
     questions: [
@@ -97,7 +97,7 @@ export const ENGLISH = {
   broken: {
     title: 'Break a rule',
     before: [
-      'That argument needs five things. Proposers respect reported votes, acceptors remember, quorums overlap, promises are kept, and a vote never gives way to one from a lower ballot. Take away any one of them, and two values can be chosen. Each drawing shows the first moment at which that happens.',
+      'That argument needs five things. Proposers respect reported votes, acceptors remember, quorums overlap, promises are kept, and a vote never gives way to one from a lower ballot. Take away any one of them, and two values can be chosen. Each run below ends that way.',
     ],
   },
   livelock: {
@@ -124,10 +124,30 @@ export const ENGLISH = {
     title: 'The replicated state machine',
     before: [
       'Replicas that execute the same commands in the same order reach the same state. Here, each command adds a word to a list.',
-      'Slots are chosen in any order, but none may be skipped. Below, a crashed leader left a gap in slot 3, so `pig` has to wait. The new leader fills the gap with `NOOP`. Press **Next** twice.',
+      'Slots are chosen in any order, but none may be skipped. Below, a crashed leader left a gap in slot 3, so `pig` has to wait. The new leader fills the gap with `NOOP`.',
     ],
     after: [
       'Replace the words with “put this key” and “take this lock”, and you have Synod. All replicas agree on which customer came first, so the lamp is sold once.',
+    ],
+  },
+  relatives: {
+    title: 'Paxos, Raft and ZAB',
+    before: [
+      'etcd and Consul use **Raft**, and ZooKeeper uses **ZAB**. You know most of both already. A majority elects a leader under a number that only grows, and the leader copies commands to a majority.',
+    ],
+    names: [
+      ['Multi-Paxos', 'Raft', 'ZAB'],
+      ['ballot', 'term', 'epoch'],
+      ['slot', 'log index', 'zxid'],
+      ['prepare, promise', 'RequestVote', 'discovery'],
+      ['accept, accepted', 'AppendEntries', 'propose, ack'],
+      ['chosen', 'committed', 'committed'],
+    ],
+    after: [
+      '**Who may lead.** In Paxos anybody may, because the promises tell it what it has missed. In Raft a replica only votes for a candidate whose log is at least as up to date as its own, so entries never have to flow to a leader. In ZAB the new leader takes the latest history of a quorum, and synchronizes its followers before it proposes anything.',
+      '**Gaps.** Paxos accepts slots in any order, and fills gaps with `NOOP`. Raft and ZAB accept an entry only after all before it. So in ZAB a command may build on earlier ones of the same leader that are not committed yet.',
+      '**Old entries.** A Paxos leader proposes what it inherits in its own ballot. In Raft an entry keeps its term, and a majority of copies does not commit an old one: that takes an entry of the current term after it.',
+      `**Ties.** Each ballot belongs to one proposer, so one of two ballots is always the higher. Two Raft candidates can share a term and split the votes. None of this changes the usual cost, which is one round trip to a majority. [Howard and Mortier](${PAPERS.raft.url}) compare Paxos and Raft rule by rule.`,
     ],
   },
   scenarios: {
@@ -143,7 +163,7 @@ export const ENGLISH = {
   labs: {
     title: 'Now write it yourself',
     before: [
-      '**Five labs** each give you a broken acceptor, proposer or learner in TypeScript. You repair it. In a checkout of Synod, this command tests your file and explains what is still wrong:',
+      '**Five labs** each give you a broken acceptor, proposer or learner in TypeScript. You repair it in your browser, and a run in which it still fails is drawn for you.',
     ],
     open: 'Open the labs',
     after: [

@@ -5,12 +5,16 @@ import { linkTo } from '../app/route.ts';
 import { BlackBox } from './figures/black-box.tsx';
 import { Dilemma } from './figures/dilemma.tsx';
 import { Overlap } from './figures/overlap.tsx';
+import { RoundTrips } from './figures/round-trips.tsx';
 import { ScenarioFigure } from './figures/scenario-figure.tsx';
 import { CHINESE } from './lesson-chinese.ts';
 import { ENGLISH } from './lesson-english.ts';
+import { useLivePlayer } from './live/live-player.ts';
+import { LivingCluster } from './live/living-cluster.tsx';
 import { PAPERS } from './papers.ts';
 import { marked, Paragraphs } from './prose.tsx';
 import { ScenarioList } from './scenario-list.tsx';
+import { StateMachines } from './state-machines.tsx';
 
 const TEXT = texts(ENGLISH, CHINESE);
 
@@ -24,6 +28,7 @@ const CHAPTERS = [
   'livelock',
   'log',
   'machine',
+  'relatives',
   'scenarios',
   'papers',
   'labs',
@@ -39,25 +44,24 @@ const MIDDLES: Readonly<Partial<Record<ChapterName, ComponentType>>> = {
   broken: () => (
     <ScenarioFigure
       of={[
-        { name: 'own-value', step: 17 },
-        { name: 'forgetful', step: 17 },
-        { name: 'one-is-enough', step: 10 },
-        { name: 'broken-promise', step: 17 },
+        { name: 'own-value' },
+        { name: 'forgetful' },
+        { name: 'one-is-enough' },
+        { name: 'broken-promise' },
         { name: 'late-accept' },
       ]}
     />
   ),
   livelock: () => (
     <ScenarioFigure
-      of={[
-        { name: 'livelock', step: 21 },
-        { name: 'livelock-back-off' },
-        { name: 'livelock-leader' },
-      ]}
+      of={[{ name: 'livelock' }, { name: 'livelock-back-off' }, { name: 'livelock-leader' }]}
     />
   ),
-  log: () => <ScenarioFigure of={[{ name: 'multi', step: 13 }, { name: 'two-leaders' }]} />,
-  machine: () => <ScenarioFigure of={[{ name: 'gap', step: 23, hasMachines: true }]} />,
+  log: () => (
+    <ScenarioFigure of={[{ name: 'multi', Beside: RoundTrips }, { name: 'two-leaders' }]} />
+  ),
+  machine: () => <ScenarioFigure of={[{ name: 'gap', Beside: StateMachines }]} />,
+  relatives: Relatives,
   scenarios: ScenarioList,
   papers: Papers,
   labs: Labs,
@@ -65,12 +69,14 @@ const MIDDLES: Readonly<Partial<Record<ChapterName, ComponentType>>> = {
 
 export function Lesson(): JSX.Element {
   const words = TEXT.value;
+  const player = useLivePlayer();
   return (
     <div class="course-lesson">
       <header>
         <h1 tabIndex={-1}>{words.title}</h1>
+        <LivingCluster player={player} />
+        <p class="dim">{marked(words.live)}</p>
         <p class="course-lead">{words.lead}</p>
-        <p class="dim">{words.live}</p>
       </header>
       <nav aria-label={words.contents}>
         <ol>
@@ -131,7 +137,7 @@ function Phases(): JSX.Element {
         ))}
       </dl>
       <p>{marked(reading)}</p>
-      <ScenarioFigure of={[{ name: 'single', step: 7 }]} />
+      <ScenarioFigure of={[{ name: 'single' }]} />
     </>
   );
 }
@@ -143,12 +149,7 @@ function Argument(): JSX.Element {
       <Dilemma />
       <p class="course-point">{marked(point)}</p>
       <Paragraphs of={proof} />
-      <ScenarioFigure
-        of={[
-          { name: 'many', step: 21 },
-          { name: 'left-behind', step: 13 },
-        ]}
-      />
+      <ScenarioFigure of={[{ name: 'many' }, { name: 'left-behind' }]} />
       <h3>{check}</h3>
       {questions.map(([question, answer], index) => (
         <details key={index}>
@@ -157,6 +158,35 @@ function Argument(): JSX.Element {
         </details>
       ))}
     </>
+  );
+}
+
+function Relatives(): JSX.Element {
+  const { names, title } = TEXT.value.relatives;
+  const [heads = [], ...rows] = names;
+  return (
+    <div class="scroll" tabIndex={0} role="region" aria-label={title}>
+      <table>
+        <thead>
+          <tr>
+            {heads.map((head) => (
+              <th key={head} scope="col">
+                {head}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((row, index) => (
+            <tr key={index}>
+              {row.map((cell, column) => (
+                <td key={column}>{cell}</td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
   );
 }
 
@@ -178,9 +208,6 @@ function Papers(): JSX.Element {
 function Labs(): JSX.Element {
   return (
     <div class="course-labs row">
-      <pre>
-        <code>npm run lab -- 1</code>
-      </pre>
       <a class="button primary" href={linkTo(['labs'])}>
         {TEXT.value.labs.open}
       </a>

@@ -30,4 +30,10 @@ export const PAPERS = {
     en: 'Van Renesse and Altinbuken. Multi-Paxos as pseudocode.',
     'zh-CN': 'van Renesse、Altinbuken。用伪代码写成的 Multi-Paxos。',
   },
+  raft: {
+    title: 'Paxos vs Raft: Have we reached consensus on distributed consensus?',
+    url: 'https://arxiv.org/abs/2004.05074',
+    en: 'Howard and Mortier, 2020. Both protocols in the same words.',
+    'zh-CN': 'Howard、Mortier，2020。用同一套术语描述这两个协议。',
+  },
 } as const;

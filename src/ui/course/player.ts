@@ -1,10 +1,12 @@
 /** The state of one drawing that can be played, and everything that its controls do. */
 import { batch, computed, signal, useSignalEffect } from '@preact/signals';
-import { useMemo } from 'preact/hooks';
+import type { RefObject } from 'preact';
+import { useMemo, useRef } from 'preact/hooks';
 import { language } from '../app/language.ts';
 import type { Action, Moment } from '../../course/engine/run.ts';
 import { sceneAfter } from '../../course/engine/scene.ts';
 import type { Scenario } from '../../course/engine/scenario.ts';
+import { isStill, useInView } from './motion.ts';
 import {
   actionsOf,
   afterActions,
@@ -16,7 +18,9 @@ import {
   type Timeline,
 } from './timeline.ts';
 
-const STEP_MS = 1600;
+const STEP_MS = 2200;
+/** A figure plays while it touches the middle fifth of the window. */
+const VIEW_MARGIN_PERCENT = 40;
 
 export class Player {
   readonly scenario: Scenario;
@@ -99,6 +103,12 @@ export class Player {
     this.isPlaying.value = !wasPlaying && this.hasNext.value;
   }
 
+  /** Plays these actions instead, from this step on. */
+  playFrom(actions: readonly Action[], step: number): void {
+    this.#show({ branches: [actions], branch: 0, step });
+    this.isPlaying.value = this.hasNext.value;
+  }
+
   perform(...actions: readonly Action[]): void {
     this.#show(afterActions(this.timeline.value, actions));
   }
@@ -144,4 +154,24 @@ export function usePlayer(scenario: Scenario, start: Timeline): Player {
     return () => clearInterval(timer);
   });
   return player;
+}
+
+/** For a figure: it plays from its first step while `box` is in view, until the reader takes over. */
+export function useFigurePlayer(scenario: Scenario): {
+  readonly player: Player;
+  readonly box: RefObject<HTMLDivElement | null>;
+} {
+  const player = usePlayer(scenario, { branches: [scenario.actions], branch: 0, step: 1 });
+  const waitsAt = useRef<Timeline | undefined>(player.timeline.peek());
+  const box = useInView<HTMLDivElement>(VIEW_MARGIN_PERCENT, (isInView) => {
+    const timeline = player.timeline.value;
+    if (isInView && waitsAt.current === timeline && !isStill.value) {
+      waitsAt.current = undefined;
+      player.isPlaying.value = true;
+    } else if (!isInView && player.isPlaying.value) {
+      waitsAt.current = timeline;
+      player.isPlaying.value = false;
+    }
+  });
+  return { player, box };
 }

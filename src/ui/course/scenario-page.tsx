@@ -1,4 +1,4 @@
-/** One scenario with the whole player: lanes, tables, explanations, and the reader's own actions. */
+/** One scenario with the whole player: machines, lanes, tables, explanations, and the reader's own actions. */
 import { useComputed } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
@@ -16,6 +16,7 @@ import { drawingOf, isLog, markOf } from './scene-drawing.ts';
 import { Share } from './share.tsx';
 import { StateMachines } from './state-machines.tsx';
 import { StateTables } from './state-tables.tsx';
+import { StepPicture } from './step-picture.tsx';
 import { storyLink } from './story-link.ts';
 import type { Timeline } from './timeline.ts';
 import { Verdict } from './verdict.tsx';
@@ -66,15 +67,16 @@ export function ScenarioPage(props: {
     <>
       <Heading player={player} />
       <div class="course-player">
-        <Diagram player={player} />
-        <div class="stack">
+        <Stage player={player} />
+        <div class="stack course-side">
           <Verdict scene={scene} />
+          <ActionPanel player={player} />
           {isLog(scene) && <LogGrid scene={scene} />}
           {isLog(scene) && <StateMachines scene={scene} />}
           <h2 class="hidden-text">{TEXT.value.state}</h2>
           <StateTables scene={scene} />
-          <ActionPanel player={player} />
         </div>
+        <Diagram player={player} />
       </div>
     </>
   );
@@ -98,25 +100,37 @@ function Heading({ player }: { readonly player: Player }): JSX.Element {
   );
 }
 
+function Stage({ player }: { readonly player: Player }): JSX.Element {
+  const note = player.note.value ?? TEXT.value.own;
+  return (
+    <div class="course-box">
+      <Controls player={player} />
+      <p class="course-note">{note === '' ? TEXT.value.empty : note}</p>
+      <StepPicture
+        scene={player.scene.value}
+        step={player.step.value}
+        row={player.row.value}
+        speed={player.speed.value}
+        label={player.scenario.title[language.value]}
+      />
+      <Explanation player={player} hasSources />
+    </div>
+  );
+}
+
 function Diagram({ player }: { readonly player: Player }): JSX.Element {
   const words = TEXT.value;
   const drawing = useComputed(() => drawingOf(player.scene.value));
   const rows = player.scene.value.moments.length;
-  const note = player.note.value ?? words.own;
   return (
     <div class="course-diagram">
-      <div class="course-box">
-        <Controls player={player} />
-        <p class="course-note">{note === '' ? words.empty : note}</p>
-        <Lanes
-          {...drawing.value}
-          label={words.events}
-          current={player.row.value ?? rows - 1}
-          selectableRows={rows}
-          onSelect={(row) => player.goToRow(row)}
-        />
-        <Explanation player={player} hasSources />
-      </div>
+      <Lanes
+        {...drawing.value}
+        label={words.events}
+        current={player.row.value ?? rows - 1}
+        selectableRows={rows}
+        onSelect={(row) => player.goToRow(row)}
+      />
       <Milestones player={player} />
       <p class="course-legend">{words.legend}</p>
     </div>

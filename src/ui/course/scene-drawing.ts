@@ -42,11 +42,19 @@ const CHINESE_VERBS: Readonly<Record<string, string>> = {
   heal: '接通',
 };
 
-export function drawingOf(scene: Scene): Drawing {
+type Cast = Pick<Scene, 'actors'>;
+
+export function drawingOf(
+  scene: Pick<Scene, 'actors' | 'inFlight' | 'moments'>,
+  timeOf = (_moment: Moment, row: number): string => String(row + 1),
+): Drawing {
   return {
     lanes: scene.actors.map(({ name, role }) => ({ name, group: ROLE_NAMES.value[role] })),
     events: [
-      ...scene.moments.map((moment, row) => ({ ...eventOf(moment, scene), time: String(row + 1) })),
+      ...scene.moments.map((moment, row) => ({
+        ...eventOf(moment, scene),
+        time: timeOf(moment, row),
+      })),
       ...scene.inFlight.map(({ from, text, to }): DrawnEvent => {
         return { on: to, from, text, end: 'under way', ...phaseOf(text) };
       }),
@@ -54,11 +62,11 @@ export function drawingOf(scene: Scene): Drawing {
   };
 }
 
-export function isLog({ actors }: Scene): boolean {
+export function isLog({ actors }: Cast): boolean {
   return actors.some(({ role }) => role === 'replica');
 }
 
-function eventOf(moment: Moment, scene: Scene): DrawnEvent {
+function eventOf(moment: Moment, scene: Cast): DrawnEvent {
   const { becomes, from = '', kind, learned = '', refusal, sentAt = 0, text, to } = moment;
   const on = to ?? from;
   const mark = markOf(moment, scene);
@@ -73,7 +81,7 @@ function eventOf(moment: Moment, scene: Scene): DrawnEvent {
     : { ...message, end: kind, reason: refusal ?? TEXT.value.lost };
 }
 
-export function markOf(moment: Moment, scene: Scene): Mark | undefined {
+export function markOf(moment: Moment, scene: Cast): Mark | undefined {
   const { chosen, from = '', isSecondValue, learned, slot, to = from } = moment;
   const words = TEXT.value;
   if (chosen !== undefined) {

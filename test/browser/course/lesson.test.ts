@@ -1,4 +1,5 @@
 /** The text of the course with its drawings, and how the course looks to every reader. */
+import type { Locator } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
 import { hasBrowser, type Look, sharedPage } from '../support/page.ts';
 import { button, events, textOf } from './reader.ts';
@@ -13,11 +14,16 @@ const LOOKS: readonly Look[] = [
   { language: 'en', theme: 'dark', width: 320 },
 ];
 
+async function toEnd(figure: Locator): Promise<void> {
+  await figure.getByRole('slider').press('End');
+}
+
 describe.skipIf(!hasBrowser)('the course', () => {
   test('shows that only giving up the own value is safe in both pasts', async () => {
     const { tab } = await page().open('learn?at=why');
     const figure = tab.getByRole('figure', { name: 'You are P2' });
     const verdicts = () => figure.locator('.course-verdict').allInnerTexts();
+    await toEnd(figure);
     const heard = ["A2 promise(2, accepted (1,'cat'))", 'A3 promise(2)'];
     expect(await figure.getByRole('listitem').allInnerTexts()).toEqual([...heard, ...heard]);
     expect(await verdicts()).toEqual([
@@ -44,36 +50,76 @@ describe.skipIf(!hasBrowser)('the course', () => {
   test('has drawings that show what the text says', async () => {
     const { tab } = await page().open('learn');
     const figure = (name: string) => tab.locator(`section:has(#course-${name}) figure`).last();
+    await figure('phases').getByRole('slider').fill('7');
     expect(await figure('phases').innerText()).toContain('Nobody knows it yet');
+    await figure('why').getByRole('slider').fill('21');
     expect(await figure('why').innerText()).toContain("must give up 'cat'");
+    await toEnd(figure('roles'));
+    expect(await figure('roles').innerText()).toContain('P2 finds out that “cat” is chosen');
     await button(figure('roles'), 'A3').last().click();
     expect(await figure('roles').innerText()).toContain('too small');
     await button(figure('roles'), 'A1').last().click();
     expect(await figure('roles').innerText()).toContain('In both quorums: A1.');
     for (const rule of [0, 1, 2, 3, 4]) {
       await figure('broken').getByRole('button').nth(rule).click();
-      expect(await figure('broken').getByRole('listitem').last().textContent()).toContain(
-        'chosen as well',
-      );
+      await toEnd(figure('broken'));
+      expect(await figure('broken').innerText()).toContain('Two values are chosen');
     }
+    await toEnd(figure('log'));
+    expect(await figure('log').locator('.machines-leader .machines-name').textContent()).toBe('R1');
+    expect(await figure('log').innerText()).toMatch(/with a leader: 6.*for every slot: 10/s);
+    await figure('machine').getByRole('slider').fill('23');
     expect(await figure('machine').innerText()).toContain("['cat']\nwaits for slot 3");
-    await button(figure('machine'), 'Next').dblclick();
-    expect(await figure('machine').innerText()).toContain("['cat', 'pig']");
+    await toEnd(figure('machine'));
+    expect(await figure('machine').locator('.course-machines .mono').allInnerTexts()).toEqual(
+      Array.from({ length: 3 }, () => "['cat', 'pig']"),
+    );
+    expect(await tab.getByRole('row', { name: 'ballot term epoch' }).count()).toBe(1);
     const last = tab.locator('article > section').last();
-    expect(await last.innerText()).toContain('npm run lab -- 1');
     expect(await last.locator('a[href="#/labs"], a[href="#/runs"]').count()).toBe(2);
   });
 
-  test('lets different values out of the black box, and opens the run', async () => {
+  test('lets different values win the first figure, which has no ballots and no links', async () => {
     const { tab } = await page().open('learn');
-    const winners: string[] = [];
+    const figure = tab.getByRole('figure', { name: 'Three values in' });
+    const verdicts = new Set<string>();
     for (let run = 0; run < 5; run += 1) {
-      await button(tab, 'Run it again').click();
-      winners.push(await tab.locator('.course-value.course-chosen').innerText());
+      await toEnd(figure);
+      verdicts.add((await figure.locator('.course-verdict').innerText()).slice(0, 5));
+      expect(await figure.textContent()).not.toMatch(/ballot|promise|\(\d/);
+      await figure.getByRole('button', { name: 'Run it again' }).click();
     }
-    expect(new Set(winners).size).toBeGreaterThan(1);
-    await tab.getByRole('link', { name: 'Look inside' }).click();
-    await button(tab, `'${winners.at(-1)}' is chosen`).waitFor();
+    expect(verdicts.size).toBeGreaterThan(1);
+    expect(await figure.getByRole('link').count()).toBe(0);
+  });
+
+  test('has machines and a message in every figure, each at its first step', async () => {
+    const { tab } = await page().open('learn');
+    const figures = await tab.locator('article figure').all();
+    expect(figures).toHaveLength(9);
+    for (const figure of figures) {
+      expect(await figure.locator('.course-count').innerText()).toMatch(/^1 \//);
+      expect(await figure.locator('.machines-machine').count()).toBeGreaterThan(2);
+      expect(await figure.locator('.machines-packet').count()).toBeGreaterThan(0);
+    }
+  });
+
+  test('plays a figure while it is in view, unless the reader asks for less motion', async () => {
+    const { tab } = await page().open('learn');
+    const figure = tab.getByRole('figure', { name: 'One proposer' });
+    const show = () => figure.evaluate((one) => one.scrollIntoView({ block: 'center' }));
+    await show();
+    await tab.evaluate(
+      'new Promise((painted) => requestAnimationFrame(() => setTimeout(painted)))',
+    );
+    expect(await button(figure, 'Play').count()).toBe(1);
+    await tab.emulateMedia({ reducedMotion: 'no-preference' });
+    await tab.evaluate('scrollTo(0, 0)');
+    await tab.getByRole('heading', { level: 1 }).click();
+    await show();
+    await figure.getByText('2 / 11').waitFor();
+    await tab.evaluate('scrollTo(0, 0)');
+    await button(figure, 'Play').waitFor();
   });
 
   test('changes its language in the middle of a story', async () => {
@@ -95,7 +141,12 @@ describe.skipIf(!hasBrowser)('the course', () => {
   });
 
   test.each(LOOKS)('has no faults: $language, $theme, $width px', async (look) => {
-    for (const route of ['learn', 'learn/own-value?step=17', 'learn/gap?step=23']) {
+    for (const route of [
+      'learn',
+      'learn/sandbox',
+      'learn/own-value?step=17',
+      'learn/gap?step=23',
+    ]) {
       const view = await page().open(route, look);
       await view.shoot(route);
       expect([route, ...(await view.faults())]).toEqual([route]);

@@ -55,10 +55,10 @@ describe.skipIf(!hasBrowser)('the player', () => {
       await tab.clock.runFor(ms);
       return textOf(tab, 'count');
     };
-    expect(await countAfter('Play', 2200)).toBe('2 / 11');
-    expect(await countAfter('Pause', 2200)).toBe('2 / 11');
+    expect(await countAfter('Play', 2800)).toBe('2 / 11');
+    expect(await countAfter('Pause', 2800)).toBe('2 / 11');
     await tab.getByLabel('Speed').selectOption('4');
-    expect(await countAfter('Play', 2200)).toBe('7 / 11');
+    expect(await countAfter('Play', 2800)).toBe('7 / 11');
     await tab.clock.runFor(5000);
     expect(await countAfter('Replay', 0)).toBe('1 / 11');
   });
@@ -121,7 +121,7 @@ describe.skipIf(!hasBrowser)('the player', () => {
     },
     { rule: 'One acceptor is a quorum', restarted: [], cut: ['P1 → A1'] },
   ])('finds the first moment with two values: $rule', async ({ cut, restarted, rule }) => {
-    const { tab } = await page().open('learn/sandbox');
+    const { tab } = await page().open('learn/sandbox?step=0');
     const propose = async (value: string): Promise<void> => {
       await (await panel(tab, 'Propose')).getByLabel('Value').fill(value);
       await button(tab, 'Propose it').click();
@@ -142,7 +142,7 @@ describe.skipIf(!hasBrowser)('the player', () => {
   });
 
   test('refuses a bad command, and carries a good one into every state machine', async () => {
-    const { tab } = await page().open('learn/sandbox-log');
+    const { tab } = await page().open('learn/sandbox-log?step=0');
     await action(tab, 'New ballot', 'R2');
     await stepToEnd(tab);
     const value = (await panel(tab, 'Propose')).getByLabel('Value');

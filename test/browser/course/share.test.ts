@@ -1,10 +1,13 @@
 /** Links and files that hold a story. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { z } from 'zod';
 import { hasBrowser, openView, sharedPage } from '../support/page.ts';
 import { action, button, events, textOf } from './reader.ts';
 
@@ -51,7 +54,7 @@ describe.skipIf(!hasBrowser)('a story', () => {
     { from: 'learn.html', url: () => pathToFileURL('dist/ui/learn.html').href },
   ])('from $from', ({ url }) => {
     test('is saved as one HTML file, which can save another story', async () => {
-      const first = await openView(page().browser, `${url()}#/learn/sandbox`);
+      const first = await openView(page().browser, `${url()}#/learn/sandbox?step=0`);
       await first.tab.getByLabel('Value').fill('</script>$&"');
       await button(first.tab, 'Propose it').click();
       const second = await openView(page().browser, await download(first.tab, 'HTML'));
@@ -88,6 +91,33 @@ describe.skipIf(!hasBrowser)('a story', () => {
       expect(await tab.locator('.lanes-name').first().getAttribute('fill')).toBe('rgb(24, 32, 43)');
       expect(view.complaints).toEqual([]);
     });
+  });
+
+  test('works on a static host, under any name, and so do its links', async () => {
+    const address = '/notes/paxos.htm';
+    const host = createServer((request, response) => {
+      response.writeHead(request.url === address ? 200 : 404, { 'content-type': 'text/html' });
+      response.end(request.url === address ? readFileSync('dist/ui/learn.html') : '');
+    });
+    onTestFinished(() => void host.close());
+    await once(host.listen(0, '127.0.0.1'), 'listening');
+    const url = `http://127.0.0.1:${z.object({ port: z.number() }).parse(host.address()).port}${address}`;
+    const view = await openView(page().browser, url);
+    const { tab } = view;
+    await button(tab, 'Crash the leader').waitFor();
+    const links = await tab.evaluate<string[]>('[...document.links].map(({ href }) => href)');
+    const own = links.filter((link) => !link.startsWith('https://'));
+    expect(own.filter((link) => !link.startsWith(`${url}#`))).toEqual([]);
+    await view.go('learn/many?step=9');
+    await action(tab, 'Crash', 'P2');
+    await button(tab, 'Share').click();
+    const link = await tab.getByLabel('Link to this step').inputValue();
+    expect(link.startsWith(`${url}#/learn/many?`)).toBe(true);
+    expect(await events((await openView(page().browser, link)).tab)).toEqual(await events(tab));
+    await button(tab, 'Close').click();
+    const saved = await openView(page().browser, await download(tab, 'HTML'));
+    expect(await events(saved.tab)).toEqual(await events(tab));
+    expect(await view.faults()).toEqual([]);
   });
 
   test('says why it cannot be saved while the replica is out of reach', async () => {

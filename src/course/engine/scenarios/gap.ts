@@ -42,5 +42,16 @@ export const GAP: Story = {
   zh 槽位 4 的 'pig' 已被选定，但还得等槽位 3。
   deliver accept@3 R2 > R3
   deliver accepted@3 R3 > R2
+
+  say R1 comes back, and accepts what R2 has proposed. Then a heartbeat tells both followers how far the log is chosen.
+  zh R1 重新启动，接受 R2 的提议。随后一次心跳告诉两个跟随者，日志已经选定到哪里。
+  restart R1
+  deliver accept@1 R2 > R1
+  deliver accept@2 R2 > R1
+  deliver accept@3 R2 > R1
+  deliver accept@4 R2 > R1
+  show heartbeat
+  tick R2 5
+  deliver heartbeat R2 > R1 R3
 `,
 };

@@ -1,5 +1,6 @@
 /** Breaks and mends the rules of Paxos. */
 import type { JSX } from 'preact';
+import { type Action, type Rule, RULES } from '../../../course/engine/run.ts';
 import { texts } from '../../app/language.ts';
 import type { PanelProps } from './panel-props.ts';
 
@@ -23,23 +24,29 @@ const TEXT = texts(
 );
 
 export function Rules({ player, scene }: PanelProps): JSX.Element {
+  return <RuleSwitches broken={scene.broken} perform={(action) => player.perform(action)} />;
+}
+
+export function RuleSwitches(props: {
+  readonly broken: readonly Rule[];
+  readonly perform: (action: Action) => void;
+}): JSX.Element {
+  const { broken, perform } = props;
   return (
     <>
       <p class="hint">{TEXT.value.hint}</p>
-      {scene.possible
-        .filter((action) => 'rule' in action)
-        .map((action) => (
-          <div key={action.rule}>
-            <label>
-              <input
-                type="checkbox"
-                checked={action.type === 'mend'}
-                onChange={() => player.perform(action)}
-              />
-              {TEXT.value[action.rule]}
-            </label>
-          </div>
-        ))}
+      {RULES.map((rule) => (
+        <div key={rule}>
+          <label>
+            <input
+              type="checkbox"
+              checked={broken.includes(rule)}
+              onChange={() => perform({ type: broken.includes(rule) ? 'mend' : 'break', rule })}
+            />
+            {TEXT.value[rule]}
+          </label>
+        </div>
+      ))}
     </>
   );
 }

@@ -1,22 +1,25 @@
 /** The reader decides for P2, and the protocol plays that decision in both possible pasts. */
-import { useSignal } from '@preact/signals';
+import { untracked, useSignal, useSignalEffect } from '@preact/signals';
 import type { JSX } from 'preact';
-import { texts } from '../../app/language.ts';
+import { useMemo } from 'preact/hooks';
+import { language, texts } from '../../app/language.ts';
+import type { Scene } from '../../../course/engine/run.ts';
 import { sceneAfter } from '../../../course/engine/scene.ts';
-import { WORDS } from '../../../course/engine/words.ts';
 import { scenarioNamed } from '../../../course/catalogue.ts';
 import { Choices } from '../choices.tsx';
+import { Controls } from '../controls.tsx';
+import { isStill } from '../motion.ts';
+import { type Player, useFigurePlayer } from '../player.ts';
+import { StepPicture } from '../step-picture.tsx';
 import { storyLink } from '../story-link.ts';
 import { Verdict } from '../verdict.tsx';
-import { actionsIn, type Decision, type Past, PASTS } from './two-pasts.ts';
+import { type Decision, type Past, PASTS, storyIn } from './two-pasts.ts';
 
 const TEXT = texts(
   {
     question: 'You are P2. What do you propose?',
     drop: "If A1 never got 'cat'",
     deliver: "If A1 accepted 'cat' too",
-    votes: 'What the acceptors have accepted',
-    silent: 'silent',
     heard: 'What you heard',
     watch: 'See every message',
     choices: { open: 'Not sure yet', keep: "My own 'dog'", giveUp: "The reported 'cat'" },
@@ -29,8 +32,6 @@ const TEXT = texts(
     question: '你是 P2，你提议哪个值？',
     drop: "假如 A1 没收到 'cat'",
     deliver: "假如 A1 也接受了 'cat'",
-    votes: '各接受者已接受的提案',
-    silent: '无回应',
     heard: '你收到的回答',
     watch: '查看每条消息',
     choices: { open: '还没想好', keep: "自己的 'dog'", giveUp: "报告里的 'cat'" },
@@ -45,11 +46,23 @@ const DECISIONS = ['open', 'keep', 'giveUp'] as const;
 export function Dilemma(): JSX.Element {
   const words = TEXT.value;
   const decision = useSignal<Decision>('open');
+  const scenario = useMemo(() => storyIn('deliver', 'open'), []);
+  const { box, player } = useFigurePlayer(scenario);
+  useSignalEffect(() => {
+    const { actions } = storyIn('deliver', decision.value);
+    if (decision.value === 'open' && player.actions.peek() === scenario.actions) return;
+    untracked(() =>
+      player.playFrom(actions, isStill.value ? actions.length : scenario.actions.length),
+    );
+  });
   return (
     <figure class="course-box course-dilemma" aria-label={words.question}>
-      {PASTS.map((past) => (
-        <Case key={past} past={past} decision={decision.value} />
-      ))}
+      <Controls player={player} />
+      <div ref={box} class="course-cases">
+        {PASTS.map((past) => (
+          <Case key={past} past={past} decision={decision.value} player={player} />
+        ))}
+      </div>
       <div class="course-question">
         <h3>{words.question}</h3>
         <Choices
@@ -63,33 +76,31 @@ export function Dilemma(): JSX.Element {
   );
 }
 
-function Case({
-  decision,
-  past,
-}: {
+/** Both pasts have the same number of steps, so one player moves them together. */
+function Case(props: {
   readonly past: Past;
   readonly decision: Decision;
+  readonly player: Player;
 }): JSX.Element {
+  const { decision, past, player } = props;
   const words = TEXT.value;
-  const sandbox = scenarioNamed('sandbox');
-  const actions = actionsIn(past, decision);
-  const scene = sceneAfter(sandbox.setting, actions);
-  const acceptors = scene.tables.filter(({ who }) => who.startsWith('A'));
-  const heard = scene.moments.filter(({ text, to }) => to === 'P2' && text.startsWith('promise'));
+  const step = player.step.value;
+  const { actions, setting } = useMemo(() => storyIn(past, decision), [decision]);
+  const scene = sceneAfter(setting, actions.slice(0, step), language.value);
+  const { moments } = scene;
+  const heard = moments.filter(({ text, to }) => to === 'P2' && text.startsWith('promise'));
+  const timeline = { branches: [[], actions], branch: 1, step: Math.min(step, actions.length) };
   return (
     <div class="course-case">
       <h3>{words[past]}</h3>
-      <p class="course-legend">{words.votes}</p>
-      <dl>
-        {acceptors.map(({ isUp, rows, who }) => (
-          <div key={who} class={isUp ? '' : 'course-silent'}>
-            <dt>
-              {who} {!isUp && <small>{words.silent}</small>}
-            </dt>
-            <dd class="mono">{rows.find(({ name }) => name === WORDS.en.rows.accepted)?.value}</dd>
-          </div>
-        ))}
-      </dl>
+      <StepPicture
+        scene={withoutLearner(scene)}
+        step={step}
+        row={moments.length - 1}
+        speed={player.speed.value}
+        label={words[past]}
+      />
+      <p class="course-told">{moments.at(-1)?.why.sentence}</p>
       <p class="course-legend">{words.heard}</p>
       <ul>
         {heard.map(({ from, text }) => (
@@ -99,9 +110,17 @@ function Case({
         ))}
       </ul>
       <Verdict scene={scene} />
-      <a href={storyLink(sandbox, { branches: [[], actions], branch: 1, step: actions.length })}>
-        {words.watch}
-      </a>
+      <a href={storyLink(scenarioNamed('sandbox'), timeline)}>{words.watch}</a>
     </div>
   );
+}
+
+/** Nothing reaches L1 in these runs, and the two pictures need the room. */
+function withoutLearner(scene: Scene): Scene {
+  return {
+    ...scene,
+    actors: scene.actors.filter(({ role }) => role !== 'learner'),
+    tables: scene.tables.filter(({ who }) => who !== 'L1'),
+    inFlight: scene.inFlight.filter(({ to }) => to !== 'L1'),
+  };
 }

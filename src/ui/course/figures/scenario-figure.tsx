@@ -1,30 +1,35 @@
 /** A scenario within the text. It can be played there, and links to the whole player. */
 import { useComputed, useSignal } from '@preact/signals';
-import type { JSX } from 'preact';
+import type { ComponentType, JSX } from 'preact';
 import { language, texts } from '../../app/language.ts';
 import { Lanes } from '../../diagram/lanes.tsx';
 import { scenarioNamed } from '../../../course/catalogue.ts';
+import type { Scene } from '../../../course/engine/run.ts';
 import { Choices } from '../choices.tsx';
 import { Controls, stepByKey } from '../controls.tsx';
 import { Explanation } from '../explanation.tsx';
 import { LogGrid } from '../log-grid.tsx';
-import { usePlayer } from '../player.ts';
+import { useFigurePlayer } from '../player.ts';
 import { drawingOf, isLog } from '../scene-drawing.ts';
-import { StateMachines } from '../state-machines.tsx';
+import { StepPicture } from '../step-picture.tsx';
 import { storyLink } from '../story-link.ts';
-import { movedTo } from '../timeline.ts';
 import { Verdict } from '../verdict.tsx';
 
 const TEXT = texts(
-  { scenario: 'Scenario', open: 'Open it and change the story' },
-  { scenario: '场景', open: '打开场景，亲手改写' },
+  {
+    scenario: 'Scenario',
+    open: 'Open it and change the story',
+    view: 'View',
+    machines: 'Machines',
+    lanes: 'Lanes',
+  },
+  { scenario: '场景', open: '打开场景，亲手改写', view: '视图', machines: '机器', lanes: '泳道' },
 );
 
 interface Shown {
   readonly name: string;
-  /** The step that the text talks about; the last one by default. */
-  readonly step?: number;
-  readonly hasMachines?: boolean;
+  /** Stands below the log. */
+  readonly Beside?: ComponentType<{ readonly scene: Scene }>;
 }
 
 /** Of several scenarios, the reader sees one at a time. */
@@ -49,34 +54,50 @@ function titleOf({ name }: Shown): string {
   return scenarioNamed(name).title[language.value];
 }
 
-function SmallPlayer({ hasMachines = false, name, step = Infinity }: Shown): JSX.Element {
+function SmallPlayer({ Beside, name }: Shown): JSX.Element {
+  const words = TEXT.value;
   const scenario = scenarioNamed(name);
-  const player = usePlayer(
-    scenario,
-    movedTo({ branches: [scenario.actions], branch: 0, step: 0 }, step),
-  );
+  const { box, player } = useFigurePlayer(scenario);
+  const view = useSignal<'machines' | 'lanes'>('machines');
   const scene = player.scene.value;
-  const drawing = useComputed(() => drawingOf({ ...player.scene.value, inFlight: [] }));
+  const drawing = useComputed(() => drawingOf(player.scene.value));
+  const label = titleOf({ name });
+  const row = player.row.value;
   return (
     <div class="course-box" onKeyDown={(event) => stepByKey(player, event)}>
       <Controls player={player} />
       <p class="course-note">{player.note.value}</p>
-      {isLog(scene) ? (
-        <div class="course-log stack">
-          <LogGrid scene={scene} />
-          {hasMachines && <StateMachines scene={scene} />}
-        </div>
-      ) : (
-        <Lanes
-          {...drawing.value}
-          label={titleOf({ name })}
-          current={player.row.value ?? scene.moments.length - 1}
-        />
-      )}
-      <Explanation player={player} />
+      <div ref={box} class={isLog(scene) && view.value === 'machines' ? 'course-stage' : ''}>
+        {view.value === 'machines' ? (
+          <StepPicture
+            scene={scene}
+            step={player.step.value}
+            row={row}
+            speed={player.speed.value}
+            label={label}
+          />
+        ) : (
+          <Lanes {...drawing.value} label={label} current={row ?? scene.moments.length - 1} />
+        )}
+        <Explanation player={player} />
+        {isLog(scene) && (
+          <div class="course-log stack">
+            <LogGrid scene={scene} />
+            {Beside !== undefined && <Beside scene={scene} />}
+          </div>
+        )}
+      </div>
       <div class="course-foot">
         <Verdict scene={scene} />
-        <a href={storyLink(scenario, player.timeline.value)}>{TEXT.value.open}</a>
+        <Choices
+          label={words.view}
+          chosen={view}
+          options={[
+            ['machines', words.machines],
+            ['lanes', words.lanes],
+          ]}
+        />
+        <a href={storyLink(scenario, player.timeline.value)}>{words.open}</a>
       </div>
     </div>
   );

@@ -1,6 +1,5 @@
 /** Two runs that P2 cannot tell apart. They differ in one message, the accept from P1 to A1. */
-import type { Action } from '../../../course/engine/run.ts';
-import { readStory } from '../../../course/engine/scenario.ts';
+import { readStory, type Scenario } from '../../../course/engine/scenario.ts';
 import { scenarioNamed } from '../../../course/catalogue.ts';
 
 export const PASTS = ['drop', 'deliver'] as const;
@@ -8,8 +7,8 @@ export type Past = (typeof PASTS)[number];
 /** What P2 does with its own value. While it is `open`, the run ends after phase 1. */
 export type Decision = 'open' | 'keep' | 'giveUp';
 
-/** Actions for the setting of the sandbox. */
-export function actionsIn(past: Past, decision: Decision): readonly Action[] {
+/** It has the setting of the story by hand, where the reader can go on with it. */
+export function storyIn(past: Past, decision: Decision): Scenario {
   const phase2 = `
     deliver accept P2 > A2 A3
     deliver accepted A2 A3 > P2`;
@@ -27,5 +26,5 @@ export function actionsIn(past: Past, decision: Decision): readonly Action[] {
     deliver prepare P2 > A1 A2 A3
     deliver promise A2 A3 > P2
     ${decision === 'open' ? '' : phase2}`;
-  return readStory({ ...scenarioNamed('sandbox'), script }).actions;
+  return readStory({ ...scenarioNamed('sandbox'), script });
 }

@@ -51,6 +51,11 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         find: 'isSame(core.stampBallot, ballot) ? Math.max(core.stampMs, stampMs) : stampMs;',
         replace: 'Math.max(core.stampMs, stampMs);',
       },
+      {
+        file: 'paxos/cluster-time.ts',
+        find: 'core.stampMs = command.timeMs;',
+        replace: 'core.stampMs = Math.max(core.stampMs, command.timeMs);',
+      },
     ],
     plan: { directed: 'staleHeartbeats' },
     hints: [1],

@@ -1,0 +1,143 @@
+/**
+ * Five replicas on a running clock, with a client that writes now and then. The run keeps a frame
+ * for each recent tick, so looking back costs nothing. Acting in the past replaces what came after.
+ */
+import { assert } from '../../paxos/assert.ts';
+import type { Action, Moment, Scene, Setting } from '../engine/run.ts';
+import { networkAtStart } from '../engine/scene.ts';
+import type { Language } from '../engine/words.ts';
+import { type News, newsOf } from './news.ts';
+
+export const TICK_MS = 50;
+/** How far back one can go: a minute. */
+export const KEPT_TICKS = 1200;
+/** Acting in the past replays the run from its start, which must stay quick. */
+export const LAST_TICK = 15 * KEPT_TICKS;
+export const SHOWN_SLOTS = 6;
+
+const TRAVEL_TICKS = 10;
+const WRITE_EVERY_TICKS = 80;
+/** The run opens with a leader and a write behind it. */
+const OPENING_TICK = 120;
+const MESSAGES =
+  'prepare promise accept accepted rejected heartbeat heard checkCampaign campaignChecked fetch fetched';
+
+/** The server's timeouts, stretched until the eye can follow a message. */
+const SETTING: Setting = {
+  actors: ['R1', 'R2', 'R3', 'R4', 'R5'],
+  travelTicks: Object.fromEntries(MESSAGES.split(' ').map((type) => [type, TRAVEL_TICKS])),
+  limits: { heartbeatTicks: 24, leaderTimeoutTicks: 45, retransmitTicks: 30 },
+  hasFullBallots: true,
+  areCrashesSilent: true,
+};
+
+/** `write` goes to every replica that believes it leads, each time with the next letter. */
+export type Deed = Action | { readonly type: 'write' };
+
+export interface Frame extends Pick<
+  Scene,
+  'actors' | 'broken' | 'cuts' | 'inFlight' | 'log' | 'tables'
+> {
+  readonly tick: number;
+  /** How many moments have happened. */
+  readonly momentCount: number;
+  readonly news: News;
+}
+
+export class LiveRun {
+  #language: Language;
+  #network: ReturnType<typeof networkAtStart>;
+  #deeds: readonly { readonly tick: number; readonly deed: Deed }[] = [];
+  #frames: readonly Frame[] = [];
+  #tick = 0;
+  #writes = 0;
+  #writtenAt = 0;
+
+  constructor(language: Language) {
+    this.#language = language;
+    this.#network = this.#replayTo(OPENING_TICK);
+    this.#keepFrame();
+  }
+
+  get firstTick(): number {
+    return this.#frames[0]?.tick ?? this.#tick;
+  }
+
+  get latestTick(): number {
+    return this.#tick;
+  }
+
+  /** In each moment, `action` is its tick. */
+  get moments(): readonly Moment[] {
+    return this.#network.moments;
+  }
+
+  /** The frame of a tick from `firstTick` on. The run goes on until it is there. */
+  frameAt(tick: number): Frame {
+    while (this.#tick < tick) {
+      this.#advance();
+      this.#keepFrame();
+    }
+    const frame = this.#frames[tick - this.firstTick];
+    assert(frame !== undefined, `tick ${tick} is kept`);
+    return frame;
+  }
+
+  perform(tick: number, deeds: readonly Deed[]): void {
+    this.frameAt(tick);
+    this.#frames = this.#frames.filter((frame) => frame.tick < tick);
+    this.#deeds = this.#deeds.filter((done) => done.tick <= tick);
+    if (tick < this.#tick) this.#replayTo(tick);
+    for (const deed of deeds) this.#apply(deed);
+    this.#deeds = [...this.#deeds, ...deeds.map((deed) => ({ tick, deed }))];
+    this.#keepFrame();
+  }
+
+  /** Tells the moments of the same run in this language. */
+  speak(language: Language): void {
+    if (language === this.#language) return;
+    this.#language = language;
+    this.#replayTo(this.#tick);
+  }
+
+  #replayTo(tick: number): ReturnType<typeof networkAtStart> {
+    this.#network = networkAtStart(SETTING, this.#language);
+    this.#tick = 0;
+    this.#writes = 0;
+    this.#writtenAt = -WRITE_EVERY_TICKS / 2;
+    this.#apply({ type: 'campaign', who: 'R1' });
+    while (this.#tick < tick) {
+      this.#advance();
+      for (const done of this.#deeds) if (done.tick === this.#tick) this.#apply(done.deed);
+    }
+    return this.#network;
+  }
+
+  #advance(): void {
+    this.#tick += 1;
+    this.#apply({ type: 'wait' });
+    if (this.#tick - this.#writtenAt >= WRITE_EVERY_TICKS) this.#apply({ type: 'write' });
+  }
+
+  #apply(deed: Deed): void {
+    if (deed.type !== 'write') {
+      this.#network.apply(deed, this.#tick);
+      return;
+    }
+    this.#writtenAt = this.#tick;
+    for (const who of SETTING.actors) {
+      const value = (10 + (this.#writes % 26)).toString(36);
+      if (this.#network.apply({ type: 'propose', who, value }, this.#tick)) this.#writes += 1;
+    }
+  }
+
+  #keepFrame(): void {
+    const scene = this.#network.scene([]);
+    const { actors, broken, cuts, inFlight, log, moments, tables } = scene;
+    const tick = this.#tick;
+    const news = newsOf(scene, tick, this.#frames.at(-1)?.news);
+    const shown = { actors, broken, cuts, inFlight, tables, log: log.slice(-SHOWN_SLOTS) };
+    const frame = { ...shown, tick, momentCount: moments.length, news };
+    this.#frames = [...this.#frames.slice(-KEPT_TICKS), frame];
+  }
+}

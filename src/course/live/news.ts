@@ -1,0 +1,90 @@
+/** The one thing to say about a running cluster at this tick. The web UI has the sentences. */
+import { majorities } from '../../paxos/membership.ts';
+import type { Moment, Scene } from '../engine/run.ts';
+
+export interface News {
+  readonly kind:
+    | 'twoValues'
+    | 'noMajority'
+    | (typeof DEEDS)[keyof typeof DEEDS]
+    | 'campaigns'
+    | 'cutOff'
+    | 'checks'
+    | 'leaderless'
+    | 'elected'
+    | 'proposes'
+    | 'chosen'
+    | 'leads';
+  readonly who?: string | undefined;
+  /** A command, or the other end of a link. */
+  readonly what?: string | undefined;
+}
+
+type Seen = Pick<Scene, 'cuts' | 'log' | 'moments' | 'tables'>;
+
+/** What the reader did, by the name of its explanation. */
+const DEEDS = {
+  crashes: 'crashed',
+  restarts: 'restarted',
+  cut: 'cut',
+  healed: 'healed',
+  lost: 'dropped',
+} as const;
+/** Long enough to read a sentence. */
+const FRESH_TICKS = 40;
+
+export function newsOf(scene: Seen, tick: number, before: News | undefined): News {
+  const { moments, tables } = scene;
+  const fresh = moments.slice(
+    moments.findLastIndex(({ action }) => action <= tick - FRESH_TICKS) + 1,
+  );
+  if (before?.kind === 'twoValues') return before;
+  const second = fresh.find(({ isSecondValue }) => isSecondValue === true);
+  if (second !== undefined) return { kind: 'twoValues', what: second.chosen };
+  const running = tables.filter(({ isUp }) => isUp);
+  if (running.length < majorities(tables.length).phase2) return { kind: 'noMajority' };
+
+  const holding = (role: string): string[] =>
+    running.filter(({ office }) => office?.role === role).map(({ who }) => who);
+  const leaders = holding('leader');
+  const leader = leaders.find((who) => reachesMajority(scene, who));
+  if (leader !== undefined) return deedIn(fresh) ?? workOf(leader, scene, fresh);
+  const [candidate] = holding('candidate');
+  if (candidate !== undefined) return { kind: 'campaigns', who: candidate };
+  if (leaders.length > 0) return { kind: 'cutOff', who: leaders[0] };
+  const checking = holding('checking');
+  if (before?.kind === 'checks' && checking.includes(before.who ?? '')) return before;
+  return checking.length > 0 ? { kind: 'checks', who: checking[0] } : { kind: 'leaderless' };
+}
+
+function reachesMajority({ cuts, tables }: Seen, leader: string): boolean {
+  const reached = tables.filter(
+    ({ isUp, who }) => isUp && !cuts.some(({ from, to }) => from === leader && to === who),
+  );
+  return reached.length >= majorities(tables.length).phase2;
+}
+
+/** The last thing that the reader did, unless a leader was elected after it. */
+function deedIn(fresh: readonly Moment[]): News | undefined {
+  for (const moment of fresh.toReversed()) {
+    if (isElection(moment)) return undefined;
+    const kind = Object.entries(DEEDS).find(([name]) => name === moment.why.name)?.[1];
+    if (kind !== undefined) return { kind, who: moment.from, what: moment.text.split(' > ')[1] };
+  }
+  return undefined;
+}
+
+function workOf(who: string, { log }: Seen, fresh: readonly Moment[]): News {
+  if (fresh.some(isElection)) return { kind: 'elected', who };
+  const last = log.at(-1);
+  const cell = last?.cells.find((each) => each.who === who);
+  const what = cell?.accepted?.command;
+  if (what === undefined || what === 'NOOP') return { kind: 'leads', who };
+  if (cell?.isLearned !== true) return { kind: 'proposes', who, what };
+  const isFresh = fresh.some(({ chosen }) => chosen === what);
+  return isFresh ? { kind: 'chosen', who, what } : { kind: 'leads', who };
+}
+
+function isElection({ why }: Moment): boolean {
+  return why.name === 'logLeads' || why.name === 'logInherits';
+}

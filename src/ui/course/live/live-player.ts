@@ -1,0 +1,85 @@
+/** The clock of a living cluster, and everything that its controls do. */
+import { batch, computed, signal, useSignalEffect } from '@preact/signals';
+import { useMemo } from 'preact/hooks';
+import { type Deed, LAST_TICK, LiveRun, TICK_MS } from '../../../course/live/live-run.ts';
+import { language } from '../../app/language.ts';
+import { eachFrame, isStill } from '../motion.ts';
+
+/** A tab that was hidden, or a busy phone, does not jump ahead. */
+const LONGEST_FRAME_MS = 100;
+
+/** A tick as the time since the start: `12.5 s`. */
+export function clockOf(tick: number): string {
+  return `${((tick * TICK_MS) / 1000).toFixed(1)} s`;
+}
+
+export class LivePlayer {
+  /** In ticks, with a fraction. */
+  readonly time = signal(0);
+  readonly speed = signal(1);
+  /** `waiting`: it stands still until the reader does something. `paused`: until they press Play. */
+  readonly state = signal<'running' | 'waiting' | 'paused'>(isStill.peek() ? 'waiting' : 'running');
+  readonly isInView = signal(true);
+  /** Counts the changes to the run, which is no signal itself. */
+  readonly #changes = signal(0);
+  run = new LiveRun(language.peek());
+
+  readonly tick = computed(() => Math.floor(this.time.value));
+  readonly frame = computed(() => {
+    void this.#changes.value;
+    this.run.speak(language.value);
+    return this.run.frameAt(this.tick.value);
+  });
+  readonly isOver = computed(() => this.tick.value >= LAST_TICK);
+  readonly isRunning = computed(() => this.state.value === 'running' && !this.isOver.value);
+
+  constructor() {
+    this.time.value = this.run.latestTick;
+  }
+
+  advance(elapsedMs: number): void {
+    const ticks = (Math.min(elapsedMs, LONGEST_FRAME_MS) * this.speed.value) / TICK_MS;
+    this.time.value = Math.min(LAST_TICK, this.time.value + ticks);
+  }
+
+  playOrPause(): void {
+    if (this.isOver.value) this.reset();
+    else this.state.value = this.isRunning.value ? 'paused' : 'running';
+  }
+
+  goTo(tick: number): void {
+    batch(() => {
+      if (this.state.value === 'running') this.state.value = 'waiting';
+      this.time.value = Math.min(LAST_TICK, Math.max(this.run.firstTick, tick));
+    });
+  }
+
+  perform(...deeds: readonly Deed[]): void {
+    this.run.perform(this.tick.value, deeds);
+    batch(() => {
+      this.#changes.value += 1;
+      if (this.state.value === 'waiting') this.state.value = 'running';
+    });
+  }
+
+  reset(): void {
+    this.run = new LiveRun(language.peek());
+    batch(() => {
+      this.#changes.value += 1;
+      this.time.value = this.run.latestTick;
+      this.state.value = 'running';
+    });
+  }
+}
+
+export function useLivePlayer(): LivePlayer {
+  const player = useMemo(() => new LivePlayer(), []);
+  useSignalEffect(() => {
+    if (!player.isRunning.value || !player.isInView.value) return undefined;
+    return eachFrame((elapsedMs) => {
+      // This effect ends a frame later than playback does.
+      if (player.isRunning.peek()) player.advance(elapsedMs);
+    });
+  });
+  return player;
+}

@@ -1,0 +1,91 @@
+/** The two views of a living cluster: its ring of machines, and the lanes of its latest events. */
+import { useComputed } from '@preact/signals';
+import type { JSX } from 'preact';
+import type { Deed } from '../../../course/live/live-run.ts';
+import { Lanes } from '../../diagram/lanes.tsx';
+import type { Places } from '../../diagram/machine-places.ts';
+import { Machines, Packets } from '../../diagram/machines.tsx';
+import { isStill } from '../motion.ts';
+import { drawingOf } from '../scene-drawing.ts';
+import { lookOf, pictureOf } from '../scene-machines.ts';
+import { clockOf, type LivePlayer } from './live-player.ts';
+import { TEXT } from './live-texts.ts';
+
+const SHOWN_EVENTS = 40;
+/** Heartbeats are most of all moments. */
+const SEARCHED_MOMENTS = 10 * SHOWN_EVENTS;
+
+interface ViewProps {
+  readonly player: LivePlayer;
+}
+
+export function bothWays(type: 'cut' | 'heal', from: string, to: string): readonly Deed[] {
+  return [
+    { type, from: to, to: from },
+    { type, from, to },
+  ];
+}
+
+export function Ring({ player }: ViewProps): JSX.Element {
+  const words = TEXT.value;
+  const { machines, places, wires } = pictureOf(player.frame.value);
+  const pressOf = (label: string, ...deeds: readonly Deed[]) => ({
+    label,
+    act: () => player.perform(...deeds),
+  });
+  return (
+    <Machines
+      label={words.label}
+      places={places}
+      machines={machines.map((machine) => {
+        const { lines, look, name: who } = machine;
+        const press =
+          look === 'down'
+            ? pressOf(words.restart(who), { type: 'restart', who })
+            : pressOf(words.crash(who, lines.join()), { type: 'crash', who });
+        return { ...machine, press };
+      })}
+      wires={wires.map(({ from, isCut, to }) => {
+        const type = isCut ? 'heal' : 'cut';
+        return {
+          from,
+          to,
+          isCut,
+          press: pressOf(words[type](from, to), ...bothWays(type, from, to)),
+        };
+      })}
+    >
+      <Flying player={player} places={places} />
+    </Machines>
+  );
+}
+
+/** Only this is drawn anew for every paint. With less motion, a message rests halfway. */
+function Flying({ places, player }: ViewProps & { readonly places: Places }): JSX.Element {
+  const { cuts, inFlight } = player.frame.value;
+  const packets = inFlight.map(({ from, id, text, ticks: [sent, due], to }) => {
+    const share = isStill.value ? 0.5 : Math.min(1, (player.time.value - sent) / (due - sent));
+    const isCut = cuts.some((cut) => cut.from === from && cut.to === to);
+    const label = TEXT.value.drop(text, from, to);
+    const press = { label, act: () => player.perform({ type: 'drop', message: id }) };
+    return { id, from, to, ...lookOf(text), share: isCut ? Math.min(0.5, share) : share, press };
+  });
+  return <Packets packets={packets} places={places} />;
+}
+
+export function LiveLanes({ player }: ViewProps): JSX.Element {
+  const count = useComputed(() => player.frame.value.momentCount).value;
+  const { actors } = player.frame.peek();
+  const first = Math.max(0, count - SEARCHED_MOMENTS);
+  const shown = player.run.moments
+    .slice(first, count)
+    .map((moment, index) => ({ moment, at: first + index }))
+    .filter(({ moment }) => moment.kind === 'action' || lookOf(moment.text).kind !== 'beat')
+    .slice(-SHOWN_EVENTS);
+  const moments = shown.map(({ moment }, row) => {
+    const sentAt = shown.findLastIndex(({ at }) => at <= (moment.sentAt ?? 0));
+    return { ...moment, sentAt: sentAt < 0 ? row : sentAt };
+  });
+  const drawing = drawingOf({ actors, moments, inFlight: [] }, ({ action }) => clockOf(action));
+  return <Lanes {...drawing} label={TEXT.value.lanes} current={moments.length - 1} />;
+}

@@ -1,0 +1,47 @@
+/** The living cluster on a page of its own, where the rules of Paxos can be broken too. */
+import { useComputed } from '@preact/signals';
+import type { JSX } from 'preact';
+import { BY_HAND } from '../../../course/catalogue.ts';
+import { language } from '../../app/language.ts';
+import { linkTo } from '../../app/route.ts';
+import { RuleSwitches } from '../actions/rules.tsx';
+import { type LivePlayer, useLivePlayer } from './live-player.ts';
+import { TEXT } from './live-texts.ts';
+import { LivingCluster } from './living-cluster.tsx';
+
+export function Sandbox(): JSX.Element {
+  const words = TEXT.value;
+  const player = useLivePlayer();
+  return (
+    <div class="live-sandbox">
+      <header class="course-heading">
+        <h1 tabIndex={-1}>{words.sandbox}</h1>
+        <p>{words.about}</p>
+      </header>
+      <LivingCluster player={player}>
+        <details>
+          <summary>{words.rules}</summary>
+          <Rules player={player} />
+        </details>
+        <button type="button" class="small" onClick={() => player.reset()}>
+          {words.reset}
+        </button>
+      </LivingCluster>
+      <p class="row">
+        {words.byHand}
+        {BY_HAND.map(({ name, title }) => (
+          <a key={name} href={linkTo(['learn', name], { step: '0' })}>
+            {title[language.value]}
+          </a>
+        ))}
+      </p>
+    </div>
+  );
+}
+
+function Rules({ player }: { readonly player: LivePlayer }): JSX.Element {
+  // Each frame has a new list, and the text only changes with its content.
+  void useComputed(() => player.frame.value.broken.join()).value;
+  const { broken } = player.frame.peek();
+  return <RuleSwitches broken={broken} perform={(action) => player.perform(action)} />;
+}

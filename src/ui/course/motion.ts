@@ -1,0 +1,40 @@
+/** When things may move: only on the screen, and not for a reader who asks for less motion. */
+import { signal } from '@preact/signals';
+import type { RefObject } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
+
+const query = matchMedia('(prefers-reduced-motion: reduce)');
+export const isStill = signal(query.matches);
+query.addEventListener('change', () => {
+  isStill.value = query.matches;
+});
+
+/** Calls back whenever the element enters or leaves the window, less a margin above and below. */
+export function useInView<Shown extends Element>(
+  marginPercent: number,
+  onChange: (isInView: boolean) => void,
+): RefObject<Shown | null> {
+  const element = useRef<Shown>(null);
+  useEffect(() => {
+    const observer = new IntersectionObserver(
+      (entries) => onChange(entries.at(-1)?.isIntersecting === true),
+      { rootMargin: `${-marginPercent}% 0px` },
+    );
+    if (element.current !== null) observer.observe(element.current);
+    return () => observer.disconnect();
+  }, []);
+  return element;
+}
+
+/** Calls back before each paint, with the time since the last one. Returns how to stop. */
+export function eachFrame(onFrame: (elapsedMs: number) => void): () => void {
+  let lastMs: number | undefined;
+  const paint = (nowMs: number): void => {
+    request = requestAnimationFrame(paint);
+    const elapsedMs = nowMs - (lastMs ?? nowMs);
+    lastMs = nowMs;
+    onFrame(elapsedMs);
+  };
+  let request = requestAnimationFrame(paint);
+  return () => cancelAnimationFrame(request);
+}

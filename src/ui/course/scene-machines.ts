@@ -1,0 +1,129 @@
+/** Turns a scene into the machines and messages that the picture draws. */
+import { isLink } from '../../course/engine/faults.ts';
+import type { Scene, Table } from '../../course/engine/run.ts';
+import { WORDS } from '../../course/engine/words.ts';
+import { SHOWN_SLOTS } from '../../course/live/live-run.ts';
+import { language, texts } from '../app/language.ts';
+import { ringOf, rowsOf } from '../diagram/machine-places.ts';
+import type { Machine, Packet, Picture } from '../diagram/machines.tsx';
+import { isLog } from './scene-drawing.ts';
+
+const TEXT = texts(
+  {
+    leader: 'leader',
+    candidate: 'candidate',
+    checking: 'asking',
+    follower: 'follower',
+    down: 'down',
+    paused: 'paused',
+    wants: 'wants',
+    knows: 'knows',
+    voted: 'voted',
+    promised: 'promised',
+  },
+  {
+    leader: '领导者',
+    candidate: '竞选中',
+    checking: '询问中',
+    follower: '跟随者',
+    down: '已宕机',
+    paused: '已暂停',
+    wants: '想要',
+    knows: '获知',
+    voted: '投给',
+    promised: '承诺',
+  },
+);
+
+type Shown = Pick<Scene, 'actors' | 'cuts' | 'log' | 'tables'>;
+
+const ROWS = ['proposer', 'acceptor', 'learner'] as const;
+const NONE = '–';
+const LOOKS = {
+  leader: 'leader',
+  candidate: 'candidate',
+  checking: 'candidate',
+  follower: 'plain',
+} as const;
+
+/** `isPlain`: without ballots, for readers who have not met them yet. */
+export function pictureOf(scene: Shown, isPlain = false): Picture {
+  const { actors, cuts, tables } = scene;
+  const rows = ROWS.map((row) => actors.filter(({ role }) => role === row).map(({ name }) => name));
+  const wires = actors.flatMap((one, index) =>
+    actors
+      .slice(index + 1)
+      .filter((other) => isLink(one, other))
+      .map((other) => {
+        const ends = new Set([one.name, other.name]);
+        const isCut = cuts.some(({ from, to }) => ends.has(from) && ends.has(to));
+        return { from: one.name, to: other.name, isCut };
+      }),
+  );
+  return {
+    places: isLog(scene)
+      ? ringOf(actors.map(({ name }) => name))
+      : rowsOf(rows.filter((names) => names.length > 0)),
+    machines: tables.map((table) =>
+      table.office === undefined ? processOf(table, isPlain) : replicaOf(table, scene),
+    ),
+    wires,
+  };
+}
+
+function replicaOf({ isPaused, isUp, office, who }: Table, { log }: Shown): Machine {
+  const role = office?.role ?? 'follower';
+  const slots = log.slice(-SHOWN_SLOTS);
+  const cells = Array.from({ length: SHOWN_SLOTS }, (_, index) => {
+    const cell = slots[index]?.cells.find((each) => each.who === who);
+    const command = cell?.executed?.replace(/^'/, '') ?? cell?.accepted?.command;
+    if (command === undefined) return { text: '', state: 'empty' };
+    return { text: letterOf(command), state: cell?.isApplied === true ? 'applied' : 'accepted' };
+  });
+  if (!isUp) return { name: who, lines: [TEXT.value.down], look: 'down', log: cells };
+  const lines = [TEXT.value[isPaused ? 'paused' : role]];
+  return { name: who, lines, look: LOOKS[role], timer: office?.timer, log: cells };
+}
+
+function processOf({ isPaused, isUp, rows, who }: Table, isPlain: boolean): Machine {
+  const words = TEXT.value;
+  const names = WORDS[language.value].rows;
+  const line = (word: string, row: string): string[] => {
+    const value = rows.find(({ name }) => name === row)?.value ?? NONE;
+    return value === NONE ? [] : [`${word} ${valueIn(value) ?? value}`];
+  };
+  const vote = rows.find(({ name }) => name === names.accepted)?.value ?? NONE;
+  const knows = line(words.knows, names.learned);
+  const lines = [
+    ...(knows.length > 0 ? knows : line(words.wants, names.wants)),
+    ...(isPlain ? line(words.voted, names.accepted) : line(words.promised, names.promised)),
+    ...(isPlain || vote === NONE ? [] : [vote]),
+  ];
+  if (!isUp) return { name: who, lines: [words.down, ...lines.slice(-1)], look: 'down' };
+  if (isPaused) return { name: who, lines: [words.paused, ...lines.slice(-1)], look: 'down' };
+  return { name: who, lines, look: knows.length > 0 ? 'learned' : 'plain' };
+}
+
+/** How a message such as `accept(1,'cat')` looks. */
+export function lookOf(text: string): Pick<Packet, 'isAnswer' | 'kind' | 'letter'> {
+  const type = typeOf(text);
+  const isAnswer = /^(promise|accepted|heard|campaignChecked|fetched)$/.test(type);
+  if (type === 'rejected') return { kind: 'refusal', isAnswer };
+  if (type === 'heartbeat' || type === 'heard') return { kind: 'beat', isAnswer };
+  if (type === 'accept') {
+    return { kind: 'phase2', isAnswer, letter: letterOf(valueIn(text) ?? 'NOOP') };
+  }
+  return { kind: /^(accepted|fetch)/.test(type) ? 'phase2' : 'phase1', isAnswer };
+}
+
+export function typeOf(message: string): string {
+  return message.replace(/\(.*/s, '');
+}
+
+export function valueIn(text: string): string | undefined {
+  return /'(.*)'/s.exec(text)?.[1];
+}
+
+function letterOf(command: string): string {
+  return command === 'NOOP' ? '·' : String.fromCodePoint(command.codePointAt(0) ?? 0);
+}

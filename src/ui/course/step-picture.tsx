@@ -1,0 +1,81 @@
+/** A step of a scenario as machines: its messages arrive, and then those that they caused set out. */
+import { useSignal } from '@preact/signals';
+import type { JSX } from 'preact';
+import { useLayoutEffect, useMemo } from 'preact/hooks';
+import type { Moment, Scene } from '../../course/engine/run.ts';
+import { language } from '../app/language.ts';
+import { Machines, type Packet, Packets, type Picture } from '../diagram/machines.tsx';
+import { eachFrame, isStill } from './motion.ts';
+import { lookOf, pictureOf } from './scene-machines.ts';
+
+const MOVE_MS = 1100;
+/** Where a message waits until it is delivered, and how far the next one on its link is behind. */
+const WAITING_SHARE = 0.42;
+const QUEUE_SHARE = 0.12;
+const ARRIVED_SHARE = 0.92;
+const LOST_SHARE = 0.62;
+
+interface StepProps {
+  readonly scene: Scene;
+  /** How many actions have happened. */
+  readonly step: number;
+  readonly label: string;
+  /** The moment whose message is spelled out. */
+  readonly row?: number | undefined;
+  readonly speed?: number;
+  readonly isPlain?: boolean;
+}
+
+export function StepPicture(props: StepProps): JSX.Element {
+  const { isPlain, label, scene } = props;
+  const picture = useMemo(() => pictureOf(scene, isPlain), [scene, language.value]);
+  const states = picture.machines.map(({ lines, name }) => [name, ...lines].join(' '));
+  return (
+    <Machines {...picture} label={`${label}: ${states.join('; ')}`}>
+      <MovingPackets key={props.step} {...props} places={picture.places} />
+    </Machines>
+  );
+}
+
+function MovingPackets(props: StepProps & Pick<Picture, 'places'>): JSX.Element {
+  const { isPlain, places, row, scene, speed = 1, step } = props;
+  const progress = useSignal(isStill.value ? 1 : 0);
+  useLayoutEffect(() => {
+    const stop = eachFrame((elapsedMs) => {
+      progress.value = Math.min(1, progress.value + (elapsedMs * speed) / MOVE_MS);
+      if (progress.value === 1) stop();
+    });
+    return stop;
+  }, []);
+  const isOfStep = (moment: Moment | undefined): boolean => moment?.action === step - 1;
+  const arrivals = scene.moments.flatMap((moment, at) =>
+    isOfStep(moment) && moment.kind !== 'action' ? [{ ...moment, at }] : [],
+  );
+  const arriving = Math.min(1, 2 * progress.value);
+  const leaving = arrivals.length === 0 ? arriving : 2 * progress.value - 1;
+  const arrived = arrivals.map(({ at, from = '', kind, text, to = '' }): Packet => {
+    const goal = kind === 'lost' ? LOST_SHARE : ARRIVED_SHARE;
+    return {
+      id: `moment-${at}`,
+      from,
+      to,
+      ...lookOf(text),
+      share: WAITING_SHARE + eased(arriving) * (goal - WAITING_SHARE),
+      isLost: kind !== 'arrives' && arriving === 1,
+      text: at === row && isPlain !== true ? text : undefined,
+    };
+  });
+  const waiting = scene.inFlight.flatMap(({ from, id, sentAt, text, to }, index): Packet[] => {
+    const ahead = scene.inFlight
+      .slice(0, index)
+      .filter((one) => one.from === from && one.to === to);
+    const moved = isOfStep(scene.moments[sentAt]) ? leaving : 1;
+    const share = eased(moved) * Math.max(0, WAITING_SHARE - QUEUE_SHARE * ahead.length);
+    return moved < 0 ? [] : [{ id, from, to, ...lookOf(text), share }];
+  });
+  return <Packets packets={[...waiting.toReversed(), ...arrived]} places={places} />;
+}
+
+function eased(progress: number): number {
+  return progress * (2 - progress);
+}

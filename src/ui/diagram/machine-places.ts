@@ -1,0 +1,50 @@
+/** Where machines stand in a picture, and where a message is on its way between two of them. */
+export interface Point {
+  readonly x: number;
+  readonly y: number;
+}
+
+export interface Places {
+  readonly height: number;
+  readonly of: ReadonlyMap<string, Point>;
+}
+
+export const WIDTH = 420;
+export const MACHINE_RADIUS = 28;
+export const BOX_HEIGHT = 54;
+
+const RING_RADIUS = 138;
+/** Room for the log of the highest and of the lowest machines. */
+const RING_MARGIN = 66;
+const ROW_DISTANCE = 150;
+const LAST_ROW_DISTANCE = 108;
+/** Messages keep to the right, so that a question and its answer do not collide. */
+const KEEP_RIGHT = 6;
+
+export function ringOf(names: readonly string[]): Places {
+  const radius = names.length > 3 ? RING_RADIUS : 0.9 * RING_RADIUS;
+  const points = names.map((name, index) => {
+    const angle = (2 * Math.PI * index) / names.length;
+    const y = RING_MARGIN + radius * (1 - Math.cos(angle));
+    return [name, { x: WIDTH / 2 + RING_RADIUS * Math.sin(angle), y }] as const;
+  });
+  return { of: new Map(points), height: Math.max(...points.map(([, { y }]) => y)) + RING_MARGIN };
+}
+
+export function rowsOf(rows: readonly (readonly string[])[]): Places {
+  const top = BOX_HEIGHT / 2 + 8;
+  const heights = [top, top + ROW_DISTANCE, top + ROW_DISTANCE + LAST_ROW_DISTANCE];
+  const points = rows.flatMap((names, row) =>
+    names.map((name, index) => {
+      return [name, { x: (WIDTH * (index + 0.5)) / names.length, y: heights[row] ?? 0 }] as const;
+    }),
+  );
+  return { of: new Map(points), height: (heights[rows.length - 1] ?? 0) + top };
+}
+
+/** `share` is 0 at the middle of the sender, and 1 at that of the receiver. */
+export function between(from: Point, to: Point, share: number): Point {
+  const [dx, dy] = [to.x - from.x, to.y - from.y];
+  const aside = KEEP_RIGHT / Math.hypot(dx, dy);
+  return { x: from.x + share * dx - aside * dy, y: from.y + share * dy + aside * dx };
+}
