@@ -1,6 +1,6 @@
 /** `synod learn`: opens, saves or prints the Paxos course, or runs a live demo. */
 import { nearestOf } from '../config/nearest-name.ts';
-import { CATALOGUE } from '../course/catalogue.ts';
+import { BY_HAND, CATALOGUE } from '../course/catalogue.ts';
 import { STORIES } from '../course/engine/stories.ts';
 import type { Language } from '../course/engine/words.ts';
 import { openInBrowser } from '../course/terminal/browser.ts';
@@ -21,7 +21,10 @@ export interface LearnOptions {
   readonly data?: string;
 }
 
-const SCENARIOS = new Map(CATALOGUE.map(({ name, title }) => [name, title.en]));
+const SCENARIOS = new Map([
+  ...CATALOGUE.map(({ name, title }) => [name, title.en] as const),
+  ...BY_HAND.map(({ name }) => [name, 'five running machines to crash and cut off'] as const),
+]);
 const VIEWS = new Map([
   ['labs', 'five exercises: repair a broken acceptor, proposer or learner'],
   ['runs', 'step through a recorded run of the simulator or of torture'],

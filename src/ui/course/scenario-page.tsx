@@ -111,7 +111,7 @@ function Stage({ player }: { readonly player: Player }): JSX.Element {
         step={player.step.value}
         row={player.row.value}
         speed={player.speed.value}
-        label={player.scenario.title[language.value]}
+        label={TEXT.value.state}
       />
       <Explanation player={player} hasSources />
     </div>

@@ -202,7 +202,7 @@ function Disc({ machine }: { readonly machine: Machine }): JSX.Element {
       )}
       <text class="machines-name" y={-7}>
         {name}
-      </text>
+      </text>{' '}
       <text y={9}>{lines[0]}</text>
     </g>
   );

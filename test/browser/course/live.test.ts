@@ -67,9 +67,9 @@ describe.skipIf(!hasBrowser)('the living cluster', () => {
 
   test('crashes and restarts a machine, cuts a link, drops a message and writes', async () => {
     const { tab } = await openLive('learn/sandbox');
-    await button(tab, 'Crash R3 (follower)').click();
+    await button(tab, 'R3 follower: crash it').click();
     expect(await sentence(tab)).toContain('R3 has crashed');
-    await button(tab, 'Restart R3').click();
+    await button(tab, 'R3 down: restart it').click();
     expect(await sentence(tab)).toContain('R3 starts again');
     const link = await button(tab, 'Cut the link R3–R4').boundingBox();
     await tab.mouse.click(
@@ -103,7 +103,7 @@ describe.skipIf(!hasBrowser)('the living cluster', () => {
     expect(await tickOf(tab)).toBe(end);
     await tab.getByRole('slider').fill(String(start + 10));
     expect(await leaders(tab)).toEqual(['R1']);
-    await button(tab, 'Crash R2 (follower)').click();
+    await button(tab, 'R2 follower: crash it').click();
     await button(tab, 'Play').click();
     await tab.clock.runFor(3000);
     expect(await leaders(tab)).toEqual(['R1']);
@@ -118,7 +118,7 @@ describe.skipIf(!hasBrowser)('the living cluster', () => {
     await button(tab, 'Repair the link R1–R2').and(tab.locator(':focus')).waitFor();
     for (let link = 0; link < 10; link += 1) await tab.keyboard.press('Tab');
     await tab.keyboard.press('Space');
-    await button(tab, 'Restart R1').and(tab.locator(':focus')).waitFor();
+    await button(tab, 'R1 down: restart it').and(tab.locator(':focus')).waitFor();
     await button(tab, 'Start over').press('Enter');
     await tab.getByText('Break a rule', { exact: true }).press('Enter');
     await tab.getByLabel('One acceptor is a quorum').press('Space');

@@ -35,6 +35,13 @@ function cutOff(who: string): Deed[] {
   ]);
 }
 
+/** R1 is cut off with a write of its own. */
+function newsAfter(...deeds: readonly Deed[]): string[] {
+  const run = new LiveRun('en');
+  run.perform(run.latestTick, [...deeds, ...cutOff('R1'), { type: 'write' }]);
+  return newsFor(run, 15);
+}
+
 describe('a living cluster', () => {
   test('opens with a leader, keeps it, and fills its log', () => {
     const run = new LiveRun('en');
@@ -72,11 +79,6 @@ describe('a living cluster', () => {
   });
 
   test('survives a leader that is cut off, but not if one vote decides', () => {
-    const newsAfter = (...deeds: readonly Deed[]): string[] => {
-      const run = new LiveRun('en');
-      run.perform(run.latestTick, [...deeds, ...cutOff('R1'), { type: 'write' }]);
-      return newsFor(run, 15);
-    };
     expect(newsAfter()).toEqual(expect.arrayContaining(['cutOff', 'elected', 'chosen']));
     expect(newsAfter()).not.toContain('twoValues');
     expect(newsAfter({ type: 'break', rule: 'majority' }).at(-1)).toBe('twoValues');

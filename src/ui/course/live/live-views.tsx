@@ -41,7 +41,7 @@ export function Ring({ player }: ViewProps): JSX.Element {
         const { lines, look, name: who } = machine;
         const press =
           look === 'down'
-            ? pressOf(words.restart(who), { type: 'restart', who })
+            ? pressOf(words.restart(who, lines.join()), { type: 'restart', who })
             : pressOf(words.crash(who, lines.join()), { type: 'crash', who });
         return { ...machine, press };
       })}
