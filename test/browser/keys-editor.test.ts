@@ -212,7 +212,8 @@ describe.skipIf(!hasBrowser)('a key', () => {
     await inspect('key', '.keys-diff ins');
     await tab.locator('.keys-actions button').last().click();
     await inspect('restore', 'dialog .cm-line span');
-    await tab.locator('dialog .cm-content').fill('{\n  "colour": "green"\n  "retries": 3\n}');
+    await tab.locator('dialog .cm-content').press('Control+A');
+    await tab.keyboard.insertText('{\n  "colour": "green"\n  "retries": 3\n}');
     await submit();
     await inspect('broken-json', 'dialog [role=alert]');
     await tab.keyboard.type(',');

@@ -9,7 +9,7 @@ import { ValueDiff } from './value-diff.tsx';
 const TEXT = texts(
   {
     changed:
-      'Nothing was saved: the key has a value that you have not seen. Take over what you need and overwrite it, or cancel to keep it.',
+      'Nothing was saved: the key has a value that you have not seen. Overwrite it, or cancel to keep it.',
     deleted: 'Nothing was saved: the key was deleted meanwhile. Save again to create it.',
     stored: (revision: number) => `In the store, revision ${revision}`,
     yours: 'Yours',

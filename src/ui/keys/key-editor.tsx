@@ -82,6 +82,7 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
   const { isNameOpen, item, restores } = edit;
   const action = useAction();
   const editor = useRef<EditorHandle>(null);
+  const body = useRef<HTMLDivElement>(null);
   const key = useSignal(edit.fields.key);
   const draft = useSignal(edit.fields.draft);
   const chosenType = useSignal(edit.fields.contentType);
@@ -96,6 +97,10 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
   );
   const { bytes, contentType, isChanged, json } = useMemo(() => examine(edit, fields), [fields]);
   useLayoutEffect(() => keepDraft(edit, isChanged ? fields : undefined), [fields]);
+  useLayoutEffect(() => {
+    // After Ctrl+Enter, the end of the form may be out of sight.
+    if (action.failure !== undefined) body.current?.scrollIntoView({ block: 'end' });
+  }, [action.failure]);
 
   const isBroken = json?.problem !== undefined;
   const isAsText = isBroken && verdict.value === 'asText';
@@ -154,7 +159,7 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
   const usualButton = restores === undefined ? text.save : text.restore;
   return (
     <Dialog title={titleOf(edit)} isWide onClose={onClose}>
-      <div onSubmit={showProblem}>
+      <div ref={body} class="keys-editing" onSubmit={showProblem}>
         <ChangeForm
           request={bytes === undefined || put.key.length === 0 ? undefined : putRequest(put, bytes)}
           action={action}
@@ -165,13 +170,6 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
         >
           {isNameOpen && typeof put.key === 'string' && (
             <Field label={text.key} value={put.key} onInput={rename} isRequired isFirst />
-          )}
-          {restores !== undefined && seen && yours && conflict.value === undefined && (
-            <ValueDiff
-              before={seen}
-              after={yours}
-              labels={[text.present(seen.revision), text.restored]}
-            />
           )}
           <ValueField
             draft={draft}
@@ -203,6 +201,13 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
             />
             {put.lease === undefined && <TtlField ttl={ttl} />}
           </div>
+          {restores !== undefined && seen && yours && conflict.value === undefined && (
+            <ValueDiff
+              before={seen}
+              after={yours}
+              labels={[text.present(seen.revision), text.restored]}
+            />
+          )}
           {conflict.value !== undefined && (
             <Conflict key={conflict.value.revision} stored={seen} yours={yours} />
           )}

@@ -18,7 +18,7 @@ const TEXT = texts(
   },
   {
     same: '两者的值相同。',
-    formatted: '已格式化后再比较。',
+    formatted: 'JSON 已格式化显示。',
     type: '内容类型：',
     gap: {
       same: (lines: number) => `${lines} 行未改动`,
