@@ -80,6 +80,112 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     await view.tab.locator('canvas').first().waitFor();
   });
 
+  test.each(LOOKS)('creates and revokes a token: $language, $theme, $width px', async (look) => {
+    const name = `shop-${look.theme}-${look.width}`;
+    const view = await page().open('tokens', look);
+    const { tab } = view;
+    view.expectFailures(401);
+    const inspect = async (picture: string): Promise<void> => {
+      await view.shoot(picture);
+      expect([picture, ...(await view.faults())]).toEqual([picture]);
+    };
+    await enter(view, ADMIN);
+    await tab.locator('main button.primary').click();
+    await tab.locator('dialog .fields input').first().fill(name);
+    await tab.locator('dialog .fields input').last().fill('500');
+    await tab.locator('fieldset > button').click();
+    const [first, second] = [
+      tab.locator('.tokens-rule').first(),
+      tab.locator('.tokens-rule').last(),
+    ];
+    await first.locator('select').first().selectOption('write');
+    await first.locator('input').fill('<b>店/');
+    await second.locator('select').first().selectOption('write');
+    await second.locator('select').last().selectOption('cluster');
+    await view.sees(/take a backup|下载包含所有键的备份/);
+    await inspect('token-form');
+    await tab.locator('dialog [type=submit]').click();
+    const secret = await tab.locator('.notice:focus code').innerText();
+    const row = tab.getByRole('row', { name });
+    await row.getByText('<b>店/').waitFor();
+    await inspect('token-secret');
+    const holder = storeOf(page(), secret);
+    expect(await holder.auth.self()).toMatchObject({
+      name,
+      ratePerSecond: 500,
+      rules: [
+        { allow: 'write', keys: '<b>店/' },
+        { allow: 'write', cluster: true },
+      ],
+    });
+    await tab.locator('.notice > button').click();
+    await tab.getByText(secret).waitFor({ state: 'detached' });
+    await row.getByRole('button').last().click();
+    await inspect('token-revoke');
+    expect((await holder.auth.self()).name).toBe(name);
+    await tab.locator('dialog [type=submit]').click();
+    await row.waitFor({ state: 'detached' });
+    await expect(holder.auth.self()).rejects.toMatchObject({ status: 401 });
+  });
+
+  test('says what is wrong with a new token', async () => {
+    await tokenFor('taken', []);
+    const view = await openWith(ADMIN, 'tokens');
+    await view.press('New token');
+    for (const [label, value, problem] of [
+      ['Name', 'My Shop', 'Use at most 64 lower-case letters'],
+      ['Name', 'admin', 'is reserved'],
+      ['Requests a second', '0.5', 'Enter a whole number from 1'],
+    ] as const) {
+      await view.fill(label, value);
+      await view.press('Create the token');
+      await view.sees(problem);
+    }
+    await view.fill('Name', 'taken');
+    await view.fill('Requests a second', '');
+    await view.press('Create the token');
+    await view.sees('Choose another name, or renew that token.');
+    const { tokens } = await storeOf(page(), ADMIN).auth.status();
+    expect(tokens.find(({ name }) => name === 'taken')?.rules).toEqual([]);
+  });
+
+  test('edits and renews the token that it uses, and keeps a binary prefix', async () => {
+    const rules = [
+      { allow: 'write', access: true },
+      { allow: 'read', keys64: '_w' },
+    ];
+    const old = await tokenFor('manager', rules);
+    const view = await openWith(old, 'tokens');
+    const row = view.tab.getByRole('row', { name: 'manager' });
+    await row.getByRole('button', { name: 'Renew' }).click();
+    await view.sees('This is the token that you are using here.');
+    await view.press('Renew the token');
+    const secret = await view.tab.locator('.notice:focus code').innerText();
+    await row.getByRole('button', { name: 'Edit' }).click();
+    await view.fill('Requests a second', '900');
+    await view.press('Save the rights');
+    await row.getByText('900').waitFor();
+    await view.sees(secret);
+    expect(await storeOf(page(), secret).auth.self()).toMatchObject({ rules, ratePerSecond: 900 });
+    await expect(storeOf(page(), old).auth.self()).rejects.toMatchObject({ status: 401 });
+  });
+
+  test('says which right is missing to list or to change tokens', async () => {
+    const view = await openWith(
+      await tokenFor('ops', [{ allow: 'read', cluster: true }]),
+      'tokens',
+    );
+    await view.sees('Use a token that may read tokens.');
+    await view.go('cluster');
+    await view.tab.locator('.cluster-card', { hasText: /Free disk[1-9]/ }).waitFor();
+    await view.go('tokens');
+    await view.press('Token: ops');
+    await enter(view, await tokenFor('auditor', [{ allow: 'read', access: true }]));
+    await view.sees('Your token may list tokens.');
+    await view.tab.getByRole('row', { name: 'auditor' }).waitFor();
+    expect(await buttonsOf(view)).toEqual([]);
+  });
+
   test('offers only what the token allows', async () => {
     const store = storeOf(page(), ADMIN);
     for (const key of ['own/a', 'shared/a', 'secret/a']) await store.put(key, 'x');

@@ -145,7 +145,7 @@ describe.skipIf(!hasBrowser)('the log', () => {
 
   test.each([
     ['en', 'Discards the history before this revision.'],
-    ['zh-CN', '放弃该修订号之前的历史'],
+    ['zh-CN', '清理该修订号之前的历史版本'],
   ] as const)('names a range and explains a compaction in %s', async (language, meaning) => {
     const store = storeOf(page());
     await store.put(`${language}/1`, 'x');

@@ -22,11 +22,12 @@ describe.skipIf(!hasBrowser)('the screens of the cluster', () => {
     }
     async function visit(route: string, shown: string): Promise<void> {
       await view.go(route);
-      await view.sees(/Replica 3 does not answer\.|副本 3 没有响应。/);
+      await view.sees(/Replica 3 does not answer\.|副本 3 无响应。/);
       await inspect(route, shown);
     }
     const submit = () => tab.locator('dialog [type=submit]').click();
 
+    await view.sees(/one may fail|可容忍 1 个副本故障/);
     await inspect('healthy', 'canvas');
     await page().cluster.replica(3).kill();
     await visit('cluster', '.cluster-problems li');
@@ -47,5 +48,8 @@ describe.skipIf(!hasBrowser)('the screens of the cluster', () => {
     await visit('members?do=remove&replica=3', '.members-report');
     await visit('members?do=add', 'dialog input');
     await visit('backup', '.request');
+    await visit('tokens', '.notice .command');
+    await view.sees(/Access control is off|访问控制未启用/);
+    expect(await tab.locator('main button.primary').count()).toBe(0);
   });
 });

@@ -1,5 +1,6 @@
-/** `/docs`: the OpenAPI document as a single HTML page, without scripts and without other files. */
+/** `/docs`: the OpenAPI document as a single HTML page, which loads no other files. */
 import { createHash } from 'node:crypto';
+import { DOCS_SCRIPT } from './docs-script.ts';
 import type {
   ContentJson,
   Json,
@@ -20,22 +21,46 @@ const PAGE_STYLE = `
     --link: #7cb8f5; --get: #6fce9f; --put: #e8b06a; --post: #7cb8f5; --delete: #f28b8f; }
 }
 * { box-sizing: border-box; }
-html { scroll-padding-top: 1rem; }
+[hidden] { display: none !important; }
+html { scroll-padding-top: 7rem; }
 body { margin: 0; color: var(--ink); background: var(--paper);
   font: 1rem/1.55 system-ui, sans-serif; overflow-wrap: anywhere; }
-main, header, nav { max-width: 60rem; margin: 0 auto; padding: 0 1rem; }
-header { padding-top: 1.5rem; }
-h1 { font-size: 1.7rem; margin: 0; }
-h2 { font-size: 1.3rem; margin: 2.5rem 0 .25rem; border-bottom: 1px solid var(--line); }
+header { position: sticky; top: 0; z-index: 1; display: flex; flex-wrap: wrap; align-items: center;
+  gap: .4rem 1.5rem; padding: .6rem max(1rem, 50% - 39rem); border-bottom: 1px solid var(--line);
+  background: var(--paper); }
+header div { flex: 1 1 16rem; display: flex; flex-wrap: wrap; align-items: center; gap: 0 1rem; }
+input, button { font: inherit; color: inherit; background: var(--paper); border: 1px solid var(--dim);
+  border-radius: .4rem; padding: .3rem .65rem; }
+input { flex: 0 1 28rem; min-width: 0; }
+::placeholder { color: var(--dim); }
+.page { max-width: 80rem; margin: 0 auto; padding: 0 1rem 2rem; }
+h1 { font-size: 1.2rem; margin: 0; }
+h2 { font-size: 1.3rem; margin: 1.75rem 0 .25rem; border-bottom: 1px solid var(--line); }
 h3 { font-size: 1.05rem; margin: 0; display: flex; flex-wrap: wrap; gap: .25rem .6rem; }
 h4 { font-size: .9rem; margin: 1rem 0 .25rem; color: var(--dim); }
 a { color: var(--link); }
-a:focus-visible, summary:focus-visible { outline: 2px solid var(--link); outline-offset: 2px; }
+:focus-visible { outline: 2px solid var(--link); outline-offset: 2px; }
 code, pre { font: .9em/1.5 ui-monospace, monospace; }
 pre { background: var(--wash); border: 1px solid var(--line); border-radius: .4rem;
   padding: .6rem .8rem; margin: .5rem 0; overflow-x: auto; white-space: pre-wrap; }
-nav ul { list-style: none; margin: .25rem 0 1rem; padding: 0; columns: 20rem; }
-nav li { break-inside: avoid; padding: .1rem 0; }
+.sample { display: flex; align-items: start; gap: .5rem; }
+.sample pre { flex: 1; min-width: 0; }
+.copy { flex: none; margin-top: .5rem; font-size: .875rem; cursor: pointer; }
+nav { max-height: 30vh; overflow-y: auto; border-bottom: 1px solid var(--line); font-size: .875rem; }
+nav p { margin: .9rem 0 0; font-weight: 600; }
+nav ul { list-style: none; margin: 0; padding: 0; }
+nav a { display: flex; color: inherit; text-decoration: none; line-height: 1.7rem; }
+nav a:hover { background: var(--wash); }
+nav .method { flex: 0 0 3.75rem; }
+@media (min-width: 60rem) {
+  html { scroll-padding-top: 4.5rem; }
+  .page { display: grid; grid-template-columns: 20rem minmax(0, 1fr); gap: 2rem; align-items: start; }
+  nav { position: sticky; top: 3.75rem; max-height: calc(100vh - 3.75rem); border: 0; }
+}
+@media (max-width: 40rem) {
+  .sample { flex-direction: column; align-items: stretch; gap: 0; }
+  .copy { margin: 0; align-self: start; }
+}
 section.route { border: 1px solid var(--line); border-radius: .5rem; padding: .8rem 1rem;
   margin: 1rem 0; }
 section.route > p { margin: .4rem 0; }
@@ -45,6 +70,7 @@ section.route > p { margin: .4rem 0; }
 dl { margin: 0; }
 dt { margin-top: .35rem; }
 dd { margin: 0 0 0 1rem; color: var(--dim); }
+dd p { margin: 0; }
 .dim { color: var(--dim); font-size: .9rem; }
 details { margin: .25rem 0; }
 summary { cursor: pointer; padding: .15rem 0; }
@@ -52,12 +78,14 @@ details > :not(summary) { margin-left: 1rem; }
 ul { margin: .25rem 0; padding-left: 1.2rem; }
 `;
 
-const STYLE_HASH = createHash('sha256').update(PAGE_STYLE).digest('base64');
+function sourceOf(text: string): string {
+  return `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
+}
 
-/** Allows the style above, and nothing else. */
+/** Allows the style and the script of the page, and nothing else. */
 export const DOCS_POLICY =
-  `default-src 'none'; style-src 'sha256-${STYLE_HASH}'; base-uri 'none'; form-action 'none'; ` +
-  "frame-ancestors 'none'";
+  `default-src 'none'; style-src ${sourceOf(PAGE_STYLE)}; script-src ${sourceOf(DOCS_SCRIPT)}; ` +
+  "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 interface Listed {
   readonly path: string;
@@ -91,10 +119,19 @@ export function renderDocs(document: OpenApiDocument): string {
         alike: method === 'get' ? alike : [],
       }));
   });
-  const sections = tags.map(({ description, name }) => {
-    const routes = listed.filter(({ operation }) => operation.tags.includes(name));
-    return `<h2>${escapeHtml(name)}</h2>${prose(description)}${routes.map((one) => route(one, resolve)).join('')}`;
-  });
+  const groups = tags.map((tag) => ({
+    ...tag,
+    routes: listed.filter(({ operation }) => operation.tags.includes(tag.name)),
+  }));
+  const links = groups.map(
+    ({ name, routes }) =>
+      `<div class="group"><p>${escapeHtml(name)}</p><ul>${routes.map(entry).join('')}</ul></div>`,
+  );
+  const sections = groups.map(
+    ({ description, name, routes }) =>
+      `<div class="group"><h2>${escapeHtml(name)}</h2>${prose(description)}` +
+      `${routes.map((one) => route(one, resolve)).join('')}</div>`,
+  );
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -106,15 +143,25 @@ export function renderDocs(document: OpenApiDocument): string {
 <body>
 <header>
 <h1>${escapeHtml(info.title)}: the HTTP API</h1>
+<div role="search" data-scripted hidden>
+<input id="search" type="search" aria-label="Search" placeholder="Search routes, headers, errors" autocomplete="off">
+<span id="found" class="dim" role="status"></span>
+</div>
+</header>
+<div class="page">
+<nav aria-label="Routes">${links.join('')}</nav>
+<main>
+<div id="about">
 <p class="dim">Version ${escapeHtml(info.version)}. For tools: <a href="/openapi.json">openapi.json</a>.</p>
 ${prose(info.description)}
-</header>
-<nav aria-label="Routes"><ul>${listed.map(entry).join('')}</ul></nav>
-<main>
+</div>
 ${sections.join('\n')}
-<h2>Shapes</h2>
+<div class="group"><h2>Shapes</h2>
 ${Object.entries(components.schemas).map(shape).join('\n')}
+</div>
 </main>
+</div>
+<script type="module">${DOCS_SCRIPT}</script>
 </body>
 </html>
 `;
@@ -136,14 +183,20 @@ function route({ alike, method, operation, path }: Listed, resolve: Resolve): st
   const [{ source }] = operation['x-codeSamples'];
   return `
 <section class="route" id="${escapeHtml(operation.operationId)}">
-<h3>${verb(method)}<code>${escapeHtml(path)}</code><span>${escapeHtml(summary)}</span></h3>
+<h3>${verb(method)} <code>${escapeHtml(path)}</code> <span>${escapeHtml(summary)}</span></h3>
 ${prose(description)}${prose(alike.map((one) => ALIKE[one]).join(' '))}
-<pre><code>${escapeHtml(source)}</code></pre>
+${sample(source)}
 ${parametersOf(parameters.flatMap((one) => resolve(one) ?? []))}
 ${requestBody === undefined ? '' : `<h4>Body</h4>${prose(requestBody.description)}${contentOf(requestBody.content)}`}
 <h4>Responses</h4>
 ${Object.entries(responses).map(response).join('\n')}
 </section>`;
+}
+
+function sample(text: string): string {
+  const button =
+    '<button type="button" class="copy" aria-live="polite" data-scripted hidden>Copy</button>';
+  return `<div class="sample"><pre>${code(text)}</pre>${button}</div>`;
 }
 
 function parametersOf(parameters: readonly ParameterJson[]): string {
@@ -210,8 +263,8 @@ function shape([name, schema]: [string, Json]): string {
   const { description, ...rest } = schema;
   const text = typeof description === 'string' ? prose(description, 'span') : '';
   return (
-    `<details id="shape-${escapeHtml(name)}"><summary>${code(name)} ${text}</summary>` +
-    `<pre><code>${escapeHtml(JSON.stringify(rest, undefined, 2))}</code></pre></details>`
+    `<details class="shape" id="shape-${escapeHtml(name)}"><summary>${code(name)} ${text}</summary>` +
+    `${sample(JSON.stringify(rest, undefined, 2))}</details>`
   );
 }
 

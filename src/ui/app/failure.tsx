@@ -13,11 +13,11 @@ const TEXT = texts(
     reload: 'Reload',
   },
   {
-    load: '无法加载此视图',
-    loadHow: '副本没有响应，或者已换成另一个版本。请重新加载页面。',
-    draw: '此视图出错了',
-    drawHow: '这是 Web UI 自身的错误，集群不受影响。请重新加载，或打开其他视图。',
-    reload: '重新加载',
+    load: '页面加载失败',
+    loadHow: '副本无响应，或其版本已变更。请刷新页面。',
+    draw: '页面出错',
+    drawHow: 'Web UI 内部出错，集群不受影响。请刷新，或切换到其他页面。',
+    reload: '刷新页面',
   },
 );
 

@@ -4,7 +4,7 @@ import { texts } from './language.ts';
 
 const TEXT = texts(
   { api: 'The API', course: 'Save the course as one file' },
-  { api: 'API 文档', course: '把课程保存为单个文件' },
+  { api: 'API 文档', course: '下载离线版课程' },
 );
 
 export function Footer(): JSX.Element {

@@ -6,7 +6,7 @@ import { language, texts } from './language.ts';
 import { linkTo, route } from './route.ts';
 import type { View } from './view.ts';
 
-const TEXT = texts({ menu: 'Menu', views: 'Views' }, { menu: '菜单', views: '视图' });
+const TEXT = texts({ menu: 'Menu', views: 'Views' }, { menu: '菜单', views: '页面导航' });
 
 interface NavigationProps {
   readonly views: readonly View[];

@@ -33,5 +33,10 @@ export const VIEWS: readonly View[] = [
     label: { en: 'Backup', 'zh-CN': '备份' },
     load: async () => (await import('../backup/backup.tsx')).Backup,
   },
+  {
+    name: 'tokens',
+    label: { en: 'Tokens', 'zh-CN': '令牌' },
+    load: async () => (await import('../tokens/tokens.tsx')).Tokens,
+  },
   ...STUDY_VIEWS,
 ];

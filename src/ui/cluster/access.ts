@@ -77,6 +77,12 @@ export async function offerToken(text: string): Promise<boolean> {
   return true;
 }
 
+/** The reader has renewed the token of this web UI. A request with the old one may have asked. */
+export function adoptToken(text: string): void {
+  keep(text, rights.value ?? NO_RIGHTS);
+  closeQuestion(false);
+}
+
 export function forgetToken(): void {
   keep('', NO_RIGHTS);
 }

@@ -4,23 +4,26 @@ import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
 import { texts } from '../app/language.ts';
 
-const TEXT = texts({ copy: 'Copy', copied: 'Copied' }, { copy: '复制', copied: '已复制' });
+const TEXT = texts(
+  { copy: 'Copy', copied: 'Copied', failed: 'Press Ctrl+C' },
+  { copy: '复制', copied: '已复制', failed: '请按 Ctrl+C' },
+);
 const COPIED_MS = 2_000;
 
 export function Command({ text }: { readonly text: string }): JSX.Element {
   const code = useRef<HTMLElement>(null);
-  const isCopied = useSignal(false);
+  const state = useSignal<'copy' | 'copied' | 'failed'>('copy');
 
   async function copy(): Promise<void> {
     if (code.current !== null) getSelection()?.selectAllChildren(code.current);
     try {
       await navigator.clipboard.writeText(text);
-      isCopied.value = true;
+      state.value = 'copied';
     } catch {
       // A page over plain HTTP has no `clipboard`, but it may copy what is selected.
-      isCopied.value = document.execCommand('copy');
+      state.value = document.execCommand('copy') ? 'copied' : 'failed';
     }
-    setTimeout(() => (isCopied.value = false), COPIED_MS);
+    setTimeout(() => (state.value = 'copy'), COPIED_MS);
   }
 
   return (
@@ -29,7 +32,7 @@ export function Command({ text }: { readonly text: string }): JSX.Element {
         <code ref={code}>{text}</code>
       </pre>
       <button type="button" class="small" aria-live="polite" onClick={() => void copy()}>
-        {isCopied.value ? TEXT.value.copied : TEXT.value.copy}
+        {TEXT.value[state.value]}
       </button>
     </div>
   );

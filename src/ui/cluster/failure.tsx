@@ -16,8 +16,8 @@ const TEXT = texts(
   {
     retry: '重试',
     token: '输入令牌',
-    other: '使用其他令牌',
-    may: (name: string) => `令牌“${name}”可以：`,
+    other: '更换令牌',
+    may: (name: string) => `令牌“${name}”的权限：`,
   },
 );
 

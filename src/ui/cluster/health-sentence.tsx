@@ -27,20 +27,20 @@ const TEXT = texts(
     unelectable: 'if the leader fails, no other can be elected',
   },
   {
-    silent: (ids: readonly number[]) => `副本 ${ids.join('、')} 没有响应。`,
-    mute: (ids: readonly number[]) => `副本 ${ids.join('、')} 可能丢失了投票，暂时不能投票。`,
-    answering: ({ answering, members }: Health) => `${members} 个副本中有 ${answering} 个响应`,
-    leads: (id: number) => `副本 ${id} 是领导者`,
-    leaderless: '目前没有领导者',
+    silent: (ids: readonly number[]) => `副本 ${ids.join('、')} 无响应。`,
+    mute: (ids: readonly number[]) => `副本 ${ids.join('、')} 的投票记录可能丢失，已暂停投票。`,
+    answering: ({ answering, members }: Health) => `${answering}/${members} 个副本在线`,
+    leads: (id: number) => `领导者为副本 ${id}`,
+    leaderless: '当前无领导者',
     end: '。',
     comma: '，',
     spare: (count: number, isWhole: boolean) => {
-      if (count === 0) return isWhole ? '不能失去任何副本' : '不能再失去任何副本';
-      return isWhole ? `可以失去 ${count} 个` : `还可以失去 ${count} 个`;
+      if (count === 0) return isWhole ? '无法容忍任何副本故障' : '已无法容忍更多副本故障';
+      return isWhole ? `可容忍 ${count} 个副本故障` : `还可容忍 ${count} 个副本故障`;
     },
-    election: '选出领导者之前无法写入',
-    unwritable: (count: number) => `再恢复 ${count} 个副本之前无法写入`,
-    unelectable: '如果领导者失效，将无法选出新的领导者',
+    election: '选举完成后才能写入',
+    unwritable: (count: number) => `至少还需恢复 ${count} 个副本才能写入`,
+    unelectable: '一旦领导者故障，将无法重新选举',
   },
 );
 

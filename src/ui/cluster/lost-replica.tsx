@@ -21,12 +21,12 @@ const TEXT = texts(
   },
   {
     lost: (id: number | undefined) =>
-      id === undefined ? '提供此 Web UI 的副本没有响应。' : `提供此 Web UI 的副本 ${id} 没有响应。`,
+      id === undefined ? '当前连接的副本无响应。' : `当前连接的副本 ${id} 无响应。`,
     spare: (count: number) =>
-      `如果它已宕机，集群${count === 0 ? '不能再失去任何副本' : `还可以失去 ${count} 个副本`}。`,
-    tooFew: '如果它已宕机，剩余的副本不足以构成多数派。',
-    age: (age: string) => `以下是 ${age}前的状态。`,
-    others: '请在其他副本上查看当前状态：',
+      `若该副本已宕机，集群${count === 0 ? '将无法容忍更多副本故障' : `还可容忍 ${count} 个副本故障`}。`,
+    tooFew: '若该副本已宕机，剩余副本将无法构成多数派。',
+    age: (age: string) => `页面数据更新于 ${age}前。`,
+    others: '可通过其他副本查看最新状态：',
   },
 );
 

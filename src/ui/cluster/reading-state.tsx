@@ -4,7 +4,7 @@ import { texts } from '../app/language.ts';
 import { Failure } from './failure.tsx';
 import type { Reading } from './reading.ts';
 
-const TEXT = texts({ asking: 'Asking the replica …' }, { asking: '正在询问副本……' });
+const TEXT = texts({ asking: 'Asking the replica …' }, { asking: '加载中……' });
 
 export function ReadingState({ of }: { readonly of: Reading<unknown> }): JSX.Element | null {
   if (of.failure !== undefined) return <Failure error={of.failure} onRetry={of.again} />;

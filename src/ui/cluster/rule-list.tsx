@@ -1,7 +1,7 @@
 /** What a token may do, in words. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
-import type { Part, Rule } from './rules.ts';
+import type { Part, Right, Rule } from './rules.ts';
 
 const TEXT = texts(
   {
@@ -16,14 +16,15 @@ const TEXT = texts(
       cluster: 'the cluster',
       access: 'tokens',
     } satisfies Record<Part, string>,
+    these: { keys: 'these keys', locks: 'locks' },
     range: 'the keys',
     under: { keys: 'keys that begin with', locks: 'locks that begin with' },
   },
   {
     nothing: '无任何权限',
-    read: '读取',
-    write: '读取和修改',
-    rule: (allow: string, part: string) => `${allow}${part}`,
+    read: '只读',
+    write: '读写',
+    rule: (allow: string, part: string) => `${allow}：${part}`,
     all: {
       keys: '所有键',
       locks: '所有锁',
@@ -31,10 +32,19 @@ const TEXT = texts(
       cluster: '集群',
       access: '令牌',
     },
-    range: '以下范围内的键：',
-    under: { keys: '具有此前缀的键：', locks: '具有此前缀的锁：' },
+    these: { keys: '相应的键', locks: '锁' },
+    range: '键范围',
+    under: { keys: '键前缀', locks: '锁前缀' },
   },
 );
+
+export function rightText({ allow, part }: Right): string {
+  const text = TEXT.value;
+  return text.rule(
+    text[allow],
+    part === 'keys' || part === 'locks' ? text.these[part] : text.all[part],
+  );
+}
 
 export function RuleList({ rules }: { readonly rules: readonly Rule[] }): JSX.Element {
   const text = TEXT.value;

@@ -22,7 +22,7 @@ export interface Right {
   readonly name?: Key;
 }
 
-const PARTS: readonly Part[] = ['keys', 'locks', 'leases', 'cluster', 'access'];
+export const PARTS: readonly Part[] = ['keys', 'locks', 'leases', 'cluster', 'access'];
 
 export function ruleOf(json: RuleJson): Rule {
   const part = PARTS.find((one) => one in json || `${one}64` in json) ?? 'keys';
@@ -35,6 +35,12 @@ export function ruleOf(json: RuleJson): Rule {
     ...rule,
     range: end === `${start}\0` ? `${start}` : [start ?? start64, end ?? end64].join('..'),
   };
+}
+
+/** The other way round, for the rules that a token can be given. */
+export function jsonOfRule({ allow, isBinary, part, prefix }: Rule): RuleJson {
+  if (part !== 'keys' && part !== 'locks') return { allow, [part]: true };
+  return { allow, [isBinary ? `${part}64` : part]: prefix };
 }
 
 /** The right to write includes the right to read. */

@@ -12,7 +12,7 @@ import { healthOf } from './health.ts';
 import { HealthSentence } from './health-sentence.tsx';
 import { live } from './live.ts';
 import { LostReplica } from './lost-replica.tsx';
-import { RuleList } from './rule-list.tsx';
+import { rightText, RuleList } from './rule-list.tsx';
 import type { Right } from './rules.ts';
 
 const TEXT = texts(
@@ -21,12 +21,14 @@ const TEXT = texts(
     enter: 'Enter a token',
     missing: 'You need a token to see this.',
     denied: (name: string) => `The token “${name}” does not allow this screen. It may:`,
+    needs: (rights: readonly string[]) => `Use a token that may ${rights.join(', or ')}.`,
   },
   {
     token: (name: string) => `令牌：${name}`,
     enter: '输入令牌',
-    missing: '需要令牌才能查看此页。',
-    denied: (name: string) => `令牌“${name}”无权查看此页。它可以：`,
+    missing: '访问此页面需要令牌。',
+    denied: (name: string) => `令牌“${name}”无权访问此页面。现有权限：`,
+    needs: (rights: readonly string[]) => `请换用具有“${rights.join('”或“')}”权限的令牌。`,
   },
 );
 
@@ -62,7 +64,7 @@ export function Screen({ children, isOverview = false, needs, title }: ScreenPro
         )}
       </div>
       {may(READ_CLUSTER) && <Health isAlwaysShown={isOverview} />}
-      {needs.some(may) ? children : <Denied />}
+      {needs.some(may) ? children : <Denied needs={needs} />}
     </div>
   );
 }
@@ -75,7 +77,7 @@ function Health({ isAlwaysShown }: { readonly isAlwaysShown: boolean }): JSX.Ele
   return isAlwaysShown || health.state !== 'good' ? <HealthSentence health={health} /> : null;
 }
 
-function Denied(): JSX.Element {
+function Denied({ needs }: Pick<ScreenProps, 'needs'>): JSX.Element {
   const { name, rules = [] } = rights.value ?? {};
   useEffect(() => {
     if (name === undefined) askForFirstToken();
@@ -83,7 +85,12 @@ function Denied(): JSX.Element {
   return (
     <div class="notice info">
       <p>{name === undefined ? TEXT.value.missing : TEXT.value.denied(name)}</p>
-      {name !== undefined && <RuleList rules={rules} />}
+      {name !== undefined && (
+        <>
+          <RuleList rules={rules} />
+          <p>{TEXT.value.needs(needs.map(rightText))}</p>
+        </>
+      )}
     </div>
   );
 }

@@ -6,7 +6,7 @@ import { Command } from './command.tsx';
 import { curlOf, type ShownCall } from './curl.ts';
 import { REPLICA_URL } from './replica-url.ts';
 
-const TEXT = texts({ label: 'The request' }, { label: '对应的请求' });
+const TEXT = texts({ label: 'The request' }, { label: '等效命令' });
 
 interface ShownRequestProps {
   readonly request: ShownCall;

@@ -22,7 +22,7 @@ interface ChartProps {
   readonly unit: string;
 }
 
-const TEXT = texts({ table: 'As a table', time: 'Time' }, { table: '以表格显示', time: '时间' });
+const TEXT = texts({ table: 'As a table', time: 'Time' }, { table: '查看数据表', time: '时间' });
 const HEIGHT = 130;
 const MS_PER_S = 1000;
 const TICK_PX = 80;

@@ -8,7 +8,7 @@ import { ReadingState } from './reading-state.tsx';
 
 const TEXT = texts(
   { starting: 'This replica is starting, and knows no members yet.' },
-  { starting: '该副本正在启动，尚不知道任何成员。' },
+  { starting: '当前副本正在启动，尚未获取成员列表。' },
 );
 
 interface WithStatusProps {

@@ -58,7 +58,7 @@ const TEXT = texts(
   {
     grant: () => ({
       title: '创建租约',
-      effect: '如果不续期，租约将在这段时间后结束。Web UI 不会自动续期。',
+      effect: '租约到期前若未续期，将自动失效。Web UI 不会自动续期。',
       done: (result) => `已创建租约 ${result.id}。`,
     }),
     renew: ({ id, ttl }) => ({
@@ -67,19 +67,19 @@ const TEXT = texts(
       done: () => `租约 ${id} 已续期。`,
     }),
     end: ({ id, lock }) => ({
-      title: `结束租约 ${id}`,
-      effect: `此操作会删除该租约的所有键，并释放${lock === undefined ? '它可能持有的锁' : `锁“${lock}”`}。持有者将无法再续期。`,
-      done: (result) => `租约 ${id} 已结束，删除了 ${result.deleted} 个键。`,
+      title: `终止租约 ${id}`,
+      effect: `此操作将删除该租约关联的所有键，并释放${lock === undefined ? '其持有的锁（如有）' : `锁“${lock}”`}。持有者将无法再续期。`,
+      done: (result) => `租约 ${id} 已终止，共删除 ${result.deleted} 个键。`,
     }),
     acquire: (name) => ({
-      title: `获取 ${name}`,
-      effect: '在锁到期或被释放之前，其他客户端无法获得它。Web UI 不会自动续期。',
-      done: (result) => `已获取“${name}”，围栏号为 ${result.fence}。`,
+      title: `获取锁 ${name}`,
+      effect: '锁到期或释放前，其他客户端无法获取。Web UI 不会自动续期。',
+      done: (result) => `已获取锁“${name}”，Fence 编号为 ${result.fence}。`,
     }),
     release: ({ fence, name }) => ({
-      title: `释放 ${name}`,
-      effect: `此操作会从持有者手中收回锁，并删除其租约下的键。队列中的下一个客户端将获得该锁。原持有者可能仍在运行，但带有围栏号 ${fence} 的写入会被拒绝。`,
-      done: () => `“${name}”已释放。`,
+      title: `释放锁 ${name}`,
+      effect: `此操作将强制释放锁，并删除其租约关联的键，锁会交给下一个排队的客户端。原持有者可能仍在运行，但携带 Fence 编号 ${fence} 的写入都会被拒绝。`,
+      done: () => `已释放锁“${name}”。`,
     }),
   },
 );

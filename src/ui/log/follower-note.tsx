@@ -9,7 +9,7 @@ const TEXT = texts(
     note: 'This replica follows, so it does not see the votes of the others.',
     link: 'See them at the leader',
   },
-  { note: '本副本是跟随者，看不到其他副本的投票。', link: '到领导者上查看' },
+  { note: '当前副本是跟随者，不掌握其他副本的投票情况。', link: '前往领导者查看' },
 );
 
 export function FollowerNote(): JSX.Element | null {

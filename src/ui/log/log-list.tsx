@@ -23,13 +23,13 @@ const TEXT = texts(
   },
   {
     pages: '日志分页',
-    newest: '跟随最新槽位',
-    following: '新槽位会自动出现。',
+    newest: '跟踪最新日志',
+    following: '正在实时刷新。',
     pause: '暂停',
-    older: '较早',
-    newer: '较新',
-    empty: '这里没有日志。',
-    removed: (floor: number) => `槽位 ${floor} 及之前的日志已不再保留。`,
+    older: '更早',
+    newer: '更晚',
+    empty: '暂无日志。',
+    removed: (floor: number) => `槽位 ${floor} 及之前的日志已清理。`,
   },
 );
 

@@ -25,11 +25,11 @@ export const TEXT = texts(
     command: '命令',
     states: new Map([
       ['accepted', '已接受'],
-      ['chosen', '已被选定'],
-      ['applied', '已被选定并执行'],
+      ['chosen', '已选定'],
+      ['applied', '已选定并执行'],
     ]),
-    noop: '空命令，仅用于填充槽位',
-    stop: '成员或多数派变更，日志在下一个纪元继续',
+    noop: '空操作（no-op），用于填补日志空洞',
+    stop: '集群配置变更，后续日志进入下一纪元',
     more: (count: number) => `，另有 ${count} 条`,
   },
 );

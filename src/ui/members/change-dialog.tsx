@@ -34,16 +34,16 @@ const TEXT = texts(
     own: 'This replica serves this web UI. Afterwards, open the web UI at another one.',
   },
   {
-    check: '检查变更',
+    check: '预检变更',
     id: '新副本的 ID',
     peerUrl: '副本间通信地址',
     clientUrl: '客户端访问地址',
     phase1: '选举所需票数（第一阶段）',
     phase2: '写入所需票数（第二阶段）',
-    isVoter: '追上进度后参与投票',
+    isVoter: '数据同步完成后参与投票',
     example: (url: string) => `例如 ${url}`,
     whole: '请输入正整数。',
-    own: '此 Web UI 由该副本提供。操作完成后，请在其他副本上打开 Web UI。',
+    own: '当前页面连接的正是该副本。操作完成后，请改用其他副本的 Web UI。',
   },
 );
 

@@ -18,16 +18,16 @@ const TEXT = texts(
     spare: 'May still fail',
   },
   {
-    caption: '集群已检查此变更，目前尚未执行。',
+    caption: '以下为预检结果，变更尚未执行。',
     what: '项目',
     before: '当前',
     after: '变更后',
     voters: '投票成员',
-    reachable: '有响应的投票成员',
-    nonVoting: '无投票权的成员',
+    reachable: '在线的投票成员',
+    nonVoting: '无投票权成员',
     phase1: '选举所需票数',
     phase2: '写入所需票数',
-    spare: '还能容忍的故障数',
+    spare: '可容忍的故障副本数',
   },
 );
 

@@ -168,17 +168,17 @@ describe('the page /docs', () => {
     expect(proxied).toContain(`${http.url.replace('http:', 'https:')}/v1/kv/`);
   });
 
-  test('has every route, runs no scripts and loads no other files', async () => {
+  test('has every route, runs only its own script and loads no other files', async () => {
     const response = await fetch(`${http.url}/docs`);
     expect(response.headers.get('content-type')).toBe('text/html; charset=utf-8');
     expect(response.headers.get('content-security-policy')).toMatch(
-      /^default-src 'none'; style-src 'sha256-[^']+'; /,
+      /^default-src 'none'; style-src 'sha256-[^']+'; script-src 'sha256-[^']+'; /,
     );
     const html = await response.text();
     const absent = ROUTES.filter(({ spec }) => !html.includes(`id="${spec.id}"`));
     expect(absent).toEqual([]);
-    expect(html).not.toMatch(/<script|<link|<img|<iframe|\son\w+=|\sstyle=|@import|url\(/i);
-    const targets = [...html.matchAll(/(?:href|src)="([^"]*)"/g)].map(([, to = '']) => to);
+    expect(html).not.toMatch(/\ssrc=|<link|<img|<iframe|\son\w+=|\sstyle=|@import|url\(/i);
+    const targets = [...html.matchAll(/<a href="([^"]*)"/g)].map(([, to = '']) => to);
     const anchors = new Set([...html.matchAll(/ id="([^"]*)"/g)].map(([, id = '']) => `#${id}`));
     expect(targets.filter((to) => to !== '/openapi.json' && !anchors.has(to))).toEqual([]);
   });

@@ -1,0 +1,146 @@
+/** The rights of a token as rows of a form. */
+import type { Signal } from '@preact/signals';
+import type { JSX } from 'preact';
+import { useRef } from 'preact/hooks';
+import { texts } from '../app/language.ts';
+import { type Part, PARTS, type Rule } from '../cluster/rules.ts';
+
+const TEXT = texts(
+  {
+    title: 'Rights',
+    right: (number: number) => `Right ${number}`,
+    allow: 'Access',
+    read: 'Read',
+    write: 'Read and change',
+    part: 'To',
+    parts: {
+      keys: 'keys',
+      locks: 'locks',
+      leases: 'leases',
+      cluster: 'the cluster',
+      access: 'tokens',
+    } satisfies Record<Part, string>,
+    prefix: 'Prefix',
+    prefix64: 'Prefix in base64url',
+    all: 'Prefix, or empty for all',
+    add: 'Add a right',
+    remove: 'Remove',
+    none: 'Without a right, the token can do nothing.',
+    reaches: {
+      leases: 'It can end any lease, which deletes its keys and releases its lock.',
+      cluster: 'It can change the members, and take a backup, which contains every key.',
+      access: 'It can make a token with every other right.',
+    },
+  },
+  {
+    title: '权限',
+    right: (number: number) => `第 ${number} 条权限`,
+    allow: '级别',
+    read: '只读',
+    write: '读写',
+    part: '对象',
+    parts: { keys: '键', locks: '锁', leases: '租约', cluster: '集群', access: '令牌' },
+    prefix: '前缀',
+    prefix64: '前缀（base64url）',
+    all: '前缀，留空表示全部',
+    add: '添加权限',
+    remove: '删除',
+    none: '未授予任何权限，该令牌将无法执行任何操作。',
+    reaches: {
+      leases: '该权限可终止任意租约，从而删除关联的键并释放锁。',
+      cluster: '该权限可变更成员，也可下载包含所有键的备份。',
+      access: '该权限可创建拥有任意权限的令牌。',
+    },
+  },
+);
+
+export const NEW_RULE: Rule = { allow: 'read', part: 'keys', prefix: '', isBinary: false };
+
+export function RuleFields({ rules }: { readonly rules: Signal<Rule[]> }): JSX.Element {
+  const text = TEXT.value;
+  const adder = useRef<HTMLButtonElement>(null);
+  const remove = (at: number): void => {
+    rules.value = rules.value.toSpliced(at, 1);
+    adder.current?.focus();
+  };
+  return (
+    <fieldset>
+      <legend>{text.title}</legend>
+      {rules.value.map((rule, at) => (
+        <RuleRow
+          key={at}
+          rule={rule}
+          label={text.right(at + 1)}
+          onChange={(changed) => (rules.value = rules.value.with(at, { ...rule, ...changed }))}
+          onRemove={() => remove(at)}
+        />
+      ))}
+      {rules.value.length === 0 && <p class="dim">{text.none}</p>}
+      <button
+        ref={adder}
+        type="button"
+        class="small"
+        onClick={() => (rules.value = [...rules.value, NEW_RULE])}
+      >
+        {text.add}
+      </button>
+    </fieldset>
+  );
+}
+
+interface RuleRowProps {
+  readonly rule: Rule;
+  readonly label: string;
+  readonly onChange: (changed: Partial<Rule>) => void;
+  readonly onRemove: () => void;
+}
+
+function RuleRow({ label, onChange, onRemove, rule }: RuleRowProps): JSX.Element {
+  const { allow, isBinary, part, prefix } = rule;
+  const text = TEXT.value;
+  const hasPrefix = part === 'keys' || part === 'locks';
+  return (
+    <div class="row tokens-rule" role="group" aria-label={label}>
+      <select
+        aria-label={text.allow}
+        value={allow}
+        onChange={({ currentTarget: { value } }) =>
+          onChange({ allow: value === 'write' ? 'write' : 'read' })
+        }
+      >
+        <option value="read">{text.read}</option>
+        <option value="write">{text.write}</option>
+      </select>
+      <select
+        aria-label={text.part}
+        value={part}
+        onChange={({ currentTarget: { value } }) =>
+          onChange({ part: PARTS.find((one) => one === value) ?? part })
+        }
+      >
+        {PARTS.map((one) => (
+          <option key={one} value={one}>
+            {text.parts[one]}
+          </option>
+        ))}
+      </select>
+      {hasPrefix && isBinary && <span class="dim">base64:</span>}
+      {hasPrefix ? (
+        <input
+          aria-label={isBinary ? text.prefix64 : text.prefix}
+          placeholder={text.all}
+          value={prefix}
+          autocomplete="off"
+          autocapitalize="off"
+          spellcheck={false}
+          onInput={({ currentTarget: { value } }) => onChange({ prefix: value })}
+        />
+      ) : (
+        <p class="fine">{allow === 'write' && text.reaches[part]}</p>
+      )}
+      <button type="button" class="small quiet" onClick={onRemove}>
+        {text.remove}
+      </button>
+    </div>
+  );
+}

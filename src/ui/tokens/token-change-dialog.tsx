@@ -1,0 +1,177 @@
+/** Creates, edits, renews or revokes a token, after saying what that does. */
+import { useSignal } from '@preact/signals';
+import type { JSX } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
+import { AUTH, type Permissions, type Token } from '../../client/routes/auth.ts';
+import type { Call } from '../../client/routes/call.ts';
+import { unreachable } from '../../paxos/assert.ts';
+import { Dialog } from '../app/dialog.tsx';
+import { Field } from '../app/field.tsx';
+import { texts } from '../app/language.ts';
+import { adoptToken, loadRights, rights } from '../cluster/access.ts';
+import { useAction } from '../cluster/action.ts';
+import { ChangeForm } from '../cluster/change-form.tsx';
+import { send } from '../cluster/connection.ts';
+import { jsonOfRule, ruleOf } from '../cluster/rules.ts';
+import { NEW_RULE, RuleFields } from './rule-fields.tsx';
+
+const TEXT = texts(
+  {
+    title: {
+      create: () => 'Create a token',
+      edit: (name: string) => `Change the rights of ${name}`,
+      renew: (name: string) => `Renew ${name}`,
+      revoke: (name: string) => `Revoke ${name}`,
+    },
+    button: {
+      create: 'Create the token',
+      edit: 'Save the rights',
+      renew: 'Renew the token',
+      revoke: 'Revoke the token',
+    },
+    effect: {
+      create: 'Its secret is shown once, in the next step.',
+      edit: 'The new rights apply at once, also to open watches. The secret stays the same.',
+      renew:
+        'The token gets a new secret, which is shown once. The old one stops working at once, so clients fail until they have the new one.',
+      revoke:
+        'Clients with this token are refused at once, and their watches end. This cannot be undone.',
+    },
+    own: 'This is the token that you are using here.',
+    name: 'Name',
+    nameHint: 'Lower-case letters, digits and hyphens, such as web-shop.',
+    badName: 'Use at most 64 lower-case letters, digits and hyphens.',
+    admin: 'The name “admin” is reserved. Choose another one.',
+    rate: 'Requests a second',
+    rateHint: 'To each replica. Leave it empty for no limit.',
+    badRate: 'Enter a whole number from 1 to 1000000, or nothing.',
+  },
+  {
+    title: {
+      create: () => '新建令牌',
+      edit: (name: string) => `修改 ${name} 的权限`,
+      renew: (name: string) => `轮换 ${name} 的密钥`,
+      revoke: (name: string) => `吊销 ${name}`,
+    },
+    button: { create: '创建令牌', edit: '保存权限', renew: '确认轮换', revoke: '确认吊销' },
+    effect: {
+      create: '密钥将在创建后显示，且只显示一次。',
+      edit: '新权限立即生效，对已建立的监听同样有效。密钥保持不变。',
+      renew: '将生成新密钥，且只显示一次。旧密钥立即失效，客户端换用新密钥后才能继续访问。',
+      revoke: '使用该令牌的客户端将立即无法访问，已建立的监听也会断开。此操作不可撤销。',
+    },
+    own: '这是你当前正在使用的令牌。',
+    name: '名称',
+    nameHint: '可使用小写字母、数字和连字符，例如 web-shop。',
+    badName: '只能包含小写字母、数字和连字符，最长 64 个字符。',
+    admin: '“admin”是保留名称，请换一个。',
+    rate: '每秒请求上限',
+    rateHint: '按副本分别计算，留空表示不限。',
+    badRate: '请输入 1 到 1000000 之间的整数，或留空。',
+  },
+);
+
+const NAME = /^[a-z0-9-]{0,64}$/;
+const RATE = /^([1-9]\d{0,5}|1000000)?$/;
+
+export type TokenChange =
+  | { readonly type: 'create'; readonly token?: undefined }
+  | { readonly type: 'edit' | 'renew' | 'revoke'; readonly token: Token };
+
+export interface Done {
+  readonly type: TokenChange['type'];
+  readonly name: string;
+  readonly secret: string | undefined;
+}
+
+type TokenCall = Call<{ readonly name: string; readonly token?: string }>;
+
+interface DialogProps {
+  readonly change: TokenChange;
+  /** Called even if the dialog was closed meanwhile, because the secret comes only once. */
+  readonly onDone: (done: Done) => void;
+  readonly onClose: () => void;
+}
+
+export function TokenChangeDialog({ change, onClose, onDone }: DialogProps): JSX.Element {
+  const { token, type } = change;
+  const text = TEXT.value;
+  const action = useAction();
+  const name = useSignal(token?.name ?? '');
+  const rules = useSignal(token?.rules.map(ruleOf) ?? [NEW_RULE]);
+  const rate = useSignal(`${token?.ratePerSecond ?? ''}`);
+  const isOpen = useRef(true);
+  useEffect(() => () => void (isOpen.current = false), []);
+  const hasFields = type === 'create' || type === 'edit';
+  const isOwn = token !== undefined && token.name === rights.value?.name;
+  const badName =
+    name.value === 'admin' ? text.admin : NAME.test(name.value) ? undefined : text.badName;
+  const badRate = RATE.test(rate.value) ? undefined : text.badRate;
+  const isComplete = name.value !== '' && badName === undefined && badRate === undefined;
+  const permissions = {
+    rules: rules.value.map(jsonOfRule),
+    ratePerSecond: rate.value === '' ? undefined : Number(rate.value),
+  };
+
+  async function submit(call: TokenCall): Promise<void> {
+    const { name: changed, token: secret } = await send(call);
+    if (isOwn && secret !== undefined) adoptToken(secret);
+    if (isOwn && type === 'edit') void loadRights();
+    if (isOpen.current) onClose();
+    onDone({ type, name: changed, secret });
+  }
+
+  return (
+    <Dialog title={text.title[type](name.value)} isWide={hasFields} onClose={onClose}>
+      <ChangeForm
+        request={isComplete ? callOf(type, name.value, permissions) : undefined}
+        action={action}
+        button={text.button[type]}
+        isDangerous={!hasFields}
+        onSubmit={submit}
+        onCancel={onClose}
+      >
+        {hasFields && (
+          <div class="fields">
+            {type === 'create' && (
+              <Field
+                label={text.name}
+                hint={text.nameHint}
+                problem={badName}
+                isRequired
+                isFirst
+                value={name.value}
+                onInput={(value) => (name.value = value.trim())}
+              />
+            )}
+            <Field
+              label={text.rate}
+              hint={text.rateHint}
+              problem={badRate}
+              value={rate.value}
+              onInput={(value) => (rate.value = value.trim())}
+            />
+          </div>
+        )}
+        {hasFields && <RuleFields rules={rules} />}
+        <p>{text.effect[type]}</p>
+        {isOwn && <p class="notice warn">{text.own}</p>}
+      </ChangeForm>
+    </Dialog>
+  );
+}
+
+function callOf(type: TokenChange['type'], name: string, permissions: Permissions): TokenCall {
+  switch (type) {
+    case 'create':
+      return AUTH.tokenAdd({ name, ...permissions });
+    case 'edit':
+      return AUTH.tokenUpdate(name, permissions);
+    case 'renew':
+      return AUTH.tokenRenew(name);
+    case 'revoke':
+      return AUTH.tokenDelete(name);
+    default:
+      return unreachable(type);
+  }
+}
