@@ -81,11 +81,11 @@ export class SnapshotSender {
   readonly #options: SnapshotSenderOptions;
   readonly #sendings = new Map<ReplicaId, Sending>();
   #freeAtMs = Number.NEGATIVE_INFINITY;
-  #isReading = false;
   /**
-   * When the current disk scan started; `undefined` if there is none. One chunk may need several.
+   * When the read of a chunk began, or one of its scans began or ended; `undefined` if none is
+   * being read. A read can also wait between its scans, behind others that hang.
    */
-  #scanningSinceMs: number | undefined;
+  #progressAtMs: number | undefined;
   /** The request whose chunk is being read. */
   #reader: { readonly to: ReplicaId; readonly answer: Done } | undefined;
   #isClosed = false;
@@ -129,7 +129,7 @@ export class SnapshotSender {
   }
 
   #isHung(nowMs: number): boolean {
-    return nowMs - (this.#scanningSinceMs ?? nowMs) >= HUNG_MS;
+    return nowMs - (this.#progressAtMs ?? nowMs) >= HUNG_MS;
   }
 
   /** Refuses all waiting requests, including the one whose chunk is being read. */
@@ -142,7 +142,7 @@ export class SnapshotSender {
   }
 
   #readNext(nowMs: number): void {
-    if (this.#isReading || nowMs < this.#freeAtMs) return;
+    if (this.#progressAtMs !== undefined || nowMs < this.#freeAtMs) return;
     for (const [to, sending] of this.#sendings) {
       if (sending.waiting === undefined) continue;
       // Move this receiver to the end, so that all get their turn.
@@ -213,7 +213,7 @@ export class SnapshotSender {
     const after = position.index === 0 ? undefined : position.after;
     sending.waiting = undefined;
     if (position === sending.last && sending.chunk !== undefined) return done(sending.chunk);
-    this.#isReading = true;
+    this.#progressAtMs = clock.nowMs();
     let isAnswered = false;
     const answer: Done = (chunk) => {
       if (!isAnswered) done(chunk);
@@ -222,7 +222,7 @@ export class SnapshotSender {
     this.#reader = { to: sending.to, answer };
     const maxBytes = Math.min(request.maxBytes, limits.chunkBytes);
     sending.view.read(after, maxBytes, (error, part) => {
-      this.#isReading = false;
+      this.#progressAtMs = undefined;
       this.#reader = undefined;
       if (this.#isClosed) return answer(undefined);
       if (error !== undefined) {
@@ -237,13 +237,16 @@ export class SnapshotSender {
   }
 
   #watchScan(): () => void {
-    const { clock, watchDisk } = this.#options;
-    const end = watchDisk();
-    this.#scanningSinceMs = clock.nowMs();
+    const end = this.#options.watchDisk();
+    this.#noteProgress();
     return () => {
-      this.#scanningSinceMs = undefined;
+      this.#noteProgress();
       end();
     };
+  }
+
+  #noteProgress(): void {
+    if (this.#progressAtMs !== undefined) this.#progressAtMs = this.#options.clock.nowMs();
   }
 
   #chunk(sending: Sending, position: Position, { entries, more }: StatePart): SnapshotResponse {
