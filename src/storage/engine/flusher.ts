@@ -93,7 +93,7 @@ export class Flusher {
     // Then files without a head can only mean that the head was lost.
     if (!this.#isHeadStored) {
       const progress = flush.isImported ? NO_PROGRESS : undefined;
-      yield* this.#write([headWrite({ ...emptyHead(head.identity), progress })]);
+      yield* this.#write([headWrite({ ...emptyHead(head.identity, head.source), progress })]);
       this.#isHeadStored = true;
     }
     yield* segments.write(head.end);
@@ -126,6 +126,7 @@ export class Flusher {
     const { bytes: historyBytes, oldestRevision, storedMarks: marks } = history;
     const head = {
       identity: this.#head.identity,
+      source: this.#head.source,
       meta: { ...meta, contentSum, historyBytes, oldestRevision },
       end,
       segments: totals.segments.filter((segment) => this.#isNeeded(segment, checkpoint)),

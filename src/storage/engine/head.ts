@@ -24,6 +24,8 @@ import type { Segment } from './segments.ts';
 
 export interface Head {
   readonly identity: StateIdentity;
+  /** Names the snapshot from which this state was filled, if there was one. */
+  readonly source?: string | undefined;
   readonly meta: StateMeta;
   /** The place of the next record. */
   readonly end: number;
@@ -41,6 +43,7 @@ export const HEAD_NAME = "the state's head";
 
 const count = z.int().nonnegative();
 const schema = z.strictObject({
+  source: z.string().optional(),
   end: count,
   segments: z.array(
     z.strictObject({
@@ -57,15 +60,27 @@ const schema = z.strictObject({
   progress: z.string().optional(),
 });
 
-/** Replicas write similar records to the same places, in files of the same names. This tells them apart. */
-export function saltOf({ identity }: Pick<Head, 'identity'>): number {
-  return crc32(`${identity.clusterId} ${identity.replicaId} ${identity.incarnation}`) | 0;
+/**
+ * Replicas, and the states that one replica has one after another, write similar records to the same
+ * places, in files of the same names. This tells them apart.
+ */
+export function saltOf({ identity, source = '' }: Pick<Head, 'identity' | 'source'>): number {
+  return crc32(`${identity.clusterId} ${identity.replicaId} ${identity.incarnation}${source}`) | 0;
 }
 
-export function emptyHead(identity: StateIdentity): Head {
+export function emptyHead(identity: StateIdentity, source?: string): Head {
   const meta = { ...EMPTY_META, contentSum: EMPTY_SUM };
   const size = { keys: 0, bytes: 0 };
-  return { identity, meta, end: 0, segments: [], checkpoint: NO_CHECKPOINT, marks: 0, size };
+  return {
+    identity,
+    source,
+    meta,
+    end: 0,
+    segments: [],
+    checkpoint: NO_CHECKPOINT,
+    marks: 0,
+    size,
+  };
 }
 
 export function headWrite({ identity, meta, ...layout }: Head): DatabaseWrite {

@@ -30,6 +30,9 @@ export interface EngineOptions {
   readonly pageEntries?: number;
 }
 
+/** `source` only counts for a new state. */
+type OpenOptions = StateOptions & EngineOptions & Pick<Head, 'source'>;
+
 const MIB = 1024 * 1024;
 const DEFAULTS = {
   segmentBytes: 64 * MIB,
@@ -49,7 +52,7 @@ export function engineStatus(database: Pick<Database, 'get'>): 'none' | 'importi
 export function openEngine(
   database: Database,
   identity: StateIdentity,
-  options: StateOptions & EngineOptions,
+  options: OpenOptions,
   done: (error: Error | undefined, engine?: Engine) => void,
 ): void {
   run(database, opening(database, identity, options), (outcome) => {
@@ -58,18 +61,14 @@ export function openEngine(
   });
 }
 
-function* opening(
-  database: Database,
-  identity: StateIdentity,
-  options: StateOptions & EngineOptions,
-): Task<Engine> {
+function* opening(database: Database, identity: StateIdentity, options: OpenOptions): Task<Engine> {
   const limits = { ...DEFAULTS, ...options, ...withDefaults(options) };
   const files = yield* listFiles(database);
   const stored = readHead(database);
   if (stored === undefined && files.size > 0) {
     throw new DamagedStateError(HEAD_NAME, 'it is missing, though there are segments');
   }
-  const head = stored ?? emptyHead(identity);
+  const head = stored ?? emptyHead(identity, options.source);
   checkOwner(identity, head.identity);
   checkFiles(head.segments, files);
   const marks = yield* readMarks(database);

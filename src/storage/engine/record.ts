@@ -8,8 +8,8 @@
  *
  * The content is the same on every replica. The digest is its XXH64, which is both its checksum and
  * its part of the state's content sum. The header is this replica's own. `check` covers the header
- * together with the place of the record and the replica's salt (head.ts). So a record that is read
- * from the wrong place, or that another replica wrote, is refused.
+ * together with the place of the record and the state's salt (head.ts). So a record that is read
+ * from the wrong place, or that belongs to another replica or to an earlier state, is refused.
  */
 import { countLength } from '../../kv/bytes.ts';
 import type { Item } from '../../kv/item.ts';

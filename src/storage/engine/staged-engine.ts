@@ -22,9 +22,12 @@ export interface StagingOptions {
 export class StagedEngine implements StagedState {
   readonly #database: Database;
   readonly #options: StagingOptions;
+  readonly #source: string;
   #engine: Engine | undefined;
 
-  constructor(database: Database, options: StagingOptions) {
+  /** `source` names the snapshot. */
+  constructor(database: Database, options: StagingOptions, source: string) {
+    this.#source = source;
     this.#database = database;
     this.#options = options;
   }
@@ -76,9 +79,14 @@ export class StagedEngine implements StagedState {
       return done(toError(error));
     }
     // Nobody reads this state before it is opened again.
-    openEngine(this.#database, identity, { cacheBytes: 0 }, (error, engine) => {
-      this.#engine = engine;
-      done(error, engine);
-    });
+    openEngine(
+      this.#database,
+      identity,
+      { cacheBytes: 0, source: this.#source },
+      (error, engine) => {
+        this.#engine = engine;
+        done(error, engine);
+      },
+    );
   }
 }

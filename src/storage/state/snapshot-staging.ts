@@ -106,7 +106,11 @@ export class Staging {
 
   #stagedState(isEngine: boolean): StagedState {
     return isEngine
-      ? new StagedEngine(this.#database, this.#options)
+      ? new StagedEngine(
+          this.#database,
+          this.#options,
+          `${this.#progress.id}@${this.#progress.slot}`,
+        )
       : new StagedRecords(this.#database, this.#options.identity);
   }
 

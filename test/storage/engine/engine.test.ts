@@ -208,10 +208,13 @@ describe('damage', () => {
     expect(store.onDamage).toHaveBeenCalledOnce();
   });
 
-  it('includes the segment of another replica', async () => {
+  it.each([
+    { of: 'another replica', identity: { ...IDENTITY, replicaId: 2 }, source: undefined },
+    { of: 'another state of this replica', identity: IDENTITY, source: 'a snapshot' },
+  ])('includes the segment of $of', async ({ identity, source }) => {
     const [ours, theirs] = [new MemoryDatabase(), new MemoryDatabase()];
     const other = await called<State>((done) => {
-      openEngine(theirs, { ...IDENTITY, replicaId: 2 }, {}, done);
+      openEngine(theirs, identity, { source }, done);
     });
     for (const store of [await open(ours), other]) {
       write(store, { key: store === other ? 'two' : 'one' });

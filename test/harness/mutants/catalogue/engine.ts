@@ -149,8 +149,8 @@ export const ENGINE: readonly Mutant[] = [
     mutations: [
       {
         file: 'storage/engine/open-engine.ts',
-        find: '  const head = stored ?? emptyHead(identity);',
-        replace: `  const known = stored ?? emptyHead(identity);
+        find: '  const head = stored ?? emptyHead(identity, options.source);',
+        replace: `  const known = stored ?? emptyHead(identity, options.source);
   const grown = known.segments.map((one) => {
     return { ...one, length: Math.max(one.length, files.get(segmentName(one)) ?? 0) };
   });

@@ -85,11 +85,18 @@ export class EngineFiles {
    * A segment is at least half alive, or is needed for a change of the history or for what that
    * replaced, or takes new records, or would be replayed at a start.
    */
-  #mostBytes({ meta }: Head, sum: RecordSum, indexBytes: number): number {
+  #mostBytes({ meta, segments, source }: Head, sum: RecordSum, indexBytes: number): number {
     const { checkpointBytes, segmentBytes } = this.#limits;
     const changes = this.sums.writesBetween(meta.oldestRevision, meta.revision);
     const segment = segmentBytes + sum.longestBytes + HEADER_BYTES;
     const alive = sum.bytes + sum.items * HEADER_BYTES;
-    return 2 * alive + (2 * changes + 2) * segment + Math.max(checkpointBytes, indexBytes);
+    // A snapshot is written with the real limits, so here it is one segment, however long.
+    const [first] = segments;
+    const isImportKept =
+      source !== undefined &&
+      first?.place === 0 &&
+      Math.max(first.lastRevision, first.lastSuperseded) > meta.oldestRevision;
+    const forHistory = (2 * changes + 2) * segment + (isImportKept ? first.length : 0);
+    return 2 * alive + forHistory + Math.max(checkpointBytes, indexBytes);
   }
 }
