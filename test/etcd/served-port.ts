@@ -156,6 +156,7 @@ export async function servePort(options: Options = {}) {
     );
 
   return {
+    traffic: api.traffic,
     capacity,
     cluster,
     id,

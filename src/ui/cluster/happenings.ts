@@ -29,6 +29,7 @@ export function happeningsOf(replicas: readonly MemberReport[]): readonly Happen
     .toSorted((a, b) => a.atMs - b.atMs);
   const happenings: typeof told = [];
   for (const one of told) {
+    if (isKnownLeader(happenings, one)) continue;
     const first = SHARED.has(one.event)
       ? happenings.findLast((other) => isSame(other, one))
       : undefined;
@@ -36,6 +37,16 @@ export function happeningsOf(replicas: readonly MemberReport[]): readonly Happen
     else first.by = [...first.by, ...one.by].toSorted((a, b) => a - b);
   }
   return happenings.toReversed();
+}
+
+/** A replica that starts finds the leader that the others have had for long. */
+function isKnownLeader(
+  earlier: readonly Happening[],
+  { ballot, event, member }: Happening,
+): boolean {
+  if (event !== 'leader') return false;
+  const last = earlier.findLast((one) => ['leader', 'leaderLost', 'epoch'].includes(one.event));
+  return last !== undefined && last.member === member && last.ballot?.round === ballot?.round;
 }
 
 function isSame(first: Happening, later: Happening): boolean {

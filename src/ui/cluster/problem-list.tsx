@@ -5,6 +5,7 @@ import { texts } from '../app/language.ts';
 import { linkTo } from '../app/route.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { Command } from './command.tsx';
+import { sentence } from './explain.ts';
 import { type Problem, problemsOf } from './problems.ts';
 
 const TEXT = texts(
@@ -97,7 +98,7 @@ function OneProblem({ problem }: { readonly problem: Problem }): JSX.Element {
     case 'slowProcessor':
       return <p>{text[problem.type](problem.replica)}</p>;
     case 'level':
-      if (!problem.isReady) return <p lang="en">{problem.text}</p>;
+      if (!problem.isReady) return <p lang="en">{sentence(problem.text)}</p>;
       return (
         <p>
           {text.level} <a href={linkTo(['members'], { do: 'level' })}>{text.finish}</a>

@@ -97,7 +97,9 @@ export function ReplicaCard(props: CardProps): JSX.Element {
       <div class="row">
         <h3>{text.name(id)}</h3>
         <RoleBadge {...props} />
-        <p class="fine dim">{isOwn ? text.own : <a href={webUiAt(clientUrl)}>{text.open}</a>}</p>
+        {reachable && (
+          <p class="fine dim">{isOwn ? text.own : <a href={webUiAt(clientUrl)}>{text.open}</a>}</p>
+        )}
       </div>
       <Figures figures={figuresOf(member, report ?? undefined)} />
       {!reachable && silentSinceMs !== undefined && <Silence sinceMs={silentSinceMs} />}

@@ -161,7 +161,7 @@ function optionsFor(element: HTMLElement, lines: readonly Line[], unit: string):
     legend: { show: false },
     cursor: { show: false },
     scales: {
-      x: { range: (_, first, last) => [Math.min(first, last - LEAST_S), last] },
+      x: { range: ({ data: [times] }) => timeRangeOf(times) },
       y: { range: (_, __, most) => [0, Math.max(1, most * 1.1)] },
     },
     axes: [
@@ -185,6 +185,12 @@ function optionsFor(element: HTMLElement, lines: readonly Line[], unit: string):
       })),
     ],
   };
+}
+
+/** uPlot would stretch a single point over days. */
+function timeRangeOf(times: ArrayLike<number>): [number, number] {
+  const last = times[times.length - 1] ?? Date.now() / MS_PER_S;
+  return [Math.min(times[0] ?? last, last - LEAST_S), last];
 }
 
 function tickTexts(ticks: readonly number[]): string[] {

@@ -10,6 +10,10 @@ function eventAt(seconds: number, event: string, member = 3): PastEvent {
   return { event, member, at: new Date(seconds * 1000).toISOString() };
 }
 
+function leads(seconds: number, round: number): PastEvent {
+  return { ...eventAt(seconds, 'leader'), ballot: { round, leader: 3 } };
+}
+
 function reportOf(id: number, ...events: readonly PastEvent[]): MemberReport {
   const traffic = new Traffic(0).report(0);
   return { id, report: { ...NO_SOURCES.figures(), events, uptimeMs: 0, traffic } };
@@ -28,6 +32,14 @@ test('what several replicas saw is one event, and what happened twice is two', (
     '1000 started 2',
     '0 started 1',
   ]);
+});
+
+test('a leader that a restarted replica finds is not a new one', () => {
+  const happenings = happeningsOf([
+    reportOf(1, leads(0, 1), leads(90, 2)),
+    reportOf(2, leads(60, 1)),
+  ]);
+  expect(happenings.map(({ atMs }) => atMs)).toEqual([90_000, 0]);
 });
 
 test('tells since when a replica is silent, and invents no time', () => {
