@@ -15,6 +15,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { rolldown } from 'rolldown';
+import { sampleRun } from '../dist/scripts/sample-run.js';
 
 const SOURCE = path.join(import.meta.dirname, '..', 'src', 'ui');
 const EXERCISES = path.join(SOURCE, '..', 'course', 'labs', 'exercises');
@@ -52,6 +53,7 @@ export async function bundleUi({ plugins, target }) {
     LAB_EXERCISES: readExercises(),
     LAB_SANDBOX: { src: write('sandbox', 'html', sandbox), srcdoc: sandbox },
     LAB_WORKER: await scriptOf('labs/sandbox/worker.ts', [...plugins, smallerSucrase]),
+    SAMPLE_RUN: sampleRun(),
   });
   const entry = (wanted) => chunks.find(({ isEntry, name }) => isEntry && name === wanted);
 

@@ -52,6 +52,43 @@ const stepText = ({ tab }: View) => tab.locator('.runs-step').innerText();
 const stateText = ({ tab }: View) => tab.locator('.runs-state tbody').innerText();
 const rows = ({ tab }: View) => tab.locator('.lanes-events li').allTextContents();
 
+const sentence = ({ tab }: View) => tab.locator('.runs-sentence').innerText();
+
+describe.skipIf(!hasBrowser)('the sample', () => {
+  test.each(LOOKS)('opens with one click: $language, $theme, $width px', async (look) => {
+    const view = await page().open('runs', look);
+    const isEnglish = look.language === 'en';
+    await view.shoot('runs-start');
+    await view.press(isEnglish ? 'Watch a sample' : '观看示例');
+    // These tests ask for reduced motion, so it waits.
+    expect(await view.tab.locator('.runs-play').innerText()).toBe(isEnglish ? 'Play' : '播放');
+    await press(view, isEnglish ? 'Next fault' : '下一个故障');
+    expect(await sentence(view)).toMatch(isEnglish ? /^R\d crashes\.$/ : /^R\d 崩溃。$/);
+    await view.shoot('runs-sample');
+    expect(await view.faults()).toEqual([]);
+  });
+
+  test('plays from a file, pauses, and ends with another leader', async () => {
+    const course = pathToFileURL('dist/ui/learn.html').href;
+    const view = await openView(page().browser, `${course}#/runs`);
+    await view.tab.emulateMedia({ reducedMotion: 'no-preference' });
+    await view.press('Watch a sample');
+    await expect.poll(() => stepText(view), { timeout: 15_000 }).not.toContain('Step 1,');
+    await press(view, 'Pause');
+    await view.tab.getByRole('button', { name: 'Play' }).waitFor();
+    await press(view, 'Next fault');
+    const [crashed = ''] = (await sentence(view)).split(' ');
+    await press(view, 'Back');
+    expect(await stateText(view)).toContain(`${crashed}\tleader`);
+    await view.tab.getByLabel('Speed').selectOption('16×');
+    await press(view, 'Play');
+    await view.sees(/R\d has caught up|is behind/);
+    await view.tab.getByRole('button', { name: 'Play' }).waitFor();
+    expect(await stateText(view)).toContain(`${crashed}\tfollower`);
+    expect(await stateText(view)).toContain('leader');
+  });
+});
+
 describe.skipIf(!hasBrowser)('a trace of the simulator', () => {
   let file = '';
   beforeAll(() => {
@@ -140,7 +177,7 @@ describe.skipIf(!hasBrowser)('a trace of the simulator', () => {
     );
     for (const look of LOOKS) {
       const view = await opened(failed, look);
-      await press(view, /violation|违例/);
+      await press(view, /violation|出错处|下一处错误/);
       expect(await stepText(view)).toContain(invariant);
       expect(await view.tab.locator('.lanes-current .lanes-banner-alarm').textContent()).toContain(
         invariant,

@@ -4,6 +4,7 @@ import { useMemo } from 'preact/hooks';
 import { texts } from '../app/language.ts';
 import type { Cursor, CursorProps } from './cursor.ts';
 import { countUpTo, nextIn, previousIn } from './filter.ts';
+import { Player } from './player.tsx';
 import { timeText } from './recording.ts';
 
 const TEXT = texts(
@@ -22,8 +23,8 @@ const TEXT = texts(
     next: '下一步',
     previousFault: '上一个故障',
     nextFault: '下一个故障',
-    violation: '跳到违例处',
-    nextViolation: '下一处违例',
+    violation: '跳到出错处',
+    nextViolation: '下一处错误',
     step: '步骤',
     position: '回放位置',
   },
@@ -45,6 +46,7 @@ export function Controls({ cursor }: CursorProps): JSX.Element {
   );
   return (
     <div class="row runs-controls">
+      <Player cursor={cursor} />
       {jump(words.back, previousIn(shown, index))}
       {jump(words.next, nextIn(shown, index))}
       {jump(words.previousFault, previousIn(faults, index))}
@@ -52,7 +54,7 @@ export function Controls({ cursor }: CursorProps): JSX.Element {
       {violations.length > 0 && (
         <button
           type="button"
-          class="primary"
+          class="dangerous"
           onClick={() => cursor.goTo(nextIn(violations, index) ?? violations[0])}
         >
           {violations.length === 1 ? words.violation : words.nextViolation}
@@ -65,6 +67,7 @@ export function Controls({ cursor }: CursorProps): JSX.Element {
           min={1}
           max={steps.length}
           value={index + 1}
+          onFocus={() => (cursor.isPlaying.value = false)}
           onChange={({ currentTarget }) => {
             cursor.goTo(currentTarget.valueAsNumber - 1);
             currentTarget.valueAsNumber = cursor.index.value + 1;

@@ -1,5 +1,5 @@
 /** Where the reader is in a recording, and what they have filtered out. */
-import { computed, type ReadonlySignal, signal } from '@preact/signals';
+import { batch, computed, type ReadonlySignal, signal } from '@preact/signals';
 import { assert } from '../../paxos/assert.ts';
 import { FIRST_FILTER, shownSteps } from './filter.ts';
 import type { Recording, Step } from './recording.ts';
@@ -9,6 +9,7 @@ export class Cursor {
   readonly filter = signal(FIRST_FILTER);
   /** Counts all steps, so it stays the same when the filter changes. */
   readonly index = signal(0);
+  readonly isPlaying = signal(false);
   readonly shown: ReadonlySignal<readonly number[]>;
 
   constructor(recording: Recording) {
@@ -22,10 +23,13 @@ export class Cursor {
     return step;
   }
 
-  /** Stays where it is if there is no index. */
-  goTo(index: number | undefined): void {
-    if (index === undefined || !Number.isInteger(index)) return;
-    this.index.value = Math.max(0, Math.min(index, this.recording.steps.length - 1));
+  /** Stays where it is if there is no index. A move by the reader pauses the run. */
+  goTo(index: number | undefined, isPlaying = false): void {
+    batch(() => {
+      this.isPlaying.value = isPlaying;
+      if (index === undefined || !Number.isInteger(index)) return;
+      this.index.value = Math.max(0, Math.min(index, this.recording.steps.length - 1));
+    });
   }
 }
 

@@ -49,12 +49,15 @@ export function excerptOf(
 }
 
 function drawn(step: Step, words: StepWords): DrawnEvent {
-  const { atMs, detail, end, from, kind, note, on, phase, text } = step;
+  const { atMs, end, from, kind, note, on, phase, text } = step;
+  const sentence = words.sentence(step);
+  // An arrow has the message on it, and the sentence beside it.
+  const label = from === undefined ? sentence : text;
   return {
     on,
-    text: kind === 'fault' ? `▲ ${text}` : text,
+    text: kind === 'fault' ? `▲ ${label}` : label,
     time: timeText(atMs),
-    facts: detail?.split('\n') ?? [],
+    facts: from !== undefined || kind === 'chosen' ? [sentence] : [],
     ...(from !== undefined && { from }),
     ...(end !== undefined && { end }),
     ...(phase !== undefined && { phase }),

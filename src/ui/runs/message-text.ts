@@ -1,5 +1,5 @@
 /** How a recorded message between replicas is shown. */
-import { type Fields, isFields, listIn, numberIn, textIn } from './fields.ts';
+import { type Fields, isFields, listIn, numberIn, optionalTextIn, textIn } from './fields.ts';
 import type { Step } from './recording.ts';
 
 const HEARTBEATS = new Set(['heartbeat', 'heard', 'status', 'introduce', 'genesisStored']);
@@ -21,7 +21,7 @@ const ON_ARROW = new Map([
   ['text', ''],
 ]);
 
-export function describeMessage(body: Fields): Pick<Step, 'kind' | 'text' | 'detail' | 'phase'> {
+export function describeMessage(body: Fields): Omit<Step, 'on' | 'atMs' | 'state'> {
   const type = textIn(body, 'type');
   const parts: string[] = [];
   const details = listIn(body, 'proposals', isFields).map(proposalText);
@@ -29,15 +29,34 @@ export function describeMessage(body: Fields): Pick<Step, 'kind' | 'text' | 'det
     if (name === 'type' || name === 'proposals') continue;
     const text = typeof value === 'string' ? value : JSON.stringify(value);
     const label = ON_ARROW.get(name);
-    if (label === undefined) details.push(`${name} ${text}`);
+    if (label === undefined)
+      details.push(`${name.replaceAll(/[A-Z]/g, ' $&').toLowerCase()} ${text}`);
     else parts.push(label + text);
   }
   const phase = PHASES.get(type);
   return {
     kind: HEARTBEATS.has(type) ? 'heartbeat' : 'message',
+    topic: topicOf(type, body),
+    ...proposalIn(body),
     text: parts.length === 0 ? type : `${type}(${parts.join(', ')})`,
     detail: details.join('\n'),
     ...(phase !== undefined && { phase }),
+  };
+}
+
+function topicOf(type: string, body: Fields): string {
+  if (type === 'campaignChecked' && body['granted'] === true) return 'supported';
+  if (type === 'promise' && listIn(body, 'proposals', isFields).length > 0)
+    return 'promiseWithVotes';
+  return type;
+}
+
+/** As much of a proposal as there is. */
+export function proposalIn(fields: Fields): Pick<Step, 'ballot' | 'slot' | 'quote'> {
+  return {
+    ballot: optionalTextIn(fields, 'ballot'),
+    slot: fields['slot'] === undefined ? undefined : numberIn(fields, 'slot'),
+    quote: optionalTextIn(fields, 'command'),
   };
 }
 

@@ -8,7 +8,16 @@ type Attempt =
   | { readonly type: 'reading'; readonly name: string; readonly share: number }
   | { readonly type: 'failed'; readonly name: string; readonly error: TraceError };
 
-export const openRun = signal<{ readonly name: string; readonly cursor: Cursor }>();
+export interface OpenRun {
+  /** Of its file. The sample has none. */
+  readonly name?: string;
+  readonly cursor: Cursor;
+}
+
+/** A trace that the simulator records during the build (`scripts/sample-run.ts`). */
+declare const SAMPLE_RUN: string;
+
+export const openRun = signal<OpenRun>();
 /** A file that is not open yet, or that could not be opened. */
 export const attempt = signal<Attempt>();
 
@@ -32,6 +41,16 @@ export async function openFiles(files: readonly File[]): Promise<void> {
   } catch (error) {
     if (!replaced.aborted) attempt.value = { type: 'failed', name, error: explained(error) };
   }
+}
+
+/** It plays at once, unless the reader prefers less motion. */
+export async function openSample(): Promise<void> {
+  reading.abort();
+  const cursor = new Cursor(await readTrace(new Blob([SAMPLE_RUN])));
+  const isCalm = matchMedia('(prefers-reduced-motion: reduce)').matches;
+  cursor.goTo(0, !isCalm);
+  openRun.value = { cursor };
+  attempt.value = undefined;
 }
 
 function explained(error: unknown): TraceError {

@@ -40,6 +40,13 @@ export interface ClusterState {
 
 export interface Step extends Pick<DrawnEvent, 'on' | 'from' | 'text' | 'end' | 'phase'> {
   readonly kind: Kind;
+  /** Selects its sentence (`sentences.ts`), which may name the next four. */
+  readonly topic: string;
+  readonly ballot?: string | undefined;
+  readonly slot?: number | undefined;
+  readonly client?: number;
+  /** A command, or other words of the trace. */
+  readonly quote?: string | undefined;
   readonly atMs: number;
   /** After the step. */
   readonly state: ClusterState;

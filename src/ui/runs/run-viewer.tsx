@@ -7,6 +7,7 @@ import { Controls, stepByKey } from './controls.tsx';
 import type { CursorProps } from './cursor.ts';
 import { excerptOf, stepsAround } from './excerpt.ts';
 import { FilterForm } from './filter-form.tsx';
+import type { OpenRun } from './open-run.ts';
 import { CLIENTS } from './recording.ts';
 import { ReplicaTable } from './replica-table.tsx';
 import { StepDetails } from './step-details.tsx';
@@ -18,6 +19,7 @@ const TEXT = texts(
     torture: 'Torture',
     summary: (source: string, seed: number, faults: number) =>
       `${source}, seed ${seed}, ${faults} ${faults === 1 ? 'fault' : 'faults'}`,
+    sample: 'Sample: the leader crashes, and another takes over',
     passed: 'No violation',
     steps: 'The steps around the current one',
     legend: 'C stands for all clients, and R for a replica. The left and right arrow keys step.',
@@ -27,13 +29,14 @@ const TEXT = texts(
     torture: 'Torture',
     summary: (source: string, seed: number, faults: number) =>
       `${source}，种子 ${seed}，${faults} 次故障`,
-    passed: '没有违例',
+    sample: '示例：领导者崩溃，另一个副本接任',
+    passed: '所有检查均通过',
     steps: '当前步骤前后的事件',
-    legend: 'C 代表所有客户端，R 代表副本。按左右方向键可以单步移动。',
+    legend: 'C 代表所有客户端，R 代表副本。按左右方向键可以逐步查看。',
   },
 );
 
-export function RunViewer({ cursor, name }: CursorProps & { readonly name: string }): JSX.Element {
+export function RunViewer({ cursor, name }: OpenRun): JSX.Element {
   const { faults, seed, source, steps, violations } = cursor.recording;
   const words = TEXT.value;
   const violation = steps[violations[0] ?? -1];
@@ -43,7 +46,7 @@ export function RunViewer({ cursor, name }: CursorProps & { readonly name: strin
     <div class="stack" onKeyDown={(event) => stepByKey(cursor, event)}>
       <div class="row runs-summary">
         <h2 ref={heading} tabIndex={-1}>
-          {name}
+          {name ?? words.sample}
         </h2>
         <span class="dim">{words.summary(words[source], seed, faults.length)}</span>
         {violation === undefined ? (
@@ -52,8 +55,8 @@ export function RunViewer({ cursor, name }: CursorProps & { readonly name: strin
           <span class="badge bad">{STEP_WORDS[language.value].violation(violation.text)}</span>
         )}
       </div>
-      <FilterForm cursor={cursor} />
       <Controls cursor={cursor} />
+      <Sentence cursor={cursor} />
       <div class="runs-columns">
         <div>
           <Diagram cursor={cursor} />
@@ -64,7 +67,17 @@ export function RunViewer({ cursor, name }: CursorProps & { readonly name: strin
           <StepDetails cursor={cursor} />
         </div>
       </div>
+      <FilterForm cursor={cursor} />
     </div>
+  );
+}
+
+/** While the run plays, a screen reader could not keep up with it. */
+function Sentence({ cursor }: CursorProps): JSX.Element {
+  return (
+    <p class="runs-sentence" aria-live={cursor.isPlaying.value ? 'off' : 'polite'}>
+      {STEP_WORDS[language.value].sentence(cursor.step)}
+    </p>
   );
 }
 

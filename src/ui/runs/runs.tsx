@@ -4,13 +4,16 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { language, texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
 import { Command } from '../cluster/command.tsx';
-import { attempt, openFiles, openRun } from './open-run.ts';
+import { attempt, openFiles, openRun, openSample } from './open-run.ts';
 import { RunViewer } from './run-viewer.tsx';
 
 const TEXT = texts(
   {
     title: 'Recorded runs',
     about: 'Step through a run of the simulator or of torture, and see what led to a bug.',
+    sample: 'Watch a sample',
+    sampleAbout:
+      'Three replicas elect a leader and write a key. The leader crashes, another takes over, and the first one catches up.',
     open: 'Open a trace',
     drop: 'Or drop it anywhere here. The file stays on your computer.',
     reading: (name: string) => `Reading ${name}`,
@@ -24,7 +27,10 @@ const TEXT = texts(
   },
   {
     title: '运行记录',
-    about: '逐步回放模拟器或 torture 的一次运行，看清错误是怎样发生的。记录中的事件保留英文原文。',
+    about: '逐步回放模拟器或 torture 的一次运行，看清错误是怎样发生的。',
+    sample: '观看示例',
+    sampleAbout:
+      '三个副本选出领导者，写入一个键。随后领导者崩溃，另一个副本接任，原来的领导者重启后追上进度。',
     open: '打开记录文件',
     drop: '也可以把文件拖到这里。文件不会上传。',
     reading: (name: string) => `正在读取 ${name}`,
@@ -45,7 +51,16 @@ export function Runs(): JSX.Element {
     <div class={isDragging ? 'runs runs-dragging stack' : 'runs stack'}>
       <div class="row runs-title">
         <h1>{TEXT.value.title}</h1>
-        {run !== undefined && <FilePicker />}
+        {run !== undefined && (
+          <div class="row">
+            {run.name !== undefined && (
+              <button type="button" onClick={() => void openSample()}>
+                {TEXT.value.sample}
+              </button>
+            )}
+            <FilePicker />
+          </div>
+        )}
       </div>
       <Attempt />
       {run === undefined ? <Introduction /> : <RunViewer key={run} {...run} />}
@@ -53,15 +68,11 @@ export function Runs(): JSX.Element {
   );
 }
 
-function FilePicker({ isPrimary = false }: { readonly isPrimary?: boolean }): JSX.Element {
+function FilePicker(): JSX.Element {
   const input = useRef<HTMLInputElement>(null);
   return (
     <>
-      <button
-        type="button"
-        class={isPrimary ? 'primary' : ''}
-        onClick={() => input.current?.click()}
-      >
+      <button type="button" onClick={() => input.current?.click()}>
         {TEXT.value.open}
       </button>
       <input
@@ -100,8 +111,14 @@ function Introduction(): JSX.Element {
   return (
     <>
       <p>{words.about}</p>
+      <div class="row card">
+        <button type="button" class="primary" onClick={() => void openSample()}>
+          {words.sample}
+        </button>
+        <p>{words.sampleAbout}</p>
+      </div>
       <div class="empty runs-drop">
-        <FilePicker isPrimary />
+        <FilePicker />
         {words.drop}
       </div>
       <div class="cards runs-sources">

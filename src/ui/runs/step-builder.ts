@@ -14,7 +14,7 @@ import {
   TraceError,
   wordIn,
 } from './fields.ts';
-import { describeMessage, proposalText } from './message-text.ts';
+import { describeMessage, proposalIn, proposalText } from './message-text.ts';
 import {
   CLIENTS,
   type ClusterState,
@@ -26,6 +26,10 @@ import {
 } from './recording.ts';
 
 const MAX_REPLICAS = 64;
+/** The outcomes of a call that have a sentence of their own. */
+const RETURNS = new Map<unknown, string>(
+  ['applied', 'read', 'ok', 'unknown'].map((outcome) => [outcome, `return ${outcome}`]),
+);
 
 type NewStep = Omit<Step, 'atMs' | 'state'>;
 
@@ -62,7 +66,13 @@ export class StepBuilder {
           note: wordIn(event, 'why', ['chance', 'cut', 'down']),
         });
       case 'chosen':
-        return this.#add({ kind: 'chosen', on: this.#laneIn(event), text: proposalText(event) });
+        return this.#add({
+          kind: 'chosen',
+          topic: 'chosen',
+          ...proposalIn(event),
+          on: this.#laneIn(event),
+          text: proposalText(event),
+        });
       case 'invoke':
       case 'return':
         return this.#call(event);
@@ -76,13 +86,15 @@ export class StepBuilder {
         return this.#status(event);
       case 'silent':
         return this.#add(
-          { kind: 'role', on: this.#laneIn(event), text: 'reports no status' },
+          { kind: 'role', topic: 'silent', on: this.#laneIn(event), text: 'reports no status' },
           { life: 'silent' },
         );
       case 'violation':
         this.#violations.push(this.#steps.length);
         return this.#add({
           kind: 'violation',
+          topic: 'violation',
+          quote: textIn(event, 'invariant'),
           on: EVERYONE,
           text: textIn(event, 'invariant'),
           detail: textIn(event, 'text'),
@@ -125,25 +137,28 @@ export class StepBuilder {
   }
 
   #call(event: Fields): void {
-    const text = `C${numberIn(event, 'client')}: ${textIn(event, 'text')}`;
-    if (event['replica'] === undefined) return this.#add({ kind: 'client', on: CLIENTS, text });
+    const client = numberIn(event, 'client');
+    const quote = textIn(event, 'text');
+    const isInvoke = event['type'] === 'invoke';
+    const { slot } = proposalIn(event);
+    const text = `C${client}: ${quote}${slot === undefined ? '' : `, slot ${slot}`}`;
+    const topic = isInvoke ? 'invoke' : (RETURNS.get(event['outcome']) ?? 'return');
+    const step = { kind: 'client', topic, client, quote, slot, text } as const;
+    if (event['replica'] === undefined) return this.#add({ ...step, on: CLIENTS });
     const replica = this.#laneIn(event);
-    if (event['type'] === 'invoke')
-      return this.#add({ kind: 'client', from: CLIENTS, on: replica, text });
-    const slot = event['slot'] === undefined ? '' : `, slot ${numberIn(event, 'slot')}`;
-    this.#add({ kind: 'client', from: replica, on: CLIENTS, text: text + slot });
+    this.#add({ ...step, from: isInvoke ? CLIENTS : replica, on: isInvoke ? replica : CLIENTS });
   }
 
   #replica(event: Fields): void {
     const on = this.#laneIn(event);
     const text = textIn(event, 'text');
     const what = textIn(event, 'what');
-    const labelled = { on, text: `${what}: ${text}` };
+    const labelled = { on, topic: what, quote: text, text: `${what}: ${text}` };
     switch (what) {
       case 'boot':
         return this.#add({ kind: 'role', ...labelled }, { life: 'up', role: 'follower' });
       case 'closed':
-        return this.#add({ kind: 'role', on, text }, { life: 'down', role: undefined });
+        return this.#add({ kind: 'role', ...labelled, text }, { life: 'down', role: undefined });
       case 'crash':
         return this.#addFault(labelled, { life: 'down', role: undefined });
       case 'close':
@@ -153,20 +168,27 @@ export class StepBuilder {
         return this.#addFault(labelled);
       case 'role': {
         const role = textIn(event, 'role');
+        const ballot = textIn(event, 'ballot');
         return this.#add(
-          { kind: 'role', on, text: `${role} ${textIn(event, 'ballot')}`, detail: text },
+          { kind: 'role', topic: role, ballot, on, text: `${role} ${ballot}`, detail: text },
           { role },
         );
       }
       case 'durable':
-        return this.#durable(event, { kind: 'storage', on, text: `on disk: ${text}` });
+        return this.#durable(event, {
+          kind: 'storage',
+          topic: 'promised',
+          ...proposalIn(event),
+          on,
+          text: `on disk: ${text}`,
+        });
       case 'applied':
         return this.#add(
-          { kind: 'storage', on, text: `applies ${text}` },
+          { kind: 'storage', topic: what, ...proposalIn(event), on, text: `applies ${text}` },
           { applied: numberIn(event, 'slot') },
         );
       case 'report':
-        return this.#add({ kind: 'role', on, text });
+        return this.#add({ kind: 'role', ...labelled, topic: reportTopic(text), text });
       default:
         throw invalid('what');
     }
@@ -176,7 +198,7 @@ export class StepBuilder {
     const ballot = textIn(event, 'ballot');
     if (event['slot'] === undefined) return this.#add(step, { promised: ballot });
     this.#add(
-      { ...step, detail: textIn(event, 'command') },
+      { ...step, topic: 'voted', detail: textIn(event, 'command') },
       { vote: `${ballot} #${numberIn(event, 'slot')}` },
     );
   }
@@ -187,6 +209,8 @@ export class StepBuilder {
     const links = listIn(event, 'links', Array.isArray).map((link) => `R${link.join(' → R')}`);
     const step = {
       on: EVERYONE,
+      topic: what,
+      quote: text,
       text: what === 'cut' ? `cut: ${text}` : text,
       detail: links.join(', '),
     };
@@ -203,8 +227,9 @@ export class StepBuilder {
     if (what === 'begin') faults.set(numberIn(event, 'id'), text);
     else faults.delete(numberIn(event, 'id'));
     this.#state = { ...this.#state, faults };
-    if (what === 'end') this.#add({ kind: 'fault', on, text: `end of ${text}` });
-    else this.#addFault({ on, text });
+    if (what === 'end')
+      this.#add({ kind: 'fault', topic: 'faultEnds', quote: text, on, text: `end of ${text}` });
+    else this.#addFault({ topic: 'fault', quote: text, on, text });
   }
 
   #status(event: Fields): void {
@@ -218,6 +243,9 @@ export class StepBuilder {
       before?.life === 'up' && before.role === role && before.promised === promised;
     const step = {
       on,
+      topic: isSameRole ? 'progress' : role,
+      ballot: promised,
+      slot: applied,
       text: `${role} ${promised ?? ''}`,
       detail: `chosen up to ${chosen}, applied up to ${applied}`,
     };
@@ -259,4 +287,10 @@ export class StepBuilder {
       `Web UI 最多只能画出 ${MAX_REPLICAS} 个副本。`,
     );
   }
+}
+
+/** The simulator records reports only as text. These two are in every run. */
+function reportTopic(text: string): string {
+  if (text === 'has stored the genesis') return 'founded';
+  return text.startsWith('has caught up') ? 'caughtUp' : 'report';
 }

@@ -1,4 +1,4 @@
-/** The whole text of the current step, which the lanes may have shortened, and the faults around it. */
+/** The current step as the trace records it, and the faults around it. */
 import type { JSX } from 'preact';
 import { language, texts } from '../app/language.ts';
 import type { CursorProps } from './cursor.ts';
@@ -11,26 +11,24 @@ const TEXT = texts(
     current: 'Current step',
     step: (number: number, time: string) => `Step ${number}, at ${time}`,
     sent: (time: string) => `Go to when it was sent, ${time}`,
-    underWay: 'It had not arrived when the run ended.',
     faults: { simulator: 'Latest faults', torture: 'Active faults' },
   },
   {
     current: '当前步骤',
     step: (number: number, time: string) => `第 ${number} 步，${time}`,
-    sent: (time: string) => `回到发出时（${time}）`,
-    underWay: '运行结束时，这条消息仍未送达。',
-    faults: { simulator: '最近的故障', torture: '持续中的故障' },
+    sent: (time: string) => `跳到消息发出时（${time}）`,
+    faults: { simulator: '最近的故障', torture: '尚未结束的故障' },
   },
 );
 
 const LATEST_FAULTS = 3;
 
 export function StepDetails({ cursor }: CursorProps): JSX.Element {
-  const { atMs, detail, end, from, note, on, sent } = cursor.step;
+  const { atMs, detail, from, note, on, sent } = cursor.step;
   const words = TEXT.value;
   return (
     <>
-      <section class="card runs-step" tabIndex={0} aria-label={words.current} aria-live="polite">
+      <section class="card runs-step" tabIndex={0} aria-label={words.current}>
         <h3>{words.step(cursor.index.value + 1, timeText(atMs))}</h3>
         <p class="mono">
           <strong>{from === undefined ? on : `${from} → ${on}`}</strong> {titleOf(cursor.step)}
@@ -45,7 +43,6 @@ export function StepDetails({ cursor }: CursorProps): JSX.Element {
             {detail}
           </p>
         )}
-        {end === 'under way' && <p>{words.underWay}</p>}
         {sent !== undefined && (
           <button
             type="button"
@@ -79,12 +76,14 @@ function Faults({ cursor }: CursorProps): JSX.Element | null {
   const lines =
     source === 'torture'
       ? [...cursor.step.state.faults.values()]
-      : latest.map(({ atMs, on, text }) => `${timeText(atMs)}: ${on} ${text}`);
+      : latest.map(
+          (step) => `${timeText(step.atMs)}: ${STEP_WORDS[language.value].sentence(step)}`,
+        );
   if (lines.length === 0) return null;
   return (
     <section class="runs-faults fine">
       <h3>{TEXT.value.faults[source]}</h3>
-      <ul lang="en">
+      <ul lang={source === 'torture' ? 'en' : undefined}>
         {lines.map((line, index) => (
           <li key={index}>{line}</li>
         ))}

@@ -1,7 +1,10 @@
 /** The web UI's own words about steps. The texts in a trace are always in English. */
 import type { Language } from '../../course/engine/words.ts';
+import type { Step } from './recording.ts';
+import { sentenceOf } from './sentences.ts';
 
 const ENGLISH = {
+  sentence: (step: Step) => sentenceOf(step, 'en'),
   lives: { up: 'up', down: 'down', silent: 'no answer' },
   notes: {
     chance: 'dropped',
@@ -19,10 +22,11 @@ export type StepWords = typeof ENGLISH;
 export const STEP_WORDS: Readonly<Record<Language, StepWords>> = {
   en: ENGLISH,
   'zh-CN': {
+    sentence: (step) => sentenceOf(step, 'zh-CN'),
     lives: { up: '运行中', down: '已停止', silent: '无响应' },
-    notes: { chance: '丢包', cut: '链路已切断', down: '接收方已停止', repeated: '重复消息' },
+    notes: { chance: '丢包', cut: '链路已断开', down: '接收方已停止', repeated: '重复消息' },
     quorum: '凑齐多数派',
     chosen: (what) => `被选定：${what}`,
-    violation: (what) => `违例：${what}`,
+    violation: (what) => `检查未通过：${what}`,
   },
 };

@@ -3,6 +3,8 @@ import { excerptOf, stepsAround } from '../../../src/ui/runs/excerpt.ts';
 import { FIRST_FILTER, shownSteps } from '../../../src/ui/runs/filter.ts';
 import { STEP_WORDS } from '../../../src/ui/runs/step-words.ts';
 import { readTrace } from '../../../src/ui/runs/trace-reader.ts';
+import { runCase } from '../../harness/simulator/case.ts';
+import { formatTrace, traceFileOf } from '../../harness/simulator/trace/trace-file.ts';
 
 function fileOf(events: readonly object[], change: object = {}): string {
   const header = {
@@ -100,9 +102,33 @@ test.each([
   expect(shownSteps((await read(RUN)).steps, { ...FIRST_FILTER, ...filter })).toEqual(shown);
 });
 
+test('each step has a sentence, which says what became of a message', async () => {
+  const { steps } = await read(RUN.replace('"slot":5}', '"slot":5,"command":"noop 1.1"}'));
+  expect(steps.slice(1, 6).map(STEP_WORDS.en.sentence)).toEqual([
+    'R1 asks R2 to accept an empty command for slot 5.',
+    'R2 saves its vote for slot 5 to disk.',
+    'R2 crashes.',
+    'R1 asks R2 to accept an empty command for slot 5, but the receiver is down.',
+    'The check "I6" fails here.',
+  ]);
+});
+
+test('the sentences cover what the simulator records, in both languages', async () => {
+  const cases = [1, 2, 3, 4, 5, 6].map((seed) => ({ seed, replicas: 3 }));
+  const traces = cases.map((tried) =>
+    formatTrace(traceFileOf(tried, runCase({ ...tried, isRecording: true, untilEvents: 1_500 }))),
+  );
+  const steps = (await Promise.all(traces.map(read))).flatMap((run) => run.steps);
+  expect(new Set(steps.map(({ topic }) => topic)).size).toBeGreaterThan(30);
+  const unclear = /the message "|undefined|""|  | [.,]|^ /;
+  expect(steps.map(STEP_WORDS.en.sentence).filter((text) => unclear.test(text))).toEqual([]);
+  const chinese = steps.map(STEP_WORDS['zh-CN'].sentence);
+  expect(chinese.filter((text) => !/\p{Script=Han}.*。$/su.test(text))).toEqual([]);
+});
+
 test('the drawing shows that a replica is down, even without its crash', async () => {
   expect(excerptOf(await read(RUN), [0, 4], STEP_WORDS.en).events).toMatchObject([
-    { text: 'leader 1.1' },
+    { text: 'R1 leads, with ballot 1.1.' },
     { on: 'R2', text: '(R2: down)', becomes: 'down' },
     { end: 'lost', reason: 'the receiver is down (→ R2)', sentAt: 0 },
   ]);

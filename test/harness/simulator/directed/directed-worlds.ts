@@ -12,6 +12,7 @@ import { DAMAGED_PAGES } from './damaged-state.ts';
 import { type DirectedWorld, Director } from './director.ts';
 import { PEERS_REJOINED, PEERS_REPLACED, STATE_LOST_PEERS_REPLACED } from './long-absences.ts';
 import { LEADER_RETURNS, SLOW_GO_BETWEEN } from './rival-leaders.ts';
+import { LEADER_CRASHES } from './sample-run.ts';
 import { STALE_COMMANDS, STALE_HEARTBEATS, WALL_CLOCK_SET_BACK } from './stale-clocks.ts';
 import { UNCHOSEN_LOG } from './unchosen-log.ts';
 
@@ -26,6 +27,7 @@ const DIRECTED_WORLDS: Readonly<Record<DirectedName, DirectedWorld>> = {
   staleCommands: STALE_COMMANDS,
   damagedPages: DAMAGED_PAGES,
   wallClockSetBack: WALL_CLOCK_SET_BACK,
+  leaderCrashes: LEADER_CRASHES,
 };
 
 /** The faulty phase ends before its first event, so no random fault strikes. */

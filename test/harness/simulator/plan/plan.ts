@@ -120,6 +120,7 @@ export const DIRECTED_NAMES = [
   'staleCommands',
   'damagedPages',
   'wallClockSetBack',
+  'leaderCrashes',
 ] as const;
 
 export type DirectedName = (typeof DIRECTED_NAMES)[number];

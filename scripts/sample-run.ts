@@ -1,0 +1,16 @@
+/** The sample of the view "Runs". `bundle-ui.mjs` records it with the simulator of the same build. */
+import { type Case, runCase } from '../test/harness/simulator/case.ts';
+import { SAMPLE_ENDS } from '../test/harness/simulator/directed/sample-run.ts';
+import { formatTrace, traceFileOf } from '../test/harness/simulator/trace/trace-file.ts';
+
+const SAMPLE: Case = { seed: 1, replicas: 3, plan: { directed: 'leaderCrashes' } };
+
+/** Without the checks that end every world. If a rule is violated earlier, it ends with that. */
+export function sampleRun(): string {
+  const outcome = runCase({ ...SAMPLE, isRecording: true });
+  const end = outcome.trace.findIndex(({ event }) => 'text' in event && event.text === SAMPLE_ENDS);
+  const trace = outcome.trace
+    .slice(0, end === -1 ? undefined : end)
+    .filter(({ event }) => event.type !== 'world');
+  return formatTrace(traceFileOf(SAMPLE, { ...outcome, trace }));
+}
