@@ -3,7 +3,7 @@ import { type Case, runCase } from '../test/harness/simulator/case.ts';
 import { SAMPLE_ENDS } from '../test/harness/simulator/directed/sample-run.ts';
 import { formatTrace, traceFileOf } from '../test/harness/simulator/trace/trace-file.ts';
 
-const SAMPLE: Case = { seed: 1, replicas: 3, plan: { directed: 'leaderCrashes' } };
+const SAMPLE: Case = { seed: 11, replicas: 3, plan: { directed: 'leaderCrashes' } };
 
 /** Without the checks that end every world. If a rule is violated earlier, it ends with that. */
 export function sampleRun(): string {

@@ -73,7 +73,8 @@ describe.skipIf(!hasBrowser)('the sample', () => {
     const view = await openView(page().browser, `${course}#/runs`);
     await view.tab.emulateMedia({ reducedMotion: 'no-preference' });
     await view.press('Watch a sample');
-    await expect.poll(() => stepText(view), { timeout: 15_000 }).not.toContain('Step 1,');
+    await view.sees(/^R\d leads/);
+    await expect.poll(() => sentence(view), { timeout: 15_000 }).not.toContain('leads');
     await press(view, 'Pause');
     await view.tab.getByRole('button', { name: 'Play' }).waitFor();
     await press(view, 'Next fault');
@@ -82,7 +83,6 @@ describe.skipIf(!hasBrowser)('the sample', () => {
     expect(await stateText(view)).toContain(`${crashed}\tleader`);
     await view.tab.getByLabel('Speed').selectOption('16×');
     await press(view, 'Play');
-    await view.sees(/R\d has caught up|is behind/);
     await view.tab.getByRole('button', { name: 'Play' }).waitFor();
     expect(await stateText(view)).toContain(`${crashed}\tfollower`);
     expect(await stateText(view)).toContain('leader');

@@ -48,7 +48,11 @@ export async function openSample(): Promise<void> {
   reading.abort();
   const cursor = new Cursor(await readTrace(new Blob([SAMPLE_RUN])));
   const isCalm = matchMedia('(prefers-reduced-motion: reduce)').matches;
-  cursor.goTo(0, !isCalm);
+  // The founding of the cluster is not the story.
+  cursor.goTo(
+    cursor.recording.steps.findIndex(({ topic }) => topic === 'leader'),
+    !isCalm,
+  );
   openRun.value = { cursor };
   attempt.value = undefined;
 }

@@ -13,7 +13,7 @@ const TEXT = texts(
     about: 'Step through a run of the simulator or of torture, and see what led to a bug.',
     sample: 'Watch a sample',
     sampleAbout:
-      'Three replicas elect a leader and write a key. The leader crashes, another takes over, and the first one catches up.',
+      'A client writes a key to three replicas. The leader crashes, another takes over, and the first one catches up.',
     open: 'Open a trace',
     drop: 'Or drop it anywhere here. The file stays on your computer.',
     reading: (name: string) => `Reading ${name}`,
@@ -30,7 +30,7 @@ const TEXT = texts(
     about: '逐步回放模拟器或 torture 的一次运行，看清错误是怎样发生的。',
     sample: '观看示例',
     sampleAbout:
-      '三个副本选出领导者，写入一个键。随后领导者崩溃，另一个副本接任，原来的领导者重启后追上进度。',
+      '客户端向三个副本写入一个键。随后领导者崩溃，另一个副本接任，原来的领导者重启后追上进度。',
     open: '打开记录文件',
     drop: '也可以把文件拖到这里。文件不会上传。',
     reading: (name: string) => `正在读取 ${name}`,

@@ -84,7 +84,7 @@ const SENTENCES: Readonly<Record<string, Sentence>> = {
   ],
   forwarded: ({ from, on }) => [
     `${from} tells ${on} what became of the write that it passed on`,
-    `${from} 把转发来的写入的结果告诉 ${on}`,
+    `${from} 把这次写入的结果告诉 ${on}`,
   ],
   introduce: ({ from, on }) => [
     `${from} introduces itself to ${on}, to found the cluster`,
@@ -101,6 +101,30 @@ const SENTENCES: Readonly<Record<string, Sentence>> = {
   genesisRefused: ({ from, on }) => [
     `${from} refuses to found a cluster with ${on}`,
     `${from} 拒绝与 ${on} 组建集群`,
+  ],
+  probe: ({ from, on }) => [
+    `${from} asks ${on} what it knows about the cluster`,
+    `${from} 向 ${on} 询问集群的情况`,
+  ],
+  probed: ({ from, on }) => [
+    `${from} tells ${on} what it knows about the cluster`,
+    `${from} 把自己了解的集群情况告诉 ${on}`,
+  ],
+  order: ({ from, on }) => [
+    `${from} passes a change of the members on to ${on}`,
+    `${from} 把成员变更请求转发给 ${on}`,
+  ],
+  ordered: ({ from, on }) => [
+    `${from} tells ${on} what became of the change of the members`,
+    `${from} 把成员变更的结果告诉 ${on}`,
+  ],
+  fetchSnapshot: ({ from, on }) => [
+    `${from} asks ${on} for a part of a snapshot`,
+    `${from} 向 ${on} 索取一段快照`,
+  ],
+  snapshotGone: ({ from, on }) => [
+    `${from} no longer has the snapshot that ${on} asked for`,
+    `${on} 索取的快照，${from} 已经没有了`,
   ],
   fetch: ({ from, on }) => [
     `${from} is behind, and asks ${on} for the slots that it missed`,
@@ -168,6 +192,11 @@ const SENTENCES: Readonly<Record<string, Sentence>> = {
   ],
   candidate: ({ on }) => [`${on} campaigns to become the leader`, `${on} 发起竞选`],
   follower: ({ on }) => [`${on} is a follower`, `${on} 现在是跟随者`],
+  follows: ({ ballot, on }) => [
+    `${on} follows the leader of ballot ${ballot}`,
+    `${on} 跟随编号为 ${ballot} 的领导者`,
+  ],
+  leaderless: ({ on }) => [`${on} has no leader now`, `${on} 现在没有领导者`],
   promised: ({ ballot, on }) => [
     `${on} saves its promise of ballot ${ballot} to disk`,
     `${on} 把对编号 ${ballot} 的承诺写入磁盘`,

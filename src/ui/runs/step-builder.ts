@@ -169,8 +169,9 @@ export class StepBuilder {
       case 'role': {
         const role = textIn(event, 'role');
         const ballot = textIn(event, 'ballot');
+        const topic = role === 'follower' ? followerTopic(ballot) : role;
         return this.#add(
-          { kind: 'role', topic: role, ballot, on, text: `${role} ${ballot}`, detail: text },
+          { kind: 'role', topic, ballot, on, text: `${role} ${ballot}`, detail: text },
           { role },
         );
       }
@@ -287,6 +288,11 @@ export class StepBuilder {
       `Web UI 最多只能画出 ${MAX_REPLICAS} 个副本。`,
     );
   }
+}
+
+/** The simulator records the ballot of the follower's leader. */
+function followerTopic(ballot: string): string {
+  return ballot === '0.0' ? 'leaderless' : 'follows';
 }
 
 /** The simulator records reports only as text. These two are in every run. */

@@ -121,7 +121,8 @@ test('the sentences cover what the simulator records, in both languages', async 
   const steps = (await Promise.all(traces.map(read))).flatMap((run) => run.steps);
   expect(new Set(steps.map(({ topic }) => topic)).size).toBeGreaterThan(30);
   const unclear = /the message "|undefined|""|  | [.,]|^ /;
-  expect(steps.map(STEP_WORDS.en.sentence).filter((text) => unclear.test(text))).toEqual([]);
+  const english = new Set(steps.map(STEP_WORDS.en.sentence));
+  expect([...english].filter((text) => unclear.test(text))).toEqual([]);
   const chinese = steps.map(STEP_WORDS['zh-CN'].sentence);
   expect(chinese.filter((text) => !/\p{Script=Han}.*。$/su.test(text))).toEqual([]);
 });
