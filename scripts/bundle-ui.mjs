@@ -15,10 +15,11 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { rolldown } from 'rolldown';
-import { sampleRun } from '../dist/scripts/sample-run.js';
 
 const SOURCE = path.join(import.meta.dirname, '..', 'src', 'ui');
 const EXERCISES = path.join(SOURCE, '..', 'course', 'labs', 'exercises');
+/** The compiler has made it by the time that this runs. */
+const SAMPLE_RUN = new URL('../dist/scripts/sample-run.js', import.meta.url);
 const HASH_LENGTH = 8;
 const COMMENTS = /\/\*.*?\*\//gs;
 const FILES_HERE = /<!--[^>]*-->/;
@@ -53,7 +54,7 @@ export async function bundleUi({ plugins, target }) {
     LAB_EXERCISES: readExercises(),
     LAB_SANDBOX: { src: write('sandbox', 'html', sandbox), srcdoc: sandbox },
     LAB_WORKER: await scriptOf('labs/sandbox/worker.ts', [...plugins, smallerSucrase]),
-    SAMPLE_RUN: sampleRun(),
+    SAMPLE_RUN: (await import(SAMPLE_RUN.href)).sampleRun(),
   });
   const entry = (wanted) => chunks.find(({ isEntry, name }) => isEntry && name === wanted);
 

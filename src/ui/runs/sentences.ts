@@ -79,8 +79,8 @@ const SENTENCES: Readonly<Record<string, Sentence>> = {
     `${from} 告诉 ${on}，成员已在槽位 ${slot} 变更`,
   ],
   forward: ({ from, on, quote }) => [
-    `${from} passes "${quote}" on to its leader, ${on}`,
-    `${from} 把“${quote}”转发给领导者 ${on}`,
+    `${from} passes ${request(quote)[0]} on to its leader, ${on}`,
+    `${from} 把${request(quote)[1]}转发给领导者 ${on}`,
   ],
   forwarded: ({ from, on }) => [
     `${from} tells ${on} what became of the write that it passed on`,
@@ -126,6 +126,10 @@ const SENTENCES: Readonly<Record<string, Sentence>> = {
     `${from} no longer has the snapshot that ${on} asked for`,
     `${on} 索取的快照，${from} 已经没有了`,
   ],
+  snapshotBehind: ({ from, on }) => [
+    `${from} has no snapshot that is new enough for ${on}`,
+    `${from} 没有足够新的快照可以给 ${on}`,
+  ],
   fetch: ({ from, on }) => [
     `${from} is behind, and asks ${on} for the slots that it missed`,
     `${from} 落后了，向 ${on} 索取缺少的槽位`,
@@ -153,7 +157,10 @@ const SENTENCES: Readonly<Record<string, Sentence>> = {
   ],
   invoke: ({ client, on, quote }) =>
     on.startsWith('R')
-      ? [`Client ${client} sends "${quote}" to ${on}`, `客户端 ${client} 向 ${on} 请求“${quote}”`]
+      ? [
+          `Client ${client} sends ${request(quote)[0]} to ${on}`,
+          `客户端 ${client} 向 ${on} 发送${request(quote)[1]}`,
+        ]
       : [`Client ${client} requests "${quote}"`, `客户端 ${client} 发起请求“${quote}”`],
   'return applied': ({ client, from, slot }) => [
     `${from} tells client ${client} that its request was executed, in slot ${slot}`,
@@ -250,5 +257,10 @@ export function sentenceOf(step: Step, language: Language): string {
 function command(text: string): readonly [english: string, chinese: string] {
   if (text.startsWith('noop')) return ['an empty command', '一条空命令'];
   if (text.startsWith('stop')) return ['a change of the members', '一次成员变更'];
-  return [`"${text}"`, `“${text}”`];
+  return text.includes('{') ? ['a batch with a transaction', '一批含有事务的命令'] : request(text);
+}
+
+/** The simulator's transactions are too long for a sentence. */
+function request(text: string): readonly [english: string, chinese: string] {
+  return text.startsWith('{') ? ['a transaction', '一个事务'] : [`"${text}"`, `“${text}”`];
 }

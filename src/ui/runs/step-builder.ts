@@ -169,7 +169,7 @@ export class StepBuilder {
       case 'role': {
         const role = textIn(event, 'role');
         const ballot = textIn(event, 'ballot');
-        const topic = role === 'follower' ? followerTopic(ballot) : role;
+        const topic = role === 'follower' ? followerTopic(text) : role;
         return this.#add(
           { kind: 'role', topic, ballot, on, text: `${role} ${ballot}`, detail: text },
           { role },
@@ -290,9 +290,10 @@ export class StepBuilder {
   }
 }
 
-/** The simulator records the ballot of the follower's leader. */
-function followerTopic(ballot: string): string {
-  return ballot === '0.0' ? 'leaderless' : 'follows';
+/** A follower reports its role when it finds a leader, and when it loses one or stops leading. */
+function followerTopic(why: string): string {
+  if (why.startsWith('epoch')) return 'follower';
+  return why === 'heard a leader' ? 'follows' : 'leaderless';
 }
 
 /** The simulator records reports only as text. These two are in every run. */
