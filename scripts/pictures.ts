@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import type { Language } from '../src/course/engine/words.ts';
-import { type Cluster, startCluster } from '../src/embed/server.ts';
+import { type Cluster, connect, startCluster } from '../src/embed/server.ts';
 import {
   parseCommandLine,
   runProgram,
@@ -35,7 +35,9 @@ async function openTab(browser: Browser, locale: Language): Promise<Page> {
 }
 
 /** Writes and reads in slow waves. */
-async function keepBusy({ client }: Cluster, signal: AbortSignal): Promise<void> {
+async function keepBusy(cluster: Cluster, signal: AbortSignal): Promise<void> {
+  const leader = await cluster.leader();
+  const client = connect(cluster.endpoints.slice(leader - 1, leader));
   for (let round = 0; !signal.aborted; round += 1) {
     const calls = Array.from({ length: Math.round(14 + 6 * Math.sin(round / 40)) }, (_, at) => {
       const key = `services/web/${(round * 20 + at) % 5000}`;
@@ -53,7 +55,7 @@ async function shoot(browser: Browser, cluster: Cluster): Promise<void> {
   for (const language of LANGUAGES) {
     const tab = await openTab(browser, language);
     await tab.goto(`${url}/ui/`);
-    await tab.locator('.uplot').first().waitFor();
+    await tab.locator('.cluster-canvas canvas').first().waitFor();
     save('console.png', language, await tab.screenshot());
     await tab.close();
   }
@@ -64,12 +66,13 @@ async function shoot(browser: Browser, cluster: Cluster): Promise<void> {
   }
 }
 
-await runProgram(async () => {
-  parseCommandLine(command);
+await runProgram('pictures', async () => {
+  parseCommandLine(command, process.argv.slice(2));
   const performance = readFileSync('docs/guide/performance.md', 'utf8');
   for (const language of LANGUAGES) save('benchmark.svg', language, chartOf(performance, language));
   const executablePath = findBrowser();
-  if (executablePath === undefined) throw new Error('there is no Chromium on the PATH. Install it.');
+  if (executablePath === undefined)
+    throw new Error('there is no Chromium on the PATH. Install it.');
   const cluster = await startCluster({ replicas: 3 });
   const browser = await chromium.launch({ executablePath });
   try {

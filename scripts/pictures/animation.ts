@@ -36,7 +36,9 @@ function gifOf(frames: readonly PNG[]): Uint8Array {
   let before: Uint8Array | undefined;
   for (const { data, height, width } of frames) {
     const pixels = gifenc.applyPalette(new Uint8Array(data), palette);
-    const changed = pixels.map((colour, at) => (colour === before?.[at] ? transparentIndex : colour));
+    const changed = pixels.map((colour, at) =>
+      colour === before?.[at] ? transparentIndex : colour,
+    );
     encoder.writeFrame(changed, width, height, {
       ...(before === undefined && { palette: [...palette, [0, 0, 0]] }),
       delay: FRAME_MS,

@@ -12,11 +12,14 @@ test('together they stay below 1 MB', () => {
 test.each([
   { language: 'en', suffix: '' },
   { language: 'zh-CN', suffix: '.zh-CN' },
-] as const)('the README in $language shows all three, with current figures', ({ language, suffix }) => {
-  const shown = readFileSync(`README${suffix}.md`, 'utf8').match(/(?<=!\[.+\]\()[^)]+/g);
-  const own = [`cluster${suffix}.gif`, `console${suffix}.png`, `benchmark${suffix}.svg`];
-  expect(shown).toEqual(own.map((name) => `docs/pictures/${name}`));
-  expect(readFileSync(`docs/pictures/benchmark${suffix}.svg`, 'utf8')).toBe(
-    chartOf(readFileSync('docs/guide/performance.md', 'utf8'), language),
-  );
-});
+] as const)(
+  'the README in $language shows all three, with current figures',
+  ({ language, suffix }) => {
+    const shown = readFileSync(`README${suffix}.md`, 'utf8').match(/(?<=!\[.+\]\()[^)]+/g);
+    const own = [`cluster${suffix}.gif`, `console${suffix}.png`, `benchmark${suffix}.svg`];
+    expect(shown).toEqual(own.map((name) => `docs/pictures/${name}`));
+    expect(readFileSync(`docs/pictures/benchmark${suffix}.svg`, 'utf8')).toBe(
+      chartOf(readFileSync('docs/guide/performance.md', 'utf8'), language),
+    );
+  },
+);

@@ -133,7 +133,7 @@ export class Replicas implements Processes<LogMessage> {
         chosenUpTo,
         proposals: [...proposals.values()].toSorted((a, b) => a.slot - b.slot),
       },
-      seed: idOf(name),
+      seed: idOf(name) + (this.#setting.seed ?? 0),
       firstNonce: 1,
       nowMs: 0,
     });

@@ -30,8 +30,10 @@ export interface Setting {
   readonly backOff?: BackOff;
   /** Shows ballots as `round.proposer`, even if no two proposers use the same round. */
   readonly hasFullBallots?: boolean;
-  /** Replaces the timeouts of the server. Links do not hold this and the next field. */
+  /** Replaces the timeouts of the server. Links do not hold this and the next two fields. */
   readonly limits?: Partial<CoreLimits>;
+  /** Decides the random part of each replica's timeout. */
+  readonly seed?: number;
   /** A crash is a power cut: no connection is closed, so the others only notice the silence. */
   readonly areCrashesSilent?: boolean;
 }

@@ -27,6 +27,8 @@ const SETTING: Setting = {
   actors: ['R1', 'R2', 'R3', 'R4', 'R5'],
   travelTicks: Object.fromEntries(MESSAGES.split(' ').map((type) => [type, TRAVEL_TICKS])),
   limits: { heartbeatTicks: 24, leaderTimeoutTicks: 45, retransmitTicks: 30 },
+  // With this one, the first election has a single candidate.
+  seed: 32,
   hasFullBallots: true,
   areCrashesSilent: true,
 };

@@ -49,7 +49,8 @@ export function newsOf(scene: Seen, tick: number, before: News | undefined): New
   const leaders = holding('leader');
   const leader = leaders.find((who) => reachesMajority(scene, who));
   if (leader !== undefined) return deedIn(fresh) ?? workOf(leader, scene, fresh);
-  const [candidate] = holding('candidate');
+  // Within a round, the last one has the highest ballot.
+  const candidate = holding('candidate').at(-1);
   if (candidate !== undefined) return { kind: 'campaigns', who: candidate };
   if (leaders.length > 0) return { kind: 'cutOff', who: leaders[0] };
   const checking = holding('checking');
