@@ -9,7 +9,7 @@ import {
   runProgram,
   scriptCommand,
 } from '../src/process/command-line/program-run.ts';
-import { findBrowser } from '../test/support/browser.ts';
+import { findBrowser } from '../test/harness/processes/find-browser.ts';
 import { filmCluster } from './pictures/animation.ts';
 import { chartOf } from './pictures/chart.ts';
 

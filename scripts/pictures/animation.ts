@@ -1,7 +1,20 @@
 /** Films the living cluster of the course: a write, the leader's crash, and the election. */
-import gifenc from 'gifenc';
+import { createRequire } from 'node:module';
 import type { Page } from 'playwright-core';
 import { PNG } from 'pngjs';
+
+type Palette = readonly (readonly number[])[];
+
+/** The package has no types. This is the part that we use. */
+const gifenc: {
+  readonly quantize: (rgba: Uint8Array, colours: number) => Palette;
+  readonly applyPalette: (rgba: Uint8Array, palette: Palette) => Uint8Array;
+  readonly GIFEncoder: () => {
+    writeFrame(pixels: Uint8Array, width: number, height: number, options: object): void;
+    finish(): void;
+    bytes(): Uint8Array;
+  };
+} = createRequire(import.meta.url)('gifenc');
 
 const FRAME_MS = 100;
 const FRAMES = 95;

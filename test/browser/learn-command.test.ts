@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { type Browser, chromium } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { SynodCommand } from '../processes/synod-command.ts';
-import { findBrowser } from '../support/browser.ts';
+import { findBrowser } from '../harness/processes/find-browser.ts';
 import { directory } from '../support/simulate-command.ts';
 import { hasBrowser, openView } from './support/page.ts';
 

@@ -36,6 +36,7 @@ export const ORDER = [
   'test/harness/torture',
   'scripts/bench',
   'scripts/lab',
+  'scripts/pictures',
   'scripts',
 ];
 

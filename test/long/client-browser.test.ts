@@ -3,7 +3,8 @@ import { rolldown } from 'rolldown';
 import { expect, it, onTestFinished } from 'vitest';
 import { startCluster } from '../support/cluster.ts';
 import { BrowserPage } from '../support/browser-page.ts';
-import { Browser, findBrowser } from '../support/browser.ts';
+import { findBrowser } from '../harness/processes/find-browser.ts';
+import { Browser } from '../support/browser.ts';
 
 const program = findBrowser();
 if (program === undefined) console.error('SKIPPED: there is no browser for the client library');

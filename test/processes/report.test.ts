@@ -19,7 +19,8 @@ import {
   STALE_READ,
 } from '../harness/torture/tests/report/sample-run.ts';
 import { BrowserPage } from '../support/browser-page.ts';
-import { Browser, findBrowser } from '../support/browser.ts';
+import { findBrowser } from '../harness/processes/find-browser.ts';
+import { Browser } from '../support/browser.ts';
 
 const program = findBrowser();
 if (program === undefined) console.warn('no Chromium on PATH: the report is not looked at');

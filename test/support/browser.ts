@@ -1,31 +1,15 @@
 /** A headless browser, controlled over a WebSocket by the Chrome DevTools protocol. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { accessSync, constants, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { WebSocket } from 'undici';
 import { z } from 'zod';
 
-const NAMES = ['chromium', 'chromium-browser', 'google-chrome'];
 const START_MS = 30_000;
 const CLOSE_MS = 5_000;
-
-/** The first of these programs that is on the PATH. */
-export function findBrowser(): string | undefined {
-  const folders = (process.env['PATH'] ?? '').split(path.delimiter);
-  return NAMES.flatMap((name) => folders.map((folder) => path.join(folder, name))).find(isProgram);
-}
-
-function isProgram(file: string): boolean {
-  try {
-    accessSync(file, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
-}
 
 const messageSchema = z.looseObject({
   id: z.number().optional(),

@@ -17,7 +17,7 @@ import path from 'node:path';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, onTestFinished } from 'vitest';
 import type { ReplicaCluster } from '../../harness/processes/replica-cluster.ts';
-import { findBrowser } from '../../support/browser.ts';
+import { findBrowser } from '../../harness/processes/find-browser.ts';
 import { sharedCluster, type TestClusterOptions } from '../../support/cluster.ts';
 import { axeFaults } from './axe.ts';
 
