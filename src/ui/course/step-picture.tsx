@@ -30,15 +30,23 @@ export function StepPicture(props: StepProps): JSX.Element {
   const { isPlain, label, scene } = props;
   const picture = useMemo(() => pictureOf(scene, isPlain), [scene, language.value]);
   const states = picture.machines.map(({ lines, name }) => [name, ...lines].join(' '));
+  const { from, text = '', to } = scene.moments[props.row ?? -1] ?? {};
   return (
-    <Machines {...picture} label={`${label}: ${states.join('; ')}`}>
-      <MovingPackets key={props.step} {...props} places={picture.places} />
-    </Machines>
+    <div>
+      <Machines {...picture} label={`${label}: ${states.join('; ')}`}>
+        <MovingPackets key={props.step} {...props} places={picture.places} />
+      </Machines>
+      {isPlain !== true && (
+        <p class={`machines-caption machines-${lookOf(text).kind}`}>
+          {to !== undefined && `${from} → ${to}: ${text}`}
+        </p>
+      )}
+    </div>
   );
 }
 
 function MovingPackets(props: StepProps & Pick<Picture, 'places'>): JSX.Element {
-  const { isPlain, places, row, scene, speed = 1, step } = props;
+  const { places, row, scene, speed = 1, step } = props;
   const progress = useSignal(isStill.value ? 1 : 0);
   useLayoutEffect(() => {
     const stop = eachFrame((elapsedMs) => {
@@ -62,7 +70,7 @@ function MovingPackets(props: StepProps & Pick<Picture, 'places'>): JSX.Element 
       ...lookOf(text),
       share: WAITING_SHARE + eased(arriving) * (goal - WAITING_SHARE),
       isLost: kind !== 'arrives' && arriving === 1,
-      text: at === row && isPlain !== true ? text : undefined,
+      isMain: at === row,
     };
   });
   const waiting = scene.inFlight.flatMap(({ from, id, sentAt, text, to }, index): Packet[] => {

@@ -44,8 +44,8 @@ export interface Packet extends Omit<Wire, 'isCut'> {
   readonly share: number;
   /** One letter inside it. */
   readonly letter?: string | undefined;
-  /** Stands beside it. */
-  readonly text?: string | undefined;
+  /** The one that the caption talks about. */
+  readonly isMain?: boolean;
   readonly isLost?: boolean;
 }
 
@@ -57,7 +57,6 @@ export interface Picture {
 
 const TIMER_RADIUS = MACHINE_RADIUS + 5;
 const SLOT_WIDTH = 17;
-const LETTER_WIDTH = 7.3;
 const MOST_BOX_WIDTH = 116;
 
 /** `children`: the `Packets`, which change more often than the rest. */
@@ -86,7 +85,7 @@ export function Packets(props: {
   const { packets, places } = props;
   return (
     <g>
-      {packets.map(({ from, id, isAnswer, isLost, kind, letter, press, share, text, to }) => {
+      {packets.map(({ from, id, isAnswer, isLost, isMain, kind, letter, press, share, to }) => {
         const [start, end] = [placeOf(places, from), placeOf(places, to)];
         // It appears and vanishes at the edge of a machine.
         const edge = TIMER_RADIUS / Math.hypot(end.x - start.x, end.y - start.y);
@@ -99,28 +98,16 @@ export function Packets(props: {
             {...buttonOf(press)}
           >
             {press !== undefined && <circle class="machines-reach" r={14} />}
+            {isMain === true && <circle class="machines-halo" r={15} />}
             <circle
               class="machines-dot"
               r={kind === 'beat' ? 4.5 : letter === undefined ? 6.5 : 9}
             />
             {letter !== undefined && <text class="machines-letter">{letter}</text>}
             {isLost === true && <path class="machines-cross" d="M-9-9 9 9M-9 9 9-9" />}
-            {text !== undefined && <Tag text={text} x={x} y={start.y > end.y ? 22 : -22} />}
           </g>
         );
       })}
-    </g>
-  );
-}
-
-/** Stays inside the picture, wherever its message is. */
-function Tag({ text, x, y }: Point & { readonly text: string }): JSX.Element {
-  const half = Math.min(WIDTH - 4, text.length * LETTER_WIDTH + 14) / 2;
-  const shift = Math.min(Math.max(x, half + 2), WIDTH - half - 2) - x;
-  return (
-    <g class="machines-tag" transform={`translate(${shift.toFixed(1)} ${y})`}>
-      <rect x={-half} y={-11} width={2 * half} height={22} rx={11} />
-      <text>{text}</text>
     </g>
   );
 }

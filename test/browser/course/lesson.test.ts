@@ -30,6 +30,7 @@ describe.skipIf(!hasBrowser)('the course', () => {
       'Nothing is chosen yet.',
       "'cat' is chosen. Nobody knows it yet.",
     ]);
+    expect(await figure.innerText(), 'the answer is not given away').not.toContain('give up');
     await button(figure, "The reported 'cat'").click();
     expect(await verdicts()).toEqual([
       "'cat' is chosen. Learned by P2.",

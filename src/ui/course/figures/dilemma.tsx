@@ -20,6 +20,7 @@ const TEXT = texts(
     question: 'You are P2. What do you propose?',
     drop: "If A1 never got 'cat'",
     deliver: "If A1 accepted 'cat' too",
+    asked: 'A majority has promised, and P2 has to decide.',
     heard: 'What you heard',
     watch: 'See every message',
     choices: { open: 'Not sure yet', keep: "My own 'dog'", giveUp: "The reported 'cat'" },
@@ -32,6 +33,7 @@ const TEXT = texts(
     question: '你是 P2，你提议哪个值？',
     drop: "假如 A1 没收到 'cat'",
     deliver: "假如 A1 也接受了 'cat'",
+    asked: '多数派已作出承诺，轮到 P2 作决定了。',
     heard: '你收到的回答',
     watch: '查看每条消息',
     choices: { open: '还没想好', keep: "自己的 'dog'", giveUp: "报告里的 'cat'" },
@@ -88,19 +90,20 @@ function Case(props: {
   const { actions, setting } = useMemo(() => storyIn(past, decision), [decision]);
   const scene = sceneAfter(setting, actions.slice(0, step), language.value);
   const { moments } = scene;
+  const isAsked = decision === 'open' && step === actions.length;
   const heard = moments.filter(({ text, to }) => to === 'P2' && text.startsWith('promise'));
   const timeline = { branches: [[], actions], branch: 1, step: Math.min(step, actions.length) };
   return (
     <div class="course-case">
       <h3>{words[past]}</h3>
       <StepPicture
-        scene={withoutLearner(scene)}
+        scene={shownOf(scene, isAsked)}
         step={step}
         row={moments.length - 1}
         speed={player.speed.value}
         label={words[past]}
       />
-      <p class="course-told">{moments.at(-1)?.why.sentence}</p>
+      <p class="course-told">{isAsked ? words.asked : moments.at(-1)?.why.sentence}</p>
       <p class="course-legend">{words.heard}</p>
       <ul>
         {heard.map(({ from, text }) => (
@@ -115,12 +118,12 @@ function Case(props: {
   );
 }
 
-/** Nothing reaches L1 in these runs, and the two pictures need the room. */
-function withoutLearner(scene: Scene): Scene {
+/** Without L1, which nothing reaches. While the reader is asked, also without P2's own answer. */
+function shownOf(scene: Scene, isAsked: boolean): Scene {
   return {
     ...scene,
     actors: scene.actors.filter(({ role }) => role !== 'learner'),
     tables: scene.tables.filter(({ who }) => who !== 'L1'),
-    inFlight: scene.inFlight.filter(({ to }) => to !== 'L1'),
+    inFlight: scene.inFlight.filter(({ from, to }) => to !== 'L1' && !(isAsked && from === 'P2')),
   };
 }
