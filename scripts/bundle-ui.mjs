@@ -19,7 +19,7 @@ import { rolldown } from 'rolldown';
 const SOURCE = path.join(import.meta.dirname, '..', 'src', 'ui');
 const EXERCISES = path.join(SOURCE, '..', 'course', 'labs', 'exercises');
 /** The compiler has made it by the time that this runs. */
-const SAMPLE_RUN = new URL('../dist/scripts/sample-run.js', import.meta.url);
+const SAMPLE_RUN = new URL('../dist/test/harness/simulator/sample-trace.js', import.meta.url);
 const HASH_LENGTH = 8;
 const COMMENTS = /\/\*.*?\*\//gs;
 const FILES_HERE = /<!--[^>]*-->/;

@@ -8,9 +8,10 @@ import { afterAll, expect, test } from 'vitest';
 interface Packed {
   readonly filename: string;
   readonly size: number;
-  readonly files: readonly { readonly path: string }[];
+  readonly files: readonly { readonly path: string; readonly size: number }[];
 }
 
+/** Without the pictures of the READMEs, which have a limit of their own. */
 const MOST_BYTES = 4_000_000;
 const MOST_FILES = 150;
 /** Counted apart, because each view of the web UI is a script of its own. */
@@ -34,7 +35,8 @@ execFileSync('tar', ['-xzf', tarball, '-C', folder]);
 const manifest = JSON.parse(readFileSync(path.join(unpacked, 'package.json'), 'utf8'));
 
 test('it is small, and has nothing for development', () => {
-  expect(packed.size).toBeLessThan(MOST_BYTES);
+  const pictures = packed.files.filter((file) => file.path.startsWith('docs/pictures/'));
+  expect(pictures.reduce((left, { size }) => left - size, packed.size)).toBeLessThan(MOST_BYTES);
   const pageFiles = files.filter((file) => file.startsWith('dist/ui/')).length;
   expect(pageFiles).toBeLessThan(MOST_PAGE_FILES);
   const code = files.filter((file) => /^(?:dist|config)\/(?!ui\/)/.test(file));

@@ -35,6 +35,9 @@ const SOURCES = [
   'src/client/client',
   ...['cluster-main', 'paxos', 'server'].map((name) => `src/embed/${name}`),
   'src/ui/first-paint',
+  'src/ui/inner-modules',
+  ...['frame', 'worker'].map((name) => `src/ui/labs/sandbox/${name}`),
+  'src/course/labs/exercises/one',
   'src/dev/damage-data',
   'src/dev/draw-secret',
   'src/dev/links',
@@ -51,6 +54,10 @@ class Checkout {
     for (const file of COPIED) cpSync(file, path.join(this.#folder, file));
     for (const name of SOURCES) this.writeSource(`${name}.ts`, path.basename(name));
     for (const name of ['main', 'learn']) this.writeSource(`src/ui/${name}.tsx`, name);
+    writeFileSync(
+      path.join(this.#folder, 'test/harness/simulator/sample-trace.ts'),
+      "export const sampleRun = (): string => '';\n",
+    );
     for (const name of ['stories', 'shim']) {
       mkdirSync(path.join(this.#folder, 'src', 'dev', name));
     }

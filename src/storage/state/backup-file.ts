@@ -170,14 +170,11 @@ class ByteReader {
   }
 
   async goesOnWith(expected: Buffer): Promise<boolean> {
-    while (this.#held.length < expected.length) if (!(await this.#more())) return false;
-    return this.#take(expected.length).equals(expected);
+    return (await this.#holds(expected.length)) && this.#take(expected.length).equals(expected);
   }
 
   async exactly(bytes: number): Promise<Buffer> {
-    while (this.#held.length < bytes) {
-      if (!(await this.#more())) throw new StorageError('damaged backup: it is truncated');
-    }
+    if (!(await this.#holds(bytes))) throw new StorageError('damaged backup: it is truncated');
     return this.#take(bytes);
   }
 
@@ -185,21 +182,33 @@ class ByteReader {
     for (;;) {
       const end = this.#held.indexOf(NEWLINE);
       if (end >= 0 && end < maxBytes) return this.#take(end + 1);
-      if (end >= 0 || this.#held.length >= maxBytes || !(await this.#more())) {
+      if (
+        end >= 0 ||
+        this.#held.length >= maxBytes ||
+        !(await this.#holds(this.#held.length + 1))
+      ) {
         throw noBackup(this.#held);
       }
     }
   }
 
   async isAtEnd(): Promise<boolean> {
-    return this.#held.length === 0 && !(await this.#more());
+    return !(await this.#holds(1));
   }
 
-  async #more(): Promise<boolean> {
-    const next = await this.#source.next();
-    if (next.done === true) return false;
-    this.#held = this.#held.length === 0 ? next.value : Buffer.concat([this.#held, next.value]);
-    return true;
+  /** Reads until it holds so many bytes. The pieces may be small, so they are joined only once. */
+  async #holds(bytes: number): Promise<boolean> {
+    if (this.#held.length >= bytes) return true;
+    const pieces = [this.#held];
+    let length = this.#held.length;
+    while (length < bytes) {
+      const next = await this.#source.next();
+      if (next.done === true) break;
+      pieces.push(next.value);
+      length += next.value.length;
+    }
+    this.#held = Buffer.concat(pieces, length);
+    return length >= bytes;
   }
 
   #take(bytes: number): Buffer {

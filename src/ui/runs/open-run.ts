@@ -14,7 +14,7 @@ export interface OpenRun {
   readonly cursor: Cursor;
 }
 
-/** A trace that the simulator records during the build (`scripts/sample-run.ts`). */
+/** A trace that the simulator records during the build (`test/harness/simulator/sample-trace.ts`). */
 declare const SAMPLE_RUN: string;
 
 export const openRun = signal<OpenRun>();

@@ -1,7 +1,7 @@
 /** The sample of the view "Runs". `bundle-ui.mjs` records it with the simulator of the same build. */
-import { type Case, runCase } from '../test/harness/simulator/case.ts';
-import { SAMPLE_ENDS } from '../test/harness/simulator/directed/sample-run.ts';
-import { formatTrace, traceFileOf } from '../test/harness/simulator/trace/trace-file.ts';
+import { type Case, runCase } from './case.ts';
+import { SAMPLE_ENDS } from './directed/sample-run.ts';
+import { formatTrace, traceFileOf } from './trace/trace-file.ts';
 
 const SAMPLE: Case = { seed: 11, replicas: 3, plan: { directed: 'leaderCrashes' } };
 
