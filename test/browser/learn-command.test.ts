@@ -67,18 +67,19 @@ describe.skipIf(!hasBrowser)('in the browser', () => {
   });
 
   test.each([
-    [{ language: 'en', theme: 'light', width: 1280 }, ''],
-    [{ language: 'zh-CN', theme: 'dark', width: 320 }, ' --lang zh'],
-  ] as const)('a saved file opens at the labs: %o', async (look, option) => {
+    { language: 'en', theme: 'light', width: 1280 },
+    { language: 'zh-CN', theme: 'dark', width: 320 },
+  ] as const)('a saved file opens at the labs: %o', async (look) => {
     const file = join(directory(), 'my labs.html');
     await synod.output('learn', 'labs', '--save', file);
     const view = await openView(browser, pathToFileURL(file).href, look);
-    expect(await view.tab.locator('article pre').allTextContents()).toEqual(
-      [1, 2, 3, 4, 5].map((lab) => `npm run lab -- ${lab}${option}`),
-    );
-    const third = view.tab.getByRole('article').nth(2);
-    await third.locator('summary').press('Enter');
-    expect(await third.getByRole('link').getAttribute('href')).toBe('#/learn/own-value');
+    const labs = view.tab.locator('.labs-list a');
+    expect(await labs.count()).toBe(5);
+    await labs.nth(2).click();
+    await labs.nth(2).and(view.tab.locator('[aria-current]')).waitFor();
+    const hint = view.tab.locator('.labs-columns details').first();
+    await hint.locator('summary').press('Enter');
+    expect(await hint.getByRole('link').getAttribute('href')).toBe('#/learn/own-value');
     await view.shoot('labs');
     expect(await view.faults()).toEqual([]);
   });
