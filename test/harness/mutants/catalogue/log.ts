@@ -80,7 +80,7 @@ export const LOG: readonly Mutant[] = [
     else proposeCommand(turn, role, command);`,
       },
     ],
-    hints: [69],
+    hints: [33],
   },
   {
     id: 'M31b',
