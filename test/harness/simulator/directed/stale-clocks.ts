@@ -21,6 +21,8 @@ function leadsAgain(staleWrites: number): DirectedWorld {
       const { clients, partitions, plan, replicas } = director.world;
       const former = director.settle(replicas);
       const others = without(replicas, former);
+      // Its heartbeats carry the time only once its NOOP is chosen.
+      director.write(former);
       former.pause(Number.POSITIVE_INFINITY);
       partitions.cut('isolated', idsOf([former, ...others]));
       const successor = director.settle(others);
