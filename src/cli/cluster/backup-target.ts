@@ -81,17 +81,29 @@ export async function writeBackup(target: Target, download: Download): Promise<C
   }
 }
 
+/** The file that a signal removes. */
+let unfinished: string | undefined;
+
+function stop(signal: (typeof SIGNALS)[number]): void {
+  if (unfinished !== undefined) rmSync(unfinished, { force: true });
+  process.kill(process.pid, signal);
+  // The first process of a container survives that.
+  process.exit(SIGNALLED + constants.signals[signal]);
+}
+
+/** The listeners stay: Node drops a signal that has arrived if its listener is removed first. */
+function removeOnSignal(partial: string): void {
+  unfinished = partial;
+  for (const signal of SIGNALS) {
+    if (!process.listeners(signal).some((one) => one === stop)) process.once(signal, stop);
+  }
+}
+
 async function writeFile(name: string, download: Download): Promise<CheckedBackup> {
   const file = behindLinks(name);
   const partial = file + PARTIAL;
   const remove = (): void => rmSync(partial, { force: true });
-  const stop = (signal: (typeof SIGNALS)[number]): void => {
-    remove();
-    process.kill(process.pid, signal);
-    // The first process of a container survives that.
-    process.exit(SIGNALLED + constants.signals[signal]);
-  };
-  for (const signal of SIGNALS) process.once(signal, stop);
+  removeOnSignal(partial);
   try {
     // One that SIGKILL left may have other permissions, or be a link.
     remove();
@@ -102,7 +114,7 @@ async function writeFile(name: string, download: Download): Promise<CheckedBacku
     syncDirectory(path.dirname(file));
     return checked;
   } finally {
-    for (const signal of SIGNALS) process.off(signal, stop);
+    unfinished = undefined;
     remove();
   }
 }
