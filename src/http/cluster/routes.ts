@@ -134,12 +134,14 @@ function serveCluster(exchange: HttpExchange): void {
 
 function serveReports(exchange: HttpExchange): void {
   expectNoInput(exchange);
-  const { replica, reports } = exchange.context;
-  void reports
-    .all()
-    .then((replicas) =>
-      exchange.respondJson(200, replica.store.revision, JSON.stringify({ replicas })),
-    );
+  const { logger, replica, reports } = exchange.context;
+  reports.all().then(
+    (replicas) => exchange.respondJson(200, replica.store.revision, JSON.stringify({ replicas })),
+    (error: unknown) => {
+      logger?.error({ err: error }, 'the reports of the replicas could not be gathered');
+      exchange.refuse(new Problem('internal', 'the reports could not be gathered'));
+    },
+  );
 }
 
 function jsonStatus(status: ReplicaStatus, { etcdUrl, leaderUrl, replica }: HttpContext): string {
