@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { type ApiContext, createApiContext } from './api/api-context.ts';
-import type { Logger } from './api/logger.ts';
+import { type Logger, setLogLevel } from './api/logger.ts';
 import { Monitor } from './api/metrics/monitor.ts';
 import { runningMetrics } from './api/metrics/replica-metrics.ts';
 import { PastEvents } from './api/reports/past-events.ts';
@@ -158,6 +158,10 @@ export async function openServer(options: ServerOptions): Promise<Server> {
       peerRefusals: () => network.refusals,
       droppedLogLines: options.droppedLines,
       logger,
+      logLevel: {
+        get: () => logger.level,
+        set: (level) => setLogLevel(logger, level, 'by request'),
+      },
       tls: tls.client,
       onTlsFailure: tlsFailureLog('client', (text) => logger.warn(text)),
     });

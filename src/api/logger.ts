@@ -31,6 +31,14 @@ type Level = 'debug' | 'info' | 'warn' | 'error' | 'fatal';
 export interface Logger extends Readonly<Record<Level, WriteLine & ((text: string) => void)>> {
   level: string;
   isLevelEnabled(level: Level): boolean;
-  /** The same log with a level of its own. */
-  child(fields: object, options: { readonly level: string }): Logger;
+  child(fields: object): Logger;
+}
+
+/** Logs the change at the more verbose of the two levels, so that it is seen. */
+export function setLogLevel(logger: Logger, level: string, cause: string): void {
+  const text = `${cause}: the log level is now ${level}`;
+  const wasShown = logger.isLevelEnabled('info');
+  if (wasShown) logger.info(text);
+  logger.level = level;
+  if (!wasShown) logger.info(text);
 }

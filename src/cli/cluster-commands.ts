@@ -25,6 +25,22 @@ export function addClusterCommands(program: StrictCommand): void {
   });
   runs(metrics, async () => (await import('./cluster/status.ts')).metrics);
 
+  const logLevel = declare(
+    program,
+    {
+      usage: 'log-level [LEVEL]',
+      summary: 'show or change how much the replicas log',
+      about: 'It applies to every endpoint, until that replica restarts or gets SIGHUP.',
+      examples: [
+        ['log-level', ''],
+        ['log-level debug --endpoints 10.0.0.2', 'only this replica'],
+        ['log-level info', 'the default'],
+      ],
+    },
+    '[level]',
+  );
+  runs(logLevel, async () => (await import('./cluster/log-level.ts')).logLevel);
+
   addLeaderCommands(program);
   addMemberCommands(program);
   addQuorumCommands(program);

@@ -4,6 +4,7 @@
  */
 import { isIP } from 'node:net';
 import { z } from 'zod';
+import { LOG_LEVELS } from './log-levels.ts';
 import { clientUrlProblem, peerUrlProblem } from './member-url.ts';
 import { MAX_TRANSACTION_PARTS } from '../kv/transactions/transaction.ts';
 import { ETCD_TXN_OPERATIONS, ETCD_VERSION } from './etcd-defaults.ts';
@@ -353,10 +354,7 @@ const limitsSchema = z.strictObject({
 });
 
 const logSchema = z.strictObject({
-  level: z
-    .enum(['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'])
-    .default('info')
-    .describe('least severe level that is logged'),
+  level: z.enum(LOG_LEVELS).default('info').describe('least severe level that is logged'),
   format: z
     .enum(['auto', 'json', 'pretty'])
     .default('auto')

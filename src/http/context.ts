@@ -11,6 +11,7 @@ import type { Clock } from '../api/deadline.ts';
 import type { Steps } from '../api/turns.ts';
 import type { Intake } from '../api/intake.ts';
 import type { WriteLine } from '../api/logger.ts';
+import type { LogLevel } from '../config/log-levels.ts';
 import type { Audit } from '../api/access/audit.ts';
 import type { ResumePoints } from '../api/resume-points.ts';
 import { ttlOf, type TtlOf } from './leases/time-left.ts';
@@ -24,6 +25,11 @@ interface HttpLogger {
   readonly error: WriteLine;
 }
 
+interface LevelOfLog {
+  get(): string;
+  set(level: LogLevel): void;
+}
+
 export interface HttpOptions {
   readonly api: ApiContext;
   readonly replica: ReplicaApi;
@@ -33,6 +39,7 @@ export interface HttpOptions {
   readonly bootNonce: string;
   /** Never receives keys, values, headers or URLs. */
   readonly logger?: HttpLogger;
+  readonly logLevel: LevelOfLog;
   /** The version of this program. */
   readonly version: string;
   /** If absent, each page is made when it is first asked for. */
@@ -78,6 +85,7 @@ export class HttpContext implements ApiContext {
   readonly limits: HttpLimits;
   readonly clock: Clock;
   readonly logger: HttpLogger | undefined;
+  readonly logLevel: LevelOfLog;
   readonly etcdUrl: (() => string) | undefined;
   readonly otherLimits: Readonly<Record<string, number>>;
   readonly peerRefusals: HttpOptions['peerRefusals'];
@@ -124,6 +132,7 @@ export class HttpContext implements ApiContext {
     this.limits = options.limits;
     this.clock = options.clock;
     this.logger = options.logger;
+    this.logLevel = options.logLevel;
     this.etcdUrl = options.etcdUrl;
     this.otherLimits = options.otherLimits ?? {};
     this.peerRefusals = options.peerRefusals;

@@ -2,7 +2,7 @@
  * What the process does on a signal: SIGTERM and SIGINT end it, and SIGHUP reads the configuration
  * again.
  */
-import type { Logger } from '../api/logger.ts';
+import { type Logger, setLogLevel } from '../api/logger.ts';
 import {
   type Config,
   loadConfig,
@@ -52,7 +52,7 @@ export function reload(sources: ConfigSources, { credentials, logger, started }:
     logger.error({ problems }, text);
     return;
   }
-  setLevel(logger, loaded.config.log.level);
+  setLogLevel(logger, loaded.config.log.level, 'SIGHUP');
   void credentials.reload(loaded);
   const isFixedPartSame =
     fixedText(loaded.config) === fixedText(started.config) &&
@@ -70,18 +70,6 @@ function load(sources: ConfigSources): LoadedConfig {
     return loadConfig({ ...sources, isReload: true });
   } catch (error) {
     return { type: 'refused', problems: [String(error)] };
-  }
-}
-
-/** Logs the change at the more verbose of the two levels, so that it is seen. */
-function setLevel(logger: Logger, level: Config['log']['level']): void {
-  const text = `SIGHUP: the log level is now ${level}`;
-  if (logger.isLevelEnabled('info')) {
-    logger.info(text);
-    logger.level = level;
-  } else {
-    logger.level = level;
-    logger.info(text);
   }
 }
 

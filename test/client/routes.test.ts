@@ -99,6 +99,8 @@ async function useMaintenance({ replica, store: { maintenance } }: StoreFixture)
   expect(await maintenance.metrics()).toContain('# TYPE synod_');
   expect(await maintenance.limits()).toMatchObject({ keyBytes: 1024 });
   expect((await maintenance.traffic()).writes.count).toBeGreaterThan(0);
+  expect(await maintenance.setLogLevel('debug')).toEqual({ replica: 1, level: 'debug' });
+  expect(await maintenance.logLevel()).toEqual({ replica: 1, level: 'debug' });
   expect(await maintenance.openApi()).toMatchObject({ openapi: '3.1.0' });
   expect(await maintenance.log({ from: 1, to: 1 })).toEqual({
     items: [await maintenance.logEntry(1)],

@@ -29,7 +29,9 @@ export async function startHttp(
   const clock = { nowMs: () => performance.now() };
   const common = { replica, limits: { ...DEFAULT_HTTP_LIMITS, ...limits }, clock, ...options };
   const api = createApiContext(common);
+  let level = 'info';
   const server = buildHttpServer({
+    logLevel: { get: () => level, set: (next) => void (level = next) },
     api,
     bootNonce: 'b007',
     version: VERSION,

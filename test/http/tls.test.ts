@@ -26,6 +26,7 @@ async function start(settings: Partial<PortTlsSettings> = {}, host = '127.0.0.1'
   };
   const client = { validFromMs: 1_000, validUntilMs: 1_800_000_000_000 };
   const server = buildHttpServer({
+    logLevel: { get: () => 'silent', set: () => {} },
     ...common,
     api: createApiContext({ ...common, certificates: () => ({ client }) }),
     bootNonce: 'b007',

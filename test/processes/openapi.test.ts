@@ -24,6 +24,8 @@ const othersWith = (stranger: string): readonly (readonly [string, string, Reque
   ['GET', '/v1/log/1', {}],
   ['GET', '/v1/limits', {}],
   ['GET', '/v1/traffic', {}],
+  ['GET', '/v1/log-level', {}],
+  ['PUT', '/v1/log-level', { headers: JSON_TYPE, body: '{"level":"info"}' }],
   ['GET', '/v1/cluster/reports', {}],
   ['GET', '/livez?verbose', {}],
   ['GET', '/readyz?verbose', {}],

@@ -8,6 +8,7 @@ import { waitFor } from '../../src/dev/processes/wait.ts';
 import { makeFolder as makePlace, openPipe } from '../support/pipe.ts';
 import { freeBasePort, makeFolder } from './launcher.ts';
 import { LIMIT_MS, SingleReplica } from './single-replica.ts';
+import { SynodCommand } from './synod-command.ts';
 
 test('a replica with a full log disk serves, counts dropped lines, and ends normally', async () => {
   const options = { logFile: '/dev/full' };
@@ -80,6 +81,33 @@ test('SIGHUP reloads the log level, unless the configuration is wrong', async ()
   replica.signal('SIGTERM');
   expect(await replica.child.ended).toBe(0);
   expect(replica.lines.map(({ msg }) => msg)).toContain('shut down');
+});
+
+test('`synod log-level` changes the level at each endpoint, but never silences the audit', async () => {
+  const token = 'the-admin-token-of-this-test';
+  const tokenFile = path.join(makePlace(), 'token');
+  writeFileSync(tokenFile, token);
+  const options = { env: { SYNOD_ADMIN_TOKEN: token } };
+  const replica = new SingleReplica(makeFolder(), await freeBasePort(), options);
+  const { clientUrl } = replica;
+  await waitFor(() => passesProbe(clientUrl), { what: 'ready replica', limitMs: LIMIT_MS });
+  const synod = new SynodCommand([clientUrl], { SYNOD_TOKEN_FILE: tokenFile });
+  expect(await synod.output('log-level')).toBe('replica 1\tinfo\n');
+  expect(await synod.output('log-level', 'SILENT')).toBe('replica 1\tsilent\n');
+  await replica.says('by request: the log level is now silent');
+  await synod.output('put', 'a', 'b');
+  await replica.says('audit: putKey');
+
+  expect(await synod.run(['log-level', 'debg'])).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining('did you mean debug?'),
+  });
+  const nobody = `http://127.0.0.1:${await freeBasePort()}`;
+  const both = ['--endpoints', `${nobody},${clientUrl}`, '--timeout', '1s'];
+  const partly = await synod.run(['log-level', 'warn', ...both]);
+  expect(partly.stdout).toBe('replica 1\twarn\n');
+  expect(partly.stderr).toContain(`${nobody} is not changed`);
+  expect(partly.status).not.toBe(0);
 });
 
 test('SIGUSR1 does not open the debugger', async () => {

@@ -12,6 +12,7 @@ const STATUS = [
   '/v1/cluster/reports',
   '/v1/limits',
   '/v1/traffic',
+  '/v1/log-level',
   '/v1/access/self',
   '/livez',
   '/readyz',
@@ -50,7 +51,11 @@ const TOKEN_CHANGES = [
 ];
 
 export const CLUSTER_KINDS: readonly Kind[] = [
-  plainRow('status, health and metrics', { ...gets(STATUS), 'OPTIONS /': {} }),
+  plainRow('status, health and metrics', {
+    ...gets(STATUS),
+    'OPTIONS /': {},
+    'PUT /v1/log-level': { body: { level: 'info' } },
+  }),
   ...etcdRows(
     'status, health and metrics',
     ['Status', 'Alarm', 'Defragment', 'MemberList', 'Check', 'HealthWatch'],

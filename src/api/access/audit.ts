@@ -48,8 +48,8 @@ export interface AuditedRequest {
 
 export interface AuditLog {
   readonly info: WriteLine;
-  /** The same log with a level of its own. */
-  child?(fields: object, options: { readonly level: string }): Pick<AuditLog, 'info'>;
+  /** The same log. It follows this one's level until its own is set. */
+  child?(fields: object): { level: string; readonly info: WriteLine };
 }
 
 export interface AuditOptions {
@@ -80,8 +80,10 @@ export class Audit {
 
   constructor({ audit, logger }: AuditOptions) {
     this.isConfigured = audit !== undefined;
-    // The level of the log is for other lines.
-    const log = logger?.child?.({}, { level: 'info' }) ?? logger;
+    // The level of the log is for other lines. pino's option `level` has no effect if it is the same.
+    const own = logger?.child?.({});
+    if (own !== undefined) own.level = 'info';
+    const log = own ?? logger;
     this.#write = audit ?? ((entry) => log?.info(withoutTime(entry), textOf(entry)));
   }
 

@@ -5,7 +5,7 @@ import { isObject, type JsonObject } from '../json.ts';
 import { CALL } from '../options.ts';
 import type { CallOptions } from '../requests.ts';
 import type { BufferedResponse, StreamedResponse } from '../responses.ts';
-import { type Ballot, get, returning, route } from './call.ts';
+import { type Ballot, get, jsonBody, returning, route } from './call.ts';
 
 export interface Health {
   readonly ready: boolean;
@@ -32,6 +32,11 @@ export interface Traffic {
     readonly reads: RequestFigures;
     readonly writes: RequestFigures;
   }[];
+}
+
+export interface LogLevel {
+  readonly replica: number;
+  readonly level: string;
 }
 
 export interface LogEntry {
@@ -101,6 +106,19 @@ export const MAINTENANCE = {
   /** The reads and writes of the last 15 minutes. */
   traffic: route(PLAIN, (options?: CallOptions) =>
     returning<Traffic>('spans', get('/v1/traffic', options)),
+  ),
+  logLevel: route(PLAIN, (options?: CallOptions) =>
+    returning<LogLevel>('level', get('/v1/log-level', options)),
+  ),
+  /** At the replica that responds, until it restarts or gets SIGHUP. */
+  setLogLevel: route(
+    [argument('the level', TEXT), ...PLAIN],
+    (level: string, options?: CallOptions) =>
+      returning<LogLevel>('level', {
+        ...get('/v1/log-level', options),
+        method: 'PUT',
+        ...jsonBody({ level }),
+      }),
   ),
   openApi: route(PLAIN, (options?: CallOptions) =>
     returning<JsonObject>('openapi', get('/openapi.json', options)),

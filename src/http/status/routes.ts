@@ -16,6 +16,7 @@ import {
 import { parseQuery } from '../request/query.ts';
 import { limitsSchema, liveSchema, openApiSchema, readySchema, trafficSchema } from './schemas.ts';
 import { EVENTS, serveEvents } from './events-route.ts';
+import { logLevelRoutes } from './log-level-routes.ts';
 import { route } from '../router.ts';
 
 export async function statusRoutes(app: FastifyInstance): Promise<void> {
@@ -32,6 +33,7 @@ export async function statusRoutes(app: FastifyInstance): Promise<void> {
   app.options('/', route(CHECK, serveReadyz));
   app.get('/openapi.json', route(OPENAPI, serveOpenApi));
   app.get('/docs', route(DOCS, serveDocs));
+  app.register(logLevelRoutes);
 }
 
 const probe = {

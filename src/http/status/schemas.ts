@@ -1,5 +1,6 @@
 /** The JSON about limits, probes and problems. */
 import { z } from 'zod';
+import { LOG_LEVELS } from '../../config/log-levels.ts';
 import { TRAFFIC } from '../../transport/messages/report-schema.ts';
 import { DEFAULT_HTTP_LIMITS, HISTORY_AND_LOG_LIMITS } from '../limits.ts';
 import { COMPONENTS } from '../openapi/building-blocks.ts';
@@ -11,6 +12,16 @@ export const limitsSchema = z
   .catchall(z.int().min(0))
   .describe('Every limit of the server by its name, which ends in the unit.')
   .register(COMPONENTS, { id: 'Limits' });
+
+export const logLevelSchema = z
+  .object({ replica: z.int().min(1), level: z.enum(LOG_LEVELS) })
+  .describe('The least severe level that a replica logs.')
+  .register(COMPONENTS, { id: 'LogLevel' });
+
+export const setLogLevelSchema = z
+  .strictObject({ level: z.enum(LOG_LEVELS) })
+  .describe('The least severe level to log.')
+  .register(COMPONENTS, { id: 'SetLogLevel' });
 
 export const liveSchema = z
   .object({ live: z.literal(true), reasons: z.array(z.string()) })

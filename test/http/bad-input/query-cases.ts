@@ -177,6 +177,7 @@ export function queryCases(): readonly BadInputCase[] {
       '/openapi.json',
       '/v1/limits',
       '/v1/traffic',
+      '/v1/log-level',
       '/v1/cluster/reports',
       '/v1/cluster',
     ].map((path) => ({

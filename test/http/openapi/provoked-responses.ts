@@ -312,6 +312,8 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
   readSlot: { 200: { prepare: greeting }, 404: { rest: '999' }, 410: { prepare: compacted } },
   limits: { 200: {} },
   traffic: { 200: {} },
+  logLevel: { 200: {} },
+  setLogLevel: { 200: {} },
   clusterReports: { 200: {} },
   livez: { 200: {} },
   metrics: { 200: {} },

@@ -60,6 +60,7 @@ export async function memoryRun(
   };
   const api = createApiContext(common);
   const server = buildHttpServer({
+    logLevel: { get: () => 'silent', set: () => {} },
     ...common,
     api,
     bootNonce: 'b007',

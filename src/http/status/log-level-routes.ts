@@ -1,0 +1,83 @@
+/** The log level of this replica, which can change while it runs. */
+import type { FastifyInstance } from 'fastify';
+import { whileAllowed } from '../access/further-rights.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { expectNoInput, readJson } from '../request/body.ts';
+import { parseQuery } from '../request/query.ts';
+import {
+  JSON_TYPE,
+  NOT_DONE,
+  OF_ANY,
+  OF_JSON,
+  OF_LOCAL_READ,
+  OF_UNSUPPORTED_CONDITION,
+  type RouteSpec,
+} from '../route-spec.ts';
+import { route } from '../router.ts';
+import { logLevelSchema, setLogLevelSchema } from './schemas.ts';
+
+export async function logLevelRoutes(app: FastifyInstance): Promise<void> {
+  app.get('/v1/log-level', route(SHOW, serveLevel));
+  app.put('/v1/log-level', route(CHANGE, serveChange));
+}
+
+const responses = {
+  200: {
+    about: 'The log level of this replica.',
+    content: { 'application/json': { type: 'json', schema: logLevelSchema } },
+  },
+} as const;
+
+const SHOW = {
+  id: 'logLevel',
+  tag: 'Server',
+  summary: 'The log level',
+  about: 'The least severe level that this replica logs.',
+  access: 'readCluster',
+  query: {},
+  headers: [],
+  responses,
+  problems: OF_LOCAL_READ,
+  example: {},
+} as const satisfies RouteSpec;
+
+const CHANGE = {
+  id: 'setLogLevel',
+  tag: 'Server',
+  summary: 'Change the log level',
+  about:
+    'For this replica alone, until it restarts or gets SIGHUP. The audit is logged at any level.',
+  access: 'writeCluster',
+  query: {},
+  headers: [],
+  body: { type: 'json', schema: setLogLevelSchema, limit: 'jsonBytes' },
+  responses,
+  problems: [...OF_ANY, ...OF_UNSUPPORTED_CONDITION, ...OF_JSON, ...NOT_DONE],
+  example: { headers: JSON_TYPE, body: '{"level":"info"}' },
+} as const satisfies RouteSpec;
+
+function serveLevel(exchange: HttpExchange): void {
+  expectNoInput(exchange);
+  respondWithLevel(exchange);
+}
+
+function serveChange(exchange: HttpExchange): void {
+  parseQuery(exchange, CHANGE.query);
+  readJson(exchange, CHANGE.body.schema, ({ level }) => {
+    exchange.willChange([level]);
+    whileAllowed(exchange, () => {
+      exchange.context.logLevel.set(level);
+      respondWithLevel(exchange);
+    });
+  });
+}
+
+function respondWithLevel(exchange: HttpExchange): void {
+  const { logLevel, replica } = exchange.context;
+  const { replicaId, revision } = replica.status();
+  exchange.respondJson(
+    200,
+    revision,
+    JSON.stringify({ replica: replicaId, level: logLevel.get() }),
+  );
+}
