@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 
 import { runProgram } from '../src/process/command-line/program-run.ts';
 import { measureCalm } from './bench/calm.ts';
+import { measureCli } from './bench/cli.ts';
 import { measureRewrites, measureSnapshot } from './bench/compaction.ts';
 import { describeEnvironment } from './bench/environment.ts';
 import { startEtcd } from './bench/etcd.ts';
@@ -66,6 +67,7 @@ class Bench {
     if (this.#wants('snapshot')) await this.#snapshot();
     if (this.#wants('watchers', 'stream')) await this.#watchers();
     if (this.#wants('turns')) await this.#turns();
+    if (this.#wants('cli')) await this.#cli();
     return this.#report;
   }
 
@@ -218,6 +220,12 @@ class Bench {
   async #turns(): Promise<void> {
     this.#report.turns = await measureTurns(join(this.#directory, 'turns'), this.#options);
     if (this.#report.turns.some(hasFailed)) process.exitCode = 1;
+  }
+
+  async #cli(): Promise<void> {
+    const synod = await startSynod({ replicas: 1, directory: join(this.#directory, 'cli') });
+    this.#report.cli = await measureCli(synod, this.#options.rounds);
+    await synod.stop();
   }
 
   #wants(...measures: readonly Measure[]): boolean {

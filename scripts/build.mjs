@@ -38,6 +38,8 @@ const BUNDLER = path.join(ROOT, 'scripts', 'bundle.mjs');
 /** What the bundler makes, and `../lib`, where version 0.3 had it. */
 const BUNDLED = [
   'bundle',
+  'cli',
+  'compile-cache',
   'shared',
   'client',
   'embed',

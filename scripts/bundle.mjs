@@ -5,7 +5,8 @@
  *
  *   dist/bundle     the server in one CommonJS file with a source map (`src/main.ts` says why), and
  *                   the etcd port in another
- *   dist/src        the CLI and other programs, as `PROGRAMS` lists them
+ *   dist/cli        the CLI in CommonJS, which starts faster; `synod.cjs` is the command
+ *   dist/src        other entries into the CLI, and other programs, as `PROGRAMS` lists them
  *   dist/scripts    likewise
  *   dist/shared     what several of them use
  *   dist/client     the client in one file, and its types
@@ -32,7 +33,7 @@ const DIST = path.join(ROOT, 'dist');
 const BUNDLE = path.join(DIST, 'bundle');
 /** The server finds this program of a thread at the same place in `dist/src` and in the bundle. */
 const BATCH_THREAD = 'storage/database/batch-thread';
-const COMMAND = 'src/cli/main.js';
+const COMMANDS = ['cli/synod.cjs', 'src/cli/main.js'];
 /** The path of each program in `dist`, which users rely on, and its source. */
 const PROGRAMS = {
   'src/cli/main': 'src/cli/main.ts',
@@ -47,23 +48,16 @@ const PROGRAMS = {
 };
 /**
  * Several commands share these small modules, so each would otherwise become a file of its own. A
- * group takes along what its modules import: `requests` has the client, and `basics` must not.
+ * group takes along what its modules import. `requests` is all that `get` and `put` need beyond
+ * `start`, and must be a file of its own: a command that sends nothing would fill its cache.
  */
 const GROUPS = {
-  basics: [
-    /^kv\/(?:key|key-range|lifetime|system-records|unreachable)\.ts$/,
-    /^config\/nearest-name\.ts$/,
-    /^process\/(?:debugger-signal|exit-status|lost-output|server-loader|terminal-text)\.ts$/,
-    /^dev\/called-as\.ts$/,
-    /^process\/npm-parent\.ts$/,
-    /^cli\/(?:durations|input|option-pairs|progress|shell-words|start|undecoded-words)\.ts$/,
-    /^cli\/keys\/copy\/source(?:-failure)?\.ts$/,
-  ],
+  program: [/^cli\/start\.ts$/],
   requests: [
     /^client\/(?!environment)/,
-    /^cli\/(?:contexts|destination|output|session|keys\/(?:get|put))\.ts$/,
+    /^kv\/(?:key|key-range|lifetime|system-records|unreachable)\.ts$/,
+    /^cli\/(?:contexts|destination|durations|input|option-pairs|output|session|keys\/(?:get|put))\.ts$/,
     /^cli\/keys\/(?:explained-refusal|key-argument|write-options)\.ts$/,
-    /^cli\/cluster\/membership-change\.ts$/,
   ],
   commands: [
     /^cli\/cluster\/(?:access|cluster-view|compact|events|health|leader|log|members|quorums|status|upgrade)\.ts$/,
@@ -166,44 +160,23 @@ function nativePartIn(folder) {
   };
 }
 
-/**
- * An `import` of these modules makes Node load all that they offer, such as `fs.promises`, at each
- * start of the CLI. Its parser of command lines would also load what it needs to start programs.
- */
-const requireBuiltins = {
-  name: 'require-builtins',
-  resolveId(id, importer = '') {
-    if (id === 'node:child_process' && importer.includes('commander')) return '\0nothing.cjs';
-    return /^node:(?:buffer|fs|path|util)$/.test(id) ? `\0${id}.cjs` : undefined;
-  },
-  load(id) {
-    if (id === '\0nothing.cjs') return 'module.exports = {};';
-    if (!id.startsWith('\0node:')) return undefined;
-    return `module.exports = process.getBuiltinModule('${id.slice(1, -'.cjs'.length)}');`;
-  },
+/** The parser of command lines would load what it needs to start programs, which it never does here. */
+const commanderWithoutPrograms = {
+  name: 'commander-without-programs',
+  resolveId: (id, importer = '') =>
+    id === 'node:child_process' && importer.includes('commander') ? '\0nothing.cjs' : undefined,
+  load: (id) => (id === '\0nothing.cjs' ? 'module.exports = {};' : undefined),
 };
 
-/**
- * For a module that is loaded on demand and is part of a group, rolldown writes a file that only exports
- * it again. Its importers load the group instead.
- */
-const withoutFacades = {
-  name: 'without-facades',
-  generateBundle(_options, chunks) {
-    for (const [file, { code, isDynamicEntry }] of Object.entries(chunks)) {
-      const [, list, group] = /^export \{ (.*) \} from "\.\/(.*)";\n*$/.exec(code) ?? [];
-      if (!isDynamicEntry || list === undefined) continue;
-      const fields = list.replaceAll(/(\w+) as (\w+)/g, '$2: all.$1');
-      if (fields.split(', ').some((field) => !field.includes(':'))) continue;
-      const loading = new RegExp(`import\\("([^"]*/)${path.basename(file, '.js')}\\.js"\\)`, 'g');
-      for (const chunk of Object.values(chunks)) {
-        chunk.code = chunk.code.replaceAll(
-          loading,
-          `import("$1${group}").then((all) => ({ ${fields} }))`,
-        );
-      }
-      delete chunks[file];
-    }
+const escaped = (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
+
+/** With a single other character, Node decodes a file into twice the memory at each start. */
+const asciiAtStart = {
+  name: 'ascii-at-start',
+  renderChunk(code, { name }) {
+    return ['program', 'requests'].includes(name)
+      ? code.replaceAll(/[\u0080-\uFFFF]/g, escaped)
+      : null;
   },
 };
 
@@ -230,10 +203,12 @@ const keepModuleUrls = {
     if (!file.startsWith('src/') || !code.includes('import.meta.url')) return undefined;
     return { code: code.replaceAll('import.meta.url', moduleUrlOf(file)) };
   },
-  renderChunk(code, { fileName }) {
+  renderChunk(code, { fileName }, { format }) {
+    const own =
+      format === 'cjs' ? "require('node:url').pathToFileURL(__filename)" : 'import.meta.url';
     return code.replaceAll(/MODULE_URL\(["'`](.+?)["'`]\)/g, (_, file) => {
       const way = path.posix.relative(path.posix.dirname(fileName), file);
-      return `new URL('./${way}', import.meta.url).href`;
+      return `new URL('./${way}', ${own}).href`;
     });
   },
 };
@@ -251,7 +226,7 @@ cpSync(path.join(ROOT, SHIM), path.join(DIST, SHIM), {
   filter: (file) => !file.endsWith('.ts'),
 });
 // npm does this when it installs the package, but not in a checkout.
-chmodSync(path.join(DIST, COMMAND), 0o755);
+for (const command of COMMANDS) chmodSync(path.join(DIST, command), 0o755);
 const sorted = [...packages].toSorted((a, b) => (a < b ? -1 : 1));
 writeFileSync(path.join(DIST, 'LICENSES'), sorted.map(licenseOf).join('\n'));
 
@@ -306,26 +281,30 @@ function inSource(id) {
 }
 
 async function bundlePrograms() {
-  const programs = await rolldown({
-    input: PROGRAMS,
-    cwd: ROOT,
-    platform: 'node',
-    plugins: [
-      notePackages,
-      nativePartIn(`require('node:url').fileURLToPath(${moduleUrlOf('native')})`),
-      inlineXxh64,
-      keepModuleUrls,
-      requireBuiltins,
-      withoutFacades,
-    ],
-  });
-  await programs.write({
-    dir: DIST,
-    format: 'esm',
-    entryFileNames: '[name].js',
-    chunkFileNames: 'shared/[name].js',
-    codeSplitting: { groups: Object.entries(GROUPS).map(groupOf) },
-  });
+  const plugins = [
+    notePackages,
+    nativePartIn(`require('node:url').fileURLToPath(${moduleUrlOf('native')})`),
+    inlineXxh64,
+    keepModuleUrls,
+    commanderWithoutPrograms,
+    asciiAtStart,
+  ];
+  const write = async (input, output) => {
+    const programs = await rolldown({ input, cwd: ROOT, platform: 'node', plugins });
+    await programs.write({ dir: DIST, comments: { jsdoc: false }, ...output });
+  };
+  await write(PROGRAMS, { entryFileNames: '[name].js', chunkFileNames: 'shared/[name].js' });
+  const names = 'cli/[name].cjs';
+  // Code from the cache cannot use `import()`.
+  const cli = {
+    format: 'cjs',
+    dynamicImportInCjs: false,
+    entryFileNames: names,
+    chunkFileNames: names,
+  };
+  await write({ synod: 'src/cli/main.ts' }, cli);
+  const groups = Object.entries(GROUPS).map(groupOf);
+  await write({ start: 'src/cli/start.ts' }, { ...cli, codeSplitting: { groups } });
 }
 
 function copyNativePart() {

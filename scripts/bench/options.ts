@@ -23,6 +23,7 @@ const MEASURES = [
   'stream',
   'turns',
   'paging',
+  'cli',
 ] as const;
 /** The others need `--only`. */
 const USUAL_MEASURES = ['load', 'idle', 'restart', 'datascale', 'perf'] as const;
@@ -104,6 +105,7 @@ const EPILOGUE = `Measures:
   stream        reading all keys as lines
   turns         the longest turn of the event loop, for every kind of request
   paging        all keys in pages of 500 over gRPC, with their count
+  cli           "synod get", beside "node -e 0"
 
 Rows of "load":
 ${ROWS.map(({ apis, label, name }) => `  ${name.padEnd(16)}${label} (${apis.join(', ')})`).join('\n')}`;

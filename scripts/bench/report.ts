@@ -1,5 +1,6 @@
 /** The report of the benchmark, as text with Markdown tables. */
 import { type CalmResult, calmText } from './calm.ts';
+import { cliText, type CliTimes } from './cli.ts';
 import { compactionText, type Rewrites, type SnapshotCost } from './compaction.ts';
 import type { Environment } from './environment.ts';
 import { checksText } from './etcdctl-checks.ts';
@@ -26,6 +27,7 @@ export interface Report extends Measured {
   streamed?: Streamed;
   turns?: readonly LongTurn[];
   paging?: readonly Paging[];
+  cli?: CliTimes;
 }
 
 export function environmentText({ environment: on, options }: Report): string {
@@ -55,6 +57,7 @@ export function reportText(report: Report): string {
   parts.push(watchersText(report.deliveries, report.streamed));
   if (report.turns !== undefined) parts.push(turnsText(report.turns));
   if (report.paging !== undefined) parts.push(pagingText(report.paging));
+  if (report.cli !== undefined) parts.push(cliText(report.cli));
   if (isAgainstEtcd) parts.push(targetsTable(report));
   return parts.filter((part) => part !== '').join('\n\n');
 }

@@ -1,9 +1,8 @@
-/** How many columns of a terminal a string takes. */
+/**
+ * How many columns of a terminal a string takes. The patterns with Unicode properties are inside
+ * functions, because they take milliseconds to make and most commands never need them.
+ */
 
-/** Combining marks, joiners and variation selectors take none. */
-const NONE = /^[\p{Mn}\p{Me}\p{Cf}\p{Cc}]$/u;
-const WIDE =
-  /^[\p{Script=Han}\p{Script=Hangul}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Bopomofo}\p{Script=Yi}\p{Emoji_Presentation}\u3000-\u303E\uFE30-\uFE6F\uFF01-\uFF60\uFFE0-\uFFE6]$/u;
 /** The most common case. */
 const PLAIN = /^[ -~]*$/;
 const HALF_WIDTH_KATAKANA = /^[\uFF61-\uFFDC]$/;
@@ -13,14 +12,17 @@ export function displayWidth(text: string): number {
   let width = 0;
   for (const { segment } of new Intl.Segmenter().segment(text)) {
     const [first = ''] = segment;
-    width += NONE.test(first) ? 0 : isWide(segment, first) ? 2 : 1;
+    // Combining marks, joiners and variation selectors take none.
+    if (!/^[\p{Mn}\p{Me}\p{Cf}\p{Cc}]$/u.test(first)) width += isWide(segment, first) ? 2 : 1;
   }
   return width;
 }
 
 /** U+FE0F asks for the coloured form of an emoji, which is wide. */
 function isWide(segment: string, first: string): boolean {
-  return (WIDE.test(first) && !HALF_WIDTH_KATAKANA.test(first)) || segment.includes('\u{FE0F}');
+  const wide =
+    /^[\p{Script=Han}\p{Script=Hangul}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Bopomofo}\p{Script=Yi}\p{Emoji_Presentation}\u3000-\u303E\uFE30-\uFE6F\uFF01-\uFF60\uFFE0-\uFFE6]$/u;
+  return (wide.test(first) && !HALF_WIDTH_KATAKANA.test(first)) || segment.includes('\u{FE0F}');
 }
 
 export function padEnd(text: string, width: number): string {

@@ -29,10 +29,20 @@ Examples:
 The cluster is found at --endpoints or SYNOD_ENDPOINTS, else in the current
 context, else on this machine.`;
 
+const GROUPS: readonly [string, (program: StrictCommand, calledAs: CalledAs) => void][] = [
+  ['Keys:', addKeyCommands],
+  ['Locks and leases:', addCoordinationCommands],
+  ['Cluster:', addClusterCommands],
+  ['Server:', addSetupCommands],
+  ['Server:', addServerCommands],
+  ['Learning:', addLearningCommands],
+];
+
 /** These only print, so they have nothing left to do when a reader such as `head` has left. */
 const PRINTERS = new Set(['get', 'ls', 'history', 'watch', 'log', 'events']);
 
-export function buildProgram(calledAs: CalledAs = INSTALLED): StrictCommand {
+/** With the `firstWord` of a command line, it leaves out the groups after the one of that command. */
+export function buildProgram(calledAs: CalledAs = INSTALLED, firstWord?: string): StrictCommand {
   const program = new StrictCommand('synod')
     .usage('COMMAND [ARGUMENTS] [OPTIONS]')
     .description('Keys, locks and leases that survive the loss of machines.')
@@ -57,17 +67,10 @@ export function buildProgram(calledAs: CalledAs = INSTALLED): StrictCommand {
     .set('endpoint', 'to check the replicas:  synod status, or synod health')
     .set('kv', 'leave "kv" out:  synod put KEY VALUE')
     .set('snapshot', 'to take one:  synod backup FILE; to restore it:  synod restore FILE');
-  program.commandsGroup('Keys:');
-  addKeyCommands(program);
-  program.commandsGroup('Locks and leases:');
-  addCoordinationCommands(program);
-  program.commandsGroup('Cluster:');
-  addClusterCommands(program);
-  program.commandsGroup('Server:');
-  addSetupCommands(program);
-  addServerCommands(program, calledAs);
-  program.commandsGroup('Learning:');
-  addLearningCommands(program, calledAs);
+  for (const [title, addCommands] of GROUPS) {
+    addCommands(program.commandsGroup(title), calledAs);
+    if (program.commands.some((command) => command.name() === firstWord)) return program;
+  }
   program.commandsGroup('Other:');
   const versionCommand = declare(program, {
     usage: 'version',
@@ -127,7 +130,7 @@ function addEndpoints(urls: string, earlier: string | undefined): string {
 }
 
 export function runCli(words: readonly string[], calledAs: CalledAs): Promise<void> {
-  const program = buildProgram(calledAs).hook('preAction', (_root, command) => {
+  const program = buildProgram(calledAs, words[0]).hook('preAction', (_root, command) => {
     // As with `node --disable-proto=delete`, which the npm scripts use: no JSON can change prototypes.
     const isProgram = command instanceof StrictCommand && command.scope.isStandalone;
     if (isProgram) Reflect.deleteProperty(Object.prototype, '__proto__');

@@ -1,14 +1,14 @@
-/** Node's exit status for an unsettled top-level await. */
-const UNSETTLED = 13;
-
 /**
- * Reports if Node exits while a script still awaits something. That happens when no timer or
- * connection is left that could end the wait. Some versions of Node exit without a message then.
+ * Reports if Node exits before the returned function is called. That happens when no timer or
+ * connection is left that could end a wait, and Node would exit with status 0 or without a message.
  */
 export function reportEarlyEnd() {
-  process.once('exit', (code) => {
-    if (code !== UNSETTLED && process.exitCode !== UNSETTLED) return;
-    process.stderr.write('ended before the work was done: this is a bug, please report it\n');
-    process.exitCode = 1;
-  });
+  process.once('beforeExit', report);
+  return () => void process.off('beforeExit', report);
+}
+
+function report() {
+  if (process.exitCode !== undefined) return;
+  process.stderr.write('ended before the work was done: this is a bug, please report it\n');
+  process.exitCode = 1;
 }

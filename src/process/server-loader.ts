@@ -46,7 +46,7 @@ export function refuseWindows(): void {
 }
 
 /** Node 20 has no compile cache. The folder is the project's own: other users must not write to it. */
-export function useCompileCache(): void {
+function useCompileCache(): void {
   if ('enableCompileCache' in nodeModule && typeof nodeModule.enableCompileCache === 'function') {
     nodeModule.enableCompileCache(fileURLToPath(new URL('../../compile-cache', import.meta.url)));
   }

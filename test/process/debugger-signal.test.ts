@@ -8,7 +8,7 @@ test('each program keeps the debugger closed', () => {
   expect(
     programs.filter((file) => !/^await runProgram\(/m.test(readFileSync(file, 'utf8'))),
   ).toEqual([]);
-  for (const file of ['src/process/command-line/program-run.ts', 'src/cli/start.ts']) {
+  for (const file of ['src/process/command-line/program-run.ts', 'src/cli/launch.ts']) {
     expect(readFileSync(file, 'utf8')).toMatch(/^ +keepDebuggerClosed\(\);$/m);
   }
 });

@@ -5,7 +5,7 @@ import { onTestFinished } from 'vitest';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 
 /** As the package has it. */
-export const MAIN = resolve('dist/src/cli/main.js');
+export const MAIN = resolve('dist/cli/synod.cjs');
 const OUTPUT_LIMIT_MS = 30_000;
 
 export interface Ended {

@@ -32,6 +32,7 @@ const SOURCES = [
   'src/storage/database/batch-thread',
   ...['cluster', 'fault', 'recover', 'restore'].map((name) => `src/cli/aliases/${name}`),
   'src/cli/main',
+  'src/cli/start',
   'src/client/client',
   ...['cluster-main', 'paxos', 'server'].map((name) => `src/embed/${name}`),
   'src/ui/first-paint',

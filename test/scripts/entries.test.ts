@@ -16,8 +16,8 @@ const ENTRIES = [
 ].filter((file) => file.endsWith('.ts'));
 
 /**
- * When nothing keeps Node alive, it exits with status 0, even if work is left. Only for a top-level
- * `await` does it report that, with the help of `src/process/early-end.ts`.
+ * When nothing keeps Node alive, it exits with status 0, even if work is left. `runProgram` reports
+ * that for the work that it is given, with the help of `src/process/early-end.ts`.
  */
 function notAwaited(text: string): readonly string[] {
   return text.match(/^ *(?:void )?(?:main|run)\([^;]*\)\s*\.(?:then|catch|finally)\(/gm) ?? [];
@@ -47,7 +47,7 @@ describe('a script whose work cannot end', () => {
     const run = (work: string) =>
       spawnSync(
         process.execPath,
-        ['--input-type=module', '-e', `${guard}reportEarlyEnd();${work}`],
+        ['--input-type=module', '-e', `${guard}const ended = reportEarlyEnd();${work}ended();`],
         {
           encoding: 'utf8',
         },
@@ -68,7 +68,7 @@ describe('a script whose work cannot end', () => {
     expect(awaiting.length).toBeGreaterThan(5);
     expect(awaiting.filter(({ text }) => !/^await runProgram\(/m.test(text))).toEqual([]);
     const runner = readFileSync('src/process/command-line/program-run.ts', 'utf8');
-    expect(runner).toMatch(/^ +reportEarlyEnd\(\);$/m);
+    expect(runner).toMatch(/ = reportEarlyEnd\(\);$/m);
   });
 });
 

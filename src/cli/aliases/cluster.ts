@@ -1,4 +1,4 @@
 /** `npm run cluster` is `synod dev`. */
-import { startCli } from '../start.ts';
+import { launchCli } from '../launch.ts';
 
-await startCli('dev');
+launchCli('dev');

@@ -1,4 +1,4 @@
 /** `scripts/fault` is `synod fault`. */
-import { startCli } from '../start.ts';
+import { launchCli } from '../launch.ts';
 
-await startCli('fault');
+launchCli('fault');

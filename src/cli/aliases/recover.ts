@@ -1,4 +1,4 @@
 /** `npm run recover` is `synod recover`. */
-import { startCli } from '../start.ts';
+import { launchCli } from '../launch.ts';
 
-await startCli('recover');
+launchCli('recover');

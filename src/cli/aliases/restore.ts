@@ -1,4 +1,4 @@
 /** `npm run restore` is `synod restore`. */
-import { startCli } from '../start.ts';
+import { launchCli } from '../launch.ts';
 
-await startCli('restore');
+launchCli('restore');

@@ -31,7 +31,7 @@ export async function runProgram(
   { showsBugs = false } = {},
 ): Promise<void> {
   keepDebuggerClosed();
-  reportEarlyEnd();
+  const ended = reportEarlyEnd();
   try {
     const status = await work();
     if (typeof status === 'number') process.exitCode = status;
@@ -46,5 +46,7 @@ export async function runProgram(
     const lines = [`${name}: ${messageOf(error)}`, ...(isExpected ? error.hints : [])];
     process.stderr.write(onTerminal(`${lines.join('\n  ').replaceAll('\n  \n', '\n\n')}\n`));
     process.exitCode = isExpected ? error.status : EXIT.failed;
+  } finally {
+    ended();
   }
 }

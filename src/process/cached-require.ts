@@ -1,0 +1,63 @@
+/**
+ * Loads the CommonJS files of one folder, and keeps what V8 compiles for their next start. Compiling
+ * takes longer than all the work of a short command, and Node 20 has no compile cache.
+ */
+const fs = process.getBuiltinModule('fs');
+const { createRequire, wrap } = process.getBuiltinModule('module');
+const { Script } = process.getBuiltinModule('vm');
+
+// oxlint-disable-next-line typescript/no-explicit-any -- as Node's `require`
+type Require = (id: string) => any;
+
+/** V8 runs what it finds in `cacheFolder`, so other users must not be able to write there. */
+export function cachedRequire(folder: string, cacheFolder: string): Require {
+  const modules = new Map<string, { exports: unknown }>();
+  const uncached = new Map<string, InstanceType<typeof Script>>();
+  // By then, the functions that ran have been compiled too.
+  process.once('exit', (status) => {
+    if (status === 0) for (const [file, script] of uncached) store(cacheFolder, file, script);
+  });
+  return function load(id) {
+    if (id.startsWith('node:')) return process.getBuiltinModule(id);
+    if (!id.startsWith('./')) return createRequire(`${folder}/`)(id);
+    const known = modules.get(id);
+    if (known !== undefined) return known.exports;
+    const filename = `${folder}${id.slice(1)}`;
+    // Of the source, V8 only compares the length.
+    const { ctimeMs, ino } = fs.statSync(filename);
+    const cacheFile = `${cacheFolder}${id.slice(1)}-${process.version}-${ino}-${ctimeMs}`;
+    const cachedData = stored(cacheFile);
+    const script = new Script(wrap(fs.readFileSync(filename, 'utf8')), { filename, cachedData });
+    if (script.cachedDataRejected !== false) uncached.set(cacheFile, script);
+    const module = { exports: {} };
+    modules.set(id, module);
+    script.runInThisContext()(module.exports, load, module, filename, folder);
+    return module.exports;
+  };
+}
+
+function stored(file: string): Buffer | undefined {
+  try {
+    return fs.readFileSync(file);
+  } catch {
+    return undefined;
+  }
+}
+
+/** V8 does not notice damage, so the file only gets its name once it is whole and on disk. */
+function store(folder: string, file: string, script: InstanceType<typeof Script>): void {
+  const draft = `${file}.${process.pid}`;
+  try {
+    fs.mkdirSync(folder, { recursive: true, mode: 0o755 });
+    fs.accessSync(folder, fs.constants.W_OK);
+  } catch {
+    // An installation that this user cannot change works without a cache.
+    return;
+  }
+  try {
+    fs.writeFileSync(draft, script.createCachedData(), { flush: true, mode: 0o644 });
+    fs.renameSync(draft, file);
+  } catch {
+    fs.rmSync(draft, { force: true });
+  }
+}
