@@ -139,8 +139,14 @@ export class Proposer {
     }
   }
 
+  /**
+   * A batch waits until the leader's `NOOP` is chosen. Otherwise it could enter the log without it,
+   * and begin a lease by a clock that later leaders know nothing of (paxos/cluster-time.ts).
+   */
   #canPropose(): boolean {
     const { core } = this.#options.loop;
+    if (core.role.name !== 'leader' || core.learner.chosenUpTo < core.role.firstOwnSlot)
+      return false;
     return canPropose(core) && bytesInFlight(core) < MAX_FLIGHT_BYTES;
   }
 

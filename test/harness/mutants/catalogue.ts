@@ -67,6 +67,10 @@ export const CATALOGUE: readonly Mutant[] = [...OF_OLD_WORLDS, ...ENGINE].toSort
 
 export const OMISSIONS: readonly Omission[] = [
   {
+    ids: 'O323, a leader proposes writes before its NOOP is chosen',
+    reason: 'the time jumps in about one of 30,000 seeds; a unit test holds the rule',
+  },
+  {
     ids: 'O212, the mark is not in the hash; O213, `recover` applies both attempts of a write',
     reason:
       'the simulator neither changes a mark behind the log nor runs `recover`; unit tests plant both',

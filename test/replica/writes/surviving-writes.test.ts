@@ -96,6 +96,24 @@ describe('a deposed leader', () => {
   });
 });
 
+test('a new leader holds writes back until its NOOP is chosen', () => {
+  const { world, leader, follower, other } = started();
+  world.replica(leader).crash();
+  const isLeading = (id: ReplicaId) => world.host(id).replica?.core.role.name === 'leader';
+  world.until(() => isLeading(follower) || isLeading(other), 'a new leader');
+  const next = isLeading(follower) ? follower : other;
+  isolate(world, next);
+  const before = world.sent.length;
+  const write = world.write(next, COUNT);
+  world.runMs(20);
+  const proposed = world.sent.slice(before).map(({ message }) => message);
+  expect(proposed.filter((one) => one.type === 'accept' && one.command.type === 'batch')).toEqual(
+    [],
+  );
+  world.network.cut([]);
+  expect(world.answered(write)).toMatchObject([ONCE]);
+});
+
 describe('a forward', () => {
   test('that is lost under a living leader is repeated with the same id', () => {
     const { world, leader, follower } = started();
