@@ -128,7 +128,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: 'yield { id, lease };',
       },
     ],
-    hints: [25],
+    hints: [20],
   },
   {
     id: 'O110',
@@ -142,7 +142,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: 'return ballot.round < 0 && context.ballot.round < 0;',
       },
     ],
-    hints: [8],
+    hints: [48],
   },
   {
     id: 'O111',
@@ -172,7 +172,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
       },
     ],
     like: 110,
-    hints: [4],
+    hints: [1],
   },
   {
     id: 'O113',
@@ -233,6 +233,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: 'exactFields(value, NAMES)',
       },
     ],
-    hints: [1023],
+    like: 1023,
+    hints: [1],
   },
 ];

@@ -207,7 +207,7 @@ export const COMPACTION: readonly Mutant[] = [
       },
     ],
     plan: { hasUsers: false },
-    hints: [8762],
+    hints: [139],
   },
   {
     id: 'O68',
@@ -242,7 +242,7 @@ export const COMPACTION: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [198],
+    hints: [117],
   },
   {
     id: 'O70',

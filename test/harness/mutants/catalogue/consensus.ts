@@ -30,7 +30,7 @@ export const CONSENSUS: readonly Mutant[] = [
         replace: '      chosenUpTo: core.learner.appliedUpTo,\n      part,',
       },
     ],
-    hints: [8],
+    hints: [7],
   },
   {
     id: 'O03',
@@ -91,7 +91,7 @@ export const CONSENSUS: readonly Mutant[] = [
   if (role.readQueue.length < MAX_WAITERS) role.readQueue.push(waiter);`,
       },
     ],
-    hints: [24],
+    hints: [55],
   },
   {
     id: 'O07',
@@ -153,7 +153,8 @@ export const CONSENSUS: readonly Mutant[] = [
         replace: '  return known !== undefined && message.part >= 0;',
       },
     ],
-    hints: [38002],
+    like: 38002,
+    hints: [65],
   },
   {
     id: 'O11',
@@ -168,7 +169,7 @@ export const CONSENSUS: readonly Mutant[] = [
           '  if (own !== undefined && own.ballot.round === proposal.ballot.round && own.ballot.leader === proposal.ballot.leader) {',
       },
     ],
-    hints: [429],
+    hints: [90],
   },
   {
     id: 'O12',

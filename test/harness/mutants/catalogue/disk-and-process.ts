@@ -44,7 +44,7 @@ ${APPENDED}
     put();`,
       },
     ],
-    hints: [2199],
+    hints: [60],
   },
   {
     id: 'M100',

@@ -56,6 +56,6 @@ export const DISKS: readonly Mutant[] = [
         replace: 'const isLost = error instanceof DamagedStateError && this.#isEnded;',
       },
     ],
-    hints: [60],
+    hints: [24],
   },
 ];

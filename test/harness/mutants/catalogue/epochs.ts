@@ -82,7 +82,7 @@ export const EPOCHS: readonly Mutant[] = [
     : { membership: genesis, epochFrom: 1, proposals };`,
       },
     ],
-    hints: [32],
+    hints: [50],
   },
   {
     id: 'M97',

@@ -44,7 +44,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
       },
     ],
     like: 10,
-    hints: [6],
+    hints: [4],
   },
   {
     id: 'O152a',
@@ -64,7 +64,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
   get appliedUpTo`,
       },
     ],
-    hints: [33],
+    hints: [3],
   },
   {
     id: 'O152b',

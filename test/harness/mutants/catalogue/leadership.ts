@@ -64,7 +64,7 @@ export const LEADERSHIP: readonly Mutant[] = [
       },
     ],
     like: 500,
-    hints: [13],
+    hints: [12],
   },
   {
     id: 'M44b',
@@ -130,7 +130,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '  if (core.writes < 0) {',
       },
     ],
-    hints: [24],
+    hints: [27],
   },
   {
     id: 'M47',
@@ -164,7 +164,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: 'return origin === 0;',
       },
     ],
-    hints: [8],
+    hints: [10],
   },
   {
     id: 'M109',
@@ -234,7 +234,8 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '2 * core.limits.leaderTimeoutTicks',
       },
     ],
-    hints: [1483],
+    like: 1483,
+    hints: [1],
   },
   {
     id: 'O127b',

@@ -94,7 +94,7 @@ export const LOG: readonly Mutant[] = [
         replace: 'nextSlot: Math.min(lastInherited + 1, ...inherited.keys()),',
       },
     ],
-    hints: [69],
+    hints: [33],
   },
   {
     id: 'M33',
@@ -102,7 +102,7 @@ export const LOG: readonly Mutant[] = [
     title: 'a follower treats its own proposal as chosen, whatever its ballot',
     expected: ['I1', 'I11', 'I12'],
     mutations: [WHATEVER_BALLOT],
-    hints: [166],
+    hints: [33],
   },
   {
     id: 'M35',
@@ -173,6 +173,6 @@ export const LOG: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [166],
+    hints: [33],
   },
 ];

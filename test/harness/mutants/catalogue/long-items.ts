@@ -57,7 +57,7 @@ export const LONG_ITEMS: readonly Mutant[] = [
         replace: 'layer.move(key, whole);',
       },
     ],
-    hints: [1432],
+    hints: [60],
   },
   {
     id: 'O144',

@@ -22,7 +22,7 @@ export const QUORUMS: readonly Mutant[] = [
   if (counter.count < core.membership.quorums.phase2) return;`,
       },
     ],
-    hints: [8],
+    hints: [19],
   },
   {
     id: 'M08b',
@@ -58,7 +58,7 @@ export const QUORUMS: readonly Mutant[] = [
   }`,
       },
     ],
-    hints: [32],
+    hints: [10],
   },
   {
     id: 'M21b',

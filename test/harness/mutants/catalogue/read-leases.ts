@@ -94,7 +94,8 @@ export const READ_LEASES: readonly Mutant[] = [
         replace: '  role.transfer = { to, ticks: 0 };\n',
       },
     ],
-    hints: [80334],
+    like: 80334,
+    hints: [1],
   },
   {
     id: 'O120',

@@ -163,6 +163,7 @@ export const READS: readonly Mutant[] = [
         replace: '  return atMs === undefined ? undefined : { atMs: nowMs, upTo };',
       },
     ],
-    hints: [5978],
+    like: 5978,
+    hints: [30],
   },
 ];

@@ -76,7 +76,7 @@ export const REPLICA: readonly Mutant[] = [
         replace: "if (role.name !== 'leader') return;",
       },
     ],
-    hints: [19093],
+    hints: [58],
   },
   {
     id: 'O25',
@@ -94,7 +94,7 @@ export const REPLICA: readonly Mutant[] = [
     }`,
       },
     ],
-    hints: [3],
+    hints: [20],
   },
   {
     id: 'O26',
@@ -151,7 +151,7 @@ export const REPLICA: readonly Mutant[] = [
     else this.#round = { ...this.#round, requests: [...this.#round.requests, request] };`,
       },
     ],
-    hints: [32],
+    hints: [55],
   },
   {
     id: 'O30',
@@ -194,7 +194,8 @@ export const REPLICA: readonly Mutant[] = [
       },
     ],
     plan: { loss: 0.2, pullRefusal: 0.8, diskSlowness: 0.2, slowDiskMs: 300, cutEveryMs: 400 },
-    hints: [2113],
+    like: 2113,
+    hints: [1],
   },
   {
     id: 'O33',
@@ -219,7 +220,8 @@ export const REPLICA: readonly Mutant[] = [
     mutations: [
       { file: 'replica/replica.ts', find: '    this.membershipRequests.close();\n', replace: '' },
     ],
-    hints: [1500],
+    like: 1500,
+    hints: [2],
   },
   {
     id: 'O94',
@@ -265,7 +267,8 @@ export const REPLICA: readonly Mutant[] = [
       const sender = this.lostWrites.senderOf(from);`,
       },
     ],
-    hints: [1141],
+    like: 1141,
+    hints: [1],
   },
   {
     id: 'O98',
@@ -279,7 +282,7 @@ export const REPLICA: readonly Mutant[] = [
         replace: '    if (this.#isAsking || this.#asked > 0 || nowMs < ASK_MS) return;',
       },
     ],
-    hints: [1141],
+    hints: [24],
   },
   {
     id: 'O123',

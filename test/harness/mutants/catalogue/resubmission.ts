@@ -14,7 +14,7 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: 'isHigher(ballot, ballot) && mark.round > 0 ? []',
       },
     ],
-    hints: [3],
+    hints: [32],
   },
   {
     id: 'O201',
@@ -28,7 +28,7 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: 'command.ballot',
       },
     ],
-    hints: [648],
+    hints: [10],
   },
   {
     id: 'O202',
@@ -85,7 +85,7 @@ export const RESUBMISSION: readonly Mutant[] = [
       },
     ],
     like: 72,
-    hints: [1],
+    hints: [8],
   },
   {
     id: 'O208',
@@ -114,7 +114,7 @@ export const RESUBMISSION: readonly Mutant[] = [
           "    if (request.sent?.to === 'log') this.settle(request, { type: 'applied', slot, answer });",
       },
     ],
-    hints: [20],
+    hints: [10],
   },
   {
     id: 'O210',

@@ -163,7 +163,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: 'return !isOfView || recordKey.length > 0;',
       },
     ],
-    hints: [381],
+    hints: [32],
   },
   {
     id: 'O103',

@@ -22,6 +22,7 @@ export const UNCHOSEN_LOG: DirectedWorld = {
     const { clients, partitions, plan, replicas } = director.world;
     const former = director.settle(replicas);
     const others = without(replicas, former);
+    director.write(former);
     const shared = appliedBy(former);
     partitions.cut('isolated', idsOf([former, ...others]));
     for (let slot = 0; slot < plan.limits.core.proposalWindow; slot += 1) {
