@@ -48,8 +48,11 @@ export class MeasuredScheduler implements Scheduler {
       run();
     });
     return () => {
-      this.#timers.delete(timer);
       stop();
+      if (!this.#timers.delete(timer)) return;
+      // The turn after a stall may stop the only timer that is overdue.
+      const nowMs = clock.nowMs();
+      if (nowMs - timer.dueAtMs >= LEAST_STALL_MS) this.#fired(timer.dueAtMs, nowMs);
     };
   }
 
@@ -69,10 +72,11 @@ export class MeasuredScheduler implements Scheduler {
   #fired(dueAtMs: number, nowMs: number): void {
     this.#noteStall(dueAtMs, nowMs);
     this.#noteBusy(nowMs);
-    // One stall delays several timers. Only the first one reports it.
-    if (dueAtMs <= this.#measuredAtMs) return;
+    // One stall delays several timers. The later ones only report what was added to it.
+    const delayMs = nowMs - Math.max(dueAtMs, this.#measuredAtMs);
+    if (dueAtMs <= this.#measuredAtMs && delayMs < LEAST_STALL_MS) return;
     this.#measuredAtMs = nowMs;
-    this.#options.onDelay(Math.max(0, nowMs - dueAtMs), nowMs);
+    this.#options.onDelay(Math.max(0, delayMs), nowMs);
   }
 
   #noteStall(dueAtMs: number, nowMs: number): void {

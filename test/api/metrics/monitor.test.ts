@@ -15,6 +15,7 @@ class Bench {
   readonly monitor: Monitor;
   #idleMs = 0;
   readonly #timers: (() => void)[] = [];
+  readonly #stops: (() => void)[] = [];
 
   constructor() {
     const write = (fields: object, text: string) => void this.lines.push({ ...fields, text });
@@ -25,16 +26,23 @@ class Bench {
         defer: (run) => run(),
         every: (_, run) => {
           this.#timers.push(run);
-          return () => undefined;
+          return () => void this.#timers.splice(this.#timers.indexOf(run), 1);
         },
       },
       idleMs: () => this.#idleMs,
       logger: { info: write, warn: write },
       core: () => world.host(world.followers[0] ?? 0).replica?.core,
     });
-    for (const _ of [1, 2]) this.monitor.scheduler.every(TICK_MS, () => undefined);
+    this.replaceTimers();
     this.role(1, 2, 'heard a leader');
     this.run(5_000);
+  }
+
+  /** As when the replica changes its pace. */
+  replaceTimers(): void {
+    for (const stop of this.#stops.splice(0)) stop();
+    for (const _ of [1, 2])
+      this.#stops.push(this.monitor.scheduler.every(TICK_MS, () => undefined));
   }
 
   /** The timers fire in time. */
@@ -78,6 +86,14 @@ class Bench {
     return samplesIn(await this.monitor.metrics.text()).get(name);
   }
 }
+
+test('a stall counts although its timers are replaced before they fire', () => {
+  const bench = new Bench();
+  bench.stall(3_500);
+  bench.replaceTimers();
+  bench.run(2_000);
+  expect(bench.monitor.warnings).toEqual([slowWarning('processor', 1)]);
+});
 
 describe('a slow request', () => {
   test.each<[string, string, (bench: Bench) => void]>([
