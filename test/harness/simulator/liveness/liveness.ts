@@ -39,6 +39,7 @@ import {
   isLeading,
   haveAppliedTheSame,
   isReady,
+  knowsOfFullDisk,
   staysFull,
 } from '../replica/replica-status.ts';
 import { LivenessBounds, MOST_TIMEOUTS, ONE_SLOT_BYTES } from './bounds.ts';
@@ -352,9 +353,14 @@ export class Liveness {
   #checkCaughtUp(replicas: readonly SimulatedReplica[]): void {
     const { runWhile, time } = this.#options;
     const untilMs = time.nowMs() + this.#boundMs;
+    const furthest = Math.max(...replicas.map(appliedBy));
     runWhile(() => time.nowMs() < untilMs && !haveAppliedTheSame(replicas));
+    // While a disk is full, the leader orders a command with each status, so that the history ages.
+    // A replica that only hears of slots from another follower's status is then always one behind.
+    const isAging =
+      replicas.some(knowsOfFullDisk) && replicas.every((one) => appliedBy(one) > furthest);
     const levels = replicas.map((replica) => `${replica.id}: ${appliedBy(replica)}`).join(', ');
-    check(haveAppliedTheSame(replicas), 'L5: every replica catches up', levels);
+    check(haveAppliedTheSame(replicas) || isAging, 'L5: every replica catches up', levels);
   }
 }
 

@@ -13,6 +13,13 @@ export function haveAppliedTheSame(replicas: readonly SimulatedReplica[]): boole
   return replicas.every((replica) => appliedBy(replica) === applied);
 }
 
+/** By the last status that it heard of each member, which may be outdated behind a cut link. */
+export function knowsOfFullDisk({ host }: SimulatedReplica): boolean {
+  return (
+    host?.status().members.some(({ disk, reachable }) => reachable && disk === 'full') === true
+  );
+}
+
 export function staysFull({ diskSpace }: SimulatedReplica): boolean {
   return diskSpace.staysFull;
 }
