@@ -53,6 +53,8 @@ const REGRESSIONS: readonly (readonly [number, string])[] = [
   [8422273, 'a sender whose read waits for a hung disk refuses, so that another peer is asked'],
   [8605470, 'a leader proposes no write before its NOOP is chosen, so the time cannot jump'],
   [8635086, 'a replica in a chain may stay one slot behind while a full disk ages the history'],
+  [8637660, 'a burst of reads of the state does not stall a disk that is slow but healthy'],
+  [8639889, 'nor do repeated fetches of the log'],
   [8000059, 'a replica that is shutting down fetches no snapshot'],
   [660, 'the next trim floor is searched after the last one was reached'],
   [8000603, 'a campaign that begins and ends in the same step is noticed'],

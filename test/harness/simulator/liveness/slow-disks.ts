@@ -3,6 +3,7 @@
  * these take longer than a first campaign waits, a leader is only elected if campaigns become more
  * patient.
  */
+import { SLOW_QUEUE } from '../disk/simulated-disk.ts';
 import { check } from '../ghost/invariant.ts';
 import { isChanging } from './final-checks.ts';
 import type { LivenessBounds } from './bounds.ts';
@@ -14,8 +15,6 @@ import type { HealedWorld } from './healed-world.ts';
 const SLOW = 0.5;
 /** The duration of one disk operation, as a multiple of a follower's timeout. */
 const OPERATION = 1.2;
-/** A write may wait for two others. */
-const QUEUE = 3;
 /** By then, campaigns wait long enough, and one of them has no rival. */
 const TIMEOUTS = 150;
 
@@ -70,7 +69,7 @@ export function awaitSlowElection(
 function isPossible({ ghost, plan, replicas }: HealedWorld, operationMs: number): boolean {
   const { clockDrift, limits, orderEveryMs, quorums, stopEveryMs } = plan;
   return (
-    QUEUE * operationMs * (1 + clockDrift) < limits.diskTimeoutMs &&
+    SLOW_QUEUE * operationMs * (1 + clockDrift) < limits.diskTimeoutMs &&
     quorums === undefined &&
     orderEveryMs === 0 &&
     stopEveryMs === 0 &&
