@@ -180,6 +180,13 @@ const asciiAtStart = {
   },
 };
 
+/** The global `performance` loads nine modules of Node. The uptime is the same clock. */
+const uptimeAsClock = {
+  name: 'uptime-as-clock',
+  renderChunk: (code) =>
+    code.replaceAll(/(?<![\w.])performance\.now\(\)/g, '(process.uptime() * 1e3)'),
+};
+
 /** `synod/server` has the very classes of `synod/client`, not copies of them. */
 const oneClient = {
   name: 'one-client',
@@ -288,6 +295,7 @@ async function bundlePrograms() {
     keepModuleUrls,
     commanderWithoutPrograms,
     asciiAtStart,
+    uptimeAsClock,
   ];
   const write = async (input, output) => {
     const programs = await rolldown({ input, cwd: ROOT, platform: 'node', plugins });

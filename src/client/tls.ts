@@ -110,12 +110,20 @@ function responseOf(message: IncomingMessage): PlainResponse {
     get body() {
       return EMPTY.has(status) ? null : bodyOf(message);
     },
-    async arrayBuffer() {
-      const pieces: Uint8Array[] = [];
-      if (!EMPTY.has(status)) for await (const piece of message) pieces.push(piece);
-      return new Uint8Array(Buffer.concat(pieces)).buffer;
-    },
+    arrayBuffer: async () => (EMPTY.has(status) ? new ArrayBuffer(0) : wholeBodyOf(message)),
   };
+}
+
+/** By events, because the first use of a stream's iterator takes milliseconds. */
+function wholeBodyOf(message: IncomingMessage): Promise<ArrayBuffer> {
+  return new Promise((resolve, reject) => {
+    const pieces: Uint8Array[] = [];
+    const fail = (): void => reject(message.errored ?? new Error('the response was cut off'));
+    if (message.destroyed) return fail();
+    message.on('data', (piece: Uint8Array) => pieces.push(piece));
+    message.once('end', () => resolve(new Uint8Array(Buffer.concat(pieces)).buffer));
+    message.on('error', reject).once('close', () => message.readableEnded || fail());
+  });
 }
 
 /** Reads no more than is asked for. */

@@ -3,7 +3,6 @@
  * takes longer than all the work of a short command, and Node 20 has no compile cache.
  */
 const fs = process.getBuiltinModule('fs');
-const { createRequire, wrap } = process.getBuiltinModule('module');
 const { Script } = process.getBuiltinModule('vm');
 
 // oxlint-disable-next-line typescript/no-explicit-any -- as Node's `require`
@@ -19,7 +18,8 @@ export function cachedRequire(folder: string, cacheFolder: string): Require {
   });
   return function load(id) {
     if (id.startsWith('node:')) return process.getBuiltinModule(id);
-    if (!id.startsWith('./')) return createRequire(`${folder}/`)(id);
+    if (!id.startsWith('./'))
+      return process.getBuiltinModule('module').createRequire(`${folder}/`)(id);
     const known = modules.get(id);
     if (known !== undefined) return known.exports;
     const filename = `${folder}${id.slice(1)}`;
@@ -27,7 +27,8 @@ export function cachedRequire(folder: string, cacheFolder: string): Require {
     const { ctimeMs, ino } = fs.statSync(filename);
     const cacheFile = `${cacheFolder}${id.slice(1)}-${process.version}-${ino}-${ctimeMs}`;
     const cachedData = stored(cacheFile);
-    const script = new Script(wrap(fs.readFileSync(filename, 'utf8')), { filename, cachedData });
+    const code = `(function (exports, require, module, __filename, __dirname) {${fs.readFileSync(filename, 'utf8')}\n})`;
+    const script = new Script(code, { filename, cachedData });
     if (script.cachedDataRejected !== false) uncached.set(cacheFile, script);
     const module = { exports: {} };
     modules.set(id, module);

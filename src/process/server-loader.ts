@@ -9,7 +9,6 @@
  */
 const { existsSync } = process.getBuiltinModule('fs');
 const { fileURLToPath } = process.getBuiltinModule('url');
-const nodeModule = process.getBuiltinModule('module');
 
 /** A start is over by then, and has compiled what the next one needs. */
 const FLUSH_MS = 3_000;
@@ -32,6 +31,7 @@ export async function startServer(argv: readonly string[], embedding?: Embedding
   const { runReplica } = await loadServer();
   void runReplica(argv, embedding);
   // Otherwise Node stores what it has compiled when the process exits, and one that is killed does not.
+  const nodeModule = process.getBuiltinModule('module');
   const flush = 'flushCompileCache' in nodeModule ? nodeModule.flushCompileCache : undefined;
   if (typeof flush === 'function') setTimeout(() => void flush(), FLUSH_MS).unref();
 }
@@ -47,6 +47,7 @@ export function refuseWindows(): void {
 
 /** Node 20 has no compile cache. The folder is the project's own: other users must not write to it. */
 function useCompileCache(): void {
+  const nodeModule = process.getBuiltinModule('module');
   if ('enableCompileCache' in nodeModule && typeof nodeModule.enableCompileCache === 'function') {
     nodeModule.enableCompileCache(fileURLToPath(new URL('../../compile-cache', import.meta.url)));
   }
@@ -54,7 +55,8 @@ function useCompileCache(): void {
 
 async function loadServer(): Promise<{ runReplica: RunReplica }> {
   const bundle = fileURLToPath(new URL('../../bundle/replica-process.js', import.meta.url));
-  if (existsSync(bundle)) return nodeModule.createRequire(import.meta.url)(bundle);
+  if (existsSync(bundle))
+    return process.getBuiltinModule('module').createRequire(import.meta.url)(bundle);
   // Stack traces name the TypeScript files. This has to come before the files are loaded.
   process.setSourceMapsEnabled(true);
   return import(new URL('../replica-process.js', import.meta.url).href);
