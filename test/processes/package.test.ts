@@ -147,6 +147,8 @@ test('npm would publish it', { tags: 'long' }, () => {
     'npm',
     'publish',
     '--dry-run',
+    // `npm run --silent` passes its level on.
+    '--loglevel=notice',
     '--ignore-scripts',
     '--offline',
     '--force',
