@@ -9,7 +9,7 @@ import { folder, type Recovered, recover, recoverWith } from '../support/recover
 
 const LIMIT_MS = 20_000;
 
-/** A Node flag that kills the process right after this many files were renamed. */
+/** A Node flag that kills the process right after this many files of the recovery were renamed. */
 function killedAfter(renames: number): string {
   const code = `import fs from 'node:fs';
     import { syncBuiltinESMExports } from 'node:module';
@@ -17,6 +17,7 @@ function killedAfter(renames: number): string {
     let left = ${renames};
     fs.renameSync = (from, to) => {
       renameSync(from, to);
+      if (to.includes('/compile-cache/')) return;
       left -= 1;
       if (left === 0) process.kill(process.pid, 'SIGKILL');
     };
