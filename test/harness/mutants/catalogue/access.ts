@@ -62,6 +62,6 @@ export const ACCESS: readonly Mutant[] = [
         replace: 'role === granted[at] || at >= 0',
       },
     ],
-    hints: [63],
+    hints: [379],
   },
 ];

@@ -234,6 +234,6 @@ export const CLIENT_LEASES: readonly Mutant[] = [
       },
     ],
     like: 1023,
-    hints: [1],
+    hints: [186],
   },
 ];

@@ -28,7 +28,7 @@ export const DISKS: readonly Mutant[] = [
         replace: "answer({ type: 'notApplied', reason: noRoom });",
       },
     ],
-    hints: [21],
+    hints: [190],
   },
   {
     id: 'O124',

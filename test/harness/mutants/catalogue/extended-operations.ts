@@ -190,6 +190,6 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
         replace: 'return true;',
       },
     ],
-    hints: [54],
+    hints: [349],
   },
 ];

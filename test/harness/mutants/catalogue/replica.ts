@@ -195,7 +195,7 @@ export const REPLICA: readonly Mutant[] = [
     ],
     plan: { loss: 0.2, pullRefusal: 0.8, diskSlowness: 0.2, slowDiskMs: 300, cutEveryMs: 400 },
     like: 2113,
-    hints: [1],
+    hints: [258],
   },
   {
     id: 'O33',
@@ -268,7 +268,7 @@ export const REPLICA: readonly Mutant[] = [
       },
     ],
     like: 1141,
-    hints: [1],
+    hints: [210],
   },
   {
     id: 'O98',
