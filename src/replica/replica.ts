@@ -49,7 +49,7 @@ import { Promotion } from './membership/promotion.ts';
 import { Proposer } from './writes/proposer.ts';
 import { ReadLease } from './reads/read-lease.ts';
 import { type ReplicaOptions, startCoreFromStorage } from './replica-options.ts';
-import { readableAt, serveChosen } from './serve-chosen.ts';
+import { type ChosenReads, readableAt, serveChosen } from './serve-chosen.ts';
 import { StateFlusher } from './state-flusher.ts';
 
 export class Replica {
@@ -73,6 +73,7 @@ export class Replica {
   readonly #writes: PendingWrites;
   readonly #proposer: Proposer;
   readonly #reads: PendingReads;
+  readonly #chosenReads: ChosenReads = new Map();
   readonly #applier: Applier;
   readonly #expiry: Expiry;
   readonly #housekeeping: Housekeeping;
@@ -331,7 +332,7 @@ export class Replica {
     const { clock, log } = this.#options;
     const parts = { loop: this.#loop, log, diskWaits: this.diskWaits, trimmer: this.trimmer };
     const level = by === undefined ? NEWEST_LEVEL : this.#levelKnownBy(by);
-    serveChosen({ ...parts, nowMs: clock.nowMs() }, request, (answer) => {
+    serveChosen({ ...parts, reads: this.#chosenReads, nowMs: clock.nowMs() }, request, (answer) => {
       done(readableAt(level, answer));
     });
   }

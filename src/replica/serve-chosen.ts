@@ -18,18 +18,27 @@ import type { Loop } from './loop.ts';
 /** The most slots in one answer. */
 const CHOSEN_SLOTS = 1024;
 
+type Done = (answer: ChosenResponse | undefined) => void;
+
+/**
+ * The reads of the log in progress, and who waits for each. A peer repeats a request that takes too
+ * long. A read for each repetition would slow a slow disk down further, until no promise is in time.
+ */
+export type ChosenReads = Map<string, Done[]>;
+
 export function serveChosen(
   parts: {
     readonly loop: Loop;
     readonly log: AcceptorLog;
+    readonly reads: ChosenReads;
     readonly diskWaits: DiskWaits;
     readonly nowMs: number;
     readonly trimmer: { cutDamaged(slot: Slot): void };
   },
   request: ChosenRequest,
-  done: (answer: ChosenResponse | undefined) => void,
+  done: Done,
 ): void {
-  const { diskWaits, loop, log, nowMs } = parts;
+  const { diskWaits, loop, log, nowMs, reads } = parts;
   const { core } = loop;
   const { appliedUpTo, chosenUpTo } = core.learner;
   if (loop.isStopped || request.epoch > core.membership.epoch) {
@@ -51,13 +60,22 @@ export function serveChosen(
     done({ type: 'chosenSlots', chosenUpTo, proposals: [] });
     return;
   }
+  const name = `${request.from} ${request.maxBytes}`;
+  const waiting = reads.get(name) ?? [];
+  waiting.push(done);
+  if (waiting.length > 1) return;
+  reads.set(name, waiting);
+  const answer: Done = (response) => {
+    for (const one of waiting) one(response);
+  };
   const end = diskWaits.begin(nowMs);
   log.read({ from: request.from, maxSlots, maxBytes: request.maxBytes }, (error, proposals) => {
     end();
-    if (error === undefined) return done({ type: 'chosenSlots', chosenUpTo, proposals });
+    reads.delete(name);
+    if (error === undefined) return answer({ type: 'chosenSlots', chosenUpTo, proposals });
     if (!(error instanceof DamagedRecordError)) return loop.fail(error);
     parts.trimmer.cutDamaged(request.from);
-    done({ type: 'trimmed', floor: request.from });
+    answer({ type: 'trimmed', floor: request.from });
   });
 }
 

@@ -10,7 +10,7 @@ import type { Input } from '../../src/paxos/effects.ts';
 import { DiskWaits } from '../../src/replica/disk-stalls.ts';
 import { Loop } from '../../src/replica/loop.ts';
 import { StepWatchers } from '../../src/replica/traces/step-watchers.ts';
-import { serveChosen } from '../../src/replica/serve-chosen.ts';
+import { type ChosenReads, serveChosen } from '../../src/replica/serve-chosen.ts';
 import type { AcceptorLog } from '../../src/storage/log/acceptor-log.ts';
 import { openAcceptorLog } from '../../src/storage/log/log-recovery.ts';
 import { MemoryDatabase } from '../../src/storage/database/memory-database.ts';
@@ -22,6 +22,7 @@ const EPOCH = 1;
 const SELF = 3;
 
 export class LoopBench {
+  readonly #chosenReads: ChosenReads = new Map();
   readonly loop: Loop;
   readonly diskWaits = new DiskWaits();
   readonly log: AcceptorLog;
@@ -119,9 +120,13 @@ export class LoopBench {
     let answered: ChosenResponse | undefined;
     const trimmer = { cutDamaged: (slot: Slot): void => void this.damaged.push(slot) };
     const parts = { loop: this.loop, log: this.log, diskWaits: this.diskWaits, trimmer, nowMs: 0 };
-    serveChosen(parts, { epoch, from: 1, maxBytes: 1_000 }, (answer) => {
-      answered = answer;
-    });
+    serveChosen(
+      { ...parts, reads: this.#chosenReads },
+      { epoch, from: 1, maxBytes: 1_000 },
+      (answer) => {
+        answered = answer;
+      },
+    );
     return () => answered;
   }
 }

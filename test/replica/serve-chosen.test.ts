@@ -1,5 +1,5 @@
 /** Serving chosen slots to a peer that is behind: never a proposal that lost. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { Ballot } from '../../src/paxos/ballot.ts';
 import { type EpochProposal, isSameCommand } from '../../src/paxos/command.ts';
 import type { Membership } from '../../src/paxos/membership.ts';
@@ -49,6 +49,19 @@ test('a read of the log counts as a disk operation until it returns', () => {
   expect(bench.diskWaits.busyMs(700)).toBe(700);
   bench.endDiskWork();
   expect(bench.diskWaits.busyMs(700)).toBe(0);
+});
+
+test('a request that is repeated while the disk is slow shares the read of the first', () => {
+  const bench = new LoopBench();
+  bench.input({ type: 'fetched', from: 2, proposals: [WON] });
+  bench.endDiskWork();
+  const read = vi.spyOn(bench.log, 'read');
+  const requests = [bench.serve(), bench.serve(), bench.serve()];
+  bench.endDiskWork();
+  expect(requests.map((served) => served()?.length)).toEqual([1, 1, 1]);
+  expect(read).toHaveBeenCalledTimes(1);
+  bench.serve();
+  expect(read).toHaveBeenCalledTimes(2);
 });
 
 test('nothing is served for another epoch, or after the replica has stopped', () => {
