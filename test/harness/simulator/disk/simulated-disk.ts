@@ -40,11 +40,6 @@ import { appliedIn, engineIn, headIn } from './stored-state.ts';
 
 /** The duration of an operation on a healed disk. */
 const CALM_MS = 0.5;
-/**
- * On a disk that is slow but healthy, an operation waits for at most two others. A burst of reads
- * would otherwise delay a write so long that the replica rightly takes its disk for stalled.
- */
-export const SLOW_QUEUE = 3;
 const MIN_MS = 0.05;
 /** The chance that the system still completes a write in progress after its process was killed. */
 const KEPT_UNDER_WAY = 0.5;
@@ -352,14 +347,16 @@ export class SimulatedDisk {
     return failure.code === 'EIO' ? new DiskError() : new DiskFullError('the disk is full');
   }
 
+  /** How many operations are in progress. */
+  get queued(): number {
+    return this.#queue.length;
+  }
+
   /** Operations complete in the order of their calls, as on a single disk. */
   #schedule(complete: () => void): void {
     const { time } = this.#options;
     const nowMs = time.nowMs();
     this.#busyUntilMs = Math.max(this.#busyUntilMs, nowMs) + this.#workMs();
-    if (this.isCalm && this.calmMs > CALM_MS) {
-      this.#busyUntilMs = Math.min(this.#busyUntilMs, nowMs + SLOW_QUEUE * this.calmMs);
-    }
     this.#queue.push({ readyAtMs: this.#busyUntilMs, complete });
     time.after(this.#busyUntilMs - nowMs, () => this.#complete());
   }

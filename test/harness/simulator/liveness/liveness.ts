@@ -356,9 +356,11 @@ export class Liveness {
     const furthest = Math.max(...replicas.map(appliedBy));
     runWhile(() => time.nowMs() < untilMs && !haveAppliedTheSame(replicas));
     // While a disk is full, the leader orders a command with each status, so that the history ages.
-    // A replica that only hears of slots from another follower's status is then always one behind.
-    const isAging =
-      replicas.some(knowsOfFullDisk) && replicas.every((one) => appliedBy(one) > furthest);
+    // Each link of a chain passes it on with its next status, so a replica may be one slot behind
+    // for each link. It must still have got further than any was before.
+    const least = Math.min(...replicas.map(appliedBy));
+    const lag = Math.max(...replicas.map(appliedBy)) - least;
+    const isAging = replicas.some(knowsOfFullDisk) && least > furthest && lag < replicas.length;
     const levels = replicas.map((replica) => `${replica.id}: ${appliedBy(replica)}`).join(', ');
     check(haveAppliedTheSame(replicas) || isAging, 'L5: every replica catches up', levels);
   }

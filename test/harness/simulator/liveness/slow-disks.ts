@@ -3,7 +3,6 @@
  * these take longer than a first campaign waits, a leader is only elected if campaigns become more
  * patient.
  */
-import { SLOW_QUEUE } from '../disk/simulated-disk.ts';
 import { check } from '../ghost/invariant.ts';
 import { isChanging } from './final-checks.ts';
 import type { LivenessBounds } from './bounds.ts';
@@ -15,6 +14,8 @@ import type { HealedWorld } from './healed-world.ts';
 const SLOW = 0.5;
 /** The duration of one disk operation, as a multiple of a follower's timeout. */
 const OPERATION = 1.2;
+/** A write may wait for two others. */
+const QUEUE = 3;
 /** By then, campaigns wait long enough, and one of them has no rival. */
 const TIMEOUTS = 150;
 
@@ -23,10 +24,14 @@ export function checkElectionOnSlowDisks(
   world: HealedWorld,
   { timeoutMs }: LivenessBounds,
 ): boolean {
-  const { choices, probes, replicas, streams, record } = world;
+  const { choices, probes, replicas, streams, record, runWhile, time } = world;
   const operationMs = OPERATION * timeoutMs;
-  const leader = replicas.find(isLeading);
   if (!streams.of('slow disks').chance(SLOW) || !isPossible(world, operationMs)) return false;
+  // Watches that catch up may still be reading. A real replica keeps such reads out of the way
+  // of its log (disk-files.ts), but a simulated disk has one queue.
+  const untilMs = time.nowMs() + TIMEOUTS * timeoutMs;
+  runWhile(() => replicas.some(({ disk }) => disk.queued > QUEUE) && time.nowMs() < untilMs);
+  const leader = replicas.find(isLeading);
   if (leader === undefined || !choices.makes('slowDisks')) return false;
   const others = replicas.filter((replica) => replica !== leader);
   record(
@@ -69,7 +74,7 @@ export function awaitSlowElection(
 function isPossible({ ghost, plan, replicas }: HealedWorld, operationMs: number): boolean {
   const { clockDrift, limits, orderEveryMs, quorums, stopEveryMs } = plan;
   return (
-    SLOW_QUEUE * operationMs * (1 + clockDrift) < limits.diskTimeoutMs &&
+    QUEUE * operationMs * (1 + clockDrift) < limits.diskTimeoutMs &&
     quorums === undefined &&
     orderEveryMs === 0 &&
     stopEveryMs === 0 &&
