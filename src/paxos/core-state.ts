@@ -328,6 +328,11 @@ export function leaderOf({ election, role, self }: CoreState): ReplicaId | undef
   return role.name === 'leader' ? self : election.leader;
 }
 
+/** Whether this replica leads and its own `NOOP` is chosen, and with it all that it inherited. */
+export function isNoopChosen({ learner, role }: CoreState): boolean {
+  return role.name === 'leader' && learner.chosenUpTo >= role.firstOwnSlot;
+}
+
 export function createCoreState(options: CoreOptions): CoreState {
   const { recovered } = options;
   const named = memberOf(options.membership, options.self)?.incarnation;

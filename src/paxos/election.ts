@@ -3,7 +3,7 @@
  * needed for safety. It keeps the leadership with one replica.
  */
 import { type Ballot, isAtLeast, isHigher, isSame, type ReplicaId } from './ballot.ts';
-import type { CoreState, Leader } from './core-state.ts';
+import { type CoreState, isNoopChosen, type Leader } from './core-state.ts';
 import type { Heartbeat } from './messages.ts';
 import { draw } from './random.ts';
 import { graceTicksOf } from './timeouts.ts';
@@ -87,15 +87,10 @@ export function stepDown(turn: Turn, why: string): void {
   election.ticksSinceLeader = limits.leaderTimeoutTicks;
   election.isLeaderGone = true;
   election.timeoutTicks = withBackoff(election, timeoutTicks);
-  if (achievedNothing(core)) election.failedCampaigns += 1;
+  if (!isNoopChosen(core)) election.failedCampaigns += 1;
   core.role = { name: 'follower' };
   election.leader = undefined;
   reportRole(turn, why);
-}
-
-/** Whether a campaign, or a term as leader, ends without any of its own slots chosen. */
-function achievedNothing({ learner, role }: CoreState): boolean {
-  return role.name !== 'leader' || learner.chosenUpTo < role.firstOwnSlot;
 }
 
 /** Gives up a campaign or the check before it. The next one waits for a random, growing time. */

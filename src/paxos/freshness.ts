@@ -17,7 +17,7 @@
  *   a restart proves nothing.
  */
 import type { ReplicaId } from './ballot.ts';
-import type { Beats, CoreState, Known, Leader } from './core-state.ts';
+import { type Beats, type CoreState, isNoopChosen, type Known, type Leader } from './core-state.ts';
 import { isPhase2Quorum } from './membership.ts';
 import type { Freshness, Heartbeat } from './messages.ts';
 import type { Turn } from './turn.ts';
@@ -61,7 +61,7 @@ export function knownAsOf(core: CoreState, nowMs: number): Known | undefined {
 function knownByLeader(core: CoreState, role: Leader, nowMs: number): Known | undefined {
   const { learner, membership, self } = core;
   const upTo = learner.chosenUpTo;
-  if (role.stop !== undefined || upTo < role.firstOwnSlot) return undefined;
+  if (role.stop !== undefined || !isNoopChosen(core)) return undefined;
   if (isPhase2Quorum(membership, new Set([self]))) return { atMs: nowMs, upTo };
   const atMs = role.beats.sentAtMs.get(confirmedBeat(core, role.beats));
   return atMs === undefined ? undefined : { atMs, upTo };

@@ -2,7 +2,7 @@
 import { isSame, type ReplicaId } from './ballot.ts';
 import { levelOf, TIMED_HEARTBEATS } from './cluster-level.ts';
 import { clusterTimeMs } from './cluster-time.ts';
-import type { Leader } from './core-state.ts';
+import { isNoopChosen, type Leader } from './core-state.ts';
 import { hearFollower } from './election.ts';
 import { freshnessFor, nextBeat } from './freshness.ts';
 import type { Heard, Heartbeat } from './messages.ts';
@@ -17,7 +17,7 @@ export function sendHeartbeats(turn: Turn, role: Leader): void {
   const { ballot } = role;
   const beat = nextBeat(turn, role);
   const heartbeat: Heartbeat = { type: 'heartbeat', epoch, ballot, beat, chosenUpTo };
-  const isTimed = levelOf(core.membership) >= TIMED_HEARTBEATS && chosenUpTo >= role.firstOwnSlot;
+  const isTimed = levelOf(core.membership) >= TIMED_HEARTBEATS && isNoopChosen(core);
   const message = {
     ...heartbeat,
     ...(role.lease === undefined ? {} : { sentAtMs: Math.floor(turn.nowMs) }),

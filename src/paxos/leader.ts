@@ -15,7 +15,13 @@ import { type Ballot, isSame, type ReplicaId } from './ballot.ts';
 import { CALM_CLUSTER, levelOf } from './cluster-level.ts';
 import { clusterTimeMs, startClusterTime } from './cluster-time.ts';
 import { type Command, commandBytes, type Proposal, type Slot } from './command.ts';
-import { type CoreState, FORGOTTEN, type InFlight, type Leader } from './core-state.ts';
+import {
+  type CoreState,
+  FORGOTTEN,
+  type InFlight,
+  isNoopChosen,
+  type Leader,
+} from './core-state.ts';
 import { hearFollower, stepDown } from './election.ts';
 import { noBeats } from './freshness.ts';
 import { sendHeartbeats } from './heartbeats.ts';
@@ -114,8 +120,7 @@ export function propose(turn: Turn, bytes: Uint8Array): void {
  * (Ongaro 2015).
  */
 export function canStop(core: CoreState): boolean {
-  const { role } = core;
-  return canPropose(core) && role.name === 'leader' && core.learner.chosenUpTo >= role.firstOwnSlot;
+  return canPropose(core) && isNoopChosen(core);
 }
 
 /** Proposes to end the epoch. */
@@ -210,10 +215,10 @@ function advanceLeader(turn: Turn, role: Leader): void {
 
 /** Clients wait for these two moments, so they are not left to the next heartbeat. */
 function announceIfAwaited(turn: Turn, role: Leader, before: Slot): void {
-  const { learner, membership } = turn.core;
-  const isNoopChosen = before < role.firstOwnSlot && role.firstOwnSlot <= learner.chosenUpTo;
+  const { core } = turn;
+  const isNoopNew = before < role.firstOwnSlot && isNoopChosen(core);
   // Followers submit the old leader's writes again once they have applied this leader's `NOOP`.
-  if (isNoopChosen && levelOf(membership) >= CALM_CLUSTER) sendHeartbeats(turn, role);
+  if (isNoopNew && levelOf(core.membership) >= CALM_CLUSTER) sendHeartbeats(turn, role);
   if (role.transfer !== undefined) offerLeadership(turn, role, role.transfer.to);
 }
 

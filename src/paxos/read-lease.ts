@@ -26,7 +26,7 @@
 import { hasOpenStop } from './acceptor.ts';
 import { type Ballot, isSame, type ReplicaId } from './ballot.ts';
 import type { CoreLimits } from './core-limits.ts';
-import type { CoreState, Leader, Lease } from './core-state.ts';
+import { type CoreState, isNoopChosen, type Leader, type Lease } from './core-state.ts';
 import { isPhase2Quorum } from './membership.ts';
 import type { Heartbeat, LeaseGrant } from './messages.ts';
 import type { Turn } from './turn.ts';
@@ -53,9 +53,9 @@ export function countedMs(limits: CoreLimits, forMs: number): number {
 
 /** Whether this replica may answer reads from its own state without asking its peers. */
 export function holdsLease(core: CoreState, nowMs: number): boolean {
-  const { learner, membership, role, self } = core;
+  const { membership, role, self } = core;
   if (role.name !== 'leader' || role.lease === undefined) return false;
-  if (learner.chosenUpTo < role.firstOwnSlot) return false;
+  if (!isNoopChosen(core)) return false;
   const granted = new Set([self]);
   for (const [peer, untilMs] of role.lease.untilMs) if (nowMs < untilMs) granted.add(peer);
   return isPhase2Quorum(membership, granted);

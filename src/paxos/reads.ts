@@ -15,7 +15,13 @@
  *   as long as the one before, because otherwise slow answers would always come too late.
  */
 import { isSame, type ReplicaId } from './ballot.ts';
-import type { CoreState, Leader, ReadRound, ReadWaiter } from './core-state.ts';
+import {
+  type CoreState,
+  isNoopChosen,
+  type Leader,
+  type ReadRound,
+  type ReadWaiter,
+} from './core-state.ts';
 import { hearFollower } from './election.ts';
 import { learnAnnounced } from './learner.ts';
 import { isPhase2Quorum } from './membership.ts';
@@ -67,7 +73,7 @@ function addWaiter(turn: Turn, role: Leader, waiter: ReadWaiter): void {
 export function startReadRound(turn: Turn, role: Leader): void {
   const { core } = turn;
   if (role.round !== undefined || role.readQueue.length === 0) return;
-  if (core.learner.chosenUpTo < role.firstOwnSlot) return;
+  if (!isNoopChosen(core)) return;
   if (role.stop !== undefined) return;
   const round: ReadRound = {
     nonce: 0,

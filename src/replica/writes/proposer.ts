@@ -11,6 +11,7 @@ import { encodeCommand } from '../../kv/command-codec.ts';
 import type { Operation } from '../../kv/operation.ts';
 import { type Ballot, isSame, type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
 import { ACCESS_CONTROL, levelOf } from '../../paxos/cluster-level.ts';
+import { isNoopChosen } from '../../paxos/core-state.ts';
 import { bytesInFlight, canPropose } from '../../paxos/leader.ts';
 import type { WriteDone, WriteOptions } from '../outcomes.ts';
 import { BatchTiming, OF_WRITES } from '../batch-timing.ts';
@@ -145,9 +146,7 @@ export class Proposer {
    */
   #canPropose(): boolean {
     const { core } = this.#options.loop;
-    if (core.role.name !== 'leader' || core.learner.chosenUpTo < core.role.firstOwnSlot)
-      return false;
-    return canPropose(core) && bytesInFlight(core) < MAX_FLIGHT_BYTES;
+    return isNoopChosen(core) && canPropose(core) && bytesInFlight(core) < MAX_FLIGHT_BYTES;
   }
 
   /** Takes as many commands from the queue as fit into one slot, but at least one. */

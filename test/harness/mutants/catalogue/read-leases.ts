@@ -105,7 +105,7 @@ export const READ_LEASES: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/read-lease.ts',
-        find: '  if (learner.chosenUpTo < role.firstOwnSlot) return false;\n',
+        find: '  if (!isNoopChosen(core)) return false;\n',
         replace: '',
       },
     ],

@@ -28,7 +28,7 @@ export const READS: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/reads.ts',
-        find: '  if (core.learner.chosenUpTo < role.firstOwnSlot) return;\n',
+        find: '  if (!isNoopChosen(core)) return;\n',
         replace: '',
       },
     ],
