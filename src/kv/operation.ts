@@ -9,7 +9,7 @@ import type { Key } from './key.ts';
 import type { Fence, LeaseOperation } from './leases/lease-operations.ts';
 import type { RequestedLifetime } from './lifetime.ts';
 import type { Compact, FirstRevision } from './revisions.ts';
-import { hasAction, type Transaction } from './transactions/transaction.ts';
+import { type Action, hasAction, type Transaction } from './transactions/transaction.ts';
 import { unreachable } from './unreachable.ts';
 
 /** `'*'` matches any revision, so it means that the key exists. */
@@ -120,4 +120,28 @@ export interface ClientCommand {
   readonly fence?: Fence | undefined;
   /** Who sends it. Absent if access control is off, and in commands that leaders order. */
   readonly by?: Sender | undefined;
+}
+
+/**
+ * Whether the command surely begins nothing that ends by cluster time: no time to live, no lease and
+ * no wait for a lock. The answer to an idempotency key is kept for a time too.
+ */
+export function isTimeless({
+  idempotency,
+  operation,
+}: Pick<ClientCommand, 'idempotency' | 'operation'>): boolean {
+  if (idempotency !== undefined) return false;
+  if (operation.type === 'transaction') return !hasAction(operation, hasTtl);
+  return KEY_OPERATIONS.has(operation.type) && !hasTtl(operation);
+}
+
+const KEY_OPERATIONS: ReadonlySet<Operation['type']> = new Set([
+  'put',
+  'delete',
+  'deleteRange',
+  'increment',
+]);
+
+function hasTtl(write: Operation | Action): boolean {
+  return write.type === 'put' && write.lifetime?.type === 'ttl';
 }

@@ -51,7 +51,7 @@ const REGRESSIONS: readonly (readonly [number, string])[] = [
   [8409167, 'a record of the old state at the same place in a snapshot is damage'],
   [8417952, 'the one segment of a snapshot stays while the history needs it'],
   [8422273, 'a sender whose read waits for a hung disk refuses, so that another peer is asked'],
-  [8605470, 'a leader proposes no write before its NOOP is chosen, so the time cannot jump'],
+  [8605470, 'a leader begins no lifetime before its NOOP is chosen, so the time cannot jump'],
   [8635086, 'a replica in a chain may stay one slot behind while a full disk ages the history'],
   [8637660, 'disks become slow only after a burst of reads of the state has ended'],
   [8639889, 'repeated fetches share one read of the log, so that promises get through'],

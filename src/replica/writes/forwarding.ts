@@ -5,7 +5,7 @@
 import type { ActionResult, ListedItem } from '../../kv/answer.ts';
 import { decodeCommand } from '../../kv/command-codec.ts';
 import type { CommandId } from '../../kv/command-id.ts';
-import type { ClientCommand, Operation } from '../../kv/operation.ts';
+import { type ClientCommand, isTimeless, type Operation } from '../../kv/operation.ts';
 import { type Ballot, isHigher, isSame, type ReplicaId } from '../../paxos/ballot.ts';
 import { leaderTimeoutTicksOf } from '../../paxos/timeouts.ts';
 import type { Forward, Forwarded } from '../../transport/messages/messages.ts';
@@ -151,6 +151,7 @@ export class Forwarding {
       bytes: message.command,
       deadlineAtMs: nowMs + message.remainingMs,
       origin: from,
+      isTimeless: isTimeless(command),
       settle: traces.settling(trace, answer),
       sent: undefined,
       trace,

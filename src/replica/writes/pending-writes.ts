@@ -39,6 +39,8 @@ export interface PendingWrite {
   settle: (outcome: WriteOutcome) => void;
   /** The attempt that is under way. While there is one, the command may be applied. */
   sent: Attempt | undefined;
+  /** As in kv/operation.ts. */
+  readonly isTimeless: boolean;
   /** See `WriteOptions`. */
   readonly requiresLeader?: boolean | undefined;
   /** Present if the write is traced. */

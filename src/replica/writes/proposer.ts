@@ -8,7 +8,7 @@
  */
 import { encodeBatch } from '../../kv/batch-codec.ts';
 import { encodeCommand } from '../../kv/command-codec.ts';
-import type { Operation } from '../../kv/operation.ts';
+import { isTimeless, type Operation } from '../../kv/operation.ts';
 import { type Ballot, isSame, type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
 import { ACCESS_CONTROL, levelOf } from '../../paxos/cluster-level.ts';
 import { isNoopChosen } from '../../paxos/core-state.ts';
@@ -76,6 +76,7 @@ export class Proposer {
       bytes: encodeCommand({ id, operation, idempotency, fence, by }),
       deadlineAtMs: clock.nowMs() + deadlineMs,
       origin: undefined,
+      isTimeless: isTimeless({ idempotency, operation }),
       settle: this.traces.settling(trace, done),
       sent: undefined,
       requiresLeader,
@@ -133,7 +134,7 @@ export class Proposer {
     if (!this.#timing.isDue(writes.unsent, clock.nowMs())) return;
     const stamp = stampOf(loop.core.membership, ballot);
     const attempt: Attempt = { to: 'log', stamp, sentAtMs: nowMs, repeats: 0 };
-    while (writes.peek() !== undefined && this.#canPropose()) {
+    while (this.#next() !== undefined && this.#canPropose()) {
       const commands = this.#cutBatch(attempt);
       if (this.#traced.length > 0) this.#traceNext(commands.length);
       loop.input({ type: 'propose', bytes: encodeBatch(commands, stamp?.ballot) });
@@ -141,12 +142,19 @@ export class Proposer {
   }
 
   /**
-   * A batch waits until the leader's `NOOP` is chosen. Otherwise it could enter the log without it,
-   * and begin a lease by a clock that later leaders know nothing of (paxos/cluster-time.ts).
+   * A command that may begin a lifetime waits until the leader's `NOOP` is chosen. Otherwise it could
+   * enter the log without it, and count by a clock that later leaders know nothing of
+   * (paxos/cluster-time.ts). The commands behind it wait too, so that they keep their order.
    */
+  #next(): PendingWrite | undefined {
+    const { loop, writes } = this.#options;
+    const request = writes.peek();
+    return request?.isTimeless === true || isNoopChosen(loop.core) ? request : undefined;
+  }
+
   #canPropose(): boolean {
     const { core } = this.#options.loop;
-    return isNoopChosen(core) && canPropose(core) && bytesInFlight(core) < MAX_FLIGHT_BYTES;
+    return canPropose(core) && bytesInFlight(core) < MAX_FLIGHT_BYTES;
   }
 
   /** Takes as many commands from the queue as fit into one slot, but at least one. */
@@ -155,7 +163,7 @@ export class Proposer {
     const open = writes.size;
     const commands: Uint8Array[] = [];
     let bytes = 0;
-    for (let request = writes.peek(); request !== undefined; request = writes.peek()) {
+    for (let request = this.#next(); request !== undefined; request = this.#next()) {
       bytes += request.bytes.length;
       if (commands.length > 0 && bytes > limits.slotBytes) break;
       commands.push(request.bytes);

@@ -67,7 +67,7 @@ export const CATALOGUE: readonly Mutant[] = [...OF_OLD_WORLDS, ...ENGINE].toSort
 
 export const OMISSIONS: readonly Omission[] = [
   {
-    ids: 'O323, a leader proposes writes before its NOOP is chosen',
+    ids: 'O323, a leader begins a lifetime before its NOOP is chosen',
     reason: 'the time jumps in about one of 30,000 seeds; a unit test holds the rule',
   },
   {

@@ -27,6 +27,7 @@ class Client {
       bytes: new Uint8Array(10),
       deadlineAtMs: 100,
       origin: undefined,
+      isTimeless: true,
       settle: (outcome) => outcomes.push(outcome),
       sent: undefined,
       ...options,

@@ -1,6 +1,8 @@
 /** A request outlives its leader, and a write happens exactly once (src/replica/writes/stamp.ts). */
 import { describe, expect, test } from 'vitest';
+import { decodeBatch } from '../../../src/kv/batch-codec.ts';
 import type { Operation } from '../../../src/kv/operation.ts';
+import type { Action } from '../../../src/kv/transactions/transaction.ts';
 import type { ReplicaId } from '../../../src/paxos/ballot.ts';
 import type { WriteOutcome } from '../../../src/replica/outcomes.ts';
 import type { Forward, PeerMessage } from '../../../src/transport/messages/messages.ts';
@@ -96,22 +98,46 @@ describe('a deposed leader', () => {
   });
 });
 
-test('a new leader holds writes back until its NOOP is chosen', () => {
-  const { world, leader, follower, other } = started();
-  world.replica(leader).crash();
-  const isLeading = (id: ReplicaId) => world.host(id).replica?.core.role.name === 'leader';
-  world.until(() => isLeading(follower) || isLeading(other), 'a new leader');
-  const next = isLeading(follower) ? follower : other;
-  isolate(world, next);
-  const before = world.sent.length;
-  const write = world.write(next, COUNT);
-  world.runMs(20);
-  const proposed = world.sent.slice(before).map(({ message }) => message);
-  expect(proposed.filter((one) => one.type === 'accept' && one.command.type === 'batch')).toEqual(
-    [],
-  );
-  world.network.cut([]);
-  expect(world.answered(write)).toMatchObject([ONCE]);
+describe('before its NOOP is chosen, a new leader', () => {
+  const plain = {
+    type: 'put',
+    key: 'k',
+    value: Uint8Array.of(1),
+    contentType: '',
+    prev: false,
+  } as const;
+  const expiring = { ...plain, lifetime: { type: 'ttl', ttlMs: LONG_MS } } as const;
+  const otherwise = (action: Action): Operation => ({
+    type: 'transaction',
+    guards: [],
+    whenMet: [],
+    otherwise: [action],
+  });
+
+  test.each<[string, readonly Operation[], number]>([
+    ['proposes a plain put', [plain], 1],
+    ['proposes a transaction', [otherwise(plain)], 1],
+    ['holds back a put with a time to live', [expiring], 0],
+    ['holds back a transaction with one', [otherwise(expiring)], 0],
+    ['holds back a lease', [{ type: 'leaseGrant', ttlMs: LONG_MS }], 0],
+    ['keeps the order of writes', [plain, expiring, plain], 1],
+  ])('%s', (_, operations, early) => {
+    const { world, leader, follower, other } = started();
+    world.replica(leader).crash();
+    const isLeading = (id: ReplicaId) => world.host(id).replica?.core.role.name === 'leader';
+    world.until(() => isLeading(follower) || isLeading(other), 'a new leader');
+    const next = isLeading(follower) ? follower : other;
+    isolate(world, next);
+    const writes = operations.map((operation) => world.write(next, operation));
+    world.runMs(20);
+    const accepted = [...(world.host(next).replica?.core.acceptor.accepted.values() ?? [])];
+    const proposed = accepted.flatMap(({ command }) =>
+      command.type === 'batch' ? decodeBatch(command.bytes) : [],
+    );
+    expect(proposed).toHaveLength(early);
+    world.network.cut([]);
+    expect(world.answered(...writes)).toMatchObject(writes.map(() => ({ type: 'applied' })));
+  });
 });
 
 describe('a forward', () => {

@@ -3,6 +3,8 @@
  * above the last timestamp. Between the proposal of a command and any later slot, the time of the
  * store moves no further than real time. So nothing expires before its time to live is over.
  */
+import { decodeBatch } from '../../../../src/kv/batch-codec.ts';
+import { decodeCommand } from '../../../../src/kv/command-codec.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';
 import type { CoreState } from '../../../../src/paxos/core-state.ts';
@@ -68,4 +70,22 @@ export class ClusterTimes {
     }
     this.#highestMs = Math.max(this.#highestMs, stampMs);
   }
+}
+
+/**
+ * A batch that is proposed before its leader's `NOOP` is chosen is held to the rule only if this is
+ * true. It does not use the product's `isTimeless`, so that it can find a mistake there.
+ */
+export function mayBeginLifetime(batch: Uint8Array): boolean {
+  return decodeBatch(batch)
+    .map((bytes) => decodeCommand(bytes))
+    .some(({ idempotency, operation }) => {
+      const isOfKeys = /^(put|delete|deleteRange|increment|transaction)$/.test(operation.type);
+      return idempotency !== undefined || !isOfKeys || namesTtl(operation);
+    });
+}
+
+function namesTtl(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return false;
+  return 'ttlMs' in value || Object.values(value).some(namesTtl);
 }

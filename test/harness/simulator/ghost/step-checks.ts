@@ -8,7 +8,7 @@ import type { Effect, Input, LogRecord, RoleName } from '../../../../src/paxos/e
 import type { Message, PromiseMessage } from '../../../../src/paxos/messages.ts';
 import type { Clock, StepWatcher } from '../../../../src/replica/ports.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
-import type { ClusterTimes } from './cluster-times.ts';
+import { type ClusterTimes, mayBeginLifetime } from './cluster-times.ts';
 import type { EpochGhost, Epochs } from './epochs.ts';
 import { violate } from './invariant.ts';
 import type { Learners } from './learners.ts';
@@ -93,7 +93,9 @@ export class StepChecks implements StepWatcher {
     leases.checkStep(id, core.role);
     if (input.type === 'propose') resources.checkProposed(core);
     if (input.type === 'propose' && core.role.name === 'leader') {
-      times.proposed(core.role.nextSlot - 1, core.stampMs);
+      const isEarly = core.learner.chosenUpTo < core.role.firstOwnSlot;
+      if (!isEarly || mayBeginLifetime(input.bytes))
+        times.proposed(core.role.nextSlot - 1, core.stampMs);
     }
     if (input.type !== 'tick') return;
     const running = replica();
