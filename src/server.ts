@@ -29,6 +29,7 @@ import type { Clock, Scheduler } from './replica/ports.ts';
 import { mostConnectionsOf } from './config/connection-limit.ts';
 import { keyMemoryOf, memoryLimitOf } from './config/memory-limit.ts';
 import type { Credentials } from './process/credentials.ts';
+import { withLateRoles } from './process/late-roles.ts';
 import { openEtcdPortWarning, openPortWarning } from './process/open-port.ts';
 import { linkLine, replicaLine } from './process/replica-log-lines.ts';
 import { openDataDirectory, type DataDirectory } from './storage/directory/data-directory.ts';
@@ -347,7 +348,7 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
     drawInteger,
     version,
     wallMs: () => Date.now(),
-    observe: (event) => {
+    observe: withLateRoles((event) => {
       if ('role' in event) options.onRole();
       const { level, fields, text } = replicaLine(event);
       logger[level](fields, text);
@@ -357,7 +358,7 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
       if (!('role' in event) || isPortReported) return;
       isPortReported = true;
       for (const warning of openPort()) logger.warn(warning);
-    },
+    }, setImmediate),
     onRejoined,
     onFatal,
   });

@@ -18,7 +18,7 @@ function planted(bug: Mutation): Promise<Code> {
 function forwarded({ PendingWrites }: Code) {
   const writes = new PendingWrites({ pendingRequests: 1, pendingBytes: 1 });
   const request = { id: 'a', bytes: new Uint8Array(), deadlineAtMs: 1, origin: undefined };
-  writes.add({ ...request, sent: undefined, settle: () => undefined });
+  writes.add({ ...request, isTimeless: true, sent: undefined, settle: () => undefined });
   writes.take({ to: 2, stamp: STAMP, sentAtMs: 0, repeats: 0 });
   return writes;
 }
