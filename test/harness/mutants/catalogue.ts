@@ -80,6 +80,11 @@ export const OMISSIONS: readonly Omission[] = [
     reason:
       'the same replica must lead twice while one write waits, or an epoch begin with a lower ballot, which is rare; unit tests plant both',
   },
+  {
+    ids: 'O127b, O127c, a replica that heard a candidate, or was overtaken, does not wait longer next time',
+    reason:
+      'an acceptor that is writing a promise grants no other campaign, which is enough on slow disks; unit tests hold both rules',
+  },
   { ids: 'M89', reason: 'it is the same bug as M107' },
   {
     ids: 'M93',

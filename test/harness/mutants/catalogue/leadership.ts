@@ -234,35 +234,6 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '2 * core.limits.leaderTimeoutTicks',
       },
     ],
-    like: 1483,
-    hints: [1],
-  },
-  {
-    id: 'O127b',
-    priority: 'P1',
-    title: 'a replica that heard a candidate does not wait longer after failed campaigns',
-    expected: ['L1'],
-    mutations: [
-      {
-        file: 'paxos/election.ts',
-        find: '    election.timeoutTicks = withBackoff(election, drawTimeout(core));',
-        replace: '    election.timeoutTicks = drawTimeout(core);',
-      },
-    ],
-    hints: [92],
-  },
-  {
-    id: 'O127c',
-    priority: 'P1',
-    title: 'a candidate that is overtaken before anything is chosen never waits longer',
-    expected: ['L1'],
-    mutations: [
-      {
-        file: 'paxos/election.ts',
-        find: 'election.timeoutTicks = withBackoff(election, timeoutTicks);',
-        replace: 'election.timeoutTicks = timeoutTicks;',
-      },
-    ],
     plan: { directed: 'slowGoBetween' },
     hints: [1],
   },

@@ -1,4 +1,4 @@
-/** Directed worlds in which a replica learns of a higher ballot only by being refused. */
+/** Directed worlds in which two replicas want to lead. */
 import { DEFAULT_REPLICA_LIMITS } from '../../../../src/replica/limits.ts';
 import { check } from '../ghost/invariant.ts';
 import { LivenessBounds } from '../liveness/bounds.ts';
@@ -41,19 +41,21 @@ export const LEADER_RETURNS: DirectedWorld = {
 const SLOW_OPERATION = 3;
 
 /**
- * Two replicas reach each other only through a third, whose disk is slow. While it writes its
- * promise to one, it gives a higher one to the other, so each is overtaken by the time that it
- * leads. That only ends if a replica that was overtaken stays out for longer than a write takes.
- * The timeouts are fixed, so that nothing else makes the replicas more patient.
+ * Two replicas reach each other only through a third, whose disk is slow. One of them only leads if
+ * it waits for the third's promise for longer than a write takes. The timeouts are fixed, so that
+ * only failed campaigns make it more patient. The third cannot campaign: it would win, because it
+ * does not count the time of its own writes.
  */
 export const SLOW_GO_BETWEEN: DirectedWorld = {
   plan: { limits: { ...DEFAULT_REPLICA_LIMITS, maxTimeoutFactor: 1, diskTimeoutMs: 5_000 } },
   run(director) {
     const { world } = director;
-    const { partitions, plan, record, replicas } = world;
+    const { network, partitions, plan, record, replicas } = world;
     const { timeoutMs } = new LivenessBounds(plan);
     const leader = director.settle(replicas);
     const middle = director.random.pick(without(replicas, leader));
+    const links = without(replicas, middle).map(({ id }) => network.link(middle.id, id));
+    for (const link of links) link.mutedType = 'checkCampaign';
     const { calmMs } = middle.disk;
     middle.disk.calmMs = SLOW_OPERATION * timeoutMs;
     record('fault', `each disk operation of replica ${middle.id} takes ${middle.disk.calmMs} ms`);
@@ -62,5 +64,6 @@ export const SLOW_GO_BETWEEN: DirectedWorld = {
     leader.start();
     awaitSlowElection(world, replicas, timeoutMs);
     middle.disk.calmMs = calmMs;
+    for (const link of links) link.mutedType = undefined;
   },
 };

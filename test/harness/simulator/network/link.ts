@@ -37,6 +37,8 @@ export class LinkState {
   isCalm = false;
   /** The delay once the link is healed. */
   calmMs = CALM_MS;
+  /** A directed world may lose all messages of one type, even on a healed link. */
+  mutedType: string | undefined;
 
   constructor(
     ends: { readonly from: ReplicaId; readonly to: ReplicaId },
@@ -76,6 +78,7 @@ export class LinkState {
 
   /** Whether this message is lost because its type is lost most of the time. */
   losesType(type: string): boolean {
+    if (type === this.mutedType) return true;
     if (this.isCalm || type !== this.#plan.lostType) return false;
     return this.#random.chance(LOST_OF_TYPE) && this.#choices.makes('loss');
   }
