@@ -98,6 +98,13 @@ describe('a deposed leader', () => {
   });
 });
 
+const otherwise = (action: Action): Operation => ({
+  type: 'transaction',
+  guards: [],
+  whenMet: [],
+  otherwise: [action],
+});
+
 describe('before its NOOP is chosen, a new leader', () => {
   const plain = {
     type: 'put',
@@ -107,12 +114,6 @@ describe('before its NOOP is chosen, a new leader', () => {
     prev: false,
   } as const;
   const expiring = { ...plain, lifetime: { type: 'ttl', ttlMs: LONG_MS } } as const;
-  const otherwise = (action: Action): Operation => ({
-    type: 'transaction',
-    guards: [],
-    whenMet: [],
-    otherwise: [action],
-  });
 
   test.each<[string, readonly Operation[], number]>([
     ['proposes a plain put', [plain], 1],
