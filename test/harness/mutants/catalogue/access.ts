@@ -48,7 +48,7 @@ export const ACCESS: readonly Mutant[] = [
         replace: 'token !== undefined',
       },
     ],
-    hints: [60],
+    hints: [398],
   },
   {
     id: 'O330',

@@ -172,7 +172,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
       },
     ],
     like: 110,
-    hints: [1],
+    hints: [8],
   },
   {
     id: 'O113',
@@ -219,7 +219,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: 'this.#nextMs = NEVER * (left ?? 1);',
       },
     ],
-    hints: [8],
+    hints: [3],
   },
   {
     id: 'O116',

@@ -207,7 +207,7 @@ export const COMPACTION: readonly Mutant[] = [
       },
     ],
     plan: { hasUsers: false },
-    hints: [139],
+    hints: [475],
   },
   {
     id: 'O68',

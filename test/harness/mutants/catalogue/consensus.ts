@@ -154,7 +154,7 @@ export const CONSENSUS: readonly Mutant[] = [
       },
     ],
     like: 38002,
-    hints: [65],
+    hints: [4],
   },
   {
     id: 'O11',
@@ -169,7 +169,7 @@ export const CONSENSUS: readonly Mutant[] = [
           '  if (own !== undefined && own.ballot.round === proposal.ballot.round && own.ballot.leader === proposal.ballot.leader) {',
       },
     ],
-    hints: [90],
+    hints: [140],
   },
   {
     id: 'O12',

@@ -285,6 +285,6 @@ export const ENGINE: readonly Mutant[] = [
       },
     ],
     plan: MOVING,
-    hints: [3],
+    hints: [4],
   },
 ];

@@ -102,7 +102,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '  return false;',
       },
     ],
-    hints: [3],
+    hints: [37],
   },
   {
     id: 'M45b',
@@ -130,7 +130,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '  if (core.writes < 0) {',
       },
     ],
-    hints: [27],
+    hints: [107],
   },
   {
     id: 'M47',
@@ -144,7 +144,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '  if (core.writes < 0) {',
       },
     ],
-    hints: [71],
+    hints: [87],
   },
   {
     id: 'M48',

@@ -109,7 +109,7 @@ export const READ_LEASES: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [148],
+    hints: [1101],
   },
   {
     id: 'O121',

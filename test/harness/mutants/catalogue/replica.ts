@@ -76,7 +76,7 @@ export const REPLICA: readonly Mutant[] = [
         replace: "if (role.name !== 'leader') return;",
       },
     ],
-    hints: [58],
+    hints: [182],
   },
   {
     id: 'O25',
@@ -195,7 +195,7 @@ export const REPLICA: readonly Mutant[] = [
     ],
     plan: { loss: 0.2, pullRefusal: 0.8, diskSlowness: 0.2, slowDiskMs: 300, cutEveryMs: 400 },
     like: 2113,
-    hints: [258],
+    hints: [154],
   },
   {
     id: 'O33',
@@ -268,7 +268,7 @@ export const REPLICA: readonly Mutant[] = [
       },
     ],
     like: 1141,
-    hints: [210],
+    hints: [110],
   },
   {
     id: 'O98',
@@ -282,7 +282,7 @@ export const REPLICA: readonly Mutant[] = [
         replace: '    if (this.#isAsking || this.#asked > 0 || nowMs < ASK_MS) return;',
       },
     ],
-    hints: [24],
+    hints: [880],
   },
   {
     id: 'O123',

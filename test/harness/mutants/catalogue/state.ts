@@ -26,7 +26,7 @@ ${FLUSH.replace('writes,', 'position,')}
     });`,
       },
     ],
-    hints: [13],
+    hints: [6],
   },
   {
     id: 'M67b',
@@ -45,7 +45,7 @@ ${FLUSH.replace('writes,', 'items,')}
     });`,
       },
     ],
-    hints: [13],
+    hints: [6],
   },
   {
     id: 'M71',

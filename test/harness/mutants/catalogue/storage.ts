@@ -182,7 +182,7 @@ export class Replica {`,
       },
     ],
     like: 58,
-    hints: [3],
+    hints: [10],
   },
   {
     id: 'O48',

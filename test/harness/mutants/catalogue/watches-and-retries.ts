@@ -116,7 +116,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
       }`,
       },
     ],
-    hints: [3],
+    hints: [5],
   },
   {
     id: 'O100',
