@@ -27,6 +27,8 @@ function leadsAgain(staleWrites: number): DirectedWorld {
       partitions.cut('isolated', idsOf([former, ...others]));
       const successor = director.settle(others);
       director.write(successor);
+      // I24 counts from a write that follows the chosen NOOP, which the first one may not.
+      director.write(successor);
       former.wake();
       for (let write = 0; write < staleWrites; write += 1) {
         clients.write(former, () => undefined);
