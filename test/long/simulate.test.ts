@@ -14,7 +14,7 @@ const ACCEPTS_ALL: PlantedBug = {
 test('a violation ends with a replay command, a shrunk trace, a saved file and status 1', () => {
   const dist = copyBuild([ACCEPTS_ALL], ['src', 'scripts', 'test']);
   const cwd = directory();
-  const found = simulate(dist, cwd, '--seeds', '30', '--replicas', '3', '--no-shrink');
+  const found = simulate(dist, cwd, '--seeds', '10', '--replicas', '3', '--no-shrink');
   const [, seed = ''] = /^seed (\d+) VIOLATES I\d+: /m.exec(found.stdout) ?? [];
   expect(found).toMatchObject({ status: 1, stdout: expect.not.stringContaining('shrunk in') });
   const ran = simulate(dist, cwd, '--from', seed, '--seeds', '1', '--replicas', '3');
