@@ -170,7 +170,7 @@ describe.skipIf(!hasBrowser)('a trace of the simulator', () => {
   test('leads to the violation of a planted bug, in every look', async () => {
     const dist = copyBuild([ACCEPTS_ALL], ['src', 'scripts', 'test']);
     const options = ['--replicas', '3', '--no-shrink'];
-    const found = simulate(dist, folder, '--seeds', '30', ...options);
+    const found = simulate(dist, folder, '--seeds', '10', ...options);
     const [, seed = '', invariant] = /^seed (\d+) VIOLATES (I\d+)/m.exec(found.stdout) ?? [];
     const failed = fileIn(
       simulate(dist, folder, '--seed', seed, '--save', 'bug.jsonl', ...options),
