@@ -125,6 +125,7 @@ describe.skipIf(mountMissing)('small disks', () => {
   });
 
   it('accept writes again when keys are deleted, and keep all other keys', async () => {
+    // The 64 MiB of log that stay by default would keep these disks full by themselves.
     const limits = { ...SETTINGS.limits, logBytes: 4 * MIB, logChainBytes: 4 * MIB };
     const { cluster } = await startOnSmallDisks(SMALL, { limits, timing: { historyMs: 1_000 } });
     const [first] = cluster.replicas;
