@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { closeSoon } from '../../src/cli/keys/copy/http2-teardown.ts';
-import { sharedCluster } from '../support/cluster.ts';
+import { layOutCluster, sharedCluster } from '../support/cluster.ts';
 
 const cluster = sharedCluster({ etcd: true });
 
@@ -53,6 +53,16 @@ test('a leader with an open watch stops cleanly, and counts its keys again after
   expect(await watch.text()).toContain('etcdserver: server stopped');
   await cluster().start();
   expect(await clientOf(leader).getAll().prefix('kept/').count()).toBe(3);
+});
+
+test('the port reports the version of etcd that is set', async () => {
+  const own = await layOutCluster({ replicas: 1, etcd: true });
+  const replica = own.replica(1);
+  replica.environment = { SYNOD_LISTEN_ETCD_VERSION: '3.6.7' };
+  await own.start();
+  const response = await fetch(`${replica.etcdUrl}/version`);
+  expect(await response.json()).toMatchObject({ etcdserver: '3.6.7', etcdcluster: '3.6.0' });
+  expect((await clientOf(replica).maintenance.status()).version).toBe('3.6.7');
 });
 
 test("the server's bundle does not load Node's HTTP/2", () => {
