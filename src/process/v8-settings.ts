@@ -1,4 +1,5 @@
 /** Settings of V8 that make a write cheaper and a replica smaller. */
+import { executionAsyncResource } from 'node:async_hooks';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 /** A higher limit makes puts of 4 KiB a few percent cheaper, but every replica uses more memory. */
@@ -14,6 +15,7 @@ export function tuneV8(): void {
   collectYoungObjectsAlone();
   keepRequestsYoung();
   keepBytecode();
+  keepShapeOfTicks();
   allowHeapGrowth();
   setInterval(allowHeapGrowth, ADJUST_MS).unref();
 }
@@ -37,6 +39,17 @@ export function pauseOptimizer(): void {
 /** V8 would discard the code of an election between two of them, and compile it while writes wait. */
 function keepBytecode(): void {
   setFlagsFromString('--no-flush-bytecode');
+}
+
+const kept: object[] = [];
+
+/**
+ * Node's HTTP server calls `process.nextTick` several times for each request, and each call makes an
+ * object. If none is alive at a full collection, V8 forgets their hidden class, and makes all later
+ * ones on a path that is six times as slow. So one of them stays alive.
+ */
+function keepShapeOfTicks(): void {
+  process.nextTick(() => kept.push(executionAsyncResource()));
 }
 
 /**
