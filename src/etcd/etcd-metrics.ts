@@ -2,10 +2,10 @@
  * The metrics that etcd's dashboard and alerts use, under their names and labels, wherever Synod
  * measures the same thing. Only `/metrics` of this port has them.
  */
+import type { Labels } from '../api/metrics/histogram.ts';
 import {
   counter,
   gauge,
-  type Labels,
   type Metric,
   type MetricTable,
   MetricSet,

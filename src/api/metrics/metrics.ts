@@ -1,7 +1,7 @@
 /** The metrics of one replica, in the text format of Prometheus. Both ports serve the same ones. */
-import { Counter, Gauge, Histogram, Registry } from 'prom-client';
+import { Counter, Gauge, Registry } from 'prom-client';
+import { Histogram, type Labels, type Line, type Series } from './histogram.ts';
 
-export type Labels = Readonly<Record<string, string | number>>;
 type Sample = readonly [labels: Labels, value: number];
 
 /** A metric whose values are kept elsewhere, and are read at each scrape. */
@@ -31,12 +31,9 @@ export interface Renaming {
   readonly labelsOf?: (labels: Partial<Labels>) => Labels | undefined;
 }
 
-export const MS_PER_S = 1000;
-/** In seconds. The alerts name some of them. */
-const BUCKETS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
-
 export class MetricSet {
   readonly #registry = new Registry();
+  readonly #histograms = new Map<string, Histogram>();
 
   get contentType(): string {
     return this.#registry.contentType;
@@ -57,35 +54,58 @@ export class MetricSet {
     }
   }
 
-  /** A histogram of times, in seconds. */
-  histogram(name: string, help: string, labelNames: readonly string[] = []): Histogram {
-    return new Histogram({ name, help, labelNames, buckets: BUCKETS, registers: [this.#registry] });
+  histogram(name: string, help: string): Histogram {
+    const histogram = new Histogram(help);
+    this.#histograms.set(name, histogram);
+    return histogram;
   }
 
-  text(): Promise<string> {
-    return this.#registry.metrics();
+  async text(): Promise<string> {
+    const histograms = [...this.#histograms].map(([name, { help, lines }]) =>
+      textOf(name, { help, lines, type: 'histogram' }),
+    );
+    return [...histograms, await this.#registry.metrics()].join('\n');
   }
 
   /** Only these metrics, under their second names. */
   async textOfRenamed(renamings: Readonly<Record<string, Renaming>>): Promise<string> {
-    const lines: string[] = [];
+    const texts: string[] = [];
     for (const [name, { from, labelsOf = () => ({}) }] of Object.entries(renamings)) {
-      const metric = await this.#registry.getSingleMetric(from)?.get();
+      const metric = await this.#read(from);
       if (metric === undefined) continue;
-      lines.push(`# HELP ${name} The same as ${from}.`, `# TYPE ${name} ${String(metric.type)}`);
-      for (const { labels: given, value, ...sample } of metric.values) {
-        const labels = labelsOf(given);
-        if (labels === undefined) continue;
-        const part = 'metricName' in sample ? String(sample.metricName).slice(from.length) : '';
-        const all = Object.entries(
-          given['le'] === undefined ? labels : { ...labels, le: given['le'] },
-        );
-        const texts = all.map(([label, text]) => `${label}="${text}"`);
-        lines.push(`${name}${part}${texts.length === 0 ? '' : `{${texts.join(',')}}`} ${value}`);
-      }
+      const lines = metric.lines.flatMap((line): Line[] => {
+        const labels = labelsOf(line.labels);
+        if (labels === undefined) return [];
+        const { le } = line.labels;
+        return [{ ...line, labels: le === undefined ? labels : { ...labels, le } }];
+      });
+      texts.push(textOf(name, { help: `The same as ${from}.`, lines, type: metric.type }));
     }
-    return `${lines.join('\n')}\n`;
+    return texts.join('');
   }
+
+  async #read(name: string): Promise<Omit<Scraped, 'help'> | undefined> {
+    const histogram = this.#histograms.get(name);
+    if (histogram !== undefined) return { type: 'histogram', lines: histogram.lines };
+    const metric = await this.#registry.getSingleMetric(name)?.get();
+    if (metric === undefined) return undefined;
+    const lines = metric.values.map(({ labels, value }) => ({ suffix: '', labels, value }));
+    return { type: String(metric.type), lines };
+  }
+}
+
+interface Scraped {
+  readonly type: string;
+  readonly help: string;
+  readonly lines: readonly Line[];
+}
+
+function textOf(name: string, { help, lines, type }: Scraped): string {
+  const samples = lines.map(({ labels, suffix, value }) => {
+    const texts = Object.entries(labels).map(([label, text]) => `${label}="${text}"`);
+    return `${name}${suffix}${texts.length === 0 ? '' : `{${texts.join(',')}}`} ${value}\n`;
+  });
+  return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${samples.join('')}`;
 }
 
 export class Metrics extends MetricSet {
@@ -94,8 +114,9 @@ export class Metrics extends MetricSet {
     'synod_request_duration_seconds',
     'Time from the last byte of a request to its response, by port and kind. ' +
       'Streams, and requests that wait for a change or a lock, are left out.',
-    ['port', 'kind'],
   );
+  /** By port and kind. */
+  readonly #series = { client: new Map<string, Series>(), etcd: new Map<string, Series>() };
 
   constructor(onRequest?: (request: TimedRequest) => void) {
     super();
@@ -105,7 +126,12 @@ export class Metrics extends MetricSet {
   /** Call it for every request whose time the replica decides, and not the client. */
   timeRequest(request: TimedRequest): void {
     const { fromMs, kind, port, toMs } = request;
-    this.#requests.observe({ port, kind }, (toMs - fromMs) / MS_PER_S);
+    let series = this.#series[port].get(kind);
+    if (series === undefined) {
+      series = this.#requests.series({ port, kind });
+      this.#series[port].set(kind, series);
+    }
+    series.add(toMs - fromMs);
     this.#onRequest?.(request);
   }
 }

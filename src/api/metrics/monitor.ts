@@ -11,7 +11,7 @@ import { BoundedLog, type WriteLine } from './bounded-log.ts';
 import { causeOf, causeText } from './causes.ts';
 import { type Elected, Elections } from './elections.ts';
 import { type EventLoopOptions, MeasuredScheduler } from './event-loop.ts';
-import { counter, Metrics, MS_PER_S, type TimedRequest } from './metrics.ts';
+import { counter, Metrics, type TimedRequest } from './metrics.ts';
 import { isTooSlow, type Resource, slowWarning, WINDOW_MS } from './slow-warnings.ts';
 import { Spans } from './spans.ts';
 import { RecentTimes } from './traffic.ts';
@@ -39,19 +39,22 @@ export class Monitor implements Meter {
   readonly #options: MonitorOptions;
   readonly #elections: Elections;
   readonly #logs: Readonly<Record<'requests' | 'syncs' | 'elections', BoundedLog>>;
-  readonly #syncs = this.metrics.histogram(
-    'synod_log_sync_seconds',
-    'Time from the start of a write of the log until the replica knows that it is synced.',
-  );
+  readonly #syncs = this.metrics
+    .histogram(
+      'synod_log_sync_seconds',
+      'Time from the start of a write of the log until the replica knows that it is synced.',
+    )
+    .series();
   readonly #roundTrips = this.metrics.histogram(
     'synod_peer_round_trip_seconds',
     'Time from a heartbeat to the response of a member. Only the leader measures it.',
-    ['member'],
   );
-  readonly #delays = this.metrics.histogram(
-    'synod_event_loop_delay_seconds',
-    "How late the replica's timers fire. They are exact to about a millisecond.",
-  );
+  readonly #delays = this.metrics
+    .histogram(
+      'synod_event_loop_delay_seconds',
+      "How late the replica's timers fire. They are exact to about a millisecond.",
+    )
+    .series();
   readonly #longSyncs = new Spans();
   readonly #longStalls = new Spans();
   readonly #longWaits = new Spans();
@@ -94,7 +97,7 @@ export class Monitor implements Meter {
     const tookMs = nowMs - (this.#syncBeganAtMs ?? nowMs);
     const diskMs = this.#noteSync(nowMs);
     this.#syncBeganAtMs = undefined;
-    this.#syncs.observe(tookMs / MS_PER_S);
+    this.#syncs.add(tookMs);
     this.recentSyncs.add(nowMs - tookMs, nowMs);
     if (tookMs < SLOW_SYNC_MS) return;
     this.#logs.syncs.add(nowMs, () => {
@@ -118,7 +121,7 @@ export class Monitor implements Meter {
     if (core?.role.name !== 'leader' || core.membership.epoch !== message.epoch) return;
     const sentAtMs = core.role.beats.sentAtMs.get(message.beat);
     if (sentAtMs === undefined || !isSame(core.role.ballot, message.ballot)) return;
-    this.#roundTrips.observe({ member: from }, (this.#options.clock.nowMs() - sentAtMs) / MS_PER_S);
+    this.#roundTrips.series({ member: from }).add(this.#options.clock.nowMs() - sentAtMs);
   }
 
   observe(event: ReplicaEvent): void {
@@ -188,7 +191,7 @@ export class Monitor implements Meter {
   }
 
   #onDelay(delayMs: number, nowMs: number): void {
-    this.#delays.observe(delayMs / MS_PER_S);
+    this.#delays.add(delayMs);
     if (delayMs >= LONG_MS) this.#longStalls.add(nowMs - delayMs, nowMs);
     if (nowMs - this.#reviewedAtMs < REVIEW_MS) return;
     this.#reviewedAtMs = nowMs;

@@ -2,7 +2,8 @@
 import type { Validity } from '../../certificates/complaints.ts';
 import type { ReplicaApi } from '../../host/api.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { counter, gauge, labelled, type MetricTable, MS_PER_S } from './metrics.ts';
+import { MS_PER_S } from './histogram.ts';
+import { counter, gauge, labelled, type MetricTable } from './metrics.ts';
 
 const US_PER_S = 1_000_000;
 const BY_MEMBER = { type: 'gauge', label: 'member' } as const;

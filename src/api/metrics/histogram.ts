@@ -1,0 +1,74 @@
+/**
+ * A histogram of times, as Prometheus reads it. Every request is counted in one. prom-client's would
+ * turn its labels and its bucket into text each time, which is a few percent of the cost of a write.
+ */
+
+export type Labels = Readonly<Record<string, string | number>>;
+
+/** One line of a metric. `suffix` follows the name of the metric. */
+export interface Line {
+  readonly suffix: string;
+  readonly labels: Partial<Labels>;
+  readonly value: number;
+}
+
+export const MS_PER_S = 1000;
+/** Upper bounds, in seconds. The alerts name some of them. */
+export const BUCKETS: readonly number[] = [
+  0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
+];
+
+/** The times with one set of labels. */
+export class Series {
+  readonly #labels: Labels;
+  /** The last one is for times above all bounds. */
+  readonly #counts = new Float64Array(BUCKETS.length + 1);
+  #seconds = 0;
+
+  constructor(labels: Labels) {
+    this.#labels = labels;
+  }
+
+  add(ms: number): void {
+    const seconds = ms / MS_PER_S;
+    let at = 0;
+    while (seconds > (BUCKETS[at] ?? Infinity)) at += 1;
+    this.#counts[at] = (this.#counts[at] ?? 0) + 1;
+    this.#seconds += seconds;
+  }
+
+  get lines(): readonly Line[] {
+    const labels = this.#labels;
+    let total = 0;
+    const buckets = [...this.#counts].map((count, at): Line => {
+      total += count;
+      return { suffix: '_bucket', labels: { le: BUCKETS[at] ?? '+Inf', ...labels }, value: total };
+    });
+    return [
+      ...buckets,
+      { suffix: '_sum', labels, value: this.#seconds },
+      { suffix: '_count', labels, value: total },
+    ];
+  }
+}
+
+export class Histogram {
+  readonly help: string;
+  readonly #series = new Map<string, Series>();
+
+  constructor(help: string) {
+    this.help = help;
+  }
+
+  /** A series is shown from the first call on. Labels are not escaped: never take them from a client. */
+  series(labels: Labels = {}): Series {
+    const key = Object.values(labels).join();
+    const series = this.#series.get(key) ?? new Series(labels);
+    this.#series.set(key, series);
+    return series;
+  }
+
+  get lines(): readonly Line[] {
+    return [...this.#series.values()].flatMap((series) => series.lines);
+  }
+}
