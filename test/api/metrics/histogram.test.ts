@@ -10,7 +10,7 @@ const TIMES_MS = [
   ...BUCKETS.flatMap((bound) => [0.999, 1, 1.001].map((factor) => factor * bound * MS_PER_S)),
 ];
 
-function reference(name, help, labelNames = []) {
+function reference(name: string, help: string, labelNames: string[] = []) {
   const registry = new Registry();
   const settings = { name, help, labelNames, buckets: [...BUCKETS], registers: [registry] };
   return { registry, histogram: new Reference(settings) };
@@ -18,13 +18,13 @@ function reference(name, help, labelNames = []) {
 
 test("the times of requests are shown as prom-client's histogram shows them", async () => {
   const metrics = new Metrics();
-  const [, name, help] = /^# HELP (\S+) (.*)/.exec(await metrics.text());
+  const [, name = '', help = ''] = /^# HELP (\S+) (.*)/.exec(await metrics.text()) ?? [];
   const { histogram, registry } = reference(name, help, ['port', 'kind']);
   const kinds = [
     { port: 'client', kind: 'put' },
     { port: 'etcd', kind: 'put' },
     { port: 'client', kind: 'get' },
-  ];
+  ] as const;
   for (const [at, toMs] of TIMES_MS.entries()) {
     for (const labels of kinds.slice(0, 1 + (at % kinds.length))) {
       metrics.timeRequest({ ...labels, fromMs: 0, toMs });
