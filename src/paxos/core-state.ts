@@ -214,6 +214,8 @@ export interface Leader {
   stop: Slot | undefined;
   /** Ticks since each peer last answered with something new in this ballot. */
   readonly ticksSinceHeard: Map<ReplicaId, number>;
+  /** Peers whose connection has closed, until they answer a heartbeat again. */
+  readonly unlinked: Set<ReplicaId>;
   readonly beats: Beats;
   heartbeatIn: number;
   round: ReadRound | undefined;

@@ -110,6 +110,7 @@ export function backOff(turn: Turn, why: string): void {
 export function receiveLinkClosed(turn: Turn, peer: ReplicaId): void {
   const { core } = turn;
   const { election, limits } = core;
+  if (core.role.name === 'leader') core.role.unlinked.add(peer);
   if (election.heard.leader !== peer || core.role.name !== 'follower') return;
   if (election.ticksSinceLeader >= limits.leaderTimeoutTicks + graceTicksOf(core)) return;
   election.isLeaderGone = true;

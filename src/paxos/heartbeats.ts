@@ -41,6 +41,18 @@ export function receiveHeard(turn: Turn, from: ReplicaId, message: Heard): void 
   if (beat > (answers.get(from)?.beat ?? 0)) {
     answers.set(from, { beat, nonce });
     hearFollower(role, from);
+    if (role.unlinked.delete(from)) repeatSoon(role, from);
   }
   if (message.lease !== undefined) receiveGrant(turn, role, from, message.lease);
+}
+
+/**
+ * What was sent to this follower while its connection was closed is lost. So the next tick repeats
+ * it, without the wait for a slow network, which may be several seconds.
+ */
+function repeatSoon({ inFlight, round }: Leader, follower: ReplicaId): void {
+  for (const entry of inFlight.values()) {
+    if (!entry.votes.has(follower)) entry.ticks = Number.MAX_SAFE_INTEGER;
+  }
+  if (round?.confirmed.has(follower) === false) round.ticks = round.patienceTicks;
 }

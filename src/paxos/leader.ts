@@ -57,6 +57,7 @@ export function lead(turn: Turn, ballot: Ballot, inherited: ReadonlyMap<Slot, Pr
     firstOwnSlot: lastInherited + 1,
     stop: undefined,
     ticksSinceHeard: new Map(peersOf(core).map((peer) => [peer, 0])),
+    unlinked: new Set(),
     beats: noBeats(),
     heartbeatIn: 0,
     round: undefined,

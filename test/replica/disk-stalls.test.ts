@@ -22,6 +22,7 @@ function leader(inFlight: readonly number[]): Leader {
     firstOwnSlot: 1,
     stop: undefined,
     ticksSinceHeard: new Map(),
+    unlinked: new Set(),
     beats: noBeats(),
     heartbeatIn: 0,
     round: undefined,

@@ -115,18 +115,18 @@ export const SOURCE_LINES = {
   ),
   logOwnNoop: at(
     'leader.ts',
-    77,
+    78,
     'if (role.stop === undefined) proposeCommand(turn, role, noop(turn, ballot));',
   ),
   logInherit: at(
     'leader.ts',
-    74,
+    75,
     'const command = inherited.get(role.nextSlot)?.command ?? noop(turn, ballot);',
   ),
-  logPropose: at('leader.ts', 147, 'const slot = role.nextSlot;'),
+  logPropose: at('leader.ts', 148, 'const slot = role.nextSlot;'),
   logAccept: at('voting.ts', 65, 'const isNews = isHere && accept(turn, message);'),
   logRefuseAccept: at('voting.ts', 57, 'if (!mayAccept(core.acceptor.promised, message.ballot)) {'),
-  logCountVotes: at('leader.ts', 199, 'if (!isPhase2Quorum(core.membership, entry.votes)) return;'),
+  logCountVotes: at('leader.ts', 200, 'if (!isPhase2Quorum(core.membership, entry.votes)) return;'),
   logExecute: at(
     'learner.ts',
     59,

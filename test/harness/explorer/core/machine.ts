@@ -172,6 +172,7 @@ function copyRole(role: Role): Role {
         ...role,
         inFlight: new Map(inFlight),
         ticksSinceHeard: new Map(role.ticksSinceHeard),
+        unlinked: new Set(role.unlinked),
         beats: {
           ...role.beats,
           sentAtMs: new Map(role.beats.sentAtMs),

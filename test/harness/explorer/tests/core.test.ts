@@ -143,6 +143,7 @@ const LEADER: Treatments<Leader> = {
   // The stop is in flight, so its slot is already part of the name.
   stop: 'named',
   ticksSinceHeard: 'constant',
+  unlinked: 'constant',
   beats: 'decides nothing',
   heartbeatIn: 'constant',
   round: 'constant',

@@ -39,6 +39,7 @@ function leaderOf(ballot = FIRST, inFlight: Leader['inFlight'] = new Map()): Lea
     firstOwnSlot: inFlight.size + 1,
     stop: undefined,
     ticksSinceHeard: new Map(),
+    unlinked: new Set(),
     beats: noBeats(),
     heartbeatIn: 0,
     round: undefined,

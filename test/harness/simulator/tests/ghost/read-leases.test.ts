@@ -17,6 +17,7 @@ function leaderOf(leader: number): Leader {
     firstOwnSlot: 1,
     stop: undefined,
     ticksSinceHeard: new Map(),
+    unlinked: new Set(),
     beats: noBeats(),
     heartbeatIn: 0,
     round: undefined,
