@@ -64,6 +64,8 @@ export class Compactions {
       violate('I21: a state is only discarded if it was damaged', `replica ${id}`);
     this.#probes.reached('stateDiscarded');
     this.#of(id).isDiscarded = true;
+    // A snapshot that was damaged before it was opened goes with it.
+    this.#of(id).installing = undefined;
   }
 
   /** A complete transferred state replaces the present one. */

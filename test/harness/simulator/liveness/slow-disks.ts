@@ -52,19 +52,21 @@ export function checkElectionOnSlowDisks(
 
 /** One of these replicas must become leader, and apply a new slot. */
 export function awaitSlowElection(
-  { runWhile, time }: HealedWorld,
+  { ghost, runWhile, time }: HealedWorld,
   replicas: readonly SimulatedReplica[],
   timeoutMs: number,
 ): void {
   const before = Math.max(...replicas.map(appliedBy));
-  const untilMs = time.nowMs() + TIMEOUTS * timeoutMs;
+  const [fromMs, damagedBefore] = [time.nowMs(), ghost.damagedStates];
+  // A replica that finds older damage only now must fetch a snapshot before it can vote.
+  const timeouts = (): number => TIMEOUTS * (1 + ghost.damagedStates - damagedBefore);
   const isLed = (): boolean =>
     replicas.some((replica) => isLeading(replica) && appliedBy(replica) > before);
-  runWhile(() => !isLed() && time.nowMs() < untilMs);
+  runWhile(() => !isLed() && time.nowMs() < fromMs + timeouts() * timeoutMs);
   check(
     isLed(),
     'L1: a leader is elected even with very slow disks',
-    `not in ${TIMEOUTS} timeouts`,
+    `not in ${timeouts()} timeouts`,
   );
 }
 
