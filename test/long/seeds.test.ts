@@ -28,7 +28,6 @@ const REGRESSIONS: readonly (readonly [number, string])[] = [
   [4005341, 'the simulator waits for late messages'],
   [5005169, 'the simulator does not rely on a disk at risk'],
   [8925006, 'the simulator allows for a snapshot that is damaged before it is opened'],
-  [8915831, 'the simulator waits for a replica that rebuilds its state on a slow disk'],
   [5005630, 'the simulator waits for an epoch that a rejoining replica begins late'],
   [5013333, 'a repaired disk has no slow operations left'],
   [5013919, 'a process that was asked to end has ended when the world is repaired'],

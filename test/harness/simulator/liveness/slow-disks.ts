@@ -52,21 +52,19 @@ export function checkElectionOnSlowDisks(
 
 /** One of these replicas must become leader, and apply a new slot. */
 export function awaitSlowElection(
-  { ghost, runWhile, time }: HealedWorld,
+  { runWhile, time }: HealedWorld,
   replicas: readonly SimulatedReplica[],
   timeoutMs: number,
 ): void {
   const before = Math.max(...replicas.map(appliedBy));
-  const [fromMs, damagedBefore] = [time.nowMs(), ghost.damagedStates];
-  // A replica that finds older damage only now must fetch a snapshot before it can vote.
-  const timeouts = (): number => TIMEOUTS * (1 + ghost.damagedStates - damagedBefore);
+  const untilMs = time.nowMs() + TIMEOUTS * timeoutMs;
   const isLed = (): boolean =>
     replicas.some((replica) => isLeading(replica) && appliedBy(replica) > before);
-  runWhile(() => !isLed() && time.nowMs() < fromMs + timeouts() * timeoutMs);
+  runWhile(() => !isLed() && time.nowMs() < untilMs);
   check(
     isLed(),
     'L1: a leader is elected even with very slow disks',
-    `not in ${timeouts()} timeouts`,
+    `not in ${TIMEOUTS} timeouts`,
   );
 }
 
