@@ -91,7 +91,7 @@ export const CONSENSUS: readonly Mutant[] = [
   if (role.readQueue.length < MAX_WAITERS) role.readQueue.push(waiter);`,
       },
     ],
-    hints: [55],
+    hints: [76],
   },
   {
     id: 'O07',

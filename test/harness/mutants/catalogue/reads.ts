@@ -32,7 +32,7 @@ export const READS: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [30],
+    hints: [78],
   },
   {
     id: 'M51a',

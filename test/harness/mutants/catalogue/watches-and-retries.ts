@@ -177,7 +177,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: 'if (supersededAt <= this.revision) return true;',
       },
     ],
-    hints: [30],
+    hints: [60],
   },
   {
     id: 'O104',
