@@ -4,7 +4,7 @@
  * patient.
  */
 import { check } from '../ghost/invariant.ts';
-import { isChanging } from './final-checks.ts';
+import { checkReadiness, isChanging } from './final-checks.ts';
 import type { LivenessBounds } from './bounds.ts';
 import { appliedBy, isLeading, isReady } from '../replica/replica-status.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
@@ -20,13 +20,12 @@ const QUEUE = 3;
 const TIMEOUTS = 150;
 
 /** Returns whether the disks have been made slow. */
-export function checkElectionOnSlowDisks(
-  world: HealedWorld,
-  { timeoutMs }: LivenessBounds,
-): boolean {
+export function checkElectionOnSlowDisks(world: HealedWorld, bounds: LivenessBounds): boolean {
+  const { timeoutMs } = bounds;
   const { choices, probes, replicas, streams, record, runWhile, time } = world;
   const operationMs = OPERATION * timeoutMs;
   if (!streams.of('slow disks').chance(SLOW) || !isPossible(world, operationMs)) return false;
+  repairHiddenDamage(world, bounds);
   // Watches that catch up may still be reading. A real replica keeps such reads out of the way
   // of its log (disk-files.ts), but a simulated disk has one queue.
   const untilMs = time.nowMs() + TIMEOUTS * timeoutMs;
@@ -48,6 +47,20 @@ export function checkElectionOnSlowDisks(
   awaitSlowElection(world, others, timeoutMs);
   probes.reached('slowElection');
   return true;
+}
+
+/**
+ * A replica that finds damage stops voting until it has a new state. With the leader down too, the
+ * rest might be no quorum. So old damage is found and repaired while the disks are still fast.
+ */
+function repairHiddenDamage(world: HealedWorld, bounds: LivenessBounds): void {
+  const { ghost, replicas, runWhile, time } = world;
+  for (const replica of replicas.filter(({ id }) => ghost.hasDamagedState(id))) {
+    replica.restartAndVerify();
+    const untilMs = time.nowMs() + bounds.recoveryMs(ghost.chosen.size);
+    runWhile(() => !replicas.every(isReady) && time.nowMs() < untilMs);
+    checkReadiness(world);
+  }
 }
 
 /** One of these replicas must become leader, and apply a new slot. */

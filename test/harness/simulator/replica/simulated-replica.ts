@@ -33,7 +33,11 @@ import { check } from '../ghost/invariant.ts';
 import { problemInLongItems } from '../ghost/long-items.ts';
 import type { SimulatedNetwork } from '../network/simulated-network.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { SnapshotLimits } from '../../../../src/replica/limits.ts';
+import {
+  DEFAULT_REPLICA_LIMITS,
+  type ScrubLimits,
+  type SnapshotLimits,
+} from '../../../../src/replica/limits.ts';
 import { UNBOUNDED } from '../plan/replica-limits.ts';
 import { limitsOf } from '../plan/special-worlds.ts';
 import type { Probes } from '../probes/probes.ts';
@@ -61,6 +65,7 @@ export class SimulatedReplica {
   readonly #damage = new DiskDamage();
   /** Shared with the running process, so that `keepSnapshotsFor` needs no restart. */
   readonly #snapshotLimits: SnapshotLimits & { idleMs: number };
+  #scrubLimits: ScrubLimits;
   /** Keeps the replica down: it is broken for good, or must not vote with this disk. */
   staysDown = false;
   /** Whether the next state that it opens stays an old one, at whatever level. */
@@ -73,6 +78,7 @@ export class SimulatedReplica {
     this.id = id;
     this.keepsOldState = options.plan.keepsOldState || options.plan.movesWithinMs > 0;
     this.#snapshotLimits = { ...options.plan.limits.snapshots };
+    this.#scrubLimits = limitsOf(options.plan, id).scrub;
     this.#random = streams.of(`replica ${id}`);
     this.directory = new SimulatedDirectory({
       replicaId: id,
@@ -145,6 +151,13 @@ export class SimulatedReplica {
   /** From now on, waits at least this long for a peer to ask for the next chunk of a snapshot. */
   keepSnapshotsFor(ms: number): void {
     this.#snapshotLimits.idleMs = Math.max(this.#snapshotLimits.idleMs, ms);
+  }
+
+  /** Starts a new process, which is not ready before it has verified its whole state. */
+  restartAndVerify(): void {
+    this.#scrubLimits = { ...DEFAULT_REPLICA_LIMITS.scrub, waitMs: UNBOUNDED };
+    this.crash('kill');
+    this.start();
   }
 
   /** Unsynced data may be lost. */
@@ -312,7 +325,7 @@ export class SimulatedReplica {
       clock: this.clock,
       scheduler: processor,
       diskSpace: this.diskSpace,
-      limits: { ...limitsOf(plan, id), snapshots: this.#snapshotLimits },
+      limits: { ...limitsOf(plan, id), snapshots: this.#snapshotLimits, scrub: this.#scrubLimits },
       drawInteger: (bits) => this.#random.integer(bits),
       version: this.version,
       wallMs: () => (plan.limits.core.leaseGrantMs > 0 ? this.clock.wallMs() : 0),
