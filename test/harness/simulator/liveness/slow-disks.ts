@@ -4,7 +4,7 @@
  * patient.
  */
 import { check } from '../ghost/invariant.ts';
-import { checkReadiness, isChanging } from './final-checks.ts';
+import { isChanging } from './final-checks.ts';
 import type { LivenessBounds } from './bounds.ts';
 import { appliedBy, isLeading, isReady } from '../replica/replica-status.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
@@ -55,11 +55,13 @@ export function checkElectionOnSlowDisks(world: HealedWorld, bounds: LivenessBou
  */
 function repairHiddenDamage(world: HealedWorld, bounds: LivenessBounds): void {
   const { ghost, replicas, runWhile, time } = world;
+  const isWell = (): boolean => replicas.every(isReady) && !isChanging(ghost, replicas);
   for (const replica of replicas.filter(({ id }) => ghost.hasDamagedState(id))) {
     replica.restartAndVerify();
-    const untilMs = time.nowMs() + bounds.recoveryMs(ghost.chosen.size);
-    runWhile(() => !replicas.every(isReady) && time.nowMs() < untilMs);
-    checkReadiness(world);
+    // A start may also find damage in the log, and then the replica rejoins.
+    const untilMs = time.nowMs() + bounds.recoveryMs(ghost.chosen.size) + bounds.readmissionMs(1);
+    runWhile(() => !isWell() && time.nowMs() < untilMs);
+    check(isWell(), 'L4: a replica repairs its damaged state', `replica ${replica.id}`);
   }
 }
 
