@@ -57,6 +57,7 @@ const REGRESSIONS: readonly (readonly [number, string])[] = [
   [8637660, 'disks become slow only after a burst of reads of the state has ended'],
   [8639889, 'repeated fetches share one read of the log, so that promises get through'],
   [8915831, 'hidden damage is repaired before the disks become slow'],
+  [9107654, 'a late status of a newer version does not count when the level is raised'],
   [8000059, 'a replica that is shutting down fetches no snapshot'],
   [660, 'the next trim floor is searched after the last one was reached'],
   [8000603, 'a campaign that begins and ends in the same step is noticed'],

@@ -8,13 +8,16 @@ import { readCommandLine } from '../../src/process/command-line/word-reader.ts';
 import { ImportFile } from '../../src/cli/keys/import-file.ts';
 import { buildProgram } from '../../src/cli/program.ts';
 import { FIRST_LEVEL, NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
+import { firstVersionOf } from '../../src/replica/membership/level-versions.ts';
 import { firstRevision } from '../../src/storage/directory/unused-numbers.ts';
+import type { MembershipOutcome } from '../../src/transport/membership-request.ts';
 import { ADMIN_TOKEN, bytes, servePort } from '../etcd/served-port.ts';
 import { addToken, bearer, turnOn } from '../http/access/tokens.ts';
 import { type HttpFixture, startHttp } from '../http/http-fixture.ts';
 import { JsonCalls } from '../http/json-calls.ts';
 import { call, sendRaw } from '../http/raw-client.ts';
 import { MemoryReplica } from '../http/memory-replica.ts';
+import { CalmWorld, Pending } from '../replica/calm-world.ts';
 
 let http: HttpFixture;
 
@@ -179,4 +182,21 @@ test('`/v1/locks` without a name got a 404, and so did a browser at `/`', async 
     302,
   );
   expect((await call(http.port, 'GET', '/')).status).toBe(404);
+});
+
+test('an upgrade could be finished just after a replica had died', () => {
+  const world = new CalmWorld(3, {}, 0, '0.3.0').start();
+  for (const replica of world.replicas) {
+    replica.crash();
+    replica.version = firstVersionOf(NEWEST_LEVEL);
+    replica.start();
+  }
+  world.runMs(5_000);
+  world.replica(world.followers[0] ?? 0).crash();
+  const finished = new Pending<MembershipOutcome>();
+  const order = { type: 'level', level: NEWEST_LEVEL } as const;
+  world.host(world.leader).changeMembership(order, false, (outcome) => finished.settle(outcome));
+  expect(world.answered(finished)).toEqual([
+    { type: 'refused', reason: expect.stringContaining('does not answer') },
+  ]);
 });

@@ -1,7 +1,7 @@
 /**
  * Which levels of the cluster (paxos/cluster-level.ts) a replica knows, judged by the version it reports.
  * Replicas cannot be asked for their level, since version 0.1.0 refuses messages with unknown
- * fields. But every status message contains the version.
+ * fields. But every status and every response to a probe contains the version.
  */
 import { FIRST_LEVEL, type Level } from '../../paxos/cluster-level.ts';
 

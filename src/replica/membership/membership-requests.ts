@@ -6,7 +6,7 @@
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { leaderOf } from '../../paxos/core-state.ts';
-import { levelOf } from '../../paxos/cluster-level.ts';
+import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import type { Incarnation, Membership } from '../../paxos/membership.ts';
 import type { Network } from '../../transport/network.ts';
 import type {
@@ -20,7 +20,7 @@ import { checkChange, levelProblem, reportOf } from './change-report.ts';
 import type { Loop } from '../loop.ts';
 import type { MembershipChange } from './membership-change.ts';
 import { planChange } from './membership-plan.ts';
-import type { Peers } from '../peers.ts';
+import type { MemberStatus, Peers } from '../peers.ts';
 import type { Clock } from '../ports.ts';
 
 /** A relayed request gets this much less time, so that its answer can travel back. */
@@ -38,6 +38,8 @@ const UNKNOWN: Incarnation = '0'.repeat(32);
 interface ProbeResult {
   readonly probed?: Probed;
   readonly missing?: string;
+  /** The members with the versions that they have just reported, if all were asked. */
+  readonly members?: readonly MemberStatus[];
 }
 
 export interface MembershipRequestsOptions {
@@ -63,18 +65,27 @@ export class MembershipRequests {
 
   /** Takes a request from a client of this replica. `done` is called once. */
   start(request: MembershipRequest, done: Done): void {
-    const { loop, network, self } = this.#options;
+    const { clock, loop, self } = this.#options;
     const leader = leaderOf(loop.core);
     if (loop.isStopped || leader === self) return this.execute(request, done);
     if (leader === undefined) {
       return done({ type: 'notApplied', reason: loop.core.isNamed ? 'noLeader' : 'removed' });
     }
+    const level = this.#higherLevel(request.order);
+    if (level === undefined) return this.#relay(leader, request, done);
     // Check here too, because a leader that runs an old version would not understand the request.
-    const problem = this.#levelProblem(request.order);
-    if (problem !== undefined) return done({ type: 'refused', reason: problem });
+    const deadlineAtMs = clock.nowMs() + request.remainingMs;
+    this.#askVersions(done, (members) => {
+      const problem = levelProblem(members, level);
+      if (problem !== undefined) return done({ type: 'refused', reason: problem });
+      this.#relay(leader, { ...request, remainingMs: deadlineAtMs - clock.nowMs() }, done);
+    });
+  }
+
+  #relay(leader: ReplicaId, request: MembershipRequest, done: Done): void {
     const remainingMs = Math.max(0, request.remainingMs - RELAY_MS);
     this.#waiting.set(done, LOST);
-    network.sendMembershipRequest(leader, { ...request, remainingMs }, (outcome) => {
+    this.#options.network.sendMembershipRequest(leader, { ...request, remainingMs }, (outcome) => {
       if (this.#waiting.delete(done)) done(outcome ?? LOST);
     });
   }
@@ -85,6 +96,11 @@ export class MembershipRequests {
     if (loop.isStopped) return done(CLOSING);
     if (loop.core.role.name !== 'leader') return done({ type: 'notApplied', reason: 'noLeader' });
     const deadlineAtMs = clock.nowMs() + request.remainingMs;
+    if (this.#higherLevel(request.order) !== undefined) {
+      return this.#askVersions(done, (members) => {
+        this.#decide(request, { members }, deadlineAtMs, done);
+      });
+    }
     const asked = replicaToAsk(request.order);
     if (asked === undefined) return this.#decide(request, {}, deadlineAtMs, done);
     const plan = planChange(loop.core.membership, request.order, UNKNOWN);
@@ -115,10 +131,11 @@ export class MembershipRequests {
 
   #decide(
     { dryRun, order }: MembershipRequest,
-    { missing, probed }: ProbeResult,
+    result: ProbeResult,
     deadlineAtMs: number,
     done: Done,
   ): void {
+    const { missing, probed } = result;
     const { change, clock, loop } = this.#options;
     const { core } = loop;
     if (core.role.name !== 'leader') return done({ type: 'notApplied', reason: 'noLeader' });
@@ -128,7 +145,7 @@ export class MembershipRequests {
     const incarnation = missing === undefined ? probed?.incarnation : UNKNOWN;
     const next = planChange(core.membership, order, incarnation);
     if (typeof next === 'string') return done({ type: 'refused', reason: next });
-    const checked = this.#check(order, next, probed);
+    const checked = this.#check(order, next, result);
     if (typeof checked === 'string') return done({ type: 'refused', reason: checked });
     const warnings = missing === undefined ? checked.warnings : [missing, ...checked.warnings];
     const report = { ...checked, warnings };
@@ -145,11 +162,40 @@ export class MembershipRequests {
     });
   }
 
-  #levelProblem(order: RequestedChange): string | undefined {
-    const { loop, peers } = this.#options;
-    // If the cluster is already at this level, its leader knows the level.
-    if (order.type !== 'level' || order.level <= levelOf(loop.core.membership)) return undefined;
-    return levelProblem(peers.members(loop.core), order.level);
+  /** The level that an order would raise the cluster to. All members know the present one. */
+  #higherLevel(order: RequestedChange): Level | undefined {
+    const present = levelOf(this.#options.loop.core.membership);
+    return order.type === 'level' && order.level > present ? order.level : undefined;
+  }
+
+  /**
+   * Asks the members which versions they run now. Their last status is not enough: it may come from
+   * a process that has ended, or that an older version has replaced.
+   */
+  #askVersions(done: Done, then: (members: readonly MemberStatus[]) => void): void {
+    const { loop, network, peers, self, version } = this.#options;
+    const versions = new Map([[self, version]]);
+    const asked = peers.members(loop.core).filter(({ id, reachable }) => id !== self && reachable);
+    const finish = (): void =>
+      then(
+        peers.members(loop.core).map((member) => ({
+          ...member,
+          reachable: versions.has(member.id),
+          version: versions.get(member.id) ?? '',
+        })),
+      );
+    let open = asked.length;
+    if (open === 0) return finish();
+    this.#waiting.set(done, CLOSING);
+    for (const { id, peerUrl } of asked) {
+      network.probe({ id, peerUrl }, (probed) => {
+        loop.post(() => {
+          if (probed !== undefined) versions.set(id, probed.version);
+          open -= 1;
+          if (open === 0 && this.#waiting.delete(done)) finish();
+        });
+      });
+    }
   }
 
   /**
@@ -165,15 +211,14 @@ export class MembershipRequests {
   #check(
     order: RequestedChange,
     next: Membership,
-    probed: Probed | undefined,
+    { members, probed }: ProbeResult,
   ): ReturnType<typeof checkChange> {
     const { loop, peers, version, wallMs } = this.#options;
-    const members = peers.members(loop.core);
     return checkChange({
       core: loop.core,
       order,
       next,
-      members,
+      members: members ?? peers.members(loop.core),
       probed,
       version,
       wallMs: wallMs(),

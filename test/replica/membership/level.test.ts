@@ -108,6 +108,27 @@ describe('an upgrade', () => {
     expect(levelOf({ level: NEWEST_LEVEL })).toBe(NEWEST_LEVEL);
   });
 
+  test.each([
+    ['the leader', 'went back', 'runs version 0.3.0'],
+    ['the leader', 'died', 'does not answer'],
+    ['a follower', 'went back', 'runs version 0.3.0'],
+    ['a follower', 'died', 'does not answer'],
+  ])('is refused by %s if a member %s a moment ago', (asked, fate, reason) => {
+    const world = new CalmWorld(3, {}, 0, '0.3.0').start();
+    upgrade(world);
+    const { leader } = world;
+    const [follower = 0, other = 0] = world.followers;
+    const replica = world.replica(other);
+    replica.crash();
+    replica.version = '0.3.0';
+    if (fate === 'went back') replica.start();
+    expect(order(world, asked === 'the leader' ? leader : follower, false)).toEqual({
+      type: 'refused',
+      reason: expect.stringContaining(`replica ${other} ${reason}`),
+    });
+    expect(world.host(leader).status().level).toBe(3);
+  });
+
   test.each(['0.1.0', '0.2.0'])(
     'from %s allows the operations of level 3 only at its end',
     (version) => {
@@ -152,9 +173,16 @@ describe('an upgrade', () => {
     const [away = 0] = world.followers;
     const replica = world.replica(away);
     const { appliedUpTo } = world.host(away).status();
+    const leader = world.host(world.leader);
+    const raised = new Pending<MembershipOutcome>();
+    leader.changeMembership(RAISE, false, (outcome) => raised.settle(outcome));
+    world.until(() => {
+      const role = leader.replica?.core.role;
+      return role?.name === 'leader' && role.stop !== undefined;
+    }, 'the stop');
     replica.crash();
-    // The leader still considers the crashed replica reachable.
-    expect(order(world, world.leader, false)).toMatchObject({ type: 'changed' });
+    expect(replica.directory.level).toBe(1);
+    expect(world.answered(raised)).toMatchObject([{ type: 'changed' }]);
     const leads = (): boolean =>
       world.replicas.some(({ host }) => host?.status().role === 'leader');
     world.until(leads, 'a leader');
