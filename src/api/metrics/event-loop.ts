@@ -69,7 +69,10 @@ export class MeasuredScheduler implements Scheduler {
     return this.#busy.msSince(sinceMs);
   }
 
-  #fired(dueAtMs: number, nowMs: number): void {
+  #fired(ownDueAtMs: number, nowMs: number): void {
+    // Overdue timers fire in any order, and a stall began with the first that was due.
+    let dueAtMs = ownDueAtMs;
+    for (const timer of this.#timers) dueAtMs = Math.min(dueAtMs, timer.dueAtMs);
     this.#noteStall(dueAtMs, nowMs);
     this.#noteBusy(nowMs);
     // One stall delays several timers. The later ones only report what was added to it.
