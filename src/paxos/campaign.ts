@@ -134,10 +134,11 @@ export function receiveTakeOver(turn: Turn, from: ReplicaId, message: TakeOver):
 /**
  * Whether the leader has proposed again since it sent this `takeOver`, which is then out of date.
  */
-function hasGoneOn({ acceptor, learner }: CoreState, { ballot, chosenUpTo }: TakeOver): boolean {
-  if (learner.chosenUpTo > chosenUpTo) return true;
+function hasGoneOn({ acceptor, learner }: CoreState, message: TakeOver): boolean {
+  const { ballot, proposedUpTo = message.chosenUpTo } = message;
+  if (learner.chosenUpTo > proposedUpTo) return true;
   for (const [slot, entry] of acceptor.accepted) {
-    if (slot > chosenUpTo && isSame(entry.ballot, ballot)) return true;
+    if (slot > proposedUpTo && isSame(entry.ballot, ballot)) return true;
   }
   return false;
 }

@@ -224,8 +224,8 @@ export interface Leader {
   quickest: ReadonlySet<ReplicaId> | undefined;
   /** `undefined` if leases are off, or if the leader takes no more leases in this ballot. */
   lease: Lease | undefined;
-  /** Leadership is being handed over, so nothing new is proposed. */
-  transfer: { readonly to: ReplicaId; ticks: number } | undefined;
+  /** Leadership is being handed over. One last batch may be proposed, until the next tick. */
+  transfer: { readonly to: ReplicaId; ticks: number; takesLastBatch: boolean } | undefined;
   /** The acceptors of recent slots, for inspecting the log and recognizing duplicate votes. */
   readonly recentVotes: Map<Slot, Set<ReplicaId>>;
 }

@@ -26,20 +26,14 @@ import type { Effect, Input } from './effects.ts';
 import { receiveLinkClosed } from './election.ts';
 import { answerEnded, finishEpoch, noteLaterEpoch, receiveEpochEnded } from './epochs.ts';
 import { receiveHeard } from './heartbeats.ts';
-import {
-  propose,
-  proposeStop,
-  receiveAccepted,
-  receiveHandOver,
-  tickLeader,
-  transfer,
-} from './leader.ts';
+import { propose, proposeStop, receiveAccepted, tickLeader } from './leader.ts';
 import { receiveApplied, receiveTrimmed, resumeChosen } from './learner.ts';
 import { memberOf } from './membership.ts';
 import type { Message } from './messages.ts';
 import { isBoundByLease, voidLease } from './read-lease.ts';
 import { read, receiveLeaderConfirmed, receiveReadIndex, receiveReadIndexed } from './reads.ts';
 import { becomeSuspect, mayCampaign } from './suspect.ts';
+import { receiveHandOver, transfer } from './transfer.ts';
 import type { Turn } from './turn.ts';
 import {
   receiveAccept,

@@ -27,10 +27,11 @@ import { noBeats } from './freshness.ts';
 import { sendHeartbeats } from './heartbeats.ts';
 import { chooseNext } from './learner.ts';
 import { isPhase2Quorum, isVoter, type Membership, successorProblem } from './membership.ts';
-import type { Accept, Accepted, HandOver } from './messages.ts';
+import type { Accept, Accepted } from './messages.ts';
 import { newLease } from './read-lease.ts';
 import { startReadRound, tickReads } from './reads.ts';
 import { leaderTimeoutTicksOf, retransmitTicksOf } from './timeouts.ts';
+import { endBatches, isHandingOver, offerLeadership, tickTransfer } from './transfer.ts';
 import { peersOf, reportRole, sendAfter, sendNow, type Turn } from './turn.ts';
 
 /** How many slots may be sent again in one tick. */
@@ -86,7 +87,7 @@ function noop(turn: Turn, ballot: Ballot): Command {
 /** Whether the leader could propose a new batch now. */
 export function canPropose(core: CoreState): boolean {
   const { role } = core;
-  if (role.name !== 'leader' || role.transfer !== undefined) return false;
+  if (role.name !== 'leader' || isHandingOver(role)) return false;
   if (role.stop !== undefined) return false;
   const { acceptor, limits, learner } = core;
   const last = role.nextSlot - 1;
@@ -113,6 +114,7 @@ export function propose(turn: Turn, bytes: Uint8Array): void {
     'only a leader within its window proposes',
   );
   proposeCommand(turn, core.role, { type: 'batch', timeMs: clusterTimeMs(turn), bytes });
+  endBatches(turn, core.role);
 }
 
 /**
@@ -220,7 +222,7 @@ function announceIfAwaited(turn: Turn, role: Leader, before: Slot): void {
   const isNoopNew = before < role.firstOwnSlot && isNoopChosen(core);
   // Followers submit the old leader's writes again once they have applied this leader's `NOOP`.
   if (isNoopNew && levelOf(core.membership) >= CALM_CLUSTER) sendHeartbeats(turn, role);
-  if (role.transfer !== undefined) offerLeadership(turn, role, role.transfer.to);
+  offerLeadership(turn, role);
 }
 
 export function tickLeader(turn: Turn, role: Leader, diskStalled: boolean): void {
@@ -279,47 +281,4 @@ function retransmit(turn: Turn, role: Leader): void {
     budget -= 1;
     sendAccept(turn, role, slot, entry);
   }
-}
-
-/**
- * Handles an operator's request. A late copy must not depose a later leader, so the ballot counts.
- */
-export function receiveHandOver(turn: Turn, message: HandOver): void {
-  const { role } = turn.core;
-  if (role.name === 'leader' && isSame(role.ballot, message.ballot)) transfer(turn, message.to);
-}
-
-/**
- * Hands leadership to another voter. This leader proposes nothing new until that voter leads or a
- * timeout ends the attempt. It drops its lease first, so that acceptors are free to promise.
- */
-export function transfer(turn: Turn, to: ReplicaId): void {
-  const { core } = turn;
-  const { role } = core;
-  if (role.name !== 'leader' || to === core.self || !isVoter(core.membership, to)) return;
-  role.lease = undefined;
-  role.transfer = { to, ticks: 0 };
-  tickTransfer(turn, role);
-}
-
-function tickTransfer(turn: Turn, role: Leader): void {
-  const { core } = turn;
-  const { transfer: handOver } = role;
-  if (handOver === undefined) return;
-  if (handOver.ticks >= leaderTimeoutTicksOf(core)) {
-    role.transfer = undefined;
-    return;
-  }
-  if (handOver.ticks % core.limits.heartbeatTicks === 0) offerLeadership(turn, role, handOver.to);
-  handOver.ticks += 1;
-}
-
-/** Waits until all proposals are chosen, so that the successor inherits nothing. */
-function offerLeadership(turn: Turn, role: Leader, to: ReplicaId): void {
-  const { core } = turn;
-  if (role.inFlight.size > 0) return;
-  const { epoch } = core.membership;
-  const { chosenUpTo } = core.learner;
-  sendHeartbeats(turn, role);
-  sendNow(turn, to, { type: 'takeOver', epoch, ballot: role.ballot, chosenUpTo });
 }

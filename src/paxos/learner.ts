@@ -13,7 +13,7 @@ import { assert } from './assert.ts';
 import { type Ballot, isAtLeast, isSame } from './ballot.ts';
 import { noteCommand, noteStoreTime } from './cluster-time.ts';
 import type { Command, Slot } from './command.ts';
-import type { CoreState } from './core-state.ts';
+import type { CoreState, LearnerState } from './core-state.ts';
 import type { Turn } from './turn.ts';
 
 /**
@@ -30,15 +30,20 @@ export function learnAnnounced(turn: Turn, ballot: Ballot, upTo: Slot): void {
   if (isAtLeast(ballot, learner.announced.ballot)) {
     const known = isSame(ballot, learner.announced.ballot) ? learner.announced.upTo : 0;
     learner.announced = { ballot, upTo: Math.max(upTo, known) };
+  } else {
+    chooseAccepted(turn, { ballot, upTo });
   }
   chooseAnnounced(turn);
 }
 
 /** Marks own accepted proposals as chosen, up to the slot that the leader announced. */
 export function chooseAnnounced(turn: Turn): void {
+  chooseAccepted(turn, turn.core.learner.announced);
+}
+
+function chooseAccepted(turn: Turn, { ballot, upTo }: LearnerState['announced']): void {
   const { core } = turn;
   const { acceptor, learner } = core;
-  const { ballot, upTo } = learner.announced;
   while (learner.chosenUpTo < upTo && core.ended === undefined) {
     const entry = acceptor.accepted.get(learner.chosenUpTo + 1);
     if (entry === undefined || !isSame(entry.ballot, ballot)) return;

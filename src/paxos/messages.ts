@@ -187,8 +187,12 @@ export interface TakeOver {
   readonly type: 'takeOver';
   readonly epoch: Epoch;
   readonly ballot: Ballot;
-  /** The leader proposed nothing above this slot. If it has since, this message is out of date. */
   readonly chosenUpTo: Slot;
+  /**
+   * The leader proposed nothing above this slot. If it has since, this message is out of date. It
+   * is `chosenUpTo` if absent, as it always is below level 4.
+   */
+  readonly proposedUpTo?: Slot | undefined;
 }
 
 /** Free disk space or memory: `low` is below the soft watermark, `full` below the hard one. */

@@ -86,7 +86,8 @@ export function receiveHeartbeat(turn: Turn, from: ReplicaId, message: Heartbeat
   if (!mayVote(core)) return followWithoutVote(turn, message);
   if (isHigher(core.acceptor.promised, message.ballot)) {
     reject(turn, from, message.ballot);
-    return;
+    // What is chosen stays chosen. A leader that hands over announces its last batch this late.
+    return learnAnnounced(turn, message.ballot, message.chosenUpTo);
   }
   yieldTo(turn, message.ballot);
   if (message.timeMs !== undefined) noteStamp(core, message.ballot, message.timeMs);

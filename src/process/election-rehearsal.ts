@@ -29,7 +29,7 @@ const MEMBERSHIP: Membership = {
   level: NEWEST_LEVEL,
 };
 
-/** Replica 1 is elected, gets a batch chosen, and hands over to replica 2. Returns the cores. */
+/** Replica 1 is elected, and hands over to replica 2 with a last batch. Returns the cores. */
 export function rehearseElection(): readonly CoreState[] {
   const common = { membership: MEMBERSHIP, limits: DEFAULT_CORE_LIMITS, firstNonce: 0, nowMs: 0 };
   const cores = IDS.map(
@@ -37,8 +37,8 @@ export function rehearseElection(): readonly CoreState[] {
   );
   const inputs: Input[] = [
     { type: 'campaign' },
-    { type: 'propose', bytes: Buffer.alloc(1) },
     { type: 'transfer', to: 2 },
+    { type: 'propose', bytes: Buffer.alloc(1) },
   ];
   for (const input of inputs) runToEnd(cores, input);
   return cores;

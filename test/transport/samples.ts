@@ -97,7 +97,10 @@ export const SAMPLES: Samples = {
     { type: 'readIndexed', epoch, ballot, nonce: 6, readIndex: 0 },
   ],
   handOver: [{ type: 'handOver', epoch, ballot, to: 2 }],
-  takeOver: [{ type: 'takeOver', epoch, ballot, chosenUpTo: 4 }],
+  takeOver: [
+    { type: 'takeOver', epoch, ballot, chosenUpTo: 4 },
+    { type: 'takeOver', epoch, ballot, chosenUpTo: 4, proposedUpTo: 6 },
+  ],
   status: [
     {
       type: 'status',

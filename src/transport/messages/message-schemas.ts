@@ -56,7 +56,7 @@ export const MESSAGE = z.discriminatedUnion('type', [
     readIndex: COUNT.exactOptional(),
   }),
   variant('handOver', { ...IN_BALLOT, to: REPLICA_ID }),
-  variant('takeOver', { ...IN_BALLOT, chosenUpTo: COUNT }),
+  variant('takeOver', { ...IN_BALLOT, chosenUpTo: COUNT, proposedUpTo: COUNT.optional() }),
   variant('status', {
     epoch: POSITIVE,
     promised: BALLOT,

@@ -1,7 +1,8 @@
 /** Read leases. */
 import type { Mutant } from '../mutant.ts';
 
-const DROPPED_FOR_TRANSFER = '  role.lease = undefined;\n  role.transfer = { to, ticks: 0 };\n';
+const DROPPED_FOR_TRANSFER =
+  '  role.lease = undefined;\n  role.transfer = { to, ticks: 0, takesLastBatch };\n';
 
 export const READ_LEASES: readonly Mutant[] = [
   {
@@ -89,9 +90,9 @@ export const READ_LEASES: readonly Mutant[] = [
     expected: ['I15', 'I17'],
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/transfer.ts',
         find: DROPPED_FOR_TRANSFER,
-        replace: '  role.transfer = { to, ticks: 0 };\n',
+        replace: '  role.transfer = { to, ticks: 0, takesLastBatch };\n',
       },
     ],
     like: 80334,

@@ -187,10 +187,14 @@ export class StepProbes implements StepWatcher {
     if (this.#wasTransferring && role.name === 'leader' && role.transfer === undefined) {
       this.#probes.reached('transferGivenUp');
     }
+    if (this.#wasTransferring && role.name === 'follower' && timeoutTicks === 0) {
+      this.#probes.reached('promisedInVain');
+    }
   }
 
-  #proposed({ learner, limits, role }: CoreState): void {
+  #proposed({ acceptor, learner, limits, role }: CoreState): void {
     if (role.name !== 'leader') return;
+    if (!isSame(acceptor.promised, role.ballot)) this.#probes.reached('promisedInAdvance');
     const last = role.nextSlot - 1;
     if (last - learner.chosenUpTo >= limits.proposalWindow) this.#probes.reached('windowFull');
     if (last - learner.appliedUpTo >= limits.openSlots) this.#probes.reached('openSlotsFull');

@@ -115,6 +115,9 @@ export const PROBES = {
   transferSucceeded: 'a replica became leader by a transfer',
   transferWaits: 'a transfer of leadership waited for the slots in flight',
   transferGivenUp: 'a leader kept its leadership because its successor did not take over in time',
+  promisedInAdvance: "a leader promised its successor's ballot with its last batch",
+  promisedInVain:
+    'a leader that had promised in advance needed a new ballot, because nobody took over',
   handOverLate: 'a request to transfer the leadership arrived for a ballot that is over',
   takeOverLate: 'a successor was called in a ballot that it does not follow',
   // Forwarding

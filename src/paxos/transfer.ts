@@ -1,0 +1,105 @@
+/**
+ * How a leader hands over to another voter. The successor runs an ordinary campaign, so safety
+ * needs nothing here but the end of the leader's lease.
+ *
+ * A leader proposes nothing new, waits until its proposals are chosen, and sends `takeOver`. Writes
+ * then pause for both phases. From level 4, under load, phase 1 overlaps the leader's last batch
+ * instead: `takeOver` follows that batch at once, and the leader promises the successor's ballot in
+ * advance. Each promise shares a write with a vote, and `prepare` is answered without one.
+ *
+ * An acceptor may promise any ballot at any time. Having done so, the leader still counts votes,
+ * but it never proposes in its own ballot again (P1a). It may still confirm reads, because nobody
+ * can count on the promise before the leader has answered `prepare`, and it steps down to do that.
+ */
+import { promise } from './acceptor.ts';
+import { isSame, type ReplicaId } from './ballot.ts';
+import { CALM_CLUSTER, levelOf } from './cluster-level.ts';
+import type { CoreState, Leader } from './core-state.ts';
+import { stepDown } from './election.ts';
+import { sendHeartbeats } from './heartbeats.ts';
+import { isVoter } from './membership.ts';
+import type { HandOver, TakeOver } from './messages.ts';
+import { leaderTimeoutTicksOf } from './timeouts.ts';
+import { sendNow, type Turn } from './turn.ts';
+
+/** A follower that is not needed for a quorum is often a slot or two behind. */
+const KEEPING_UP_SLOTS = 4;
+
+/**
+ * Handles an operator's request. A late copy must not depose a later leader, so the ballot counts.
+ */
+export function receiveHandOver(turn: Turn, message: HandOver): void {
+  const { role } = turn.core;
+  if (role.name === 'leader' && isSame(role.ballot, message.ballot)) transfer(turn, message.to);
+}
+
+/**
+ * Hands leadership to another voter, until that voter leads or a timeout ends the attempt. The
+ * leader drops its lease first, so that acceptors are free to promise.
+ */
+export function transfer(turn: Turn, to: ReplicaId): void {
+  const { core } = turn;
+  const { role } = core;
+  if (role.name !== 'leader' || to === core.self || !isVoter(core.membership, to)) return;
+  const takesLastBatch =
+    levelOf(core.membership) >= CALM_CLUSTER &&
+    role.transfer === undefined &&
+    keepsUp(core, role, to);
+  role.lease = undefined;
+  role.transfer = { to, ticks: 0, takesLastBatch };
+  if (!takesLastBatch) tickTransfer(turn, role);
+}
+
+/** A promise in advance costs an election if the successor fails, so it must look healthy. */
+function keepsUp({ learner, limits }: CoreState, role: Leader, to: ReplicaId): boolean {
+  const silentTicks = role.ticksSinceHeard.get(to) ?? Infinity;
+  if (role.unlinked.has(to) || silentTicks > limits.heartbeatTicks) return false;
+  const slots = Array.from({ length: KEEPING_UP_SLOTS }, (_, back) => learner.chosenUpTo - back);
+  return slots.some((slot) => role.recentVotes.get(slot)?.has(to) === true);
+}
+
+/** Whether the leader has stopped proposing for its successor. */
+export function isHandingOver(role: Leader): boolean {
+  return role.transfer?.takesLastBatch === false;
+}
+
+/** The leader has just proposed a batch. If a transfer was waiting for one, phase 1 begins. */
+export function endBatches(turn: Turn, role: Leader): void {
+  const { core } = turn;
+  if (role.transfer === undefined) return;
+  const { to } = role.transfer;
+  role.transfer = { to, ticks: 1, takesLastBatch: false };
+  // If the successor picks a higher round, its `prepare` needs a write as usual.
+  promise(turn, { round: role.ballot.round + 1, leader: to });
+  sendNow(turn, to, { ...takeOverOf(core, role), proposedUpTo: role.nextSlot - 1 });
+}
+
+export function tickTransfer(turn: Turn, role: Leader): void {
+  const { core } = turn;
+  const { transfer: handOver } = role;
+  if (handOver === undefined) return;
+  if (handOver.ticks >= leaderTimeoutTicksOf(core)) return giveUp(turn, role);
+  handOver.takesLastBatch = false;
+  if (handOver.ticks % core.limits.heartbeatTicks === 0) offerLeadership(turn, role);
+  handOver.ticks += 1;
+}
+
+/** After a promise in advance, the leader needs a new ballot. It campaigns at the next tick. */
+function giveUp(turn: Turn, role: Leader): void {
+  const { acceptor, election } = turn.core;
+  role.transfer = undefined;
+  if (isSame(acceptor.promised, role.ballot)) return;
+  stepDown(turn, 'its successor did not take over');
+  election.timeoutTicks = 0;
+}
+
+/** Once all proposals are chosen, the successor is told so, and inherits nothing. */
+export function offerLeadership(turn: Turn, role: Leader): void {
+  if (role.transfer === undefined || !isHandingOver(role) || role.inFlight.size > 0) return;
+  sendHeartbeats(turn, role);
+  sendNow(turn, role.transfer.to, takeOverOf(turn.core, role));
+}
+
+function takeOverOf({ learner, membership }: CoreState, { ballot }: Leader): TakeOver {
+  return { type: 'takeOver', epoch: membership.epoch, ballot, chosenUpTo: learner.chosenUpTo };
+}
