@@ -175,6 +175,8 @@ describe('a forward', () => {
   test('that the leader refuses while it hands over goes to the next one', () => {
     const { world, leader, follower, other } = started();
     world.host(leader).transferLeadership(other, () => undefined);
+    // This one becomes the last batch.
+    world.write(leader, put('last', ''));
     const beganAtMs = world.time.nowMs();
     expect(world.answered(world.write(follower, COUNT))).toMatchObject([ONCE]);
     expect(forwards(world).map(({ ballot }) => ballot.leader)).toEqual([leader, other]);

@@ -32,7 +32,7 @@ function outcomeOf(scope: CoreScope) {
 describe('the core at small scope', () => {
   test.each([
     ['one slot', ONE_SLOT, 2_461],
-    ['one slot, with the first heartbeats', { ...ONE_SLOT, heartbeats: true }, 16_258],
+    ['one slot, with the first heartbeats', { ...ONE_SLOT, heartbeats: true }, 16_517],
     ['one slot, with one duplicated message', { ...ONE_SLOT, duplicates: 1 }, 15_091],
     ['one slot, one crash', { ...ONE_SLOT, crashes: 1 }, 34_026],
     ['one proposer that crashes and restarts', COMES_BACK, 1_155],

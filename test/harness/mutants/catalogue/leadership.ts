@@ -5,11 +5,7 @@ const CHECK_FIRST = `  askPeers(turn, role);
   if (isPhase1Quorum(core.membership, role.granted)) startCampaign(turn, undefined);`;
 const REFUSE_LOWER_HEARTBEAT = `  if (isHigher(core.acceptor.promised, message.ballot)) {
     reject(turn, from, message.ballot);
-    return;
-  }
-  yieldTo(turn, message.ballot);
-  if (message.timeMs !== undefined) noteStamp(core, message.ballot, message.timeMs);
-  if (hearHeartbeat(`;
+    // What is chosen`;
 
 export const LEADERSHIP: readonly Mutant[] = [
   {
@@ -236,5 +232,19 @@ export const LEADERSHIP: readonly Mutant[] = [
     ],
     plan: { directed: 'slowGoBetween' },
     hints: [1],
+  },
+  {
+    id: 'O331',
+    priority: 'P1',
+    title: 'a leader goes on in its ballot after it has promised that of its successor',
+    expected: ['P1a'],
+    mutations: [
+      {
+        file: 'paxos/transfer.ts',
+        find: '  if (isSame(acceptor.promised, role.ballot)) return;',
+        replace: '  if (isSame(acceptor.promised, acceptor.promised)) return;',
+      },
+    ],
+    hints: [189],
   },
 ];
