@@ -10,6 +10,7 @@ import type { Proposal, Slot } from './command.ts';
 import type { Candidate, Checking, CoreState, PromiseReport } from './core-state.ts';
 import { backOff, isRoundTooHigh, stepDown, withBackoff } from './election.ts';
 import { lead } from './leader.ts';
+import { learnAnnounced } from './learner.ts';
 import { isPhase1Quorum } from './membership.ts';
 import type { CampaignChecked, Prepare, PromiseMessage, Rejected, TakeOver } from './messages.ts';
 import { isBoundByLease } from './read-lease.ts';
@@ -127,8 +128,9 @@ export function receiveTakeOver(turn: Turn, from: ReplicaId, message: TakeOver):
   if (!mayCampaign(core) || core.diskStalled || isBoundByLease(turn, core.self, message.ballot))
     return;
   notePeer(core, from, message.chosenUpTo);
+  learnAnnounced(turn, message.ballot, message.chosenUpTo);
   if (core.learner.chosenUpTo < message.chosenUpTo) fetchIfBehind(turn, 0);
-  else startCampaign(turn, message.ballot);
+  else if (core.ended === undefined) startCampaign(turn, message.ballot);
 }
 
 /**

@@ -224,7 +224,7 @@ export interface Leader {
   quickest: ReadonlySet<ReplicaId> | undefined;
   /** `undefined` if leases are off, or if the leader takes no more leases in this ballot. */
   lease: Lease | undefined;
-  /** Leadership is being handed over. One last batch may be proposed, until the next tick. */
+  /** Leadership is being handed over. At most one more batch is proposed (transfer.ts). */
   transfer: { readonly to: ReplicaId; ticks: number; takesLastBatch: boolean } | undefined;
   /** The acceptors of recent slots, for inspecting the log and recognizing duplicate votes. */
   readonly recentVotes: Map<Slot, Set<ReplicaId>>;

@@ -68,7 +68,7 @@ export function endBatches(turn: Turn, role: Leader): void {
   const { core } = turn;
   if (role.transfer === undefined) return;
   const { to } = role.transfer;
-  role.transfer = { to, ticks: 1, takesLastBatch: false };
+  role.transfer.takesLastBatch = false;
   // If the successor picks a higher round, its `prepare` needs a write as usual.
   promise(turn, { round: role.ballot.round + 1, leader: to });
   sendNow(turn, to, { ...takeOverOf(core, role), proposedUpTo: role.nextSlot - 1 });
@@ -79,8 +79,11 @@ export function tickTransfer(turn: Turn, role: Leader): void {
   const { transfer: handOver } = role;
   if (handOver === undefined) return;
   if (handOver.ticks >= leaderTimeoutTicksOf(core)) return giveUp(turn, role);
-  handOver.takesLastBatch = false;
-  if (handOver.ticks % core.limits.heartbeatTicks === 0) offerLeadership(turn, role);
+  const { takesLastBatch, ticks } = handOver;
+  const { heartbeatTicks } = core.limits;
+  // While a batch is in flight, the next one is probably waiting for the disk.
+  handOver.takesLastBatch &&= role.inFlight.size > 0 && ticks < heartbeatTicks;
+  if (takesLastBatch || ticks % heartbeatTicks === 0) offerLeadership(turn, role);
   handOver.ticks += 1;
 }
 

@@ -31,6 +31,15 @@ describe('when a leader hands over', () => {
     expect(cores.sentOf('takeOver')).not.toEqual([]);
   });
 
+  test('a `takeOver` that overtakes the last heartbeat says itself what is chosen', () => {
+    const cores = new Cores({ replicas: 3 });
+    cores.elect(1);
+    cores.propose(1, 'x');
+    cores.input(1, { type: 'transfer', to: 3 });
+    cores.deliver(({ message }) => message.type !== 'heartbeat');
+    cores.leaderRole(3);
+  });
+
   test('a timeout ends the attempt and it keeps leading', () => {
     const cores = new Cores({ replicas: 3 });
     cores.elect(1);
@@ -158,20 +167,20 @@ describe('when a leader hands over', () => {
   });
 });
 
+function led(): Cores {
+  const cores = new Cores({ replicas: 3, level: CALM_CLUSTER });
+  cores.elect(1);
+  cores.run(5);
+  return cores;
+}
+
+function handOver(cores: Cores): Cores {
+  cores.input(1, { type: 'transfer', to: 3 });
+  cores.propose(1, 'last');
+  return cores;
+}
+
 describe('from level 4, with a last batch', () => {
-  function led(): Cores {
-    const cores = new Cores({ replicas: 3, level: CALM_CLUSTER });
-    cores.elect(1);
-    cores.run(5);
-    return cores;
-  }
-
-  function handOver(cores: Cores): Cores {
-    cores.input(1, { type: 'transfer', to: 3 });
-    cores.propose(1, 'last');
-    return cores;
-  }
-
   test('the leader answers `prepare` without another write, and nothing is inherited', () => {
     const cores = handOver(led());
     expect(canPropose(cores.core(1))).toBe(false);
@@ -229,7 +238,7 @@ describe('from level 4, with a last batch', () => {
   test('if the successor fails, the leader goes on in a new ballot', () => {
     const cores = led();
     cores.isolate(3);
-    handOver(cores).run(cores.limits.leaderTimeoutTicks + 1);
+    handOver(cores).run(cores.limits.leaderTimeoutTicks + 2);
     expect(cores.leaderRole(1).ballot).toEqual({ round: 3, leader: 1 });
     expect(cores.log(2)).toEqual(['NOOP', 'last', 'NOOP']);
     expect(canPropose(cores.core(1))).toBe(true);
@@ -245,6 +254,18 @@ describe('from level 4, with a last batch', () => {
     const cores = led();
     cores.input(1, { type: 'transfer', to: 3 });
     cores.run(1);
+    expect(cores.leaderRole(3).ballot).toEqual(SECOND);
+  });
+
+  test('while a batch is in flight, it waits for another, but only until a heartbeat', () => {
+    const cores = led();
+    cores.propose(1, 'x');
+    cores.input(1, { type: 'transfer', to: 3 });
+    cores.tick(1, cores.limits.heartbeatTicks);
+    expect(canPropose(cores.core(1))).toBe(true);
+    cores.tick(1);
+    expect(canPropose(cores.core(1))).toBe(false);
+    cores.deliver();
     expect(cores.leaderRole(3).ballot).toEqual(SECOND);
   });
 

@@ -96,7 +96,7 @@ export const SOURCE_LINES = {
     32,
     '* clock and randomness: at once, after a fixed delay (which makes a livelock last), after a random',
   ),
-  logCampaign: at('campaign.ts', 154, 'from: core.learner.chosenUpTo + 1,'),
+  logCampaign: at('campaign.ts', 156, 'from: core.learner.chosenUpTo + 1,'),
   logPromise: at('voting.ts', 48, 'answerPrepare(turn, from, message);'),
   logRefusePrepare: at(
     'voting.ts',
@@ -105,12 +105,12 @@ export const SOURCE_LINES = {
   ),
   logCountPromises: at(
     'campaign.ts',
-    230,
+    232,
     'if (!isPhase1Quorum(core.membership, new Set(complete.map(([id]) => id)))) return;',
   ),
   logOldPromise: at(
     'campaign.ts',
-    200,
+    202,
     "if (role.name !== 'candidate' || !isSame(role.ballot, message.ballot)) return;",
   ),
   logOwnNoop: at(
@@ -132,14 +132,14 @@ export const SOURCE_LINES = {
     64,
     "turn.effects.push({ type: 'chosen', slot, command: entry.command });",
   ),
-  logStepDown: at('campaign.ts', 279, "stepDown(turn, 'a higher ballot was promised');"),
+  logStepDown: at('campaign.ts', 281, "stepDown(turn, 'a higher ballot was promised');"),
   logHeartbeat: at(
     'voting.ts',
     94,
     'if (hearHeartbeat(turn, message)) answerHeartbeat(turn, from, message);',
   ),
   logCheck: at('voting.ts', 30, 'granted: !isSticky(core, from) && !isBoundByLease(turn, from),'),
-  logTick: at('campaign.ts', 27, 'election.ticksSinceLeader += 1;'),
+  logTick: at('campaign.ts', 28, 'election.ticksSinceLeader += 1;'),
   logFetch: at('catch-up.ts', 52, 'for (const proposal of proposals ?? []) {'),
   assertion: at('assert.ts', 8, 'if (!condition) throw new AssertionFailed(message);'),
 } as const;

@@ -316,8 +316,10 @@ export class Ghost {
       case 'readIndex':
         return this.#learners.asksLeader(from, message.nonce);
       case 'confirmLeader':
-      case 'takeOver':
         return acceptors.sentInBallot(from, message.ballot);
+      case 'takeOver':
+        acceptors.sentInBallot(from, message.ballot);
+        return this.#learners.announced(from, message.chosenUpTo);
       case 'promise':
         this.#learners.announced(from, message.chosenUpTo);
         return acceptors.sentPromise(from, message);
