@@ -1,15 +1,18 @@
 /** How long a transfer of leadership pauses writes, in virtual time. */
 import { expect, test } from 'vitest';
 import { median } from '../../../scripts/bench/latency.ts';
+import type { WriteOutcome } from '../../../src/replica/outcomes.ts';
 import { CalmWorld, put } from '../calm-world.ts';
 
 const DISK_MS = 5;
 
-/** The longest time without a response, while one write per ms arrives at a follower. */
+/** The longest time without an applied write, while one write per ms arrives at a follower. */
 function pauseMs(world: CalmWorld): number {
   const [successor = 0, other = 0] = world.followers;
   const answeredAtMs: number[] = [];
-  const note = (): void => void answeredAtMs.push(world.time.nowMs());
+  const note = ({ type }: WriteOutcome): void => {
+    if (type === 'applied') answeredAtMs.push(world.time.nowMs());
+  };
   for (let ms = 0; ms < 100; ms += 1) {
     if (ms === 40) world.host(world.leader).transferLeadership(successor, () => undefined);
     world.host(other).write(put('key', 'value'), { deadlineMs: 1_000 }, note);
@@ -21,13 +24,17 @@ function pauseMs(world: CalmWorld): number {
   return Math.max(...answeredAtMs.map((atMs, index) => atMs - (answeredAtMs[index - 1] ?? atMs)));
 }
 
-function medianPauseMs(version?: string): number {
-  const world = new CalmWorld(3, {}, 0, version, { diskMs: DISK_MS }).start();
-  return median(Array.from({ length: 9 }, () => pauseMs(world)));
-}
-
-test('from level 4, the pause is much shorter, because phase 1 overlaps the last batch', () => {
-  expect(medianPauseMs()).toBeLessThan((2 / 3) * medianPauseMs('0.3.0'));
+test('under load, writes pause for two syncs of the log', () => {
+  const world = new CalmWorld().start();
+  world.network.calm([1, 2, 3]);
+  world.network.lengthen([1, 2, 3], 0.25);
+  for (const { disk } of world.replicas) {
+    disk.heal();
+    disk.calmMs = DISK_MS;
+  }
+  const pausesMs = Array.from({ length: 5 }, () => pauseMs(world));
+  // The successor's `NOOP`, then the writes that were submitted again. Phase 1 would add two more.
+  expect(median(pausesMs)).toBeLessThan(3 * DISK_MS);
 });
 
 test('a leader that has promised in advance still reports the ballot in which it leads', () => {
