@@ -37,7 +37,7 @@ describe('when a leader hands over', () => {
     cores.propose(1, 'x');
     cores.input(1, { type: 'transfer', to: 3 });
     cores.deliver(({ message }) => message.type !== 'heartbeat');
-    cores.leaderRole(3);
+    expect(cores.roles()).toEqual(['follower', 'follower', 'leader']);
   });
 
   test('a timeout ends the attempt and it keeps leading', () => {
