@@ -41,6 +41,7 @@ export function runningStatus(
     warnings: warnings.filter((warning) => warning !== undefined),
     role: core.role.name === 'checking' ? 'follower' : core.role.name,
     ...(leader === undefined ? {} : { leader }),
+    // A leader that hands over may have promised its successor's ballot already.
     ballot: core.role.name === 'leader' ? core.role.ballot : core.acceptor.promised,
     epoch: core.membership.epoch,
     level: levelOf(core.membership),
