@@ -163,15 +163,11 @@ describe('keys', () => {
   });
 
   test('watch prints changes, and runs a command for each', async () => {
-    const printing = command().start([
-      'watch',
-      '--prefix',
-      'watched/',
-      '--json',
-      '--count',
-      '2',
-      '--initial',
-    ]);
+    await command().output('put', 'watched/before', 'there');
+    const options = ['--json', '--count', '3', '--initial'];
+    const printing = command().start(['watch', '--prefix', 'watched/', ...options]);
+    // A watch does not see what is written and deleted before it begins.
+    await printing.printed('watched/before');
     await command().output('put', 'watched/a', 'one');
     await command().output('del', 'watched/a');
     const events = (await printing.ended).stdout
@@ -179,16 +175,18 @@ describe('keys', () => {
       .split('\n')
       .map((line) => JSON.parse(line));
     expect(events).toMatchObject([
+      { event: 'put', key: 'watched/before', value: 'there' },
       { event: 'put', key: 'watched/a', value: 'one' },
       { event: 'delete', key: 'watched/a' },
     ]);
-    const since = String(events[0].revision - 1);
+    const { revision } = events[1];
+    const since = String(revision - 1);
     const script = 'echo "$SYNOD_EVENT $SYNOD_KEY $SYNOD_REVISION $SYNOD_VALUE"; cat; exit 9';
     const run = ['watch', 'watched/a', '--since', since, '--', 'sh', '-c', script];
     expect(await synod(...run)).toMatchObject({
       status: 9,
-      stdout: `put watched/a ${events[0].revision} one\none`,
-      stderr: expect.stringContaining(`--since ${events[0].revision}`),
+      stdout: `put watched/a ${revision} one\none`,
+      stderr: expect.stringContaining(`--since ${revision}`),
     });
   });
 });
