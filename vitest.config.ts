@@ -2,6 +2,9 @@ import { defineConfig } from 'vitest/config';
 
 const LONG_MS = 600_000;
 
+/** Its 64 clients and three replicas fill two cores, and it limits how long a restart may take. */
+const UPGRADE = 'test/long/rolling-upgrade.test.ts';
+
 const common = {
   exclude: ['test/data/**', 'node_modules/**', 'dist/**'],
   // The contexts of whoever runs the tests must not send a command to their cluster.
@@ -21,13 +24,21 @@ const common = {
   ],
 };
 
+const slow = {
+  ...common,
+  globalSetup: ['test/processes/build.ts'],
+  testTimeout: LONG_MS,
+  hookTimeout: LONG_MS,
+};
+
 /**
  * `unit` is quick, and so is `http`, which checks every response against the OpenAPI document;
  * `simulation` runs worlds by seed; `processes` starts real replicas.
  *
- * `npm test` leaves to `npm run test:long` what is slow and rarely finds anything: the project
- * `long`, and the tests of the other projects that have the tag `long`. A test or a suite gets it
- * by `{ tags: 'long' }`, and a whole file by the line `@module-tag` with that name in a comment.
+ * `npm test` leaves to `npm run test:long` what is slow and rarely finds anything: the projects
+ * `long` and `upgrade`, and the tests of the other projects that have the tag `long`. A test or a
+ * suite gets it by `{ tags: 'long' }`, and a whole file by the line `@module-tag` with that name in
+ * a comment.
  */
 export default defineConfig({
   test: {
@@ -79,16 +90,16 @@ export default defineConfig({
       },
       {
         test: {
-          ...common,
+          ...slow,
           name: 'long',
           include: ['test/long/**/*.test.ts', 'test/browser/**/*.test.ts'],
-          globalSetup: ['test/processes/build.ts'],
+          exclude: [...common.exclude, UPGRADE],
           maxWorkers: 2,
           sequence: { groupOrder: 2 },
-          testTimeout: LONG_MS,
-          hookTimeout: LONG_MS,
         },
       },
+      // A group of its own, so that it runs alone.
+      { test: { ...slow, name: 'upgrade', include: [UPGRADE], sequence: { groupOrder: 3 } } },
     ],
   },
 });

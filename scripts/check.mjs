@@ -66,7 +66,7 @@ const failedSteps = [];
 
 if (options.includes('--long')) {
   await countTests('tests with the tag long', ALL_PROJECTS, { isLong: true });
-  await countTests('tests of test/long and test/browser', ['long']);
+  await countTests('tests of test/long and test/browser', ['long', 'upgrade']);
 } else {
   // Many tests wait for timers and sockets. The checks use the processors in the meantime.
   const projects = options.includes('--all') ? ALL_PROJECTS : QUICK_PROJECTS;
