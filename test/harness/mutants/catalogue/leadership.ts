@@ -79,7 +79,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         ),
       },
     ],
-    hints: [5187],
+    hints: [71],
   },
   {
     id: 'M45a',
@@ -140,7 +140,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '  if (core.writes < 0) {',
       },
     ],
-    hints: [87],
+    hints: [189],
   },
   {
     id: 'M48',
@@ -245,6 +245,6 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '  if (isSame(acceptor.promised, acceptor.promised)) return;',
       },
     ],
-    hints: [189],
+    hints: [246],
   },
 ];

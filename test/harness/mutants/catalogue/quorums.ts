@@ -41,7 +41,7 @@ export const QUORUMS: readonly Mutant[] = [
         replace: '  if (complete.length < core.membership.quorums.phase1) return;',
       },
     ],
-    hints: [20],
+    hints: [5],
   },
   {
     id: 'M21a',

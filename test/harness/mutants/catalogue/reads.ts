@@ -164,6 +164,6 @@ export const READS: readonly Mutant[] = [
       },
     ],
     like: 5978,
-    hints: [30],
+    hints: [210],
   },
 ];

@@ -76,7 +76,7 @@ export const REPLICA: readonly Mutant[] = [
         replace: "if (role.name !== 'leader') return;",
       },
     ],
-    hints: [182],
+    hints: [80],
   },
   {
     id: 'O25',
