@@ -98,9 +98,9 @@ async function measureKinds(
     const startMs = performance.now();
     const failure = await work().then(() => undefined, String);
     const seconds = (performance.now() - startMs) / 1_000;
+    if (failure !== undefined) console.error(`${what} (${api}) FAILED: ${failure}`);
     const longestMs = await longestOfEach();
     found.push({ what, api, seconds, longestMs, failure });
-    if (failure !== undefined) console.error(`${what} (${api}) FAILED: ${failure}`);
     console.log(`${what} (${api}): ${seconds.toFixed(1)} s, turns of ${longestMs.join(', ')} ms`);
   };
   for (const { api, needs = [], run, what } of ALL_KINDS) {
