@@ -5,6 +5,7 @@
 import type { ReplicaApi } from '../host/api.ts';
 import { AccessControl, type AccessOptions } from './access/access-control.ts';
 import { Audit, type AuditOptions } from './access/audit.ts';
+import { CatchUp } from './access/catch-up.ts';
 import { Capacity } from './capacity.ts';
 import { Intake } from './intake.ts';
 import type { ApiLimits } from './limits.ts';
@@ -18,6 +19,7 @@ export interface ApiContext {
   readonly access: AccessControl;
   readonly audit: Audit;
   readonly capacity: Capacity;
+  readonly catchUp: CatchUp;
   readonly intake: Intake;
   readonly metrics: Metrics;
   readonly reports: ClusterReports;
@@ -38,6 +40,7 @@ export interface ApiOptions extends AccessOptions, AuditOptions {
 export function createApiContext(options: ApiOptions): ApiContext {
   const { certificates = () => ({}), clock, limits, metrics = new Metrics(), replica } = options;
   const capacity = new Capacity(limits, clock);
+  const intake = new Intake();
   const traffic = new Traffic(clock.nowMs());
   const sources = options.reportSources ?? NO_SOURCES;
   metrics.add({ ...statusMetrics(replica), ...certificateMetrics(certificates) });
@@ -45,7 +48,8 @@ export function createApiContext(options: ApiOptions): ApiContext {
     access: new AccessControl(options),
     audit: new Audit(options),
     capacity,
-    intake: new Intake(),
+    catchUp: new CatchUp(replica, intake),
+    intake,
     metrics,
     reports: new ClusterReports({ replica, clock, traffic, sources }),
     resumePoints: new ResumePoints(replica, capacity.turns),

@@ -3,14 +3,17 @@
  * audit. A token can be changed or revoked while its request is served, so every question is about
  * the rules that it has now. A port only finds the secret in the request, and maps a `Denial` to its
  * own error.
+ *
+ * This replica may be behind, and not know of a new token or of wider rules. So before a port refuses
+ * a caller, it calls `catchUp` and asks again.
  */
 import { randomUUID } from 'node:crypto';
 import { clientNameOf } from '../certificates/client-names.ts';
 import { mayDo } from '../kv/access/access-check.ts';
 import type { Sender } from '../kv/access/access-operations.ts';
-import type { Rules } from '../kv/access/rules.ts';
+import { ADMIN_RULES, type Rules } from '../kv/access/rules.ts';
 import type { Operation } from '../kv/operation.ts';
-import type { AccessControl, KnownToken } from './access/access-control.ts';
+import { type AccessControl, areSameRules, type KnownToken } from './access/access-control.ts';
 import type { AuditedRequest } from './access/audit.ts';
 import { auditedName, namesIn, namesInRefused } from './access/audited-names.ts';
 import type { ApiContext } from './api-context.ts';
@@ -47,21 +50,40 @@ export function mayPropose(command: Parameters<typeof mayDo>[1]): Right {
   return (rules) => rules.length > 0 && mayDo(rules, command);
 }
 
+type Api = Pick<ApiContext, 'access' | 'audit' | 'catchUp'>;
+
 export class Caller {
-  /** As it was when the request arrived; `undefined` for a stranger, or if access control was off. */
-  readonly token: KnownToken | undefined;
-  /** Access control was on, and the request has no valid token. It may only use what is public. */
-  readonly isStranger: boolean;
-  readonly #api: Pick<ApiContext, 'access' | 'audit'>;
+  readonly #api: Api;
   readonly #origin: Origin;
+  /** Whether access control was on when the request arrived, or when it last caught up. */
+  #wasOn = false;
+  #token: KnownToken | undefined;
   #requestId: string | undefined;
 
-  constructor(api: Pick<ApiContext, 'access' | 'audit'>, origin: Origin) {
-    const { isOn } = api.access;
+  constructor(api: Api, origin: Origin) {
     this.#api = api;
     this.#origin = origin;
-    this.token = isOn ? this.sentToken : undefined;
-    this.isStranger = isOn && this.token === undefined;
+    this.#identify();
+  }
+
+  /**
+   * As it was when it was first needed; `undefined` for a stranger, or while access control is off. A
+   * request that came before access control was turned on needs its token from then on.
+   */
+  get token(): KnownToken | undefined {
+    if (!this.#wasOn && this.#access.isOn) this.#token ??= this.sentToken;
+    return this.#token;
+  }
+
+  /** Access control was on, and the request has no valid token. It may only use what is public. */
+  get isStranger(): boolean {
+    return this.#wasOn && this.#token === undefined;
+  }
+
+  /** Whether it has sent a token, valid or not, or a certificate with a name. */
+  get hasCredentials(): boolean {
+    const { secret, socket } = this.#origin;
+    return (secret ?? clientNameOf(socket)) !== undefined;
   }
 
   /**
@@ -92,8 +114,9 @@ export class Caller {
 
   /** Goes with a write, so that the rights are checked again when it is applied. */
   get sender(): Sender | undefined {
-    if (this.token === undefined) return undefined;
-    const { issuedRevision, name } = this.token;
+    const { token } = this;
+    if (token === undefined) return undefined;
+    const { issuedRevision, name } = token;
     return issuedRevision === undefined ? { name } : { name, issuedRevision };
   }
 
@@ -109,8 +132,29 @@ export class Caller {
 
   /** Why it lacks a right. A client whose token is missing or revoked should authenticate again. */
   get denial(): Denial {
-    if (this.token === undefined) return { type: 'noToken' };
+    if (this.token === undefined && this.#origin.secret === undefined) return { type: 'noToken' };
     return { type: this.currentToken === undefined ? 'invalidToken' : 'forbidden' };
+  }
+
+  /** Whether `admit` would refuse it for its token or its rules. */
+  isInDoubt(right: Right): boolean {
+    return this.isStranger || !this.has(right);
+  }
+
+  /** Calls `done` when this replica has caught up, or cannot. The caller is then as if it had just come. */
+  catchUp(done: () => void): void {
+    this.#api.catchUp.wait(() => {
+      this.#identify();
+      done();
+    });
+  }
+
+  /**
+   * For a write that was forbidden, here or in the log, and so had no effect. `judged` is what `token`
+   * was then. Tells `done` whether to propose the write again.
+   */
+  appeal(right: Right, judged: KnownToken | undefined, done: (isAllowed: boolean) => void): void {
+    this.catchUp(() => done(this.token !== judged && this.has(right)));
   }
 
   /** The first check of a request that is not public. It counts against the rate of the token. */
@@ -118,10 +162,8 @@ export class Caller {
     const { token } = this;
     if (token === undefined) {
       if (!this.isStranger) return undefined;
-      const { secret, socket } = this.#origin;
-      if (!this.#access.knowsTokens && (secret ?? clientNameOf(socket)) !== undefined)
-        return { type: 'tokensUnknown' };
-      return { type: secret === undefined ? 'noToken' : 'invalidToken' };
+      if (!this.#access.knowsTokens && this.hasCredentials) return { type: 'tokensUnknown' };
+      return this.denial;
     }
     const waitS = this.#access.countRequest(token);
     if (waitS > 0) return { type: 'overRate', ratePerSecond: token.ratePerSecond ?? 0, waitS };
@@ -139,12 +181,12 @@ export class Caller {
   }
 
   /**
-   * Whether its token has been revoked or its rules changed, or access control was turned on after it
-   * came without one. A replica that catches up may learn that long after it happened.
+   * Whether its token has been revoked or its rules changed. While access control is off, everybody has
+   * the rules of the admin. A replica that catches up may learn of a change long after it happened.
    */
   hasLostAccess(): boolean {
-    if (this.token === undefined) return !this.isStranger && this.#access.isOn;
-    return !this.#access.isUnchanged(this.token);
+    if (!this.#wasOn) return !areSameRules(this.rules ?? ADMIN_RULES, ADMIN_RULES);
+    return this.#token !== undefined && !this.#access.isUnchanged(this.#token);
   }
 
   /** Writes the line for a change, whether it was made or not. */
@@ -164,6 +206,12 @@ export class Caller {
 
   get #access(): AccessControl {
     return this.#api.access;
+  }
+
+  /** A token that has been revoked since stays, for the audit and for `denial`. */
+  #identify(): void {
+    this.#wasOn = this.#access.isOn;
+    this.#token = this.#wasOn ? (this.sentToken ?? this.#token) : undefined;
   }
 
   #audited(names: readonly string[]): Omit<AuditedRequest, 'status'> {

@@ -194,11 +194,17 @@ export class Call<Response = never> {
     return this.caller.has(right) ? undefined : this.#deny(subject?.() ?? []);
   }
 
-  /** Fails the call unless the caller has this right. */
+  /** Fails the call unless the caller has this right. A first check needs `withRight` instead. */
   allows(right: Right): boolean {
     const refusal = this.refusalOf(right);
     if (refusal !== undefined) this.fail(refusal);
     return refusal === undefined;
+  }
+
+  /** Calls `serve` if the caller has this right, and fails the call if not. */
+  withRight(right: Right, serve: () => void): void {
+    if (this.caller.has(right)) serve();
+    else this.caller.catchUp(() => this.allows(right) && !this.#isOver && serve());
   }
 
   hasLostAccess(): boolean {
@@ -210,11 +216,13 @@ export class Call<Response = never> {
    * before and after the wait, because this replica may only then have learned of a revocation.
    */
   read(
-    { consistency, keys }: Pick<ReadOptions, 'consistency' | 'keys'>,
+    options: Pick<ReadOptions, 'consistency' | 'keys'>,
     right: Right,
     done: (revision: number) => void,
   ): void {
-    if (!this.allows(right)) return;
+    if (!this.caller.has(right))
+      return this.withRight(right, () => this.read(options, right, done));
+    const { consistency, keys } = options;
     const { deadlineMs, needsLeader: requiresLeader } = this;
     this.replica.read({ consistency, keys, deadlineMs, requiresLeader }, (grant) => {
       if (grant.type === 'refused') return this.fail(notDone(grant.reason));
@@ -245,12 +253,20 @@ export class Call<Response = never> {
     done: (result: CommandAnswer | Failure) => void,
     deadlineMs = this.deadlineMs,
   ): void {
-    const { caller } = this;
-    if (!caller.has(mayPropose({ operation }))) return done(this.#deny(operation));
+    const { caller, port } = this;
+    const { token } = caller;
+    const right = mayPropose({ operation });
+    const untilMs = port.clock.nowMs() + deadlineMs;
+    const appeal = (): void =>
+      caller.appeal(right, token, (isAllowed) => {
+        if (isAllowed) this.tryWrite(operation, done, Math.max(1, untilMs - port.clock.nowMs()));
+        else done(this.#deny(operation));
+      });
+    if (!caller.has(right)) return appeal();
     const options = { deadlineMs, by: caller.sender, requiresLeader: this.needsLeader };
     this.replica.write(operation, options, (outcome) => {
       const result = resultOf(outcome);
-      if (result === FAILURES.permissionDenied) return done(this.#deny(operation));
+      if (result === FAILURES.permissionDenied) return appeal();
       const isGranted = !(result instanceof Failure) && result.type === 'leaseGranted';
       this.record(isGranted ? [`${result.lease}`] : operation, result);
       done(result);

@@ -6,15 +6,15 @@
  * Neither does a token without a right to what the path names.
  */
 import { randomUUID } from 'node:crypto';
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { Caller } from '../api/caller.ts';
+import type { IncomingMessage } from 'node:http';
+import { anyRules, Caller, type Right } from '../api/caller.ts';
 import { hostsOfBrowser } from '../transport/browser-requests.ts';
 import { bearerOf, type RequestHeaders, scanHeaders } from './request/headers.ts';
-import { GuardedExchange } from './access/guarded-exchange.ts';
+import { GuardedExchange, isAudited } from './access/guarded-exchange.ts';
 import { denied } from './access/refusals.ts';
 import { isAllowed, isPublic, namesInTarget } from './access/route-rule.ts';
 import type { HttpContext } from './context.ts';
-import { HttpExchange, refuseRequest } from './exchange.ts';
+import { type Admitted, HttpExchange, refuseRequest } from './exchange.ts';
 import { asProblem, Problem } from './problem.ts';
 import type { Target } from './request/target.ts';
 import type { Route } from './route-spec.ts';
@@ -24,27 +24,56 @@ export type Routing =
   | { readonly route: Route; readonly target: Target }
   | { readonly route: undefined; readonly problem: Problem };
 
+type Arrived = Pick<Admitted, 'context' | 'request' | 'response'> & { readonly routing: Routing };
+
+/** Calls `serve`, now or when this replica has caught up, unless it refuses the request. */
+export function admit(arrived: Arrived, serve: (exchange: HttpExchange) => void): void {
+  const { context, request, routing } = arrived;
+  const { socket } = request;
+  const secret = bearerOf(request);
+  const caller = new Caller(context, { secret, socket, operation: routing.route?.spec.id });
+  const judge = (): void => {
+    const exchange = exchangeOf(arrived, caller, secret);
+    if (exchange !== undefined) serve(exchange);
+  };
+  if (isInDoubt(arrived, caller)) caller.catchUp(judge);
+  else judge();
+}
+
+function isInDoubt({ context, routing }: Arrived, caller: Caller): boolean {
+  const access = routing.route?.spec.access;
+  if (access !== undefined && isPublic(access)) return false;
+  // These need a token even while access control is off.
+  if (access === 'writeAccess' && !context.access.isOn) return true;
+  return caller.isInDoubt(rightFor(routing));
+}
+
+function rightFor(routing: Routing): Right {
+  if (routing.route === undefined) return anyRules;
+  return (rules) => isAllowed(routing.route.spec.access, rules, routing.target);
+}
+
 /** Returns `undefined` if it has refused the request. */
-export function admit(
-  context: HttpContext,
-  request: IncomingMessage,
-  response: ServerResponse,
-  routing: Routing,
-): HttpExchange | undefined {
-  let caller: Caller | undefined;
+function exchangeOf(arrived: Arrived, caller: Caller, secret?: string): HttpExchange | undefined {
+  const { context, request, response, routing } = arrived;
   try {
-    caller = admitCaller(context, request, routing);
+    const foreign = context.access.refusalOfHosts(
+      hostsOfBrowser(request.headers),
+      request.socket,
+      secret,
+    );
+    if (foreign !== undefined) throw new Problem('foreign_host', foreign).privately(randomUUID());
+    checkCaller(caller, routing);
     const headers = checkHead(context, request, routing.route);
     if (routing.route === undefined) throw routing.problem;
     const { route, target } = routing;
     checkLoad(context, route);
-    // Changes of access are recorded also while it is off, because they decide who gets in later.
-    const isGuarded = caller.isAudited || route.spec.access === 'writeAccess';
+    const isGuarded = isAudited(caller, route) || caller.hasCredentials;
     const admitted = { context, request, response, headers, route, target, caller };
     return isGuarded ? new GuardedExchange(admitted) : new HttpExchange(admitted);
   } catch (error) {
     const problem = asProblem(error);
-    const told = caller?.isStranger === true ? problem.privately(caller.requestId) : problem;
+    const told = caller.isStranger ? problem.privately(caller.requestId) : problem;
     refuseRequest(context, request, response, told, {
       requestId: context.nextRequestId(),
       revision: context.replica.store.revision,
@@ -54,18 +83,11 @@ export function admit(
   }
 }
 
-function admitCaller(context: HttpContext, request: IncomingMessage, routing: Routing): Caller {
-  const { headers, socket } = request;
-  const secret = bearerOf(request);
-  const foreign = context.access.refusalOfHosts(hostsOfBrowser(headers), socket, secret);
-  if (foreign !== undefined) throw new Problem('foreign_host', foreign).privately(randomUUID());
-  const caller = new Caller(context, { secret, socket, operation: routing.route?.spec.id });
+function checkCaller(caller: Caller, routing: Routing): void {
   const found = routing.route === undefined ? undefined : routing;
-  if (found !== undefined && isPublic(found.route.spec.access)) return caller;
-  const denial = caller.admit(
-    (rules) => found === undefined || isAllowed(found.route.spec.access, rules, found.target),
-  );
-  if (denial === undefined) return caller;
+  if (found !== undefined && isPublic(found.route.spec.access)) return;
+  const denial = caller.admit(rightFor(routing));
+  if (denial === undefined) return;
   const problem = denied(denial);
   const names = found === undefined ? [] : namesInTarget(found.route.spec.access, found.target);
   caller.recordRefusal(names, problem.status);

@@ -12,6 +12,7 @@ import { keepAddress } from '../api/access/audit.ts';
 import { type Intake, pacePipelined } from '../api/intake.ts';
 import type { HttpExchange } from './exchange.ts';
 import type { HttpLimits } from './limits.ts';
+import type { Problem } from './problem.ts';
 
 export type RequestListener = (request: IncomingMessage, response: ServerResponse) => void;
 
@@ -26,7 +27,7 @@ export class Connection {
   /** `undefined` if the request was refused before it reached its route. */
   exchange: HttpExchange | undefined;
   /** The client sent something that is not HTTP. Whatever follows on the connection is ignored. */
-  hasFailed = false;
+  failure: Problem | undefined;
   /** The client has not sent a complete request head yet. */
   isSilent = true;
   /** How much the client had sent when `Connections.sweep` last saw something happen. */

@@ -6,6 +6,7 @@ import type { Metrics } from '../api/metrics/metrics.ts';
 import type { Traffic } from '../api/metrics/traffic.ts';
 import type { ClusterReports } from '../api/reports/cluster-reports.ts';
 import type { AccessControl } from '../api/access/access-control.ts';
+import type { CatchUp } from '../api/access/catch-up.ts';
 import type { Capacity } from '../api/capacity.ts';
 import type { Clock } from '../api/deadline.ts';
 import type { Steps } from '../api/turns.ts';
@@ -101,6 +102,7 @@ export class HttpContext implements ApiContext {
   readonly access: AccessControl;
   readonly audit: Audit;
   readonly capacity: Capacity;
+  readonly catchUp: CatchUp;
   readonly intake: Intake;
   isClosing = false;
   listStreams = 0;
@@ -141,6 +143,7 @@ export class HttpContext implements ApiContext {
     this.access = api.access;
     this.audit = api.audit;
     this.capacity = api.capacity;
+    this.catchUp = api.catchUp;
     this.intake = api.intake;
     this.metrics = api.metrics;
     this.resumePoints = api.resumePoints;

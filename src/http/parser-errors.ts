@@ -21,22 +21,25 @@ export function refuseBrokenStream(
   socket: Duplex,
   code: string,
 ): void {
-  if (connection.hasFailed) return;
-  connection.hasFailed = true;
-  if (code === 'ECONNRESET' || !socket.writable) {
-    socket.destroy();
-    return;
-  }
+  if (connection.failure !== undefined) return;
   const problem = problemOf(code, context.limits);
-  const hasIdempotencyKey =
-    connection.isReadingBody && connection.exchange?.headers.idempotencyKey !== undefined;
-  const refuse = (): void => writeAndClose(context, socket, problem, hasIdempotencyKey);
-  if (connection.isReadingBody && connection.response?.headersSent !== true) {
-    connection.exchange?.abandon();
-    refuse();
-  } else {
-    afterResponses(connection, refuse);
-  }
+  connection.failure = problem;
+  if (code === 'ECONNRESET' || !socket.writable) socket.destroy();
+  else if (!refuseBrokenBody(context, connection, socket))
+    afterResponses(connection, () => writeAndClose(context, socket, problem));
+}
+
+/** Returns whether the current request was waiting for a body that will never be complete. */
+export function refuseBrokenBody(
+  context: HttpContext,
+  connection: Connection,
+  socket: Duplex,
+): boolean {
+  const { exchange, failure, isReadingBody, response } = connection;
+  if (failure === undefined || !isReadingBody || response?.headersSent === true) return false;
+  exchange?.abandon();
+  writeAndClose(context, socket, failure, exchange?.headers.idempotencyKey !== undefined);
+  return true;
 }
 
 /**

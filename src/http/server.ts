@@ -28,7 +28,7 @@ import { admit, type Routing } from './admission.ts';
 import { Connections, type RequestListener } from './connections.ts';
 import { HttpContext, type HttpOptions } from './context.ts';
 import type { HttpLimits } from './limits.ts';
-import { endIdle, refuseBrokenStream, refuseConnect } from './parser-errors.ts';
+import { endIdle, refuseBrokenBody, refuseBrokenStream, refuseConnect } from './parser-errors.ts';
 import { Problem, PROBLEM_TYPE, renderProblem } from './problem.ts';
 import { pagesOf } from './openapi/pages.ts';
 import { RESOURCES } from './resources.ts';
@@ -138,27 +138,35 @@ function addAdmission(
     table,
   }: { connections: Connections; context: HttpContext; table: RouteTable },
 ): void {
-  const isAdmitted = (request: FastifyRequest, reply: FastifyReply, routing: Routing): boolean => {
+  const admitTo = (
+    serve: () => void,
+    request: FastifyRequest,
+    reply: FastifyReply,
+    routing: Routing,
+  ): void => {
     try {
-      const exchange = admit(context, request.raw, reply.raw, routing);
-      if (exchange === undefined) return false;
-      request.exchange = exchange;
-      connections.of(request.raw.socket).exchange = exchange;
-      return true;
+      admit({ context, request: request.raw, response: reply.raw, routing }, (exchange) => {
+        const { socket } = request.raw;
+        const connection = connections.of(socket);
+        request.exchange = exchange;
+        connection.exchange = exchange;
+        serve();
+        // The request may have waited, for this replica or for those before it on the connection.
+        if (socket.destroyed) exchange.abandon();
+        else if (connection.failure !== undefined) refuseBrokenBody(context, connection, socket);
+      });
     } catch (error) {
       crash(error);
-      return false;
     }
   };
   app.decorateRequest('exchange');
   app.addHook('onRoute', (options) => {
     const route = table.add(options);
-    options.onRequest = (request, reply, done) => {
-      if (isAdmitted(request, reply, { route, target: targetOf(request, route) })) done();
-    };
+    options.onRequest = (request, reply, done) =>
+      admitTo(done, request, reply, { route, target: targetOf(request, route) });
   });
   app.setNotFoundHandler((request, reply) => {
-    isAdmitted(request, reply, { route: undefined, problem: whyUnrouted(app, request) });
+    admitTo(() => {}, request, reply, { route: undefined, problem: whyUnrouted(app, request) });
   });
 }
 

@@ -182,6 +182,15 @@ test('too many pipelined requests end the connection', async () => {
   expect(await isServed()).toBe(true);
 });
 
+test('a pipelined request whose body is invalid is refused in its turn', async () => {
+  http = await startHttp();
+  const put = 'PUT /v1/kv/a HTTP/1.1\r\nHost: a\r\n';
+  const requests = `${put}Content-Length: 1\r\n\r\nv${put}Transfer-Encoding: chunked\r\n\r\nzz\r\n`;
+  const text = await receiveAll(await open(requests));
+  expect(text.match(/HTTP\/1\.1 \d+/g)).toEqual(['HTTP/1.1 201', 'HTTP/1.1 400']);
+  expect(http.server.load().requests).toBe(0);
+});
+
 test('an earlier request is answered before invalid input behind it is refused', async () => {
   http = await startHttp();
   http.replica.isHeld = true;

@@ -20,6 +20,7 @@ import type {
 import { isForbidden } from '../../src/kv/access/access-check.ts';
 import { isAccessOperation } from '../../src/kv/access/access-codec.ts';
 import { readAccess } from '../../src/kv/access/access-records.ts';
+import { ADMIN } from '../../src/kv/access/rules.ts';
 import { applyCommand } from '../../src/kv/apply-command.ts';
 import type { View, Write } from '../../src/kv/apply-context.ts';
 import { encodeBatch } from '../../src/kv/batch-codec.ts';
@@ -231,6 +232,8 @@ export class MemoryReplica implements ReplicaApi {
   /** While true, writes wait for `release`. */
   isHeld = false;
   readonly #held: (() => void)[] = [];
+  /** What the admin has done through another replica. It is applied when this one catches up. */
+  readonly unapplied: Operation[] = [];
   readonly #entries: LogEntry[] = [];
   oldestSlot = 1;
   /** The trace of every write that asks for one. */
@@ -311,7 +314,10 @@ export class MemoryReplica implements ReplicaApi {
     if (this.writeDeadlines.length > 1000) this.writeDeadlines.length = 0;
     const planned = this.plannedWrites.shift();
     const told = options.trace === true ? this.trace : undefined;
-    const run = (): void => done(planned ?? this.#apply(operation, options), told);
+    const run = (): void => {
+      this.#catchUp();
+      done(planned ?? this.#apply(operation, options), told);
+    };
     if (this.isHeld) this.#held.push(run);
     else setImmediate(run);
   }
@@ -319,6 +325,11 @@ export class MemoryReplica implements ReplicaApi {
   release(): void {
     this.isHeld = false;
     for (const run of this.#held.splice(0)) run();
+  }
+
+  #catchUp(): void {
+    for (const operation of this.unapplied.splice(0))
+      this.#apply(operation, { by: { name: ADMIN } });
   }
 
   /** Expires what is due, as a leader would order it. */
@@ -379,6 +390,7 @@ export class MemoryReplica implements ReplicaApi {
   }
 
   #grant(options: ReadOptions): ReadGrant {
+    if (options.consistency !== 'local') this.#catchUp();
     const { revision } = this.store;
     if (options.minRevision !== undefined && options.minRevision > revision) {
       return { type: 'refused', reason: 'deadline' };

@@ -63,10 +63,11 @@ test('every replica asks for tokens, and a revoked one is refused and cut off', 
   expect(created.status).toBe(201);
   const { token, ...rest }: { token: string } = JSON.parse(await created.text());
   expect(rest).toMatchObject({ name: 'web' });
+  const firstUses = await Promise.all(
+    replicas.map((replica) => ask(replica, 'PUT', '/v1/kv/app/1', { token, body: 'secret' })),
+  );
+  expect(firstUses.map(({ status }) => status).toSorted((a, b) => a - b)).toEqual([200, 200, 201]);
   for (const replica of replicas) {
-    const write = async (): Promise<true | undefined> =>
-      (await ask(replica, 'PUT', '/v1/kv/app/1', { token, body: 'secret' })).ok || undefined;
-    await waitFor(write, { what: `replica ${replica.id} knows the token`, limitMs: LIMIT_MS });
     expect((await ask(replica, 'PUT', '/v1/kv/other', { token, body: 'x' })).status).toBe(403);
     expect((await ask(replica, 'PUT', '/v1/kv/app/1', { body: 'x' })).status).toBe(401);
     expect((await ask(replica, 'GET', '/v1/cluster', { token })).status).toBe(403);

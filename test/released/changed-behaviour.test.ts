@@ -12,7 +12,7 @@ import { firstVersionOf } from '../../src/replica/membership/level-versions.ts';
 import { firstRevision } from '../../src/storage/directory/unused-numbers.ts';
 import type { MembershipOutcome } from '../../src/transport/membership-request.ts';
 import { ADMIN_TOKEN, bytes, servePort } from '../etcd/served-port.ts';
-import { addToken, bearer, turnOn } from '../http/access/tokens.ts';
+import { addToken, bearer, creationOf, turnOn } from '../http/access/tokens.ts';
 import { type HttpFixture, startHttp } from '../http/http-fixture.ts';
 import { JsonCalls } from '../http/json-calls.ts';
 import { call, sendRaw } from '../http/raw-client.ts';
@@ -173,6 +173,15 @@ test('`idempotencyKey` in the log began with the name of the token, for every re
   const { body } = await call(port, 'GET', '/v1/log', { headers });
   await server.close();
   expect(body).toContain('"idempotencyKey":"k"');
+});
+
+test('a new token got a 401 from a replica that had not applied it yet', async () => {
+  const { port, replica, server } = await startHttp();
+  await turnOn(replica);
+  replica.unapplied.push(creationOf('app', [{ allow: 'read', keys: '' }]));
+  const { status } = await call(port, 'GET', '/v1/kv', { headers: bearer('app') });
+  await server.close();
+  expect(status).toBe(200);
 });
 
 test('`/v1/locks` without a name got a 404, and so did a browser at `/`', async () => {

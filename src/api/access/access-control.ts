@@ -4,7 +4,7 @@
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IssuedToken } from '../../kv/access/access-records.ts';
-import { ADMIN, ADMIN_RULES, isTokenName, type Token } from '../../kv/access/rules.ts';
+import { ADMIN, ADMIN_RULES, isTokenName, type Rules, type Token } from '../../kv/access/rules.ts';
 import { keyFromText } from '../../kv/key.ts';
 import { rulesOfUser, USER_MARK } from '../../kv/access/users.ts';
 import type { Access } from '../../host/access.ts';
@@ -125,7 +125,7 @@ export class AccessControl {
   /** Whether the token still exists and has the same rules. */
   isUnchanged(token: KnownToken): boolean {
     const now = this.currentOf(token);
-    return now === token || (now !== undefined && hasSameRules(now, token));
+    return now === token || (now !== undefined && areSameRules(now.rules, token.rules));
   }
 
   get #indexed(): Index {
@@ -157,8 +157,8 @@ export class AccessControl {
   }
 }
 
-function hasSameRules(a: KnownToken, b: KnownToken): boolean {
-  return a.rules === b.rules || JSON.stringify(a.rules) === JSON.stringify(b.rules);
+export function areSameRules(a: Rules, b: Rules): boolean {
+  return a === b || (a.length === b.length && JSON.stringify(a) === JSON.stringify(b));
 }
 
 export function hashOfToken(token: string): string {

@@ -17,11 +17,10 @@ export function authService(): Handlers {
   return {
     ...userService(passwords),
     AuthStatus(_request, call) {
-      call.respond({
-        header: headerFor(call),
-        enabled: call.port.api.access.isOn,
-        authRevision: 1,
-      });
+      const { access } = call.port.api;
+      call.caller.catchUp(() =>
+        call.respond({ header: headerFor(call), enabled: access.isOn, authRevision: 1 }),
+      );
     },
     // This replica may not have applied yet that the user was added.
     Authenticate: (request, call) =>

@@ -60,8 +60,10 @@ export function userService(passwords: Passwords): Handlers {
     if (request.hashedPassword !== '') return call.fail(HASHED_PASSWORD);
     if (Buffer.byteLength(request.password) > MAX_PASSWORD_BYTES) return call.fail(LONG_PASSWORD);
     if (hasNone) return change(call, { type, user });
-    if (!mayManage(call)) return;
-    passwords.make(call, request.password, (password) => change(call, { type, user, password }));
+    call.caller.catchUp(() => {
+      if (call.isOver || !mayManage(call)) return;
+      passwords.make(call, request.password, (password) => change(call, { type, user, password }));
+    });
   };
   return {
     UserAdd: (request, call) =>

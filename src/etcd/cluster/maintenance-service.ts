@@ -1,5 +1,6 @@
 /** etcd's Maintenance service. Any valid token may ask for the status and the alarms. */
 import { crc32 } from 'node:zlib';
+import { anyRules } from '../../api/caller.ts';
 import type { Walk } from '../../api/range-scan.ts';
 import { mayReadCluster, mayWriteCluster } from '../../kv/access/rules.ts';
 import { Failure, FAILURES, notDone } from '../failures.ts';
@@ -55,12 +56,12 @@ function statusOf(call: CallOf<'Status'>, stateBytes: number): ResponseOf<'Statu
 
 /** An alarm follows the free disk space and memory, so nobody can raise or clear one. */
 function alarm(request: RequestOf<'Alarm'>, call: CallOf<'Alarm'>): void {
-  if (request.action !== GET && !call.allows(mayWriteCluster)) return;
   const isWanted = request.action === GET && [NO_ALARM, NO_SPACE].includes(request.alarm);
   const alarms = isWanted
     ? fullMembers(call).map((memberID) => ({ memberID, alarm: NO_SPACE }))
     : [];
-  call.respond({ header: call.header(), alarms });
+  const right = request.action === GET ? anyRules : mayWriteCluster;
+  call.withRight(right, () => call.respond({ header: call.header(), alarms }));
 }
 
 function fullMembers({ replica }: Pick<CallOf<'Alarm'>, 'replica'>): readonly number[] {

@@ -36,7 +36,7 @@ export function findLease(
   { id, right }: { readonly id: number | WideId; readonly right: Right },
   done: (found: LeaseId | undefined) => void,
 ): void {
-  if (!isLeaseIdOrZero(id)) return call.allows(right) ? done(undefined) : undefined;
+  if (!isLeaseIdOrZero(id)) return call.withRight(right, () => done(undefined));
   const isFound = (): boolean => shownLease(call.replica.store, id) !== undefined;
   const keys = [leaseKey(id)];
   call.read({ consistency: 'local', keys }, right, () => {

@@ -121,6 +121,11 @@ function isHealthCheck(method: MethodName): boolean {
   return method === 'Check' || method === 'HealthWatch';
 }
 
+/** Whether this replica must catch up before `admit` refuses the call. */
+export function isInDoubt({ caller, method }: CallHead): boolean {
+  return !PUBLIC.has(method) && caller.isInDoubt(NEEDS[method] ?? anyRules);
+}
+
 /** The token comes first, so that nobody without one learns anything about the cluster. */
 export function admit(
   port: PortContext,

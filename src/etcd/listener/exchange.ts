@@ -13,6 +13,7 @@ import { memoryOfMessage, PIECE_BYTES, type Pieces } from '../protocol/pieces.ts
 import {
   admit,
   headOf,
+  isInDoubt,
   makeFirstRevision,
   needsFirstRevision,
   requestBytesOf,
@@ -69,7 +70,7 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
   #listener: StreamListener<Message> | undefined;
   /** The only request of a method that takes one. */
   #request: Message | undefined;
-  /** It has come while the replica starts, and is not admitted yet. */
+  /** It had to wait for the replica to start or to catch up before it could be admitted. */
   #isEarly = false;
   #isPaused = false;
   #isDelivering = false;
@@ -122,35 +123,51 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
     const { port, route } = this;
     const { awaitingStart } = this.#load;
     if (!waitsForStart(port, route.name) || awaitingStart.size >= port.limits.inFlightRequests) {
-      return this.#admit(request, () => this.#body.read(this));
+      return this.#identify(request);
     }
     const untilMs = port.clock.nowMs() + port.limits.requestMs;
     const look = (): void => {
-      const isOver = this.#isClosed || this.#endedAtMs !== Infinity;
-      if (!isOver && waitsForStart(port, route.name) && port.clock.nowMs() < untilMs) return;
+      if (!this.#isOver && waitsForStart(port, route.name) && port.clock.nowMs() < untilMs) return;
       awaitingStart.delete(look);
-      this.#isEarly = false;
-      if (!isOver) this.#admit(request, () => route.open === undefined && this.#deliver());
+      if (!this.#isOver) this.#identify(request);
     };
     awaitingStart.add(look);
+    this.#holdBody();
+  }
+
+  get #isOver(): boolean {
+    return this.#isClosed || this.#endedAtMs !== Infinity;
+  }
+
+  #holdBody(): void {
+    if (this.#isEarly) return;
     this.#isEarly = true;
     this.#body.read(this);
     this.#body.pause();
   }
 
-  #admit(request: Pick<HttpRequest, 'headers' | 'socket'>, readBody: () => unknown): void {
-    const { port, route } = this;
-    const head = headOf(port, route.name, request);
+  #identify(request: Pick<HttpRequest, 'headers' | 'socket'>): void {
+    const head = headOf(this.port, this.route.name, request);
     if (head instanceof Failure) return this.end(head);
     this.#head = head;
+    if (!isInDoubt(head)) return this.#admit(head);
+    this.#holdBody();
+    head.caller.catchUp(() => this.#admit(head));
+  }
+
+  #admit(head: CallHead): void {
+    const { port, route } = this;
+    // Even if the client has gone, so that a refusal is in the audit.
     const call = admit(port, this, head);
+    if (this.#isOver) return call instanceof Failure ? undefined : call.abandon();
     if (call instanceof Failure) return this.end(call);
     this.#call = call;
     if (route.serve === undefined && route.open === undefined) {
       return call.fail(ofServer('unimplemented', `Synod does not offer ${route.name}`));
     }
     if (route.open === undefined) this.#receivingSinceMs = port.clock.nowMs();
-    readBody();
+    if (!this.#isEarly) this.#body.read(this);
+    else if (route.open === undefined) this.#deliver();
     if (route.open === undefined) return;
     this.pause();
     this.#whenReady(call, () => {
@@ -239,9 +256,10 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
 
   /** Counts memory that a request takes, until the call ends. Fails if there is no room. */
   protected holdMore(bytes: number): Failure | undefined {
-    if (this.#load.heldBytes + bytes > this.port.limits.heldBodyBytes) {
-      return FAILURES.tooManyRequests;
-    }
+    // Callers who may be refused once the replica has caught up must leave room for the others.
+    const isDoubted = this.#head !== undefined && this.#call === undefined;
+    const roomBytes = this.port.limits.heldBodyBytes / (isDoubted ? 4 : 1);
+    if (this.#load.heldBytes + bytes > roomBytes) return FAILURES.tooManyRequests;
     this.#hold(bytes);
     return undefined;
   }

@@ -124,11 +124,22 @@ function versionOf({ version }: PortContext): WholeResponse {
 }
 
 function serveMetrics(
-  { metricsText, port: { api } }: ListenerContext,
+  context: ListenerContext,
   { headers, socket }: HttpRequest,
   respond: (whole: WholeResponse) => void,
 ): void {
-  const caller = new Caller(api, { secret: tokenIn(headers), socket, operation: 'etcd.metrics' });
+  const origin = { secret: tokenIn(headers), socket, operation: 'etcd.metrics' };
+  const caller = new Caller(context.port.api, origin);
+  const judge = (): void => respondWithMetrics(context, caller, respond);
+  if (caller.isInDoubt(mayReadCluster)) caller.catchUp(judge);
+  else judge();
+}
+
+function respondWithMetrics(
+  { metricsText, port: { api } }: ListenerContext,
+  caller: Caller,
+  respond: (whole: WholeResponse) => void,
+): void {
   const denial = caller.admit(mayReadCluster);
   if (denial !== undefined) {
     // A scraper expects 401 if it has no valid token, whatever the reason.

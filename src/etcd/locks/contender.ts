@@ -66,12 +66,14 @@ export function contend(
     mayReadQueue(prefix)(rules) &&
     mayWriteKey(rules, contenderKey(prefix, request.lease));
   call.asksFor(() => [`${auditedName(prefix)}*`]);
-  if (!call.allows(right) || !call.makeLongLived()) return;
-  const contender = new Contender(call, prefix, onWon);
-  if (request.lease === 0) return contender.joinWithOwnLease(request.value);
-  findLease(call, { id: request.lease, right }, (lease) => {
-    if (lease === undefined) call.fail(FAILURES.leaseNotFound);
-    else contender.join(lease, request.value);
+  call.withRight(right, () => {
+    if (!call.makeLongLived()) return;
+    const contender = new Contender(call, prefix, onWon);
+    if (request.lease === 0) return contender.joinWithOwnLease(request.value);
+    findLease(call, { id: request.lease, right }, (lease) => {
+      if (lease === undefined) call.fail(FAILURES.leaseNotFound);
+      else contender.join(lease, request.value);
+    });
   });
 }
 

@@ -41,7 +41,8 @@ export function readQueue(
 ): void {
   const right = mayReadQueue(query.prefix);
   call.asksFor(() => [`${auditedName(query.prefix)}*`]);
-  if (call.isOver || !call.allows(right)) return;
+  if (call.isOver) return;
+  if (!call.caller.has(right)) return call.withRight(right, () => readQueue(call, query, done));
   call.replica.read({ consistency: 'linearizable', deadlineMs: call.deadlineMs }, (grant) => {
     if (call.isOver || !call.allows(right)) return;
     if (grant.type === 'refused') done(notDone(grant.reason));

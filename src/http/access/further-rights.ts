@@ -1,15 +1,24 @@
 /** The rights that a route can check only once it has read the request. */
+import type { Right } from '../../api/caller.ts';
 import { mayReadRange, mayWriteCluster } from '../../kv/access/rules.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone } from '../response/outcome.ts';
 import { lacksRight } from './refusals.ts';
 
-/** Refuses a read of keys of which the caller may read none. Otherwise the read leaves those out. */
-export function refusesRange(exchange: HttpExchange, range: KeyRange): boolean {
-  if (exchange.caller.has((rules) => mayReadRange(rules, range) !== 'none')) return false;
-  exchange.refuse(lacksRight(exchange.caller));
-  return true;
+/** Calls `serve`, which may throw a problem, if the caller has this right. Refuses the request if not. */
+export function withRight(exchange: HttpExchange, right: Right, serve: () => void): void {
+  const { caller } = exchange;
+  if (caller.has(right)) return serve();
+  caller.catchUp(() => {
+    if (caller.has(right)) exchange.attempt(serve);
+    else exchange.refuse(lacksRight(caller));
+  });
+}
+
+/** A read of keys is refused if the caller may read none of them. Otherwise it leaves those out. */
+export function mayReadSome(range: KeyRange): Right {
+  return (rules) => mayReadRange(rules, range) !== 'none';
 }
 
 /**

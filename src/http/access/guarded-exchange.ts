@@ -1,15 +1,21 @@
 /**
- * A request while access control is on, or one whose change is recorded. Its response tells the audit
- * how it ended. A read whose caller has lost the right to it is refused after all. A write was judged
+ * A request while access control is on, one with a token, or one whose change is recorded. Its response
+ * tells the audit how it ended. A read whose caller has lost the right to it is refused after all. A write was judged
  * again when it was applied, so its response stays.
  */
-import type { Subject } from '../../api/caller.ts';
+import type { Caller, Subject } from '../../api/caller.ts';
 import type { Caching } from '../context.ts';
 import { type Admitted, HttpExchange } from '../exchange.ts';
 import type { Problem } from '../problem.ts';
 import type { Replay } from '../response/outcome.ts';
+import type { Route } from '../route-spec.ts';
 import { denied, isRefusedAccess } from './refusals.ts';
 import { isAllowed, isPublic, namesInTarget } from './route-rule.ts';
+
+/** Changes of access are recorded also while it is off, because they decide who gets in later. */
+export function isAudited(caller: Caller, { spec }: Route): boolean {
+  return caller.isAudited || spec.access === 'writeAccess';
+}
 
 export class GuardedExchange extends HttpExchange {
   override readonly requestId: string;
@@ -67,7 +73,7 @@ export class GuardedExchange extends HttpExchange {
   }
 
   #record(status: number, revision?: number): void {
-    if (this.#subject === undefined) return;
+    if (this.#subject === undefined || !isAudited(this.caller, this.route)) return;
     this.caller.recordChange(this.#subject, { status, revision, isReplayed: this.#isReplayed });
   }
 }

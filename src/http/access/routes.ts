@@ -267,9 +267,11 @@ function* jsonTokens(
 function serveSelf(exchange: HttpExchange): void {
   const { caller, context } = exchange;
   expectNoInput(exchange);
-  const { name = null, ...grant } = caller.currentToken ?? { rules: ADMIN_RULES };
-  const json = `{"enabled":${caller.token !== undefined},"name":${name === null ? null : jsonOfUtf8(name)},${jsonGrant(grant)}}`;
-  exchange.respondJson(200, context.replica.store.revision, json);
+  caller.catchUp(() => {
+    const { name = null, ...grant } = caller.currentToken ?? { rules: ADMIN_RULES };
+    const json = `{"enabled":${caller.token !== undefined},"name":${name === null ? null : jsonOfUtf8(name)},${jsonGrant(grant)}}`;
+    exchange.respondJson(200, context.replica.store.revision, json);
+  });
 }
 
 function serveSwitch(exchange: HttpExchange): void {

@@ -2,7 +2,7 @@
 import type { FastifyInstance } from 'fastify';
 import { Deadline } from '../../api/deadline.ts';
 import type { ListOptions } from '../../kv/list-selection.ts';
-import { refusesRange } from '../access/further-rights.ts';
+import { mayReadSome, withRight } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { futureRevision } from '../response/outcome.ts';
 import { expectNoBody } from '../request/body.ts';
@@ -95,7 +95,10 @@ const LIST = {
 function serveList(exchange: HttpExchange): void {
   const list = parseList(exchange);
   expectNoBody(exchange);
-  if (refusesRange(exchange, list)) return;
+  withRight(exchange, mayReadSome(list), () => readList(exchange, list));
+}
+
+function readList(exchange: HttpExchange, list: ListRequest): void {
   if (redirectsToLeader(exchange)) return;
   const deadline = new Deadline(exchange.context.clock, list.options.deadlineMs);
   const asked = list.cursor?.revision ?? list.revision;

@@ -16,7 +16,6 @@ import { percentDecode } from './key-encoding.ts';
 import { lacksRight } from '../access/refusals.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { type Done, replyOf } from '../response/outcome.ts';
-import type { Problem } from '../problem.ts';
 import type { Query, WRITE_PARAMETERS } from './query.ts';
 import { prefersLeader } from './prefer-header.ts';
 
@@ -40,30 +39,39 @@ export function parseWriteOptions(query: Query<keyof typeof WRITE_PARAMETERS>): 
 export function write(
   exchange: HttpExchange,
   operation: Operation,
-  { body, deadlineMs, trace }: WriteOptions,
+  wanted: WriteOptions,
   done: (answer: Done, idempotency: IdempotencyKey | undefined) => void,
 ): void {
   const { caller, context, headers } = exchange;
   const { fence, idempotencyKey } = headers;
+  const { body, deadlineMs, trace } = wanted;
+  const { sender: by, token } = caller;
+  const right = mayPropose({ operation, fence });
+  const startedAtMs = context.clock.nowMs();
+  const leftMs = (): number => Math.max(1, deadlineMs - (context.clock.nowMs() - startedAtMs));
+  const appeal = (): void =>
+    caller.appeal(right, token, (isAllowed) => {
+      if (isAllowed) write(exchange, operation, { ...wanted, deadlineMs: leftMs() }, done);
+      else exchange.refuse(lacksRight(caller));
+    });
   exchange.willChange(operation);
-  if (!caller.has(mayPropose({ operation, fence }))) return exchange.refuse(lacksRight(caller));
+  if (!caller.has(right)) return appeal();
   const respondFor =
     (idempotency: IdempotencyKey | undefined): WriteDone =>
     (outcome, steps) => {
+      if (outcome.type === 'applied' && outcome.answer.type === 'forbidden') return appeal();
       const reply = replyOf(outcome, operation);
       if (trace) exchange.trace(steps ?? null);
       if (reply.replay !== undefined) exchange.replay(reply.replay);
-      if (reply.type === 'refused') refuse(exchange, reply.problem, reply.revision);
+      if (reply.type === 'refused') exchange.refuse(reply.problem, reply.revision);
       else done(reply.answer, idempotency);
     };
-  const by = caller.sender;
   const requiresLeader = prefersLeader(exchange);
   if (idempotencyKey === undefined) {
     const options = { deadlineMs, idempotency: undefined, fence, by, trace, requiresLeader };
     context.replica.write(operation, options, respondFor(undefined));
     return;
   }
-  const startedAtMs = context.clock.nowMs();
   const owner = by ?? caller.sentToken;
   const key = keyOfOwner(idempotencyKey, owner?.name);
   const [idempotency, previousForm] = idempotencyKeysOf(exchange, key, body);
@@ -73,9 +81,8 @@ export function write(
     (outcome, steps) => {
       const isMismatch = outcome.type === 'applied' && outcome.answer.type === 'onceMismatch';
       if (!isMismatch || previousForm === undefined) return respondFor(idempotency)(outcome, steps);
-      const leftMs = Math.max(1, deadlineMs - (context.clock.nowMs() - startedAtMs));
       const options = {
-        deadlineMs: leftMs,
+        deadlineMs: leftMs(),
         idempotency: previousForm,
         fence,
         by,
@@ -85,11 +92,6 @@ export function write(
       context.replica.write(operation, options, respondFor(previousForm));
     },
   );
-}
-
-/** Without a token, the write was sent before this replica knew of access control. */
-function refuse(exchange: HttpExchange, problem: Problem, revision: number | undefined): void {
-  exchange.refuse(problem.code === 'forbidden' ? lacksRight(exchange.caller) : problem, revision);
 }
 
 /**

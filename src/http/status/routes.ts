@@ -1,7 +1,7 @@
 /** What a replica says about itself: health, figures, limits, events, and its API. */
 import type { FastifyInstance } from 'fastify';
 import { mayReadCluster } from '../../kv/access/rules.ts';
-import { lacksRight } from '../access/refusals.ts';
+import { withRight } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { forReader } from '../openapi/pages.ts';
 import { Problem } from '../problem.ts';
@@ -188,12 +188,16 @@ const TRAFFIC = {
 
 /** The response itself shows that the process runs and that its event loop is not blocked. */
 function serveLivez(exchange: HttpExchange): void {
-  const verbose = parseVerbose(exchange);
-  respondToProbe(exchange, verbose, '{"live":true,"reasons":[]}', 'live\n');
+  withVerbose(exchange, (verbose) =>
+    respondToProbe(exchange, verbose, '{"live":true,"reasons":[]}', 'live\n'),
+  );
 }
 
 function serveReadyz(exchange: HttpExchange): void {
-  const verbose = parseVerbose(exchange);
+  withVerbose(exchange, (verbose) => respondWithReadiness(exchange, verbose));
+}
+
+function respondWithReadiness(exchange: HttpExchange, verbose: boolean): void {
   const status = exchange.context.replica.status();
   if (status.ready && !exchange.context.isClosing) {
     const { warnings } = status;
@@ -219,12 +223,11 @@ function serveLimits(exchange: HttpExchange): void {
 }
 
 /** The status is for everybody, but the reasons are only for those who may read the cluster. */
-function parseVerbose(exchange: HttpExchange): boolean {
-  const { caller } = exchange;
+function withVerbose(exchange: HttpExchange, serve: (verbose: boolean) => void): void {
   const verbose = parseQuery(exchange, probe.query).flag('verbose');
   expectNoBody(exchange);
-  if (!verbose || caller.has(mayReadCluster)) return verbose;
-  throw lacksRight(caller);
+  if (verbose) withRight(exchange, mayReadCluster, () => serve(true));
+  else serve(false);
 }
 
 function respondToProbe(

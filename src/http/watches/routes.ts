@@ -8,7 +8,7 @@ import { rangeOfWatched, type Watched } from '../../host/watches/watch-index.ts'
 import { isInRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import type { Granted } from '../../replica/outcomes.ts';
-import { refusesRange } from '../access/further-rights.ts';
+import { mayReadSome, withRight } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { compacted, futureRevision, notDone } from '../response/outcome.ts';
 import { Problem, tooLarge } from '../problem.ts';
@@ -106,10 +106,14 @@ interface WatchRequest {
 }
 
 function serveWatch(exchange: HttpExchange): void {
-  const { context } = exchange;
   const watch = parseWatch(exchange);
   expectNoBody(exchange);
-  if (refusesRange(exchange, rangeOfWatched(watch.watched))) return;
+  const right = mayReadSome(rangeOfWatched(watch.watched));
+  withRight(exchange, right, () => openWatch(exchange, watch));
+}
+
+function openWatch(exchange: HttpExchange, watch: WatchRequest): void {
+  const { context } = exchange;
   if (redirectsToLeader(exchange)) return;
   const { waitsUntilReady, options, since } = watch;
   const readOptions = optionsAt(options, since);

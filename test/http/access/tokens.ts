@@ -26,14 +26,17 @@ function hashOf(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
+export function creationOf(name: string, rules: Rules, ratePerSecond?: number): Operation {
+  return { type: 'tokenCreate', name, hash: hashOf(textOf(name)), rules, ratePerSecond };
+}
+
 export function addToken(
   replica: MemoryReplica,
   name: string,
   rules: Rules,
   ratePerSecond?: number,
 ): Promise<void> {
-  const hash = hashOf(textOf(name));
-  return order(replica, { type: 'tokenCreate', name, hash, rules, ratePerSecond });
+  return order(replica, creationOf(name, rules, ratePerSecond));
 }
 
 export function changeToken(replica: MemoryReplica, name: string, rules: Rules): Promise<void> {
