@@ -141,7 +141,10 @@ export class Caller {
     return this.isStranger || !this.has(right);
   }
 
-  /** Calls `done` when this replica has caught up, or cannot. The caller is then as if it had just come. */
+  /**
+   * Calls `done` when this replica has caught up, or cannot. The caller is then as if it had just come,
+   * so `done` must judge it again: it may have become a stranger.
+   */
   catchUp(done: () => void): void {
     this.#api.catchUp.wait(() => {
       this.#identify();

@@ -268,6 +268,7 @@ function serveSelf(exchange: HttpExchange): void {
   const { caller, context } = exchange;
   expectNoInput(exchange);
   caller.catchUp(() => {
+    if (caller.isStranger) return exchange.refuse(unauthorized());
     const { name = null, ...grant } = caller.currentToken ?? { rules: ADMIN_RULES };
     const json = `{"enabled":${caller.token !== undefined},"name":${name === null ? null : jsonOfUtf8(name)},${jsonGrant(grant)}}`;
     exchange.respondJson(200, context.replica.store.revision, json);

@@ -105,6 +105,11 @@ describe('a request that came before access control was applied', () => {
     expect(http.replica.store.item('app/1')?.revision).toBe(1);
   });
 
+  test.each([{}, bearer('unknown')])('is not told that it may do everything: %o', async (sent) => {
+    const { headers, status } = await call(http.port, 'GET', '/v1/access/self', { headers: sent });
+    expect([status, headers.get('synod-revision')]).toEqual([401, undefined]);
+  });
+
   test('lists only the keys of its token', async () => {
     const { body } = await call(http.port, 'GET', '/v1/kv', { headers: bearer('app') });
     expect(JSON.parse(body).items).toEqual([]);
