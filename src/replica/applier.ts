@@ -91,7 +91,7 @@ interface Reading extends RangeRead {
  */
 type Pause = 'command' | number | Reading | ValueRead;
 
-/** To decode and check a transaction of more than this size may use up a turn. */
+/** To decode a transaction or a role of more than this size may use up a turn. */
 const LONG_BYTES = 64 * 1024;
 /** A change of one token goes through all. With more than these, each gets a turn of its own. */
 const MANY_TOKENS = 256;
@@ -299,14 +299,18 @@ export class Applier {
     });
     if (deferred === undefined) yield* work.addSteps(writes);
     else work.note(deferred);
-    if (isAccessOperation(command.operation) && writes.length > 0) {
-      work.access = accessAfter(work.access, writes);
-      const { roles, tokens, users } = work.access;
-      if (tokens.size + users.size + roles.size > MANY_TOKENS) yield Infinity;
-    }
+    if (isAccessOperation(command.operation)) yield* changeAccess(work, writes);
     if (answer.type === 'compacted') work.isCompaction = true;
     work.answers.push({ id: command.id, answer });
   }
+}
+
+function* changeAccess(work: SlotWork, writes: readonly Write[]): Pausable<void> {
+  const isLong = writes.some(({ item }) => valueLength(item) > LONG_BYTES);
+  if (isLong) yield Infinity;
+  if (writes.length > 0) work.access = accessAfter(work.access, writes);
+  const { roles, tokens, users } = work.access;
+  if (isLong || tokens.size + users.size + roles.size > MANY_TOKENS) yield Infinity;
 }
 
 /**

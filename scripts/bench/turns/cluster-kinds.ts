@@ -21,7 +21,10 @@ const STATUS = [
 const USER_METHODS = METHOD_NAMES.filter((name) => /^(?:User|Role|Auth(?:En|Dis)able)/.test(name));
 const NOT_OFFERED = METHOD_NAMES.filter((name) => METHODS[name].response === 'Empty');
 
-const keyOf = (n: number): Buffer => Buffer.from(`${n}`.padEnd(MAX_KEY_BYTES, '.'));
+const rangeOf = (n: number): { key: Buffer; range_end: Buffer } => ({
+  key: Buffer.from(`${n}`.padEnd(MAX_KEY_BYTES, '.')),
+  range_end: Buffer.from(`${n}`.padEnd(MAX_KEY_BYTES, '/')),
+});
 
 /** A row of requests that need only succeed. `{id}` and the like are filled in. */
 function plainRow(what: string, requests: Readonly<Record<string, HttpAsk>>, query = ''): Kind {
@@ -118,7 +121,7 @@ export const CLUSTER_KINDS: readonly Kind[] = [
     const [name = ''] = users;
     await client.ask('RoleAdd', { name: role });
     await many(Math.min(MAX_PERMISSIONS, users.length), 16, (n) =>
-      client.ask('RoleGrantPermission', { name: role, perm: { key: keyOf(n) } }),
+      client.ask('RoleGrantPermission', { name: role, perm: rangeOf(n) }),
     );
     await many(users.length, 16, async (n) => {
       await client.ask('UserAdd', { name: users[n], options: { no_password: true } });
@@ -131,7 +134,7 @@ export const CLUSTER_KINDS: readonly Kind[] = [
     for (const method of ['RoleList', 'AuthDisable', 'AuthEnable'] as const)
       await client.ask(method, {});
     await client.ask('RoleGet', { role });
-    await client.ask('RoleRevokePermission', { role, key: keyOf(0) });
+    await client.ask('RoleRevokePermission', { role, ...rangeOf(0) });
     await client.ask('UserRevokeRole', { name, role });
     await client.ask('RoleDelete', { role });
     await many(users.length, 16, (n) => client.ask('UserDelete', { name: users[n] }));

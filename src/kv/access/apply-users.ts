@@ -1,20 +1,24 @@
 /** What a change of users or roles writes, or why it is refused. The outcomes are those of etcd. */
 import type { Applying, View } from '../apply-context.ts';
+import { valueLength } from '../item.ts';
 import { compareKeys } from '../key.ts';
 import { KEY_BYTES } from '../pausable.ts';
 import { unreachable } from '../unreachable.ts';
 import { loaded } from '../used-values.ts';
 import { ACCESS_KEY, accessIn, encodeAccess, type Values } from './access-records.ts';
 import {
+  decodeName,
   DIRECTORY_KEY,
   directoryIn,
   encodeDirectory,
+  encodeName,
   encodeRole,
   encodeUser,
   roleIn,
   roleKey,
   userIn,
   userKey,
+  withoutName,
 } from './user-records.ts';
 import {
   MAX_PERMISSIONS,
@@ -44,6 +48,8 @@ export function* changeUsers(view: View, change: UsersChange, next: number): App
   if ('user' in change) return changeUser(view, change, next);
   const name = change.role;
   const role = roleIn(view, name);
+  const roleBytes = valueLength(view.item(roleKey(name)));
+  if (roleBytes > KEY_BYTES) yield roleBytes;
   if (change.type === 'roleAdd') return role === undefined ? addRole(view, name) : 'roleExists';
   if (role === undefined) return 'roleAbsent';
   if (!('permission' in change)) return yield* deleteRole(view, name);
@@ -85,7 +91,10 @@ function changeUser(view: View, change: OfUser, next: number): Outcome {
     const { roles, users } = directoryIn(view);
     if (users.length >= MAX_USERS) return 'tooMany';
     const added = put({ password: change.password, issuedRevision: next, roles: [] });
-    return [[DIRECTORY_KEY, encodeDirectory({ roles, users: [...users, name] })], ...added];
+    return [
+      [DIRECTORY_KEY, encodeDirectory({ roles, users: [...users, encodeName(name)] })],
+      ...added,
+    ];
   }
   if (user === undefined) return 'userAbsent';
   switch (change.type) {
@@ -94,7 +103,7 @@ function changeUser(view: View, change: OfUser, next: number): Outcome {
     case 'userDelete': {
       const { roles, users } = directoryIn(view);
       return [
-        [DIRECTORY_KEY, encodeDirectory({ roles, users: without(users, name) })],
+        [DIRECTORY_KEY, encodeDirectory({ roles, users: withoutName(users, name) })],
         [userKey(name), undefined],
       ];
     }
@@ -116,7 +125,7 @@ function addRole(view: View, name: string): Outcome {
   const { roles, users } = directoryIn(view);
   if (roles.length >= MAX_ROLES) return 'tooMany';
   return [
-    [DIRECTORY_KEY, encodeDirectory({ roles: [...roles, name], users })],
+    [DIRECTORY_KEY, encodeDirectory({ roles: [...roles, encodeName(name)], users })],
     [roleKey(name), encodeRole([])],
   ];
 }
@@ -125,10 +134,11 @@ function addRole(view: View, name: string): Outcome {
 function* deleteRole(view: View, role: string): Applying<Outcome> {
   const { roles, users } = directoryIn(view);
   const values: Values[number][] = [
-    [DIRECTORY_KEY, encodeDirectory({ roles: without(roles, role), users })],
+    [DIRECTORY_KEY, encodeDirectory({ roles: withoutName(roles, role), users })],
     [roleKey(role), undefined],
   ];
-  for (const name of users) {
+  for (const encoded of users) {
+    const name = decodeName(encoded);
     yield* loaded(view, [userKey(name)]);
     const user = userIn(view, name);
     if (user?.roles.includes(role) === true) {

@@ -8,7 +8,7 @@
  * A list is preceded by its length. The parts are written as in users-codec.ts.
  */
 import type { View, Write } from '../apply-context.ts';
-import { ByteReader, type ByteSink, written } from '../bytes.ts';
+import { ByteReader, type ByteSink, compareBytes, written } from '../bytes.ts';
 import type { Key } from '../key.ts';
 import { systemKey } from '../system-records.ts';
 import {
@@ -21,10 +21,16 @@ import {
 } from './users-codec.ts';
 import type { Role, User, Users } from './users.ts';
 
+/**
+ * The names stay encoded, each with its length. They can add up to 2 MB, and to make strings of them
+ * would be most of the work of adding a user.
+ */
 export interface Directory {
-  readonly users: readonly string[];
-  readonly roles: readonly string[];
+  readonly users: readonly EncodedName[];
+  readonly roles: readonly EncodedName[];
 }
+
+type EncodedName = Uint8Array;
 
 type Items = Pick<View, 'item'>;
 
@@ -43,10 +49,30 @@ export function roleKey(name: string): Key {
 export function directoryIn(store: Items): Directory {
   const item = store.item(DIRECTORY_KEY);
   if (item === undefined) return { users: [], roles: [] };
-  return decoded(item.value, 'users and roles', (reader) => ({
-    users: readList(reader, readName),
-    roles: readList(reader, readName),
+  const { value } = item;
+  const readEncoded = (reader: ByteReader): EncodedName => {
+    const from = value.length - reader.remaining;
+    reader.readBytes(reader.readCount());
+    return value.subarray(from, value.length - reader.remaining);
+  };
+  return decoded(value, 'users and roles', (reader) => ({
+    users: readList(reader, readEncoded),
+    roles: readList(reader, readEncoded),
   }));
+}
+
+export function encodeName(name: string): EncodedName {
+  return written((sink) => writeName(sink, name));
+}
+
+export function decodeName(name: EncodedName): string {
+  return decoded(name, 'users and roles', readName);
+}
+
+export function withoutName(names: readonly EncodedName[], name: string): readonly EncodedName[] {
+  const encoded = encodeName(name);
+  const at = names.findIndex((other) => compareBytes(other, encoded) === 0);
+  return at < 0 ? names : names.toSpliced(at, 1);
 }
 
 export function userIn(store: Items, name: string): User | undefined {
@@ -63,11 +89,11 @@ export function roleIn(store: Items, name: string): Role | undefined {
 export function readUsers(store: Items): Users {
   const { roles, users } = directoryIn(store);
   const found = <Value>(
-    names: readonly string[],
+    names: readonly EncodedName[],
     find: (store: Items, name: string) => Value | undefined,
   ) =>
     new Map(
-      names.flatMap((name) => {
+      names.map(decodeName).flatMap((name) => {
         const value = find(store, name);
         return value === undefined ? [] : [[name, value] as const];
       }),
@@ -100,8 +126,7 @@ function changed<Value>(
 
 export function encodeDirectory({ roles, users }: Directory): Uint8Array {
   return written((sink) => {
-    writeList(sink, users, writeName);
-    writeList(sink, roles, writeName);
+    for (const names of [users, roles]) writeList(sink, names, (_, name) => sink.writeBytes(name));
   });
 }
 
