@@ -61,7 +61,7 @@ export function userService(passwords: Passwords): Handlers {
     if (Buffer.byteLength(request.password) > MAX_PASSWORD_BYTES) return call.fail(LONG_PASSWORD);
     if (hasNone) return change(call, { type, user });
     call.caller.catchUp(() => {
-      if (call.isOver || !mayManage(call)) return;
+      if (!mayManage(call) || call.isOver) return;
       passwords.make(call, request.password, (password) => change(call, { type, user, password }));
     });
   };

@@ -127,6 +127,25 @@ test('the audit has the refusal of a client that hangs up while the member catch
   expect(audited).toMatchObject([{ operation: 'etcd.Put', outcome: 'refused' }]);
 });
 
+test('the audit has a refused `UserAdd` of a client that hangs up while access control is off', async () => {
+  const port = await servePort({ isGuarded: true });
+  const { audited, cluster, id, number, time, untilMetric } = port;
+  await port.ask('AuthDisable', {}, { token: ADMIN_TOKEN });
+  await until(() => !cluster.host(id).access().isOn);
+  const read = vi.spyOn(cluster.host(id), 'read');
+  time.runs = false;
+  const socket = connect(number, '127.0.0.1');
+  const body = '{"name":"u","password":"p"}';
+  const head = `Host: a\r\nContent-Length: ${body.length}`;
+  socket.write(`POST /v3/auth/user/add HTTP/1.1\r\n${head}\r\n\r\n${body}`);
+  await until(() => read.mock.calls.length > 0);
+  socket.resetAndDestroy();
+  await untilMetric('requests', 0);
+  time.runs = true;
+  await until(() => audited.length > 1);
+  expect(audited.at(-1)).toMatchObject({ operation: 'etcd.UserAdd', outcome: 'refused' });
+});
+
 test('a new token can open a stream', async () => {
   const first = await behind({ applied: [], unapplied: [ADMIN_APP] }, async ({ post }) => {
     const watch = await post('/v3/watch', '{"create_request":{"key":"YQ=="}}', AS_APP);
