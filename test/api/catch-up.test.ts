@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { CatchUp, MAX_WAITING } from '../../src/api/access/catch-up.ts';
+import { CatchUp, MAX_WAITING_REQUESTS } from '../../src/api/access/catch-up.ts';
 import { Intake } from '../../src/api/intake.ts';
 import type { ReadGrant } from '../../src/replica/outcomes.ts';
 
@@ -38,6 +38,6 @@ test('nobody waits for a second read after one has failed', () => {
 
 test('when too many wait, the next one does not', () => {
   const { over, wait } = setUp();
-  wait(...Array.from({ length: MAX_WAITING }, () => 'early'), 'late');
+  wait(...Array.from({ length: MAX_WAITING_REQUESTS }, () => 'early'), 'late');
   expect(over).toEqual(['late']);
 });

@@ -9,9 +9,14 @@
 import type { ReplicaApi } from '../../host/api.ts';
 import type { Intake } from '../intake.ts';
 
-/** Two round trips on a link with 400 ms each way fit in the deadline. */
-const READ = { consistency: 'linearizable', deadlineMs: 2000, requiresLeader: true } as const;
-export const MAX_WAITING = 1024;
+/** Two round trips on a link with 400 ms each way fit in this time. */
+const DEADLINE_MS = 2000;
+const READ = {
+  consistency: 'linearizable',
+  deadlineMs: DEADLINE_MS,
+  requiresLeader: true,
+} as const;
+export const MAX_WAITING_REQUESTS = 1024;
 
 export class CatchUp {
   readonly #replica: Pick<ReplicaApi, 'read'>;
@@ -27,7 +32,7 @@ export class CatchUp {
 
   /** Calls `done` once, perhaps at once. */
   wait(done: () => void): void {
-    if (this.#served.length + this.#next.length >= MAX_WAITING) return done();
+    if (this.#served.length + this.#next.length >= MAX_WAITING_REQUESTS) return done();
     this.#next.push(done);
     if (this.#served.length === 0) this.#read();
   }

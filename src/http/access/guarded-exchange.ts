@@ -1,7 +1,7 @@
 /**
  * A request while access control is on, one with a token, or one whose change is recorded. Its response
- * tells the audit how it ended. A read whose caller has lost the right to it is refused after all. A write was judged
- * again when it was applied, so its response stays.
+ * tells the audit how it ended. A read whose caller has lost the right to it is refused after all. A
+ * write was judged again when it was applied, so its response stays.
  */
 import type { Caller, Subject } from '../../api/caller.ts';
 import type { Caching } from '../context.ts';
