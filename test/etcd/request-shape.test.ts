@@ -2,15 +2,17 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { binaryCodecOf, countBinary } from '../../src/etcd/protocol/binary.ts';
 import { fromJson } from '../../src/etcd/protocol/json-reader.ts';
+import { STEP_CHARS } from '../../src/etcd/protocol/json-tokens.ts';
 import { toJson } from '../../src/etcd/protocol/json.ts';
 import type { MessageName, Incoming, Outgoing } from '../../src/etcd/protocol/messages.ts';
 import { MAX_FIELDS, MAX_MESSAGES, PartCount } from '../../src/etcd/protocol/part-count.ts';
+import { runToEnd } from '../../src/kv/pausable.ts';
 
 const TXN = binaryCodecOf('TxnRequest');
 const key = Buffer.from('k');
 
 function read<Name extends MessageName>(name: Name, text: string): Incoming<Name> {
-  return fromJson(name, Buffer.from(text), new PartCount());
+  return runToEnd(fromJson(name, Buffer.from(text), new PartCount()));
 }
 
 function counted(name: MessageName, bytes: Uint8Array): PartCount {
@@ -133,4 +135,38 @@ test('the reader takes exactly the strings that JSON.parse takes, and reads stri
       range_end: Buffer.alloc(0),
     },
   );
+});
+
+/** `before`: how many bytes of the tail lie before the end of the first step. */
+function expectAsBuiltIn(tail: readonly Buffer[], before: number): void {
+  const head = Buffer.from(`{"name":"${'a'.repeat(STEP_CHARS - before)}`);
+  const bytes = Buffer.concat([head, ...tail, Buffer.from('"}')]);
+  const own = () => runToEnd(fromJson('AuthenticateRequest', bytes, new PartCount())).name;
+  const builtIn = (): unknown => JSON.parse(bytes.toString()).name;
+  expect(isTaken(own) && own()).toBe(isTaken(builtIn) && builtIn());
+}
+
+test('a string is read as JSON.parse reads it, wherever a step ends in it', () => {
+  const escapes = ['\\n', '\\"', '\\\\', '\\u00e9', '\\ud83d\\ude00', '\\u12', '\\', '"', '\n'];
+  const pieces = [...escapes, 'a', 'é', '€', '😀'].map((piece) => Buffer.from(piece));
+  const notUtf8 = [Buffer.of(0xff), Buffer.of(0xe2, 0x82), Buffer.of(0x80)];
+  const tails = fc.array(fc.constantFrom(...pieces, ...notUtf8), { maxLength: 6 });
+  fc.assert(fc.property(tails, fc.nat(12), expectAsBuiltIn), { numRuns: 2000 });
+});
+
+test.each([
+  ['operations', `{"success":[${'{"request_put":{"key":"YQ=="}},'.repeat(9000)}{}]}`],
+  ['unknown fields', `{${'"a":0,'.repeat(50_000)}"a":0}`],
+  ['unknown elements', `{"a":[${'0,'.repeat(90_000)}0]}`],
+  ['escapes', `{"a":"${'\\t'.repeat(200_000)}"}`],
+])('JSON: a long request is read in many steps: %s', (_, text) => {
+  const pauses = [...fromJson('TxnRequest', Buffer.from(text), new PartCount())];
+  expect(pauses.length).toBeGreaterThan(text.length / STEP_CHARS - 2);
+});
+
+test('a long value may have the line breaks of the command base64', () => {
+  const value = Buffer.from(Array.from({ length: 100_000 }, (_, at) => at % 251));
+  const lines = value.toString('base64').replaceAll(/.{76}/g, '$&\r\n');
+  const request = read('PutRequest', JSON.stringify({ value: lines }));
+  expect(value.equals(request.value)).toBe(true);
 });

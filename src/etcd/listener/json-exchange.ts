@@ -1,5 +1,6 @@
 /** A call in JSON, as etcd's gateway has it: a POST, whose response is one object or one a line. */
 import { STATUS_CODES } from 'node:http';
+import type { Steps } from '../../api/turns.ts';
 import { CODE, Failure, FAILURES } from '../failures.ts';
 import { binaryCodecOf } from '../protocol/binary.ts';
 import { fromJson } from '../protocol/json-reader.ts';
@@ -91,19 +92,34 @@ export class JsonExchange extends Exchange {
 
   #parse(bytes: Buffer, maxBytes: number): Message | Failure {
     if (bytes.length > JSON_FACTOR * maxBytes) return FAILURES.tooLarge;
-    const name = this.route.method.request;
     const count = new PartCount();
+    const reading = fromJson(this.route.method.request, bytes, count);
+    const steps = bytes.length > maxBytes ? this.#within(maxBytes, reading) : reading;
+    return this.#readOn(steps, count, 0);
+  }
+
+  /** Does one step, and counts the memory of what it has built. */
+  #readOn(steps: Steps<Message>, count: PartCount, heldBytes: number): Message | Failure {
     try {
-      const request = fromJson(name, bytes, count);
-      const failure = this.holdMore(count.builtBytes);
-      if (failure !== undefined || bytes.length <= maxBytes) return failure ?? request;
-      return new Unfinished(() =>
-        binaryBytes(name, request) > maxBytes ? FAILURES.tooLarge : request,
-      );
+      const step = steps.next();
+      const { builtBytes } = count;
+      const failure = this.holdMore(builtBytes - heldBytes);
+      if (failure !== undefined) return failure;
+      return step.done === true
+        ? step.value
+        : new Unfinished(() => this.#readOn(steps, count, builtBytes));
     } catch (error) {
       if (error instanceof BadRequest) return new Failure(CODE.invalidArgument, error.message);
       throw error;
     }
+  }
+
+  /** The limit applies to the request in the binary format. */
+  *#within(maxBytes: number, reading: Steps<Message>): Steps<Message | Failure> {
+    const request = yield* reading;
+    yield;
+    const { length } = binaryCodecOf(this.route.method.request).encode(request);
+    return length > maxBytes ? FAILURES.tooLarge : request;
   }
 
   #beginStream(status: number): void {
@@ -129,10 +145,6 @@ function* lineOf(pieces: Pieces): Pieces {
     if (chunk.length === 0) bytes = 0;
   }
   yield Buffer.concat([...chunk.splice(0), Buffer.from('}\n')]);
-}
-
-function binaryBytes(name: Route['method']['request'], request: Message): number {
-  return binaryCodecOf(name).encode(request).length;
 }
 
 function streamErrorJson({ code, httpStatus, text }: Failure): string {

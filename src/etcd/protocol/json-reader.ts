@@ -3,7 +3,8 @@
  * parts as it goes, and builds nothing of unknown fields. `JSON.parse` would build them all, and
  * takes half a second for as many names as a valid transaction can have, if they all differ.
  */
-import { JsonTokens } from './json-tokens.ts';
+import type { Steps } from '../../api/turns.ts';
+import { JsonTokens, STEP_CHARS } from './json-tokens.ts';
 import { ENUM_NAMES, type NamedField, namedFieldsOf } from './json.ts';
 import { type Field, MESSAGES, type MessageName, type Incoming } from './messages.ts';
 import { BadRequest, type PartCount } from './part-count.ts';
@@ -18,8 +19,7 @@ interface Layout {
 
 const NO_BYTES = Buffer.alloc(0);
 const BASE64 = /^[\w+/-]*={0,2}$/;
-const LINE_FEED = 0x0a;
-const CARRIAGE_RETURN = 0x0d;
+const LINE_BREAKS = /[\r\n]/g;
 
 const LAYOUTS: ReadonlyMap<string, Layout> = new Map(
   Object.entries(MESSAGES).map(([type, fields]) => [type, layoutOf(fields)]),
@@ -48,21 +48,25 @@ export function fromJson<Name extends MessageName>(
   name: Name,
   bytes: Buffer,
   count: PartCount,
-): Incoming<Name>;
-export function fromJson(name: MessageName, bytes: Buffer, count: PartCount): unknown {
-  const json = new JsonTokens(bytes, count);
+): Steps<Incoming<Name>>;
+export function fromJson(name: MessageName, bytes: Buffer, count: PartCount): Steps<unknown> {
+  // The steps keep the text, and not the bytes too.
+  return readRequest(new JsonTokens(bytes, count), name);
+}
+
+function* readRequest(json: JsonTokens, name: MessageName): Steps<unknown> {
   if (json.isAtEnd) return { ...LAYOUTS.get(name)?.empty };
-  const request = readValue(json, { name: 'the request', type: name }, 0);
+  const request = yield* readValue(json, { name: 'the request', type: name }, 0);
   json.end();
   return request;
 }
 
-function readValue(json: JsonTokens, { name, type }: NamedField, depth: number): unknown {
+function* readValue(json: JsonTokens, { name, type }: NamedField, depth: number): Steps<unknown> {
   const layout = LAYOUTS.get(type);
-  if (layout !== undefined && json.takes('{')) return readMessage(json, layout, depth);
-  const value = json.scalar(depth);
+  if (layout !== undefined && json.takes('{')) return yield* readMessage(json, layout, depth);
+  const value = yield* json.scalar(depth);
   if (layout !== undefined) return refuse(name, 'an object');
-  if (type === 'bytes') return bytesOf(value) ?? refuse(name, 'a string in base64');
+  if (type === 'bytes') return (yield* bytesOf(value)) ?? refuse(name, 'a string in base64');
   if (type === 'string') return typeof value === 'string' ? value : refuse(name, 'a string');
   if (type === 'bool') return typeof value === 'boolean' ? value : refuse(name, 'true or false');
   const names = ENUM_NAMES.get(type);
@@ -76,16 +80,17 @@ function readValue(json: JsonTokens, { name, type }: NamedField, depth: number):
   return named >= 0 ? named : (integerOf(value) ?? refuse(name, `one of ${names.join(', ')}`));
 }
 
-function readMessage(json: JsonTokens, { empty, fields }: Layout, depth: number): unknown {
+function* readMessage(json: JsonTokens, { empty, fields }: Layout, depth: number): Steps<unknown> {
   json.count.addMessage(depth);
   const message = { ...empty };
   let alternative: string | undefined;
   for (let isMore = !json.takes('}'); isMore; isMore = json.goesOn('}')) {
-    const field = fields.get(json.name());
-    if (field === undefined) json.scalar(depth + 1);
+    if (json.isPauseDue()) yield;
+    const field = fields.get(yield* json.name());
+    if (field === undefined) yield* json.scalar(depth + 1);
     if (field === undefined || json.takes('null')) continue;
     const { name, rule } = field;
-    message[name] = (rule === 'repeated' ? readList : readValue)(json, field, depth + 1);
+    message[name] = yield* (rule === 'repeated' ? readList : readValue)(json, field, depth + 1);
     if (rule !== 'oneof' || alternative === name) continue;
     if (alternative !== undefined) {
       throw new BadRequest(`only one of ${alternative} and ${name} may be given`);
@@ -95,30 +100,33 @@ function readMessage(json: JsonTokens, { empty, fields }: Layout, depth: number)
   return message;
 }
 
-function readList(json: JsonTokens, field: NamedField, depth: number): readonly unknown[] {
+function* readList(json: JsonTokens, field: NamedField, depth: number): Steps<unknown> {
   if (!json.takes('[')) return refuse(field.name, 'a list');
   const list: unknown[] = [];
   for (let isMore = !json.takes(']'); isMore; isMore = json.goesOn(']')) {
-    list.push(readValue(json, field, depth));
+    if (json.isPauseDue()) yield;
+    list.push(yield* readValue(json, field, depth));
   }
   return list;
 }
 
-function bytesOf(value: unknown): Uint8Array | undefined {
+function* bytesOf(value: unknown): Steps<Uint8Array | undefined> {
   if (typeof value !== 'string') return undefined;
-  const text = value.includes('\n') ? withoutLineBreaks(value) : value;
-  return BASE64.test(text) && text.length % 4 !== 1 ? Buffer.from(text, 'base64') : undefined;
+  const text = value.includes('\n') ? yield* withoutLineBreaks(value) : value;
+  if (text.length > STEP_CHARS) yield;
+  if (!BASE64.test(text) || text.length % 4 === 1) return undefined;
+  if (text.length > STEP_CHARS) yield;
+  return Buffer.from(text, 'base64');
 }
 
-/** The command `base64` breaks its lines. `replaceAll` would take too long for a million. */
-function withoutLineBreaks(text: string): string {
-  const bytes = Buffer.from(text);
-  let length = 0;
-  for (let at = 0; at < bytes.length; at += 1) {
-    const byte = bytes[at] ?? 0;
-    if (byte !== LINE_FEED && byte !== CARRIAGE_RETURN) bytes[length++] = byte;
+/** The command `base64` breaks its lines. */
+function* withoutLineBreaks(text: string): Steps<string> {
+  let joined = '';
+  for (let at = 0; at < text.length; at += STEP_CHARS) {
+    if (at > 0) yield;
+    joined += text.slice(at, at + STEP_CHARS).replaceAll(LINE_BREAKS, '');
   }
-  return bytes.toString('latin1', 0, length);
+  return joined;
 }
 
 function integerOf(value: unknown): number | undefined {

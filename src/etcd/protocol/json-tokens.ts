@@ -1,10 +1,16 @@
 /** JSON, token by token. Every method throws `BadRequest` if it is not valid. */
+import { StringDecoder } from 'node:string_decoder';
+import type { Steps } from '../../api/turns.ts';
 import { BadRequest, type PartCount } from './part-count.ts';
+
+/** So much text is read in one step. */
+export const STEP_CHARS = 16_384;
 
 const BYTE_ORDER_MARK = '\xef\xbb\xbf';
 const SPACE = 0x20;
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
+const LETTER_U = 0x75;
 const SPACES = /[ \t\n\r]*/y;
 /** What stands for itself in a string. */
 const PLAIN = /[\x20\x21\x23-\x5b\x5d-\x7f]*/y;
@@ -17,14 +23,13 @@ export class JsonTokens {
   lastNumber = '';
   /** Counts each field and element. */
   readonly count: PartCount;
-  readonly #bytes: Buffer;
   /** One character a byte. */
   readonly #text: string;
   #at: number;
+  #pauseAt = STEP_CHARS;
 
   constructor(bytes: Buffer, count: PartCount) {
     this.count = count;
-    this.#bytes = bytes;
     this.#text = bytes.toString('latin1');
     this.#at = this.#text.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK.length : 0;
   }
@@ -32,6 +37,13 @@ export class JsonTokens {
   get isAtEnd(): boolean {
     this.#skipSpaces();
     return this.#at === this.#text.length;
+  }
+
+  /** Whether a step has ended. It says so once. */
+  isPauseDue(): boolean {
+    if (this.#at < this.#pauseAt) return false;
+    this.#pauseAt = this.#at + STEP_CHARS;
+    return true;
   }
 
   end(): void {
@@ -54,16 +66,16 @@ export class JsonTokens {
   }
 
   /** The name of a field. Takes its colon too. */
-  name(): string {
-    const name = this.takes('"') ? this.#restOfString() : refuse();
+  *name(): Steps<string> {
+    const name = this.takes('"') ? (this.#plainString() ?? (yield* this.#anyString())) : refuse();
     return this.takes(':') ? name : refuse();
   }
 
   /** Takes any value. An object or a list is skipped, and gives `undefined`. */
-  scalar(depth: number): unknown {
-    if (this.takes('"')) return this.#restOfString();
-    if (this.takes('{')) return this.#skipUpTo('}', depth);
-    if (this.takes('[')) return this.#skipUpTo(']', depth);
+  *scalar(depth: number): Steps<unknown> {
+    if (this.takes('"')) return this.#plainString() ?? (yield* this.#anyString());
+    if (this.takes('{')) return yield* this.#skipUpTo('}', depth);
+    if (this.takes('[')) return yield* this.#skipUpTo(']', depth);
     if (this.takes('true')) return true;
     if (this.takes('false')) return false;
     if (this.takes('null')) return null;
@@ -73,31 +85,53 @@ export class JsonTokens {
     return Number(this.lastNumber);
   }
 
-  #skipUpTo(bracket: '}' | ']', depth: number): undefined {
+  *#skipUpTo(bracket: '}' | ']', depth: number): Steps<undefined> {
     this.count.checkDepth(depth);
     for (let isMore = !this.takes(bracket); isMore; isMore = this.goesOn(bracket)) {
-      if (bracket === '}') this.name();
-      this.scalar(depth + 1);
+      if (this.isPauseDue()) yield;
+      if (bracket === '}') yield* this.name();
+      yield* this.scalar(depth + 1);
     }
     return undefined;
   }
 
-  #restOfString(): string {
-    const text = this.#text;
+  /** After the first quote: takes the rest of a string, if it is ASCII without escapes. */
+  #plainString(): string | undefined {
     const from = this.#at;
     this.#skip(PLAIN);
-    if (text.charCodeAt(this.#at) === QUOTE) return text.slice(from, this.#at++);
+    if (this.#text.charCodeAt(this.#at) === QUOTE) return this.#text.slice(from, this.#at++);
+    this.#at = from;
+    return undefined;
+  }
+
+  /** `JSON.parse` reads it piece by piece. The decoder joins a character that lies in two. */
+  *#anyString(): Steps<string> {
     this.count.addFields(FIELDS_OF_ESCAPED);
-    const bytes = this.#bytes;
-    const quote = text.indexOf('"', from);
-    let end = quote !== -1 && bytes[quote - 1] !== BACKSLASH ? quote : this.#at;
-    while (end < bytes.length && bytes[end] !== QUOTE) end += bytes[end] === BACKSLASH ? 2 : 1;
-    this.#at = end + 1;
-    try {
-      return String(JSON.parse(bytes.toString('utf8', from - 1, this.#at)));
-    } catch {
-      return refuse();
+    const decoder = new StringDecoder();
+    for (let string = ''; ;) {
+      const piece = Buffer.from(this.#pieceOfString(), 'latin1');
+      if (this.#text.charCodeAt(this.#at) === QUOTE) {
+        this.#at += 1;
+        return string + unescaped(decoder.end(piece));
+      }
+      if (this.#at >= this.#text.length) refuse();
+      string += unescaped(decoder.write(piece));
+      yield;
     }
+  }
+
+  /** Up to the last quote or the end of a step, but never a part of an escape. */
+  #pieceOfString(): string {
+    const text = this.#text;
+    const from = this.#at;
+    const limit = Math.min(from + STEP_CHARS, text.length);
+    let at = from;
+    while (at < limit && text.charCodeAt(at) !== QUOTE) {
+      if (text.charCodeAt(at) !== BACKSLASH) at += 1;
+      else at += text.charCodeAt(at + 1) === LETTER_U ? 6 : 2;
+    }
+    this.#at = at;
+    return text.slice(from, at);
   }
 
   #skipSpaces(): void {
@@ -107,6 +141,14 @@ export class JsonTokens {
   #skip(pattern: RegExp): void {
     pattern.lastIndex = this.#at;
     this.#at = pattern.test(this.#text) ? pattern.lastIndex : refuse();
+  }
+}
+
+function unescaped(piece: string): string {
+  try {
+    return String(JSON.parse(`"${piece}"`));
+  } catch {
+    return refuse();
   }
 }
 
