@@ -58,9 +58,11 @@ export class Turns {
 
   /** Work that never yields is done before this returns. */
   run<Result>(steps: Steps<Result>, done: (result: Result) => void): void {
+    const fromMs = performance.now();
     do {
       const step = steps.next();
       if (step.done === true) return done(step.value);
+      this.#beganAtMs ??= fromMs;
     } while (!this.isSpent());
     this.later(() => this.run(steps, done));
   }

@@ -23,6 +23,17 @@ test('all long work together gets a few milliseconds of each turn, and all of it
   expect(nowMs).toBe(1000);
 });
 
+test('a long first step uses up the turn', () => {
+  let nowMs = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
+  onTestFinished(() => clock.mockRestore());
+  function* work(): Steps<void> {
+    for (let step = 0; step < 3; step += 1) yield (nowMs += 20);
+  }
+  new Turns().run(work(), () => undefined);
+  expect(nowMs).toBe(20);
+});
+
 function entryOf(number: number, at: number, bytes = 1): Selected {
   const revisions = { createRevision: number, revision: number % 3, version: number % 5 };
   const value = new Uint8Array(bytes).fill(number);

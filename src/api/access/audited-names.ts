@@ -8,6 +8,7 @@ import { unreachable } from '../../kv/unreachable.ts';
 
 /** A transaction can change thousands of keys, but a line of a log should stay readable. */
 const MOST_CHARS = 32_768;
+const NOT_ASCII = /[\x80-\uffff]/;
 
 export function namesIn(operation: Operation): readonly string[] {
   switch (operation.type) {
@@ -103,6 +104,7 @@ export function auditedRange({ end, start }: Pick<KeyRange, 'start'> & Partial<K
 
 /** Bytes that are not UTF-8 are written in base64url. */
 export function auditedName(bytes: string): string {
+  if (!NOT_ASCII.test(bytes)) return bytes;
   const buffer = Buffer.from(bytes, 'latin1');
   return isUtf8(buffer) ? buffer.toString('utf8') : `base64url:${buffer.toString('base64url')}`;
 }
