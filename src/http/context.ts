@@ -67,10 +67,9 @@ export type Caching = 'no-store' | 'no-cache' | 'max-age=31536000, immutable';
 
 /** The documentation of the API, ready to be served. */
 export interface ApiPages {
-  /** Without these steps, the first use of a page does all their work at once. */
-  readonly preparation?: Steps<void>;
-  readonly openApi: string;
-  readonly docs: string;
+  /** `texts` are empty until these steps have ended. */
+  readonly preparation: Steps<void>;
+  readonly texts: { readonly openApi: string; readonly docs: string };
   /** The `Content-Security-Policy` of `docs`. */
   readonly docsPolicy: string;
 }

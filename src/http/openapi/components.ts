@@ -1,5 +1,6 @@
 /** The components of `/openapi.json`: schemas, headers, and parameters that are headers. */
 import { z } from 'zod';
+import type { Steps } from '../../api/turns.ts';
 import { RESPONSE_HEADERS, type ResponseHeader, REQUEST_HEADERS } from './headers.ts';
 import type { HeaderJson, Json, ParameterJson, RefJson } from './openapi-types.ts';
 import { COMPONENTS } from './building-blocks.ts';
@@ -7,11 +8,22 @@ import { COMPONENTS } from './building-blocks.ts';
 /**
  * Objects in responses may get more fields in later versions, so their schemas stay open. Those in
  * requests are closed.
+ *
+ * This is `z.toJSONSchema(COMPONENTS)`, one schema at a time: all at once would hold the event loop.
  */
-function jsonSchemas(): Readonly<Record<string, Json>> {
-  const { schemas } = z.toJSONSchema(COMPONENTS, { uri: schemaUri, io: 'input' });
-  const sorted = Object.entries(schemas).toSorted(([a], [b]) => (a < b ? -1 : 1));
-  return Object.fromEntries(sorted.map(([name, schema]) => [name, withoutIds(schema)]));
+function* jsonSchemas(): Steps<Readonly<Record<string, Json>>> {
+  const context = z.core.initializeContext({ io: 'input', processors: {} });
+  // oxlint-disable-next-line no-underscore-dangle -- a registry has no other list of its schemas
+  const named = [...COMPONENTS._idmap].toSorted(([a], [b]) => (a < b ? -1 : 1));
+  for (const [, schema] of named) yield z.core.processSchema(schema, context);
+  context.external = { registry: COMPONENTS, uri: schemaUri, defs: {} };
+  const schemas: Record<string, Json> = {};
+  for (const [name, schema] of named) {
+    z.core.extractDefs(context, schema);
+    schemas[name] = withoutIds(z.core.finalize(context, schema));
+    yield;
+  }
+  return schemas;
 }
 
 function schemaUri(name: string): string {
@@ -53,6 +65,6 @@ function headerParameters(): Readonly<Record<string, ParameterJson>> {
 }
 
 /** Takes a tenth of the time that loading the program takes, so it is called only when needed. */
-export function makeComponents() {
-  return { schemas: jsonSchemas(), headers: headers(), parameters: headerParameters() };
+export function* makeComponents() {
+  return { schemas: yield* jsonSchemas(), headers: headers(), parameters: headerParameters() };
 }

@@ -1,5 +1,6 @@
 /** `/docs`: the OpenAPI document as a single HTML page, which loads no other files. */
 import { createHash } from 'node:crypto';
+import type { Steps } from '../../api/turns.ts';
 import { DOCS_SCRIPT } from './docs-script.ts';
 import type {
   ContentJson,
@@ -101,7 +102,7 @@ const ALIKE: Readonly<Record<string, string>> = {
   options: '`OPTIONS` returns only the status.',
 };
 
-export function renderDocs(document: OpenApiDocument): string {
+export function* renderDocs(document: OpenApiDocument): Steps<string> {
   const { components, info, tags } = document;
   const resolve = (one: ParameterJson | RefJson): ParameterJson | undefined =>
     '$ref' in one ? components.parameters[one.$ref.replace(/^.*\//, '')] : one;
@@ -127,11 +128,14 @@ export function renderDocs(document: OpenApiDocument): string {
     ({ name, routes }) =>
       `<div class="group"><p>${escapeHtml(name)}</p><ul>${routes.map(entry).join('')}</ul></div>`,
   );
-  const sections = groups.map(
-    ({ description, name, routes }) =>
-      `<div class="group"><h2>${escapeHtml(name)}</h2>${prose(description)}` +
-      `${routes.map((one) => route(one, resolve)).join('')}</div>`,
-  );
+  const sections: string[] = [];
+  for (const { description, name, routes } of groups) {
+    yield;
+    const heading = `<h2>${escapeHtml(name)}</h2>${prose(description)}`;
+    const body = routes.map((one) => route(one, resolve)).join('');
+    sections.push(`<div class="group">${heading}${body}</div>`);
+  }
+  yield;
   return `<!doctype html>
 <html lang="en">
 <head>

@@ -83,8 +83,7 @@ export function* describeApiInSteps(
     path[route.method.toLowerCase()] = operationOf(route, limits);
     yield;
   }
-  const components = makeComponents();
-  yield;
+  const components = yield* makeComponents();
   return {
     openapi: '3.1.0',
     info: {

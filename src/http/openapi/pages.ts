@@ -4,34 +4,25 @@ import type { ApiPages, HttpOptions } from '../context.ts';
 import type { HttpExchange } from '../exchange.ts';
 import type { Route } from '../route-spec.ts';
 import { DOCS_POLICY, renderDocs } from './docs-page.ts';
-import { describeApi, describeApiInSteps, EXAMPLE_SERVER } from './document.ts';
+import { describeApiInSteps, EXAMPLE_SERVER } from './document.ts';
 
 /**
- * Each page is made when it is first asked for, which few replicas ever are. Together they take a
+ * The pages are made when one is first asked for, which few replicas ever are. Together they take a
  * tenth of the time of a start.
  */
 export function pagesOf(
   routes: readonly Route[],
   { limits, version }: Pick<HttpOptions, 'limits' | 'version'>,
 ): ApiPages {
-  let document: ReturnType<typeof describeApi> | undefined;
-  let openApi: string | undefined;
-  let docs: string | undefined;
-  const describing = (function* (): Steps<void> {
-    document = yield* describeApiInSteps(routes, limits, version);
-  })();
-  const describe = (): ReturnType<typeof describeApi> =>
-    (document ??= describeApi(routes, limits, version));
-  return {
-    preparation: describing,
-    get openApi() {
-      return (openApi ??= JSON.stringify(describe()));
-    },
-    get docs() {
-      return (docs ??= renderDocs(describe()));
-    },
-    docsPolicy: DOCS_POLICY,
-  };
+  const texts = { openApi: '', docs: '' };
+  function* prepare(): Steps<void> {
+    const document = yield* describeApiInSteps(routes, limits, version);
+    yield;
+    texts.openApi = JSON.stringify(document);
+    texts.docs = yield* renderDocs(document);
+    yield;
+  }
+  return { preparation: prepare(), texts, docsPolicy: DOCS_POLICY };
 }
 
 /** Has nothing that means something to HTML, JSON, or a shell within quotes. */

@@ -272,7 +272,7 @@ function serveOpenApi(exchange: HttpExchange): void {
   exchange.allowCaching();
   const { pages, replica } = exchange.context;
   withPages(exchange, () =>
-    exchange.respondJson(200, replica.store.revision, forReader(pages.openApi, exchange)),
+    exchange.respondJson(200, replica.store.revision, forReader(pages.texts.openApi, exchange)),
   );
 }
 
@@ -289,13 +289,12 @@ function serveDocs(exchange: HttpExchange): void {
     'nosniff',
   ];
   withPages(exchange, () =>
-    exchange.respond(200, replica.store.revision, headers, forReader(pages.docs, exchange)),
+    exchange.respond(200, replica.store.revision, headers, forReader(pages.texts.docs, exchange)),
   );
 }
 
 function withPages({ context: { capacity, pages } }: HttpExchange, respond: () => void): void {
-  if (pages.preparation === undefined) respond();
-  else capacity.turns.run(pages.preparation, respond);
+  capacity.turns.run(pages.preparation, respond);
 }
 
 function serveTraffic(exchange: HttpExchange): void {

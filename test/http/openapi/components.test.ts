@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest';
+import { z } from 'zod';
+import { COMPONENTS } from '../../../src/http/openapi/building-blocks.ts';
+import { API } from './api-document.ts';
+
+test('the schemas that are made one at a time are those that zod makes at once', () => {
+  const { schemas } = z.toJSONSchema(COMPONENTS, {
+    uri: (name) => `#/components/schemas/${name}`,
+    io: 'input',
+  });
+  for (const schema of Object.values(schemas)) {
+    delete schema.$id;
+    delete schema.$schema;
+  }
+  expect(Object.keys(schemas).length).toBeGreaterThan(10);
+  expect(API.components.schemas).toEqual(schemas);
+});
