@@ -19,7 +19,8 @@ interface Layout {
 
 const NO_BYTES = Buffer.alloc(0);
 const BASE64 = /^[\w+/-]*={0,2}$/;
-const LINE_BREAKS = /[\r\n]/g;
+const LINE_FEED = 0x0a;
+const CARRIAGE_RETURN = 0x0d;
 
 const LAYOUTS: ReadonlyMap<string, Layout> = new Map(
   Object.entries(MESSAGES).map(([type, fields]) => [type, layoutOf(fields)]),
@@ -119,14 +120,25 @@ function* bytesOf(value: unknown): Steps<Uint8Array | undefined> {
   return Buffer.from(text, 'base64');
 }
 
-/** The command `base64` breaks its lines. */
+/** The command `base64` breaks its lines. `replaceAll` would take too long for a million. */
 function* withoutLineBreaks(text: string): Steps<string> {
-  let joined = '';
-  for (let at = 0; at < text.length; at += STEP_CHARS) {
+  const bytes = Buffer.from(text);
+  let length = 0;
+  for (let at = 0; at < bytes.length; at += STEP_CHARS) {
     if (at > 0) yield;
-    joined += text.slice(at, at + STEP_CHARS).replaceAll(LINE_BREAKS, '');
+    length = keepLines(bytes.subarray(at, at + STEP_CHARS), bytes, length);
   }
-  return joined;
+  return bytes.toString('latin1', 0, length);
+}
+
+/** Copies all but line breaks to `target`, from `length` on. Returns its new length. */
+function keepLines(piece: Buffer, target: Buffer, length: number): number {
+  let end = length;
+  for (let at = 0; at < piece.length; at += 1) {
+    const byte = piece[at] ?? 0;
+    if (byte !== LINE_FEED && byte !== CARRIAGE_RETURN) target[end++] = byte;
+  }
+  return end;
 }
 
 function integerOf(value: unknown): number | undefined {
