@@ -37,6 +37,8 @@ export interface Origin {
 /** What a line of the audit is about: a write, or the names of keys, locks, leases or members. */
 export type Subject = Operation | readonly string[];
 
+type AuditedResult = Pick<AuditedRequest, 'status' | 'revision' | 'isReplayed'>;
+
 /** The right of every valid token. */
 export const anyRules: Right = () => true;
 
@@ -193,18 +195,15 @@ export class Caller {
   }
 
   /** Writes the line for a change, whether it was made or not. */
-  recordChange(
-    subject: Subject,
-    result: Pick<AuditedRequest, 'status' | 'revision' | 'isReplayed'>,
-  ): void {
+  recordChange(subject: Subject, result: AuditedResult): void {
     const names = 'type' in subject ? namesIn(subject) : subject;
-    this.#api.audit.record({ ...this.#audited(names), ...result });
+    this.#api.audit.record(this.#audited(names, result));
   }
 
   /** Writes the line for a request that was refused because of its token. */
   recordRefusal(subject: Subject, status: number): void {
     const names = 'type' in subject ? namesInRefused(subject) : subject;
-    this.#api.audit.recordRefusal({ ...this.#audited(names), status });
+    this.#api.audit.recordRefusal(this.#audited(names, { status }));
   }
 
   get #access(): AccessControl {
@@ -217,11 +216,11 @@ export class Caller {
     this.#token = this.#wasOn ? (this.sentToken ?? this.#token) : undefined;
   }
 
-  #audited(names: readonly string[]): Omit<AuditedRequest, 'status'> {
+  #audited(names: readonly string[], result: AuditedResult): AuditedRequest {
     const { operation } = this.#origin;
     // A change of the tokens needs a token also while access control is off.
     const name = (this.token ?? this.sentToken)?.name;
     const token = name === undefined ? undefined : auditedName(name);
-    return { requestId: this.requestId, client: this.address, token, operation, names };
+    return { requestId: this.requestId, client: this.address, token, operation, names, ...result };
   }
 }

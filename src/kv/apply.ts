@@ -112,7 +112,7 @@ function applyPut(
   const created = before === undefined;
   const done = { type: 'put', revision: next, version: item.version, created, key } as const;
   const answer = operation.prev
-    ? { ...done, prev: before === undefined ? null : readItem(before) }
+    ? { prev: before === undefined ? null : readItem(before), ...done }
     : done;
   const lifetimes = lifetimeChange(key, before, item);
   return { writes: [{ key, item }], answer, lifetimes };
@@ -126,8 +126,8 @@ function applyIncrement(before: Item | undefined, operation: Increment, revision
   if (sum === undefined) return { writes: [], answer: { type: 'notANumber', revision } };
   const { item, number } = sum;
   const created = before === undefined;
-  const done = { type: 'incremented', key, number, created } as const;
-  const answer = { ...done, revision: next, version: item.version };
+  const { version } = item;
+  const answer = { type: 'incremented', key, number, created, revision: next, version } as const;
   const lifetimes = lifetimeChange(key, before, item);
   return { writes: [{ key, item }], answer, lifetimes };
 }
@@ -136,7 +136,7 @@ function applyDelete(before: Item | undefined, operation: Delete, revision: numb
   if (!isMet(operation.condition, before)) return conditionFailed(before, revision);
   if (before === undefined) return { writes: [], answer: { type: 'absent', revision } };
   const done = { type: 'deleted', deleted: 1, revision: revision + 1 } as const;
-  const answer = operation.prev ? { ...done, prev: readItem(before) } : done;
+  const answer = operation.prev ? { prev: readItem(before), ...done } : done;
   const { key } = operation;
   const lifetimes = lifetimeChange(key, before, undefined);
   return { writes: [{ key, item: undefined }], answer, lifetimes };

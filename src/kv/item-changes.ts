@@ -1,6 +1,6 @@
 /** The item that a write leaves under a key, and changes of its lifetime. */
 import type { LifetimeChange, Moment, View } from './apply-context.ts';
-import type { Item } from './item.ts';
+import { type Item, withLifetime } from './item.ts';
 import type { Key } from './key.ts';
 import { livingLease } from './leases/lease-draft.ts';
 import type { Lifetime, RequestedLifetime } from './lifetime.ts';
@@ -19,7 +19,7 @@ export function itemAfter(
   const createRevision = before?.createRevision ?? revision;
   const version = (before?.version ?? 0) + 1;
   const item = { value, contentType, createRevision, revision, version };
-  return lifetime === undefined ? item : { ...item, lifetime };
+  return lifetime === undefined ? item : withLifetime(item, lifetime);
 }
 
 /**

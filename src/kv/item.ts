@@ -69,6 +69,12 @@ export function valueLength(item: Item | undefined): number {
   return item instanceof UnreadItem ? item.valueBytes : item.value.length;
 }
 
+/** On Node 20, `{ ...item, lifetime }` would give each item a hidden class of its own. */
+export function withLifetime(item: Item, lifetime: Lifetime): Item {
+  const { contentType, createRevision, revision, value, version } = item;
+  return { value, contentType, createRevision, revision, version, lifetime };
+}
+
 /** The same item, which can be kept. */
 export function readItem(item: Item): Item {
   return item instanceof UnreadItem ? item.read() : item;
@@ -132,7 +138,7 @@ export function decodeItem(bytes: Uint8Array): Item {
   const lifetime = format === LIFETIME_FORMAT ? readLifetime(reader) : undefined;
   const value = reader.readBytes(reader.remaining);
   const item = { value, contentType, createRevision, revision, version };
-  return lifetime === undefined ? item : { ...item, lifetime };
+  return lifetime === undefined ? item : withLifetime(item, lifetime);
 }
 
 function lifetimeLength(lifetime: Lifetime | undefined): number {

@@ -260,10 +260,9 @@ export class Applier {
       else yield readBytes;
     }
     const { isCompaction, noted, revisions, timeMs } = work;
-    const change = { slot, timeMs, revisions, noted, isCompaction };
     const ballot = ballotAfter(store.ballot, command, this.#level);
     const next = command.type === 'stop' ? { membership: command.membership } : {};
-    yield* store.applySteps({ ...change, ballot, ...next });
+    yield* store.applySteps({ slot, timeMs, revisions, noted, isCompaction, ballot, ...next });
     this.#access = work.access;
     for (const { id, answer } of work.answers) onAnswer(id, slot, answer);
     onApplied(slot, work.system);

@@ -66,7 +66,7 @@ function* readFirst(
     return kvs.length < limit ? next : undefined;
   };
   const pageLimit = (): number => limit - kvs.length;
-  if (limit > 0) yield* reading.walk({ ...range, revision, keeps, pageLimit, take });
+  if (limit > 0) yield* reading.walk({ start, end, revision, keeps, pageLimit, take });
   if (start === undefined) return { kvs, count: kvs.length, more: false };
   const count = kvs.length + (yield* reading.count({ start, end }, revision));
   return { kvs, count, more: true };

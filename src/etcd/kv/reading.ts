@@ -189,9 +189,9 @@ export class Reading {
     yield (done) =>
       this.#rangeScan.walk(
         {
-          ...walk,
           keptIn: keeps === 'nothing' ? undefined : this.#call.share,
           keysOnly: keeps === 'keys',
+          ...walk,
           take: (page) => {
             if (keeps !== 'nothing') this.#responseBytes += responseBytesOf(page.entries, keeps);
             return walk.take(page);

@@ -78,9 +78,8 @@ export class LeaseDraft {
   }
 
   deleteKey(key: Key, isExpired: boolean): void {
-    const gone = { key, item: undefined };
     this.goneBytes += valueLength(this.view.item(key));
-    this.#gone.push(isExpired ? { ...gone, isExpired } : gone);
+    this.#gone.push(isExpired ? { key, item: undefined, isExpired } : { key, item: undefined });
   }
 
   lease(lease: LeaseId): Lease | undefined {

@@ -150,12 +150,14 @@ export function encodeLease(lease: Lease): Uint8Array {
 
 export function decodeLease(bytes: Uint8Array): Lease {
   const reader = new ByteReader(bytes, 'lease');
-  const times = { ttlMs: reader.readCount(), untilMs: reader.readCount() };
-  const counts = { renewals: reader.readCount(), keys: reader.readCount() };
+  const ttlMs = reader.readCount();
+  const untilMs = reader.readCount();
+  const renewals = reader.readCount();
+  const keys = reader.readCount();
   const ending = ENDINGS[reader.readByte()];
   const lock = reader.readString(MAX_KEY_BYTES);
   reader.finish();
-  return { ...times, ...counts, ending, lock: lock === '' ? undefined : lock };
+  return { ttlMs, untilMs, renewals, keys, ending, lock: lock === '' ? undefined : lock };
 }
 
 export function encodeLock({ fence, lease, owner }: Lock): Uint8Array {

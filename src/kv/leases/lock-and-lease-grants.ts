@@ -31,7 +31,7 @@ export function* leaseSteps(
   const answer = 'type' in result ? result : yield* result;
   const writes = yield* draft.writes();
   const revision = writes.length === 0 ? context.revision : draft.next;
-  return { writes, answer: { ...answer, revision } };
+  return { writes, answer: { revision, ...answer } };
 }
 
 /** All that the operation may read, but for the queue of a lock. */

@@ -160,15 +160,11 @@ class Actions {
     const { contentType, value } = keepValue && before !== undefined ? before : put;
     const item = itemAfter(before, { value, contentType, lifetime }, this.#next);
     if (!this.#write(key, before, item)) return undefined;
-    const done = {
-      type: 'put',
-      key,
-      version: item.version,
-      created: before === undefined,
-    } as const;
-    if (put.prev !== true) return done;
+    const { version } = item;
+    const created = before === undefined;
+    if (put.prev !== true) return { type: 'put', key, version, created };
     if (!this.#addToResults(key, before)) return undefined;
-    return { ...done, prev: before === undefined ? null : readItem(before) };
+    return { type: 'put', key, version, created, prev: created ? null : readItem(before) };
   }
 
   #increment({ by, key }: IncrementAction, action: number): ActionResult | undefined {

@@ -71,7 +71,7 @@ export function* readChanges(
     bytes += item?.value.length ?? 0;
     const [link] = links;
     if (withBefore && link !== undefined && item?.version !== 1) {
-      replaced.push({ ...link, change });
+      replaced.push({ change, ...link });
       bytes += link.length;
     }
     return true;

@@ -12,7 +12,7 @@
  * from the wrong place, or that belongs to another replica or to an earlier state, is refused.
  */
 import { countLength } from '../../kv/bytes.ts';
-import type { Item } from '../../kv/item.ts';
+import { type Item, withLifetime } from '../../kv/item.ts';
 import { type Key, MAX_KEY_BYTES } from '../../kv/key.ts';
 import type { Lifetime } from '../../kv/lifetime.ts';
 import { isSystemKey, systemKey, unprefixed } from '../../kv/system-records.ts';
@@ -281,7 +281,7 @@ export function readContent(bytes: Buffer, from: number, end: number): Content {
   const contentType = NUMBERED_TYPES[number] ?? cursor.string(number - NUMBERED_TYPES.length);
   const value = new Uint8Array(bytes.buffer, bytes.byteOffset + cursor.at, end - cursor.at);
   const lasting = { value, contentType, createRevision, revision, version };
-  const item = lifetime === undefined ? lasting : { ...lasting, lifetime };
+  const item = lifetime === undefined ? lasting : withLifetime(lasting, lifetime);
   return { key, revision, createRevision, item };
 }
 

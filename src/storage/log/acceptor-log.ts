@@ -307,7 +307,8 @@ export class AcceptorLog {
     const sequence = this.#sequence + 1;
     const key = chainKey(this.#epoch, this.#highestSlot, sequence);
     const value = encodeChainRecord(this.#seal, key, {
-      ...said,
+      chosenUpTo: said.chosenUpTo,
+      floor: said.floor,
       previous: this.#previous,
       totalBytes: this.#totalBytes,
       timeMs: this.#timeMs,
