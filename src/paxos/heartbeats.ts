@@ -16,17 +16,15 @@ export function sendHeartbeats(turn: Turn, role: Leader): void {
   const { chosenUpTo } = core.learner;
   const { ballot } = role;
   const beat = nextBeat(turn, role);
-  const heartbeat: Heartbeat = { type: 'heartbeat', epoch, ballot, beat, chosenUpTo };
   const isTimed = levelOf(core.membership) >= TIMED_HEARTBEATS && isNoopChosen(core);
-  const message = {
-    ...heartbeat,
-    ...(role.lease === undefined ? {} : { sentAtMs: Math.floor(turn.nowMs) }),
-    ...(isTimed ? { timeMs: clusterTimeMs(turn) } : {}),
-  };
+  const heartbeat: Omit<Heartbeat, 'type'> = { epoch, ballot, beat, chosenUpTo };
+  const lease = role.lease === undefined ? {} : { sentAtMs: Math.floor(turn.nowMs) };
+  const time = isTimed ? { timeMs: clusterTimeMs(turn) } : {};
   role.heartbeatIn = core.limits.heartbeatTicks;
   for (const peer of peersOf(core)) {
     const fresh = freshnessFor(turn, role, peer);
-    sendNow(turn, peer, fresh === undefined ? message : { ...message, fresh });
+    const own = fresh === undefined ? {} : { fresh };
+    sendNow(turn, peer, { type: 'heartbeat', ...heartbeat, ...lease, ...time, ...own });
   }
 }
 
