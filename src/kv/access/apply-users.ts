@@ -34,6 +34,9 @@ import {
 type Outcome = Values | UsersRefusal;
 type OfUser = Extract<UsersChange, { readonly user: string }>;
 
+/** A role is decoded twice and encoded once, so its bytes cost more than those of a value. */
+const ROLE_FACTOR = 8;
+
 /** `next` is the revision that a write creates. */
 export function* changeUsers(view: View, change: UsersChange, next: number): Applying<Outcome> {
   const user = userKey('user' in change ? change.user : ROOT);
@@ -49,7 +52,7 @@ export function* changeUsers(view: View, change: UsersChange, next: number): App
   const name = change.role;
   const role = roleIn(view, name);
   const roleBytes = valueLength(view.item(roleKey(name)));
-  if (roleBytes > KEY_BYTES) yield roleBytes;
+  if (roleBytes > KEY_BYTES) yield ROLE_FACTOR * roleBytes;
   if (change.type === 'roleAdd') return role === undefined ? addRole(view, name) : 'roleExists';
   if (role === undefined) return 'roleAbsent';
   if (!('permission' in change)) return yield* deleteRole(view, name);
