@@ -131,6 +131,7 @@ const REGRESSIONS: readonly (readonly [number, string])[] = [
   [1900017522, 'a replica that hears its leader does not wait long for slots from another peer'],
   [1900022882, 'a snapshot is kept while its receiver writes a chunk to a slow disk'],
   [2000028033, 'a write is not forwarded in a ballot that the replica knows to be over'],
+  [9517615, 'a read under a lease may wait for the disk until the lease is over'],
 ];
 
 describe('simulated worlds', () => {

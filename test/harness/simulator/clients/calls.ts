@@ -146,6 +146,9 @@ export class Calls {
     const operation = this.#begin(request, () => `${consistency} read of ${key}`);
     const removal = new RemovalCheck(at, this.#options.ghost, this.#options.probes);
     const ended = this.patient.begin(at, deadlineMs);
+    // The lease counts when the read arrives. The answer may then wait for the disk.
+    const hasLease = consistency === 'lease' && host.replica?.readLease.isHeld === true;
+    if (hasLease) this.#options.ghost.leases.checkOnlyHolder(at.id);
     host.read({ consistency, minRevision, deadlineMs, requiresLeader, keys: [key] }, (grant) => {
       this.open -= 1;
       ended(grant);
@@ -162,10 +165,12 @@ export class Calls {
         violate('I15: a read waits for its minimum revision', `${revision} at replica ${at.id}`);
       }
       if (consistency === 'local') {
-        this.reads.grantedLocally(at.id, grant, store);
+        this.reads.grantedLocally(at.id, grant, host);
         this.#seenLocally(grant, before.revision, shown < minRevision);
       } else this.reads.granted(at.id, grant, before);
-      if (grant.consistency === 'lease') this.#options.ghost.leases.checkOnlyHolder(at.id);
+      if (grant.consistency === 'lease' && !hasLease) {
+        violate('I17: only the holder of a read lease reads under it', `replica ${at.id}`);
+      }
       const item = this.reads.item(at.id, store, key, revision);
       if (consistency !== 'local') {
         const value = item === undefined ? null : contentName(item);

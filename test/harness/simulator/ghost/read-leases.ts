@@ -56,7 +56,7 @@ export class Leases {
     }
   }
 
-  /** Call when a replica holds a lease, or answers a read under it. */
+  /** Call when a replica holds a lease, or takes a read under it. */
   checkOnlyHolder(id: ReplicaId): void {
     for (const [other, holder] of this.#holders) if (other !== id) this.#check(id, other, holder());
   }
