@@ -7,6 +7,7 @@ import type { CommandId } from '../kv/command-id.ts';
 import type { Key } from '../kv/key.ts';
 import type { Operation } from '../kv/operation.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
+import type { Slot } from '../paxos/command.ts';
 import type { Membership } from '../paxos/membership.ts';
 import {
   type BootstrapMessage,
@@ -153,7 +154,9 @@ export class Host implements ReplicaApi, NetworkHandlers {
     this.#lifecycle = new Lifecycle({ ...options, stepWatchers, onSending }, (system) => {
       this.#watches.applied();
       this.#lockWaits.applied(system);
-      if (this.replica !== undefined) this.#access.applied(this.replica.access);
+      // An older state would bring revoked tokens back.
+      if (this.replica === undefined || this.#lifecycle.isReplaying) return;
+      this.#access.applied(this.replica.access);
     });
     this.#readmission = new Readmission({
       ...options,
@@ -194,6 +197,11 @@ export class Host implements ReplicaApi, NetworkHandlers {
     return this.replica?.store ?? EMPTY_STORE;
   }
 
+  /** `access()` is that of this slot. */
+  get highestApplied(): Slot {
+    return this.#lifecycle.highestApplied;
+  }
+
   leader(): Leader | undefined {
     return leaderKnownBy(this.replica);
   }
@@ -226,8 +234,11 @@ export class Host implements ReplicaApi, NetworkHandlers {
   }
 
   read(options: ReadOptions, done: (grant: ReadGrant) => void): void {
-    const timed = options.consistency === 'local' ? done : this.#timed(done);
-    if (this.replica !== undefined) this.replica.read(options, timed);
+    const isLocal = options.consistency === 'local';
+    const timed = isLocal ? done : this.#timed(done);
+    // A local read would go back in time. The others wait for their read index.
+    const isTooOld = isLocal && this.#lifecycle.isReplaying;
+    if (this.replica !== undefined && !isTooOld) this.replica.read(options, timed);
     else done({ type: 'refused', reason: 'notReady' });
   }
 

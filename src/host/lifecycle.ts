@@ -62,6 +62,16 @@ export class Lifecycle {
     return this.#run.replica;
   }
 
+  /** The highest slot that this process has applied, to this state or to one that it has replaced. */
+  get highestApplied(): Slot {
+    return Math.max(this.#run.appliedBefore, this.replica?.store.appliedUpTo ?? 0);
+  }
+
+  /** Whether the state is being made again, and is not as far as before. */
+  get isReplaying(): boolean {
+    return this.replica !== undefined && this.replica.store.appliedUpTo < this.highestApplied;
+  }
+
   /** As named by the log or the state; `undefined` if neither is open yet. */
   get membership(): Membership | undefined {
     return this.#run.replica?.core.membership ?? this.#damage.offeredIn;

@@ -3,6 +3,7 @@
  * state, then the replica itself. A process may have several runs, one after the other
  * (lifecycle.ts).
  */
+import type { Slot } from '../paxos/command.ts';
 import { DamagedStateError } from '../storage/database/storage-error.ts';
 import type { OpenedStorage } from '../replica/opened-storage.ts';
 import type { Replica } from '../replica/replica.ts';
@@ -19,6 +20,8 @@ export class ReplicaRun {
   scrub: Scrub | undefined;
   /** Why no replica is running, for an operator. */
   waitsFor = 'opening the log and the state';
+  /** The highest slot that an earlier run of this process has applied. */
+  appliedBefore: Slot = 0;
   readonly #options: HostOptions;
   readonly #snapshots: Snapshots;
   /** Changes whenever a run begins or ends, which cancels deferred callbacks. */
@@ -70,6 +73,7 @@ export class ReplicaRun {
     this.cancelDeferred();
     const { replica } = this;
     replica?.close('notReady');
+    this.appliedBefore = Math.max(this.appliedBefore, replica?.store.appliedUpTo ?? 0);
     this.replica = undefined;
     this.scrub?.close();
     this.#snapshots.stop();

@@ -187,3 +187,24 @@ describe('before its state is open, a replica', () => {
     expect([access.isOn, noted]).toEqual([false, [false]]);
   });
 });
+
+test('a revoked token stays revoked while a replica applies its log again', () => {
+  const world = new CalmWorld(3, { applyCommands: 1 }, 0, undefined, { tokensEveryMs: 1 }).start();
+  awaitBeginning(world);
+  const revoke: Operation = { type: 'tokenDelete', name: 'web' };
+  for (const operation of [CREATE, put('a'), put('b'), revoke]) {
+    expect(outcomeOf(world, world.leader, operation, ADMIN)).not.toBe('forbidden');
+  }
+  world.runMs(2_000);
+  const [id = 0, ...others] = [...world.followers, world.leader];
+  const host = world.host(id);
+  const before = host.replica;
+  const slot = before?.store.appliedUpTo ?? 0;
+  let wasKnown = false;
+  host.access().onChange(() => (wasKnown ||= isKnown(world, id)));
+  world.ghost.lostState(id);
+  for (const peer of others) before?.divergence.hear(peer, { slot, hash: 'f'.repeat(32) });
+  const isBack = () => host.replica !== before && (host.replica?.store.appliedUpTo ?? 0) >= slot;
+  world.until(isBack, 'a new state', 20_000);
+  expect(wasKnown).toBe(false);
+});

@@ -48,6 +48,31 @@ describe('a state that a majority contradicts', () => {
     expect(after?.store.hash).toBe(world.host(world.leader).replica?.store.hash);
   });
 
+  test('is not read locally while the log is applied again, so that no read goes back', () => {
+    const world = new CalmWorld(3, { applyCommands: 1 }).start();
+    written(world, 20);
+    world.runMs(2_000);
+    const [wrong = 0] = world.followers;
+    const host = world.host(wrong);
+    const { replica: before, store } = host;
+    const { revision } = store;
+    world.ghost.lostState(wrong);
+    contradict(world, wrong);
+    const granted: number[] = [];
+    let refusedInReplay = 0;
+    const isServed = (): boolean => {
+      if (host.replica === undefined || host.replica === before) return false;
+      host.read({ consistency: 'local', deadlineMs: 1_000 }, (grant) => {
+        if (grant.type === 'granted') granted.push(grant.revision);
+        else refusedInReplay += 1;
+      });
+      return granted.length > 0;
+    };
+    world.until(isServed, 'a local read', 20_000);
+    expect(granted).toEqual([revision]);
+    expect(refusedInReplay).toBeGreaterThan(0);
+  });
+
   test('makes a leader step down, and the cluster continues', () => {
     const world = new CalmWorld().start();
     written(world, 5);

@@ -1,6 +1,9 @@
 /**
  * Requests that a release answered in another way. Its OpenAPI document cannot show this. A client
  * that relied on one of these responses has to change.
+ *
+ * Also: a replica that applied its log again served old values and accepted revoked tokens
+ * (test/host/damaged-storage.test.ts, test/host/access.test.ts).
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';

@@ -24,8 +24,8 @@ export class Reads {
   readonly #ghost: Pick<Ghost, 'log'>;
   readonly #ages: AgeCheck;
   #acknowledged: Acknowledged = { slot: 0, revision: 0 };
-  /** For each life of a replica's store, the last revision that was read there. */
-  readonly #local = new WeakMap<StoreReader, number>();
+  /** For each life of a replica, the last revision that was read there. */
+  readonly #local = new WeakMap<object, number>();
 
   constructor(ghost: Pick<Ghost, 'log'>, ages: AgeCheck) {
     this.#ghost = ghost;
@@ -60,11 +60,12 @@ export class Reads {
     this.#raise(grant.readIndex, grant.revision);
   }
 
-  grantedLocally(at: ReplicaId, grant: Granted, store: StoreReader): void {
-    const last = this.#local.get(store) ?? 0;
+  /** `life` is the same object for as long as a process runs, even if its state is replaced. */
+  grantedLocally(at: ReplicaId, grant: Granted, life: object): void {
+    const last = this.#local.get(life) ?? 0;
     const text = `revision ${grant.revision} after ${last} at replica ${at}`;
     if (grant.revision < last) violate('I15: local reads never go back', text);
-    this.#local.set(store, grant.revision);
+    this.#local.set(life, grant.revision);
     this.#ages.granted(at, grant);
   }
 

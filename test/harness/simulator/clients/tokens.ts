@@ -176,13 +176,13 @@ export class Admin {
   }
 
   /**
-   * I28: each replica lets in exactly those whose tokens exist after the last slot that it has
+   * I28: each replica lets in exactly those whose tokens exist after the highest slot that it has
    * applied. Call it between two events.
    */
   checkReplicas(): void {
     const { ghost, replicas } = this.#options;
     for (const { host, id } of replicas) {
-      const appliedUpTo = host?.replica?.store.appliedUpTo;
+      const appliedUpTo = host?.replica === undefined ? undefined : host.highestApplied;
       const expected = appliedUpTo === undefined ? undefined : ghost.log.resultOf(appliedUpTo);
       if (host === undefined || expected === undefined) continue;
       const { isOn, tokens, users } = host.access();
