@@ -196,7 +196,7 @@ test('a revoked token stays revoked while a replica applies its log again', () =
     expect(outcomeOf(world, world.leader, operation, ADMIN)).not.toBe('forbidden');
   }
   world.runMs(2_000);
-  const [id = 0, ...others] = [...world.followers, world.leader];
+  const [id, ...others] = [...world.followers, world.leader];
   const host = world.host(id);
   const before = host.replica;
   const slot = before?.store.appliedUpTo ?? 0;
