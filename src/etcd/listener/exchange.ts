@@ -48,7 +48,7 @@ const CUT_OFF = ofServer('invalidArgument', 'the request is incomplete');
 const NOT_ONE = ofServer('invalidArgument', 'this method takes exactly one request');
 const TOO_SLOW = ofServer('unavailable', 'the request took too long to arrive');
 
-/** A request that is half read. `finish` may run in a later turn of the event loop, and give another. */
+/** A partly read request. `finish` does the next step, and may return another `Unfinished`. */
 export class Unfinished {
   readonly finish: () => Message | Failure;
 

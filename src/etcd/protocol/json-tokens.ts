@@ -39,7 +39,7 @@ export class JsonTokens {
     return this.#at === this.#text.length;
   }
 
-  /** Whether a step has ended. It says so once. */
+  /** True once for every `STEP_CHARS` that were read. */
   isPauseDue(): boolean {
     if (this.#at < this.#pauseAt) return false;
     this.#pauseAt = this.#at + STEP_CHARS;
@@ -104,7 +104,7 @@ export class JsonTokens {
     return undefined;
   }
 
-  /** `JSON.parse` reads it piece by piece. The decoder joins a character that lies in two. */
+  /** Unescapes a string piece by piece. The decoder handles a character that spans two pieces. */
   *#anyString(): Steps<string> {
     this.count.addFields(FIELDS_OF_ESCAPED);
     const decoder = new StringDecoder();
@@ -120,7 +120,7 @@ export class JsonTokens {
     }
   }
 
-  /** Up to the last quote or the end of a step, but never a part of an escape. */
+  /** Up to the closing quote or the end of a step. An escape, `\n` or `\u00e9`, is never split. */
   #pieceOfString(): string {
     const text = this.#text;
     const from = this.#at;
