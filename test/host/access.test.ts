@@ -193,7 +193,8 @@ test('a revoked token stays revoked while a replica applies its log again', () =
   awaitBeginning(world);
   const revoke: Operation = { type: 'tokenDelete', name: 'web' };
   for (const operation of [CREATE, put('a'), put('b'), revoke]) {
-    expect(outcomeOf(world, world.leader, operation, ADMIN)).not.toBe('forbidden');
+    outcomeOf(world, world.leader, operation, ADMIN);
+    expect(isKnown(world, world.leader)).toBe(operation !== revoke);
   }
   world.runMs(2_000);
   const [id, ...others] = [...world.followers, world.leader];
