@@ -1,6 +1,5 @@
 /** What a change of users or roles writes, or why it is refused. The outcomes are those of etcd. */
 import type { Applying, View } from '../apply-context.ts';
-import { valueLength } from '../item.ts';
 import { compareKeys } from '../key.ts';
 import { KEY_BYTES } from '../pausable.ts';
 import { unreachable } from '../unreachable.ts';
@@ -14,7 +13,8 @@ import {
   encodeName,
   encodeRole,
   encodeUser,
-  roleIn,
+  grantOf,
+  grantsOf,
   roleKey,
   userIn,
   userKey,
@@ -34,9 +34,6 @@ import {
 type Outcome = Values | UsersRefusal;
 type OfUser = Extract<UsersChange, { readonly user: string }>;
 
-/** A role is decoded twice and encoded once, so its bytes cost more than those of a value. */
-const ROLE_FACTOR = 8;
-
 /** `next` is the revision that a write creates. */
 export function* changeUsers(view: View, change: UsersChange, next: number): Applying<Outcome> {
   const user = userKey('user' in change ? change.user : ROOT);
@@ -50,23 +47,25 @@ export function* changeUsers(view: View, change: UsersChange, next: number): App
   if (change.type === 'enable') return enable(view);
   if ('user' in change) return changeUser(view, change, next);
   const name = change.role;
-  const role = roleIn(view, name);
-  const roleBytes = valueLength(view.item(roleKey(name)));
-  if (roleBytes > KEY_BYTES) yield ROLE_FACTOR * roleBytes;
+  const role = view.item(roleKey(name));
   if (change.type === 'roleAdd') return role === undefined ? addRole(view, name) : 'roleExists';
   if (role === undefined) return 'roleAbsent';
   if (!('permission' in change)) return yield* deleteRole(view, name);
   const { permission } = change;
-  const others = role.filter(
-    ({ key, rangeEnd }) => key !== permission.key || rangeEnd !== permission.rangeEnd,
+  const grants = yield* grantsOf(role.value);
+  const others = grants.filter(
+    ({ permission: { key, rangeEnd } }) =>
+      key !== permission.key || rangeEnd !== permission.rangeEnd,
   );
   if (change.type === 'roleRevoke') {
-    return others.length === role.length
+    return others.length === grants.length
       ? 'permissionNotGranted'
       : [[roleKey(name), encodeRole(others)]];
   }
   if (others.length >= MAX_PERMISSIONS) return 'tooMany';
-  const all = [...others, permission].toSorted((a, b) => compareKeys(a.key, b.key));
+  const all = [...others, grantOf(permission)].toSorted((a, b) =>
+    compareKeys(a.permission.key, b.permission.key),
+  );
   return [[roleKey(name), encodeRole(all)]];
 }
 

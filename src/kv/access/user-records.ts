@@ -10,6 +10,7 @@
 import type { View, Write } from '../apply-context.ts';
 import { ByteReader, type ByteSink, compareBytes, written } from '../bytes.ts';
 import type { Key } from '../key.ts';
+import { type Pausable, runToEnd } from '../pausable.ts';
 import { systemKey } from '../system-records.ts';
 import {
   readName,
@@ -19,7 +20,7 @@ import {
   writePassword,
   writePermission,
 } from './users-codec.ts';
-import type { Role, User, Users } from './users.ts';
+import type { Permission, Role, User, Users } from './users.ts';
 
 /**
  * The names stay encoded, each with its length. They can add up to 2 MB, and to make strings of them
@@ -32,11 +33,20 @@ export interface Directory {
 
 type EncodedName = Uint8Array;
 
+/** A permission with its encoding, so that a change of a role copies the others as they are. */
+export interface Grant {
+  readonly permission: Permission;
+  readonly bytes: Uint8Array;
+}
+
 type Items = Pick<View, 'item'>;
 
 export const DIRECTORY_KEY: Key = systemKey('U');
 const USERS = systemKey('u');
 const ROLES = systemKey('r');
+
+/** What `encodeRole` has encoded, so that `usersAfter` need not decode it again. */
+const ENCODED_ROLES = new WeakMap<Uint8Array, Role>();
 
 export function userKey(name: string): Key {
   return USERS + name;
@@ -80,9 +90,28 @@ export function userIn(store: Items, name: string): User | undefined {
   return item && decodeUser(item.value);
 }
 
-export function roleIn(store: Items, name: string): Role | undefined {
+function roleIn(store: Items, name: string): Role | undefined {
   const item = store.item(roleKey(name));
   return item && decodeRole(item.value);
+}
+
+/** The permissions in the record of a role, which can have 2 MB. */
+export function* grantsOf(record: Uint8Array): Pausable<readonly Grant[]> {
+  const reader = new ByteReader(record, 'role');
+  const grants: Grant[] = [];
+  for (let left = reader.readCount(); left > 0; left -= 1) {
+    const from = record.length - reader.remaining;
+    const permission = readPermission(reader);
+    const bytes = record.subarray(from, record.length - reader.remaining);
+    grants.push({ permission, bytes });
+    yield bytes.length;
+  }
+  reader.finish();
+  return grants;
+}
+
+export function grantOf(permission: Permission): Grant {
+  return { permission, bytes: written((sink) => writePermission(sink, permission)) };
 }
 
 /** A record that the disk has lost is found by the scrub. Until then, it gives nobody a right. */
@@ -138,8 +167,12 @@ export function encodeUser({ issuedRevision, password, roles }: User): Uint8Arra
   });
 }
 
-export function encodeRole(role: Role): Uint8Array {
-  return written((sink) => writeList(sink, role, writePermission));
+export function encodeRole(grants: readonly Grant[]): Uint8Array {
+  const record = written((sink) =>
+    writeList(sink, grants, (_, { bytes }) => sink.writeBytes(bytes)),
+  );
+  ENCODED_ROLES.set(record, permissionsOf(grants));
+  return record;
 }
 
 function decodeUser(bytes: Uint8Array): User {
@@ -151,7 +184,11 @@ function decodeUser(bytes: Uint8Array): User {
 }
 
 function decodeRole(bytes: Uint8Array): Role {
-  return decoded(bytes, 'role', (reader) => readList(reader, readPermission));
+  return ENCODED_ROLES.get(bytes) ?? permissionsOf(runToEnd(grantsOf(bytes)));
+}
+
+function permissionsOf(grants: readonly Grant[]): Role {
+  return grants.map(({ permission }) => permission);
 }
 
 function decoded<Value>(
