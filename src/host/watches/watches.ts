@@ -247,7 +247,8 @@ export class Watches {
     const concerned = this.#waiting.take(changes.changes);
     for (const { watches } of concerned) for (const watch of watches) watch.hasSeen(this.#upTo);
     this.#upTo = changes.upTo;
-    if (changes.changes.length > MANY_CHANGES) yield Infinity;
+    // Twice: what is deferred after a read from the disk still runs in the same turn.
+    if (changes.changes.length > MANY_CHANGES) yield* [Infinity, Infinity];
     for (const { watches, changes: theirs } of concerned) {
       const bytes = bytesOf(theirs);
       for (const watch of watches) {
