@@ -5,6 +5,7 @@ import type { KeysQuery } from '../../src/storage/state/state.ts';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { NO_ACCESS_CONTROL } from '../../src/kv/access/access-records.ts';
+import { readUsers } from '../../src/kv/access/user-records.ts';
 import type { CommandAnswer } from '../../src/kv/answer.ts';
 import { applyCommand } from '../../src/kv/apply-command.ts';
 import type { Write } from '../../src/kv/apply-context.ts';
@@ -300,26 +301,36 @@ describe('other work gets its turn', () => {
     expect(bench.keys).toEqual([]);
   });
 
-  test.each(['roleGrant', 'roleRevoke'] as const)(
-    'between commands on a large role: %s',
-    (type) => {
-      const bench = new Bench({ applyKeys: 50 });
-      const change = (kind: typeof type, at: number): Operation => {
-        const permission = { allow: 'read', key: `${at}`.padEnd(1000, '.'), rangeEnd: '' } as const;
-        return { type: 'usersChange', change: { type: kind, role: 'r', permission } };
-      };
-      bench.push(1, { type: 'usersChange', change: { type: 'roleAdd', role: 'r' } });
-      bench.push(2, ...Array.from({ length: 100 }, (_, at) => change('roleGrant', at)));
-      bench.settle();
-      // The revocations are refused, and so write nothing.
-      bench.push(3, ...Array.from({ length: 8 }, (_, at) => change(type, 100 + at)));
-      bench.applier.run();
-      let turns = 1;
-      for (; bench.deferred.length > 0; turns += 1) bench.deferred.shift()?.();
-      expect(bench.applied).toEqual([1, 2, 3]);
-      expect(turns).toBeGreaterThan(8);
-    },
-  );
+  test.each([
+    { type: 'roleGrant', at: 100, permissions: 101 },
+    { type: 'roleRevoke', at: 7, permissions: 99 },
+  ] as const)('between the permissions of a large role: $type', ({ at, permissions, type }) => {
+    const bench = new Bench({ applyKeys: 20 });
+    const change = (kind: typeof type, number: number): Operation => {
+      const permission = {
+        allow: 'read',
+        key: `${number}`.padEnd(1000, '.'),
+        rangeEnd: '',
+      } as const;
+      return { type: 'usersChange', change: { type: kind, role: 'r', permission } };
+    };
+    bench.push(1, { type: 'usersChange', change: { type: 'roleAdd', role: 'r' } });
+    bench.push(2, ...Array.from({ length: 100 }, (_, number) => change('roleGrant', number)));
+    bench.settle();
+    bench.push(3, change(type, at));
+    bench.applier.run();
+    let turns = 1;
+    for (; bench.deferred.length > 0; turns += 1) bench.deferred.shift()?.();
+    expect(bench.applied).toEqual([1, 2, 3]);
+    expect(turns).toBeGreaterThan(8);
+
+    // As after a restart: from bytes that this process has not encoded.
+    const { roles } = readUsers({
+      item: (key) => structuredClone(bench.store.items.get(key)),
+    });
+    expect(roles.get('r')).toHaveLength(permissions);
+    expect(bench.applier.access.roles).toEqual(roles);
+  });
 
   test('between actions of a transaction that replace or delete large values', () => {
     const bench = new Bench({ changedKeys: 8 });

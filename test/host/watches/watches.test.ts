@@ -139,6 +139,21 @@ test('changes that are applied while others are being reported are read once for
   expect(stage.reads.length).toBeLessThanOrEqual(5);
 });
 
+test('very many changes are not reported in the turn in which their read ends', () => {
+  const stage = new Stage();
+  const { told } = stage.follow(0);
+  stage.runTurns();
+  stage.revision = 20_000;
+  stage.apply();
+  stage.runTurns();
+  // Node runs what a callback of the disk has deferred before it comes to its timers.
+  stage.answerRead();
+  stage.runTurn();
+  expect(told).toHaveLength(0);
+  stage.runTurn();
+  expect(told).toHaveLength(20_001);
+});
+
 test('watches that are behind take turns to read, and closed ones read nothing', () => {
   const stage = new Stage();
   stage.revision = 3;
