@@ -62,7 +62,8 @@ test('the engine agrees with a plain model while it flushes, cleans and loses po
     seen.crashes += run.crashes;
     seen.interrupted += run.interrupted;
   });
-  await fc.assert(property, { numRuns: 80 });
+  // Removals are the rarest: one a run on average, but most runs have none.
+  await fc.assert(property, { numRuns: 140 });
   expect(Object.entries({ ...seen, ...reached }).filter(([, count]) => count <= 50)).toEqual([]);
 });
 
