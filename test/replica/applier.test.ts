@@ -301,6 +301,27 @@ describe('other work gets its turn', () => {
     expect(bench.keys).toEqual([]);
   });
 
+  test.each(['roleGrant', 'roleRevoke'] as const)(
+    'between commands on a large role: %s',
+    (type) => {
+      const bench = new Bench({ applyKeys: 50 });
+      const change = (kind: typeof type, at: number): Operation => {
+        const permission = { allow: 'read', key: `${at}`.padEnd(1000, '.'), rangeEnd: '' } as const;
+        return { type: 'usersChange', change: { type: kind, role: 'r', permission } };
+      };
+      bench.push(1, { type: 'usersChange', change: { type: 'roleAdd', role: 'r' } });
+      bench.push(2, ...Array.from({ length: 100 }, (_, at) => change('roleGrant', at)));
+      bench.settle();
+      // The revocations are refused, and so write nothing.
+      bench.push(3, ...Array.from({ length: 8 }, (_, at) => change(type, 100 + at)));
+      bench.applier.run();
+      let turns = 1;
+      for (; bench.deferred.length > 0; turns += 1) bench.deferred.shift()?.();
+      expect(bench.applied).toEqual([1, 2, 3]);
+      expect(turns).toBeGreaterThan(8);
+    },
+  );
+
   test.each([
     { type: 'roleGrant', at: 100, permissions: 101 },
     { type: 'roleRevoke', at: 7, permissions: 99 },
