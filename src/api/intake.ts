@@ -4,6 +4,7 @@
  * further steps wait: connections take turns, and the steps of each keep their order.
  */
 import type { Socket } from 'node:net';
+import { noteLongWork } from '../config/long-work.ts';
 
 /** No step begins later than this after the first of its turn. */
 const SHARE_MS = 8;
@@ -71,7 +72,10 @@ export function pacePipelined(socket: Socket, waiting: number): void {
   if (!flooded.has(socket)) closeWithoutStacks(socket);
   // The parser resumes the socket after each request, until it has finished this read.
   process.nextTick(() => socket.pause());
-  setImmediate(() => socket.resume());
+  setImmediate(() => {
+    noteLongWork();
+    socket.resume();
+  });
 }
 
 /** Node makes an error for each request that waits. Their stack traces would take a whole turn. */

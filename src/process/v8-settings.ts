@@ -1,18 +1,23 @@
 /** Settings of V8 that make a write cheaper and a replica smaller. */
 import { executionAsyncResource } from 'node:async_hooks';
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { onLongWork } from '../config/long-work.ts';
 
 /** A higher limit makes puts of 4 KiB a few percent cheaper, but every replica uses more memory. */
 const GROWTH_BYTES = 64 * 1024 * 1024;
 /** V8 chooses well for a heap that is larger than this. */
 const MAX_HEAP_BYTES = GROWTH_BYTES;
 const ADJUST_MS = 10_000;
+/** Copying so many young objects takes about as long as a step of long work. */
+const YOUNG_BYTES = 2 * 1024 * 1024;
 /** A planned change of leader is over by then. */
 const HAND_OVER_MS = 50;
 
 export function tuneV8(): void {
   leaveWebAssemblyUnoptimized();
   collectYoungObjectsAlone();
+  onLongWork(collectYoungObjectsEarly);
   keepRequestsYoung();
   keepBytecode();
   keepShapeOfTicks();
@@ -69,6 +74,28 @@ function leaveWebAssemblyUnoptimized(): void {
  */
 function collectYoungObjectsAlone(): void {
   setFlagsFromString('--no-parallel-scavenge');
+}
+
+let collect: NodeJS.GCFunction | undefined;
+
+/**
+ * V8 lets young objects grow to 16 MiB, or 64 MiB on Node 24. Those of a large request all survive,
+ * and copying so many takes longer than a turn may. A smaller space for them would prevent that too,
+ * but it makes small requests about 5 % slower.
+ */
+function collectYoungObjectsEarly(): void {
+  const young = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'new_space');
+  const bytes = young?.space_used_size ?? 0;
+  if (bytes < YOUNG_BYTES) return;
+  collect ??= garbageCollector();
+  collect?.({ type: 'minor' });
+}
+
+/** Only a context that is made while the flag is set has the function. */
+function garbageCollector(): NodeJS.GCFunction | undefined {
+  setFlagsFromString('--expose-gc');
+  const exposed: NodeJS.GCFunction | undefined = runInNewContext('globalThis.gc');
+  return exposed;
 }
 
 /**

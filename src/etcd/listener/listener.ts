@@ -15,6 +15,7 @@ import {
   type TlsRefusal,
 } from '../../certificates/tls-failures.ts';
 import { speakTls } from '../../certificates/tls-server.ts';
+import { noteLongWork } from '../../config/long-work.ts';
 import { CODE, Failure } from '../failures.ts';
 import type { Connection } from '../http2/connection.ts';
 import { NO_BYTES } from '../http2/frames.ts';
@@ -159,6 +160,7 @@ export class Listener {
       pacePipelined(socket, waiting.add(response).size);
       response.once('socket', () => waiting.delete(response));
       api.intake.run(socket, () => {
+        noteLongWork();
         if (!socket.destroyed) serveHttp(this.#context, request, response);
       });
     });
