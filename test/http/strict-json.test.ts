@@ -15,7 +15,9 @@ import {
 } from 'fast-check';
 import { expect, test } from 'vitest';
 import { asProblem, Problem } from '../../src/http/problem.ts';
-import { parseJson } from '../../src/http/request/strict-json.ts';
+import { MalformedJson, readJsonTokens } from '../../src/http/request/json-tokens.ts';
+import { parseJson, parseJsonInSteps } from '../../src/http/request/strict-json.ts';
+import { runToEnd } from '../../src/kv/pausable.ts';
 
 const LIMITS = { jsonDepth: 8, jsonMembers: 1000 };
 
@@ -158,4 +160,53 @@ test('refuses more different names than any request has, but not many equal ones
   ).toHaveLength(3_000);
   const different = listOf((at) => `a${at}`);
   expect(JSON.stringify(parse(different, limits))).toContain('1000 different names');
+});
+
+test('token by token, valid JSON gives what JSON.parse gives', () => {
+  assert(
+    property(
+      written.value.filter(([, isBad]) => !isBad),
+      ([text]) => {
+        expect(runToEnd(readJsonTokens(text, LIMITS))).toStrictEqual(JSON.parse(text));
+      },
+    ),
+    { numRuns: 2000 },
+  );
+});
+
+function readOrMalformed(text: string): unknown {
+  try {
+    return runToEnd(readJsonTokens(text, LIMITS));
+  } catch (error) {
+    return error instanceof MalformedJson ? MalformedJson : error;
+  }
+}
+
+test('a long string is read as JSON.parse reads it, wherever a piece ends in it', () => {
+  const pieces = constantFrom(
+    '\\n',
+    '\\"',
+    '\\\\',
+    '\\u00e9',
+    '\\ud83d\\ude00',
+    '😀',
+    'u',
+    '\\u12',
+    '\\x',
+    '\n',
+  );
+  assert(
+    property(array(pieces, { maxLength: 6 }), integer({ min: 0, max: 6 }), (tail, before) => {
+      const text = `"${'a'.repeat(16_384 - before)}${tail.join('')}${'b'.repeat(10)}"`;
+      expect(readOrMalformed(text)).toBe(isJson(text) ? JSON.parse(text) : MalformedJson);
+    }),
+    { numRuns: 500 },
+  );
+});
+
+test('a million escapes are read in many steps', () => {
+  const value = { key: 'a\n'.repeat(1_000_000) };
+  const bytes = Buffer.from(JSON.stringify(value));
+  expect([...parseJsonInSteps(bytes, LIMITS)].length).toBeGreaterThan(100);
+  expect(parseJson(bytes, LIMITS)).toEqual(value);
 });

@@ -4,7 +4,8 @@ import type { Steps } from '../../api/turns.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem, tooLarge } from '../problem.ts';
 import { describeValue, quoteName, quoteText } from './quoting.ts';
-import { invalidJson, type JsonLimits, parseJsonInSteps } from './strict-json.ts';
+import type { JsonLimits } from './json-tokens.ts';
+import { invalidJson, parseJsonInSteps } from './strict-json.ts';
 import { parseQuery } from './query.ts';
 
 const NO_BYTES = new Uint8Array(0);

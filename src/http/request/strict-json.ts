@@ -4,29 +4,24 @@
  * too many fields.
  *
  * JSON.parse makes the value, several times as fast as code of our own could. What it does not
- * check is checked by counting. If the counts do not rule out that something is wrong, `JsonChecker`
- * reads the text token by token, and says what it is.
+ * check is checked by counting. If the counts do not rule out that something is wrong, or JSON.parse
+ * would take too long, `readJsonTokens` reads the text instead.
  */
 import { isUtf8 } from 'node:buffer';
 import type { Steps } from '../../api/turns.ts';
 import { runToEnd } from '../../kv/pausable.ts';
 import { Problem } from '../problem.ts';
-import { quoteName } from './quoting.ts';
+import {
+  endOfString,
+  type JsonLimits,
+  MalformedJson,
+  MAX_DIFFERENT_NAMES,
+  parsed,
+  readJsonTokens,
+} from './json-tokens.ts';
 
-export interface JsonLimits {
-  readonly jsonDepth: number;
-  readonly jsonMembers: number;
-}
-
-/** No request has so many. JSON.parse takes long for each name that it has not seen. */
-const MAX_DIFFERENT_NAMES = 1000;
-
-const SPACE = /[ \t\n\r]*/y;
-/** Finds the end of a string. JSON.parse then checks what is inside. */
-const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/sy;
-const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
-const WORD = /true|false|null/y;
-const LONE_SURROGATE = /\p{Surrogate}/u;
+/** JSON.parse needs a whole turn of the event loop for a million. */
+const MAX_ESCAPES = 250_000;
 /** UTF-8 has no surrogates, so they can only come from such an escape. */
 const SURROGATE_ESCAPE = /\\u[dD][89a-fA-F]/;
 
@@ -43,27 +38,34 @@ export function* parseJsonInSteps(bytes: Uint8Array, limits: JsonLimits): Steps<
   yield;
   const names = countNames(text, limits);
   yield;
-  const value = names === undefined ? undefined : parsed(text);
+  const value = names === undefined || hasManyEscapes(text) ? undefined : parsed(text);
   yield;
   const isStrict =
     value !== undefined && countFields(value) === names && !SURROGATE_ESCAPE.test(text);
   if (isStrict) return value;
   yield;
   try {
-    new JsonChecker(text, limits).check();
+    return yield* readJsonTokens(text, limits);
   } catch (error) {
     if (error instanceof MalformedJson)
       throw invalidJson(`the body is not valid JSON: ${error.message}`);
     throw error;
   }
-  yield;
-  return value ?? JSON.parse(text);
+}
+
+function hasManyEscapes(text: string): boolean {
+  if (text.length <= 2 * MAX_ESCAPES) return false;
+  let escapes = 0;
+  for (let at = text.indexOf('\\'); at !== -1; at = text.indexOf('\\', at + 2)) {
+    escapes += 1;
+    if (escapes > MAX_ESCAPES) return true;
+  }
+  return false;
 }
 
 const QUOTE = 0x22;
 const COMMA = 0x2c;
 const COLON = 0x3a;
-const BACKSLASH = 0x5c;
 const OPEN_BRACKET = 0x5b;
 const CLOSE_BRACKET = 0x5d;
 const OPEN_BRACE = 0x7b;
@@ -114,19 +116,6 @@ function endOfRun(text: string, from: number): number {
   return RUN.lastIndex - 1;
 }
 
-/** Where the string that starts at `from` has its last quote, or the end of the text. */
-function endOfString(text: string, from: number): number {
-  const quote = text.indexOf('"', from + 1);
-  if (quote === -1) return text.length;
-  if (text.charCodeAt(quote - 1) !== BACKSLASH) return quote;
-  for (let at = from + 1; at < text.length; at += 1) {
-    const code = text.charCodeAt(at);
-    if (code === QUOTE) return at;
-    if (code === BACKSLASH) at += 1;
-  }
-  return text.length;
-}
-
 /** The number of fields in all objects. `NaN` if a number is not exact. */
 function countFields(value: unknown): number {
   if (typeof value === 'number') return isExact(value) ? 0 : Number.NaN;
@@ -141,153 +130,6 @@ function isExact(value: number): boolean {
   return Number.isFinite(value) && (!Number.isInteger(value) || Number.isSafeInteger(value));
 }
 
-/** `undefined` if the text is not JSON. */
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}
-
 export function invalidJson(detail: string): Problem {
   return new Problem('invalid_json', detail);
-}
-
-const NUMBER_CHARS = 24;
-
-function shortOf(token: string): string {
-  return token.length > NUMBER_CHARS ? `${token.slice(0, NUMBER_CHARS)}...` : token;
-}
-
-class MalformedJson extends Error {}
-
-/** Reads JSON token by token, to find out what is wrong with it. */
-class JsonChecker {
-  readonly #text: string;
-  readonly #limits: JsonLimits;
-  readonly #names = new Set<string>();
-  #at = 0;
-  #fields = 0;
-
-  constructor(text: string, limits: JsonLimits) {
-    this.#text = text;
-    this.#limits = limits;
-  }
-
-  /** Throws a `MalformedJson`. */
-  check(): void {
-    this.#readValue(0);
-    this.#skipSpace();
-    if (this.#at !== this.#text.length) this.#refuse('there is more text after the value');
-  }
-
-  #readValue(depth: number): void {
-    this.#skipSpace();
-    switch (this.#text.charAt(this.#at)) {
-      case '{':
-        this.#readObject(depth + 1);
-        break;
-      case '[':
-        this.#readArray(depth + 1);
-        break;
-      case '"':
-        this.#readString();
-        break;
-      case 't':
-      case 'f':
-      case 'n':
-        this.#read(WORD, 'a value is expected');
-        break;
-      default:
-        this.#readNumber();
-    }
-  }
-
-  #readObject(depth: number): void {
-    this.#enter(depth);
-    const names = new Set<string>();
-    if (this.#takes('}')) return;
-    for (;;) {
-      this.#skipSpace();
-      const name = this.#readString();
-      if (names.has(name)) this.#refuse(`the field ${quoteName(name)} appears twice`);
-      names.add(name);
-      if (this.#names.add(name).size > MAX_DIFFERENT_NAMES) {
-        this.#refuse(`it has more than ${MAX_DIFFERENT_NAMES} different names of fields`);
-      }
-      if (!this.#takes(':')) this.#refuse('a colon is missing');
-      this.#count();
-      this.#readValue(depth);
-      if (this.#takes('}')) return;
-      if (!this.#takes(',')) this.#refuse('a comma is missing');
-    }
-  }
-
-  #readArray(depth: number): void {
-    this.#enter(depth);
-    if (this.#takes(']')) return;
-    for (;;) {
-      this.#count();
-      this.#readValue(depth);
-      if (this.#takes(']')) return;
-      if (!this.#takes(',')) this.#refuse('a comma is missing');
-    }
-  }
-
-  #readString(): string {
-    const text = parsed(this.#read(STRING, 'a string is expected'));
-    if (typeof text !== 'string')
-      return this.#refuse('a string contains a control character or an invalid escape');
-    if (LONE_SURROGATE.test(text)) this.#refuse('a string contains half of a surrogate pair');
-    return text;
-  }
-
-  #readNumber(): void {
-    const token = this.#read(NUMBER, 'a value is expected');
-    const value = Number(token);
-    if (!Number.isFinite(value)) this.#refuse(`the number ${shortOf(token)} is too large`);
-    if (Number.isInteger(value) && !Number.isSafeInteger(value)) {
-      this.#refuse(`the number ${shortOf(token)} is too large to be exact: it must be below 2^53`);
-    }
-  }
-
-  #enter(depth: number): void {
-    if (depth > this.#limits.jsonDepth) {
-      this.#refuse(`it is nested deeper than ${this.#limits.jsonDepth} levels (\`jsonDepth\`)`);
-    }
-    this.#at += 1;
-  }
-
-  #count(): void {
-    this.#fields += 1;
-    const { jsonMembers } = this.#limits;
-    if (this.#fields <= jsonMembers) return;
-    this.#refuse(`it has more than ${jsonMembers} fields and elements (\`jsonMembers\`)`);
-  }
-
-  #takes(character: string): boolean {
-    this.#skipSpace();
-    if (this.#text.charAt(this.#at) !== character) return false;
-    this.#at += 1;
-    return true;
-  }
-
-  #skipSpace(): void {
-    SPACE.lastIndex = this.#at;
-    SPACE.exec(this.#text);
-    this.#at = SPACE.lastIndex;
-  }
-
-  #read(pattern: RegExp, expectation: string): string {
-    pattern.lastIndex = this.#at;
-    const match = pattern.exec(this.#text);
-    if (match === null) return this.#refuse(expectation);
-    this.#at = pattern.lastIndex;
-    return match[0];
-  }
-
-  #refuse(problem: string): never {
-    throw new MalformedJson(`${problem} (at character ${this.#at})`);
-  }
 }

@@ -1,0 +1,204 @@
+/** Reads JSON token by token and in short steps, and says exactly what is wrong with it. */
+import type { Steps } from '../../api/turns.ts';
+import { quoteName } from './quoting.ts';
+
+export interface JsonLimits {
+  readonly jsonDepth: number;
+  readonly jsonMembers: number;
+}
+
+/** No request has so many. JSON.parse takes long for each name that it has not seen. */
+export const MAX_DIFFERENT_NAMES = 1000;
+
+/** So much text is read in one step. */
+const STEP_CHARS = 16_384;
+
+const SPACE = /[ \t\n\r]*/y;
+/** A piece of a string that splits no escape. JSON.parse then checks what is inside. */
+const PIECE = /(?:[^\\]|\\u.{4}|\\.){1,8192}/gs;
+const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
+const WORD = /true|false|null/y;
+const LONE_SURROGATE = /\p{Surrogate}/u;
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const NUMBER_CHARS = 24;
+
+export class MalformedJson extends Error {}
+
+/** Returns what JSON.parse does, or throws a `MalformedJson`. */
+export function readJsonTokens(text: string, limits: JsonLimits): Steps<unknown> {
+  return new JsonReader(text, limits).read();
+}
+
+/** Where the string that starts at `from` has its last quote, or the end of the text. */
+export function endOfString(text: string, from: number): number {
+  const quote = text.indexOf('"', from + 1);
+  if (quote === -1) return text.length;
+  if (text.charCodeAt(quote - 1) !== BACKSLASH) return quote;
+  for (let at = from + 1; at < text.length; at += 1) {
+    const code = text.charCodeAt(at);
+    if (code === QUOTE) return at;
+    if (code === BACKSLASH) at += 1;
+  }
+  return text.length;
+}
+
+/** `undefined` if the text is not JSON. */
+export function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+function shortOf(token: string): string {
+  return token.length > NUMBER_CHARS ? `${token.slice(0, NUMBER_CHARS)}...` : token;
+}
+
+class JsonReader {
+  readonly #text: string;
+  readonly #limits: JsonLimits;
+  readonly #names = new Set<string>();
+  #at = 0;
+  #pauseAt = STEP_CHARS;
+  #fields = 0;
+
+  constructor(text: string, limits: JsonLimits) {
+    this.#text = text;
+    this.#limits = limits;
+  }
+
+  *read(): Steps<unknown> {
+    const value = yield* this.#readValue(0);
+    this.#skipSpace();
+    if (this.#at !== this.#text.length) this.#refuse('there is more text after the value');
+    return value;
+  }
+
+  *#readValue(depth: number): Steps<unknown> {
+    this.#skipSpace();
+    if (this.#at >= this.#pauseAt) {
+      this.#pauseAt = this.#at + STEP_CHARS;
+      yield;
+    }
+    switch (this.#text.charAt(this.#at)) {
+      case '{':
+        return yield* this.#readObject(depth + 1);
+      case '[':
+        return yield* this.#readArray(depth + 1);
+      case '"':
+        return yield* this.#readString();
+      case 't':
+      case 'f':
+      case 'n':
+        return parsed(this.#read(WORD, 'a value is expected'));
+      default:
+        return this.#readNumber();
+    }
+  }
+
+  *#readObject(depth: number): Steps<object> {
+    this.#enter(depth);
+    const fields = new Map<string, unknown>();
+    if (this.#takes('}')) return {};
+    for (;;) {
+      this.#skipSpace();
+      const name = yield* this.#readString();
+      if (fields.has(name)) this.#refuse(`the field ${quoteName(name)} appears twice`);
+      if (this.#names.add(name).size > MAX_DIFFERENT_NAMES) {
+        this.#refuse(`it has more than ${MAX_DIFFERENT_NAMES} different names of fields`);
+      }
+      if (!this.#takes(':')) this.#refuse('a colon is missing');
+      this.#count();
+      fields.set(name, yield* this.#readValue(depth));
+      if (this.#takes('}')) return Object.fromEntries(fields);
+      if (!this.#takes(',')) this.#refuse('a comma is missing');
+    }
+  }
+
+  *#readArray(depth: number): Steps<unknown[]> {
+    this.#enter(depth);
+    const elements: unknown[] = [];
+    if (this.#takes(']')) return elements;
+    for (;;) {
+      this.#count();
+      elements.push(yield* this.#readValue(depth));
+      if (this.#takes(']')) return elements;
+      if (!this.#takes(',')) this.#refuse('a comma is missing');
+    }
+  }
+
+  *#readString(): Steps<string> {
+    const from = this.#at;
+    const end = this.#text.charCodeAt(from) === QUOTE ? endOfString(this.#text, from) : Infinity;
+    if (end >= this.#text.length) this.#refuse('a string is expected');
+    this.#at = end + 1;
+    const escaped = this.#text.slice(from + 1, end);
+    let text = '';
+    if (escaped.length <= STEP_CHARS) text = this.#unescape(escaped);
+    else {
+      for (const [piece] of escaped.matchAll(PIECE)) {
+        text += this.#unescape(piece);
+        yield;
+      }
+    }
+    if (LONE_SURROGATE.test(text)) this.#refuse('a string contains half of a surrogate pair');
+    return text;
+  }
+
+  #unescape(piece: string): string {
+    const text = parsed(`"${piece}"`);
+    if (typeof text === 'string') return text;
+    return this.#refuse('a string contains a control character or an invalid escape');
+  }
+
+  #readNumber(): number {
+    const token = this.#read(NUMBER, 'a value is expected');
+    const value = Number(token);
+    if (!Number.isFinite(value)) this.#refuse(`the number ${shortOf(token)} is too large`);
+    if (Number.isInteger(value) && !Number.isSafeInteger(value)) {
+      this.#refuse(`the number ${shortOf(token)} is too large to be exact: it must be below 2^53`);
+    }
+    return value;
+  }
+
+  #enter(depth: number): void {
+    if (depth > this.#limits.jsonDepth) {
+      this.#refuse(`it is nested deeper than ${this.#limits.jsonDepth} levels (\`jsonDepth\`)`);
+    }
+    this.#at += 1;
+  }
+
+  #count(): void {
+    this.#fields += 1;
+    const { jsonMembers } = this.#limits;
+    if (this.#fields <= jsonMembers) return;
+    this.#refuse(`it has more than ${jsonMembers} fields and elements (\`jsonMembers\`)`);
+  }
+
+  #takes(character: string): boolean {
+    this.#skipSpace();
+    if (this.#text.charAt(this.#at) !== character) return false;
+    this.#at += 1;
+    return true;
+  }
+
+  #skipSpace(): void {
+    SPACE.lastIndex = this.#at;
+    SPACE.exec(this.#text);
+    this.#at = SPACE.lastIndex;
+  }
+
+  #read(pattern: RegExp, expectation: string): string {
+    pattern.lastIndex = this.#at;
+    const match = pattern.exec(this.#text);
+    if (match === null) return this.#refuse(expectation);
+    this.#at = pattern.lastIndex;
+    return match[0];
+  }
+
+  #refuse(problem: string): never {
+    throw new MalformedJson(`${problem} (at character ${this.#at})`);
+  }
+}
