@@ -1,11 +1,16 @@
 import * as fc from 'fast-check';
+import protobuf from 'protobufjs/light.js';
 import { expect, test } from 'vitest';
+import { planOf } from '../../src/etcd/kv/txn-plan.ts';
+import { DEFAULT_API_LIMITS } from '../../src/api/limits.ts';
+import { ETCD_LIMITS } from '../../src/etcd/limits.ts';
 import { binaryCodecOf, countBinary } from '../../src/etcd/protocol/binary.ts';
 import { fromJson } from '../../src/etcd/protocol/json-reader.ts';
 import { STEP_CHARS } from '../../src/etcd/protocol/json-tokens.ts';
 import { toJson } from '../../src/etcd/protocol/json.ts';
 import type { MessageName, Incoming, Outgoing } from '../../src/etcd/protocol/messages.ts';
 import { MAX_FIELDS, MAX_MESSAGES, PartCount } from '../../src/etcd/protocol/part-count.ts';
+import { decodeTxn } from '../../src/etcd/protocol/txn-decoder.ts';
 import { runToEnd } from '../../src/kv/pausable.ts';
 
 const TXN = binaryCodecOf('TxnRequest');
@@ -17,7 +22,7 @@ function read<Name extends MessageName>(name: Name, text: string): Incoming<Name
 
 function counted(name: MessageName, bytes: Uint8Array): PartCount {
   const count = new PartCount();
-  countBinary(name, bytes, count);
+  runToEnd(countBinary(name, bytes, count));
   return count;
 }
 
@@ -169,4 +174,66 @@ test('a long value may have the line breaks of the command base64', () => {
   const lines = value.toString('base64').replaceAll(/.{76}/g, '$&\r\n');
   const request = read('PutRequest', JSON.stringify({ value: lines }));
   expect(value.equals(request.value)).toBe(true);
+});
+
+test('JSON: short strings with escapes make a step end sooner', () => {
+  const text = `{${'"\\n":0,'.repeat(10_000)}"a":0}`;
+  const pauses = [...fromJson('TxnRequest', Buffer.from(text), new PartCount())];
+  expect(pauses.length).toBeGreaterThan(30);
+});
+
+test('binary: a large transaction is counted, decoded and planned in many steps, also inside another', () => {
+  const put = { request_put: { key, value: Buffer.alloc(100), lease: 7 } };
+  const inner = { request_txn: { success: Array.from({ length: 60 }, () => put) } };
+  const failure = Array.from({ length: 60 }, () => inner);
+  const bytes = TXN.encode({ success: [{ request_txn: { failure } }] });
+  expect([...countBinary('TxnRequest', bytes, new PartCount())].length).toBeGreaterThan(7);
+  expect([...decodeTxn(bytes)].length).toBeGreaterThanOrEqual(20);
+  expect([
+    ...planOf(TXN.decode(bytes), { ...DEFAULT_API_LIMITS, ...ETCD_LIMITS, leaderlessMs: 1 }),
+  ]).toHaveLength(61);
+});
+
+/** Fields in any order, unknown ones among them, and operations with several alternatives. */
+const anyTxn = fc.letrec<{ txn: Buffer; operation: Buffer }>((tie) => {
+  const put = fc
+    .constantFrom(1, 9_000, 20_000)
+    .map((bytes) => sized(2, sized(2, Buffer.alloc(bytes))));
+  const inner = tie('txn').map((txn) => sized(4, txn));
+  const alternative = fc.oneof({ maxDepth: 3 }, put, inner);
+  const operation = fc.array(alternative, { minLength: 1, maxLength: 2 }).map(joined);
+  const field = fc.oneof(
+    fc.tuple(fc.constantFrom(2, 3, 9), operation).map(([number, bytes]) => sized(number, bytes)),
+    fc.constantFrom('0a031a016b', '7801', '1001', '7b12007c').map((hex) => Buffer.from(hex, 'hex')),
+  );
+  return { operation, txn: fc.array(field, { maxLength: 6 }).map(joined) };
+}).txn;
+
+function joined(pieces: readonly Buffer[]): Buffer {
+  return Buffer.concat(pieces);
+}
+
+function sized(number: number, content: Buffer): Buffer {
+  return Buffer.from(
+    protobuf.Writer.create()
+      .uint32(8 * number + 2)
+      .bytes(content)
+      .finish(),
+  );
+}
+
+function encodedAgain(decode: () => object): string {
+  return isTaken(decode) ? Buffer.from(TXN.encode(decode())).toString('base64') : 'refused';
+}
+
+test('binary: a transaction is decoded in steps as it is at once, also when it is cut off', () => {
+  let inSteps = 0;
+  const check = (whole: Buffer, missing: number): void => {
+    const bytes = whole.subarray(0, Math.max(0, whole.length - missing));
+    const wanted = encodedAgain(() => TXN.decode(bytes));
+    expect(encodedAgain(() => runToEnd(decodeTxn(bytes))) === wanted).toBe(true);
+    if (wanted !== 'refused' && [...decodeTxn(bytes)].length > 2) inSteps += 1;
+  };
+  fc.assert(fc.property(anyTxn, fc.constantFrom(0, 0, 0, 1), check), { numRuns: 500 });
+  expect(inSteps).toBeGreaterThan(10);
 });

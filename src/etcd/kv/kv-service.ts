@@ -97,7 +97,7 @@ function deleteRange(request: RequestOf<'DeleteRange'>, call: CallOf<'DeleteRang
 function ignore(): void {}
 
 function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>): Steps<void> {
-  const plan = planOf(request, call.port.limits);
+  const plan = yield* planOf(request, call.port.limits);
   if (plan instanceof Failure) return call.fail(plan);
   const operation = transactionOf(plan);
   const parts = countParts(operation);

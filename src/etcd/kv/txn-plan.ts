@@ -1,4 +1,5 @@
 /** A `Txn` request, checked as far as the request itself allows. */
+import type { Steps } from '../../api/turns.ts';
 import {
   type Action,
   ALL_ITEMS,
@@ -34,32 +35,45 @@ type Leaf = RangeStep | PutAction | DeleteAction | DeleteKeys;
 export type Step = Leaf | Plan;
 
 /** An inner transaction may have as many operations as the outer one leaves of `room`. */
-export function planOf(
+export function* planOf(
   request: Incoming<'TxnRequest'>,
   limits: EtcdLimits,
   room: number = limits.transactionOperations,
-): Plan | Failure {
+): Steps<Plan | Failure> {
   const used = Math.max(request.compare.length, request.success.length, request.failure.length);
   if (used > room) return FAILURES.tooManyOperations;
   const guards = mapAll(request.compare, guardsOf);
   if (guards instanceof Failure) return guards;
-  const success = mapAll(request.success, (operation) => stepOf(operation, limits, room - used));
+  const success = yield* stepsOf(request.success, limits, room - used);
   if (success instanceof Failure) return success;
-  const failure = mapAll(request.failure, (operation) => stepOf(operation, limits, room - used));
+  const failure = yield* stepsOf(request.failure, limits, room - used);
   return failure instanceof Failure
     ? failure
     : { type: 'plan', guards: guards.flat(), success, failure };
 }
 
-function stepOf(
-  operation: Incoming<'RequestOp'>,
+/** Pauses before each inner transaction. Without those, a transaction has few operations. */
+function* stepsOf(
+  operations: readonly Incoming<'RequestOp'>[],
   limits: EtcdLimits,
   room: number,
-): Step | Failure {
-  const { request_delete_range, request_put, request_range, request_txn } = operation;
+): Steps<readonly Step[] | Failure> {
+  const steps: Step[] = [];
+  for (const operation of operations) {
+    const { request_delete_range, request_put, request_txn } = operation;
+    const isInner = request_txn !== null && request_put === null && request_delete_range === null;
+    if (isInner) yield;
+    const step = isInner ? yield* planOf(request_txn, limits, room) : leafOf(operation, limits);
+    if (step instanceof Failure) return step;
+    steps.push(step);
+  }
+  return steps;
+}
+
+function leafOf(operation: Incoming<'RequestOp'>, limits: EtcdLimits): Leaf | Failure {
+  const { request_delete_range, request_put, request_range } = operation;
   if (request_put !== null) return putOf(request_put, limits);
   if (request_delete_range !== null) return deleteOf(request_delete_range);
-  if (request_txn !== null) return planOf(request_txn, limits, room);
   // This is what etcd says to an empty operation.
   if (request_range === null) return FAILURES.keyNotFound;
   const query = queryOf(request_range);

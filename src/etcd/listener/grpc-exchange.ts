@@ -1,5 +1,6 @@
 /** A call in gRPC: one stream of HTTP/2 with prefixed messages, and the status in its trailers. */
 import { gunzipSync } from 'node:zlib';
+import type { Steps } from '../../api/turns.ts';
 import { CODE, Failure, FAILURES, ofServer } from '../failures.ts';
 import type { Headers } from '../http2/fields.ts';
 import { encodeHeaders } from '../http2/hpack.ts';
@@ -7,6 +8,7 @@ import type { Stream } from '../http2/stream.ts';
 import { countBinary, PREFIX_BYTES } from '../protocol/binary.ts';
 import { BadRequest, PartCount } from '../protocol/part-count.ts';
 import { binaryPieces, type Pieces } from '../protocol/pieces.ts';
+import { decodeTxn } from '../protocol/txn-decoder.ts';
 import { Exchange, type ExchangeContext, Unfinished } from './exchange.ts';
 import { sliced } from './outbox.ts';
 import type { Message, Route } from './routes.ts';
@@ -50,27 +52,33 @@ export class GrpcExchange extends Exchange {
     const isCompressed = arrived.byteAt(0) !== 0;
     if (isCompressed && this.#stream.headers['grpc-encoding'] !== 'gzip') return BAD_ENCODING;
     const bytes = arrived.take(PREFIX_BYTES + length, PREFIX_BYTES);
+    return this.#readOn(this.#read(bytes, isCompressed ? maxBytes : undefined));
+  }
+
+  /** `maxUnpacked` is set if the bytes are compressed. */
+  *#read(bytes: Buffer, maxUnpacked: number | undefined): Steps<Message | Failure> {
+    const { decode, method } = this.route;
+    const isPlain = maxUnpacked === undefined;
+    const plain = isPlain ? bytes : gunzipSync(bytes, { maxOutputLength: maxUnpacked });
+    const noRoom = isPlain ? undefined : this.holdMore(plain.length);
+    if (noRoom !== undefined) return noRoom;
     const count = new PartCount();
+    yield* countBinary(method.request, plain, count);
+    const failure = this.holdMore(count.builtBytes);
+    if (plain.length <= AT_ONCE_BYTES || failure !== undefined) return failure ?? decode(plain);
+    yield;
+    return method.request === 'TxnRequest' ? yield* decodeTxn(plain) : decode(plain);
+  }
+
+  #readOn(steps: Steps<Message | Failure>): Message | Failure {
     try {
-      const plain = isCompressed ? gunzipSync(bytes, { maxOutputLength: maxBytes }) : bytes;
-      countBinary(this.route.method.request, plain, count);
-      const unpackedBytes = isCompressed ? plain.length : 0;
-      const failure = this.holdMore(unpackedBytes + count.builtBytes);
-      if (plain.length <= AT_ONCE_BYTES) return failure ?? this.#decode(plain);
-      return failure ?? new Unfinished(() => this.#decode(plain));
+      const step = steps.next();
+      return step.done === true ? step.value : new Unfinished(() => this.#readOn(steps));
     } catch (error) {
       if (error instanceof BadRequest) return new Failure(CODE.invalidArgument, error.message);
       const isTooLarge =
         error instanceof Error && 'code' in error && error.code === 'ERR_BUFFER_TOO_LARGE';
       return isTooLarge ? FAILURES.tooLarge : MALFORMED;
-    }
-  }
-
-  #decode(bytes: Uint8Array): Message | Failure {
-    try {
-      return this.route.decode(bytes);
-    } catch {
-      return MALFORMED;
     }
   }
 

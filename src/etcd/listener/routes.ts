@@ -17,7 +17,7 @@ export interface Route {
   readonly name: MethodName;
   readonly method: Method;
   /** Throws if the bytes are malformed. */
-  decode(bytes: Uint8Array): Message;
+  readonly decode: (bytes: Uint8Array) => Message;
   frame(response: Message): Uint8Array;
   /** At most one of these two is there. */
   serve?(request: Message, call: Call<Message>): void;

@@ -1,5 +1,6 @@
 /** The messages in the binary format of Protocol Buffers, which gRPC carries. */
 import protobuf from 'protobufjs/light.js';
+import type { Steps } from '../../api/turns.ts';
 import {
   ENUMS,
   type Field,
@@ -22,9 +23,12 @@ export interface BinaryCodec<Name extends MessageName> {
 
 export const PREFIX_BYTES = 5;
 
+/** So many fields are counted in one step. */
+const STEP_FIELDS = 2048;
+
 /** Wire types. */
 const VARINT = 0;
-const SIZED = 2;
+export const SIZED = 2;
 const GROUP_START = 3;
 const GROUP_END = 4;
 
@@ -81,29 +85,42 @@ function withExactId(message: object, bytes: Uint8Array, number: number): object
 }
 
 /** Reads a message as `decode` would, but builds nothing. Throws if it is malformed or too much. */
-export function countBinary(name: MessageName, bytes: Uint8Array, count: PartCount): void {
+export function* countBinary(name: MessageName, bytes: Uint8Array, count: PartCount): Steps<void> {
   const reader = protobuf.Reader.create(bytes);
-  const countMessage = (type: protobuf.Type, end: number, depth: number): void => {
-    count.addMessage(depth);
-    while (reader.pos < end) {
-      const tag = reader.uint32();
-      const wireType = tag & 7;
-      count.addFields(1);
-      if (wireType === SIZED) countSized(type.fieldsById[tag >>> 3], depth);
-      // What stands in a group is counted like the fields around it.
-      else if (wireType !== GROUP_START && wireType !== GROUP_END) reader.skipType(wireType);
+  const open = [{ type: TYPES.get(name) ?? ROOT.lookupType(name), end: bytes.length }];
+  count.addMessage(0);
+  for (let fields = 0, message = open[0]; message !== undefined; message = open.at(-1)) {
+    if (reader.pos > message.end) throw new RangeError('a field reaches beyond its message');
+    if (reader.pos === message.end) {
+      open.pop();
+      continue;
     }
-    if (reader.pos > end) throw new RangeError('a field reaches beyond its message');
-  };
-  const countSized = (field: protobuf.Field | undefined, depth: number): void => {
-    const length = reader.uint32();
-    const inner = field?.resolvedType;
-    if (inner instanceof protobuf.Type) return countMessage(inner, reader.pos + length, depth + 1);
-    // A packed list has at most one element a byte.
-    if (field?.repeated === true) count.addFields(length);
-    reader.skip(length);
-  };
-  countMessage(TYPES.get(name) ?? ROOT.lookupType(name), bytes.length, 0);
+    const inner = countField(reader, message.type, count);
+    if (inner !== undefined) count.addMessage(open.push(inner) - 1);
+    fields += 1;
+    if (fields % STEP_FIELDS === 0) yield;
+  }
+}
+
+/** Skips the next field, unless it is a message. */
+function countField(
+  reader: protobuf.Reader,
+  type: protobuf.Type,
+  count: PartCount,
+): { type: protobuf.Type; end: number } | undefined {
+  const tag = reader.uint32();
+  const wireType = tag & 7;
+  count.addFields(1);
+  // What stands in a group is counted like the fields around it.
+  if (wireType === GROUP_START || wireType === GROUP_END) return undefined;
+  if (wireType !== SIZED) return void reader.skipType(wireType);
+  const field = type.fieldsById[tag >>> 3];
+  const length = reader.uint32();
+  const inner = field?.resolvedType;
+  if (inner instanceof protobuf.Type) return { type: inner, end: reader.pos + length };
+  // A packed list has at most one element a byte.
+  if (field?.repeated === true) count.addFields(length);
+  return void reader.skip(length);
 }
 
 function buildRoot(): protobuf.Root {

@@ -17,6 +17,8 @@ const PLAIN = /[\x20\x21\x23-\x5b\x5d-\x7f]*/y;
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 /** A string with escapes costs about as much as this many fields. */
 const FIELDS_OF_ESCAPED = 4;
+/** And as much as reading this many characters. */
+const CHARS_OF_ESCAPED = 64;
 
 export class JsonTokens {
   /** The last number, as it was written. */
@@ -107,6 +109,7 @@ export class JsonTokens {
   /** Unescapes a string piece by piece. The decoder handles a character that spans two pieces. */
   *#anyString(): Steps<string> {
     this.count.addFields(FIELDS_OF_ESCAPED);
+    this.#pauseAt -= CHARS_OF_ESCAPED;
     const decoder = new StringDecoder();
     for (let string = ''; ;) {
       const piece = Buffer.from(this.#pieceOfString(), 'latin1');
