@@ -14,7 +14,7 @@ import {
   type Span,
   type StoredRecord,
 } from './record.ts';
-import type { Task } from './task.ts';
+import { NEXT_TURN, type Task } from './task.ts';
 
 export interface Segment {
   readonly place: number;
@@ -41,6 +41,8 @@ const SPARE_CHUNKS = 8;
 const SEGMENT_SHARE = 16;
 /** Records that are this close to each other are read together. */
 const GAP_BYTES = 8 * 1024;
+/** So many records are visited in one turn of the event loop. */
+const TURN_RECORDS = 512;
 const PLACE_DIGITS = 14;
 
 export function segmentName({ place }: Pick<Segment, 'place'>): string {
@@ -228,7 +230,10 @@ export class Segments {
     if (firstLength > length)
       [bytes = bytes] = yield* this.read([{ place: from, length: firstLength }]);
     let at = 0;
+    let records = 0;
     do {
+      if (records > 0 && records % TURN_RECORDS === 0) yield NEXT_TURN;
+      records += 1;
       const record = readRecord(bytes, at, from + at, this.salt);
       visit(record);
       at += record.length;

@@ -1,6 +1,7 @@
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
 import { DamagedStateError } from '../../../src/storage/database/storage-error.ts';
+import { Contents } from '../../../src/storage/engine/contents.ts';
 import { HEAD_KEY } from '../../../src/storage/engine/head.ts';
 import {
   discardEngine,
@@ -132,6 +133,29 @@ describe('upkeep', () => {
     expect(diskBytes(database)).toBeLessThan(SMALL.segmentBytes + 2 * store.memoryBytes);
     expect(store.memoryBytes).toBeLessThan(full / 10);
     expect((await open(database)).size).toEqual({ keys: 1, bytes: 7 });
+  });
+
+  it('moves many small items of a dead segment in several turns', async () => {
+    const database = new MemoryDatabase();
+    const store = await open(database, { historyRevisions: 1 });
+    const keep = vi.spyOn(Contents.prototype, 'keep');
+    onTestFinished(() => keep.mockRestore());
+    const defer = vi.spyOn(database, 'defer');
+    write(store, { ...numbered(3_000, 'x'), large: 'x'.repeat(8_000_000) });
+    await settle(store);
+    write(store, { large: undefined });
+    write(store, { last: 'one' });
+    await settle(store);
+    const turns = defer.mock.invocationCallOrder;
+    const moves = keep.mock.invocationCallOrder;
+    const inTurns = turns.map(
+      (from, at) =>
+        moves.filter((move) => move > from && move < (turns[at + 1] ?? Infinity)).length,
+    );
+    expect(moves.length).toBeGreaterThanOrEqual(3_000);
+    expect(Math.max(...inTurns)).toBeLessThanOrEqual(512);
+    expect(Math.max(...inTurns)).toBeGreaterThan(0);
+    expect((await open(database)).hash).toBe(store.hash);
   });
 
   it('keeps the history of an open view, and no longer', async () => {
