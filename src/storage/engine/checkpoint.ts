@@ -13,7 +13,7 @@ import type { Files } from '../database/files.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
 import type { KeyIndex } from './index/key-index.ts';
 import { DIGEST_BYTES, hasDigest, writeDigest } from './record.ts';
-import type { Task } from './task.ts';
+import { NEXT_TURN, type Task } from './task.ts';
 
 export interface Checkpoint {
   /** One more than that of the checkpoint before it. */
@@ -31,6 +31,8 @@ const LENGTH_AT = POSITION_AT + UINT64_BYTES;
 const PAGES_AT = LENGTH_AT + UINT32_BYTES;
 /** A frame is made in one turn of the event loop. */
 const FRAME_BYTES = 512 * 1024;
+/** So many pages are copied in one turn of the event loop. */
+const TURN_PAGES = 32;
 
 export function checkpointName({ number }: Checkpoint): string {
   return `${number}.checkpoint`;
@@ -57,7 +59,7 @@ export class CheckpointWriter implements Checkpoint {
     const before = this.bytes;
     let frame: Buffer | undefined;
     do {
-      frame = this.#nextFrame(Math.min(FRAME_BYTES, maxBytes));
+      frame = yield* this.#nextFrame(Math.min(FRAME_BYTES, maxBytes));
       if (frame === undefined) break;
       const parts = [frame];
       yield (done) => this.#files.write(name, this.bytes, parts, done);
@@ -68,10 +70,11 @@ export class CheckpointWriter implements Checkpoint {
     return frame === undefined;
   }
 
-  #nextFrame(maxBytes: number): Buffer | undefined {
+  *#nextFrame(maxBytes: number): Task<Buffer | undefined> {
     const pages: Uint8Array[] = [];
     let length = PAGES_AT;
     do {
+      if (pages.length > 0 && pages.length % TURN_PAGES === 0) yield NEXT_TURN;
       const page = this.#index.exportPage(this.#after);
       if (page === undefined) break;
       pages.push(page.bytes);

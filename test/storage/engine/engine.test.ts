@@ -1,4 +1,4 @@
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, type MockInstance, onTestFinished, vi } from 'vitest';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
 import { DamagedStateError } from '../../../src/storage/database/storage-error.ts';
 import { Contents } from '../../../src/storage/engine/contents.ts';
@@ -10,6 +10,7 @@ import {
 } from '../../../src/storage/engine/open-engine.ts';
 import type { Changes, State } from '../../../src/storage/state/state.ts';
 import { EMPTY_META } from '../../../src/storage/state/state-meta.ts';
+import { KeyIndex } from '../../../src/storage/engine/index/key-index.ts';
 import { scanRange } from '../../../src/storage/database/scans.ts';
 import { MARK_KEYS } from '../../../src/storage/engine/history.ts';
 import { flush, page, write as writeRecords } from '../calls.ts';
@@ -25,6 +26,16 @@ function diskBytes(database: MemoryDatabase): number {
 
 function numbered(count: number, text: string | undefined): Record<string, string | undefined> {
   return Object.fromEntries(Array.from({ length: count }, (_, at) => [`key/${at}`, text]));
+}
+
+/** The most calls of `work` with no call of `defer` between them. */
+function mostInOneTurn(work: MockInstance, defer: MockInstance): number {
+  const turns = [0, ...defer.mock.invocationCallOrder];
+  const calls = work.mock.invocationCallOrder;
+  const counts = turns.map(
+    (from, at) => calls.filter((call) => call > from && call < (turns[at + 1] ?? Infinity)).length,
+  );
+  return Math.max(...counts);
 }
 
 function changesAfter(store: State, after: number): Promise<Changes> {
@@ -146,15 +157,21 @@ describe('upkeep', () => {
     write(store, { large: undefined });
     write(store, { last: 'one' });
     await settle(store);
-    const turns = defer.mock.invocationCallOrder;
-    const moves = keep.mock.invocationCallOrder;
-    const inTurns = turns.map(
-      (from, at) =>
-        moves.filter((move) => move > from && move < (turns[at + 1] ?? Infinity)).length,
-    );
-    expect(moves.length).toBeGreaterThanOrEqual(3_000);
-    expect(Math.max(...inTurns)).toBeLessThanOrEqual(512);
-    expect(Math.max(...inTurns)).toBeGreaterThan(0);
+    expect(keep.mock.calls.length).toBeGreaterThanOrEqual(3_000);
+    expect(mostInOneTurn(keep, defer)).toBeLessThanOrEqual(512);
+    expect((await open(database)).hash).toBe(store.hash);
+  });
+
+  it('copies the pages of a checkpoint in several turns', async () => {
+    const database = new MemoryDatabase();
+    const store = await open(database, { checkpointBytes: 4096 });
+    const exportPage = vi.spyOn(KeyIndex.prototype, 'exportPage');
+    onTestFinished(() => exportPage.mockRestore());
+    const defer = vi.spyOn(database, 'defer');
+    write(store, numbered(15_000, 'x'));
+    await settle(store);
+    expect(exportPage.mock.calls.length).toBeGreaterThan(64);
+    expect(mostInOneTurn(exportPage, defer)).toBeLessThanOrEqual(33);
     expect((await open(database)).hash).toBe(store.hash);
   });
 
