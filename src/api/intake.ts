@@ -62,6 +62,7 @@ export class Intake {
 /** About one read of a socket holds so many short requests. */
 const PIPELINED_IN_TURN = 256;
 const flooded = new WeakSet<Socket>();
+const closing = new WeakSet<Socket>();
 
 /**
  * Call it for each pipelined request of HTTP/1.1, with the number that wait. Node would otherwise
@@ -74,8 +75,23 @@ export function pacePipelined(socket: Socket, waiting: number): void {
   process.nextTick(() => socket.pause());
   setImmediate(() => {
     noteLongWork();
-    socket.resume();
+    if (!closing.has(socket)) socket.resume();
   });
+}
+
+/**
+ * Closes a connection that has pipelined too many requests, in the next turn: this one has parsed
+ * hundreds of them, and Node ends all that wait at once. Serve none that arrives until then.
+ */
+export function closeFlooded(socket: Socket): void {
+  if (closing.has(socket)) return;
+  closing.add(socket);
+  process.nextTick(() => socket.pause());
+  setTimeout(() => socket.destroy());
+}
+
+export function isClosing(socket: Socket): boolean {
+  return closing.has(socket);
 }
 
 /** Node makes an error for each request that waits. Their stack traces would take a whole turn. */

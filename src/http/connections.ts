@@ -9,7 +9,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { keepAddress } from '../api/access/audit.ts';
-import { type Intake, pacePipelined } from '../api/intake.ts';
+import { closeFlooded, type Intake, isClosing, pacePipelined } from '../api/intake.ts';
 import type { HttpExchange } from './exchange.ts';
 import type { HttpLimits } from './limits.ts';
 import type { Problem } from './problem.ts';
@@ -135,6 +135,7 @@ export class Connections {
 
   #arrive(request: IncomingMessage, response: ServerResponse, serve: RequestListener): void {
     const { socket } = request;
+    if (isClosing(socket)) return;
     const connection = this.of(socket);
     if (connection.isSilent) {
       connection.isSilent = false;
@@ -146,7 +147,7 @@ export class Connections {
     }
     const { pipelinedRequests, allPipelinedRequests } = this.#limits;
     if (connection.waiting.length >= pipelinedRequests || this.#waiting >= allPipelinedRequests) {
-      socket.destroy();
+      closeFlooded(socket);
       return;
     }
     this.#waiting += 1;

@@ -1,6 +1,7 @@
 /** A call in JSON, as etcd's gateway has it: a POST, whose response is one object or one a line. */
 import { STATUS_CODES } from 'node:http';
 import type { Steps } from '../../api/turns.ts';
+import { noteLongWork } from '../../config/long-work.ts';
 import { CODE, Failure, FAILURES } from '../failures.ts';
 import { binaryCodecOf } from '../protocol/binary.ts';
 import { fromJson } from '../protocol/json-reader.ts';
@@ -105,9 +106,11 @@ export class JsonExchange extends Exchange {
       const { builtBytes } = count;
       const failure = this.holdMore(builtBytes - heldBytes);
       if (failure !== undefined) return failure;
-      return step.done === true
-        ? step.value
-        : new Unfinished(() => this.#readOn(steps, count, builtBytes));
+      if (step.done === true) return step.value;
+      return new Unfinished(() => {
+        noteLongWork();
+        return this.#readOn(steps, count, builtBytes);
+      });
     } catch (error) {
       if (error instanceof BadRequest) return new Failure(CODE.invalidArgument, error.message);
       throw error;

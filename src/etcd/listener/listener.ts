@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { pacePipelined } from '../../api/intake.ts';
+import { closeFlooded, isClosing, pacePipelined } from '../../api/intake.ts';
 import { keepAddress } from '../../api/access/audit.ts';
 import type { PortTls } from '../../certificates/port-tls.ts';
 import {
@@ -152,11 +152,12 @@ export class Listener {
     const pipelined = new WeakMap<Socket, Set<ServerResponse>>();
     const server = createServer(options, (message, response): void => {
       const { socket } = message;
+      if (isClosing(socket)) return;
       const request = requestOf(message);
       if (response.socket !== null) return serveHttp(this.#context, request, response);
       const waiting = pipelined.get(socket) ?? waitingOn(socket);
       pipelined.set(socket, waiting);
-      if (waiting.size >= limits.pipelinedRequests) return void socket.destroy();
+      if (waiting.size >= limits.pipelinedRequests) return closeFlooded(socket);
       pacePipelined(socket, waiting.add(response).size);
       response.once('socket', () => waiting.delete(response));
       api.intake.run(socket, () => {

@@ -122,6 +122,7 @@ function* bytesOf(value: unknown): Steps<Uint8Array | undefined> {
 
 /** The command `base64` breaks its lines. `replaceAll` would take too long for a million. */
 function* withoutLineBreaks(text: string): Steps<string> {
+  if (text.length > STEP_CHARS) yield;
   const bytes = Buffer.from(text);
   let length = 0;
   for (let at = 0; at < bytes.length; at += STEP_CHARS) {
