@@ -122,6 +122,7 @@ function* bytesOf(value: unknown): Steps<Uint8Array | undefined> {
 
 /** The command `base64` breaks its lines. `replaceAll` would take too long for a million. */
 function* withoutLineBreaks(text: string): Steps<string> {
+  // The caller's search has just copied the whole text, and the next line copies it again.
   if (text.length > STEP_CHARS) yield;
   const bytes = Buffer.from(text);
   let length = 0;

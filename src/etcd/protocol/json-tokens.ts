@@ -41,7 +41,7 @@ export class JsonTokens {
     return this.#at === this.#text.length;
   }
 
-  /** True once for every `STEP_CHARS` that were read. */
+  /** True once for every `STEP_CHARS` that were read, or sooner if strings had escapes. */
   isPauseDue(): boolean {
     if (this.#at < this.#pauseAt) return false;
     this.#pauseAt = this.#at + STEP_CHARS;

@@ -20,7 +20,7 @@ import {
   readJsonTokens,
 } from './json-tokens.ts';
 
-/** JSON.parse needs a whole turn of the event loop for a million. */
+/** JSON.parse would need a whole turn of the event loop for a million escapes. */
 const MAX_ESCAPES = 250_000;
 /** UTF-8 has no surrogates, so they can only come from such an escape. */
 const SURROGATE_ESCAPE = /\\u[dD][89a-fA-F]/;

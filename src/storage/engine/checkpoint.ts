@@ -29,7 +29,7 @@ export const NO_CHECKPOINT: Checkpoint = { number: 0, from: 0, bytes: 0 };
 const POSITION_AT = DIGEST_BYTES + UINT64_BYTES;
 const LENGTH_AT = POSITION_AT + UINT64_BYTES;
 const PAGES_AT = LENGTH_AT + UINT32_BYTES;
-/** A frame is made in one turn of the event loop. */
+/** A frame is joined and verified in one turn of the event loop. */
 const FRAME_BYTES = 512 * 1024;
 /** So many pages are copied in one turn of the event loop. */
 const TURN_PAGES = 32;
