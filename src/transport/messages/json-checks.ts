@@ -94,10 +94,16 @@ export function list<T>(value: unknown, max: number, parse: (item: unknown) => T
   return value.map((item: unknown) => parse(item));
 }
 
+/**
+ * Long bytes are converted to and from base64 in slices of this size. Their whole text would be a
+ * string in new memory, and getting that takes several times as long as the conversion.
+ */
+export const BASE64_SLICE_BYTES = 48 * 1024;
+
 export function base64(value: Uint8Array): string {
   return Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString('base64');
 }
 
-function base64Length(length: number): number {
+export function base64Length(length: number): number {
   return 4 * Math.ceil(length / 3);
 }

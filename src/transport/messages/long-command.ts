@@ -5,12 +5,14 @@
  * are decoded already.
  */
 import { Buffer } from 'node:buffer';
+import { BASE64_SLICE_BYTES, base64Length } from './json-checks.ts';
 
 /** Shorter frames are not worth it. */
 const MIN_FRAME_BYTES = 4_096;
 /** The most that comes before and after the command. */
 const MAX_START_BYTES = 640;
 const MAX_END_BYTES = 48;
+const SLICE_LETTERS = base64Length(BASE64_SLICE_BYTES);
 
 const NUMBER = '(0|[1-9]\\d*)';
 const DIGITS = '"([0-9a-f]*)"';
@@ -67,7 +69,7 @@ function parseBody(text: Buffer, shape: Shape): object | undefined {
   const start = shape.start.exec(text.toString('latin1', 0, MAX_START_BYTES));
   const end = shape.end.exec(text.toString('latin1', text.length - MAX_END_BYTES));
   if (start === null || end === null) return undefined;
-  const bytes = decodeBase64(text.toString('latin1', start[0].length, text.length - end[0].length));
+  const bytes = decodeBase64(text.subarray(start[0].length, text.length - end[0].length));
   return bytes === undefined ? undefined : shape.bodyOf(start, bytes, Number(end[1]));
 }
 
@@ -88,15 +90,19 @@ function frameOf(envelope: RegExpExecArray, body: object): object {
 }
 
 /**
- * `undefined` unless the text is the canonical base64 of some bytes. Each character must be a byte.
- * Node skips characters that are not base64, so the result is then too short. It accepts two more
- * letters, and it ignores spare bits at the end.
+ * `undefined` unless the text is the canonical base64 of some bytes. Node skips characters that are
+ * not base64, so the result is then too short. It accepts two more letters, and it ignores spare
+ * bits at the end.
  */
-function decodeBase64(text: string): Buffer | undefined {
+function decodeBase64(text: Buffer): Buffer | undefined {
   if (text.length % 4 !== 0 || text.includes('-') || text.includes('_')) return undefined;
-  const padding = text.endsWith('==') ? 2 : Number(text.endsWith('='));
-  const bytes = Buffer.from(text, 'base64');
-  if (bytes.length !== (text.length / 4) * 3 - padding) return undefined;
-  const lastBytes = bytes.subarray(padding - 3);
-  return lastBytes.toString('base64') === text.slice(-4) ? bytes : undefined;
+  const last = text.subarray(-4).toString('latin1');
+  const padding = last.endsWith('==') ? 2 : Number(last.endsWith('='));
+  const bytes = Buffer.allocUnsafe((text.length / 4) * 3 - padding);
+  let at = 0;
+  for (let from = 0; from < text.length; from += SLICE_LETTERS) {
+    at += bytes.write(text.toString('latin1', from, from + SLICE_LETTERS), at, 'base64');
+  }
+  if (at !== bytes.length) return undefined;
+  return bytes.subarray(padding - 3).toString('base64') === last ? bytes : undefined;
 }

@@ -7,17 +7,17 @@ import { unreachable } from '../../paxos/assert.ts';
 import type { Accept, PromiseMessage } from '../../paxos/messages.ts';
 import type { Forward, Forwarded, StreamMessage } from './messages.ts';
 import { outcomeText } from './outcome-json.ts';
-import { ballotText, commandPieces, proposalText } from './proposal-json.ts';
-import { base64 } from './json-checks.ts';
+import { ballotText, commandPieces, type Piece, proposalText, textOf } from './proposal-json.ts';
+import { base64, BASE64_SLICE_BYTES, base64Length } from './json-checks.ts';
 
 export function encodeMessage(message: StreamMessage): string {
   switch (message.type) {
     case 'accept':
-      return acceptPieces(message).join('');
+      return textOf(acceptPieces(message));
     case 'promise':
       return promiseText(message);
     case 'forward':
-      return forwardPieces(message).join('');
+      return textOf(forwardPieces(message));
     case 'forwarded':
       return forwardedText(message);
     case 'checkCampaign':
@@ -56,14 +56,26 @@ export function encodeBody(message: StreamMessage): Buffer {
 }
 
 /** To join long strings first would copy them twice more. */
-function asciiOf(pieces: readonly string[]): Buffer {
-  const bytes = Buffer.allocUnsafe(pieces.reduce((length, text) => length + text.length, 0));
+function asciiOf(pieces: readonly Piece[]): Buffer {
+  const bytes = Buffer.allocUnsafe(pieces.reduce((sum, piece) => sum + lengthOf(piece), 0));
   let at = 0;
-  for (const text of pieces) at += bytes.write(text, at, 'latin1');
+  for (const piece of pieces) {
+    if (typeof piece === 'string') {
+      at += bytes.write(piece, at, 'latin1');
+      continue;
+    }
+    for (let from = 0; from < piece.length; from += BASE64_SLICE_BYTES) {
+      at += bytes.write(base64(piece.subarray(from, from + BASE64_SLICE_BYTES)), at, 'latin1');
+    }
+  }
   return bytes;
 }
 
-function acceptPieces(message: Accept): readonly string[] {
+function lengthOf(piece: Piece): number {
+  return typeof piece === 'string' ? piece.length : base64Length(piece.length);
+}
+
+function acceptPieces(message: Accept): readonly Piece[] {
   const { epoch, ballot, slot, command, chosenUpTo } = message;
   return [
     `{"type":"accept","epoch":${epoch},"ballot":${ballotText(ballot)},"slot":${slot},"command":`,
@@ -90,13 +102,13 @@ function forwardedText({ id, outcome, stamp, trace }: Forwarded): string {
   return `{"type":"forwarded","id":"${id}","outcome":${outcomeText(outcome)}${attempt}${story}}`;
 }
 
-function forwardPieces(message: Forward): readonly string[] {
+function forwardPieces(message: Forward): readonly Piece[] {
   const { id, ballot, command, epoch, remainingMs, trace } = message;
   const inEpoch = epoch === undefined ? '' : `"epoch":${epoch},`;
   const wholeMs = Math.max(0, Math.floor(remainingMs));
   return [
     `{"type":"forward","id":"${id}","ballot":${ballotText(ballot)},${inEpoch}"command":"`,
-    base64(command),
+    command,
     `","remainingMs":${wholeMs}${trace === true ? ',"trace":true' : ''}}`,
   ];
 }

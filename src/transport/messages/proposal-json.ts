@@ -16,12 +16,18 @@ export function ballotText(ballot: Ballot): string {
   return `{"round":${ballot.round},"leader":${ballot.leader}}`;
 }
 
-function commandText(command: Command): string {
-  return commandPieces(command).join('');
+/** A piece of JSON text. Bytes stand for their base64. */
+export type Piece = string | Uint8Array;
+
+export function textOf(pieces: readonly Piece[]): string {
+  return pieces.map((piece) => (typeof piece === 'string' ? piece : base64(piece))).join('');
 }
 
-/** The text in pieces. The bytes of a batch, which may be long, are a piece of their own. */
-export function commandPieces(command: Command): readonly string[] {
+function commandText(command: Command): string {
+  return textOf(commandPieces(command));
+}
+
+export function commandPieces(command: Command): readonly Piece[] {
   assert(Number.isSafeInteger(command.timeMs), 'cluster time is in whole milliseconds');
   switch (command.type) {
     case 'noop':
@@ -32,7 +38,7 @@ export function commandPieces(command: Command): readonly string[] {
     }
     case 'batch':
       assert(command.bytes.length <= MAX_COMMAND_BYTES, 'a command fits into a frame');
-      return [`{"type":"batch","timeMs":${command.timeMs},"bytes":"`, base64(command.bytes), '"}'];
+      return [`{"type":"batch","timeMs":${command.timeMs},"bytes":"`, command.bytes, '"}'];
     default:
       return unreachable(command);
   }

@@ -2,7 +2,11 @@
 import { deepStrictEqual } from 'node:assert';
 import { Buffer } from 'node:buffer';
 import { describe, expect, it } from 'vitest';
-import { Malformed } from '../../../src/transport/messages/json-checks.ts';
+import {
+  BASE64_SLICE_BYTES,
+  base64Length,
+  Malformed,
+} from '../../../src/transport/messages/json-checks.ts';
 import { parseLongCommand } from '../../../src/transport/messages/long-command.ts';
 import { parseMessage } from '../../../src/transport/messages/message-decoder.ts';
 import { encodeBody, encodeMessage } from '../../../src/transport/messages/message-encoder.ts';
@@ -62,6 +66,25 @@ describe.each([
   it.each([0, 1, 2])('is read the quicker way, with %i bytes after the last three', (rest) => {
     const message = messageOf(bytesOf(LONG + rest));
     expect(readTwice(frameOf(message))).toEqual({ message, isQuick: true });
+  });
+
+  it.each([-1, 0, 1, 2, 3])('is written and read in slices, with %i bytes after two', (rest) => {
+    const message = messageOf(bytesOf(2 * BASE64_SLICE_BYTES + rest));
+    expect(encodeBody(message).toString()).toBe(encodeMessage(message));
+    deepStrictEqual(readTwice(frameOf(message)), { message, isQuick: true });
+  });
+
+  it('is refused like any other message if it is wrong where two slices meet', () => {
+    for (const rest of [1, 2, 3, 7]) {
+      const text = frameOf(messageOf(bytesOf(BASE64_SLICE_BYTES + rest)));
+      const border = text.indexOf(field) + field.length + base64Length(BASE64_SLICE_BYTES);
+      for (const piece of ['=', '==', '====', ' ', '    ', '-']) {
+        for (const at of [border - piece.length, border - 1, border]) {
+          const changed = `${text.slice(0, at)}${piece}${text.slice(at + piece.length)}`;
+          expect(readTwice(changed)).toEqual({ message: 'malformed', isQuick: false });
+        }
+      }
+    }
   });
 
   it('is read like any other message if it is short', () => {
