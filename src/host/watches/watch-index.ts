@@ -37,6 +37,8 @@ export interface Concerned<Watch> {
   readonly changes: readonly ChangedItem[];
 }
 
+const STEP_CHANGES = 25_000;
+
 interface Indexed {
   readonly options: WatchOptions;
 }
@@ -97,9 +99,20 @@ export class WatchIndex<Watch extends Indexed> {
     return all;
   }
 
-  /** Removes and returns the watches that the changes concern, grouped by what they watch. */
-  take(changes: readonly ChangedItem[]): readonly Concerned<Watch>[] {
+  /**
+   * The watches that the changes concern, grouped by what they watch. It yields after each
+   * `STEP_CHANGES` that it has looked at. A watch that is added meanwhile must have seen them all.
+   */
+  *concernedBy(changes: readonly ChangedItem[]): Generator<void, readonly Concerned<Watch>[]> {
     const found = new Map<ReadonlySet<Watch>, ChangedItem[]>();
+    for (let from = 0; from < changes.length; from += STEP_CHANGES) {
+      if (from > 0) yield;
+      this.#sortInto(found, changes.slice(from, from + STEP_CHANGES));
+    }
+    return yield* concernedAmong(found);
+  }
+
+  #sortInto(found: Map<ReadonlySet<Watch>, ChangedItem[]>, changes: readonly ChangedItem[]): void {
     // Neighbours among very many changes mostly concern the same watches.
     const deciding = this.#byKey.size === 0 ? Math.max(0, ...this.#lengths.keys()) : Infinity;
     let start: Key | undefined;
@@ -116,9 +129,6 @@ export class WatchIndex<Watch extends Indexed> {
         else theirs.push(change);
       }
     }
-    const concerned = [...found].flatMap(([watches, theirs]) => concernedAmong(watches, theirs));
-    for (const { watches } of concerned) for (const watch of watches) this.delete(watch);
-    return concerned;
   }
 
   /** Runs for each of up to 100,000 changes, so it is not a generator. */
@@ -133,21 +143,29 @@ export class WatchIndex<Watch extends Indexed> {
   }
 }
 
-/** `changes` have the key or prefix under which the watches are indexed. */
-function concernedAmong<Watch extends Indexed>(
-  watches: ReadonlySet<Watch>,
-  changes: readonly ChangedItem[],
-): readonly Concerned<Watch>[] {
-  const ofAll: Watch[] = [];
-  const concerned: Concerned<Watch>[] = [{ watches: ofAll, changes }];
-  for (const watch of watches) {
-    const { watched } = watch.options;
-    const theirs =
-      watched.type === 'range' ? changes.filter(({ key }) => isInRange(key, watched)) : changes;
-    if (theirs.length === changes.length) ofAll.push(watch);
-    else if (theirs.length > 0) concerned.push({ watches: [watch], changes: theirs });
+/** `found`: watches, and the changes that have the key or prefix under which they are indexed. */
+function* concernedAmong<Watch extends Indexed>(
+  found: ReadonlyMap<ReadonlySet<Watch>, readonly ChangedItem[]>,
+): Generator<void, readonly Concerned<Watch>[]> {
+  const concerned: Concerned<Watch>[] = [];
+  let looks = 0;
+  for (const [watches, changes] of found) {
+    const ofAll: Watch[] = [];
+    const place = concerned.length;
+    for (const watch of watches) {
+      const { watched } = watch.options;
+      const theirs =
+        watched.type === 'range' ? changes.filter(({ key }) => isInRange(key, watched)) : changes;
+      if (theirs.length === changes.length) ofAll.push(watch);
+      else if (theirs.length > 0) concerned.push({ watches: [watch], changes: theirs });
+      looks += watched.type === 'range' ? changes.length : 1;
+      if (looks < STEP_CHANGES) continue;
+      looks = 0;
+      yield;
+    }
+    if (ofAll.length > 0) concerned.splice(place, 0, { watches: ofAll, changes });
   }
-  return ofAll.length === 0 ? concerned.slice(1) : concerned;
+  return concerned;
 }
 
 /** Returns whether nothing was at the place before. */

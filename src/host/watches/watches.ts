@@ -20,7 +20,7 @@ import {
   type ChangesDone,
   type ChangesQuery,
 } from '../../storage/state/state.ts';
-import { rangeOfWatched, WatchIndex, type WatchOptions } from './watch-index.ts';
+import { type Concerned, rangeOfWatched, WatchIndex, type WatchOptions } from './watch-index.ts';
 
 export interface WatchedStore {
   readonly revision: number;
@@ -61,6 +61,8 @@ const CHANGES = 256;
 const CHANGED_BYTES = 1024 * 1024;
 /** To find the watches for more changes than these uses up a turn. */
 const MANY_CHANGES = 10_000;
+/** So does taking this many out of the waiting ones. */
+const MANY_WATCHES = 4_096;
 const NO_CHANGES: WatchResult = { type: 'changes', changes: [] };
 const EVERYTHING: KeyRange = rangeOfPrefix('');
 /** No history reaches back so far. A store answers at once, and says where its own begins. */
@@ -89,6 +91,8 @@ export class Watches {
   #isReporting = false;
   /** The read in progress does not include the previous items of the changed keys. */
   #lacksBefore = false;
+  /** The watches for the changes up to this revision are being found. Otherwise 0. */
+  #takingUpTo = 0;
   #isDeferred = false;
 
   constructor(options: WatchesOptions) {
@@ -149,6 +153,7 @@ export class Watches {
     if (this.#waiting.size === 0 && !this.#isReporting) this.#upTo = this.#startFor(watch);
     const lacks = this.#lacksBefore && watch.options.withBefore;
     if (watch.upTo < this.#upTo || lacks) return false;
+    if (watch.upTo < this.#takingUpTo) return false;
     this.#waiting.add(watch);
     this.applied();
     return true;
@@ -244,8 +249,9 @@ export class Watches {
       }
       return;
     }
-    const concerned = this.#waiting.take(changes.changes);
-    for (const { watches } of concerned) for (const watch of watches) watch.hasSeen(this.#upTo);
+    this.#takingUpTo = changes.upTo;
+    const concerned = yield* this.#take(changes.changes);
+    this.#takingUpTo = 0;
     this.#upTo = changes.upTo;
     // Twice: what is deferred after a read from the disk still runs in the same turn.
     if (changes.changes.length > MANY_CHANGES) yield* [Infinity, Infinity];
@@ -256,6 +262,23 @@ export class Watches {
         yield bytes;
       }
     }
+  }
+
+  /** Takes the watches that the changes concern out of the waiting ones. */
+  *#take(changes: readonly ChangedItem[]): Generator<number, readonly Concerned<OpenWatch>[]> {
+    const search = this.#waiting.concernedBy(changes);
+    let step = search.next();
+    for (; step.done !== true; step = search.next()) yield Infinity;
+    let taken = 0;
+    for (const { watches } of step.value) {
+      for (const watch of watches) {
+        watch.hasSeen(this.#upTo);
+        this.#waiting.delete(watch);
+        taken += 1;
+        if (taken % MANY_WATCHES === 0) yield Infinity;
+      }
+    }
+    return step.value;
   }
 
   /** Limited per turn: many watches, or large values for a few, would delay the heartbeats. */

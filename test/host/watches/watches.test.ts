@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { WatchIndex } from '../../../src/host/watches/watch-index.ts';
 import { type Watch, Watches, type WatchResult } from '../../../src/host/watches/watches.ts';
 import type { Changes, ChangesDone, ChangesQuery } from '../../../src/storage/state/state.ts';
 
@@ -152,6 +153,40 @@ test('very many changes are not reported in the turn in which their read ends', 
   expect(told).toHaveLength(0);
   stage.runTurn();
   expect(told).toHaveLength(20_001);
+});
+
+test('a watch that comes while others are being found for very many changes misses none', () => {
+  const stage = new Stage();
+  const watched = { type: 'key', key: 'other' } as const;
+  const other = stage.watches.open({ watched, after: 0, withBefore: false });
+  other.pull(() => expect.unreachable('its key has not changed'));
+  stage.runTurns();
+  stage.revision = 79_999;
+  stage.apply();
+  stage.runTurns();
+  stage.answerRead();
+  const { told, watch } = stage.follow(0);
+  stage.runTurn();
+  expect([other.upTo, watch.upTo]).toEqual([0, 0]);
+  stage.settle();
+  expect(told).toHaveLength(80_000);
+  expect(other.upTo).toBe(80_000);
+});
+
+test('very many watches leave the waiting ones in several turns, and are each told once', () => {
+  const stage = new Stage();
+  const followers = Array.from({ length: 5_000 }, () => stage.follow(0));
+  const leave = vi.spyOn(WatchIndex.prototype, 'delete');
+  onTestFinished(() => leave.mockRestore());
+  stage.runTurns();
+  stage.apply();
+  stage.runTurns();
+  stage.answerRead();
+  expect(leave).toHaveBeenCalledTimes(4_096);
+  for (let turn = 0; turn < 500; turn += 1) stage.runTurn();
+  stage.settle();
+  expect(new Set(followers.map(({ told }) => told.join()))).toEqual(new Set(['1']));
+  expect(leave).toHaveBeenCalledTimes(5_000);
 });
 
 test('watches that are behind take turns to read, and closed ones read nothing', () => {
