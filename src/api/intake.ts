@@ -3,8 +3,6 @@
  * keep each step short, but one turn can bring thousands of requests. When a turn has had its share,
  * further steps wait: connections take turns, and the steps of each keep their order.
  */
-import type { Socket } from 'node:net';
-import { noteLongWork } from '../config/long-work.ts';
 
 /** No step begins later than this after the first of its turn. */
 const SHARE_MS = 8;
@@ -57,47 +55,4 @@ export class Intake {
     }
     this.#endTurn();
   }
-}
-
-/** About one read of a socket holds so many short requests. */
-const PIPELINED_IN_TURN = 256;
-const flooded = new WeakSet<Socket>();
-const closing = new WeakSet<Socket>();
-
-/**
- * Call it for each pipelined request of HTTP/1.1, with the number that wait. Node would otherwise
- * parse 2 MB of them in one turn.
- */
-export function pacePipelined(socket: Socket, waiting: number): void {
-  if (waiting % PIPELINED_IN_TURN !== 0) return;
-  if (!flooded.has(socket)) closeWithoutStacks(socket);
-  // The parser resumes the socket after each request, until it has finished this read.
-  process.nextTick(() => socket.pause());
-  setImmediate(() => {
-    noteLongWork();
-    if (!closing.has(socket)) socket.resume();
-  });
-}
-
-/**
- * Closes a connection that has pipelined too many requests, in the next turn: this one has parsed
- * hundreds of them, and Node ends all that wait at once. Serve none that arrives until then.
- */
-export function closeFlooded(socket: Socket): void {
-  if (closing.has(socket)) return;
-  closing.add(socket);
-  process.nextTick(() => socket.pause());
-  setTimeout(() => socket.destroy());
-}
-
-export function isClosing(socket: Socket): boolean {
-  return closing.has(socket);
-}
-
-/** Node makes an error for each request that waits. Their stack traces would take a whole turn. */
-function closeWithoutStacks(socket: Socket): void {
-  const { stackTraceLimit } = Error;
-  flooded.add(socket);
-  socket.prependOnceListener('close', () => (Error.stackTraceLimit = 0));
-  socket.once('close', () => (Error.stackTraceLimit = stackTraceLimit));
 }

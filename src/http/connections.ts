@@ -9,7 +9,8 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { keepAddress } from '../api/access/audit.ts';
-import { closeFlooded, type Intake, isClosing, pacePipelined } from '../api/intake.ts';
+import type { Intake } from '../api/intake.ts';
+import { closeFlooded, isClosing, pacePipelined } from '../api/pipelining.ts';
 import type { HttpExchange } from './exchange.ts';
 import type { HttpLimits } from './limits.ts';
 import type { Problem } from './problem.ts';
@@ -147,12 +148,15 @@ export class Connections {
     }
     const { pipelinedRequests, allPipelinedRequests } = this.#limits;
     if (connection.waiting.length >= pipelinedRequests || this.#waiting >= allPipelinedRequests) {
-      closeFlooded(socket);
+      closeFlooded(this.#intake, socket);
       return;
     }
     this.#waiting += 1;
-    pacePipelined(socket, connection.waiting.push({ request, response }));
-    if (connection.waiting.length === 1) this.#serveNextAfter(connection, serve);
+    const { waiting } = connection;
+    waiting.push({ request, response });
+    const requests = (): IncomingMessage[] => waiting.map((one) => one.request);
+    pacePipelined(this.#intake, socket, { count: waiting.length, requests });
+    if (waiting.length === 1) this.#serveNextAfter(connection, serve);
   }
 
   /** A response that needs no disk closes in the same turn, so a queue of them must take turns. */

@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { closeFlooded, isClosing, pacePipelined } from '../../api/intake.ts';
+import { closeFlooded, isClosing, pacePipelined } from '../../api/pipelining.ts';
 import { keepAddress } from '../../api/access/audit.ts';
 import type { PortTls } from '../../certificates/port-tls.ts';
 import {
@@ -15,7 +15,6 @@ import {
   type TlsRefusal,
 } from '../../certificates/tls-failures.ts';
 import { speakTls } from '../../certificates/tls-server.ts';
-import { noteLongWork } from '../../config/long-work.ts';
 import { CODE, Failure } from '../failures.ts';
 import type { Connection } from '../http2/connection.ts';
 import { NO_BYTES } from '../http2/frames.ts';
@@ -157,11 +156,11 @@ export class Listener {
       if (response.socket !== null) return serveHttp(this.#context, request, response);
       const waiting = pipelined.get(socket) ?? waitingOn(socket);
       pipelined.set(socket, waiting);
-      if (waiting.size >= limits.pipelinedRequests) return closeFlooded(socket);
-      pacePipelined(socket, waiting.add(response).size);
+      if (waiting.size >= limits.pipelinedRequests) return closeFlooded(api.intake, socket);
+      const requests = (): IncomingMessage[] => [...waiting].map(({ req }) => req);
+      pacePipelined(api.intake, socket, { count: waiting.add(response).size, requests });
       response.once('socket', () => waiting.delete(response));
       api.intake.run(socket, () => {
-        noteLongWork();
         if (!socket.destroyed) serveHttp(this.#context, request, response);
       });
     });

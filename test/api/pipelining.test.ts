@@ -1,0 +1,66 @@
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { connect, type Socket } from 'node:net';
+import { expect, onTestFinished, test } from 'vitest';
+import { z } from 'zod';
+import { Intake } from '../../src/api/intake.ts';
+import { closeFlooded, isClosing, pacePipelined } from '../../src/api/pipelining.ts';
+
+const REQUEST = `GET / HTTP/1.1\r\nHost: a\r\nFill: ${'x'.repeat(100)}\r\n\r\n`;
+const IN_A_READ = Math.ceil((64 * 1024) / REQUEST.length);
+
+/** Sends the requests in one write. Resolves when the server has closed the connection. */
+async function flood(
+  count: number,
+  serve: (socket: Socket, request: IncomingMessage, response: ServerResponse) => void,
+): Promise<void> {
+  const server = createServer((request, response) => serve(request.socket, request, response));
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const { port } = z.object({ port: z.number() }).parse(server.address());
+  const client = connect(port, '127.0.0.1');
+  // A server that closes with unread requests resets the connection.
+  client.on('error', () => client.destroy());
+  client.resume().write(REQUEST.repeat(count));
+  await new Promise((resolve) => server.on('connection', (socket) => socket.on('close', resolve)));
+  client.destroy();
+}
+
+test('all pipelined requests arrive, at most two reads of them in a turn', async () => {
+  const intake = new Intake();
+  let [count, inTurn, most] = [0, 0, 0];
+  await flood(5_000, (socket) => {
+    count += 1;
+    inTurn += 1;
+    most = Math.max(most, inTurn);
+    if (inTurn === 1) setImmediate(() => (inTurn = 0));
+    pacePipelined(intake, socket, { count, requests: () => [] });
+    if (count === 5_000) socket.destroy();
+  });
+  expect(count).toBe(5_000);
+  expect(most).toBeLessThanOrEqual(2 * IN_A_READ);
+});
+
+test('nothing more is read from a flooded connection, whoever resumes it', async () => {
+  const intake = new Intake();
+  let count = 0;
+  await flood(20_000, (socket) => {
+    count += 1;
+    if (isClosing(socket)) return;
+    closeFlooded(intake, socket);
+    setImmediate(() => socket.resume());
+  });
+  expect(count).toBeLessThanOrEqual(IN_A_READ);
+});
+
+test('requests that still wait get no error, and errors keep their stack traces', async () => {
+  const intake = new Intake();
+  const { stackTraceLimit } = Error;
+  const waiting: IncomingMessage[] = [];
+  await flood(1_000, (socket, request) => {
+    pacePipelined(intake, socket, { count: waiting.push(request), requests: () => waiting });
+    if (waiting.length === 1_000) closeFlooded(intake, socket);
+  });
+  expect(waiting.filter(({ destroyed, errored }) => !destroyed || errored)).toHaveLength(0);
+  expect(Error.stackTraceLimit).toBe(stackTraceLimit);
+});
