@@ -91,7 +91,7 @@ interface Reading extends RangeRead {
  */
 type Pause = 'command' | number | Reading | ValueRead;
 
-/** To decode a transaction or a role of more than this size may use up a turn. */
+/** To decode a transaction or role of more than this size, or check its rights, may use up a turn. */
 const LONG_BYTES = 64 * 1024;
 /** A change of one token goes through all. With more than these, each gets a turn of its own. */
 const MANY_TOKENS = 256;
@@ -245,6 +245,8 @@ export class Applier {
       yield 'command';
       work.isLastCommand = work.answers.length === commands.length - 1;
       const decoded = decodeCommand(bytes);
+      const isLong = decoded.operation.type === 'transaction' && bytes.length > LONG_BYTES;
+      if (isLong) yield Infinity;
       const rules = rulesForLeases(work.access, decoded);
       if (
         isForbidden(work.access, decoded) ||
@@ -254,7 +256,7 @@ export class Applier {
         work.answers.push({ id: decoded.id, answer });
         continue;
       }
-      if (decoded.operation.type === 'transaction' && bytes.length > LONG_BYTES) yield Infinity;
+      if (isLong && decoded.by !== undefined) yield Infinity;
       const readBytes = applyPlain(work, decoded);
       if (readBytes === undefined) yield* this.#applyCommand(work, decoded);
       else yield readBytes;

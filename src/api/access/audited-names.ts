@@ -19,7 +19,7 @@ export function namesIn(operation: Operation): readonly string[] {
     case 'deleteRange':
       return [`${auditedName(operation.prefix)}*`];
     case 'transaction':
-      return shortened([...new Set(changedBy(operation))]);
+      return shortened([...changedBy(operation)]);
     case 'compact':
       return [`${operation.revision}`];
     case 'leaseGrant':
@@ -75,21 +75,24 @@ function readBy(action: Action): readonly string[] {
   return [...guarded, ...[...action.whenMet, ...(action.otherwise ?? [])].flatMap(readBy)];
 }
 
-function changedBy(action: Action): readonly string[] {
+/** All go into one set, because a transaction may have many thousands. */
+function changedBy(action: Action, names = new Set<string>()): ReadonlySet<string> {
   switch (action.type) {
     case 'put':
     case 'delete':
     case 'increment':
-      return [auditedName(action.key)];
+      return names.add(auditedName(action.key));
     case 'deletePrefix':
-      return [`${auditedName(action.prefix)}*`];
+      return names.add(`${auditedName(action.prefix)}*`);
     case 'deleteKeys':
-      return [auditedRange(action)];
+      return names.add(auditedRange(action));
     case 'transaction':
-      return [...action.whenMet, ...(action.otherwise ?? [])].flatMap(changedBy);
+      for (const inner of action.whenMet) changedBy(inner, names);
+      for (const inner of action.otherwise ?? []) changedBy(inner, names);
+      return names;
     case 'get':
     case 'list':
-      return [];
+      return names;
     default:
       return unreachable(action);
   }
