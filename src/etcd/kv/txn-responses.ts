@@ -12,6 +12,9 @@ import type { Plan, Step } from './txn-plan.ts';
 type Results = Pick<TransactionDone, 'succeeded' | 'results'>;
 type Header = Outgoing<'ResponseHeader'>;
 
+/** After an inner transaction with more responses, the work may be interrupted. */
+const MANY_RESPONSES = 32;
+
 /** Each response has the revision of the store after its operation: the new one from the first change on. */
 export function responsesOf(
   plan: Plan,
@@ -34,6 +37,7 @@ export function responsesOf(
         responses.push({
           response_txn: { header: {}, succeeded: result.succeeded, responses: inner },
         });
+        if (inner.length > MANY_RESPONSES) yield;
         continue;
       }
       if (isChange(result)) header = after;
