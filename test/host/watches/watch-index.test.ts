@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Watched, WatchIndex } from '../../../src/host/watches/watch-index.ts';
+import { type WatchedStore, Watches } from '../../../src/host/watches/watches.ts';
 import { runToEnd } from '../../../src/kv/pausable.ts';
 
 const anyBound = fc
@@ -37,6 +38,36 @@ test('each watch gets exactly the changes of its keys', () => {
         const expected = changes.filter(({ key }) => covers(watch.options.watched, key));
         expect(told.map((one) => one.changes)).toEqual(expected.length === 0 ? [] : [expected]);
       }
+    }),
+    { numRuns: 500 },
+  );
+});
+
+test('exactly the watches that no change concerns keep waiting', () => {
+  fc.assert(
+    fc.property(fc.array(anyWatched), fc.array(anyKey), (all, keys) => {
+      const rest = { revision: 1, item: undefined, before: undefined, isExpired: false };
+      const changes: WatchedStore['changes'] = ({ after }, done) => {
+        const found = after === 0 ? keys.map((key) => ({ key, ...rest })) : [];
+        done(undefined, { type: 'changes', changes: found, upTo: store.revision });
+      };
+      const store = { revision: 0, compactedRevision: 0, flushedRevision: 0, changes };
+      const deferred: (() => void)[] = [];
+      const watches = new Watches({
+        store: () => store,
+        scheduler: { defer: (run) => void deferred.push(run) },
+        limits: { watchesPerTurn: 4, watchBytesPerTurn: 1_000, watchReads: 2 },
+      });
+      const open = all.map((watched) => watches.open({ watched, after: 0, withBefore: false }));
+      for (const watch of open) watch.pull(() => undefined);
+      for (const revision of [0, 1, 2]) {
+        store.revision = revision;
+        watches.applied();
+        while (deferred.length > 0) deferred.shift()?.();
+      }
+      // Nobody pulls again, so only a watch that still waits comes to revision 2.
+      const expected = all.map((watched) => (keys.some((key) => covers(watched, key)) ? 1 : 2));
+      expect(open.map(({ upTo }) => upTo)).toEqual(expected);
     }),
     { numRuns: 500 },
   );
