@@ -37,6 +37,7 @@ export interface Concerned<Watch> {
   readonly changes: readonly ChangedItem[];
 }
 
+/** To look at more changes than these in one turn could delay a heartbeat. */
 const STEP_CHANGES = 25_000;
 
 interface Indexed {

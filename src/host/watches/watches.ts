@@ -59,9 +59,9 @@ export interface WatchesOptions {
 /** The limits of one read. It always includes all changes of its last revision. */
 const CHANGES = 256;
 const CHANGED_BYTES = 1024 * 1024;
-/** To find the watches for more changes than these uses up a turn. */
+/** More changes than these are reported in another turn than the one that finds their watches. */
 const MANY_CHANGES = 10_000;
-/** So does taking this many out of the waiting ones. */
+/** Taking this many watches out of the waiting ones uses up a turn. */
 const MANY_WATCHES = 4_096;
 const NO_CHANGES: WatchResult = { type: 'changes', changes: [] };
 const EVERYTHING: KeyRange = rangeOfPrefix('');

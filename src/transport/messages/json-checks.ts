@@ -96,7 +96,7 @@ export function list<T>(value: unknown, max: number, parse: (item: unknown) => T
 
 /**
  * Long bytes are converted to and from base64 in slices of this size. Their whole text would be a
- * string in new memory, and getting that takes several times as long as the conversion.
+ * string in new memory, which is slow to get. A multiple of 3, so that only the last has padding.
  */
 export const BASE64_SLICE_BYTES = 48 * 1024;
 
