@@ -1,5 +1,5 @@
 /**
- * Reads and writes bytes for the codecs in src/kv. A writer gets its exact length in advance, so
+ * Reads and writes bytes for the codecs in src/kv. A writer gets its length in advance, so
  * that it allocates only once. A reader does not trust its input: it throws instead of reading past
  * the end, and never allocates memory just because a length field says so.
  *
@@ -130,6 +130,11 @@ export class ByteWriter implements ByteSink {
       throw new Error(`wrote ${this.#at} of ${this.#bytes.length} bytes`);
     }
     return this.#bytes;
+  }
+
+  /** For a writer whose length was an upper bound. Throws if that was too low. */
+  finishEarly(): Uint8Array {
+    return this.#at < this.#bytes.length ? this.#bytes.subarray(0, this.#at) : this.finish();
   }
 }
 

@@ -45,7 +45,12 @@ import type {
   Put,
   Revisions,
 } from './operation.ts';
-import { readTransaction, writeTransaction } from './transactions/transaction-codec.ts';
+import type { Transaction } from './transactions/transaction.ts';
+import {
+  mostBytesOf,
+  readTransaction,
+  writeTransaction,
+} from './transactions/transaction-codec.ts';
 import { unreachable } from './unreachable.ts';
 
 const FORMAT = 1;
@@ -73,9 +78,21 @@ const LISTED_REVISIONS = 2;
 
 /** Throws if `decodeCommand` would reject the command. */
 export function encodeCommand(command: ClientCommand): Uint8Array {
+  if (command.operation.type === 'transaction')
+    return encodeTransaction(command, command.operation);
   const writer = new ByteWriter(plainPutLength(command) ?? lengthOf(command));
   writeCommand(writer, command);
   return writer.finish();
+}
+
+const NO_PARTS: Transaction = { type: 'transaction', guards: [], whenMet: [] };
+
+/** Counting the exact bytes of up to 10,000 parts would take as long as writing them. */
+function encodeTransaction(command: ClientCommand, transaction: Transaction): Uint8Array {
+  const headBytes = lengthOf({ ...command, operation: NO_PARTS });
+  const writer = new ByteWriter(headBytes + mostBytesOf(transaction));
+  writeCommand(writer, command);
+  return writer.finishEarly();
 }
 
 /**

@@ -2,7 +2,8 @@
  * The loop that owns the Paxos core. In each turn it handles the events that have arrived, steps
  * the core, and starts one synced write for everything that must become durable. Messages that
  * depend on the write leave when it is done. Events that arrive during a write form the next batch.
- * The loop awaits nothing: whatever takes time comes back as an event.
+ * The loop awaits nothing: whatever takes time comes back as an event. A long command is copied at
+ * each stage of a turn, so then the stages run in separate turns of the event loop.
  *
  * The core's effects are executed only here, in the order in which the core returned them.
  */
@@ -63,6 +64,12 @@ export interface LoopOptions {
   readonly meter?: Meter | undefined;
 }
 
+/** One pass over a command of this size may take 10 ms on a slow machine. */
+const LONG_BYTES = 512 * 1024;
+
+/** The stages of a turn, in their order. */
+type Stage = 'events' | 'turnEnd' | 'write';
+
 export class Loop {
   readonly commit: GroupCommit;
   readonly #options: LoopOptions;
@@ -71,6 +78,8 @@ export class Loop {
   readonly #onIdle: ((error: Error | undefined) => void)[] = [];
   #isScheduled = false;
   #isStopped = false;
+  #nextStage: Stage = 'events';
+  #hasHandledLong = false;
 
   constructor(options: LoopOptions) {
     this.#options = options;
@@ -113,6 +122,11 @@ export class Loop {
     if (!this.#isScheduled) this.post(() => undefined);
   }
 
+  /** A command of this size was encoded or decoded. If it is long, the next stage waits. */
+  noteCommand(bytes: number): void {
+    if (bytes >= LONG_BYTES) this.#hasHandledLong = true;
+  }
+
   /** Steps the core at once. Call it only within a turn. */
   input(input: Input): void {
     const { clock, stepWatchers } = this.#options;
@@ -135,21 +149,43 @@ export class Loop {
 
   #turn(): void {
     this.#isScheduled = false;
+    if (this.#isStopped) return;
+    const first = this.#nextStage;
+    this.#nextStage = 'events';
     try {
-      const events = this.#events;
-      this.#events = [];
-      for (const event of events) {
-        if (this.#isStopped) return;
-        event();
+      if (first === 'events') {
+        this.#handleEvents();
+        if (this.isStopped || this.#pausesBefore('turnEnd')) return;
       }
-      if (this.#isStopped) return;
-      // Others wait for this vote or promise. Only a leader adds to the write at the end of a turn.
-      if (this.core.role.name !== 'leader') this.#startWrite();
-      this.#options.handlers.onTurnEnd();
+      if (first !== 'write') {
+        // Others wait for this vote or promise. Only a leader adds to the write at the end of a turn.
+        if (this.core.role.name !== 'leader') this.#startWrite();
+        this.#options.handlers.onTurnEnd();
+        if (this.#pausesBefore('write')) return;
+      }
       this.#startWrite();
+      // Events may have arrived during the pause.
+      if (first !== 'events') this.wake();
     } catch (error) {
       this.fail(toError(error));
     }
+  }
+
+  #handleEvents(): void {
+    const events = this.#events;
+    this.#events = [];
+    for (const event of events) {
+      if (this.#isStopped) return;
+      event();
+    }
+  }
+
+  #pausesBefore(stage: Stage): boolean {
+    if (!this.#hasHandledLong) return false;
+    this.#hasHandledLong = false;
+    this.#nextStage = stage;
+    this.wake();
+    return true;
   }
 
   /** Calls `run` when no write is in progress, perhaps at once, with the error of that write. */
@@ -208,8 +244,9 @@ export class Loop {
   }
 
   #write(record: LogRecord): void {
-    const isStop = record.type === 'accepted' && record.command.type === 'stop';
-    if (isStop) this.#options.handlers.onStop(record.command.membership);
+    const command = record.type === 'accepted' ? record.command : undefined;
+    if (command?.type === 'stop') this.#options.handlers.onStop(command.membership);
+    if (command?.type === 'batch') this.noteCommand(command.bytes.length);
     this.commit.add(record);
   }
 

@@ -14,6 +14,7 @@ import { isCommandId } from '../../src/kv/command-id.ts';
 import { decodeItem, encodeItem, MAX_CONTENT_TYPE_BYTES } from '../../src/kv/item.ts';
 import { MAX_KEY_BYTES } from '../../src/kv/key.ts';
 import type { Operation } from '../../src/kv/operation.ts';
+import { type Action, ALL_ITEMS, type Guard } from '../../src/kv/transactions/transaction.ts';
 import { anyAnswer, anyCommand, anyItem, anyRevision, attempt, damaged } from './samples.ts';
 
 const id = '00112233445566778899aabbccddeeff';
@@ -188,6 +189,40 @@ describe('a command', () => {
     const contentType = 'x'.repeat(MAX_CONTENT_TYPE_BYTES);
     const command = { id, operation: put({ key, contentType }) };
     expect(decodeCommand(encodeCommand(command))).toEqual(command);
+  });
+
+  it('has room for many of the longest parts of a transaction', () => {
+    const key = '\xff'.repeat(MAX_KEY_BYTES);
+    const most = Number.MAX_SAFE_INTEGER;
+    const value = new Uint8Array(20_000);
+    const contentType = 'x'.repeat(MAX_CONTENT_TYPE_BYTES);
+    const filter = {
+      minRevision: most,
+      maxRevision: most,
+      minCreateRevision: most,
+      maxCreateRevision: most,
+    };
+    const order = { by: 'version', descending: true } as const;
+    const guard: Guard = { type: 'value', key, end: key, comparison: '=', operand: value };
+    const actions: readonly Action[] = [
+      { type: 'list', start: key, end: key, limit: ALL_ITEMS, keysOnly: true, filter, order },
+      { type: 'put', key, value, contentType, lifetime: { type: 'lease', lease: most } },
+      { type: 'increment', key, by: most },
+      { type: 'deletePrefix', prefix: key },
+      { type: 'deleteKeys', start: key, end: key },
+      { type: 'transaction', guards: [guard], whenMet: [], otherwise: [] },
+    ];
+    for (const action of actions) {
+      const many = Array.from({ length: 100 }, () => action);
+      const operation: Operation = {
+        type: 'transaction',
+        guards: [],
+        whenMet: many,
+        otherwise: many,
+      };
+      const bytes = encodeCommand({ id, operation });
+      expect(Buffer.compare(encodeCommand(decodeCommand(bytes)), bytes)).toBe(0);
+    }
   });
 
   it('returns its value as a view, also within a larger buffer', () => {

@@ -101,6 +101,13 @@ export class LoopBench {
     for (let turn = this.#turns.shift(); turn !== undefined; turn = this.#turns.shift()) turn();
   }
 
+  /** Runs the next turn. Returns whether there was one. */
+  turn(): boolean {
+    const turn = this.#turns.shift();
+    turn?.();
+    return turn !== undefined;
+  }
+
   endDiskWork(): void {
     for (let end = this.#diskWork.shift(); end !== undefined; end = this.#diskWork.shift()) end();
   }

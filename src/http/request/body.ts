@@ -88,7 +88,7 @@ function readPieces(
 }
 
 /** Does the next step on a body of this size: in a later turn, if this one is used up. */
-function soon(exchange: HttpExchange, bytes: number, step: () => void): void {
+export function soon(exchange: HttpExchange, bytes: number, step: () => void): void {
   if (bytes <= SMALL_BYTES) return step();
   exchange.context.intake.run(exchange.request.socket, () => {
     if (!exchange.isDone) step();

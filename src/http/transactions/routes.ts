@@ -4,7 +4,7 @@ import type { ActionResult, ListedItem, TransactionDone } from '../../kv/answer.
 import type { Action, Transaction } from '../../kv/transactions/transaction.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import type { HttpExchange } from '../exchange.ts';
-import { readJson } from '../request/body.ts';
+import { readJson, soon } from '../request/body.ts';
 import { jsonKeyField } from '../request/key-encoding.ts';
 import type { TtlOf } from '../leases/time-left.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
@@ -78,8 +78,7 @@ function serveTransaction(exchange: HttpExchange): void {
     maxBytes: limits.transactionBytes,
     fields: (1 + limits.transactionParts) * FIELDS_OF_PART,
   };
-  const take = (json: TransactionJson, body: Uint8Array): void => {
-    const transaction = parseTransaction(json, limits);
+  const submit = (transaction: Transaction, body: Uint8Array): void => {
     writeWhenRoom(exchange, transaction, { ...writeOptions, body }, (answer) => {
       if (answer.type !== 'transaction') {
         throw new Error(`unexpected answer: ${answer.type}`);
@@ -89,6 +88,10 @@ function serveTransaction(exchange: HttpExchange): void {
       const head = `{"succeeded":${succeeded},"revision":${revision},"results":`;
       respondInPieces(exchange, revision, [head, results, '}']);
     });
+  };
+  const take = (json: TransactionJson, body: Uint8Array): void => {
+    const transaction = parseTransaction(json, limits);
+    soon(exchange, body.length, () => exchange.attempt(() => submit(transaction, body)));
   };
   readJson(exchange, TRANSACT.body.schema, take, bounds);
 }

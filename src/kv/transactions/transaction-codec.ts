@@ -52,6 +52,40 @@ const ACTIONS = [
 const OPTION_UNIT = 16;
 const NONE = 0;
 const SOME = 1;
+/** No part has more bytes than this beside its strings and its value. A list with a filter has most. */
+const PART_BYTES = 64;
+
+/** An upper bound for what `writeTransaction` writes. */
+export function mostBytesOf({ guards, otherwise = [], whenMet }: Transaction): number {
+  let bytes = PART_BYTES;
+  for (const { end = '', key, operand } of guards) {
+    bytes += PART_BYTES + key.length + end.length;
+    if (typeof operand === 'object') bytes += operand.length;
+  }
+  for (const action of whenMet) bytes += mostBytesOfAction(action);
+  for (const action of otherwise) bytes += mostBytesOfAction(action);
+  return bytes;
+}
+
+function mostBytesOfAction(action: Action): number {
+  switch (action.type) {
+    case 'put':
+      return PART_BYTES + action.key.length + action.contentType.length + action.value.length;
+    case 'delete':
+    case 'get':
+    case 'increment':
+      return PART_BYTES + action.key.length;
+    case 'deletePrefix':
+      return PART_BYTES + action.prefix.length;
+    case 'deleteKeys':
+    case 'list':
+      return PART_BYTES + action.start.length + (action.end?.length ?? 0);
+    case 'transaction':
+      return mostBytesOf(action);
+    default:
+      return unreachable(action);
+  }
+}
 
 /** Throws if `readTransaction` would reject the transaction. */
 export function writeTransaction(sink: ByteSink, transaction: Transaction): void {

@@ -135,6 +135,7 @@ export class Forwarding {
     const stamp = stampOf(membership, role.ballot);
     const command = message.epoch === stamp?.epoch ? commandOf(message) : undefined;
     if (command === undefined) return;
+    loop.noteCommand(message.command.length);
     const { id } = message;
     const answer = (outcome: WriteOutcome, trace?: WriteTrace): void => {
       this.#answer({ from, id, stamp }, outcome, trace);

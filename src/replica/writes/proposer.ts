@@ -71,9 +71,11 @@ export class Proposer {
     const isKnown = options.by !== undefined && levelOf(loop.core.membership) >= ACCESS_CONTROL;
     const by = isKnown ? options.by : undefined;
     const trace = options.trace === true ? this.traces.begin() : undefined;
+    const bytes = encodeCommand({ id, operation, idempotency, fence, by });
+    loop.noteCommand(bytes.length);
     writes.add({
       id,
-      bytes: encodeCommand({ id, operation, idempotency, fence, by }),
+      bytes,
       deadlineAtMs: clock.nowMs() + deadlineMs,
       origin: undefined,
       isTimeless: isTimeless({ idempotency, operation }),

@@ -1,0 +1,77 @@
+/** A turn with a long command runs in stages, so that its copies do not add up. */
+import { describe, expect, it } from 'vitest';
+import { encodeBatch } from '../../src/kv/batch-codec.ts';
+import { LoopBench } from './loop-bench.ts';
+
+const LONG_BYTES = 1024 * 1024;
+
+function postAccept(bench: LoopBench, slot: number, length: number): void {
+  const command = {
+    type: 'batch',
+    timeMs: 0,
+    bytes: encodeBatch([new Uint8Array(length)]),
+  } as const;
+  const ballot = { round: 1, leader: 1 };
+  const message = { type: 'accept', epoch: 1, ballot, slot, command, chosenUpTo: 0 } as const;
+  bench.loop.post(() => bench.loop.input({ type: 'message', from: 1, message }));
+}
+
+function votesOf(bench: LoopBench): readonly number[] {
+  return bench.sent.flatMap(({ message }) => (message.type === 'accepted' ? [message.slot] : []));
+}
+
+function finish(bench: LoopBench): void {
+  do bench.endDiskWork();
+  while (bench.turn());
+}
+
+describe('the loop', () => {
+  it('starts to write a short command in the turn in which it arrives', () => {
+    const bench = new LoopBench();
+    postAccept(bench, 1, 100);
+    bench.turn();
+    expect(bench.loop.commit.isBusy).toBe(true);
+  });
+
+  it('starts to write a long command one turn later, and votes only when it is durable', () => {
+    const bench = new LoopBench();
+    postAccept(bench, 1, LONG_BYTES);
+    bench.turn();
+    expect(bench.loop.commit.isBusy).toBe(false);
+    bench.turn();
+    expect(bench.loop.commit.isBusy).toBe(true);
+    expect(votesOf(bench)).toEqual([]);
+    finish(bench);
+    expect(votesOf(bench)).toEqual([1]);
+  });
+
+  it('is not kept from writing by further long commands', () => {
+    const bench = new LoopBench();
+    for (const slot of [1, 2]) {
+      postAccept(bench, slot, LONG_BYTES);
+      bench.turn();
+    }
+    expect(bench.loop.commit.isBusy).toBe(true);
+    finish(bench);
+    expect(votesOf(bench)).toEqual([1, 2]);
+  });
+
+  it('handles the events that arrive during a pause, also if nothing is written', () => {
+    const bench = new LoopBench();
+    const handled: string[] = [];
+    bench.loop.post(() => bench.loop.noteCommand(LONG_BYTES));
+    bench.turn();
+    bench.loop.post(() => handled.push('event'));
+    finish(bench);
+    expect(handled).toEqual(['event']);
+  });
+
+  it('writes nothing if it is stopped during a pause', () => {
+    const bench = new LoopBench();
+    postAccept(bench, 1, LONG_BYTES);
+    bench.turn();
+    bench.loop.stop();
+    finish(bench);
+    expect(bench.log.sequence).toBe(0);
+  });
+});
