@@ -123,9 +123,12 @@ export class StreamWatch implements Resumable {
   }
 
   #pull(done: (result: WatchResult) => void): void {
+    const { call } = this.#options.output;
     this.#source.pull((error, result) => {
+      // The watches of a stream that has ended are closed over several turns.
+      if (call.isOver) return;
       // The client continues at another member.
-      if (error !== undefined) this.#options.output.call.fail(FAILURES.unreadable);
+      if (error !== undefined) call.fail(FAILURES.unreadable);
       else done(result);
     });
   }

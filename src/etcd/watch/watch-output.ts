@@ -11,6 +11,8 @@ export interface WatchTotals {
 
 /** The most that one stream holds for a client that is behind. */
 const HELD_BYTES = 4 * 1024 * 1024;
+/** A client that reads again may have thousands of steps waiting. So many take a few milliseconds. */
+const STEPS_AT_ONCE = 128;
 
 export class WatchOutput {
   readonly call: CallOf<'Watch'>;
@@ -76,7 +78,7 @@ class SendQueue<Response> {
     call.onEnd(() => this.#steps.clear());
   }
 
-  /** Whether a step that is added now must wait for the client or for the disk. */
+  /** Whether a step that is added now must wait for the client, the disk or a later turn. */
   get isBlocked(): boolean {
     return this.#isFull || this.#holds > 0;
   }
@@ -105,8 +107,14 @@ class SendQueue<Response> {
   #run(): void {
     if (this.#isRunning) return;
     this.#isRunning = true;
+    let count = 0;
     for (const step of this.#steps) {
       if (this.isBlocked) break;
+      if (count === STEPS_AT_ONCE) {
+        this.#call.port.api.capacity.turns.sendLater(this.hold());
+        break;
+      }
+      count += 1;
       this.#steps.delete(step);
       step.run();
     }

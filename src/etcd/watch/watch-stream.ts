@@ -6,6 +6,7 @@
  * from what the replica has, as etcd does; a client that does not want this sends `hasleader`.
  */
 import { auditedRange } from '../../api/access/audited-names.ts';
+import { mapInSteps } from '../../api/turns.ts';
 import { rangeOfWatched } from '../../host/watches/watch-index.ts';
 import { mayReadRange } from '../../kv/access/rules.ts';
 import { unreachable } from '../../kv/unreachable.ts';
@@ -51,7 +52,8 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
     this.#output = new WatchOutput(call);
     this.#progress = new WatchProgress(this.#output, this.#watches);
     call.onEnd(() => {
-      for (const watch of this.#watches.values()) this.#remove(watch);
+      const steps = mapInSteps([...this.#watches.values()], (watch) => this.#remove(watch));
+      call.port.api.capacity.turns.run(steps, () => undefined);
     });
   }
 

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { Incoming } from '../../../src/etcd/protocol/messages.ts';
 import { bytes, type CallOptions, type Client, ServiceWorld, text } from '../service-world.ts';
 
@@ -17,6 +17,8 @@ function create(
   const rest = { start_revision: 0, watch_id: 0, filters: [], ...flags, ...more };
   return { ...NOTHING, create_request: { key: bytes(key), range_end: bytes(end), ...rest } };
 }
+
+const MANY_WATCHES = Array.from({ length: 1_000 }, () => create('a'));
 
 function cancel(id: number): Request {
   return { ...NOTHING, cancel_request: { watch_id: id } };
@@ -134,6 +136,34 @@ describe('a stream of watches', () => {
     stream.readOn();
     world.settle();
     expect(stream.responses.map(({ watch_id }) => watch_id)).toEqual([...Array(1_000).keys()]);
+  });
+
+  test('sends the waiting events of many watches in several turns, each once', () => {
+    const world = new ServiceWorld();
+    const stream = watch(world, MANY_WATCHES);
+    stream.responses.length = 0;
+    stream.isReading = false;
+    world.put('a');
+    world.settle();
+    stream.readOn();
+    expect(stream.responses.length).toBeLessThan(MANY_WATCHES.length / 2);
+    world.settle();
+    const told = stream.responses.map(({ watch_id: id = 0 }) => id);
+    expect(told.toSorted((a, b) => a - b)).toEqual([...MANY_WATCHES.keys()]);
+  });
+
+  test('closes many watches in several turns, and frees all their places', () => {
+    const world = new ServiceWorld({ limits: { watches: MANY_WATCHES.length } });
+    const first = watch(world, MANY_WATCHES);
+    const { capacity, resumePoints } = first.call.port.api;
+    const closed = vi.spyOn(resumePoints, 'delete');
+    vi.spyOn(capacity.turns, 'isSpent').mockReturnValueOnce(true);
+    first.call.abandon();
+    expect(closed.mock.calls.length).toBeLessThan(MANY_WATCHES.length / 2);
+    world.put('a');
+    world.settle();
+    const { responses } = watch(world, MANY_WATCHES);
+    expect(responses.filter(({ canceled }) => canceled !== true)).toHaveLength(MANY_WATCHES.length);
   });
 
   test('needs the right to read the whole range', () => {
