@@ -11,10 +11,11 @@
  * replicas down, a single full disk stops writes that add data.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
+import { leaderOf } from '../paxos/core-state.ts';
 import { isPhase2Quorum } from '../paxos/membership.ts';
 import type { RoomLevel } from '../paxos/messages.ts';
 import type { Loop } from './loop.ts';
-import { bestSuccessor, hasVoted } from './membership/leadership-transfer.ts';
+import { bestSuccessor, hasVoted, needsSnapshot } from './membership/leadership-transfer.ts';
 import type { MemberStatus, Peers } from './peers.ts';
 import type { DiskSpace, ReplicaEvent } from './ports.ts';
 
@@ -57,7 +58,9 @@ export class DiskPressure {
     this.#report();
     const { core } = loop;
     this.#isGrowthRefused = false;
-    if (core.role.name !== 'leader' || diskSpace.level !== 'full') this.#asked.clear();
+    // After a failed attempt, this replica may have to be elected again (paxos/transfer.ts).
+    const hasSuccessor = (leaderOf(core) ?? core.self) !== core.self;
+    if (hasSuccessor || diskSpace.level !== 'full') this.#asked.clear();
     if (core.role.name !== 'leader') return;
     const voters = peers.members(core).filter(({ role }) => role === 'voter');
     const withRoom = voters.filter(hasRoom).map(({ id }) => id);
@@ -75,7 +78,10 @@ export class DiskPressure {
       return;
     }
     const isCandidate = (member: MemberStatus): boolean =>
-      hasRoom(member) && hasVoted(loop.core, member) && !this.#asked.has(member.id);
+      hasRoom(member) &&
+      hasVoted(loop.core, member) &&
+      !needsSnapshot(loop.core, member) &&
+      !this.#asked.has(member.id);
     const to = bestSuccessor(loop.core, peers, isCandidate);
     if (to !== undefined) {
       this.#asked.add(to);

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Operation } from '../../src/kv/operation.ts';
 import type { WriteOutcome } from '../../src/replica/outcomes.ts';
+import { NEW_VERSION } from '../harness/simulator/replica/simulated-replica.ts';
 import { CalmWorld, put } from './calm-world.ts';
 
 const FOR_EVER = Number.POSITIVE_INFINITY;
@@ -73,6 +74,23 @@ describe('of three replicas', () => {
     );
     expect(new Set(asked)).toEqual(new Set(followers));
     expect(write(world, leader, put('b'))).toMatchObject(APPLIED);
+  });
+
+  test('a full leader asks each replica once, also if a failed attempt costs an election', () => {
+    const statusMs = 20;
+    const world = new CalmWorld(3, { statusMs }, 0, NEW_VERSION).start();
+    const { leader, followers } = world;
+    for (const id of followers) {
+      world.network.link(leader, id).losesType = (type) => type === 'takeOver';
+    }
+    const { leaders } = world.ghost;
+    fill(world, leader);
+    // Two attempts fit into this time, and the pause after them ends later.
+    for (let ms = 0; ms < 70 * statusMs; ms += 1) {
+      world.write(leader, put('a'));
+      world.runMs(1);
+    }
+    expect(world.ghost.leaders - leaders).toBe(followers.length);
   });
 
   test('if two are full, every replica refuses writes that add data and accepts deletes', () => {

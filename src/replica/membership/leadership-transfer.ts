@@ -13,8 +13,9 @@ import type { Clock } from '../ports.ts';
 
 /**
  * The best successor of this leader among the reachable voters that are accepted by `isCandidate`.
- * Those that have accepted the last chosen slot come first, since their disks respond. Then come
- * those with room on their disks, then those that have applied the most slots.
+ * Those that need a snapshot come last. Otherwise, those that have accepted the last chosen slot come
+ * first, since their disks respond. Then come those with room on their disks, then those that have
+ * applied the most slots.
  */
 export function bestSuccessor(
   core: CoreState,
@@ -27,6 +28,7 @@ export function bestSuccessor(
     .filter(({ id, role, reachable }) => id !== core.self && role === 'voter' && reachable)
     .filter(isCandidate);
   const order = (a: MemberStatus, b: MemberStatus): number =>
+    Number(needsSnapshot(core, a)) - Number(needsSnapshot(core, b)) ||
     Number(hasVoted(core, b)) - Number(hasVoted(core, a)) ||
     Number(b.disk !== 'full') - Number(a.disk !== 'full') ||
     b.appliedUpTo - a.appliedUpTo;
@@ -36,6 +38,11 @@ export function bestSuccessor(
 /** Whether this leader has received the member's vote for the last chosen slot. */
 export function hasVoted({ learner, role }: CoreState, { id }: MemberStatus): boolean {
   return role.name === 'leader' && role.recentVotes.get(learner.chosenUpTo)?.has(id) === true;
+}
+
+/** Such a member still votes, but does not campaign. */
+export function needsSnapshot({ acceptor }: CoreState, { chosenUpTo }: MemberStatus): boolean {
+  return chosenUpTo < acceptor.floor;
 }
 
 export interface TransferRequest {

@@ -1,5 +1,5 @@
 /** Snapshots between replicas in a simulated cluster: sending, fetching, and installing them. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { SnapshotResponse, SnapshotRequest } from '../../../src/transport/network.ts';
 import type { StreamedEvent } from '../../../src/host/replica-events.ts';
 import { DEFAULT_REPLICA_LIMITS, type SnapshotLimits } from '../../../src/replica/limits.ts';
@@ -180,6 +180,46 @@ describe('a replica that lacks trimmed slots', () => {
     world.replica(pulled()?.peer ?? 0).hangDisk(Number.POSITIVE_INFINITY);
     world.until(() => replica.host?.status().ready === true, 'a state', 20_000);
     expect(world.time.nowMs() - startedAtMs).toBeLessThan(10_000);
+  });
+
+  test('is not asked to take over from a full leader before it has the snapshot', () => {
+    const world = worldOf();
+    const away = leftBehind(world);
+    const { followers, leader } = world;
+    const other = followers.find((id) => id !== away) ?? 0;
+    const chunks = [leader, other].map((id) =>
+      vi.spyOn(world.network.link(id, away), 'chunkOf').mockReturnValue(undefined),
+    );
+    world.network.link(leader, other).losesType = (type) => type === 'takeOver';
+    world.replica(away).start();
+    world.runMs(1_000);
+    world.replica(leader).diskSpace.fill(Number.POSITIVE_INFINITY);
+    for (let count = 0; count < 20; count += 1) {
+      writeSome(world, 1, 100 + count);
+      world.runMs(100);
+    }
+    const asked = world.sent.filter(({ message }) => message.type === 'takeOver');
+    expect(new Set(asked.map(({ to }) => to))).toEqual(new Set([other]));
+    for (const chunk of chunks) chunk.mockRestore();
+    world.until(() => world.host(away).status().role === 'leader', 'hand-over', 20_000);
+  });
+
+  test('is not the successor of a leader that stops, even if it alone has voted last', () => {
+    const world = worldOf();
+    const away = leftBehind(world);
+    const { followers, leader } = world;
+    const other = followers.find((id) => id !== away) ?? 0;
+    for (const id of [leader, other]) {
+      vi.spyOn(world.network.link(id, away), 'chunkOf').mockReturnValue(undefined);
+    }
+    world.replica(away).start();
+    world.runMs(1_000);
+    world.network.link(other, leader).losesType = (type) => type === 'accepted';
+    writeSome(world, 1, 100);
+    world.host(leader).handOver(() => undefined);
+    world.until(() => leads(world, leader), 'hand-over');
+    const asked = world.sent.filter(({ message }) => message.type === 'takeOver');
+    expect(new Set(asked.map(({ to }) => to))).toEqual(new Set([other]));
   });
 
   test('deletes an incomplete snapshot if the disk is full', () => {
