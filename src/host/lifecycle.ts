@@ -93,9 +93,11 @@ export class Lifecycle {
     const { onFatal, openStorage } = this.#options;
     this.#run.cancelDeferred();
     openStorage(genesis, (error, storage, state) => {
+      // Closing the databases makes an opening fail. The next start finds any real damage again.
+      if (this.#run.isClosed) return;
       if (error !== undefined) runOrFail(this.#options, () => this.#damage.repair(error, state));
       else if (storage === undefined) onFatal(new Error('the storage did not open'));
-      else if (!this.#run.isClosed) runOrFail(this.#options, () => this.#opened(genesis, storage));
+      else runOrFail(this.#options, () => this.#opened(genesis, storage));
     });
   }
 
