@@ -64,7 +64,7 @@ export interface LoopOptions {
   readonly meter?: Meter | undefined;
 }
 
-/** One pass over a command of this size may take 10 ms on a slow machine. */
+/** For a shorter command, all stages together are too quick to delay a heartbeat. */
 const LONG_BYTES = 512 * 1024;
 
 /** The stages of a turn, in their order. */
