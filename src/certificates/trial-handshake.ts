@@ -3,6 +3,7 @@
  * worth repeating, and they differ between its versions, so it is asked.
  */
 import { Duplex, PassThrough } from 'node:stream';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ConnectionOptions } from 'node:tls';
 import { createTerminator, type PortTls } from './port-tls.ts';
 
@@ -37,7 +38,10 @@ async function shakeHands(
   const [there, back] = [new PassThrough(), new PassThrough()];
   const near = Duplex.from({ readable: back, writable: there }).on('error', ignore);
   const far = Duplex.from({ readable: there, writable: back }).on('error', ignore);
+  // Each end parses its certificates, and a running replica sends no heartbeat meanwhile.
+  await nextTurn();
   const terminator = createTerminator(tls, { requestCert });
+  await nextTurn();
   const client = process.getBuiltinModule('node:tls').connect({
     ...options,
     socket: near,

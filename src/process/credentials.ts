@@ -4,6 +4,7 @@
  * keeps what it has, and says so in its log and its warnings.
  */
 import { stat } from 'node:fs/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Logger } from '../api/logger.ts';
 import { dateText, firstToExpire, type Validity } from '../certificates/complaints.ts';
 import { readCertificate } from '../certificates/port-certificate.ts';
@@ -196,9 +197,13 @@ export class Credentials {
     this.#logger.info('every replica uses the new secret: the previous one is not accepted now');
   }
 
+  /** OpenSSL is slow to parse certificates and keys, so each step with them gets a turn of its own. */
   #inTurn(work: (port: Port) => Promise<void>): Promise<void> {
     this.#reading = this.#reading.then(async () => {
-      for (const port of PORTS) await work(port);
+      for (const port of PORTS) {
+        await nextTurn();
+        await work(port);
+      }
       return this.#report();
     });
     return this.#reading;
@@ -235,6 +240,7 @@ export class Credentials {
     if (trouble !== undefined && this.#brokenBy(port, current) === undefined) {
       return this.#refuse(port, `${trouble}; until then, the port keeps its certificate`);
     }
+    await nextTurn();
     this.#refused.delete(port);
     const { ca, cert, key } = tls.certificate;
     tls.replace(settings, certificate);

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { loadConfig, type RunnableConfig } from '../../src/config/config.ts';
 import { Credentials } from '../../src/process/credentials.ts';
 import { openPortWarning } from '../../src/process/open-port.ts';
@@ -66,6 +66,29 @@ test('a certificate that works is not replaced by one that has expired', async (
   await credentials.reload(configOf({ tls: { peer: await ca.certify({ until: 2000 }) } }));
   expect(credentials.certificates).not.toEqual(before);
   expect(credentials.warnings).toEqual([]);
+});
+
+test('a reload lets the event loop run between its steps, so that heartbeats continue', async () => {
+  const ca = await TestCa.create();
+  const configured = async (): Promise<RunnableConfig> =>
+    configOf({ tls: { client: await ca.certify(), peer: await ca.certify() } });
+  const { credentials } = await open(await configured());
+  const renewed = await configured();
+  const made = vi.spyOn(process.getBuiltinModule('node:tls'), 'createSecureContext');
+  onTestFinished(() => made.mockRestore());
+  const contextsByTurn: number[] = [];
+  const endTurn = (): void => {
+    contextsByTurn.push(made.mock.calls.length);
+    made.mockClear();
+    next = setImmediate(endTurn);
+  };
+  let next = setImmediate(endTurn);
+  await credentials.reload(renewed);
+  clearImmediate(next);
+  // The server of a trial handshake needs two.
+  expect(Math.max(...contextsByTurn)).toBe(2);
+  // The turn of the signal has read the configuration.
+  expect(contextsByTurn[0]).toBe(0);
 });
 
 test('a running replica does not wait for a named pipe', async () => {
