@@ -144,6 +144,8 @@ test('the guides lead from bare machines to a secured cluster, and through its r
     'ssh 10.0.0.5 cmp 10.0.0.5/secret /etc/synod/secret',
     // A machine keeps its own replica.
     'if ssh 10.0.0.1 sh ../10.0.0.2/10.0.0.2/install.sh; then exit 1; fi',
+    // If another replica than 2 leads in the end, this shows why.
+    'grep -h election: home/*/synod.log',
     'synod members',
     'synod get web/greeting',
   ].join('\n');
