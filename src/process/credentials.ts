@@ -236,11 +236,11 @@ export class Credentials {
     }
     const { certificate } = read;
     const next = await tryTls(port, new PortTls(settings, certificate));
+    await nextTurn();
     const trouble = this.#brokenBy(port, next);
     if (trouble !== undefined && this.#brokenBy(port, current) === undefined) {
       return this.#refuse(port, `${trouble}; until then, the port keeps its certificate`);
     }
-    await nextTurn();
     this.#refused.delete(port);
     const { ca, cert, key } = tls.certificate;
     tls.replace(settings, certificate);
