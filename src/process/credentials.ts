@@ -122,7 +122,7 @@ export class Credentials {
     this.#files = config;
     this.#takeSecrets(secrets);
     this.#stamps = this.#readStamps();
-    return this.#inTurn((port) => this.#readCertificate(port));
+    return this.#forEachPort((port) => this.#readCertificate(port));
   }
 
   #plan(): void {
@@ -141,13 +141,13 @@ export class Credentials {
       if (isSettled && this.#stamps === known) {
         this.#stamps = Promise.resolve(found);
         this.#readSecrets();
-        await this.#inTurn((port) => this.#readCertificate(port));
+        await this.#forEachPort((port) => this.#readCertificate(port));
       }
     }
     this.#forgetReplaced();
     // A date has passed, so a handshake may end differently now.
     if (this.#currentWarnings().join() !== this.#warnings.join()) {
-      await this.#inTurn((port) => this.#tryAgain(port));
+      await this.#forEachPort((port) => this.#tryAgain(port));
     }
     this.#plan();
   }
@@ -198,7 +198,7 @@ export class Credentials {
   }
 
   /** OpenSSL is slow to parse certificates and keys, so each step with them gets a turn of its own. */
-  #inTurn(work: (port: Port) => Promise<void>): Promise<void> {
+  #forEachPort(work: (port: Port) => Promise<void>): Promise<void> {
     this.#reading = this.#reading.then(async () => {
       for (const port of PORTS) {
         await nextTurn();
