@@ -85,6 +85,7 @@ test('a reload lets the event loop run between its steps, so that heartbeats con
   let next = setImmediate(endTurn);
   await credentials.reload(renewed);
   clearImmediate(next);
+  contextsByTurn.push(made.mock.calls.length);
   // The server of a trial handshake needs two.
   expect(Math.max(...contextsByTurn)).toBe(2);
   // The turn of the signal has read the configuration.
