@@ -29,15 +29,32 @@ const MOST_BYTES = 12;
 const MANY_RANGES = 8;
 /** Filters name one of this many recent revisions. */
 const RECENT = 12;
+/** The share of the transactions that are about the client's newest lease, if it has one. */
+const CLAIMS = 0.25;
 const KINDS = ['basic', 'put', 'put', 'put', 'delete', 'range', 'list', 'list', 'inner', 'inner'];
 
 export function drawExtendedTransaction(random: Random, options: ExtendedOptions): Transaction {
   const drawn = new Drawing(random, options).transaction(1);
   const guards = [identifyingGuard(options.number), ...drawn.guards];
+  const lease = options.leases.at(-1);
+  if (lease !== undefined && random.chance(CLAIMS)) return claiming(drawn, lease, options);
   if (!random.chance(0.1)) return { ...drawn, guards };
   const all = { type: 'version', key: 'k', end: 'l', comparison: '!=', operand: 0 } as const;
   const more = Array.from({ length: random.between(1, MANY_RANGES) }, () => all);
   return { ...drawn, guards: [...guards, ...more] };
+}
+
+/**
+ * Acts only if a key is on the lease, and otherwise puts it there for the next time. A key and a
+ * lease that are drawn independently hardly ever match.
+ */
+function claiming(drawn: Transaction, lease: number, options: ExtendedOptions): Transaction {
+  const { keys, number } = options;
+  const key = keys[lease % keys.length] ?? '';
+  const held = { type: 'lease', key, comparison: '=', operand: lease } as const;
+  const lifetime = { type: 'lease', lease } as const;
+  const put = { type: 'put', key, ...markedContent(number, 0), lifetime } as const;
+  return { ...drawn, guards: [identifyingGuard(number), held], otherwise: [put] };
 }
 
 class Drawing {

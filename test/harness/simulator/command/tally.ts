@@ -8,6 +8,9 @@ const AIM = { eventsPerSeed: 3_000, operationsPerSeed: 50, longEvents: 20_000, l
 /** The summary lists at most this many undecided seeds. */
 const MOST_NAMED = 20;
 
+/** The summary names this many of the probes that the fewest worlds reached. */
+const RAREST = 5;
+
 export class Tally {
   readonly failed: SeedReport[] = [];
   readonly #undecided: number[] = [];
@@ -16,7 +19,8 @@ export class Tally {
   #long = 0;
   #twice = 0;
   readonly #sums = { operations: 0, applied: 0, reads: 0, leaders: 0 };
-  readonly #probes = new Set<string>();
+  /** How many worlds reached each probe. */
+  readonly #probes = new Map<string, number>();
   #first = Number.POSITIVE_INFINITY;
   #last = Number.NEGATIVE_INFINITY;
 
@@ -32,7 +36,7 @@ export class Tally {
     sums.applied += report.applied;
     sums.reads += report.reads;
     sums.leaders += report.leaders;
-    for (const probe of report.probes) this.#probes.add(probe);
+    for (const probe of report.probes) this.#probes.set(probe, (this.#probes.get(probe) ?? 0) + 1);
     this.#first = Math.min(this.#first, report.seed);
     this.#last = Math.max(this.#last, report.seed);
   }
@@ -49,6 +53,13 @@ export class Tally {
     const named = seeds.length === 0 ? '' : `: ${seeds.slice(0, MOST_NAMED).join(', ')}`;
     const more = seeds.length > MOST_NAMED ? ' ...' : '';
     return `${grouped(seeds.length)} (I16: search limit reached)${named}${more}`;
+  }
+
+  /** Shows which probes a run could miss by chance, so that the worlds can be changed first. */
+  get #rarestText(): string {
+    const rarest = [...this.#probes].toSorted(([a, m], [b, n]) => m - n || a.localeCompare(b));
+    const named = rarest.slice(0, RAREST).map(([name, worlds]) => `${name} (${grouped(worlds)})`);
+    return named.join(', ') || 'none';
   }
 
   text(seconds: number, jobs: number): string {
@@ -78,6 +89,7 @@ export class Tally {
       ['leaders', `${grouped(leaders)}, ${(leaders / this.seeds).toFixed(1)} a seed`],
       ['run twice', `${grouped(this.#twice)} seeds, and compared (I26)`],
       ['probes', `${reached} reached, ${missed.length} missed`],
+      ['rarest', this.#rarestText],
     ];
     const lines = rows.map(([name = '', value = '']) => `${name.padEnd(12)}${value}`);
     const probes = Object.entries(PROBES)

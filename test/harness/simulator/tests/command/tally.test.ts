@@ -59,6 +59,17 @@ describe('the summary of many worlds', () => {
     for (const name of tally.missedProbes) expect(text).toContain(`  missed: ${name}: `);
   });
 
+  test('names the probes that the fewest worlds reached, with the number of those', () => {
+    const worlds = tallied(
+      report(1, { probes: ['faultLoss', 'faultCrash', 'leaseGuardHeld'] }),
+      report(2, { probes: ['faultLoss', 'faultCrash'] }),
+      report(3, { probes: ['faultLoss'] }),
+    );
+    expect(worlds.text(1, 2)).toContain(
+      'rarest      leaseGuardHeld (1), faultCrash (2), faultLoss (3)\n',
+    );
+  });
+
   test('says if no seeds were run', () => {
     expect(tallied().text(1, 2)).toBe('no seeds were run\n');
   });
