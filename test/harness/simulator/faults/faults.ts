@@ -11,6 +11,7 @@ import {
   type OperatorOrder,
   ORDER_PROBES,
   startVoterChange,
+  toLaggard,
 } from './membership-changes.ts';
 import type { ChoiceKind, Choices } from '../choices.ts';
 import { clockFaults, type DrawFault, leaseFaults } from './timing-faults.ts';
@@ -44,6 +45,12 @@ const CUT_WRITES = 12;
 /** The chance of another one during one of the first writes after it, which tidy up. */
 const CUT_AGAIN = 0.3;
 const START_WRITES = 3;
+/** The chance of a crash before a replica runs on a snapshot that it has just fetched. */
+const CRASH_IN_INSTALL = 0.15;
+/** About so many operations of the disk come between the two. */
+const INSTALL_STEPS = 4;
+/** The chance that a stop makes a replica that has missed a ballot the only voter, if one has. */
+const FOR_LAGGARD = 0.5;
 
 export interface FaultsOptions {
   readonly plan: Plan;
@@ -89,7 +96,10 @@ export class Faults {
       const to = random.pick(this.#options.replicas).id;
       return () => replica.host?.transferLeadership(to, () => undefined);
     });
-    this.#every('stop', plan.stopEveryMs, (random) => this.#drawStop(random));
+    const laggards = this.#options.streams.of('laggards');
+    this.#every('stop', plan.stopEveryMs, (random) =>
+      this.#drawStop(random, laggards.chance(FOR_LAGGARD)),
+    );
     this.#every('order', plan.orderEveryMs, this.#drawOrder.bind(this));
     this.#startDiskFaults();
     this.#startStateFaults();
@@ -194,12 +204,27 @@ export class Faults {
         if (awayMs !== undefined && replica.isUp) this.#crash(replica, 'power', awayMs);
       };
     });
+    for (const replica of plan.crashEveryMs > 0 ? replicas : []) {
+      const random = streams.of(`install ${replica.id}`);
+      replica.onInstalled = () => this.#crashInInstall(random, replica);
+    }
     for (const replica of plan.movesWithinMs > 0 ? replicas : []) {
       time.after(streams.of(`move ${replica.id}`).next() * plan.movesWithinMs, () => {
         replica.keepsOldState = false;
         if (!this.#isOver && replica.isUp) this.#crash(replica, 'kill', 0);
       });
     }
+  }
+
+  /** An install is over too soon for crashes at random times to hit it. */
+  #crashInInstall(random: Random, replica: SimulatedReplica): void {
+    const { choices, plan } = this.#options;
+    const [afterMs, kind] = [
+      random.next() * INSTALL_STEPS * plan.diskMs,
+      random.pick(['kill', 'power'] as const),
+    ];
+    if (this.#isOver || !random.chance(CRASH_IN_INSTALL)) return;
+    if (choices.makes('crash')) this.#crashAfter(afterMs, replica, kind);
   }
 
   #begin(replica: SimulatedReplica): void {
@@ -302,11 +327,12 @@ export class Faults {
     probes.reached(ORDER_PROBES[type]);
   }
 
-  #drawStop(random: Random): () => void {
+  #drawStop(random: Random, isForLaggard: boolean): () => void {
     const { ghost, replicas } = this.#options;
     const ids = replicas.map(({ id }) => id);
-    const change = drawVoterChange(random, ids);
+    const drawn = drawVoterChange(random, ids);
     return () => {
+      const change = (isForLaggard ? toLaggard(replicas) : undefined) ?? drawn;
       // An operator's order to add a replica that does not know the cluster's level is refused.
       const level = levelOf(ghost.epochs.membershipOf() ?? {});
       const isOldNamed = replicas.some((one) => isOld(one) && change.members.includes(one.id));

@@ -10,7 +10,7 @@ import type {
 import { check } from '../ghost/invariant.ts';
 import type { ProbeName } from '../probes/probes.ts';
 import type { Random } from '../random.ts';
-import { addressOf } from '../replica/simulated-replica.ts';
+import { addressOf, type SimulatedReplica } from '../replica/simulated-replica.ts';
 
 /** The share of dry runs. */
 const DRY_RUNS = 0.1;
@@ -126,6 +126,22 @@ export function drawVoterChange(random: Random, ids: readonly ReplicaId[]): Vote
     voters,
     quorums: random.chance(FLEXIBLE) ? flexible : majorities(voters.length),
   };
+}
+
+/**
+ * Makes a replica that has not seen the highest round the only voter. If it catches up from a
+ * snapshot, it begins the epoch with a lower ballot than the one before had reached.
+ */
+export function toLaggard(replicas: readonly SimulatedReplica[]): VoterChange | undefined {
+  const highest = Math.max(...replicas.map(roundOf));
+  const laggard = replicas.find((one) => one.isFounded && roundOf(one) < highest);
+  if (laggard === undefined) return undefined;
+  return { members: replicas.map(({ id }) => id), voters: [laggard.id], quorums: majorities(1) };
+}
+
+/** 0 while the replica is down. */
+function roundOf({ host }: SimulatedReplica): number {
+  return host?.replica?.core.election.highestRound ?? 0;
 }
 
 /** The outcome does not matter. */

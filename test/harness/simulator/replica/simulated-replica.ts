@@ -71,6 +71,8 @@ export class SimulatedReplica {
   /** Whether the next state that it opens stays an old one, at whatever level. */
   keepsOldState: boolean;
   host: Host | undefined;
+  /** Called when it has fetched a whole snapshot, and begins to install it. */
+  onInstalled: (() => void) | undefined;
 
   constructor(options: SimulatedReplicaOptions) {
     const { id, streams, time } = options;
@@ -332,6 +334,7 @@ export class SimulatedReplica {
       observe: (event) => {
         trace.note(id * 256 + event.type.length);
         ghost.event(id, event);
+        if (event.type === 'snapshot' && event.fact === 'installed') this.onInstalled?.();
       },
       watcher: ghost.watcherOf(id, () => this.host?.replica, this.clock),
       onRejoined: () => this.close(CLOSE_MS, () => this.start()),
