@@ -97,6 +97,20 @@ export class Lifecycle {
       if (this.#run.isClosed) return;
       if (error !== undefined) runOrFail(this.#options, () => this.#damage.repair(error, state));
       else if (storage === undefined) onFatal(new Error('the storage did not open'));
+      else runOrFail(this.#options, () => this.#noteBase(genesis, storage));
+    });
+  }
+
+  /**
+   * Before a replica runs on an installed state, its log must say that it depends on that state.
+   * Noted before the install, a crash between the two would leave a log without its state.
+   */
+  #noteBase(genesis: Membership, storage: OpenedStorage): void {
+    const { log, recovered, store } = storage;
+    if (store.base <= recovered.base) return this.#opened(genesis, storage);
+    log.noteBase(store.base, (error) => {
+      if (this.#run.isClosed) return;
+      if (error !== undefined) this.#options.onFatal(error);
       else runOrFail(this.#options, () => this.#opened(genesis, storage));
     });
   }
@@ -220,14 +234,9 @@ export class Lifecycle {
     if (slot <= storage.store.appliedUpTo || slot < Math.max(base, floor)) return false;
     this.#run.waitsFor = 'restarting on the state of a peer';
     this.#restart(genesis, (done) => {
-      runOrFail(this.#options, () => {
-        directory.noteLevel(level);
-        storage.log.noteBase(slot, (error) => {
-          if (error === undefined && !this.#run.isClosed)
-            runOrFail(this.#options, () => staging.adopt());
-          done(error);
-        });
-      });
+      directory.noteLevel(level);
+      staging.adopt();
+      done();
     });
     return true;
   }

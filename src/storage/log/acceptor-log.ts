@@ -76,10 +76,7 @@ export interface RecoveredLog {
   readonly proposals: readonly EpochProposal[];
   /** Slots up to this one are deleted, in every epoch. 0 if none are. */
   readonly floor: Slot;
-  /**
-   * The slot of the last state that was installed from a peer, or was about to be. 0 if there was
-   * none.
-   */
+  /** The slot of the last state from a peer on which the replica has run. 0 if there was none. */
   readonly base: Slot;
   /**
    * The highest slot whose record is damaged but which the state has already applied. 0 if there is
@@ -222,7 +219,7 @@ export class AcceptorLog {
     this.#floor.raise(floor);
   }
 
-  /** Must be durable before a state at this slot may be installed. No append may be in progress. */
+  /** Must be durable before a replica runs on a state installed at this slot. No append may be in progress. */
   noteBase(slot: Slot, done: (error: Error | undefined) => void): void {
     assert(this.#state === 'ready', `an install while the log is ${this.#state}`);
     const key = baseKey();

@@ -263,9 +263,9 @@ function decodeCommand(value: Buffer, slot: Slot): Command {
  *
  *   'B'   the slot
  *
- * It is synced before the state is installed. Up to this slot the log may have gaps, and proposals
- * that were never chosen; the installed state makes up for them. If that state is lost, or only an
- * older one is left, chosen slots must not be read from this log.
+ * It is synced before a replica runs on that state. Up to this slot the log may then have gaps, and
+ * proposals that were never chosen; the installed state makes up for them. If that state is lost, or
+ * only an older one is left, chosen slots must not be read from this log.
  */
 const BASE_TAG = 0x42;
 const NAME = 'the slot of the state that was installed';

@@ -89,6 +89,9 @@ export class Compactions {
     if (log.floor > durablyApplied && !compaction.isLost) {
       violate('I18: trimmed slots are in the durable state', `floor ${log.floor}, ${where}`);
     }
+    if (recovered.base > durablyApplied && !compaction.isLost) {
+      violate('I18: a crash during an install leaves one state or the other', where);
+    }
     const { installing } = compaction;
     if (installing !== undefined && (durablyApplied !== installing || store.base !== installing)) {
       violate('I18: an installed snapshot is the new state', `${where}, not ${installing}`);
@@ -99,7 +102,7 @@ export class Compactions {
     compaction.installing = undefined;
     compaction.durablyApplied = durablyApplied;
     compaction.floor = log.floor;
-    if (durablyApplied >= log.floor) compaction.isLost = false;
+    if (durablyApplied >= Math.max(log.floor, recovered.base)) compaction.isLost = false;
   }
 
   /** The state is durable up to this slot. */
