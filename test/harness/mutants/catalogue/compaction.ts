@@ -43,7 +43,7 @@ export const COMPACTION: readonly Mutant[] = [
       },
       ...FLOOR_ASSERTIONS,
     ],
-    hints: [10],
+    hints: [38],
   },
   {
     id: 'M73a',

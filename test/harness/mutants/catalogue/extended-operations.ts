@@ -44,7 +44,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
       },
     ],
     like: 10,
-    hints: [4],
+    hints: [18],
   },
   {
     id: 'O152a',

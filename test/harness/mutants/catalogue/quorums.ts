@@ -58,7 +58,7 @@ export const QUORUMS: readonly Mutant[] = [
   }`,
       },
     ],
-    hints: [10],
+    hints: [21],
   },
   {
     id: 'M21b',

@@ -32,7 +32,7 @@ export const READS: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [78],
+    hints: [82],
   },
   {
     id: 'M51a',

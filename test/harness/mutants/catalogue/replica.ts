@@ -221,7 +221,7 @@ export const REPLICA: readonly Mutant[] = [
       { file: 'replica/replica.ts', find: '    this.membershipRequests.close();\n', replace: '' },
     ],
     like: 1500,
-    hints: [2],
+    hints: [1],
   },
   {
     id: 'O94',
