@@ -219,7 +219,10 @@ export class AcceptorLog {
     this.#floor.raise(floor);
   }
 
-  /** Must be durable before a replica runs on a state installed at this slot. No append may be in progress. */
+  /**
+   * Must be durable before a replica runs on a state that was installed at this slot. No append may
+   * be in progress.
+   */
   noteBase(slot: Slot, done: (error: Error | undefined) => void): void {
     assert(this.#state === 'ready', `an install while the log is ${this.#state}`);
     const key = baseKey();
