@@ -103,7 +103,7 @@ export class Lifecycle {
 
   /**
    * Before a replica runs on an installed state, its log must say that it depends on that state.
-   * Noted before the install, a crash between the two would leave a log without its state.
+   * If the log said so before the install, a crash in between would leave it without its state.
    */
   #noteBase(genesis: Membership, storage: OpenedStorage): void {
     const { log, recovered, store } = storage;
