@@ -132,6 +132,7 @@ const REGRESSIONS: readonly (readonly [number, string])[] = [
   [1900022882, 'a snapshot is kept while its receiver writes a chunk to a slow disk'],
   [2000028033, 'a write is not forwarded in a ballot that the replica knows to be over'],
   [9517615, 'a read under a lease may wait for the disk until the lease is over'],
+  [2202, 'a replica that crashes during an install starts without a peer'],
 ];
 
 describe('simulated worlds', () => {

@@ -156,6 +156,20 @@ export const COMPACTION: readonly Mutant[] = [
     hints: [1667],
   },
   {
+    id: 'O332',
+    priority: 'P1',
+    title: 'the log depends on a snapshot before that is installed',
+    expected: ['I18'],
+    mutations: [
+      {
+        file: 'host/lifecycle.ts',
+        find: 'staging.adopt();\n      done();',
+        replace: 'storage.log.noteBase(slot, (error) => { staging.adopt(); done(error); });',
+      },
+    ],
+    hints: [2202],
+  },
+  {
     id: 'O65',
     priority: 'P0',
     title:
