@@ -32,8 +32,10 @@ export function tickElection(turn: Turn, diskStalled: boolean, isPromisePending:
     else if (!diskStalled) checkCampaign(turn);
   } else if (role.name === 'checking') {
     role.ticks += 1;
+    // A peer that refuses at first may be about to notice the loss of the leader too.
+    const mayRelent = role.wasRefused && role.ticks < limits.heartbeatTicks;
     if (role.ticks >= leaderTimeoutTicksOf(core)) backOff(turn, 'no quorum would promise');
-    else if (role.ticks % limits.retransmitTicks === 0) askPeers(turn, role);
+    else if (mayRelent || role.ticks % limits.retransmitTicks === 0) askPeers(turn, role);
   } else if (role.name === 'candidate') {
     tickCandidate(turn, role);
   }
@@ -46,7 +48,8 @@ export function tickElection(turn: Turn, diskStalled: boolean, isPromisePending:
 function tickCandidate(turn: Turn, role: Candidate): void {
   const { core } = turn;
   const progress = progressOf(core, role);
-  role.ticks = progress > role.progress ? 0 : role.ticks + 1;
+  if (progress > role.progress) role.ticks = 0;
+  role.ticks += 1;
   role.progress = progress;
   if (
     role.ticks >=
@@ -73,6 +76,7 @@ function checkCampaign(turn: Turn): void {
     name: 'checking',
     ballot: nextBallot(core),
     granted: new Set([core.self]),
+    wasRefused: false,
     ticks: 0,
   };
   core.role = role;
@@ -108,6 +112,7 @@ export function receiveCampaignChecked(
   if (isRoundTooHigh(turn, from, message.promised)) return;
   noteRound(core, message.promised);
   if (role.name !== 'checking' || !isSame(role.ballot, message.ballot)) return;
+  role.wasRefused ||= !message.granted;
   if (!message.granted) return;
   role.granted.add(from);
   if (isPhase1Quorum(core.membership, role.granted)) startCampaign(turn, undefined);

@@ -121,6 +121,7 @@ export interface Checking {
   /** The ballot that the campaign would use. Each grant names it. */
   readonly ballot: Ballot;
   readonly granted: Set<ReplicaId>;
+  wasRefused: boolean;
   ticks: number;
 }
 

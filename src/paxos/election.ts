@@ -4,6 +4,7 @@
  */
 import { type Ballot, isAtLeast, isHigher, isSame, type ReplicaId } from './ballot.ts';
 import { type CoreState, isNoopChosen, type Leader } from './core-state.ts';
+import { votersOf } from './membership.ts';
 import type { Heartbeat } from './messages.ts';
 import { draw } from './random.ts';
 import { graceTicksOf } from './timeouts.ts';
@@ -115,10 +116,21 @@ export function receiveLinkClosed(turn: Turn, peer: ReplicaId): void {
   if (election.ticksSinceLeader >= limits.leaderTimeoutTicks + graceTicksOf(core)) return;
   election.isLeaderGone = true;
   election.ticksSinceLeader = limits.leaderTimeoutTicks;
-  election.timeoutTicks = limits.leaderTimeoutTicks + draw(election, 0, limits.heartbeatTicks);
+  election.timeoutTicks =
+    limits.leaderTimeoutTicks + placeAfter(core, peer) * limits.heartbeatTicks;
   if (election.leader === undefined) return;
   election.leader = undefined;
   reportRole(turn, 'the leader closed its connection');
+}
+
+/**
+ * How many voters come between the leader and this replica, in a ring of their ids. All followers
+ * see the connection close at about the same time, so they campaign in this order, not at random.
+ */
+function placeAfter({ membership, self }: CoreState, leader: ReplicaId): number {
+  const isBetween = (id: ReplicaId): boolean =>
+    leader < self ? leader < id && id < self : leader < id || id < self;
+  return votersOf(membership).filter(({ id }) => isBetween(id)).length;
 }
 
 /** Lengthens a timeout by the number of campaigns that failed after the last chosen slot. */

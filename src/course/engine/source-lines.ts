@@ -96,7 +96,7 @@ export const SOURCE_LINES = {
     32,
     '* clock and randomness: at once, after a fixed delay (which makes a livelock last), after a random',
   ),
-  logCampaign: at('campaign.ts', 156, 'from: core.learner.chosenUpTo + 1,'),
+  logCampaign: at('campaign.ts', 161, 'from: core.learner.chosenUpTo + 1,'),
   logPromise: at('voting.ts', 48, 'answerPrepare(turn, from, message);'),
   logRefusePrepare: at(
     'voting.ts',
@@ -105,12 +105,12 @@ export const SOURCE_LINES = {
   ),
   logCountPromises: at(
     'campaign.ts',
-    232,
+    237,
     'if (!isPhase1Quorum(core.membership, new Set(complete.map(([id]) => id)))) return;',
   ),
   logOldPromise: at(
     'campaign.ts',
-    202,
+    207,
     "if (role.name !== 'candidate' || !isSame(role.ballot, message.ballot)) return;",
   ),
   logOwnNoop: at(
@@ -132,7 +132,7 @@ export const SOURCE_LINES = {
     64,
     "turn.effects.push({ type: 'chosen', slot, command: entry.command });",
   ),
-  logStepDown: at('campaign.ts', 281, "stepDown(turn, 'a higher ballot was promised');"),
+  logStepDown: at('campaign.ts', 286, "stepDown(turn, 'a higher ballot was promised');"),
   logHeartbeat: at(
     'voting.ts',
     94,
