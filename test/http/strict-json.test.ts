@@ -13,9 +13,14 @@ import {
   string,
   tuple,
 } from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { asProblem, Problem } from '../../src/http/problem.ts';
-import { MalformedJson, readJsonTokens } from '../../src/http/request/json-tokens.ts';
+import {
+  endOfString,
+  MalformedJson,
+  readJsonTokens,
+  SCANNED_CHARS,
+} from '../../src/http/request/json-tokens.ts';
 import { parseJson, parseJsonInSteps } from '../../src/http/request/strict-json.ts';
 import { runToEnd } from '../../src/kv/pausable.ts';
 
@@ -204,9 +209,35 @@ test('a long string is read as JSON.parse reads it, wherever a piece ends in it'
   );
 });
 
+test('the end of a string with quotes is found in steps, wherever one ends', () => {
+  for (const tail of ['\\"', '\\\\', '\\\\\\"', '']) {
+    for (let before = 0; before < 6; before += 1) {
+      const text = `"\\"${'a'.repeat(2 * SCANNED_CHARS - before)}${tail}"`;
+      expect(runToEnd(endOfString(`${text},""`, 0))).toBe(text.length - 1);
+      expect(runToEnd(endOfString(text.slice(0, -1), 0))).toBe(text.length - 1);
+      expect([...endOfString(text, 0)].length).toBeGreaterThan(0);
+    }
+  }
+});
+
+test('many short elements make a step end sooner', () => {
+  const text = `[${'{},'.repeat(10_000)}{}]`;
+  expect([...readJsonTokens(text, { ...LIMITS, jsonMembers: 20_000 })].length).toBeGreaterThan(15);
+});
+
 test('a million escapes are read in many steps', () => {
   const value = { key: 'a\n'.repeat(1_000_000) };
   const bytes = Buffer.from(JSON.stringify(value));
   expect([...parseJsonInSteps(bytes, LIMITS)].length).toBeGreaterThan(100);
   expect(parseJson(bytes, LIMITS)).toEqual(value);
+});
+
+test.each([
+  ['digits', `[1.${'0'.repeat(1_000_000)}]`],
+  ['spaces', `[${' '.repeat(1_000_000)}1]`],
+])('a million %s are not given to JSON.parse', (_, text) => {
+  const builtIn = vi.spyOn(JSON, 'parse');
+  onTestFinished(() => builtIn.mockRestore());
+  expect(parse(text)).toEqual([1]);
+  expect(builtIn.mock.calls.filter(([one]) => one === text)).toHaveLength(0);
 });

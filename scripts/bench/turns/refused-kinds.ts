@@ -48,6 +48,8 @@ const SHAPES: readonly (readonly [string, (bytes: number) => Buffer, string?])[]
   ['names that all differ', differentNames],
   ['names with escapes', (bytes) => filled(bytes, ['{', '"\\n":0,', '"a":0}'])],
   ['a string of escapes', (bytes) => filled(bytes, ['{"compare":[{"key":"', 'a\\n', '!"}]}'])],
+  ['a string of quotes', (bytes) => filled(bytes, ['{"compare":[{"key":"', 'a\\"', '"}]}'])],
+  ['strings without commas', (bytes) => filled(bytes, ['{"compare":[', '""', ']}'])],
   [
     'a string that is not UTF-8',
     (bytes) => filled(bytes, ['{"compare":[{"key":"', '\xff', '"}]}']),

@@ -1,5 +1,6 @@
 /** Reads JSON token by token and in short steps, and says exactly what is wrong with it. */
 import type { Steps } from '../../api/turns.ts';
+import { noteLongWork } from '../../config/long-work.ts';
 import { quoteName } from './quoting.ts';
 
 export interface JsonLimits {
@@ -12,6 +13,10 @@ export const MAX_DIFFERENT_NAMES = 1000;
 
 /** So much text is read in one step. */
 const STEP_CHARS = 16_384;
+/** A field or an element costs about as much as this many characters. */
+const CHARS_OF_MEMBER = 32;
+/** So much is searched for the end of a string. */
+export const SCANNED_CHARS = 16 * STEP_CHARS;
 
 const SPACE = /[ \t\n\r]*/y;
 /** A piece of a string that splits no escape. JSON.parse then checks what is inside. */
@@ -30,17 +35,32 @@ export function readJsonTokens(text: string, limits: JsonLimits): Steps<unknown>
   return new JsonReader(text, limits).read();
 }
 
-/** Where the string that starts at `from` has its last quote, or the end of the text. */
-export function endOfString(text: string, from: number): number {
+/**
+ * Where the string that starts at `from` has its last quote, or the end of the text. `undefined` if
+ * the next quote may be escaped.
+ */
+export function endOfPlainString(text: string, from: number): number | undefined {
   const quote = text.indexOf('"', from + 1);
   if (quote === -1) return text.length;
-  if (text.charCodeAt(quote - 1) !== BACKSLASH) return quote;
-  for (let at = from + 1; at < text.length; at += 1) {
-    const code = text.charCodeAt(at);
-    if (code === QUOTE) return at;
-    if (code === BACKSLASH) at += 1;
+  return text.charCodeAt(quote - 1) === BACKSLASH ? undefined : quote;
+}
+
+/** The same for any string. */
+export function* endOfString(text: string, from: number): Steps<number> {
+  for (let at = from + 1; ;) {
+    const until = Math.min(at + SCANNED_CHARS, text.length);
+    at = quoteBefore(text, at, until);
+    if (at < until || until === text.length) return Math.min(at, text.length);
+    yield;
   }
-  return text.length;
+}
+
+/** If there is none, where to go on: at `until`, or after an escape that begins before it. */
+function quoteBefore(text: string, from: number, until: number): number {
+  let at = from;
+  while (at < until && text.charCodeAt(at) !== QUOTE)
+    at += text.charCodeAt(at) === BACKSLASH ? 2 : 1;
+  return at;
 }
 
 /** `undefined` if the text is not JSON. */
@@ -80,6 +100,7 @@ class JsonReader {
     this.#skipSpace();
     if (this.#at >= this.#pauseAt) {
       this.#pauseAt = this.#at + STEP_CHARS;
+      noteLongWork();
       yield;
     }
     switch (this.#text.charAt(this.#at)) {
@@ -94,7 +115,7 @@ class JsonReader {
       case 'n':
         return parsed(this.#read(WORD, 'a value is expected'));
       default:
-        return this.#readNumber();
+        return yield* this.#readNumber();
     }
   }
 
@@ -131,7 +152,8 @@ class JsonReader {
 
   *#readString(): Steps<string> {
     const from = this.#at;
-    const end = this.#text.charCodeAt(from) === QUOTE ? endOfString(this.#text, from) : Infinity;
+    if (this.#text.charCodeAt(from) !== QUOTE) this.#refuse('a string is expected');
+    const end = endOfPlainString(this.#text, from) ?? (yield* endOfString(this.#text, from));
     if (end >= this.#text.length) this.#refuse('a string is expected');
     this.#at = end + 1;
     const escaped = this.#text.slice(from + 1, end);
@@ -153,8 +175,9 @@ class JsonReader {
     return this.#refuse('a string contains a control character or an invalid escape');
   }
 
-  #readNumber(): number {
+  *#readNumber(): Steps<number> {
     const token = this.#read(NUMBER, 'a value is expected');
+    if (token.length > STEP_CHARS) yield;
     const value = Number(token);
     if (!Number.isFinite(value)) this.#refuse(`the number ${shortOf(token)} is too large`);
     if (Number.isInteger(value) && !Number.isSafeInteger(value)) {
@@ -172,6 +195,7 @@ class JsonReader {
 
   #count(): void {
     this.#fields += 1;
+    this.#pauseAt -= CHARS_OF_MEMBER;
     const { jsonMembers } = this.#limits;
     if (this.#fields <= jsonMembers) return;
     this.#refuse(`it has more than ${jsonMembers} fields and elements (\`jsonMembers\`)`);

@@ -12,12 +12,14 @@ import type { Steps } from '../../api/turns.ts';
 import { runToEnd } from '../../kv/pausable.ts';
 import { Problem } from '../problem.ts';
 import {
+  endOfPlainString,
   endOfString,
   type JsonLimits,
   MalformedJson,
   MAX_DIFFERENT_NAMES,
   parsed,
   readJsonTokens,
+  SCANNED_CHARS,
 } from './json-tokens.ts';
 
 /** JSON.parse would need a whole turn of the event loop for a million escapes. */
@@ -30,13 +32,13 @@ export function parseJson(bytes: Uint8Array, limits: JsonLimits): unknown {
   return runToEnd(parseJsonInSteps(bytes, limits));
 }
 
-/** Each step goes through the text once. */
+/** No step goes through the text more than once. */
 export function* parseJsonInSteps(bytes: Uint8Array, limits: JsonLimits): Steps<unknown> {
   if (!isUtf8(bytes)) throw invalidJson('the body is not UTF-8');
   if (bytes.length === 0) throw invalidJson('the body is empty: send JSON');
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8');
   yield;
-  const names = countNames(text, limits);
+  const names = yield* countNames(text, limits);
   yield;
   const value = names === undefined || hasManyEscapes(text) ? undefined : parsed(text);
   yield;
@@ -70,26 +72,30 @@ const OPEN_BRACKET = 0x5b;
 const CLOSE_BRACKET = 0x5d;
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
-/** The pattern is much faster on a long run, but slower on a short one, so it is only tried at times. */
-const RUN = /[^",:[\]{}]+/y;
-const RUN_CHARS = 256;
+/** Outside of strings. JSON.parse would need a whole turn for a million digits. */
+const MAX_COUNTED_CHARS = 100_000;
 
 /**
  * The number of fields in all objects, counted before anything is made of the text. `undefined` if
- * the text may be beyond the limits.
+ * the text may be beyond the limits, or takes too long to count.
  */
-function countNames(text: string, { jsonDepth, jsonMembers }: JsonLimits): number | undefined {
+function* countNames(
+  text: string,
+  { jsonDepth, jsonMembers }: JsonLimits,
+): Steps<number | undefined> {
   let names = 0;
   let depth = 0;
   /** At least the number of fields and elements. */
   let parts = 0;
   let [start, end] = [0, 0];
   const different = new Set<string>();
-  for (let at = 0; at < text.length; at += 1) {
+  for (let at = 0, counted = 0; at < text.length; at += 1, counted += 1) {
+    if (counted > MAX_COUNTED_CHARS) return undefined;
     const code = text.charCodeAt(at);
     if (code === QUOTE) {
       start = at;
-      at = end = endOfString(text, at);
+      at = end = endOfPlainString(text, at) ?? (yield* endOfString(text, at));
+      if (Math.floor(start / SCANNED_CHARS) < Math.floor(end / SCANNED_CHARS)) yield;
     } else if (code === COLON) {
       names += 1;
       if (names > MAX_DIFFERENT_NAMES) different.add(text.slice(start, end));
@@ -101,19 +107,10 @@ function countNames(text: string, { jsonDepth, jsonMembers }: JsonLimits): numbe
       depth += 1;
     } else if (code === CLOSE_BRACE || code === CLOSE_BRACKET) {
       depth -= 1;
-    } else if (at % RUN_CHARS === 0) {
-      at = endOfRun(text, at);
     }
     if (depth < 0 || depth > jsonDepth || Math.max(names, parts) > jsonMembers) return undefined;
   }
   return names;
-}
-
-/** The last of the spaces, digits or letters that start at `from`. */
-function endOfRun(text: string, from: number): number {
-  RUN.lastIndex = from;
-  RUN.test(text);
-  return RUN.lastIndex - 1;
 }
 
 /** The number of fields in all objects. `NaN` if a number is not exact. */
