@@ -10,8 +10,10 @@ import type { Share } from '../api/memory-budget.ts';
 import { isAccessOperation } from '../kv/access/access-codec.ts';
 import type { CommandAnswer } from '../kv/answer.ts';
 import type { Operation } from '../kv/operation.ts';
+import { countParts } from '../kv/transactions/transaction.ts';
 import type { ReadOptions, WriteOutcome } from '../replica/outcomes.ts';
 import { denied, Failure, FAILURES, notDone, refusalIn } from './failures.ts';
+import { PARTS_AT_ONCE } from './limits.ts';
 import type { EtcdReplica, PortContext } from './port-context.ts';
 import type { Outgoing } from './protocol/messages.ts';
 import type { MethodName } from './protocol/methods.ts';
@@ -264,13 +266,18 @@ export class Call<Response = never> {
       });
     if (!caller.has(right)) return appeal();
     const options = { deadlineMs, by: caller.sender, requiresLeader: this.needsLeader };
-    this.replica.write(operation, options, (outcome) => {
+    const onOutcome = (outcome: WriteOutcome): void => {
       const result = resultOf(outcome);
       if (result === FAILURES.permissionDenied) return appeal();
       const isGranted = !(result instanceof Failure) && result.type === 'leaseGranted';
       this.record(isGranted ? [`${result.lease}`] : operation, result);
       done(result);
-    });
+    };
+    const submit = (): void => this.replica.write(operation, options, onOutcome);
+    // Its rights and its encoding each take much of a turn.
+    const isLarge = operation.type === 'transaction' && countParts(operation) > PARTS_AT_ONCE;
+    if (isLarge) port.api.capacity.turns.later(submit);
+    else submit();
   }
 
   /** Notes a change in the audit. `write` and `tryWrite` do this themselves. */

@@ -30,3 +30,6 @@ export const ETCD_LIMITS = {
 
 /** After so many leader timeouts without a leader, etcd's clients are sent to another member. */
 export const LEADERLESS_TIMEOUTS = 3;
+
+/** A larger transaction is checked and sent in several turns of the event loop. */
+export const PARTS_AT_ONCE = 1_000;

@@ -10,6 +10,7 @@ import { STEP_CHARS } from '../../src/etcd/protocol/json-tokens.ts';
 import { toJson } from '../../src/etcd/protocol/json.ts';
 import type { MessageName, Incoming, Outgoing } from '../../src/etcd/protocol/messages.ts';
 import { MAX_FIELDS, MAX_MESSAGES, PartCount } from '../../src/etcd/protocol/part-count.ts';
+import { binaryLength } from '../../src/etcd/protocol/pieces.ts';
 import { decodeTxn } from '../../src/etcd/protocol/txn-decoder.ts';
 import { runToEnd } from '../../src/kv/pausable.ts';
 
@@ -174,6 +175,25 @@ test('a long value may have the line breaks of the command base64', () => {
   const lines = value.toString('base64').replaceAll(/.{76}/g, '$&\r\n');
   const request = read('PutRequest', JSON.stringify({ value: lines }));
   expect(value.equals(request.value)).toBe(true);
+});
+
+test.each(['é', '!', '=A'])('a long value with line breaks and "%s" is not base64', (wrong) => {
+  for (const before of [0, STEP_CHARS - 3, STEP_CHARS - 2, 3 * STEP_CHARS]) {
+    const value = `\n${'A'.repeat(before)}${wrong}${'A'.repeat(2 * STEP_CHARS)}`;
+    expect(() => read('PutRequest', JSON.stringify({ value }))).toThrow(
+      /must be a string in base64/,
+    );
+  }
+});
+
+test('JSON: the length of a request in the binary format is found in many steps', () => {
+  const put = { request_put: { key, value: Buffer.alloc(200), lease: 7 } };
+  const inner = { request_txn: { success: Array.from({ length: 60 }, () => put) } };
+  const large = { request_put: { key, value: Buffer.alloc(300_000) } };
+  const sent = { success: Array.from({ length: 60 }, () => inner), failure: [large] };
+  const request = read('TxnRequest', toJson('TxnRequest', sent));
+  expect(runToEnd(binaryLength('TxnRequest', request))).toBe(TXN.encode(sent).length);
+  expect([...binaryLength('TxnRequest', request)].length).toBeGreaterThan(5);
 });
 
 test('JSON: short strings with escapes make a step end sooner', () => {

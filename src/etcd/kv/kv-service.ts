@@ -17,6 +17,7 @@ import type { Call } from '../call.ts';
 import { Failure, FAILURES, ofServer } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';
 import { keyValueOf } from '../keys.ts';
+import { PARTS_AT_ONCE } from '../limits.ts';
 import type { Outgoing } from '../protocol/messages.ts';
 import type { RequestOf } from '../protocol/methods.ts';
 import { hasDuplicates } from './duplicates.ts';
@@ -34,9 +35,6 @@ const OLD_RANGE = ofServer(
   'unimplemented',
   'a txn that writes cannot read at a revision: leave the revision out',
 );
-
-/** A larger transaction is checked and sent in several turns of the event loop. */
-const PARTS_AT_ONCE = 1_000;
 
 export const KV_SERVICE: Handlers = {
   Range: range,

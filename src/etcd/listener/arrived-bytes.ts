@@ -50,10 +50,15 @@ export class ArrivedBytes {
     this.#use(NO_BYTES, 0);
   }
 
-  /** A client may announce more than it sends, so room follows what has arrived. */
+  /**
+   * A client may announce more than it sends, so room follows what has arrived. The sizes are counted
+   * down from the announced one, so that no more than a quarter of it is copied at once.
+   */
   #roomFor(bytes: number): number {
     if (bytes > this.#expectedBytes) return this.length + bytes;
-    return Math.min(this.#expectedBytes, ROOM_FACTOR * bytes);
+    let room = this.#expectedBytes;
+    while (room >= ROOM_FACTOR * bytes) room = Math.ceil(room / ROOM_FACTOR);
+    return room;
   }
 
   #use(buffer: Buffer, length: number): void {

@@ -3,11 +3,10 @@ import { STATUS_CODES } from 'node:http';
 import type { Steps } from '../../api/turns.ts';
 import { noteLongWork } from '../../config/long-work.ts';
 import { CODE, Failure, FAILURES } from '../failures.ts';
-import { binaryCodecOf } from '../protocol/binary.ts';
 import { fromJson } from '../protocol/json-reader.ts';
 import { toJson } from '../protocol/json.ts';
 import { BadRequest, PartCount } from '../protocol/part-count.ts';
-import { jsonPieces, type Pieces } from '../protocol/pieces.ts';
+import { binaryLength, jsonPieces, type Pieces } from '../protocol/pieces.ts';
 import { Exchange, type ExchangeContext, Unfinished } from './exchange.ts';
 import {
   errorJson,
@@ -39,6 +38,8 @@ export class JsonExchange extends Exchange {
     super(context, route, request.body, request.connection);
     this.#response = response;
     if (route.method.streams === 'both') this.#series = new JsonSeries();
+    const length = Number(request.headers['content-length']);
+    if (Number.isSafeInteger(length)) this.arrived.expect(length);
     response.on('close', () => this.closed());
   }
 
@@ -121,7 +122,7 @@ export class JsonExchange extends Exchange {
   *#within(maxBytes: number, reading: Steps<Message>): Steps<Message | Failure> {
     const request = yield* reading;
     yield;
-    const { length } = binaryCodecOf(this.route.method.request).encode(request);
+    const length = yield* binaryLength(this.route.method.request, request);
     return length > maxBytes ? FAILURES.tooLarge : request;
   }
 

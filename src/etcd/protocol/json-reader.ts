@@ -19,8 +19,7 @@ interface Layout {
 
 const NO_BYTES = Buffer.alloc(0);
 const BASE64 = /^[\w+/-]*={0,2}$/;
-const LINE_FEED = 0x0a;
-const CARRIAGE_RETURN = 0x0d;
+const LINE_BREAKS = /[\r\n]/g;
 
 const LAYOUTS: ReadonlyMap<string, Layout> = new Map(
   Object.entries(MESSAGES).map(([type, fields]) => [type, layoutOf(fields)]),
@@ -65,7 +64,7 @@ function* readRequest(json: JsonTokens, name: MessageName): Steps<unknown> {
 function* readValue(json: JsonTokens, { name, type }: NamedField, depth: number): Steps<unknown> {
   const layout = LAYOUTS.get(type);
   if (layout !== undefined && json.takes('{')) return yield* readMessage(json, layout, depth);
-  const value = yield* json.scalar(depth);
+  const value = yield* json.scalar(depth, type === 'bytes' ? base64In : undefined);
   if (layout !== undefined) return refuse(name, 'an object');
   if (type === 'bytes') return (yield* bytesOf(value)) ?? refuse(name, 'a string in base64');
   if (type === 'string') return typeof value === 'string' ? value : refuse(name, 'a string');
@@ -111,36 +110,18 @@ function* readList(json: JsonTokens, field: NamedField, depth: number): Steps<un
   return list;
 }
 
-function* bytesOf(value: unknown): Steps<Uint8Array | undefined> {
-  if (typeof value !== 'string') return undefined;
-  const text = value.includes('\n') ? yield* withoutLineBreaks(value) : value;
+function* bytesOf(text: unknown): Steps<Uint8Array | undefined> {
+  if (typeof text !== 'string') return undefined;
   if (text.length > STEP_CHARS) yield;
   if (!BASE64.test(text) || text.length % 4 === 1) return undefined;
   if (text.length > STEP_CHARS) yield;
   return Buffer.from(text, 'base64');
 }
 
-/** The command `base64` breaks its lines. `replaceAll` would take too long for a million. */
-function* withoutLineBreaks(text: string): Steps<string> {
-  // The caller's search has just copied the whole text, and the next line copies it again.
-  if (text.length > STEP_CHARS) yield;
-  const bytes = Buffer.from(text);
-  let length = 0;
-  for (let at = 0; at < bytes.length; at += STEP_CHARS) {
-    if (at > 0) yield;
-    length = keepLines(bytes.subarray(at, at + STEP_CHARS), bytes, length);
-  }
-  return bytes.toString('latin1', 0, length);
-}
-
-/** Copies all but line breaks to `target`, from `length` on. Returns its new length. */
-function keepLines(piece: Buffer, target: Buffer, length: number): number {
-  let end = length;
-  for (let at = 0; at < piece.length; at += 1) {
-    const byte = piece[at] ?? 0;
-    if (byte !== LINE_FEED && byte !== CARRIAGE_RETURN) target[end++] = byte;
-  }
-  return end;
+/** The command `base64` breaks its lines. Of a piece that is not base64, one wrong character stays. */
+function base64In(piece: string): string {
+  const text = piece.replaceAll(LINE_BREAKS, '');
+  return BASE64.test(text) ? text : '!';
 }
 
 function integerOf(value: unknown): number | undefined {

@@ -20,6 +20,8 @@ const FIELDS_OF_ESCAPED = 4;
 /** And as much as reading this many characters. */
 const CHARS_OF_ESCAPED = 64;
 
+type Clean = (piece: string) => string;
+
 export class JsonTokens {
   /** The last number, as it was written. */
   lastNumber = '';
@@ -29,6 +31,7 @@ export class JsonTokens {
   readonly #text: string;
   #at: number;
   #pauseAt = STEP_CHARS;
+  #decoder: StringDecoder | undefined;
 
   constructor(bytes: Buffer, count: PartCount) {
     this.count = count;
@@ -73,9 +76,12 @@ export class JsonTokens {
     return this.takes(':') ? name : refuse();
   }
 
-  /** Takes any value. An object or a list is skipped, and gives `undefined`. */
-  *scalar(depth: number): Steps<unknown> {
-    if (this.takes('"')) return this.#plainString() ?? (yield* this.#anyString());
+  /**
+   * Takes any value. An object or a list is skipped, and gives `undefined`. `clean` gets each piece
+   * of a string that is not plain ASCII.
+   */
+  *scalar(depth: number, clean?: Clean): Steps<unknown> {
+    if (this.takes('"')) return this.#plainString() ?? (yield* this.#anyString(clean));
     if (this.takes('{')) return yield* this.#skipUpTo('}', depth);
     if (this.takes('[')) return yield* this.#skipUpTo(']', depth);
     if (this.takes('true')) return true;
@@ -107,18 +113,18 @@ export class JsonTokens {
   }
 
   /** Unescapes a string piece by piece. The decoder handles a character that spans two pieces. */
-  *#anyString(): Steps<string> {
+  *#anyString(clean: Clean = String): Steps<string> {
     this.count.addFields(FIELDS_OF_ESCAPED);
     this.#pauseAt -= CHARS_OF_ESCAPED;
-    const decoder = new StringDecoder();
+    const decoder = (this.#decoder ??= new StringDecoder());
     for (let string = ''; ;) {
       const piece = Buffer.from(this.#pieceOfString(), 'latin1');
       if (this.#text.charCodeAt(this.#at) === QUOTE) {
         this.#at += 1;
-        return string + unescaped(decoder.end(piece));
+        return string + clean(unescaped(decoder.end(piece)));
       }
       if (this.#at >= this.#text.length) refuse();
-      string += unescaped(decoder.write(piece));
+      string += clean(unescaped(decoder.write(piece)));
       yield;
     }
   }

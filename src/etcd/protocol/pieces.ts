@@ -3,6 +3,7 @@
  * needed at once. The pieces together are what binary.ts and json.ts make of the whole.
  */
 import { ENTRY_BYTES } from '../../api/memory-budget.ts';
+import type { Steps } from '../../api/turns.ts';
 import { binaryCodecOf, PREFIX_BYTES } from './binary.ts';
 import { toJson } from './json.ts';
 import { type Field, MESSAGES, type MessageName } from './messages.ts';
@@ -51,6 +52,11 @@ export function* binaryPieces(name: MessageName, message: object): Pieces {
   prefix.writeUInt32BE(yield* measure(name, { ...message }, makers), 1);
   yield prefix;
   for (const make of makers) yield make();
+}
+
+/** Without gRPC's prefix. */
+export function binaryLength(name: MessageName, message: object): Steps<number> {
+  return measure(name, { ...message }, []);
 }
 
 /** Returns the length of the message, and adds a function for each of its pieces. */
