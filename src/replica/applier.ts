@@ -7,6 +7,7 @@
  * number of keys per turn of the loop, to leave time for heartbeats and reads. No change of the
  * slot is visible until the last step, and the next slot waits until then.
  */
+import { noteLongWork } from '../config/long-work.ts';
 import type { KeysQuery } from '../storage/state/state.ts';
 import { isForbidden, rulesForLeases } from '../kv/access/access-check.ts';
 import { isAccessOperation } from '../kv/access/access-codec.ts';
@@ -95,6 +96,10 @@ type Pause = 'command' | number | Reading | ValueRead;
 const LONG_BYTES = 64 * 1024;
 /** A change of one token goes through all. With more than these, each gets a turn of its own. */
 const MANY_TOKENS = 256;
+/** A slot that takes more turns than these keeps many young objects alive. */
+const FEW_TURNS = 4;
+/** A command that is applied in steps costs as much as several keys, even if it changes one. */
+const COMMAND_BYTES = 4 * KEY_BYTES;
 /** Values are loaded ahead up to this size. More could push the first ones out of the cache. */
 const LOAD_BYTES = 1024 * 1024;
 
@@ -106,6 +111,8 @@ export class Applier {
   #isWaiting = false;
   /** How many keys this turn has worked on. Long values count as several. */
   #keys = 0;
+  /** How many turns the slot has used up. */
+  #turns = 0;
   /** While true, no further slot is started: the state must be written first. */
   #isHeld = false;
   /** Reports that applying no longer waits for the state to be written. */
@@ -152,6 +159,7 @@ export class Applier {
       if (pause === undefined) return;
       if (pause.done === true) {
         this.#steps = undefined;
+        this.#turns = 0;
       } else if (typeof pause.value === 'object') {
         if ('range' in pause.value) this.#read(pause.value);
         else this.#load(pause.value);
@@ -198,6 +206,8 @@ export class Applier {
 
   #defer(commands: number): void {
     this.#isWaiting = true;
+    this.#turns += 1;
+    if (this.#turns > FEW_TURNS) noteLongWork();
     this.#options.defer(() => this.#resume(commands));
   }
 
@@ -259,7 +269,7 @@ export class Applier {
       if (isLong && decoded.by !== undefined) yield Infinity;
       const readBytes = applyPlain(work, decoded);
       if (readBytes === undefined) yield* this.#applyCommand(work, decoded);
-      else yield readBytes;
+      yield readBytes ?? COMMAND_BYTES;
     }
     const { isCompaction, noted, revisions, timeMs } = work;
     const ballot = ballotAfter(store.ballot, command, this.#level);
