@@ -196,6 +196,13 @@ test('JSON: the length of a request in the binary format is found in many steps'
   expect([...binaryLength('TxnRequest', request)].length).toBeGreaterThan(5);
 });
 
+test('JSON: many short elements make a step end sooner', () => {
+  const text = `{"compare":[${'{},'.repeat(10_000)}{}]}`;
+  expect([...fromJson('TxnRequest', Buffer.from(text), new PartCount())].length).toBeGreaterThan(
+    15,
+  );
+});
+
 test('JSON: short strings with escapes make a step end sooner', () => {
   const text = `{${'"\\n":0,'.repeat(10_000)}"a":0}`;
   const pauses = [...fromJson('TxnRequest', Buffer.from(text), new PartCount())];

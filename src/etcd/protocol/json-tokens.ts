@@ -19,6 +19,8 @@ const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 const FIELDS_OF_ESCAPED = 4;
 /** And as much as reading this many characters. */
 const CHARS_OF_ESCAPED = 64;
+/** Any field or element costs about as much as reading this many. */
+const CHARS_OF_MEMBER = 32;
 
 type Clean = (piece: string) => string;
 
@@ -44,7 +46,7 @@ export class JsonTokens {
     return this.#at === this.#text.length;
   }
 
-  /** True once for every `STEP_CHARS` that were read, or sooner if strings had escapes. */
+  /** True once for every `STEP_CHARS` that were read, or sooner after many members or escapes. */
   isPauseDue(): boolean {
     if (this.#at < this.#pauseAt) return false;
     this.#pauseAt = this.#at + STEP_CHARS;
@@ -66,6 +68,7 @@ export class JsonTokens {
   /** After a field or an element: takes the comma, or else the bracket. */
   goesOn(bracket: '}' | ']'): boolean {
     this.count.addFields(1);
+    this.#pauseAt -= CHARS_OF_MEMBER;
     if (this.takes(',')) return true;
     return this.takes(bracket) ? false : refuse();
   }
