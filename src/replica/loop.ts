@@ -39,7 +39,9 @@ export interface LoopHandlers {
   /** Called before a stop command that leads to this membership is written to the log. */
   readonly onStop: (membership: Membership) => void;
   readonly onAlarm: (from: ReplicaId, reason: string) => void;
-  /** All events of the turn are handled: time to propose, forward, apply and start reads. */
+  /** All events of the turn are handled: time to apply. */
+  readonly onEventsEnd: () => void;
+  /** Follows that: time to propose, forward and start reads. */
   readonly onTurnEnd: () => void;
   /** A write of the log failed. `onFatal` follows. */
   readonly onWriteFailed: (error: Error) => void;
@@ -68,7 +70,7 @@ export interface LoopOptions {
 const LONG_BYTES = 512 * 1024;
 
 /** The stages of a turn, in their order. */
-type Stage = 'events' | 'turnEnd' | 'write';
+const STAGES = ['events', 'vote', 'apply', 'turnEnd', 'write'] as const;
 
 export class Loop {
   readonly commit: GroupCommit;
@@ -78,8 +80,10 @@ export class Loop {
   readonly #onIdle: ((error: Error | undefined) => void)[] = [];
   #isScheduled = false;
   #isStopped = false;
-  #nextStage: Stage = 'events';
+  /** Index in `STAGES`. */
+  #nextStage = 0;
   #hasHandledLong = false;
+  #willWriteLong = false;
 
   constructor(options: LoopOptions) {
     this.#options = options;
@@ -122,7 +126,7 @@ export class Loop {
     if (!this.#isScheduled) this.post(() => undefined);
   }
 
-  /** A command of this size was encoded or decoded. If it is long, the next stage waits. */
+  /** A command of this size was encoded, decoded or applied. If it is long, the next stage waits. */
   noteCommand(bytes: number): void {
     if (bytes >= LONG_BYTES) this.#hasHandledLong = true;
   }
@@ -151,24 +155,28 @@ export class Loop {
     this.#isScheduled = false;
     if (this.#isStopped) return;
     const first = this.#nextStage;
-    this.#nextStage = 'events';
+    this.#nextStage = 0;
     try {
-      if (first === 'events') {
-        this.#handleEvents();
-        if (this.isStopped || this.#pausesBefore('turnEnd')) return;
+      for (let stage = first; stage < STAGES.length; stage += 1) {
+        if (this.isStopped || (stage > first && this.#pausesBefore(stage))) return;
+        this.#runStage(STAGES[stage]);
       }
-      if (first !== 'write') {
-        // Others wait for this vote or promise. Only a leader adds to the write at the end of a turn.
-        if (this.core.role.name !== 'leader') this.#startWrite();
-        this.#options.handlers.onTurnEnd();
-        if (this.#pausesBefore('write')) return;
-      }
-      this.#startWrite();
+      // The write was the last stage, so the next turn need not pause for it.
+      this.#hasHandledLong = false;
       // Events may have arrived during the pause.
-      if (first !== 'events') this.wake();
+      if (first > 0) this.wake();
     } catch (error) {
       this.fail(toError(error));
     }
+  }
+
+  #runStage(stage: (typeof STAGES)[number] | undefined): void {
+    const { handlers } = this.#options;
+    if (stage === 'events') this.#handleEvents();
+    else if (stage === 'apply') handlers.onEventsEnd();
+    else if (stage === 'turnEnd') handlers.onTurnEnd();
+    // Others wait for a vote or a promise. Only a leader adds to the write at the end of a turn.
+    else if (stage === 'write' || this.core.role.name !== 'leader') this.#startWrite();
   }
 
   #handleEvents(): void {
@@ -180,7 +188,7 @@ export class Loop {
     }
   }
 
-  #pausesBefore(stage: Stage): boolean {
+  #pausesBefore(stage: number): boolean {
     if (!this.#hasHandledLong) return false;
     this.#hasHandledLong = false;
     this.#nextStage = stage;
@@ -202,6 +210,9 @@ export class Loop {
   }
 
   #startWrite(): void {
+    if (this.commit.isBusy) return;
+    this.#hasHandledLong ||= this.#willWriteLong;
+    this.#willWriteLong = false;
     const { chosenUpTo } = this.core.learner;
     const nowMs = this.#options.clock.nowMs();
     this.commit.start({ nowMs, chosenUpTo }, (error) => {
@@ -246,7 +257,10 @@ export class Loop {
   #write(record: LogRecord): void {
     const command = record.type === 'accepted' ? record.command : undefined;
     if (command?.type === 'stop') this.#options.handlers.onStop(command.membership);
-    if (command?.type === 'batch') this.noteCommand(command.bytes.length);
+    if (command?.type === 'batch' && command.bytes.length >= LONG_BYTES) {
+      this.#hasHandledLong = true;
+      this.#willWriteLong = true;
+    }
     this.commit.add(record);
   }
 

@@ -106,6 +106,7 @@ export class Replica {
         onEpochEnded: (slot, membership) => this.#onEpochEnded(slot, membership),
         onStop: (membership) => options.directory.noteLevel(levelOf(membership)),
         onAlarm: (from, reason) => options.observe({ type: 'alarm', from, reason }),
+        onEventsEnd: () => this.#apply(),
         onTurnEnd: () => this.#onTurnEnd(),
         onWriteFailed: (error) => this.lostWrites.writeFailed(error),
         onFatal: (error) => options.onFatal(error),
@@ -439,10 +440,16 @@ export class Replica {
     this.#options.observe({ ...change, type: 'role' });
   }
 
+  #apply(): void {
+    const { store } = this.#options;
+    const { pendingBytes } = store;
+    this.#applier.run();
+    this.#loop.noteCommand(store.pendingBytes - pendingBytes);
+    this.#reads.applied();
+  }
+
   #onTurnEnd(): void {
     const nowMs = this.#options.clock.nowMs();
-    this.#applier.run();
-    this.#reads.applied();
     this.#proposer.run(nowMs);
     this.change.run();
     this.#reads.startRound(nowMs);

@@ -22,6 +22,8 @@ const EPOCH = 1;
 const SELF = 3;
 
 export class LoopBench {
+  onEventsEnd = (): void => undefined;
+  onTurnEnd = (): void => undefined;
   readonly #chosenReads: ChosenReads = new Map();
   readonly loop: Loop;
   readonly diskWaits = new DiskWaits();
@@ -87,7 +89,8 @@ export class LoopBench {
         onEpochEnded: () => undefined,
         onStop: () => undefined,
         onAlarm: () => undefined,
-        onTurnEnd: () => undefined,
+        onEventsEnd: () => this.onEventsEnd(),
+        onTurnEnd: () => this.onTurnEnd(),
         onWriteFailed: () => undefined,
         onFatal: (error) => {
           throw error;

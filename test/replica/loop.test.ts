@@ -45,6 +45,23 @@ describe('the loop', () => {
     expect(votesOf(bench)).toEqual([1]);
   });
 
+  it('writes, applies and forwards long commands in a turn each', () => {
+    const bench = new LoopBench();
+    const stages: string[] = [];
+    const handleLong = (stage: string) => () => {
+      stages.push(stage);
+      bench.loop.noteCommand(LONG_BYTES);
+    };
+    bench.onEventsEnd = handleLong('apply');
+    bench.onTurnEnd = handleLong('forward');
+    postAccept(bench, 1, LONG_BYTES);
+    const turns = Array.from({ length: 4 }, () => {
+      bench.turn();
+      return [bench.loop.commit.isBusy, ...stages.splice(0)];
+    });
+    expect(turns).toEqual([[false], [true], [true, 'apply'], [true, 'forward']]);
+  });
+
   it('is not kept from writing by further long commands', () => {
     const bench = new LoopBench();
     for (const slot of [1, 2]) {

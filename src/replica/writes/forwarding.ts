@@ -112,6 +112,7 @@ export class Forwarding {
   /** Returns whether the message may have left. */
   #send(request: PendingWrite, ballot: Ballot, { sentAtMs, stamp }: Attempt): boolean {
     const { id, bytes, deadlineAtMs, trace } = request;
+    this.#options.loop.noteCommand(bytes.length);
     return this.#options.network.send(ballot.leader, {
       type: 'forward',
       id,

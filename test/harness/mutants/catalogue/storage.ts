@@ -90,8 +90,8 @@ export class Replica {`,
     mutations: [
       {
         file: 'replica/applier.ts',
-        find: '      else yield readBytes;\n',
-        replace: `      else yield readBytes;
+        find: '      yield readBytes ?? COMMAND_BYTES;\n',
+        replace: `      yield readBytes ?? COMMAND_BYTES;
       if (work.answers.at(-1)?.answer.type === 'conditionFailed') break;
 `,
       },
