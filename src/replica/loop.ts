@@ -210,9 +210,10 @@ export class Loop {
   }
 
   #startWrite(): void {
-    if (this.commit.isBusy) return;
-    this.#hasHandledLong ||= this.#willWriteLong;
-    this.#willWriteLong = false;
+    if (this.#willWriteLong && !this.commit.isBusy) {
+      this.#hasHandledLong = true;
+      this.#willWriteLong = false;
+    }
     const { chosenUpTo } = this.core.learner;
     const nowMs = this.#options.clock.nowMs();
     this.commit.start({ nowMs, chosenUpTo }, (error) => {
