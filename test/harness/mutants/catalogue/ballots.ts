@@ -150,7 +150,7 @@ export const BALLOTS: readonly Mutant[] = [
         replace: '      const best = inherited.get(proposal.slot);\n      const slotIsOpen = true;',
       },
     ],
-    hints: [10],
+    hints: [98],
   },
   {
     id: 'M06d',
@@ -164,6 +164,6 @@ export const BALLOTS: readonly Mutant[] = [
         replace: 'best === undefined || isHigher(best.ballot, proposal.ballot)',
       },
     ],
-    hints: [10],
+    hints: [98],
   },
 ];

@@ -142,7 +142,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: 'return ballot.round < 0 && context.ballot.round < 0;',
       },
     ],
-    hints: [48],
+    hints: [60],
   },
   {
     id: 'O111',

@@ -153,7 +153,7 @@ export const COMPACTION: readonly Mutant[] = [
         replace: 'if (base + floor < 0) return false;',
       },
     ],
-    hints: [1667],
+    hints: [503],
   },
   {
     id: 'O332',
@@ -256,7 +256,7 @@ export const COMPACTION: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [117],
+    hints: [260],
   },
   {
     id: 'O70',

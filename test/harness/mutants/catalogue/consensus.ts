@@ -91,7 +91,7 @@ export const CONSENSUS: readonly Mutant[] = [
   if (role.readQueue.length < MAX_WAITERS) role.readQueue.push(waiter);`,
       },
     ],
-    hints: [76],
+    hints: [56],
   },
   {
     id: 'O07',
@@ -169,7 +169,7 @@ export const CONSENSUS: readonly Mutant[] = [
           '  if (own !== undefined && own.ballot.round === proposal.ballot.round && own.ballot.leader === proposal.ballot.leader) {',
       },
     ],
-    hints: [140],
+    hints: [55],
   },
   {
     id: 'O12',

@@ -62,7 +62,7 @@ export const DURABILITY: readonly Mutant[] = [
         replace: '.write(writes, { sync: false }',
       },
     ],
-    hints: [7],
+    hints: [6],
   },
   {
     id: 'M18',
@@ -127,6 +127,6 @@ ${SYNCED_WRITE}
     if (promises.length > 0) this.#database.write(promises, { sync: true }, () => undefined);`,
       },
     ],
-    hints: [251],
+    hints: [40],
   },
 ];

@@ -116,7 +116,7 @@ export const EPOCHS: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [11],
+    hints: [7],
   },
   {
     id: 'O81',

@@ -44,7 +44,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
       },
     ],
     like: 10,
-    hints: [18],
+    hints: [34],
   },
   {
     id: 'O152a',

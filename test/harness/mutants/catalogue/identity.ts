@@ -85,7 +85,7 @@ export const IDENTITY: readonly Mutant[] = [
         replace: 'undefined;',
       },
     ],
-    hints: [117],
+    hints: [609],
   },
   {
     id: 'O133b',

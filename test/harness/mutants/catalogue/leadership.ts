@@ -42,7 +42,7 @@ export const LEADERSHIP: readonly Mutant[] = [
       },
     ],
     like: 7889,
-    hints: [36],
+    hints: [167],
   },
   {
     id: 'M44a',

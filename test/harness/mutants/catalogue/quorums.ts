@@ -41,7 +41,7 @@ export const QUORUMS: readonly Mutant[] = [
         replace: '  if (complete.length < core.membership.quorums.phase1) return;',
       },
     ],
-    hints: [5],
+    hints: [36],
   },
   {
     id: 'M21a',
@@ -58,7 +58,7 @@ export const QUORUMS: readonly Mutant[] = [
   }`,
       },
     ],
-    hints: [21],
+    hints: [38],
   },
   {
     id: 'M21b',

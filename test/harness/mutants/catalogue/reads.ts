@@ -149,7 +149,7 @@ export const READS: readonly Mutant[] = [
       },
     ],
     like: 538,
-    hints: [54],
+    hints: [118],
   },
   {
     id: 'O17',

@@ -195,7 +195,7 @@ export const REPLICA: readonly Mutant[] = [
     ],
     plan: { loss: 0.2, pullRefusal: 0.8, diskSlowness: 0.2, slowDiskMs: 300, cutEveryMs: 400 },
     like: 2113,
-    hints: [154],
+    hints: [1],
   },
   {
     id: 'O33',
@@ -221,7 +221,7 @@ export const REPLICA: readonly Mutant[] = [
       { file: 'replica/replica.ts', find: '    this.membershipRequests.close();\n', replace: '' },
     ],
     like: 1500,
-    hints: [1],
+    hints: [3],
   },
   {
     id: 'O94',

@@ -28,7 +28,7 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: 'command.ballot',
       },
     ],
-    hints: [10],
+    hints: [140],
   },
   {
     id: 'O202',

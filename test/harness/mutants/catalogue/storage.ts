@@ -182,7 +182,7 @@ export class Replica {`,
       },
     ],
     like: 58,
-    hints: [10],
+    hints: [4],
   },
   {
     id: 'O48',

@@ -205,7 +205,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: ' || next > keepAbove + 2 ** 50)) break;',
       },
     ],
-    hints: [592],
+    hints: [52],
   },
   {
     id: 'O106',
