@@ -319,7 +319,7 @@ export class Applier {
 function* changeAccess(work: SlotWork, writes: readonly Write[]): Pausable<void> {
   const isLong = writes.some(({ item }) => valueLength(item) > LONG_BYTES);
   if (isLong) yield Infinity;
-  if (writes.length > 0) work.access = accessAfter(work.access, writes);
+  if (writes.length > 0) work.access = yield* accessAfter(work.access, writes);
   const { roles, tokens, users } = work.access;
   if (isLong || tokens.size + users.size + roles.size > MANY_TOKENS) yield Infinity;
 }

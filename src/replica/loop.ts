@@ -175,8 +175,9 @@ export class Loop {
     if (stage === 'events') this.#handleEvents();
     else if (stage === 'apply') handlers.onEventsEnd();
     else if (stage === 'turnEnd') handlers.onTurnEnd();
+    else if (stage === 'write') this.#startWrite();
     // Others wait for a vote or a promise. Only a leader adds to the write at the end of a turn.
-    else if (stage === 'write' || this.core.role.name !== 'leader') this.#startWrite();
+    else if (stage === 'vote' && this.core.role.name !== 'leader') this.#startWrite();
   }
 
   #handleEvents(): void {

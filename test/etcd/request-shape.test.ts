@@ -170,9 +170,9 @@ test.each([
   expect(pauses.length).toBeGreaterThan(text.length / STEP_CHARS - 2);
 });
 
-test('a long value may have the line breaks of the command base64', () => {
+test.each(['\n', '\r\n', '\r'])('a long value in base64 may have the line breaks %j', (end) => {
   const value = Buffer.from(Array.from({ length: 100_000 }, (_, at) => at % 251));
-  const lines = value.toString('base64').replaceAll(/.{76}/g, '$&\r\n');
+  const lines = value.toString('base64').replaceAll(/.{76}/g, `$&${end}`);
   const request = read('PutRequest', JSON.stringify({ value: lines }));
   expect(value.equals(request.value)).toBe(true);
 });

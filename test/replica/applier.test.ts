@@ -5,8 +5,9 @@ import type { KeysQuery } from '../../src/storage/state/state.ts';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { onLongWork } from '../../src/config/long-work.ts';
-import { NO_ACCESS_CONTROL } from '../../src/kv/access/access-records.ts';
+import { accessAfter, NO_ACCESS_CONTROL } from '../../src/kv/access/access-records.ts';
 import { readUsers } from '../../src/kv/access/user-records.ts';
+import type { UsersChange } from '../../src/kv/access/users.ts';
 import type { CommandAnswer } from '../../src/kv/answer.ts';
 import { applyCommand } from '../../src/kv/apply-command.ts';
 import type { Write } from '../../src/kv/apply-context.ts';
@@ -159,6 +160,10 @@ class Bench {
 
 function deleteRange(prefix: Key): Operation {
   return { type: 'deleteRange', prefix };
+}
+
+function usersChange(change: UsersChange): Operation {
+  return { type: 'usersChange', change };
 }
 
 describe('slots', () => {
@@ -374,6 +379,28 @@ describe('other work gets its turn', () => {
     });
     expect(roles.get('r')).toHaveLength(permissions);
     expect(bench.applier.access.roles).toEqual(roles);
+  });
+
+  test('between the users of a role that is deleted, in every pass over them', () => {
+    const bench = new Bench({ applyKeys: 20 });
+    const names = Array.from({ length: 200 }, (_, at) => `u${at}`);
+    bench.push(1, usersChange({ type: 'roleAdd', role: 'r' }));
+    bench.push(2, ...names.map((user) => usersChange({ type: 'userAdd', user })));
+    bench.push(3, ...names.map((user) => usersChange({ type: 'userGrant', user, role: 'r' })));
+    bench.settle();
+    const before = bench.applier.access;
+    bench.push(4, usersChange({ type: 'roleDelete', role: 'r' }));
+    bench.deferred.push(() => bench.applier.run());
+    while (bench.deferred.length > 0) {
+      const { touched } = bench.store;
+      bench.deferred.shift()?.();
+      expect(bench.store.touched - touched).toBeLessThan(names.length / 2);
+    }
+    expect([...bench.applier.access.users.values()].map(({ roles }) => roles)).toEqual(
+      names.map(() => []),
+    );
+    const writes = bench.store.changes.at(-1)?.revisions[0]?.writes ?? [];
+    expect([...accessAfter(before, writes)].length).toBeGreaterThanOrEqual(names.length);
   });
 
   test('between actions of a transaction that replace or delete large values', () => {

@@ -10,7 +10,8 @@
 import type { View, Write } from '../apply-context.ts';
 import { ByteReader, written } from '../bytes.ts';
 import type { Key } from '../key.ts';
-import { unprefixed, systemKey } from '../system-records.ts';
+import type { Pausable } from '../pausable.ts';
+import { systemKey } from '../system-records.ts';
 import { readRate, readRules, writeRate, writeRules } from './access-codec.ts';
 import type { Token } from './rules.ts';
 import { readTokenHash, writeTokenHash } from './token-hash.ts';
@@ -72,18 +73,18 @@ export function readAccess(store: Pick<View, 'item'>): AccessState {
 }
 
 /** The state after the writes of an operation on access control. */
-export function accessAfter(before: AccessState, writes: readonly Write[]): AccessState {
+export function* accessAfter(before: AccessState, writes: readonly Write[]): Pausable<AccessState> {
   let { isOn } = before;
   const tokens = new Map(before.tokens);
   for (const { item, key } of writes) {
-    const name = unprefixed(key).slice(1);
     if (key === ACCESS_KEY && item !== undefined) ({ isOn } = decodeAccess(item.value));
-    else if (!key.startsWith(TOKENS)) continue;
-    else if (item === undefined) tokens.delete(name);
+    if (!key.startsWith(TOKENS)) continue;
+    const name = key.slice(TOKENS.length);
+    if (item === undefined) tokens.delete(name);
     else
       tokens.set(name, { ...decodeToken(item.value), name, createdRevision: item.createRevision });
   }
-  return { isOn, tokens, ...usersAfter(before, writes) };
+  return { isOn, tokens, ...(yield* usersAfter(before, writes)) };
 }
 
 export function accessIn(store: Pick<View, 'item'>): AccessRecord {

@@ -1,6 +1,7 @@
 /** Applies operations on access control to a view of the store. */
 import type { AccessAnswer } from '../answer.ts';
 import type { Applied, Applying, Moment, View, Write } from '../apply-context.ts';
+import type { Pausable } from '../pausable.ts';
 import { systemItem } from '../system-records.ts';
 import { unreachable } from '../unreachable.ts';
 import { loaded } from '../used-values.ts';
@@ -28,21 +29,24 @@ export function* accessSteps(
   const next = revision + 1;
   if (operation.type === 'usersChange') {
     const outcome = yield* changeUsers(view, operation.change, next);
-    if (typeof outcome !== 'string') return done(view, outcome, revision);
+    if (typeof outcome !== 'string') return yield* done(view, outcome, revision);
     return { writes: [], answer: { type: 'usersRefused', reason: outcome, revision } };
   }
   yield* loaded(view, 'name' in operation ? [ACCESS_KEY, tokenKey(operation.name)] : [ACCESS_KEY]);
   const values = change(view, operation, next);
   if (typeof values === 'string') return { writes: [], answer: { type: values, revision } };
-  return done(view, values, revision);
+  return yield* done(view, values, revision);
 }
 
-function done(view: Items, values: Values, revision: number): Applied {
+/** Deleting a role may change every user. */
+function* done(view: Items, values: Values, revision: number): Pausable<Applied> {
   const next = revision + 1;
-  const writes = values.map(([key, value]): Write => {
+  const writes: Write[] = [];
+  for (const [key, value] of values) {
     const item = value === undefined ? undefined : systemItem(view.item(key), value, next);
-    return { key, item };
-  });
+    writes.push({ key, item });
+    yield 0;
+  }
   const after = writes.length === 0 ? revision : next;
   return { writes, answer: { type: 'accessChanged', revision: after } };
 }

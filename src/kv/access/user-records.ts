@@ -130,25 +130,26 @@ export function readUsers(store: Items): Users {
   return { users: found(users, userIn), roles: found(roles, roleIn) };
 }
 
-export function usersAfter(before: Users, writes: readonly Write[]): Users {
+export function* usersAfter(before: Users, writes: readonly Write[]): Pausable<Users> {
   return {
-    users: changed(before.users, writes, USERS, decodeUser),
-    roles: changed(before.roles, writes, ROLES, decodeRole),
+    users: yield* changed(before.users, writes, USERS, decodeUser),
+    roles: yield* changed(before.roles, writes, ROLES, decodeRole),
   };
 }
 
-function changed<Value>(
+function* changed<Value>(
   before: ReadonlyMap<string, Value>,
   writes: readonly Write[],
   prefix: Key,
   decode: (bytes: Uint8Array) => Value,
-): ReadonlyMap<string, Value> {
+): Pausable<ReadonlyMap<string, Value>> {
   const own = writes.filter(({ key }) => key.startsWith(prefix));
   if (own.length === 0) return before;
   const after = new Map(before);
   for (const { item, key } of own) {
     if (item === undefined) after.delete(key.slice(prefix.length));
     else after.set(key.slice(prefix.length), decode(item.value));
+    yield item?.value.length ?? 0;
   }
   return after;
 }

@@ -34,7 +34,7 @@ class GuardedStore extends Store {
   change(operation: AccessOperation): CommandAnswer {
     const { writes } = runToEnd(accessSteps(this, operation, contextAt(this.revision)));
     const answer = this.do(operation);
-    this.access = accessAfter(this.access, writes);
+    this.access = runToEnd(accessAfter(this.access, writes));
     assert.deepEqual(this.access, readAccess(this));
     return answer;
   }
