@@ -38,7 +38,7 @@ export function* accessSteps(
   return yield* done(view, values, revision);
 }
 
-/** Deleting a role may change every user. */
+/** Pauses after each record, because deleting a role may change every user. */
 function* done(view: Items, values: Values, revision: number): Pausable<Applied> {
   const next = revision + 1;
   const writes: Write[] = [];
