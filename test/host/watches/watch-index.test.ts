@@ -81,5 +81,13 @@ test('many watches of ranges look at many changes in several steps', () => {
   }
   const change = { key: 'c', revision: 1, item: undefined, before: undefined, isExpired: false };
   const steps = [...index.concernedBy(Array.from({ length: 5_000 }, () => change))];
-  expect(steps).toHaveLength(20);
+  expect(steps).toHaveLength(50);
+});
+
+test('one watch looks at the changes of a lease of 100,000 keys in ten steps', () => {
+  const index = new WatchIndex();
+  index.add({ options: { watched: { type: 'prefix', prefix: 'c' }, after: 0, withBefore: false } });
+  const change = { key: 'c', revision: 1, item: undefined, before: undefined, isExpired: true };
+  const steps = [...index.concernedBy(Array.from({ length: 100_000 }, () => change))];
+  expect(steps).toHaveLength(9);
 });

@@ -149,7 +149,8 @@ test('very many changes are not reported in the turn in which their read ends', 
   stage.runTurns();
   // Node runs what a callback of the disk has deferred before it comes to its timers.
   stage.answerRead();
-  stage.runTurn();
+  // Two more turns find the watches.
+  for (let turn = 0; turn < 3; turn += 1) stage.runTurn();
   expect(told).toHaveLength(0);
   stage.runTurn();
   expect(told).toHaveLength(20_001);
