@@ -11,7 +11,7 @@
  *   'w' length (2) lock  ticket  a client that waits for the lock
  *   'e'                          number of leases, and the last id that the store chose
  */
-import { ByteCounter, ByteReader, type ByteSink, ByteWriter } from '../bytes.ts';
+import { ByteReader, written } from '../bytes.ts';
 import { type CommandId, readCommandId, writeCommandId } from '../command-id.ts';
 import { type KeyRange, prefixEnd } from '../key-range.ts';
 import { type Key, MAX_KEY_BYTES } from '../key.ts';
@@ -197,14 +197,6 @@ export function encodeLeaseCounters({ last, leases }: LeaseCounters): Uint8Array
 export function decodeLeaseCounters(bytes: Uint8Array): LeaseCounters {
   const reader = new ByteReader(bytes, 'counters of leases');
   return { leases: reader.readCount(), last: reader.readCount() };
-}
-
-function written(write: (sink: ByteSink) => void): Uint8Array {
-  const counter = new ByteCounter();
-  write(counter);
-  const writer = new ByteWriter(counter.length);
-  write(writer);
-  return writer.finish();
 }
 
 function numberText(number: number): string {
