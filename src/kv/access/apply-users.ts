@@ -1,11 +1,11 @@
 /** What a change of users or roles writes, or why it is refused. The outcomes are those of etcd. */
 import type { Applying, View } from '../apply-context.ts';
-import { compareKeys } from '../key.ts';
 import { KEY_BYTES } from '../pausable.ts';
 import { unreachable } from '../unreachable.ts';
 import { loaded } from '../used-values.ts';
 import { ACCESS_KEY, accessIn, encodeAccess, type Values } from './access-records.ts';
 import {
+  changeRole,
   decodeName,
   DIRECTORY_KEY,
   directoryIn,
@@ -13,8 +13,7 @@ import {
   encodeName,
   encodeRole,
   encodeUser,
-  grantOf,
-  grantsOf,
+  roleAround,
   roleKey,
   userIn,
   userKey,
@@ -51,22 +50,11 @@ export function* changeUsers(view: View, change: UsersChange, next: number): App
   if (change.type === 'roleAdd') return role === undefined ? addRole(view, name) : 'roleExists';
   if (role === undefined) return 'roleAbsent';
   if (!('permission' in change)) return yield* deleteRole(view, name);
-  const { permission } = change;
-  const grants = yield* grantsOf(role.value);
-  const others = grants.filter(
-    ({ permission: { key, rangeEnd } }) =>
-      key !== permission.key || rangeEnd !== permission.rangeEnd,
-  );
-  if (change.type === 'roleRevoke') {
-    return others.length === grants.length
-      ? 'permissionNotGranted'
-      : [[roleKey(name), encodeRole(others)]];
-  }
-  if (others.length >= MAX_PERMISSIONS) return 'tooMany';
-  const all = [...others, grantOf(permission)].toSorted((a, b) =>
-    compareKeys(a.permission.key, b.permission.key),
-  );
-  return [[roleKey(name), encodeRole(all)]];
+  const around = yield* roleAround(role.value, change.permission);
+  const isGrant = change.type === 'roleGrant';
+  if (!isGrant && around.grantedAt === undefined) return 'permissionNotGranted';
+  if (isGrant && around.others.length >= MAX_PERMISSIONS) return 'tooMany';
+  return [[roleKey(name), changeRole(around, isGrant)]];
 }
 
 function removesRoot(change: UsersChange): boolean {

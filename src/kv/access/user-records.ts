@@ -10,9 +10,10 @@
 import type { View, Write } from '../apply-context.ts';
 import { ByteReader, type ByteSink, compareBytes, written } from '../bytes.ts';
 import type { Key } from '../key.ts';
-import { type Pausable, runToEnd } from '../pausable.ts';
+import type { Pausable } from '../pausable.ts';
 import { systemKey } from '../system-records.ts';
 import {
+  readBounds,
   readName,
   readPassword,
   readPermission,
@@ -33,10 +34,18 @@ export interface Directory {
 
 type EncodedName = Uint8Array;
 
-/** A permission with its encoding, so that a change of a role copies the others as they are. */
-export interface Grant {
+/**
+ * A role as a change of one permission sees it. Its permissions stay encoded. They can add up to 2 MB,
+ * and to make strings of them would be most of the work of the change.
+ */
+export interface RoleAround {
   readonly permission: Permission;
-  readonly bytes: Uint8Array;
+  /** Those with other bounds, in the order of their keys. */
+  readonly others: readonly Uint8Array[];
+  /** Where the permission belongs among the others: after those with the same key. */
+  readonly place: number;
+  /** Where the role has a permission with the same bounds, if it has one. */
+  readonly grantedAt: number | undefined;
 }
 
 type Items = Pick<View, 'item'>;
@@ -45,8 +54,8 @@ export const DIRECTORY_KEY: Key = systemKey('U');
 const USERS = systemKey('u');
 const ROLES = systemKey('r');
 
-/** What `encodeRole` has encoded, so that `usersAfter` need not decode it again. */
-const ENCODED_ROLES = new WeakMap<Uint8Array, Role>();
+/** How a new record of a role differs from the one before, so that `usersAfter` need not decode it. */
+const ROLE_CHANGES = new WeakMap<Uint8Array, (before: Role) => Role>();
 
 export function userKey(name: string): Key {
   return USERS + name;
@@ -95,23 +104,37 @@ function roleIn(store: Items, name: string): Role | undefined {
   return item && decodeRole(item.value);
 }
 
-/** The permissions in the record of a role, which can have 2 MB. */
-export function* grantsOf(record: Uint8Array): Pausable<readonly Grant[]> {
+export function* roleAround(record: Uint8Array, permission: Permission): Pausable<RoleAround> {
+  const own = decoded(encodePermission(permission), 'permission', readBounds);
   const reader = new ByteReader(record, 'role');
-  const grants: Grant[] = [];
+  const others: Uint8Array[] = [];
+  let place = 0;
+  let grantedAt: number | undefined;
   for (let left = reader.readCount(); left > 0; left -= 1) {
     const from = record.length - reader.remaining;
-    const permission = readPermission(reader);
+    const { key, rangeEnd } = readBounds(reader);
     const bytes = record.subarray(from, record.length - reader.remaining);
-    grants.push({ permission, bytes });
+    const order = compareBytes(key, own.key);
+    if (order === 0 && compareBytes(rangeEnd, own.rangeEnd) === 0) grantedAt = others.length;
+    else others.push(bytes);
+    if (order <= 0) place = others.length;
     yield bytes.length;
   }
   reader.finish();
-  return grants;
+  return { permission, others, place, grantedAt };
 }
 
-export function grantOf(permission: Permission): Grant {
-  return { permission, bytes: written((sink) => writePermission(sink, permission)) };
+/** The record of the role with the permission, or without it. */
+export function changeRole(role: RoleAround, isGranted: boolean): Uint8Array {
+  const { grantedAt, others, permission, place } = role;
+  const record = encodeRole(
+    isGranted ? others.toSpliced(place, 0, encodePermission(permission)) : others,
+  );
+  ROLE_CHANGES.set(record, (before) => {
+    const rest = grantedAt === undefined ? before : before.toSpliced(grantedAt, 1);
+    return isGranted ? rest.toSpliced(place, 0, permission) : rest;
+  });
+  return record;
 }
 
 /** A record that the disk has lost is found by the scrub. Until then, it gives nobody a right. */
@@ -133,7 +156,7 @@ export function readUsers(store: Items): Users {
 export function* usersAfter(before: Users, writes: readonly Write[]): Pausable<Users> {
   return {
     users: yield* changed(before.users, writes, USERS, decodeUser),
-    roles: yield* changed(before.roles, writes, ROLES, decodeRole),
+    roles: yield* changed(before.roles, writes, ROLES, roleAfter),
   };
 }
 
@@ -141,14 +164,15 @@ function* changed<Value>(
   before: ReadonlyMap<string, Value>,
   writes: readonly Write[],
   prefix: Key,
-  decode: (bytes: Uint8Array) => Value,
+  decode: (bytes: Uint8Array, before: Value | undefined) => Value,
 ): Pausable<ReadonlyMap<string, Value>> {
   const own = writes.filter(({ key }) => key.startsWith(prefix));
   if (own.length === 0) return before;
   const after = new Map(before);
   for (const { item, key } of own) {
-    if (item === undefined) after.delete(key.slice(prefix.length));
-    else after.set(key.slice(prefix.length), decode(item.value));
+    const name = key.slice(prefix.length);
+    if (item === undefined) after.delete(name);
+    else after.set(name, decode(item.value, after.get(name)));
     yield item?.value.length ?? 0;
   }
   return after;
@@ -168,12 +192,12 @@ export function encodeUser({ issuedRevision, password, roles }: User): Uint8Arra
   });
 }
 
-export function encodeRole(grants: readonly Grant[]): Uint8Array {
-  const record = written((sink) =>
-    writeList(sink, grants, (_, { bytes }) => sink.writeBytes(bytes)),
-  );
-  ENCODED_ROLES.set(record, permissionsOf(grants));
-  return record;
+export function encodeRole(permissions: readonly Uint8Array[]): Uint8Array {
+  return written((sink) => writeList(sink, permissions, (_, bytes) => sink.writeBytes(bytes)));
+}
+
+function encodePermission(permission: Permission): Uint8Array {
+  return written((sink) => writePermission(sink, permission));
 }
 
 function decodeUser(bytes: Uint8Array): User {
@@ -185,11 +209,12 @@ function decodeUser(bytes: Uint8Array): User {
 }
 
 function decodeRole(bytes: Uint8Array): Role {
-  return ENCODED_ROLES.get(bytes) ?? permissionsOf(runToEnd(grantsOf(bytes)));
+  return decoded(bytes, 'role', (reader) => readList(reader, readPermission));
 }
 
-function permissionsOf(grants: readonly Grant[]): Role {
-  return grants.map(({ permission }) => permission);
+function roleAfter(bytes: Uint8Array, before: Role | undefined): Role {
+  const change = ROLE_CHANGES.get(bytes);
+  return change === undefined || before === undefined ? decodeRole(bytes) : change(before);
 }
 
 function decoded<Value>(

@@ -102,6 +102,13 @@ export function readPermission(reader: ByteReader): Permission {
   return { allow, key, rangeEnd: reader.readString(MAX_BOUND_BYTES) };
 }
 
+/** Reads a permission, and returns its bounds as bytes. */
+export function readBounds(reader: ByteReader): { key: Uint8Array; rangeEnd: Uint8Array } {
+  reader.readByte();
+  const key = reader.readBytes(reader.readCount());
+  return { key, rangeEnd: reader.readBytes(reader.readCount()) };
+}
+
 function writeBounded(sink: ByteSink, text: string, maxBytes: number): void {
   if (text.length > maxBytes) throw new Error(`${text.length} bytes where ${maxBytes} fit`);
   sink.writeString(text);

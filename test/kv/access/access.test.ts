@@ -1,5 +1,6 @@
 /** Tokens in the replicated state, and what they allow when a command is applied. */
 import assert from 'node:assert/strict';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isForbidden } from '../../../src/kv/access/access-check.ts';
 import {
@@ -16,7 +17,9 @@ import {
 } from '../../../src/kv/access/access-records.ts';
 import { accessSteps } from '../../../src/kv/access/apply-access.ts';
 import { ADMIN_RULES, type Rule, type Rules } from '../../../src/kv/access/rules.ts';
+import type { Permission } from '../../../src/kv/access/users.ts';
 import type { CommandAnswer } from '../../../src/kv/answer.ts';
+import { compareKeys } from '../../../src/kv/key.ts';
 import type { Operation, Put } from '../../../src/kv/operation.ts';
 import { runToEnd } from '../../../src/kv/pausable.ts';
 import { systemItem, systemKey } from '../../../src/kv/system-records.ts';
@@ -221,5 +224,40 @@ describe('the rules of a token cover', () => {
     const isFenceForbidden = (name: string) =>
       isForbidden(store.access, { operation: put('a'), fence, by: store.senderOf(name) });
     expect(['keys', 'both'].map(isFenceForbidden)).toEqual([true, false]);
+  });
+});
+
+describe('a role', () => {
+  const bound = fc.constantFrom('', 'a', 'a\0', 'ab', 'b', '\u00FF');
+  const change = fc.record({
+    type: fc.constantFrom('roleGrant', 'roleGrant', 'roleRevoke'),
+    permission: fc.record(
+      { allow: fc.constantFrom('read', 'write'), key: bound, rangeEnd: bound },
+      { noNullPrototype: true },
+    ),
+  });
+
+  it('has the last permission for each pair of bounds, in the order of their keys', () => {
+    fc.assert(
+      fc.property(fc.array(change, { maxLength: 60, size: 'max' }), (changes) => {
+        const store = new GuardedStore();
+        store.change({ type: 'usersChange', change: { type: 'roleAdd', role: 'r' } });
+        let expected: Permission[] = [];
+        for (const { permission, type } of changes) {
+          const others = expected.filter(
+            ({ key, rangeEnd }) => key !== permission.key || rangeEnd !== permission.rangeEnd,
+          );
+          const isRefused = type === 'roleRevoke' && others.length === expected.length;
+          if (type === 'roleGrant') others.push(permission);
+          expected = others.toSorted((a, b) => compareKeys(a.key, b.key));
+          const answer = store.change({
+            type: 'usersChange',
+            change: { type, role: 'r', permission },
+          });
+          expect(answer.type).toBe(isRefused ? 'usersRefused' : 'accessChanged');
+          expect(store.access.roles.get('r')).toEqual(expected);
+        }
+      }),
+    );
   });
 });
