@@ -27,7 +27,7 @@ import { etcdAddressOf } from './config/etcd-settings.ts';
 import { mostConnectionsOf } from './config/connection-limit.ts';
 import { closePorts, exitInTime, killLater } from './process/forced-exit.ts';
 import type { Embedding } from './process/server-loader.ts';
-import { pauseOptimizer, tuneV8 } from './process/v8-settings.ts';
+import { tuneV8 } from './process/v8-settings.ts';
 import { openServer, type Server, type ServerOptions } from './server.ts';
 import { loadXxh64 } from './storage/xxh64.ts';
 
@@ -136,7 +136,6 @@ async function run(
     droppedLines,
     version,
     webUiFolder: PAGE_FOLDER,
-    onRole: pauseOptimizer,
     onFatal: fatal,
   };
   const server = new RestartableServer(options, (error) => endNow(log, error, 'cannot start'));
@@ -203,7 +202,6 @@ function endOnSignals(server: RestartableServer, config: Config, log: Log): void
   const end = (why: string): void => {
     if (isEnding) endNow(log, new Error(`${why} while shutting down`), 'exiting at once');
     isEnding = true;
-    pauseOptimizer();
     log.logger.info({ why }, `${why}: shutting down gracefully`);
     const { closeMs } = config.timing;
     const untilMs = performance.now() + closeMs;

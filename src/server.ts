@@ -54,8 +54,6 @@ export interface ServerOptions {
   readonly webUiFolder: string;
   /** The replica was suspect and has rejoined the cluster. It must be closed and opened again. */
   readonly onRejoined: () => void;
-  /** The role of this replica changes, so writes may be waiting for a leader. */
-  readonly onRole: () => void;
   /** A bug or a failed disk. Nothing may be acknowledged after this. */
   readonly onFatal: (error: Error) => void;
 }
@@ -349,7 +347,6 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
     version,
     wallMs: () => Date.now(),
     observe: withLateRoles((event) => {
-      if ('role' in event) options.onRole();
       const { level, fields, text } = replicaLine(event);
       logger[level](fields, text);
       monitor.observe(event);

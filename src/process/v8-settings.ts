@@ -11,8 +11,6 @@ const MAX_HEAP_BYTES = GROWTH_BYTES;
 const ADJUST_MS = 10_000;
 /** Copying so many young objects takes about as long as a step of long work. */
 const YOUNG_BYTES = 2 * 1024 * 1024;
-/** A planned change of leader is over by then. */
-const HAND_OVER_MS = 50;
 
 export function tuneV8(): void {
   leaveWebAssemblyUnoptimized();
@@ -23,22 +21,6 @@ export function tuneV8(): void {
   keepShapeOfTicks();
   allowHeapGrowth();
   setInterval(allowHeapGrowth, ADJUST_MS).unref();
-}
-
-let resuming: NodeJS.Timeout | undefined;
-
-/**
- * For a change of leader. A new role makes other code hot, and the threads that optimize it would
- * take the processor from the election that all writes wait for. Optimized code stays as it is.
- */
-export function pauseOptimizer(): void {
-  if (resuming !== undefined) return;
-  setFlagsFromString('--no-turbofan');
-  const resume = (): void => {
-    resuming = undefined;
-    setFlagsFromString('--turbofan');
-  };
-  resuming = setTimeout(resume, HAND_OVER_MS).unref();
 }
 
 /** V8 would discard the code of an election between two of them, and compile it while writes wait. */
