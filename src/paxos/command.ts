@@ -84,8 +84,15 @@ export function commandBytes(command: Command): number {
   }
 }
 
+/** Four bytes at a time, because a batch can have megabytes, and heartbeats wait meanwhile. */
 function isSameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i += 1) if (a[i] !== b[i]) return false;
+  const { length } = a;
+  if (length !== b.length) return false;
+  const one = new DataView(a.buffer, a.byteOffset, length);
+  const other = new DataView(b.buffer, b.byteOffset, length);
+  const restAt = length - (length % 4);
+  for (let at = 0; at < restAt; at += 4)
+    if (one.getInt32(at, true) !== other.getInt32(at, true)) return false;
+  for (let at = restAt; at < length; at += 1) if (a[at] !== b[at]) return false;
   return true;
 }

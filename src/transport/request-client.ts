@@ -7,12 +7,16 @@ import { randomBytes } from 'node:crypto';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Peer } from './peer-directory.ts';
 import { type ConnectOptions, postToPeer } from './peer-request.ts';
-import type { MessageSigner } from './message-signer.ts';
+import type { MessageSigner, VerifiedMessage } from './message-signer.ts';
 import type { TransportLimits } from './limits.ts';
 import { lineOf } from './line-splitter.ts';
+import { Malformed } from './messages/json-checks.ts';
 import type { RequestKind } from './messages/request-kind.ts';
 import type { RefusalCounters } from './refusal.ts';
 import type { Timers } from './timers.ts';
+
+/** To verify and to parse a longer response would be too much for one turn of the event loop. */
+const LONG_RESPONSE_BYTES = 2 * 1024 * 1024;
 
 export interface RequestClientOptions extends ConnectOptions {
   readonly signer: MessageSigner;
@@ -20,6 +24,8 @@ export interface RequestClientOptions extends ConnectOptions {
   readonly limits: TransportLimits;
   readonly timers: Timers;
 }
+
+type Verified = VerifiedMessage<unknown>;
 
 export class RequestClient<Request, Response> {
   readonly #kind: RequestKind<Request, Response>;
@@ -44,9 +50,15 @@ export class RequestClient<Request, Response> {
       cancelTimer();
       abort();
     };
-    const finish = (response?: Buffer) => {
+    const finish = (verified?: Verified) => {
       stop();
-      done(response && this.#parse(response, peer.id, nonce, wanted));
+      done(verified && this.#parse(verified, nonce, wanted));
+    };
+    const receive = (response: Buffer) => {
+      const verified = this.#verify(response, peer.id);
+      if (response.length <= LONG_RESPONSE_BYTES) return finish(verified);
+      cancelTimer();
+      cancelTimer = timers.after(0, () => finish(verified));
     };
     const pieces: Buffer[] = [];
     const abort = postToPeer(new URL(path, peer.peerUrl), {
@@ -56,9 +68,9 @@ export class RequestClient<Request, Response> {
       maxResponseBytes: limits.lineBytes,
       onStatus: (status) => status === 200 || finish(),
       onData: (piece) => pieces.push(piece),
-      onEnd: (error) => finish(error === undefined ? Buffer.concat(pieces) : undefined),
+      onEnd: (error) => (error === undefined ? receive(Buffer.concat(pieces)) : finish()),
     });
-    const cancelTimer = timers.after(limits.fetchMs, () => finish());
+    let cancelTimer = timers.after(limits.fetchMs, () => finish());
     this.#inProgress.add(stop);
   }
 
@@ -66,19 +78,23 @@ export class RequestClient<Request, Response> {
     for (const stop of this.#inProgress) stop();
   }
 
-  #parse(body: Buffer, peer: ReplicaId, nonce: string, wanted: Request): Response | undefined {
-    const line = lineOf(body);
+  #verify(response: Buffer, peer: ReplicaId): Verified | undefined {
+    const line = lineOf(response);
     if (line === undefined) return undefined;
     const { signer, counters } = this.#options;
-    const received = signer.verifyAs(line, (value) =>
-      this.#kind.parseResponse(value, nonce, wanted),
-    );
-    if (typeof received === 'string') {
-      counters.count(received);
+    const received = signer.verifyAs(line, (body) => body);
+    if (typeof received !== 'string' && received.frame.from === peer) return received;
+    counters.count(typeof received === 'string' ? received : 'senderChanged');
+    return undefined;
+  }
+
+  #parse({ body }: Verified, nonce: string, wanted: Request): Response | undefined {
+    try {
+      return this.#kind.parseResponse(body, nonce, wanted);
+    } catch (error) {
+      if (!(error instanceof Malformed)) throw error;
+      this.#options.counters.count('badMessage');
       return undefined;
     }
-    if (received.frame.from === peer) return received.body;
-    counters.count('senderChanged');
-    return undefined;
   }
 }

@@ -13,6 +13,7 @@ import {
 } from '../../src/transport/messages/chosen-messages.ts';
 import type { ChosenResponse, ChosenRequest } from '../../src/transport/network.ts';
 import { Malformed } from '../../src/transport/messages/json-checks.ts';
+import { SYSTEM_TIMERS, type Timers } from '../../src/transport/timers.ts';
 import { type Cluster, heartbeat, openCluster, membershipOf, type Station } from './network-kit.ts';
 import { until } from '../support/until.ts';
 import { chunk, signerOf, RawClient, RawServer } from './raw-peer.ts';
@@ -93,6 +94,34 @@ describe('catch-up', () => {
     const slots = slotsOf(answer).map(({ slot }) => slot);
     expect(slots?.length).toBeGreaterThan(1);
     expect(slots).toEqual(proposals(5, slots?.length ?? 0).map(({ slot }) => slot));
+  });
+
+  it('parses a long response in a later turn, unless the network closes before', async () => {
+    const later = new Set<() => void>();
+    const timers: Timers = {
+      after(delayMs, action) {
+        if (delayMs > 0) return SYSTEM_TIMERS.after(delayMs, action);
+        later.add(action);
+        return () => void later.delete(action);
+      },
+    };
+    const cluster = await linkedCluster(2, { timers });
+    const bytes = Buffer.alloc(2 * 1024 * 1024, 1);
+    cluster.station(2).serveChosen = (_request, done) =>
+      done({ type: 'chosenSlots', chosenUpTo: 5, proposals: proposals(5, 1, bytes) });
+    const { network } = cluster.station(1);
+    const slots: number[] = [];
+    const ask = async (): Promise<void> => {
+      network.fetchChosen(2, REQUEST, (answer) => slots.push(slotsOf(answer).length));
+      await until(() => later.size === 1);
+    };
+    await ask();
+    expect(slots).toEqual([]);
+    for (const action of later) action();
+    expect(slots).toEqual([1]);
+    await ask();
+    await network.close();
+    expect(later.size).toBe(0);
   });
 
   it('does not delay the stream', async () => {
