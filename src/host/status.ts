@@ -85,7 +85,7 @@ function reasonsOf(
     );
   }
   if (suspicion !== undefined) reasons.push(`suspect: ${suspicion}; ${SUSPECT_ADVICE}`);
-  if (host.isClosed) reasons.push('shutting down');
+  if (host.isClosed || replica.isStopped) reasons.push('shutting down');
   if (replica.diskSpeed.isHung) reasons.push('the disk has not answered for several seconds');
   if (host.leader === undefined) reasons.push('no leader is known');
   if (isFetchingSnapshot(core) && core.role.name !== 'leader')

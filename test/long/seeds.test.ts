@@ -144,4 +144,8 @@ describe('simulated worlds', () => {
   test.each(REGRESSIONS)('seed %i: %s', (seed) => {
     expect(runWorld(seed, 'old').events).toBeGreaterThanOrEqual(MIN_EVENTS);
   });
+
+  test('seed 18015769: a replica that has stopped for a lost segment is not ready', () => {
+    expect(runWorld(18015769).events).toBeGreaterThanOrEqual(MIN_EVENTS);
+  });
 });
