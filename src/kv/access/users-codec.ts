@@ -97,16 +97,26 @@ export function writePermission(sink: ByteSink, { allow, key, rangeEnd }: Permis
 }
 
 export function readPermission(reader: ByteReader): Permission {
-  const allow = PERMISSION_TYPES[reader.readByte()] ?? reader.refuse('an unknown permission');
+  const allow = readAllow(reader);
   const key = reader.readString(MAX_BOUND_BYTES);
   return { allow, key, rangeEnd: reader.readString(MAX_BOUND_BYTES) };
 }
 
 /** Reads a permission, and returns its bounds as bytes. */
 export function readBounds(reader: ByteReader): { key: Uint8Array; rangeEnd: Uint8Array } {
-  reader.readByte();
-  const key = reader.readBytes(reader.readCount());
-  return { key, rangeEnd: reader.readBytes(reader.readCount()) };
+  readAllow(reader);
+  const key = readBound(reader);
+  return { key, rangeEnd: readBound(reader) };
+}
+
+function readAllow(reader: ByteReader): Permission['allow'] {
+  return PERMISSION_TYPES[reader.readByte()] ?? reader.refuse('an unknown permission');
+}
+
+function readBound(reader: ByteReader): Uint8Array {
+  const length = reader.readCount();
+  if (length > MAX_BOUND_BYTES) reader.refuse(`a length of ${length} is over ${MAX_BOUND_BYTES}`);
+  return reader.readBytes(length);
 }
 
 function writeBounded(sink: ByteSink, text: string, maxBytes: number): void {

@@ -17,6 +17,7 @@ import {
 } from '../../../src/kv/access/access-records.ts';
 import { accessSteps } from '../../../src/kv/access/apply-access.ts';
 import { ADMIN_RULES, type Rule, type Rules } from '../../../src/kv/access/rules.ts';
+import { roleAround } from '../../../src/kv/access/user-records.ts';
 import type { Permission } from '../../../src/kv/access/users.ts';
 import type { CommandAnswer } from '../../../src/kv/answer.ts';
 import { compareKeys } from '../../../src/kv/key.ts';
@@ -235,6 +236,14 @@ describe('a role', () => {
       { allow: fc.constantFrom('read', 'write'), key: bound, rangeEnd: bound },
       { noNullPrototype: true },
     ),
+  });
+
+  it.each([
+    ['an unknown permission', [1, 3, 0, 0]],
+    ['a length of 16383 is over', [1, 0, 0xff, 0x7f]],
+  ])('is not changed if its record is malformed: %s', (problem, record) => {
+    const steps = roleAround(Uint8Array.from(record), { allow: 'read', key: 'a', rangeEnd: '' });
+    expect(() => runToEnd(steps)).toThrow(problem);
   });
 
   it('has the last permission for each pair of bounds, in the order of their keys', () => {
