@@ -85,7 +85,8 @@ function reasonsOf(
     );
   }
   if (suspicion !== undefined) reasons.push(`suspect: ${suspicion}; ${SUSPECT_ADVICE}`);
-  if (host.isClosed || replica.isStopped) reasons.push('shutting down');
+  if (host.isClosed) reasons.push('shutting down');
+  else if (replica.isStopped) reasons.push('stopped after an error; the log says which');
   if (replica.diskSpeed.isHung) reasons.push('the disk has not answered for several seconds');
   if (host.leader === undefined) reasons.push('no leader is known');
   if (isFetchingSnapshot(core) && core.role.name !== 'leader')
