@@ -38,7 +38,7 @@ export interface Concerned<Watch> {
 }
 
 /** To look at more changes than these in one turn could delay a heartbeat. */
-const STEP_CHANGES = 10_000;
+export const STEP_CHANGES = 10_000;
 
 interface Indexed {
   readonly options: WatchOptions;

@@ -20,7 +20,13 @@ import {
   type ChangesDone,
   type ChangesQuery,
 } from '../../storage/state/state.ts';
-import { type Concerned, rangeOfWatched, WatchIndex, type WatchOptions } from './watch-index.ts';
+import {
+  type Concerned,
+  rangeOfWatched,
+  STEP_CHANGES,
+  WatchIndex,
+  type WatchOptions,
+} from './watch-index.ts';
 
 export interface WatchedStore {
   readonly revision: number;
@@ -59,8 +65,6 @@ export interface WatchesOptions {
 /** The limits of one read. It always includes all changes of its last revision. */
 const CHANGES = 256;
 const CHANGED_BYTES = 1024 * 1024;
-/** More changes than these are reported in another turn than the one that finds their watches. */
-const MANY_CHANGES = 10_000;
 /** Taking this many watches out of the waiting ones uses up a turn. */
 const MANY_WATCHES = 4_096;
 const NO_CHANGES: WatchResult = { type: 'changes', changes: [] };
@@ -253,8 +257,9 @@ export class Watches {
     const concerned = yield* this.#take(changes.changes);
     this.#takingUpTo = 0;
     this.#upTo = changes.upTo;
+    // Many changes are reported in another turn than the one that finds their watches.
     // Twice: what is deferred after a read from the disk still runs in the same turn.
-    if (changes.changes.length > MANY_CHANGES) yield* [Infinity, Infinity];
+    if (changes.changes.length > STEP_CHANGES) yield* [Infinity, Infinity];
     for (const { watches, changes: theirs } of concerned) {
       const bytes = bytesOf(theirs);
       for (const watch of watches) {
