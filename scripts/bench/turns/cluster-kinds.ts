@@ -2,7 +2,7 @@
 import { METHOD_NAMES, METHODS } from '../../../src/etcd/protocol/methods.ts';
 import { MAX_PERMISSIONS, MAX_USER_NAME_BYTES, MAX_USERS } from '../../../src/kv/access/users.ts';
 import { MAX_KEY_BYTES } from '../../../src/kv/key.ts';
-import { ALL_TOKENS, RULES, TOKENS } from './data.ts';
+import { ALL_TOKENS, LARGEST_VALUE, RULES, TOKENS } from './data.ts';
 import { etcdRows, type Kind, many, type Site, times, v1Row } from './site.ts';
 import { expectAt, expectThat, type HttpAsk, HttpClient, linesOf, textAt } from './turn-clients.ts';
 
@@ -160,5 +160,17 @@ export const CLUSTER_KINDS: readonly Kind[] = [
   }),
   ...etcdRows('move the leadership', ['MoveLeader'], async (client, site) => {
     await client.ask('MoveLeader', { targetID: await followerOf(site) });
+  }),
+  v1Row('move the leadership amid the largest values', [], async (v1, site) => {
+    await many(6, 1, async (n) => {
+      const to = await followerOf(site);
+      const put = () => v1.json(`PUT /v1/kv/moved/${n}`, { body: LARGEST_VALUE });
+      const puts = times(4, put);
+      const moved = Promise.race(puts).then(() =>
+        v1.json('POST /v1/cluster/leader', { body: { to } }),
+      );
+      await Promise.all([moved, ...puts]);
+      expectAt(await v1.json(`GET /v1/kv/moved/${n}?meta`), 'version', puts.length);
+    });
   }),
 ];
