@@ -291,3 +291,18 @@ test.each(['linearizable', 'local'] as const)(
     expect(host.store.item('key-4')).toBeDefined();
   },
 );
+
+test('a replica that has found damage is not ready, even before the repair begins', () => {
+  const world = new CalmWorld().start();
+  const [id = 0] = world.followers;
+  const host = world.host(id);
+  world.ghost.damaged(id, 'state');
+  host.read({ consistency: 'local', deadlineMs: LIMIT_MS }, () => {
+    throw new DamagedStateError('an item', 'its checksum is wrong');
+  });
+  world.until(() => host.replica?.isStopped === true, 'the stop', LIMIT_MS);
+  expect(host.status()).toMatchObject({
+    ready: false,
+    reasons: ['stopped after an error; the log says which'],
+  });
+});
