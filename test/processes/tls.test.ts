@@ -117,10 +117,12 @@ test(
   },
 );
 
-/** The name in the certificate that a port shows, and the response to a request. */
+/** When the certificate that a port shows expires, and the response to a request. */
 function ask(port: number, ca: Buffer): Promise<{ readonly until: string; readonly text: string }> {
   return new Promise((resolve, reject) => {
-    const sent = request({ host: '127.0.0.1', port, path: '/readyz?verbose', ca }, (response) => {
+    // A connection of its own: one that was kept open still has the old certificate.
+    const options = { host: '127.0.0.1', port, path: '/readyz?verbose', ca, agent: false };
+    const sent = request(options, (response) => {
       const { socket } = response;
       const until = 'getPeerCertificate' in socket ? String(validTo(socket)) : '';
       let text = '';
