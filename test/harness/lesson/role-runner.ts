@@ -38,7 +38,12 @@ interface Machine {
 
 const MIN_TIMER_MS = 20;
 const MAX_TIMER_MS = 120;
-/** After this many timers without an answer, the proposer gives up its first ballot. */
+/**
+ * Each timer is longer than the last. Otherwise, on a slow machine, repeated messages come faster
+ * than they are answered, and proposers preempt each other for ever.
+ */
+const BACKOFF_STEP = 0.3;
+/** After this many timers without an answer, the proposer gives up its ballot. */
 const PATIENCE = 4;
 
 export class RoleRunner {
@@ -48,6 +53,7 @@ export class RoleRunner {
   #held: Send<Message>[] = [];
   #durable = 0;
   #timer: NodeJS.Timeout | undefined;
+  #backoff = 1;
   #isDone = false;
 
   constructor(casting: Casting, instance: number, context: RoleContext) {
@@ -75,10 +81,11 @@ export class RoleRunner {
     this.#timer = setTimeout(
       () => {
         this.#timer = undefined;
+        this.#backoff += BACKOFF_STEP;
         this.#execute(timer());
         this.watch();
       },
-      this.#context.random(MIN_TIMER_MS, MAX_TIMER_MS),
+      this.#backoff * this.#context.random(MIN_TIMER_MS, MAX_TIMER_MS),
     );
   }
 
@@ -132,7 +139,6 @@ function proposerOf(id: number, acceptors: readonly number[], record: string | u
   const known = record === undefined ? undefined : proposerRecord.parse(JSON.parse(record));
   const proposer = newProposer(id, acceptors, known);
   let timers = 0;
-  let ballots = 1;
   return {
     message: (from, message) =>
       isToAcceptor(message) ? [] : stepProposer(proposer, { type: 'message', from, message }),
@@ -140,12 +146,9 @@ function proposerOf(id: number, acceptors: readonly number[], record: string | u
     timer: () => {
       if (proposer.value === undefined) return [];
       timers += 1;
-      // Each ballot waits longer. Otherwise, on a slow machine, proposers preempt each other for ever.
-      const isPreempted = proposer.attempt.phase === 'preempted';
-      if (timers < ballots * (isPreempted ? 1 : PATIENCE))
-        return isPreempted ? [] : stepProposer(proposer, { type: 'retransmit' });
+      if (timers < PATIENCE && proposer.attempt.phase !== 'preempted')
+        return stepProposer(proposer, { type: 'retransmit' });
       timers = 0;
-      ballots += 1;
       return stepProposer(proposer, { type: 'campaign' });
     },
   };
