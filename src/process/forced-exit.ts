@@ -43,6 +43,8 @@ export function exitInTime(status: number, returnMs = RETURN_MS): never {
     if (performance.now() >= untilMs) {
       // A busy thread is in a system call only some of the time.
       if (threads.some(({ id }) => (blockedLooks.get(id) ?? 0) > looks / 2)) killNow();
+      // But its next call may hang.
+      killFromOutside();
       process.exit(status);
     }
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOOK_MS);
@@ -50,8 +52,8 @@ export function exitInTime(status: number, returnMs = RETURN_MS): never {
 }
 
 /**
- * Without /proc, as on macOS, the threads cannot be inspected, and `process.exit` ends all workers
- * before it waits. So another process kills this one if it still exists after a while.
+ * Another process kills this one if it still exists after a while: `process.exit` ends all workers
+ * before it waits. For busy threads, and for systems without /proc, such as macOS.
  */
 function killFromOutside(): void {
   const script = `sleep ${RETURN_MS / MS_PER_S}; kill -KILL ${process.pid}`;

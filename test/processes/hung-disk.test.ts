@@ -38,8 +38,10 @@ test.skipIf(missing !== undefined)(
     await replica.says('shutting down gracefully');
     replica.signal('SIGINT');
     await replica.says('exiting at once: SIGINT while shutting down');
-    await expect(fetch(`${replica.clientUrl}/livez`)).rejects.toThrow('fetch failed');
+    const signal = AbortSignal.timeout(LIMIT_MS);
+    await expect(fetch(`${replica.clientUrl}/livez`, { signal })).rejects.toThrow('fetch failed');
     expect(replica.isRunning()).toBe(true);
+    await waitFor(() => !replica.isRunning() || undefined, { what: 'end', limitMs: LIMIT_MS });
     expect(await replica.child.ended).toBe('SIGKILL');
   },
 );
@@ -91,6 +93,21 @@ test.skipIf(!canHideProc)(
     expect(await runProgram('unshare', args)).toEqual({ output: '', status: null });
   },
 );
+
+test('a process is killed if a thread begins to hang while the process exits', async () => {
+  // The only thread of the pool computes while the threads are inspected, and reads after that.
+  const script = `
+    import { pbkdf2 } from 'node:crypto';
+    import { openSync, read } from 'node:fs';
+    import { closePorts, exitInTime } from './dist/src/process/forced-exit.js';
+    pbkdf2('', '', 1_000_000, 32, 'sha256', () => undefined);
+    read(openSync('${openPipe().path}', 'r+'), Buffer.alloc(1), 0, 1, null, () => undefined);
+    closePorts();
+    exitInTime(1, 0);`;
+  const args = ['--input-type=module', '--eval', script];
+  const env = { ...process.env, UV_THREADPOOL_SIZE: '1' };
+  expect(await runProgram(process.execPath, args, env)).toEqual({ output: '', status: null });
+});
 
 test('a process continues if its planned end is cancelled', async () => {
   const script = `
