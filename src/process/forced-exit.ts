@@ -31,6 +31,7 @@ const IDLE_CALLS: Readonly<Partial<Record<NodeJS.Architecture, ReadonlySet<strin
 
 /** Exits with this status, or by SIGKILL if a thread does not return from a system call in time. */
 export function exitInTime(status: number, returnMs = RETURN_MS): never {
+  // Without /proc, as on macOS, the threads cannot be inspected.
   if (!fs.existsSync(TASKS)) killFromOutside();
   const untilMs = performance.now() + returnMs;
   const blockedLooks = new Map<string, number>();
@@ -52,8 +53,9 @@ export function exitInTime(status: number, returnMs = RETURN_MS): never {
 }
 
 /**
- * Another process kills this one if it still exists after a while: `process.exit` ends all workers
- * before it waits. For busy threads, and for systems without /proc, such as macOS.
+ * Another process kills this one if it still exists after a while. A worker could not, because
+ * `process.exit` ends all workers before it waits. This needs /bin/sh, and has no effect on the
+ * first process of a container.
  */
 function killFromOutside(): void {
   const script = `sleep ${RETURN_MS / MS_PER_S}; kill -KILL ${process.pid}`;
