@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { bytes, servePort } from './served-port.ts';
 
 test('MemberList has the URLs that the members tell; they are changed elsewhere', async () => {
@@ -26,6 +26,25 @@ test('MoveLeader works on a follower, and the term grows', async () => {
   const after = await ask('Status', {});
   expect(after.leader).toBe(id);
   expect(after.raftTerm).toBeGreaterThan(before.raftTerm);
+});
+
+test.each([
+  [{ role: 'suspect' }, 'may have lost votes'],
+  [{ chosenUpTo: 99 }, 'needs a snapshot'],
+])('MoveLeader refuses a successor with %j, which would not campaign', async (state, reason) => {
+  const { ask, cluster, id } = await servePort();
+  const { followers, leader } = cluster;
+  const targetID = followers.find((other) => other !== id);
+  cluster.runMs(1000);
+  const status = cluster.host(id).status();
+  const members = status.members.map((member) =>
+    Object.assign({}, member, { floor: 100, chosenUpTo: 200 }, member.id === targetID && state),
+  );
+  vi.spyOn(cluster.host(id), 'status').mockReturnValue({ ...status, members });
+  await expect(ask('MoveLeader', { targetID })).rejects.toThrow(
+    `9 etcdserver: bad leader transferee: replica ${targetID} ${reason}`,
+  );
+  expect(cluster.leader).toBe(leader);
 });
 
 test('the term of a replica without a leader stays that of its last one', async () => {

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { configSchema } from '../../src/config/settings-schema.ts';
 import { DEFAULT_HTTP_LIMITS } from '../../src/http/limits.ts';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
@@ -63,6 +63,27 @@ test('transfers leadership, or explains in a 409 why it cannot', async () => {
   expect(refused.status).toBe(409);
   expect(refused.body).toContain('replica 3 is 12 slots behind');
   expect(http.replica.transfers).toEqual([2, 3]);
+});
+
+test.each([
+  [{ role: 'suspect' }, 409, 'replica 2 may have lost votes'],
+  [{ chosenUpTo: 99 }, 409, 'replica 2 needs a snapshot'],
+  [{ chosenUpTo: 100 }, 200, '"leader"'],
+  // It has not reported yet, or its report is old.
+  [{ chosenUpTo: 0, version: '' }, 200, '"leader"'],
+  [{ chosenUpTo: 99, reachable: false }, 200, '"leader"'],
+])('a transfer to a replica with %j gets %i', async (state, code, text) => {
+  const status = http.replica.status();
+  const members = status.members.map((member) =>
+    Object.assign({}, member, { floor: 100, chosenUpTo: 200 }, member.id === 2 && state),
+  );
+  const reported = vi.spyOn(http.replica, 'status').mockReturnValue({ ...status, members });
+  onTestFinished(() => reported.mockRestore());
+  const before = http.replica.transfers.length;
+  for (const response of [await lead('{"to":2}', '?dryRun'), await lead('{"to":2}')]) {
+    expect([response.status, response.body]).toEqual([code, expect.stringContaining(text)]);
+  }
+  expect(http.replica.transfers.slice(before)).toEqual(code === 200 ? [2] : []);
 });
 
 test('only explains a transfer with ?dryRun', async () => {

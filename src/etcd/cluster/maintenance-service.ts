@@ -2,6 +2,7 @@
 import { crc32 } from 'node:zlib';
 import { anyRules } from '../../api/caller.ts';
 import type { Walk } from '../../api/range-scan.ts';
+import { successorRefusal } from '../../api/successor.ts';
 import { mayReadCluster, mayWriteCluster } from '../../kv/access/rules.ts';
 import { Failure, FAILURES, notDone } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';
@@ -101,6 +102,8 @@ function moveLeader({ targetID }: RequestOf<'MoveLeader'>, call: CallOf<'MoveLea
   call.read({ consistency: 'linearizable' }, mayWriteCluster, () => {
     if (call.replica.deciders()?.voters.includes(targetID) !== true)
       return call.fail(FAILURES.badTransferee);
+    const refusal = successorRefusal(targetID, call.replica.status());
+    if (refusal !== undefined) return call.fail(badTransferee(refusal));
     call.replica.transferLeadership(targetID, (outcome) => {
       const failure = failureOf(outcome);
       call.record([`${targetID}`], failure ?? {});
@@ -113,8 +116,10 @@ function moveLeader({ targetID }: RequestOf<'MoveLeader'>, call: CallOf<'MoveLea
 function failureOf(outcome: TransferOutcome): Failure | undefined {
   if (outcome.type === 'transferred') return undefined;
   if (outcome.type === 'notApplied') return notDone(outcome.reason);
-  return new Failure(
-    FAILURES.badTransferee.code,
-    `${FAILURES.badTransferee.text}: ${outcome.reason}`,
-  );
+  return badTransferee(outcome.reason);
+}
+
+function badTransferee(reason: string): Failure {
+  const { code, text } = FAILURES.badTransferee;
+  return new Failure(code, `${text}: ${reason}`);
 }

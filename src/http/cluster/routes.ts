@@ -1,5 +1,6 @@
 /** The cluster as a whole: its state, its leader, its history, its backups and its members. */
 import type { FastifyInstance } from 'fastify';
+import { successorRefusal } from '../../api/successor.ts';
 import type { ReplicaStatus } from '../../host/api.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
@@ -175,29 +176,14 @@ function serveLeaderTransfer(exchange: HttpExchange): void {
   if (redirectsToLeader(exchange)) return;
   readJson(exchange, TRANSFER.body.schema, ({ to }) => {
     const status = replica.status();
-    checkSuccessor(to, status);
+    const refusal = successorRefusal(to, status);
+    if (refusal !== undefined) throw new Problem('transfer_refused', refusal);
     if (dryRun) return explainTransfer(exchange, to, status);
     exchange.willChange([`${to}`]);
     whileAllowed(exchange, () => {
       replica.transferLeadership(to, (outcome) => respondToTransfer(exchange, outcome));
     });
   });
-}
-
-function checkSuccessor(to: ReplicaId, status: ReplicaStatus): void {
-  const successor = status.members.find((member) => member.id === to);
-  if (successor === undefined) {
-    throw new Problem('transfer_refused', `replica ${to} is not a member of the cluster`);
-  }
-  if (successor.role === 'suspect') {
-    throw new Problem(
-      'transfer_refused',
-      `replica ${to} may have lost votes: it cannot vote or lead until it has rejoined the cluster`,
-    );
-  }
-  if (successor.role !== 'voter') {
-    throw new Problem('transfer_refused', `replica ${to} is not a voter: only a voter can lead`);
-  }
 }
 
 /** Reported from the view of this replica. A transfer does not change the quorums. */

@@ -1,0 +1,24 @@
+/** Whether a replica can take over the leadership, as far as this replica knows. */
+import type { ReplicaStatus } from '../host/api.ts';
+import type { ReplicaId } from '../paxos/ballot.ts';
+
+/**
+ * Why a transfer to this replica is refused, if it is. A leader that offers leadership to a replica
+ * that does not campaign pauses writes for a timeout, and may need an election to go on.
+ */
+export function successorRefusal(
+  to: ReplicaId,
+  { leader, members }: ReplicaStatus,
+): string | undefined {
+  const successor = members.find(({ id }) => id === to);
+  if (successor === undefined) return `replica ${to} is not a member of the cluster`;
+  const { chosenUpTo, reachable, role, version } = successor;
+  if (role === 'suspect') {
+    return `replica ${to} may have lost votes: it cannot vote or lead until it has rejoined the cluster`;
+  }
+  if (role !== 'voter') return `replica ${to} is not a voter: only a voter can lead`;
+  const hasReported = reachable && version !== '';
+  const floor = members.find(({ id }) => id === leader)?.floor ?? 0;
+  if (!hasReported || chosenUpTo >= floor) return undefined;
+  return `replica ${to} needs a snapshot: wait until it has caught up, or choose another replica`;
+}
