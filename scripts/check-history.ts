@@ -5,7 +5,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../src/config/unknown-values.ts';
-import { guardOutput } from '../src/process/lost-output.ts';
 import { oneOf, wholeNumber } from '../src/process/command-line/option-values.ts';
 import {
   parseCommandLine,
@@ -31,8 +30,6 @@ import type { Report } from '../test/harness/checkers/report.ts';
 import { checkSet } from '../test/harness/checkers/set.ts';
 import { checkStaleness } from '../test/harness/checkers/staleness/staleness.ts';
 import { checkWatch } from '../test/harness/checkers/watch/watch.ts';
-
-guardOutput();
 
 /** The result for one file. */
 interface Outcome {

@@ -1,8 +1,10 @@
 /** The help of each command, and how it refuses a wrong option. */
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { text } from 'node:stream/consumers';
 import { describe, expect, onTestFinished, test } from 'vitest';
 
 const COMMANDS = [
@@ -24,6 +26,13 @@ test.each(COMMANDS)('%s prints its options with --help', (command) => {
   expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
   expect(stdout).toMatch(/^usage: /i);
   expect(stdout).toContain('--');
+});
+
+test.each(COMMANDS)('%s ends quietly if its reader has left, as `head` does', async (command) => {
+  const child = spawn(process.execPath, [path.resolve('dist', `${command}.js`), '--help']);
+  child.stdout.destroy();
+  const [stderr, [status]] = await Promise.all([text(child.stderr), once(child, 'exit')]);
+  expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
 });
 
 test.each(COMMANDS)('%s refuses an unknown option, and suggests the nearest one', (command) => {

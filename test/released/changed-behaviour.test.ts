@@ -3,7 +3,9 @@
  * that relied on one of these responses has to change.
  *
  * Also: a replica that applied its log again served old values and accepted revoked tokens
- * (test/host/damaged-storage.test.ts, test/host/access.test.ts).
+ * (test/host/damaged-storage.test.ts, test/host/access.test.ts). A transfer of leadership to a
+ * replica that could not campaign was tried, and is now refused at once
+ * (test/http/cluster-and-log.test.ts, test/etcd/cluster.test.ts).
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';

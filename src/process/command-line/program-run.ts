@@ -4,6 +4,7 @@ import { messageOf } from '../../config/unknown-values.ts';
 import { keepDebuggerClosed } from '../debugger-signal.ts';
 import { reportEarlyEnd } from '../early-end.ts';
 import { CommandError, EXIT } from '../exit-status.ts';
+import { guardOutput } from '../lost-output.ts';
 import { onTerminal } from '../terminal-text.ts';
 import { StrictCommand } from './strict-command.ts';
 import { commanderWords, readCommandLine } from './word-reader.ts';
@@ -31,6 +32,7 @@ export async function runProgram(
   { showsBugs = false } = {},
 ): Promise<void> {
   keepDebuggerClosed();
+  guardOutput();
   const ended = reportEarlyEnd();
   try {
     const status = await work();
