@@ -41,6 +41,8 @@ export interface SnapshotSenderOptions {
  * scan that has to skip millions of keys that were just deleted takes a second or two.
  */
 const HUNG_MS = 5_000;
+/** Less than a receiver waits for a response, and than it takes until it is refused as hung. */
+const LATE_MS = 4_000;
 
 type Done = (answer: SnapshotResponse | undefined) => void;
 
@@ -64,6 +66,8 @@ interface Sending {
   usedAtMs: number;
   /** The final chunk was sent. It is kept in case the peer requests it again. */
   isDone: boolean;
+  /** The first chunk has taken so long that its receiver may have given up, and has no `id`. */
+  isFirstLate: boolean;
   waiting: { readonly request: SnapshotRequest; readonly done: Done } | undefined;
 }
 
@@ -106,10 +110,17 @@ export class SnapshotSender {
   serve(from: ReplicaId, request: SnapshotRequest, done: Done): void {
     if (this.#isClosed || this.#isHung(this.#options.clock.nowMs())) return done(undefined);
     const known = this.#sendings.get(from);
-    if (request.id === '') return this.#begin(from, request, done);
+    if (request.id === '') {
+      if (known === undefined || !isOwed(known, request)) return this.#begin(from, request, done);
+      // A new snapshot would be just as late. A chunk that is ready is repeated only once, because
+      // a receiver also begins again if it has refused one.
+      known.isFirstLate = known.chunk === undefined;
+      return this.#queue(known, request, done);
+    }
     if (known?.id !== request.id || positionOf(known, request) === undefined) {
       return done({ type: 'snapshotGone' });
     }
+    known.isFirstLate = false;
     this.#queue(known, request, done);
   }
 
@@ -120,7 +131,9 @@ export class SnapshotSender {
   tick(): void {
     const nowMs = this.#options.clock.nowMs();
     for (const [to, sending] of this.#sendings) {
-      const isIdle = nowMs - sending.usedAtMs >= this.#options.limits.idleMs;
+      const unusedMs = nowMs - sending.usedAtMs;
+      sending.isFirstLate ||= sending.chunk === undefined && unusedMs >= LATE_MS;
+      const isIdle = unusedMs >= this.#options.limits.idleMs;
       const isWanted = sending.waiting !== undefined || this.#reader?.to === to;
       if (isIdle && !isWanted) this.#end(to);
     }
@@ -184,7 +197,7 @@ export class SnapshotSender {
     const digest = firstDigest(id, view.slot);
     const start = { index: 0, after: NOTHING, digest, records: 0, bytes: 0 };
     const place = { last: start, next: start, chunk: undefined };
-    const use = { usedAtMs: 0, isDone: false, waiting: undefined };
+    const use = { usedAtMs: 0, isDone: false, isFirstLate: false, waiting: undefined };
     const sending: Sending = { to: from, id, view, ...place, ...use };
     this.#sendings.set(from, sending);
     this.#options.onSending('begun', from, view.slot);
@@ -278,6 +291,11 @@ export class SnapshotSender {
     sending?.view.close();
     sending?.waiting?.done(undefined);
   }
+}
+
+/** Whether a request for a first chunk is served from this snapshot, and not from a new one. */
+function isOwed({ isFirstLate, view }: Sending, { above, epoch }: SnapshotRequest): boolean {
+  return isFirstLate && view.slot > above && view.epoch >= epoch;
 }
 
 /** Where the requested chunk begins; `undefined` if it can no longer be read. */

@@ -16,7 +16,10 @@ const SLOW = 0.5;
 const OPERATION = 1.2;
 /** A write may wait for two others. */
 const QUEUE = 3;
-/** By then, campaigns wait long enough, and one of them has no rival. */
+/**
+ * By then, campaigns wait long enough, and one of them has no rival. This has no room for a long
+ * snapshot: a rare world whose quorum needs one fails, although its transfer goes on.
+ */
 const TIMEOUTS = 150;
 
 /** Returns whether the disks have been made slow. */
