@@ -106,7 +106,8 @@ async function slowSender(readMs: number) {
   let views = 0;
   const sender = new SnapshotSender({
     openView: (watchScan) => {
-      const view = store.openView(watchScan) ?? expect.fail('there is no state');
+      const view = store.openView(watchScan);
+      if (view === undefined) throw new Error('there is no state');
       const read = view.read.bind(view);
       views += 1;
       view.read = (after, maxBytes, done) => {
