@@ -225,6 +225,19 @@ test('many short elements make a step end sooner', () => {
   expect([...readJsonTokens(text, { ...LIMITS, jsonMembers: 20_000 })].length).toBeGreaterThan(15);
 });
 
+function stepsUntilRefused(strings: number): number {
+  const steps = parseJsonInSteps(Buffer.from(`[${'""'.repeat(strings)}]`), LIMITS);
+  let count = 0;
+  expect(() => {
+    while (steps.next().done !== true) count += 1;
+  }).toThrow(expect.objectContaining({ detail: expect.stringContaining('a comma is missing') }));
+  return count;
+}
+
+test('many short strings are counted in several steps', () => {
+  expect(stepsUntilRefused(100_000) - stepsUntilRefused(2)).toBeGreaterThanOrEqual(5);
+});
+
 test('a million escapes are read in many steps', () => {
   const value = { key: 'a\n'.repeat(1_000_000) };
   const bytes = Buffer.from(JSON.stringify(value));

@@ -74,6 +74,8 @@ const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
 /** Outside of strings. JSON.parse would need a whole turn for a million digits. */
 const MAX_COUNTED_CHARS = 100_000;
+/** Each of them may begin a string, whose end must be searched. */
+const COUNTED_IN_STEP = 16_384;
 
 /**
  * The number of fields in all objects, counted before anything is made of the text. `undefined` if
@@ -91,6 +93,7 @@ function* countNames(
   const different = new Set<string>();
   for (let at = 0, counted = 0; at < text.length; at += 1, counted += 1) {
     if (counted > MAX_COUNTED_CHARS) return undefined;
+    if ((counted + 1) % COUNTED_IN_STEP === 0) yield;
     const code = text.charCodeAt(at);
     if (code === QUOTE) {
       start = at;
