@@ -41,7 +41,10 @@ export interface SnapshotSenderOptions {
  * scan that has to skip millions of keys that were just deleted takes a second or two.
  */
 const HUNG_MS = 5_000;
-/** Less than a receiver waits for a response, and than it takes until it is refused as hung. */
+/**
+ * A first chunk that takes this long is kept for the next request. It must be below `HUNG_MS` and
+ * the transport's `fetchMs`, because after either of them the receiver asks again.
+ */
 const LATE_MS = 4_000;
 
 type Done = (answer: SnapshotResponse | undefined) => void;
