@@ -21,7 +21,7 @@ export type Level = number;
 
 export const FIRST_LEVEL: Level = 1;
 /** The highest level that this version supports. */
-export const NEWEST_LEVEL: Level = 4;
+export const NEWEST_LEVEL: Level = 5;
 
 /** From this level on, heartbeats carry the cluster time. */
 export const TIMED_HEARTBEATS: Level = 2;
