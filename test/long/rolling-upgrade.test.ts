@@ -21,6 +21,7 @@ import {
 const RELEASES = [
   { commit: '1af4307', version: '0.1.0', level: 1, rangeDeletion: { code: 'level_too_low' } },
   { commit: '73bd81f6', version: '0.3.0', level: 3, rangeDeletion: { deleted: 0 } },
+  { commit: 'fe121f92', version: '0.4.0', level: 4, rangeDeletion: { deleted: 0 } },
 ];
 const TODAY = resolve('.');
 const LIMIT_MS = 60_000;
@@ -71,20 +72,23 @@ it.for(RELEASES)(
       });
     }
     await change(upgrade, TODAY, third);
-    const needs = expect.stringMatching(/needs about \d+ MiB of disk space and \d+ MiB of memory/);
+    const migrates = release.level < 4;
+    const needs = (migrates ? expect : expect.not).stringMatching(
+      /needs about \d+ MiB of disk space and \d+ MiB of memory/,
+    );
     expect(await raiseLevel(first, '?dryRun')).toEqual({ status: 200, text: needs });
     expect(await warningsOf(first)).toContain(UNFINISHED);
     expect([await warningsOf(first), first.wholeLog()]).toEqual([needs, needs]);
     expect(await statusOf(first)).toMatchObject({ level: release.level });
     await underLoad(upgrade, async (load) => {
       expect(await raiseLevel(second)).toMatchObject({ status: 200 });
-      for (const replica of cluster.replicas) await hasMoved(replica);
+      if (migrates) for (const replica of cluster.replicas) await hasMoved(replica);
       await load.progress(100);
     });
     for (const replica of cluster.replicas) {
       const isFinished = async () => !(await warningsOf(replica)).includes(UNFINISHED) || undefined;
       await waitFor(isFinished, { what: 'the end of the upgrade', limitMs: LIMIT_MS });
-      expect(await statusOf(replica)).toMatchObject({ level: 4 });
+      expect(await statusOf(replica)).toMatchObject({ level: 5 });
     }
     expect(await deleteRange(first)).toMatchObject({ deleted: 0 });
 
@@ -92,7 +96,7 @@ it.for(RELEASES)(
     install(upgrade, old, third);
     third.start();
     expect(await third.child.ended).toBe(1);
-    expect(third.logTail()).toMatch(/has format version 8, and this server reads/);
+    expect(third.logTail()).toMatch(/has format version 9, and this server reads/);
     install(upgrade, TODAY, third);
     third.start();
     await cluster.ready();

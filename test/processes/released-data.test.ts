@@ -8,7 +8,13 @@ import { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { drawSecret } from '../../src/dev/processes/secret-file.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { unpack } from '../released/archive.ts';
-import { bearer, contentsOf, expectedOf, guardedContentsOf, TOKENS } from '../released/contents.ts';
+import {
+  ADMIN_TOKEN,
+  bearer,
+  contentsOf,
+  expectedOf,
+  guardedContentsOf,
+} from '../released/contents.ts';
 import { clientOf, clientsOf, layOutCluster } from '../support/cluster.ts';
 import { LauncherProcess, makeFolder, runProgram } from './launcher.ts';
 
@@ -19,8 +25,8 @@ async function start(replica: ReplicaProcess): Promise<void> {
   await waitFor(isReady, { what: `readiness of replica ${replica.id}`, limitMs: READY_LIMIT_MS });
 }
 
-/** Raises the level, and waits until all three replicas have the same hash of an engine. */
-async function moveStates(url: string, headers: Record<string, string> = {}): Promise<void> {
+/** Waits until all three replicas have the same hash of an engine. Returns the cluster's report. */
+async function raiseLevel(url: string, headers: Record<string, string> = {}): Promise<string> {
   const hashes = async (): Promise<readonly string[]> => {
     const text = await (await fetch(`${url}/v1/cluster`, { headers })).text();
     return text.match(/"stateHash":"\w+"/g) ?? [];
@@ -28,13 +34,12 @@ async function moveStates(url: string, headers: Record<string, string> = {}): Pr
   const isKnown = async () => (await hashes()).length === 3 || undefined;
   await waitFor(isKnown, { what: 'the hashes of all replicas', limitMs: READY_LIMIT_MS });
   const raised = await fetch(`${url}/v1/cluster/level`, { method: 'POST', headers });
-  expect([raised.status, await raised.text()]).toEqual([
-    200,
-    expect.stringContaining('needs about'),
-  ]);
+  const report = await raised.text();
+  expect({ status: raised.status, report }).toMatchObject({ status: 200 });
   const isMoved = async () =>
     /^("stateHash":"\w{16}")\1\1$/.test((await hashes()).join('')) || undefined;
   await waitFor(isMoved, { what: 'the move of all states', limitMs: READY_LIMIT_MS });
+  return report;
 }
 
 /** Restores the backup of a release as a cluster of one. */
@@ -58,7 +63,7 @@ describe('release 1af4307', () => {
   const URLS = [22_600, 22_610, 22_620].map((port) => `http://127.0.0.1:${port}`);
 
   it.each(['closed', 'killed'])(
-    'the data of a cluster that was %s opens and moves',
+    'the data of a cluster that was %s opens, and is whole at the newest level',
     async (end) => {
       const folder = makeFolder();
       unpack(`test/released/${RELEASE}/${end}.tar.br`, folder);
@@ -68,7 +73,7 @@ describe('release 1af4307', () => {
       const historyOf = async () => (await fetch(`${URLS[0]}/v1/history/count`)).json();
       const history = await historyOf();
       expect(history).toMatchObject({ items: expect.arrayContaining([expect.anything()]) });
-      await moveStates(`${URLS[0]}`);
+      expect(await raiseLevel(`${URLS[0]}`)).toContain('needs about');
       for (const url of URLS) expect(await contentsOf(url)).toEqual(expected);
       expect(await historyOf()).toEqual(history);
       const put = await fetch(`${URLS[1]}/v1/kv/new`, { method: 'PUT', body: 'x' });
@@ -85,35 +90,38 @@ describe('release 1af4307', () => {
   });
 });
 
-describe('release 73bd81f6', () => {
-  const RELEASE = '73bd81f6';
-  const expected = expectedOf(RELEASE);
-  const metrics = readFileSync(`test/released/${RELEASE}/metrics.txt`, 'utf8').trim().split('\n');
-  const environment = { SYNOD_ADMIN_TOKEN: TOKENS.admin };
-  const headers = bearer(TOKENS.admin);
+describe.each([
+  { release: '73bd81f6', keys: 271, migrates: true },
+  { release: 'fe121f92', keys: 218, migrates: false },
+])('release $release', ({ release, keys, migrates }) => {
+  const expected = expectedOf(release);
+  const metrics = readFileSync(`test/released/${release}/metrics.txt`, 'utf8').trim().split('\n');
+  const environment = { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN };
+  const headers = bearer(ADMIN_TOKEN);
   const putAt = async ({ clientUrl }: ReplicaProcess): Promise<number> =>
     (await fetch(`${clientUrl}/v1/kv/new`, { method: 'PUT', body: 'x', headers })).status;
 
   it.each(['closed', 'killed'])(
-    'the data of a cluster that was %s opens and moves',
+    'the data of a cluster that was %s opens, and is whole at the newest level',
     async (end) => {
       const folder = makeFolder();
-      unpack(`test/released/${RELEASE}/${end}.tar.br`, folder);
+      unpack(`test/released/${release}/${end}.tar.br`, folder);
       const replicas = await startReplicas(folder, environment);
-      expect(expected.items).toHaveLength(271);
-      for (const { clientUrl, etcdUrl } of replicas) {
-        expect(await guardedContentsOf(clientUrl)).toEqual(expected);
+      expect(expected.items).toHaveLength(keys);
+      for (const replica of replicas) {
+        expect(await guardedContentsOf(release, replica)).toEqual(expected);
         const body = JSON.stringify({ key: 'AA==', range_end: 'AA==', count_only: true });
-        const all = await fetch(`${etcdUrl}/v3/kv/range`, {
+        const all = await fetch(`${replica.etcdUrl}/v3/kv/range`, {
           method: 'POST',
           body,
-          headers: { Authorization: TOKENS.admin },
+          headers: { Authorization: ADMIN_TOKEN },
         });
-        expect(await all.json()).toMatchObject({ count: '271' });
+        expect(await all.json()).toMatchObject({ count: String(keys) });
       }
-      await moveStates(`${replicas[0]?.clientUrl}`, headers);
-      for (const { clientUrl } of replicas)
-        expect(await guardedContentsOf(clientUrl)).toEqual(expected);
+      const report = await raiseLevel(`${replicas[0]?.clientUrl}`, headers);
+      expect(report.includes('needs about')).toBe(migrates);
+      for (const replica of replicas)
+        expect(await guardedContentsOf(release, replica)).toEqual(expected);
       for (const replica of replicas) {
         expect(await putAt(replica)).toBe(replica.id === 1 ? 201 : 200);
         expect(await metricsOf(replica)).toEqual(expect.arrayContaining(metrics));
@@ -122,15 +130,15 @@ describe('release 73bd81f6', () => {
   );
 
   it('a backup can be restored', async () => {
-    const { replica } = await restored(RELEASE, environment);
+    const { replica } = await restored(release, environment);
     // A restore leaves out the history.
     const history = expect.anything();
-    expect(await guardedContentsOf(replica.clientUrl)).toEqual({ ...expected, history });
+    expect(await guardedContentsOf(release, replica)).toEqual({ ...expected, history });
     expect(await putAt(replica)).toBe(201);
   });
 });
 
-it.each(['1af4307', '73bd81f6'])(
+it.each(['1af4307', '73bd81f6', 'fe121f92'])(
   'two restores of %s give out no number twice',
   { tags: 'long' },
   async (release) => {
@@ -142,9 +150,9 @@ it.each(['1af4307', '73bd81f6'])(
 
 /** A lease id from each port, a fence and a revision. */
 async function numbersAfterRestore(release: string): Promise<readonly number[]> {
-  const { replica } = await restored(release, { SYNOD_ADMIN_TOKEN: TOKENS.admin });
+  const { replica } = await restored(release, { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN });
   const { clientUrl, etcdUrl } = replica;
-  const headers = { ...bearer(TOKENS.admin), 'Content-Type': 'application/json' };
+  const headers = { ...bearer(ADMIN_TOKEN), 'Content-Type': 'application/json' };
   const numbers: number[] = [];
   for (const [url, body, field] of [
     [`${clientUrl}/v1/leases`, '{"ttl":"1m"}', 'id'],
@@ -161,13 +169,11 @@ async function numbersAfterRestore(release: string): Promise<readonly number[]> 
 }
 
 async function metricsOf({ clientUrl }: ReplicaProcess): Promise<readonly unknown[]> {
-  const text = await (
-    await fetch(`${clientUrl}/metrics`, { headers: bearer(TOKENS.admin) })
-  ).text();
+  const text = await (await fetch(`${clientUrl}/metrics`, { headers: bearer(ADMIN_TOKEN) })).text();
   return Array.from(text.matchAll(/^# TYPE (\w+)/gm), ([, name]) => name);
 }
 
-/** Starts the replicas of release 73bd81f6, on the ports that its members still expect. */
+/** Starts the replicas of a release with access control, on the ports that its members still expect. */
 async function startReplicas(
   folder: string,
   environment: Readonly<Record<string, string>>,

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
+import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 
 const LINE = z.looseObject({
   value: z.string().optional(),
@@ -15,9 +16,14 @@ const LEASE = z.object({ id: z.string(), keys: z.array(z.unknown()) });
 const HISTORY = z.object({ items: z.array(z.unknown()).optional() });
 const LOCK = z.object({ fence: z.number() });
 
-export const TOKENS = z
-  .object({ admin: z.string(), web: z.string(), revoked: z.string() })
-  .parse(JSON.parse(readFileSync('test/released/73bd81f6/tokens.json', 'utf8')));
+const TOKENS = z.object({ admin: z.string(), web: z.string(), revoked: z.string() });
+
+function tokensOf(release: string): z.infer<typeof TOKENS> {
+  return TOKENS.parse(JSON.parse(readFileSync(`test/released/${release}/tokens.json`, 'utf8')));
+}
+
+/** The same in the data of every release. */
+export const ADMIN_TOKEN = tokensOf('73bd81f6').admin;
 
 export interface Contents {
   readonly count: number;
@@ -36,19 +42,24 @@ export async function contentsOf(url: string): Promise<Contents> {
   return { count: items.length, items, lease };
 }
 
-/** Of the data of release 73bd81f6. */
-export async function guardedContentsOf(url: string): Promise<unknown> {
-  const ask = (path: string, token = TOKENS.admin) => fetch(url + path, { headers: bearer(token) });
+/** Of the data of the later releases, which has access control. */
+export async function guardedContentsOf(
+  release: string,
+  replica: ReplicaProcess,
+): Promise<unknown> {
+  const { clientUrl: url } = replica;
+  const tokens = tokensOf(release);
+  const ask = (path: string, token = tokens.admin) => fetch(url + path, { headers: bearer(token) });
   const json = async (path: string): Promise<unknown> => (await ask(path)).json();
   const statusOf = async (path: string, token?: string) => (await ask(path, token)).status;
-  const items = await itemsOf(url, bearer(TOKENS.admin));
+  const items = await itemsOf(url, bearer(tokens.admin));
   const history: Record<string, unknown> = {};
   for (const key of ['busy', 'long/busy', 'gone']) {
     history[key] = HISTORY.parse(await json(`/v1/history/${key}`)).items?.map(itemOf);
   }
   const replayed = await fetch(`${url}/v1/kv/stock?incr=-1`, {
     method: 'POST',
-    headers: { ...bearer(TOKENS.admin), 'Idempotency-Key': 'order-17' },
+    headers: { ...bearer(tokens.admin), 'Idempotency-Key': 'order-17' },
   });
   return {
     count: items.length,
@@ -58,12 +69,27 @@ export async function guardedContentsOf(url: string): Promise<unknown> {
     fence: LOCK.parse(await json('/v1/locks/office')).fence,
     compacted: await statusOf('/v1/kv/early?revision=1'),
     rights: [
-      await statusOf('/v1/kv/app/name', TOKENS.web),
-      await statusOf('/v1/kv/busy', TOKENS.web),
-      await statusOf('/v1/kv/app/name', TOKENS.revoked),
+      await statusOf('/v1/kv/app/name', tokens.web),
+      await statusOf('/v1/kv/busy', tokens.web),
+      await statusOf('/v1/kv/app/name', tokens.revoked),
     ],
     replayed: (await replayed.text()).trim(),
+    user: 'user' in expectedOf(release) ? await readsOfUser(replica) : undefined,
   };
+}
+
+/** Logs in at the etcd port, and reads an allowed and a forbidden key: the count, or the status. */
+async function readsOfUser({ etcdUrl }: ReplicaProcess): Promise<readonly unknown[]> {
+  const post = (path: string, body: object, headers = {}) =>
+    fetch(`${etcdUrl}/v3/${path}`, { method: 'POST', body: JSON.stringify(body), headers });
+  const login = await post('auth/authenticate', { name: 'reader', password: 'test-password' });
+  const { token } = JSON.parse(await login.text());
+  return Promise.all(
+    ['app/name', 'busy'].map(async (key) => {
+      const response = await post('kv/range', { key: btoa(key) }, { Authorization: token });
+      return response.ok ? JSON.parse(await response.text()).count : response.status;
+    }),
+  );
 }
 
 export function bearer(token: string): Record<string, string> {

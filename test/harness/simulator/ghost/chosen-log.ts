@@ -20,7 +20,7 @@ import { unreachable } from '../../../../src/paxos/assert.ts';
 import { leaseAnswered } from '../probes/client-probes.ts';
 import { extendedAnswered } from '../probes/extended-probes.ts';
 import type { Probes } from '../probes/probes.ts';
-import { unknownIn } from '../replica/released-shapes.ts';
+import { RELEASED_VERSIONS, unknownIn } from '../replica/released-shapes.ts';
 import type { ModelAccess } from './model/access-model.ts';
 import { type ContentHash, EMPTY_HASH } from './model/content-hash.ts';
 import { violate } from './invariant.ts';
@@ -297,11 +297,12 @@ export class ChosenLog {
     return result;
   }
 
-  /** I27: below level 3, any member may run version 0.2.0, and at level 3 version 0.3.0. */
+  /** I27: a member may run the version that brought the level. At level 1, 0.2.0 is checked. */
   #checkLevel(command: ClientCommand, slot: Slot): void {
     const level = this.#level ?? this.#firstLevel();
-    if (level >= 4) return;
-    const unknown = unknownIn('clientCommand', command, level === 3 ? '0.3.0' : '0.2.0');
+    const version = RELEASED_VERSIONS[Math.max(level, 2) - 1];
+    if (version === undefined) return;
+    const unknown = unknownIn('clientCommand', command, version);
     if (unknown === undefined) return;
     violate('I27: the log holds only what its level allows', `${unknown} in slot ${slot}`);
   }

@@ -16,6 +16,7 @@ const PROBES = {
   '0.1.0': 'upgradeFinished',
   '0.2.0': 'upgradeFromLevel2',
   '0.3.0': 'upgradeFromLevel3',
+  '0.4.0': 'upgradeFromLevel4',
 } as const;
 
 /** `withinMs`: for each step. */

@@ -250,6 +250,7 @@ export const PROBES = {
   upgradeFinished: 'all replicas were upgraded from 0.1.0 at the end, and the level was raised',
   upgradeFromLevel2: 'all replicas were upgraded from 0.2.0 at the end, and the level was raised',
   upgradeFromLevel3: 'all replicas were upgraded from 0.3.0 at the end, and the level was raised',
+  upgradeFromLevel4: 'all replicas were upgraded from 0.4.0 at the end, and the level was raised',
   faultMisplacedRecord: 'a record of a log was written to the wrong place',
   removedAsked: 'a client sent a request to a replica that knew of its removal',
   // Compaction

@@ -5,6 +5,7 @@
 import { decodeBatch } from '../../../../src/kv/batch-codec.ts';
 import { decodeCommand } from '../../../../src/kv/command-codec.ts';
 import type { Command } from '../../../../src/paxos/command.ts';
+import { newestLevelOf } from '../../../../src/replica/membership/level-versions.ts';
 import { DamagedStateError } from '../../../../src/storage/database/storage-error.ts';
 import type { RecoveredLog } from '../../../../src/storage/log/acceptor-log.ts';
 import { decodeRecords } from '../../../../src/storage/state/snapshot-chunk.ts';
@@ -20,6 +21,8 @@ import { RELEASED_VERSIONS, type ReleasedVersion, unknownIn } from './released-s
 const STATE_TAGS: ReadonlySet<number | undefined> = new Set([0x68, 0x69, 0x6a, 0x6d]);
 /** The record with the value of a long item, since version 0.2.0. */
 const LONG_ITEM_TAG = 0x76;
+/** The entries of an engine's snapshot: its start, items, and changes. */
+const ENGINE_TAGS: ReadonlySet<number | undefined> = new Set([0x61, 0x62, 0x63]);
 
 /** Undefined for the present version. */
 export function readerOf(version: string): ReleasedReader | undefined {
@@ -34,6 +37,10 @@ export class ReleasedReader {
 
   constructor(version: ReleasedVersion) {
     this.#version = version;
+  }
+
+  get knowsEngine(): boolean {
+    return newestLevelOf(this.#version) >= 4;
   }
 
   /** `place` is the first word of a line in `released-shapes.ts`. */
@@ -63,6 +70,7 @@ export class ReleasedReader {
     for (const [key, value] of decodeRecords(answer.records) ?? []) {
       if (META_KEY.equals(key)) this.meta(value);
       if (key[0] === LONG_ITEM_TAG && this.#version !== '0.1.0') continue;
+      if (this.knowsEngine && ENGINE_TAGS.has(key[0])) continue;
       if (!STATE_TAGS.has(key[0])) refused(`a record of a state that begins with ${key[0]}`);
     }
   }

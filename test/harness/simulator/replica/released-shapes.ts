@@ -5,7 +5,7 @@
  * Each line is one shape: where it occurs (the name of the field that holds it), its `type` if it
  * has one, and its other members. Those with a question mark are optional.
  */
-export const RELEASED_VERSIONS = ['0.1.0', '0.2.0', '0.3.0'] as const;
+export const RELEASED_VERSIONS = ['0.1.0', '0.2.0', '0.3.0', '0.4.0'] as const;
 export type ReleasedVersion = (typeof RELEASED_VERSIONS)[number];
 
 /** Version 0.1.0. */
@@ -225,6 +225,31 @@ order: by descending
 filter: minRevision maxRevision minCreateRevision maxCreateRevision
 `;
 
+/** What version 0.4.0 knows besides. */
+const SHAPES_OF_LEVEL_4 = `
+message takeOver: epoch ballot chosenUpTo proposedUpTo
+message status: epoch promised chosenUpTo appliedUpTo stateHash revision floor version suspect disk memory? slowDiskMs? known
+message forward: id ballot epoch command remainingMs trace?
+message forwarded: id outcome stamp trace?
+stamp: epoch ballot
+command batch: timeMs bytes ballot
+
+answer usersRefused: revision reason
+operation usersChange: change
+change userAdd: user password?
+change userPassword: user password?
+change userDelete: user
+change userGrant: user role
+change userRevoke: user role
+change roleAdd: role
+change roleDelete: role
+change roleGrant: role permission
+change roleRevoke: role permission
+change enable:
+password: recipe hash
+permission: allow key rangeEnd
+`;
+
 /** The lowest and highest values of some fields. */
 type Bounds = ReadonlyMap<string, readonly [number, number]>;
 
@@ -253,6 +278,10 @@ const KNOWN: Readonly<Record<ReleasedVersion, { shapes: Shapes; bounds: Bounds }
   '0.3.0': {
     shapes: readShapes(SHAPES + SHAPES_OF_LEVEL_2 + SHAPES_OF_LEVEL_3),
     bounds: BOUNDS_OF_LEVEL_3,
+  },
+  '0.4.0': {
+    shapes: readShapes(SHAPES + SHAPES_OF_LEVEL_2 + SHAPES_OF_LEVEL_3 + SHAPES_OF_LEVEL_4),
+    bounds: new Map([...BOUNDS_OF_LEVEL_3, ['level', [2, 4]]]),
   },
 };
 

@@ -429,7 +429,11 @@ export class SimulatedReplica {
     for (const membership of [genesis, latest]) reader.knows('membership', membership);
     reader.meta(this.disk.state.durableCopy().get(META_KEY));
     const hasEngine = this.disk.state.files.sizes.size > 0 || headIn(this.disk.state) !== undefined;
-    check(!hasEngine, 'I27: an old version finds no engine on its disk', `replica ${this.id}`);
+    check(
+      reader.knowsEngine || !hasEngine,
+      'I27: an old version finds no engine on its disk',
+      `replica ${this.id}`,
+    );
     if (storage !== undefined) reader.disk(storage.recovered);
   }
 
