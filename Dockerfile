@@ -1,6 +1,6 @@
 # One replica, and the command `synod`. The base image is pinned by its tag. To pin it exactly, add its digest:
-#   docker buildx imagetools inspect node:24-slim     ->  node:24-slim@sha256:...
-ARG NODE_IMAGE=node:24-slim
+#   docker buildx imagetools inspect node:26-slim     ->  node:26-slim@sha256:...
+ARG NODE_IMAGE=node:26-slim
 
 FROM ${NODE_IMAGE} AS build
 WORKDIR /app

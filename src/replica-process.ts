@@ -27,7 +27,6 @@ import { etcdAddressOf } from './config/etcd-settings.ts';
 import { mostConnectionsOf } from './config/connection-limit.ts';
 import { closePorts, exitInTime, killLater } from './process/forced-exit.ts';
 import type { Embedding } from './process/server-loader.ts';
-import { tuneV8 } from './process/v8-settings.ts';
 import { openServer, type Server, type ServerOptions } from './server.ts';
 import { loadXxh64 } from './storage/xxh64.ts';
 
@@ -116,7 +115,6 @@ async function run(
   process.on('SIGHUP', () => reload(sources, { started: loaded, logger, credentials }));
   process.on('SIGUSR1', () => logger.info(NO_REOPENING));
   logWarnings(logger);
-  tuneV8();
   const version = versionOfThis();
   const { client, peer } = config.listen;
   logger.info({ version, dataDir: config.dataDir, node: process.version }, 'starting');

@@ -1,13 +1,10 @@
 /** Keeps a connection that pipelines many requests of HTTP/1.1 from holding the event loop. */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import { noteLongWork } from '../config/long-work.ts';
 import type { Intake } from './intake.ts';
 
 /** About one read of a socket holds so many short requests. */
 const PIPELINED_IN_TURN = 256;
-/** Young objects may be collected after this many. Requests that wait keep all of theirs alive. */
-const PIPELINED_IN_STEP = 128;
 const flooded = new WeakSet<Socket>();
 const paused = new WeakSet<Socket>();
 const closing = new WeakSet<Socket>();
@@ -20,7 +17,6 @@ interface Waiting {
 
 /** Call it for each pipelined request. Node would otherwise parse 2 MB of them in one turn. */
 export function pacePipelined(intake: Intake, socket: Socket, { count, requests }: Waiting): void {
-  if (count % PIPELINED_IN_STEP === 0) intake.run(socket, noteLongWork);
   if (count % PIPELINED_IN_TURN !== 0) return;
   if (!flooded.has(socket)) closeCheaply(socket, requests);
   if (paused.has(socket)) return;
@@ -55,12 +51,7 @@ function pauseBefore(intake: Intake, socket: Socket, next: () => void): void {
   // Node resumes the socket after each request of this read, and when it has sent a response.
   socket.on('resume', pause);
   process.nextTick(pause);
-  setTimeout(() =>
-    intake.run(socket, () => {
-      noteLongWork();
-      setTimeout(end);
-    }),
-  );
+  setTimeout(() => intake.run(socket, () => void setTimeout(end)));
 }
 
 /**

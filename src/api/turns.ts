@@ -3,8 +3,6 @@
  * thousand large responses delay a heartbeat no more than one does.
  */
 
-import { noteLongWork } from '../config/long-work.ts';
-
 /** Work that yields wherever it may be interrupted, which should be every millisecond or sooner. */
 export type Steps<Result> = Generator<unknown, Result, void>;
 
@@ -81,7 +79,6 @@ export class Turns {
     this.#bytes = 0;
     this.#isSendingFirst = !this.#isSendingFirst;
     const queues = [this.#making, this.#sending];
-    if (this.#making.size + this.#sending.size > 0 && !this.isSpent()) noteLongWork();
     for (const queue of this.#isSendingFirst ? queues.toReversed() : queues) this.#work(queue);
   }
 

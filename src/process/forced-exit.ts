@@ -91,12 +91,14 @@ export function killLater(afterMs: number, lastWords = ''): () => void {
 
 /**
  * In a container, the first process ignores signals from inside, and a worker has no
- * `process.abort`. A breakpoint of V8 ends such a process too.
+ * `process.abort`. But V8 aborts the process if a new worker asks for more address space than
+ * exists. Standard error is closed first, because V8's report could block on it.
  */
 const KILL_TEXT = `
   process.kill(process.pid, 'SIGKILL');
-  require('node:v8').setFlagsFromString('--allow-natives-syntax');
-  new Function('%SystemBreak()')();`;
+  try { require('node:fs').closeSync(2); } catch {}
+  const impossible = { eval: true, resourceLimits: { codeRangeSizeMb: 2 ** 30 } };
+  new (require('node:worker_threads').Worker)('', impossible);`;
 
 function waitText(ms: number): string {
   return `Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ${ms});`;

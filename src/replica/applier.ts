@@ -7,7 +7,6 @@
  * number of keys per turn of the loop, to leave time for heartbeats and reads. No change of the
  * slot is visible until the last step, and the next slot waits until then.
  */
-import { noteLongWork } from '../config/long-work.ts';
 import type { KeysQuery } from '../storage/state/state.ts';
 import { isForbidden, rulesForLeases } from '../kv/access/access-check.ts';
 import { isAccessOperation } from '../kv/access/access-codec.ts';
@@ -96,8 +95,6 @@ type Pause = 'command' | number | Reading | ValueRead;
 const LONG_BYTES = 64 * 1024;
 /** A change of one token goes through all. With more than these, each gets a turn of its own. */
 const MANY_TOKENS = 256;
-/** A slot that takes more turns than these keeps many young objects alive. */
-const FEW_TURNS = 4;
 /** A command that is applied in steps costs as much as several keys, even if it changes one. */
 const COMMAND_BYTES = 4 * KEY_BYTES;
 /** Values are loaded ahead up to this size. More could push the first ones out of the cache. */
@@ -111,8 +108,6 @@ export class Applier {
   #isWaiting = false;
   /** How many keys this turn has worked on. Long values count as several. */
   #keys = 0;
-  /** How many turns the slot has used up. */
-  #turns = 0;
   /** While true, no further slot is started: the state must be written first. */
   #isHeld = false;
   /** Reports that applying no longer waits for the state to be written. */
@@ -159,7 +154,6 @@ export class Applier {
       if (pause === undefined) return;
       if (pause.done === true) {
         this.#steps = undefined;
-        this.#turns = 0;
       } else if (typeof pause.value === 'object') {
         if ('range' in pause.value) this.#read(pause.value);
         else this.#load(pause.value);
@@ -206,8 +200,6 @@ export class Applier {
 
   #defer(commands: number): void {
     this.#isWaiting = true;
-    this.#turns += 1;
-    if (this.#turns > FEW_TURNS) noteLongWork();
     this.#options.defer(() => this.#resume(commands));
   }
 

@@ -4,7 +4,6 @@
  *
  * WebAssembly sees only its own memory, so the input is copied there, a window at a time.
  */
-import { setFlagsFromString } from 'node:v8';
 import { assert } from '../paxos/assert.ts';
 import { xxh64Code } from './xxh64-code.ts';
 
@@ -81,23 +80,10 @@ function part(bytes: Uint8Array, start: number, end: number): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset + start, end - start);
 }
 
-/**
- * A replica never optimizes WebAssembly later on (process/v8-settings.ts), so this module skips
- * Liftoff, V8's quick compiler. V8 compiles a function when it is first called.
- */
 function load(): Hasher {
-  const code = xxh64Code();
-  setFlagsFromString('--no-liftoff');
-  try {
-    const exports = instantiate(code);
-    exports.mem.grow((MEMORY_BYTES - exports.mem.buffer.byteLength) / PAGE_BYTES);
-    const hasher = { ...exports, memory: new Uint8Array(exports.mem.buffer) };
-    hasher.xxh64(WINDOW_AT, 0, 0n);
-    hashInSteps(hasher, new Uint8Array(1));
-    return hasher;
-  } finally {
-    setFlagsFromString('--liftoff');
-  }
+  const exports = instantiate(xxh64Code());
+  exports.mem.grow((MEMORY_BYTES - exports.mem.buffer.byteLength) / PAGE_BYTES);
+  return { ...exports, memory: new Uint8Array(exports.mem.buffer) };
 }
 
 function instantiate(code: Uint8Array): Exports {

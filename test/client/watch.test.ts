@@ -1,5 +1,4 @@
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import { Session } from 'node:inspector/promises';
 import { expect, test } from 'vitest';
 import { HistoryGone, type WatchEvent } from '../../src/client/client.ts';
 import { EventParser } from '../../src/client/event-stream.ts';
@@ -73,12 +72,13 @@ test.each([
   const events = watch[Symbol.asyncIterator]();
   await next(events);
   const last = events.next();
-  setFlagsFromString('--expose-gc');
-  const collect: () => void = runInNewContext('gc');
+  const inspector = new Session();
+  inspector.connect();
   for (let round = 0; round < 3; round += 1) {
-    collect();
+    await inspector.post('HeapProfiler.collectGarbage');
     await new Promise((resolve) => setImmediate(resolve));
   }
+  inspector.disconnect();
   stopping.abort();
   await expect(last).rejects.toMatchObject({ name: 'AbortError' });
 });

@@ -6,8 +6,10 @@ import {
   barrels,
   defaultExports,
   escapesFromTypes,
+  forcedCollections,
   impurities,
   leftovers,
+  runTimeV8Flags,
   unsafeTeardowns,
 } from './rules.ts';
 import { codeOf, importsOf, readSources } from './source.ts';
@@ -35,6 +37,8 @@ describe('the house', () => {
     expect(leftovers(all)).toEqual([]));
   test('never ends a stream or session of HTTP/2 while Node may be reading it', () =>
     expect(unsafeTeardowns(all)).toEqual([]));
+  test('sets no V8 flag at run time', () => expect(runTimeV8Flags(all)).toEqual([]));
+  test('forces no garbage collection in src', () => expect(forcedCollections(src)).toEqual([]));
   test('names files in kebab case and folders by subject', () => expect(badNames(all)).toEqual([]));
 });
 
@@ -154,6 +158,8 @@ describe('each rule finds what it forbids', () => {
     expect(defaultExports(at('src/a.ts', 'export default 1;'))).toHaveLength(1);
     expect(barrels(at('src/kv/all.ts', "export * from './a.ts';"))).toHaveLength(1);
     expect(barrels(at('src/kv/all.ts', "export * from './a.ts';\nconst b = 1;"))).toEqual([]);
+    expect(runTimeV8Flags(at('src/a.ts', "`v8.setFlagsFromString('--a')`"))).toHaveLength(1);
+    expect(forcedCollections(at('src/a.ts', 'globalThis.gc?.();'))).toHaveLength(1);
     // These marks are test data for the rule.
     expect(leftovers(at('src/a.ts', '// TODO: later'))).toHaveLength(1);
     expect(leftovers(at('test/a.ts', "test.only('a', f)"))).toHaveLength(1);

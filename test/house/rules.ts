@@ -75,6 +75,26 @@ export function leftovers(files: readonly SourceFile[]): readonly string[] {
   ]);
 }
 
+/**
+ * V8 may abort if a flag changes after it has started, and which flags do differs by version. This
+ * searches strings too, because the code of a worker can be one.
+ */
+export function runTimeV8Flags(files: readonly SourceFile[]): readonly string[] {
+  return files.flatMap(({ path: file, text }) =>
+    matchingLines(text, /setFlagsFromString|allow[-_]natives[-_]syntax/).map(
+      (line) => `${file}: ${line}`,
+    ),
+  );
+}
+
+export function forcedCollections(files: readonly SourceFile[]): readonly string[] {
+  return files.flatMap(({ path: file, text }) =>
+    matchingLines(text, /expose[-_]gc|\bgc(\?\.)?\(|collectGarbage|measureMemory/).map(
+      (line) => `${file}: ${line}`,
+    ),
+  );
+}
+
 const HTTP2_PACKAGES = new Set(['node:http2', '@grpc/grpc-js', 'etcd3']);
 const HTTP2_TEARDOWN = 'src/cli/keys/copy/http2-teardown.ts';
 

@@ -184,7 +184,7 @@ describe('installed in an empty folder, a cluster starts, takes a write and retu
     await isUsable(folder);
   });
 
-  test.for([22, 24])('on Node %i', async (major, { skip }) => {
+  test.for([20, 22, 24, 26])('on Node %i', async (major, { skip }) => {
     const bin = folderOfNode(major);
     skip(
       bin === undefined,

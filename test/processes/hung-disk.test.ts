@@ -76,8 +76,9 @@ test.skipIf(!canContain)(
 );
 
 const WITHOUT_PROC = ['-r', '-m', 'sh', '-c', 'mount -t tmpfs none /proc && exec "$0" "$@"'];
-const canHideProc = spawnSync('unshare', [...WITHOUT_PROC, 'true']).status === 0;
-if (!canHideProc) console.error('SKIPPED: `unshare` cannot hide /proc on this machine');
+// A Node that is linked to shared libraries may need /proc to find them.
+const canHideProc = spawnSync('unshare', [...WITHOUT_PROC, process.execPath, '-v']).status === 0;
+if (!canHideProc) console.error('SKIPPED: `unshare` cannot run Node without /proc on this machine');
 
 test.skipIf(!canHideProc)(
   'a blocked process is also killed without /proc, as on macOS',

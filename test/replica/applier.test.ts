@@ -4,7 +4,6 @@
 import type { KeysQuery } from '../../src/storage/state/state.ts';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { onLongWork } from '../../src/config/long-work.ts';
 import { accessAfter, NO_ACCESS_CONTROL } from '../../src/kv/access/access-records.ts';
 import { readUsers } from '../../src/kv/access/user-records.ts';
 import type { UsersChange } from '../../src/kv/access/users.ts';
@@ -301,18 +300,6 @@ describe('other work gets its turn', () => {
     expect(bench.deferred).toHaveLength(1);
     bench.settle();
     expect(bench.answers).toHaveLength(128);
-  });
-
-  test('with early collections, but only during a slot that takes many turns', () => {
-    let noted = 0;
-    onLongWork(() => (noted += 1));
-    const bench = new Bench({ applyCommands: 1 });
-    for (let slot = 1; slot <= 10; slot += 1) bench.push(slot, put('a'), put('b'));
-    bench.settle();
-    expect(noted).toBe(0);
-    bench.push(11, ...Array.from({ length: 10 }, () => put('a')));
-    bench.settle();
-    expect(noted).toBeGreaterThan(0);
   });
 
   test('between commands that replace or delete large values', () => {

@@ -39,7 +39,7 @@ describe('Dockerfile', () => {
 
   test('has a last stage with the built programs alone', () => {
     expect(stages).toHaveLength(3);
-    expect(dockerfile).toMatch(/^ARG NODE_IMAGE=node:24-slim$/m);
+    expect(dockerfile).toMatch(/^ARG NODE_IMAGE=node:26-slim$/m);
     expect(last).toContain('COPY --from=build /app/package/dist dist\n');
     for (const install of dockerfile.matchAll(/^RUN npm ci.*$/gm)) {
       expect(install[0]).toContain('--ignore-scripts');

@@ -1,7 +1,6 @@
 /** A call in JSON, as etcd's gateway has it: a POST, whose response is one object or one a line. */
 import { STATUS_CODES } from 'node:http';
 import type { Steps } from '../../api/turns.ts';
-import { noteLongWork } from '../../config/long-work.ts';
 import { CODE, Failure, FAILURES } from '../failures.ts';
 import { fromJson } from '../protocol/json-reader.ts';
 import { toJson } from '../protocol/json.ts';
@@ -108,10 +107,7 @@ export class JsonExchange extends Exchange {
       const failure = this.holdMore(builtBytes - heldBytes);
       if (failure !== undefined) return failure;
       if (step.done === true) return step.value;
-      return new Unfinished(() => {
-        noteLongWork();
-        return this.#readOn(steps, count, builtBytes);
-      });
+      return new Unfinished(() => this.#readOn(steps, count, builtBytes));
     } catch (error) {
       if (error instanceof BadRequest) return new Failure(CODE.invalidArgument, error.message);
       throw error;

@@ -1,6 +1,5 @@
 /** Reads JSON token by token and in short steps, and says exactly what is wrong with it. */
 import type { Steps } from '../../api/turns.ts';
-import { noteLongWork } from '../../config/long-work.ts';
 import { quoteName } from './quoting.ts';
 
 export interface JsonLimits {
@@ -100,7 +99,6 @@ class JsonReader {
     this.#skipSpace();
     if (this.#at >= this.#pauseAt) {
       this.#pauseAt = this.#at + STEP_CHARS;
-      noteLongWork();
       yield;
     }
     switch (this.#text.charAt(this.#at)) {

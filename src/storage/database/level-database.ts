@@ -17,7 +17,6 @@ import { randomInt } from 'node:crypto';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Level } from 'level';
-import { noteLongWork } from '../../config/long-work.ts';
 import { messageOf } from '../../config/unknown-values.ts';
 import {
   type Database,
@@ -189,7 +188,7 @@ export class LevelDatabase implements Database {
   }
 
   defer(run: () => void): void {
-    this.#own(nextTurn().then(noteLongWork).then(run));
+    this.#own(nextTurn().then(run));
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
