@@ -56,8 +56,9 @@ describe('a version', () => {
     ['0.2.9', 2],
     ['0.3.0', 3],
     ['0.4.0', 4],
-    ['0.10.0', 4],
-    ['1.0.0', 4],
+    ['0.5.0', 5],
+    ['0.10.0', 5],
+    ['1.0.0', 5],
     ['', 1],
     ['unknown', 1],
   ])('%j knows level %i', (version, level) => expect(newestLevelOf(version)).toBe(level));
@@ -163,7 +164,7 @@ describe('an upgrade', () => {
       return world.replicas.every(({ host }) => host?.status().level === NEWEST_LEVEL);
     }, 'the new level');
     // Each replica accepted the stop before it learned that it was chosen.
-    expect([...seen].toSorted()).toEqual(['1 in 4', '4 in 4']);
+    expect([...seen].toSorted()).toEqual(['1 in 5', '5 in 5']);
   });
 
   test('is noted in the directory before the replica adopts the state of a peer', () => {
