@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 
 import { runProgram } from '../src/process/command-line/program-run.ts';
 import { measureCalm } from './bench/calm.ts';
+import { measureCatchUps } from './bench/catch-up.ts';
 import { measureCli } from './bench/cli.ts';
 import { measureRewrites, measureSnapshot } from './bench/compaction.ts';
 import { describeEnvironment } from './bench/environment.ts';
@@ -18,10 +19,11 @@ import { type BenchOptions, type Measure, parseOptions } from './bench/options.t
 import { measurePaging } from './bench/paging.ts';
 import { environmentText, type Report, reportText } from './bench/report.ts';
 import { timeClusterRestarts, timeFollowerRestarts } from './bench/restart.ts';
+import { measureResumed } from './bench/resumed-watches.ts';
 import { type Contestant, fillStore, runRounds } from './bench/rounds.ts';
 import { type Line, linesNamed, type Store, storeOf } from './bench/rows.ts';
 import { startSynod } from './bench/synod.ts';
-import { leaderMiB, type System } from './bench/system.ts';
+import { leaderMiB, type System, SYSTEM_NAMES } from './bench/system.ts';
 import type { Memory } from './bench/targets.ts';
 import { measureStream, measureWatchers } from './bench/watchers.ts';
 import { atExit } from '../src/dev/processes/at-exit.ts';
@@ -65,6 +67,8 @@ class Bench {
     if (this.#wants('many')) await this.#manyKeys();
     if (this.#wants('rewrites')) await this.#rewrites();
     if (this.#wants('snapshot')) await this.#snapshot();
+    if (this.#wants('catch-up')) await this.#catchUps();
+    if (this.#wants('resumed')) await this.#resumed();
     if (this.#wants('watchers', 'stream')) await this.#watchers();
     if (this.#wants('turns')) await this.#turns();
     if (this.#wants('cli')) await this.#cli();
@@ -175,8 +179,7 @@ class Bench {
   }
 
   async #calm(): Promise<void> {
-    const programs = (['synod', 'etcd'] as const).filter((program) => this.#has(program));
-    this.#report.calm = await measureCalm(programs, this.#directory, this.#options);
+    this.#report.calm = await measureCalm(this.#programs, this.#directory, this.#options);
   }
 
   async #manyKeys(): Promise<void> {
@@ -201,6 +204,24 @@ class Bench {
     const synod = await startSynod({ replicas: REPLICAS, directory });
     this.#report.snapshot = await measureSnapshot(synod, this.#options);
     await synod.stop();
+  }
+
+  async #catchUps(): Promise<void> {
+    const directory = join(this.#directory, 'catch-up');
+    this.#report.catchUps = await measureCatchUps(this.#programs, directory, this.#options);
+  }
+
+  async #resumed(): Promise<void> {
+    const results = [];
+    for (const program of this.#programs) {
+      const directory = join(this.#directory, `resumed-${program}`);
+      const system = await (program === 'synod'
+        ? startSynod({ replicas: 1, directory })
+        : startEtcd(1, directory));
+      results.push(...(await measureResumed(system, this.#options)));
+      await system.stop();
+    }
+    this.#report.resumed = results;
   }
 
   async #watchers(): Promise<void> {
@@ -230,6 +251,10 @@ class Bench {
 
   #wants(...measures: readonly Measure[]): boolean {
     return measures.some((one) => this.#options.measures.includes(one));
+  }
+
+  get #programs(): readonly System['name'][] {
+    return SYSTEM_NAMES.filter((program) => this.#has(program));
   }
 
   #has(program: System['name']): boolean {

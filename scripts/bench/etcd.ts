@@ -9,6 +9,7 @@ import { z } from 'zod';
 
 import { type Child, startChild } from '../../src/dev/processes/child.ts';
 import { freePorts } from '../../src/dev/processes/ports.ts';
+import type { DelayedLinks } from './delayed-links.ts';
 import { EtcdLinks } from './etcd-links.ts';
 import { stopAll, type System, type SystemReplica } from './system.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
@@ -23,6 +24,7 @@ const STATUS = z.object({
   leader: z.string().default('0'),
   raftTerm: z.string().default('0'),
 });
+const RESPONSE = z.object({ header: z.object({ revision: z.coerce.number() }) });
 
 interface Member {
   readonly id: number;
@@ -36,17 +38,23 @@ interface Member {
 export interface EtcdOptions {
   /** Whether the members reach each other through proxies, so that one can be cut off. */
   readonly hasLinks?: boolean;
+  /** In place of `hasLinks`. */
+  readonly delays?: DelayedLinks | undefined;
   readonly hasDefaultQuota?: boolean;
+  readonly flags?: readonly string[];
 }
 
 export async function startEtcd(
   replicas: number,
   directory: string,
-  { hasDefaultQuota = false, hasLinks = false }: EtcdOptions = {},
+  { delays, flags = [], hasDefaultQuota = false, hasLinks = false }: EtcdOptions = {},
 ): Promise<System> {
   mkdirSync(directory, { recursive: true });
   const ports = await freePorts(replicas * 3);
-  const reachedAt = (id: number): number => ports[(hasLinks ? 2 * replicas : 0) + id - 1] ?? 0;
+  const delayed =
+    delays && (await Promise.all(ports.slice(0, replicas).map((port) => delays.open(port))));
+  const reachedAt = (id: number): number =>
+    delayed?.[id - 1] ?? ports[(hasLinks ? 2 * replicas : 0) + id - 1] ?? 0;
   const links = new EtcdLinks();
   for (const id of hasLinks ? range(replicas) : [])
     await links.open(id, reachedAt(id), ports[id - 1] ?? 0);
@@ -58,7 +66,7 @@ export async function startEtcd(
     args.push('--listen-peer-urls', peerUrl);
     args.push('--initial-advertise-peer-urls', `http://127.0.0.1:${reachedAt(id)}`);
     args.push('--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl);
-    args.push('--initial-cluster', initial.join(','), '--log-level', 'error');
+    args.push('--initial-cluster', initial.join(','), '--log-level', 'error', ...flags);
     if (!hasDefaultQuota) args.push('--quota-backend-bytes', String(HISTORY_BYTES));
     const logFile = join(directory, `m${id}.log`);
     const child = startChild('etcd', args, { output: logFile });
@@ -146,6 +154,18 @@ async function ask(member: SystemReplica): Promise<z.infer<typeof STATUS> | unde
   } catch {
     return undefined;
   }
+}
+
+/** Calls a method of etcd's API, such as `kv/put`, at either system. Resolves to the revision. */
+export async function callJson(
+  { etcdUrl }: SystemReplica,
+  method: string,
+  body: object,
+  limitMs: number,
+): Promise<number> {
+  const response = await post(etcdUrl, `/v3/${method}`, body, limitMs);
+  if (!response.ok) throw new Error(`${method} at ${etcdUrl}: ${await response.text()}`);
+  return RESPONSE.parse(await response.json()).header.revision;
 }
 
 async function post(url: string, path: string, body: object, limitMs: number): Promise<Response> {

@@ -3,7 +3,9 @@ import { InvalidArgumentError } from 'commander';
 import { listOf, oneOf, wholeNumber } from '../../src/process/command-line/option-values.ts';
 import { parseCommandLine, scriptCommand } from '../../src/process/command-line/program-run.ts';
 import type { StrictCommand } from '../../src/process/command-line/strict-command.ts';
+import { CATCH_UP_PARTS, type CatchUpPlan, DEFAULT_CATCH_UP } from './catch-up.ts';
 import { CHECK_LOADS, type CheckPlan } from './etcdctl-checks.ts';
+import type { ResumePlan } from './resumed-watches.ts';
 import { linesNamed, ROWS } from './rows.ts';
 import { SYSTEM_NAMES, type SystemName } from './system.ts';
 
@@ -19,6 +21,8 @@ const MEASURES = [
   'many',
   'rewrites',
   'snapshot',
+  'catch-up',
+  'resumed',
   'watchers',
   'stream',
   'turns',
@@ -37,7 +41,13 @@ const MEASURES_OF_OPTION: Readonly<Record<string, readonly Measure[]>> = {
   calm: ['calm'],
   'many-keys': ['many'],
   'rewrite-minutes': ['rewrites'],
-  'snapshot-mib': ['snapshot'],
+  'snapshot-mib': ['snapshot', 'catch-up'],
+  'catch-up': ['catch-up'],
+  'missed-mib': ['catch-up'],
+  'missed-value-bytes': ['catch-up'],
+  'round-trip-ms': ['catch-up'],
+  'resumed-watches': ['resumed'],
+  'missed-changes': ['resumed'],
   watchers: ['watchers'],
   'stream-keys': ['stream'],
   rows: ['turns'],
@@ -46,7 +56,7 @@ const MEASURES_OF_OPTION: Readonly<Record<string, readonly Measure[]>> = {
 const CALM_PARTS = ['killed', 'frozen', 'cut', 'stop', 'transfer', 'busy'] as const;
 export type CalmPart = (typeof CALM_PARTS)[number];
 
-export interface BenchOptions extends CheckPlan {
+export interface BenchOptions extends CheckPlan, CatchUpPlan, ResumePlan {
   readonly seconds: number;
   readonly keys: number;
   readonly valueBytes: number;
@@ -75,11 +85,12 @@ export interface BenchOptions extends CheckPlan {
 /** What commander gives: each of these has a default, or may be `undefined`. */
 interface Flags
   extends
-    Omit<BenchOptions, 'measures' | 'calmParts' | 'snapshotMiB' | 'load' | Scaled>,
+    Omit<BenchOptions, 'measures' | 'calmParts' | 'snapshotMiB' | 'missedMiB' | 'load' | Scaled>,
     Partial<Pick<BenchOptions, 'load' | Scaled>> {
   readonly only: readonly Measure[];
   readonly calm: readonly CalmPart[];
   readonly snapshotMib: number;
+  readonly missedMib: number;
   readonly quick?: boolean;
 }
 /** Their defaults depend on other options. */
@@ -101,6 +112,8 @@ const EPILOGUE = `Measures:
   many          Synod with many keys, beside Synod with few
   rewrites      disk and memory while keys are overwritten
   snapshot      puts while a replica receives a snapshot
+  catch-up      a follower that has missed writes, to its first linearizable read
+  resumed       CPU time for watches that resume far back in the history
   watchers      many watchers at one replica
   stream        reading all keys as lines
   turns         the longest turn of the event loop, for every kind of request
@@ -153,7 +166,28 @@ function benchCommand(): StrictCommand {
     )
     .option('--many-keys <N>', 'number of keys for "many"', count, 10_000_000)
     .option('--rewrite-minutes <N>', 'duration of "rewrites"', count, 30)
-    .option('--snapshot-mib <N>', 'size of the snapshot for "snapshot"', count, 1024)
+    .option(
+      '--snapshot-mib <N>',
+      'size of the snapshot for "snapshot", and for the part busy of "catch-up"',
+      count,
+      DEFAULT_CATCH_UP.snapshotMiB,
+    )
+    .option(
+      '--catch-up <list>',
+      'parts of "catch-up": log and snapshot over delayed links, busy on loopback with writes',
+      listOf(oneOf(CATCH_UP_PARTS)),
+      CATCH_UP_PARTS,
+    )
+    .option(
+      '--missed-mib <N>',
+      'data to fetch over delayed links',
+      count,
+      DEFAULT_CATCH_UP.missedMiB,
+    )
+    .option('--round-trip-ms <N>', 'round trip of those links', count, DEFAULT_CATCH_UP.roundTripMs)
+    .option('--missed-value-bytes <N>', 'size of a value for "catch-up"', count, 16_384)
+    .option('--resumed-watches <N>', 'number of watches for "resumed"', count, 500)
+    .option('--missed-changes <N>', 'changes of other keys for "resumed"', count, 100_000)
     .option('--watchers <N>', 'number of watchers for "watchers"', count, 10_000)
     .option('--stream-keys <N>', 'number of keys for "stream"', count, 1_000_000)
     .option(
@@ -171,7 +205,10 @@ function benchCommand(): StrictCommand {
 
 export function parseOptions(args: readonly string[]): BenchOptions {
   const command = benchCommand();
-  const { calm, only, quick, snapshotMib, ...rest } = parseCommandLine(command, args).opts<Flags>();
+  const { calm, missedMib, only, quick, snapshotMib, ...rest } = parseCommandLine(
+    command,
+    args,
+  ).opts<Flags>();
   const isAgainst = rest.against !== undefined;
   if (isAgainst) command.refuseUnused((name) => name === 'only', 'with --against');
   const measures: readonly Measure[] = isAgainst ? ['load'] : only;
@@ -181,7 +218,8 @@ export function parseOptions(args: readonly string[]): BenchOptions {
   }
   const usual = quick === true ? QUICK : usualFor(measures);
   const load = ROWS.map(({ name }) => name);
-  return { ...usual, load, ...rest, measures, calmParts: calm, snapshotMiB: snapshotMib };
+  const sizes = { missedMiB: missedMib, snapshotMiB: snapshotMib };
+  return { ...usual, load, ...rest, measures, calmParts: calm, ...sizes };
 }
 
 function loadName(text: string): string {

@@ -1,5 +1,6 @@
 /** The report of the benchmark, as text with Markdown tables. */
 import { type CalmResult, calmText } from './calm.ts';
+import { catchUpText } from './catch-up.ts';
 import { cliText, type CliTimes } from './cli.ts';
 import { compactionText, type Rewrites, type SnapshotCost } from './compaction.ts';
 import type { Environment } from './environment.ts';
@@ -14,6 +15,7 @@ import { table } from './markdown.ts';
 import type { BenchOptions } from './options.ts';
 import { type Paging, pagingText } from './paging.ts';
 import type { RestartTimes } from './restart.ts';
+import { resumedText } from './resumed-watches.ts';
 import { judge, type Measured, type Memory } from './targets.ts';
 import { type Delivery, type Streamed, watchersText } from './watchers.ts';
 
@@ -54,6 +56,8 @@ export function reportText(report: Report): string {
   if (report.checks.length > 0) parts.push(checksText(report.checks));
   if (report.manyKeys !== undefined) parts.push(manyKeysText(report.manyKeys));
   parts.push(compactionText(report.rewrites, report.snapshot));
+  if (report.catchUps !== undefined) parts.push(catchUpText(report.catchUps));
+  if (report.resumed !== undefined) parts.push(resumedText(report.resumed, report.options));
   parts.push(watchersText(report.deliveries, report.streamed));
   if (report.turns !== undefined) parts.push(turnsText(report.turns));
   if (report.paging !== undefined) parts.push(pagingText(report.paging));

@@ -1,7 +1,11 @@
+import { join } from 'node:path';
+
+import { writeConfig } from '../../src/dev/processes/cluster-layout.ts';
 import {
   type ClusterOptions,
   ReplicaCluster,
 } from '../../test/harness/processes/replica-cluster.ts';
+import type { DelayedLinks } from './delayed-links.ts';
 import { STOP_LIMIT_MS, type System, type SystemReplica } from './system.ts';
 
 export interface SynodSystem extends System {
@@ -9,8 +13,12 @@ export interface SynodSystem extends System {
 }
 
 /** Each replica opens both ports. */
-export async function startSynod(options: ClusterOptions): Promise<SynodSystem> {
+export async function startSynod(
+  options: ClusterOptions,
+  delays?: DelayedLinks,
+): Promise<SynodSystem> {
   const cluster = await ReplicaCluster.create({ ...options, etcd: true });
+  if (delays !== undefined) await connectThrough(delays, cluster, options);
   await cluster.start();
   await cluster.leader();
   return {
@@ -45,6 +53,19 @@ export async function startSynod(options: ClusterOptions): Promise<SynodSystem> 
       await cluster.close();
     },
   };
+}
+
+async function connectThrough(
+  delays: DelayedLinks,
+  { replicas }: ReplicaCluster,
+  { directory, settings }: ClusterOptions,
+): Promise<void> {
+  const members = [];
+  for (const { plan } of replicas) {
+    members.push({ ...plan, peerUrl: `http://127.0.0.1:${await delays.open(plan.peerPort)}` });
+  }
+  const secretFile = join(directory, 'secret');
+  for (const plan of members) writeConfig(plan, members, { secretFile, settings });
 }
 
 async function put(replica: SystemReplica, key: string, limitMs: number): Promise<boolean> {

@@ -1,4 +1,5 @@
 /** The performance targets, and whether a report meets them. Ratios are to etcd over gRPC. */
+import { type CatchUp, type CatchUpPart, DEFAULT_CATCH_UP } from './catch-up.ts';
 import type { CheckResult } from './etcdctl-checks.ts';
 import type { FailoverTimes } from './failover.ts';
 import { idleCostsOf, type IdleCost } from './idle.ts';
@@ -6,6 +7,7 @@ import { median } from './latency.ts';
 import type { ManyKeys } from './many-keys.ts';
 import type { Api } from './requests.ts';
 import type { RestartTimes } from './restart.ts';
+import { etcdMsOf, type Resumed } from './resumed-watches.ts';
 import { ratiosOf, type Sample, samplesOf } from './rounds.ts';
 import type { System } from './system.ts';
 
@@ -24,6 +26,8 @@ export interface Measured {
   readonly checks: CheckResult[];
   idle?: readonly IdleCost[];
   manyKeys?: ManyKeys;
+  catchUps?: readonly CatchUp[];
+  resumed?: readonly Resumed[];
 }
 
 export interface Judged {
@@ -67,6 +71,10 @@ const TARGETS: readonly Target[] = [
   ['etcdctl check datascale, time', 1, 0.5, 'x', datascaleRatio],
   ['leader killed, slowest failover', 150, 50, 'ms', slowestFailover(['killed'])],
   ['leader stopped or cut off, slowest', 600, 400, 'ms', slowestFailover(['stopped', 'cut off'])],
+  ['catch-up of 160 MiB at 50 ms, from the log', 12_000, 4_000, 'ms', catchUp('log')],
+  ['catch-up of 160 MiB at 50 ms, by snapshot', 12_000, 4_000, 'ms', catchUp('snapshot')],
+  ['catch-up of 1 GiB while clients write', 60_000, 30_000, 'ms', catchUp('busy')],
+  ['CPU time of resumed watches, highest ratio', 3, 1, 'x', worstResumedRatio],
 ];
 
 /** Leaves out the targets that were not measured. */
@@ -104,6 +112,21 @@ function slowestFailover(faults: readonly string[]) {
     const own = failovers.filter((one) => one.system === 'synod' && faults.includes(one.fault));
     return highest(own.flatMap(({ timesMs }) => timesMs));
   };
+}
+
+/** Only the default sizes have a target. */
+function catchUp(part: CatchUpPart) {
+  const { missedMiB, roundTripMs, snapshotMiB } = DEFAULT_CATCH_UP;
+  const [mib, ms] = part === 'busy' ? [snapshotMiB, 0] : [missedMiB, roundTripMs];
+  return ({ catchUps = [] }: Measured): number => {
+    const own = catchUps.find((one) => one.system === 'synod' && one.part === part);
+    return own?.missedMiB === mib && own.roundTripMs === ms ? own.ms : Number.NaN;
+  };
+}
+
+function worstResumedRatio({ resumed = [] }: Measured): number {
+  const own = resumed.filter(({ system }) => system === 'synod');
+  return highest(own.map((one) => one.cpuMs / etcdMsOf(resumed, one)));
 }
 
 function worstMemoryRatio({ memory }: Measured): number {
