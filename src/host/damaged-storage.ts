@@ -116,6 +116,9 @@ export class DamagedStorage {
     }
     run.end();
     const membership = latestOf(known);
+    if (state?.durablyApplied === 0 && this.#options.staging.hasSetAside()) {
+      run.waitsFor += '; peers cannot fetch its state either: it was damaged, and was moved aside';
+    }
     if (state === undefined || state.durablyApplied === 0 || run.isClosed) return;
     if (membership !== undefined) this.#offerState(state, membership);
   }

@@ -197,14 +197,14 @@ test('a revoked token stays revoked while a replica applies its log again', () =
     expect(isKnown(world, world.leader)).toBe(operation !== revoke);
   }
   world.runMs(2_000);
-  const [id, ...others] = [...world.followers, world.leader];
+  const [id = 0] = world.followers;
   const host = world.host(id);
   const before = host.replica;
   const slot = before?.store.appliedUpTo ?? 0;
   let wasKnown = false;
   host.access().onChange(() => (wasKnown ||= isKnown(world, id)));
   world.ghost.lostState(id);
-  for (const peer of others) before?.divergence.hear(peer, { slot, hash: 'f'.repeat(32) });
+  world.contradict(id);
   const isBack = () => host.replica !== before && (host.replica?.store.appliedUpTo ?? 0) >= slot;
   world.until(isBack, 'a new state', 20_000);
   expect(wasKnown).toBe(false);

@@ -1,5 +1,7 @@
 /** What a replica does when its state or its log on the disk is damaged, or its state is wrong. */
 import { describe, expect, test } from 'vitest';
+import { OLD_STATE } from '../harness/simulator/plan/state-worlds.ts';
+import type { SimulatedReplica } from '../harness/simulator/replica/simulated-replica.ts';
 import { CalmWorld, put } from '../replica/calm-world.ts';
 import { DamagedStateError } from '../../src/storage/database/storage-error.ts';
 import { DEFAULT_LOG_MARGINS } from '../../src/storage/log/trim-floor-keeper.ts';
@@ -14,15 +16,6 @@ function written(world: CalmWorld, count: number): void {
   }
 }
 
-/** The two peers report another hash of the state. */
-function contradict(world: CalmWorld, id: number): void {
-  const { replica } = world.host(id);
-  const slot = replica?.store.appliedUpTo ?? 0;
-  for (const { id: peer } of world.replicas) {
-    if (peer !== id) replica?.divergence.hear(peer, { slot, hash: 'f'.repeat(32) });
-  }
-}
-
 describe('a state that a majority contradicts', () => {
   test.each([
     ['from the log, if that is complete', {}],
@@ -34,7 +27,7 @@ describe('a state that a majority contradicts', () => {
     const [wrong = 0] = world.followers;
     const before = world.host(wrong).replica;
     world.ghost.lostState(wrong);
-    contradict(world, wrong);
+    world.contradict(wrong);
     world.until(() => world.host(wrong).replica === undefined, 'an end of the wrong state');
     expect(world.host(wrong).status().ready).toBe(false);
     expect(world.read(wrong, { consistency: 'local' }).answer).toMatchObject({
@@ -57,7 +50,7 @@ describe('a state that a majority contradicts', () => {
     const { replica: before, store } = host;
     const { revision } = store;
     world.ghost.lostState(wrong);
-    contradict(world, wrong);
+    world.contradict(wrong);
     const granted: number[] = [];
     let refusedInReplay = 0;
     const isServed = (): boolean => {
@@ -79,7 +72,7 @@ describe('a state that a majority contradicts', () => {
     const { leader } = world;
     const { ballot } = world.host(leader).status();
     world.ghost.lostState(leader);
-    contradict(world, leader);
+    world.contradict(leader);
     world.until(() => world.host(leader).replica === undefined, 'an end of the wrong state');
     const isWell = (): boolean => world.replicas.every(({ host }) => host?.status().ready === true);
     world.until(isWell, 'all ready', 20_000);
@@ -91,8 +84,8 @@ describe('a state that a majority contradicts', () => {
     const world = new CalmWorld().start();
     const [wrong = 0] = world.followers;
     world.ghost.lostState(wrong);
-    contradict(world, wrong);
-    contradict(world, wrong);
+    world.contradict(wrong);
+    world.contradict(wrong);
     world.runMs(5_000);
     const told = world.ghost.recent.filter((line) => line.includes('"diverged"'));
     expect(told).toHaveLength(1);
@@ -220,7 +213,10 @@ interface Harmed {
  * Each of three replicas has another problem. The third one lacks the slots that were chosen last.
  */
 function harmEach(source: 'leader' | 'follower'): Harmed {
-  const world = new CalmWorld(3, { trimMs: 10, flushMs: 10, logMargins: MARGINS }).start();
+  const limits = { trimMs: 10, flushMs: 10, logMargins: MARGINS };
+  // With a checkpoint, a start does not read the first records.
+  const engine = { ...OLD_STATE.engine, checkpointBytes: 1 };
+  const world = new CalmWorld(3, limits, 0, undefined, { engine }).start();
   writeSome(world, 'early', 5);
   const { leader } = world;
   const [follower = 0, third = 0] = world.followers;
@@ -258,9 +254,19 @@ test.each(['leader', 'follower'] as const)(
   },
 );
 
-test('if the state is damaged too, peers cannot fetch it, and the replica says so', () => {
+function damageFirstFile({ disk }: SimulatedReplica, ending: string): void {
+  const { files } = disk.state;
+  const name = [...files.sizes.keys()].find((one) => one.endsWith(ending)) ?? '';
+  files.damage(name, 4, new Uint8Array(8));
+}
+
+test.each([
+  ['checkpoint', 'it was damaged, and was moved aside'],
+  ['segment', 'damaged record: '],
+])('if a %s is damaged too, peers cannot fetch the state, and the replica says so', (file, why) => {
   const { world, damaged, struck } = harmEach('leader');
-  world.replica(damaged).flipBit('state');
+  world.ghost.damaged(damaged, 'state');
+  damageFirstFile(world.replica(damaged), file);
   for (const replica of world.replicas) replica.start();
   const reasons = (): string => world.host(damaged).status().reasons.join('; ');
   world.until(
@@ -268,7 +274,9 @@ test('if the state is damaged too, peers cannot fetch it, and the replica says s
     'a reason',
     LIMIT_MS,
   );
-  expect(reasons()).toMatch(/^suspect: .*; peers cannot fetch its state either: damaged record: /);
+  expect(reasons()).toMatch(
+    new RegExp(`^suspect: .*; peers cannot fetch its state either: ${why}`),
+  );
   world.runMs(LIMIT_MS);
   expect(world.replicas.map(({ host }) => host?.status().ready)).toEqual([false, false, false]);
   expect(world.host(struck).store.item('late19')).toBeUndefined();

@@ -1,6 +1,7 @@
 /**
  * A simulated cluster without faults: virtual time, a network that loses nothing, disks that work.
  * A test adds the faults that it needs. The observer of the simulation checks every step here too.
+ * As in production, the replicas have the engine from level 4 on, and the legacy store below it.
  */
 import type { Operation } from '../../src/kv/operation.ts';
 import type { ReplicaId } from '../../src/paxos/ballot.ts';
@@ -58,13 +59,16 @@ export class CalmWorld {
       diskSlowness: 0,
       tornCrashes: false,
       framed: false,
+      keepsOldState: false,
       limits: { ...DEFAULT_REPLICA_LIMITS, ...limits },
       ...special,
     };
     const { time } = this;
     const trace = new Trace({ isRecording: false, nowMs: () => time.nowMs() });
     const probes = new Probes();
-    const ghost = new Ghost({ limits: plan.limits, fastestMs: () => time.nowMs(), trace, probes });
+    const engine = plan.keepsOldState ? undefined : plan.engine;
+    const fastestMs = (): number => time.nowMs();
+    const ghost = new Ghost({ limits: plan.limits, engine, fastestMs, trace, probes });
     this.ghost = ghost;
     const shared = { plan, streams, time, trace, ghost, probes, choices: new Choices() };
     this.network = new SimulatedNetwork({
@@ -132,6 +136,16 @@ export class CalmWorld {
     const all = { consistency: 'linearizable', deadlineMs: 2_000, ...options } as const;
     this.host(at).read(all, (grant) => pending.settle(grant));
     return pending;
+  }
+
+  /** All peers report another hash of this replica's state. */
+  contradict(id: ReplicaId): void {
+    const { replica } = this.host(id);
+    if (replica === undefined) throw new Error(`replica ${id} has no state`);
+    const { slot, hash } = replica.divergence.latest;
+    // A hash of another length belongs to the other kind of store, and is not compared.
+    const other = { slot, hash: 'f'.repeat(hash.length) };
+    for (const { id: peer } of this.replicas) if (peer !== id) replica.divergence.hear(peer, other);
   }
 
   /** Waits in virtual time until all of these are answered. */

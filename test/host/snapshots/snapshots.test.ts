@@ -329,8 +329,11 @@ describe('a sender', () => {
     writeSome(world, 5);
     const { leader } = world;
     world.runMs(1_000);
-    world.replica(leader).hangDisk(Number.POSITIVE_INFINITY);
+    const read = vi.spyOn(world.replica(leader).disk.state.files, 'read');
     world.host(leader).serveSnapshot(world.followers[0] ?? 0, request, () => undefined);
+    // Unlike a real disk, a simulated one that hangs would also hold up the turn before the read.
+    world.until(() => read.mock.calls.length > 0, 'a read of a segment');
+    world.replica(leader).hangDisk(Number.POSITIVE_INFINITY);
     const hasLost = (): boolean => world.host(leader).status().role !== 'leader';
     world.until(hasLost, 'end of its term', 2 * DEFAULT_REPLICA_LIMITS.diskTimeoutMs);
     world.until(() => leads(world, leader), 'another leader', 10_000);

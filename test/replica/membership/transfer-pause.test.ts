@@ -1,6 +1,5 @@
 /** How long a transfer of leadership pauses writes, in virtual time. */
 import { expect, test } from 'vitest';
-import { median } from '../../../scripts/bench/latency.ts';
 import type { WriteOutcome } from '../../../src/replica/outcomes.ts';
 import { CalmWorld, put } from '../calm-world.ts';
 
@@ -25,7 +24,8 @@ function pauseMs(world: CalmWorld): number {
 }
 
 test('under load, writes pause for two syncs of the log', () => {
-  const world = new CalmWorld().start();
+  // A simulated disk has one queue, so a flush of the state would pause writes by itself.
+  const world = new CalmWorld(3, { flushMs: 60_000 }).start();
   world.network.calm([1, 2, 3]);
   world.network.lengthen([1, 2, 3], 0.25);
   for (const { disk } of world.replicas) {
@@ -34,7 +34,7 @@ test('under load, writes pause for two syncs of the log', () => {
   }
   const pausesMs = Array.from({ length: 5 }, () => pauseMs(world));
   // The successor's `NOOP`, then the writes that were submitted again. Phase 1 would add two more.
-  expect(median(pausesMs)).toBeLessThan(3 * DISK_MS);
+  expect(Math.max(...pausesMs)).toBeLessThan(3 * DISK_MS);
 });
 
 test('a leader that has promised in advance still reports the ballot in which it leads', () => {

@@ -10,10 +10,13 @@ const scrub = { ...DEFAULT_REPLICA_LIMITS.scrub, waitMs: 0, pieceBytes: 1 };
 const remove = (key: string) => ({ type: 'delete', key, prev: false }) as const;
 
 test.each([
-  ['a restart', 0],
-  ['a snapshot', 20],
-])('follow each write, and are counted again after %s', (_, missed) => {
-  const world = new CalmWorld(3, { trimMs: 10, flushMs: 10, logMargins, scrub }).start();
+  ['the engine knows them at once after a restart', 0, false],
+  ['the engine knows them at once after a snapshot', 20, false],
+  ['the legacy store counts them again after a restart', 0, true],
+  ['the legacy store counts them again after a snapshot', 20, true],
+])('follow each write, and %s', (_, missed, keepsOldState) => {
+  const limits = { trimMs: 10, flushMs: 10, logMargins, scrub };
+  const world = new CalmWorld(3, limits, 0, undefined, { keepsOldState }).start();
   const keys = new Set<string>();
   let writes = 0;
   const write = (): void => {
@@ -37,7 +40,8 @@ test.each([
   world.replica(away).start();
   const isBack = () => storeOf(away)?.appliedUpTo === storeOf(world.leader)?.appliedUpTo;
   world.until(isBack, 'a common state', 20_000);
-  expect([storeOf(away)?.size, storeOf(away)?.base !== 0]).toEqual([undefined, missed > 0]);
+  const size = keepsOldState ? undefined : storeOf(world.leader)?.size;
+  expect([storeOf(away)?.size, storeOf(away)?.base !== 0]).toEqual([size, missed > 0]);
   for (let count = 0; count < 10; count += 1) write();
   world.until(() => isBack() && storeOf(away)?.size !== undefined, 'the count', 20_000);
   expect(storeOf(away)?.size).toEqual({ ...storeOf(world.leader)?.size, keys: keys.size });
