@@ -34,6 +34,7 @@ import { openEtcdPortWarning, openPortWarning } from './process/open-port.ts';
 import { linkLine, replicaLine } from './process/replica-log-lines.ts';
 import { openDataDirectory, type DataDirectory } from './storage/directory/data-directory.ts';
 import { type DiskMonitor, openDiskMonitor } from './storage/directory/disk-monitor.ts';
+import { releaseReservesForStart } from './storage/directory/reserve-file.ts';
 import { type LogOpened, openAcceptorLog } from './storage/log/log-recovery.ts';
 import { type OpeningOptions, openStateStore } from './storage/state/state-recovery.ts';
 import type { Room } from './storage/state/state.ts';
@@ -97,6 +98,9 @@ export async function openServer(options: ServerOptions): Promise<Server> {
   try {
     const { config, logger } = options;
     const { dataDir, limits, replicaId } = config;
+    if (await releaseReservesForStart(dataDir)) {
+      logger.warn('the disk is full; deleted the reserve files to make space for the start');
+    }
     // The reserve file may or may not have been deleted already.
     const minFreeBytes = limits.diskHardBytes - limits.diskReserveBytes;
     const batchThread = new URL('storage/database/batch-thread.js', import.meta.url);

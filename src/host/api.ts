@@ -53,6 +53,7 @@ export type StoreReader = Pick<
   | 'page'
   | 'changes'
   | 'keyHistory'
+  | 'reclaimer'
 >;
 
 /** A state that is being copied from one replica to another. */

@@ -81,6 +81,12 @@ export function replicaLine(event: ReplicaEvent): LogLine {
       const text = `keeping the log above slot ${slot} for a peer that is fetching a snapshot`;
       return { level: 'info', fields: { slot }, text };
     }
+    case 'historyCut': {
+      const { cause, oldestRevision } = event;
+      const why = cause === 'defragment' ? 'to defragment' : `because the ${cause} is filling up`;
+      const text = `discarding the history below revision ${oldestRevision} early, ${why}; older reads and watches fail as compacted`;
+      return { level: 'warn', fields: { cause, oldestRevision }, text };
+    }
     case 'logLetGo':
       return { level: 'info', fields: {}, text: 'no longer keeping the log for a peer' };
     case 'damagedState':

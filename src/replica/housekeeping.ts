@@ -19,6 +19,7 @@ import type { Clock, Scheduler } from './ports.ts';
 import type { Promotion } from './membership/promotion.ts';
 import type { ReadLease } from './reads/read-lease.ts';
 import { sweepRequests } from './request-sweep.ts';
+import type { SpaceRecovery } from './space-recovery.ts';
 
 export interface HousekeepingOptions {
   readonly loop: Loop;
@@ -34,6 +35,7 @@ export interface HousekeepingOptions {
   readonly promotion: Promotion;
   readonly peers: Peers;
   readonly diskPressure: DiskPressure;
+  readonly spaceRecovery: SpaceRecovery;
   readonly memoryPressure: MemoryPressure;
   readonly expiry: Expiry;
   readonly accessBootstrap: AccessBootstrap;
@@ -81,7 +83,10 @@ export class Housekeeping {
   /** Ticks until the returned function is called. */
   start(): () => void {
     this.#setPace(BUSY);
-    return () => this.#stopTicks();
+    return () => {
+      this.#stopTicks();
+      this.#options.store.reclaimer?.stop();
+    };
   }
 
   /**
@@ -246,6 +251,7 @@ export class Housekeeping {
     this.#statusSentAtMs = nowMs;
     diskPressure.tick();
     this.#options.memoryPressure.tick(nowMs);
+    this.#options.spaceRecovery.tick(nowMs);
     peers.sendStatus(loop.core, store.revision, diskSpeed.slowMs);
   }
 }

@@ -15,6 +15,8 @@ import { LogHolds } from './log-holds.ts';
 import type { DiskSpace, ReplicaEvent } from './ports.ts';
 
 const NO_MARGINS: LogMargins = { slots: 0, bytes: 0, ageMs: 0, chainBytes: 0, heldBytes: 0 };
+/** The log keeps this share of its size on a disk that is short of space. No delete shrinks it. */
+const SHORT_DISK_SHARE = 1 / 4;
 
 export interface LogTrimmerOptions {
   readonly loop: Loop;
@@ -30,6 +32,7 @@ export interface LogTrimmerOptions {
     readonly snapshots: { readonly idleMs: number };
   };
   readonly diskSpace: Pick<DiskSpace, 'level'>;
+  readonly spaceRecovery: { readonly isDiskShort: boolean };
   /** The highest applied slot whose record is damaged; 0 if there is none. */
   readonly recovered: { readonly damagedUpTo: Slot };
   readonly observe: (event: ReplicaEvent) => void;
@@ -69,13 +72,19 @@ export class LogTrimmer {
     this.#lookedAtMs = nowMs;
     this.#isLooking = true;
     const upTo = loop.commit.settledUpTo(store.durablyApplied);
-    const margins = this.#damagedUpTo > log.floor ? NO_MARGINS : limits.logMargins;
+    const margins = this.#damagedUpTo > log.floor ? NO_MARGINS : this.#margins();
     const heldFrom = this.#heldFrom(nowMs);
     log.findFloor({ margins, heldFrom, upTo, base: store.base }, (error, floor) => {
       if (error !== undefined) loop.fail(error);
       else if (floor === undefined) this.#isLooking = false;
       else loop.post(() => this.#trim(floor));
     });
+  }
+
+  #margins(): LogMargins {
+    const { limits, spaceRecovery } = this.#options;
+    if (!spaceRecovery.isDiskShort) return limits.logMargins;
+    return { ...limits.logMargins, bytes: Math.ceil(SHORT_DISK_SHARE * limits.logMargins.bytes) };
   }
 
   /**

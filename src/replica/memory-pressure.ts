@@ -11,6 +11,7 @@
 import { type Operation, writesKey } from '../kv/operation.ts';
 import { peekClusterTimeMs } from '../paxos/cluster-time.ts';
 import type { RoomLevel } from '../paxos/messages.ts';
+import { COMPACTED_MS } from '../storage/state/state-options.ts';
 import type { State } from '../storage/state/state.ts';
 import { roomLevelOf } from '../storage/watermarks.ts';
 import type { Loop } from './loop.ts';
@@ -31,7 +32,7 @@ export function usableBytesOf(keyMemoryBytes: number): number {
 
 export interface MemoryPressureOptions {
   readonly loop: Loop;
-  readonly store: Pick<State, 'memoryBytes' | 'timeMs' | 'hasKeyInIndex' | 'noteMemoryFull'>;
+  readonly store: Pick<State, 'memoryBytes' | 'timeMs' | 'hasKeyInIndex' | 'reclaimer'>;
   readonly limits: { readonly keyMemoryBytes: number };
   readonly members: () => readonly MemberStatus[];
   readonly write: (operation: Operation, options: WriteOptions, done: () => void) => void;
@@ -97,7 +98,9 @@ export class MemoryPressure {
     const { limitBytes } = this;
     const marks = { softBytes: SOFT_SHARE * limitBytes, hardBytes: HARD_SHARE * limitBytes };
     const level = roomLevelOf(limitBytes - this.#options.store.memoryBytes, this.#level, marks);
-    this.#options.store.noteMemoryFull(level === 'full');
+    this.#options.store.reclaimer?.limitHistoryForMemory(
+      level === 'full' ? COMPACTED_MS : undefined,
+    );
     if (level === this.#level) return;
     this.#level = level;
     this.#options.observe({ type: 'memory', level });

@@ -9,6 +9,7 @@ import type { Effect, Input, RoleName } from '../paxos/effects.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import type { Incarnation, Membership } from '../paxos/membership.ts';
 import type { RoomLevel, Message } from '../paxos/messages.ts';
+import type { DiskCapacity, HistoryCut } from '../storage/state/space-reclaimer.ts';
 
 export interface Clock {
   /** Monotonic time in ms, with fractions. Not a wall clock. */
@@ -23,8 +24,12 @@ export interface Scheduler {
 }
 
 /** How much room the disk of the data directory had when it was last measured. */
-export interface DiskSpace {
+export interface DiskSpace extends DiskCapacity {
   readonly level: RoomLevel;
+  /** With less to spare than this, the replica gives up history and log for space. */
+  readonly headroomBytes: number;
+  /** Whether the little that is free must be left to deletes and to cleaning. */
+  readonly isExhausted: boolean;
 }
 
 /** Times what a replica waits for, for its operator. It must not change anything. */
@@ -90,6 +95,8 @@ export type ReplicaEvent =
   /** The log above this slot is kept for a peer that is fetching the state. */
   | { readonly type: 'logHeld'; readonly slot: number }
   | { readonly type: 'logLetGo' }
+  /** Reported at most once a minute for each cause. */
+  | ({ readonly type: 'historyCut' } & HistoryCut)
   /** The state on the disk is damaged. It is moved aside, and a peer's state replaces it. */
   | { readonly type: 'damagedState'; readonly reason: string }
   /** The replica needs a peer's state at a slot above `above` before it can start. */

@@ -50,6 +50,7 @@ import { Proposer } from './writes/proposer.ts';
 import { ReadLease } from './reads/read-lease.ts';
 import { type ReplicaOptions, startCoreFromStorage } from './replica-options.ts';
 import { type ChosenReads, readableAt, serveChosen } from './serve-chosen.ts';
+import { SpaceRecovery } from './space-recovery.ts';
 import { StateFlusher } from './state-flusher.ts';
 
 export class Replica {
@@ -182,7 +183,8 @@ export class Replica {
       peers,
     });
     this.#loop.begin(effects);
-    this.trimmer = new LogTrimmer({ ...options, loop: this.#loop });
+    const spaceRecovery = new SpaceRecovery(options);
+    this.trimmer = new LogTrimmer({ ...options, loop: this.#loop, spaceRecovery });
     this.#expiry = new Expiry({ ...options, loop: this.#loop, write: this.write.bind(this) });
     const accessBootstrap = new AccessBootstrap({
       hasAdminToken: options.hasAdminToken === true,
@@ -209,6 +211,7 @@ export class Replica {
       trimmer: this.trimmer,
       peers,
       diskPressure: this.diskPressure,
+      spaceRecovery,
       memoryPressure: this.memoryPressure,
       expiry: this.#expiry,
       accessBootstrap,

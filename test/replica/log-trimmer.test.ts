@@ -37,19 +37,25 @@ beforeEach(() => {
   events = [];
 });
 
-function trimmerOf(damagedUpTo = 0): LogTrimmer {
+function trimmerOf(damagedUpTo = 0, isDiskShort = false): LogTrimmer {
   return new LogTrimmer({
     loop: new LoopBench().loop,
     log,
     store: { durablyApplied: 0, base: 0 },
     limits: { trimMs: 10, logMargins: MARGINS, snapshots: { idleMs: IDLE_MS } },
     diskSpace: disk,
+    spaceRecovery: { isDiskShort },
     recovered: { damagedUpTo },
     observe: (event) => events.push(event),
   });
 }
 
 describe('the trimmer', () => {
+  test('keeps a quarter of the log, and the whole chain, on a disk that is short of space', () => {
+    trimmerOf(0, true).tick(0);
+    expect(log.requests[0]?.margins).toEqual({ ...MARGINS, bytes: Math.ceil(MARGINS.bytes / 4) });
+  });
+
   test('respects the margins, and has one search in progress at a time', () => {
     const trimmer = trimmerOf();
     trimmer.tick(0);

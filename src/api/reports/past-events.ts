@@ -103,6 +103,7 @@ function factsOf(happened: Exclude<ReplicaEvent, RoleEvent>): Facts | undefined 
     case 'genesis':
     case 'logHeld':
     case 'logLetGo':
+    case 'historyCut':
       return undefined;
     default:
       return unreachable(event);

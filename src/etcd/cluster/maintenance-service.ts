@@ -24,7 +24,7 @@ export function maintenanceService(stateBytes: () => Promise<number>): Handlers 
       void stateBytes().then((bytes) => call.respond(statusOf(call, bytes))),
     Alarm: alarm,
     Defragment(_request, call) {
-      if (call.allows(mayWriteCluster)) call.respond({ header: call.header() });
+      if (call.allows(mayWriteCluster)) defragment(call);
     },
     HashKV({ revision }, call) {
       respondByReading(call, {
@@ -53,6 +53,17 @@ function statusOf(call: CallOf<'Status'>, stateBytes: number): ResponseOf<'Statu
     dbSizeInUse: stateBytes,
     isLearner: isLearner(call, { id: replicaId }),
   };
+}
+
+/** Concerns only this replica, as in etcd, but it keeps serving. The legacy store has nothing to do. */
+function defragment(call: CallOf<'Defragment'>): void {
+  const { reclaimer } = call.replica.store;
+  if (reclaimer === undefined) return call.respond({ header: call.header() });
+  const stopWaiting = reclaimer.defragment((outcome) => {
+    if (outcome === 'done') call.respond({ header: call.header() });
+    else call.fail(outcome === 'diskFull' ? FAILURES.noSpace : FAILURES.stopped);
+  });
+  call.onEnd(stopWaiting);
 }
 
 /** An alarm follows the free disk space and memory, so nobody can raise or clear one. */

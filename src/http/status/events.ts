@@ -58,6 +58,10 @@ const EVENTS = [
   event(['disk', 'memory'], { level: z.enum(['ok', 'low', 'full']) }),
   event(['cutDamaged', 'logHeld'], { slot }),
   event(['logLetGo'], {}),
+  event(['historyCut'], {
+    cause: z.enum(['disk', 'memory', 'defragment']),
+    oldestRevision: z.int().nonnegative(),
+  }),
 ] as const;
 
 export const EVENT_KINDS: readonly string[] = EVENTS.flatMap(({ shape }) => shape.event.options);

@@ -3,19 +3,15 @@
  * level is `low` and the operator is warned. Below the hard one it is `full`, and the cluster
  * accepts no more writes that need space (replica/disk-pressure.ts).
  *
- * A reserve file occupies some of the disk. It is deleted when the disk is full, so that deletes,
- * and LevelDB's merging afterwards, still have space. It is created again when there is enough. The
- * reserve counts as free space, so deleting it does not change the level. It holds random bytes,
- * because a file system that compresses or deduplicates would hardly store a file of zeros.
+ * It keeps two reserve files (reserve-file.ts). The one for deletes counts as free space, so deleting
+ * it does not change the level. The one for a start does not count, because a running replica cannot
+ * use it. That one exists only below the soft watermark.
  */
-import { randomFill } from 'node:crypto';
-import { open, rm, stat } from 'node:fs/promises';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { toError } from '../../config/unknown-values.ts';
 import type { RoomLevel } from '../../paxos/messages.ts';
 import { roomLevelOf, type Watermarks } from '../watermarks.ts';
 import { freeSpaceOf } from './free-space.ts';
+import { DELETE_RESERVE, ReserveFile, START_RESERVE } from './reserve-file.ts';
 
 export interface DiskMarks extends Watermarks {
   /** Below `hardBytes`. 0 means no reserve. */
@@ -30,13 +26,14 @@ export interface DiskMonitorOptions {
   readonly onFailed: (error: Error) => void;
 }
 
-const POLL_MS = 500;
-const OWNER_ONLY = 0o600;
-const PIECE_BYTES = 1024 * 1024;
-/** Enough to recognise a reserve of zeros, which earlier versions wrote. */
-const SAMPLE_BYTES = 64;
-
-const fillAtRandom = promisify<Uint8Array, Uint8Array>(randomFill);
+/** Between these bounds, the disk is measured again before the fastest writer could fill it. */
+const MIN_POLL_MS = 50;
+const MAX_POLL_MS = 500;
+const MAX_WRITTEN_BYTES_PER_MS = 1024 * 1024;
+/** A few write buffers of LevelDB, by which the free space changes at once. */
+const MIN_HEADROOM_BYTES = 64 * 1024 * 1024;
+/** In multiples of `reserveBytes`. */
+const START_RESERVE_FACTOR = 2;
 
 /** Takes a first measurement before it resolves. */
 export async function openDiskMonitor(
@@ -53,11 +50,11 @@ export class DiskMonitor {
   neededBytes = (): number => 0;
   /** As `df` shows it. `undefined` until it could be measured. */
   measuredBytes: number | undefined;
-  readonly #path: string;
   readonly #options: DiskMonitorOptions;
   readonly #freeBytes: () => Promise<number>;
+  readonly #deleteReserve: ReserveFile;
+  readonly #startReserve: ReserveFile;
   #level: RoomLevel = 'ok';
-  #reservedBytes = 0;
   #roomBytes = Number.MAX_SAFE_INTEGER;
   #timer: NodeJS.Timeout | undefined;
   #polling: Promise<void> = Promise.resolve();
@@ -65,7 +62,8 @@ export class DiskMonitor {
 
   /** Use `openDiskMonitor`. */
   constructor(path: string, options: DiskMonitorOptions) {
-    this.#path = path;
+    this.#deleteReserve = new ReserveFile(path, DELETE_RESERVE);
+    this.#startReserve = new ReserveFile(path, START_RESERVE);
     this.#options = options;
     this.#freeBytes = options.freeBytes ?? freeSpaceOf(path);
   }
@@ -80,91 +78,61 @@ export class DiskMonitor {
     return Math.max(0, this.#roomBytes - hardBytes - Math.floor(hardBytes / 8));
   }
 
+  get freeBytes(): number {
+    return this.measuredBytes ?? Number.POSITIVE_INFINITY;
+  }
+
+  get headroomBytes(): number {
+    return Math.max(MIN_HEADROOM_BYTES, this.#options.marks.hardBytes);
+  }
+
+  get isExhausted(): boolean {
+    return this.freeBytes < this.#options.marks.hardBytes / 2;
+  }
+
   async start(): Promise<void> {
-    if (await isOfZeros(this.#reserve)) await rm(this.#reserve);
-    this.#reservedBytes = await sizeOf(this.#reserve);
+    await this.#deleteReserve.adopt();
+    await this.#startReserve.adopt();
     await this.#poll();
     this.#schedule();
   }
 
-  /** Keeps the reserve file. */
+  /** Keeps the reserve files. */
   async close(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);
     await this.#polling;
   }
 
-  get #reserve(): string {
-    return join(this.#path, 'reserve');
-  }
-
   #schedule(): void {
     if (this.#isClosed) return;
+    const fillMs = this.spareBytes / MAX_WRITTEN_BYTES_PER_MS;
+    const pollMs = Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, Math.floor(fillMs)));
     this.#timer = setTimeout(() => {
       this.#polling = this.#poll().then(() => this.#schedule());
-    }, POLL_MS);
+    }, pollMs);
     this.#timer.unref();
   }
 
   async #poll(): Promise<void> {
     const { marks, onFailed } = this.#options;
+    const isClosed = (): boolean => this.#isClosed;
     try {
-      this.measuredBytes = await this.#freeBytes();
-      const freeBytes = this.measuredBytes + this.#reservedBytes;
-      const roomBytes = Math.max(0, freeBytes - this.neededBytes());
-      this.#level = roomLevelOf(roomBytes, this.#level, marks);
-      this.#roomBytes = roomBytes;
-      if (this.#level === 'full') await this.#releaseReserve();
-      else if (this.#reservedBytes < marks.reserveBytes) await this.#takeReserve();
+      const measuredBytes = await this.#freeBytes();
+      const startBytes = START_RESERVE_FACTOR * marks.reserveBytes;
+      const roomBytes = measuredBytes + this.#deleteReserve.bytes - this.neededBytes();
+      const isLow = roomLevelOf(Math.max(0, roomBytes), this.#level, marks) !== 'ok';
+      const takes = isLow && measuredBytes >= Math.max(marks.hardBytes, 2 * startBytes);
+      const takenBytes = takes ? Math.max(0, startBytes - this.#startReserve.bytes) : 0;
+      this.measuredBytes = measuredBytes - takenBytes;
+      this.#roomBytes = Math.max(0, roomBytes - takenBytes);
+      this.#level = roomLevelOf(this.#roomBytes, this.#level, marks);
+      if (this.#level === 'full') await this.#deleteReserve.release();
+      else await this.#deleteReserve.take(marks.reserveBytes, isClosed);
+      if (!isLow || startBytes === 0) await this.#startReserve.release();
+      else if (takes) await this.#startReserve.take(startBytes, isClosed);
     } catch (error) {
       onFailed(toError(error));
     }
-  }
-
-  async #releaseReserve(): Promise<void> {
-    if (this.#reservedBytes === 0) return;
-    await rm(this.#reserve, { force: true });
-    this.#reservedBytes = 0;
-  }
-
-  /**
-   * Writes real data, because a sparse file would occupy no space. Each piece gets new random
-   * bytes.
-   */
-  async #takeReserve(): Promise<void> {
-    const file = await open(this.#reserve, 'w', OWNER_ONLY);
-    try {
-      const piece = new Uint8Array(PIECE_BYTES);
-      let left = this.#options.marks.reserveBytes;
-      for (; left > 0 && !this.#isClosed; left -= piece.length) {
-        await fillAtRandom(piece);
-        await file.write(piece, 0, Math.min(left, piece.length));
-      }
-      await file.sync();
-    } finally {
-      await file.close();
-      this.#reservedBytes = await sizeOf(this.#reserve);
-    }
-  }
-}
-
-async function sizeOf(path: string): Promise<number> {
-  try {
-    return (await stat(path)).size;
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return 0;
-    throw error;
-  }
-}
-
-/** Looks only at the start of the file. False if there is none. */
-async function isOfZeros(path: string): Promise<boolean> {
-  if ((await sizeOf(path)) === 0) return false;
-  const file = await open(path, 'r');
-  try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(SAMPLE_BYTES), 0, SAMPLE_BYTES, 0);
-    return buffer.subarray(0, bytesRead).every((byte) => byte === 0);
-  } finally {
-    await file.close();
   }
 }

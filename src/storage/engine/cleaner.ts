@@ -2,10 +2,19 @@
  * Keeps the disk and the index from growing for ever. Once the changes of a segment have left the
  * history, and most of it is dead, the items that still live in it are appended again. Tombstones
  * leave the index when their deletion leaves the history.
+ *
+ * Invariants:
+ *
+ * - C1. Only a sealed, durable segment whose changes have all left the history is cleaned.
+ * - C2. A moved item is no newer than the oldest revision, so no read needs the links that it loses.
+ * - C3. Nothing lives in a segment that was cleaned to its end.
+ * - C4. Copies fit the disk budget. At most one segment at a time borrows space beyond what is
+ *   spare, and only one whose removal needs no checkpoint, which would take yet more space.
  */
 import type { Key } from '../../kv/key.ts';
 import { assert } from '../../paxos/assert.ts';
 import type { Contents } from './contents.ts';
+import type { DiskBudget } from './disk-budget.ts';
 import type { StoredRecord } from './record.ts';
 import type { Segment } from './segments.ts';
 import { NEXT_TURN, type Task } from './task.ts';
@@ -21,8 +30,22 @@ const WAITING_SEGMENTS = 2;
 const TURN_BYTES = 256 * 1024;
 const TURN_TOMBSTONES = 1024;
 
+/** What the cleaner must know of the checkpoints. */
+export interface CheckpointStatus {
+  /** A start replays the records from this offset on, so their segments cannot be removed. */
+  readonly from: number;
+  /** Disk space that the checkpoint in progress still needs. */
+  readonly remainingBytes: number;
+}
+
 export class Cleaner {
+  /** Set while space is wanted: sealed segments that are cleaned however much of them lives. */
+  targets: ReadonlySet<Segment> | undefined;
   readonly #contents: Contents;
+  readonly #budget: DiskBudget;
+  readonly #checkpoint: () => CheckpointStatus;
+  /** The last segment whose copies did not fit into the spare space. Its removal repays that. */
+  #borrower: Segment | undefined;
   /** The segment that is being cleaned, and the place of its next record. */
   #cleaning: { readonly segment: Segment; place: number } | undefined;
   /** The pass over the tombstones: its next key, and the lowest revision that it has left. */
@@ -30,8 +53,15 @@ export class Cleaner {
   /** No tombstone has a lower revision. */
   #oldestTombstone = 0;
 
-  constructor(contents: Contents) {
+  constructor(contents: Contents, budget: DiskBudget, checkpoint: () => CheckpointStatus) {
     this.#contents = contents;
+    this.#budget = budget;
+    this.#checkpoint = checkpoint;
+  }
+
+  /** Disk space that the segment in progress still needs. */
+  get remainingBytes(): number {
+    return this.#cleaning?.segment.liveBytes ?? 0;
   }
 
   get hasWork(): boolean {
@@ -41,16 +71,19 @@ export class Cleaner {
   /** Goes through about so many bytes of segments. `isBusy`: changes have arrived since the last call. */
   *clean(maxBytes: number, isBusy: boolean): Task<void> {
     const { segments } = this.#contents;
+    const mayWait = isBusy && this.targets === undefined;
     for (let left = maxBytes; left > 0;) {
-      this.#cleaning ??= this.#begin(isBusy ? WAITING_SEGMENTS * segments.maxBytes : 0);
+      this.#cleaning ??= this.#begin(mayWait ? WAITING_SEGMENTS * segments.maxBytes : 0);
       if (this.#cleaning === undefined) return;
       const { place, segment } = this.#cleaning;
       const end = segment.place + segment.length;
-      if (segment.liveBytes === 0) {
+      // Something else may have filled the disk since the segment was chosen.
+      if (segment.liveBytes === 0 || segment.liveBytes > this.#budget.maxBytes) {
         this.#cleaning = undefined;
         continue;
       }
-      assert(place < end, 'nothing lives in a segment that was cleaned');
+      assert(segment !== segments.open && this.#isOld(segment), 'C1: a cleaned segment is old');
+      assert(place < end, 'C3: nothing lives in a segment that was cleaned');
       const move = (record: StoredRecord): void => this.#move(record);
       this.#cleaning.place = yield* segments.scan(place, end, Math.min(left, TURN_BYTES), move);
       left -= this.#cleaning.place - place;
@@ -62,20 +95,24 @@ export class Cleaner {
     const segment = this.#deadest(waitingBytes);
     if (segment === undefined) return undefined;
     if (segment === segments.open) segments.seal();
+    assert(segment.liveBytes <= Math.max(0, this.#budget.maxBytes), 'C4: the copies fit the disk');
+    const neededBytes = segment.liveBytes + this.#checkpoint().remainingBytes;
+    if (segment.liveBytes > 0 && neededBytes > this.#budget.spareBytes) this.#borrower = segment;
     return { segment, place: segment.place };
   }
 
   /** `undefined` unless the segments that are worth cleaning have more than `waitingBytes`. */
   #deadest(waitingBytes = 0): Segment | undefined {
-    const { history, segments } = this.#contents;
+    const { segments } = this.#contents;
+    const fits = this.#fitsBudget();
     let deadest: Segment | undefined;
-    let lowest = MAX_LIVE_SHARE;
+    let lowest = 1;
     let bytes = 0;
     for (const segment of segments.all) {
-      const { lastRevision, length, liveBytes, place } = segment;
+      const { length, liveBytes } = segment;
       const isWorthIt = segment === segments.open ? length >= segments.leastBytes : liveBytes > 0;
-      const isOld = lastRevision <= history.oldestRevision && place + length <= segments.written;
-      if (!isWorthIt || !isOld || liveBytes / length >= MAX_LIVE_SHARE) continue;
+      const isSparse = liveBytes / length < MAX_LIVE_SHARE || this.targets?.has(segment) === true;
+      if (!isWorthIt || !isSparse || !this.#isOld(segment) || !fits(segment)) continue;
       bytes += length;
       if (liveBytes / length >= lowest) continue;
       deadest = segment;
@@ -84,8 +121,26 @@ export class Cleaner {
     return bytes > waitingBytes ? deadest : undefined;
   }
 
+  #isOld({ lastRevision, length, place }: Segment): boolean {
+    const { history, segments } = this.#contents;
+    return lastRevision <= history.oldestRevision && place + length <= segments.written;
+  }
+
+  #fitsBudget(): (segment: Segment) => boolean {
+    const { maxBytes, spareBytes } = this.#budget;
+    const { from, remainingBytes } = this.#checkpoint();
+    const borrower = this.#borrower;
+    const isOwed = borrower?.liveBytes === 0 && this.#contents.segments.all.includes(borrower);
+    return ({ length, liveBytes, place }) => {
+      const mayBorrow = !isOwed && place + length <= from;
+      return liveBytes === 0 || liveBytes + remainingBytes <= (mayBorrow ? maxBytes : spareBytes);
+    };
+  }
+
   #move({ item, key, place }: StoredRecord): void {
     if (item === undefined || this.#contents.index.get(key)?.place !== place) return;
+    const { history } = this.#contents;
+    assert(item.revision <= history.oldestRevision, 'C2: a moved item has left the history');
     this.#contents.keep(key, item);
   }
 

@@ -46,6 +46,7 @@ import type { Head } from './head.ts';
 import type { IndexEntry } from './index/index-entry.ts';
 import { countKeys, readKeyHistory, readKeys, readPage } from './key-reads.ts';
 import { Readers } from './readers.ts';
+import { Reclaimer } from './reclaimer.ts';
 import { BATCH_RECORDS } from './record-reader.ts';
 import { errorOf, NEXT_TURN, run, runNow, type Task } from './task.ts';
 
@@ -60,6 +61,7 @@ export class Engine implements State, Importer {
   onDamage: (error: DamagedStateError) => void = () => undefined;
   /** While it is set, the engine is being filled and is not a state. Each flush stores it. */
   progress: string | undefined;
+  readonly reclaimer: Reclaimer;
   readonly #database: Database;
   readonly #contents: Contents;
   readonly #limits: EngineLimits;
@@ -90,6 +92,7 @@ export class Engine implements State, Importer {
     this.#readers = new Readers(database, (error) => this.onDamage(error));
     const parts = { database, contents, readers: this.#readers };
     this.#flusher = new Flusher(parts, limits, head, isStored);
+    this.reclaimer = new Reclaimer(this, contents, this.#flusher);
     this.#meta = head.meta;
     this.#taken = head.end;
     this.progress = head.progress;
@@ -196,10 +199,6 @@ export class Engine implements State, Importer {
       assert(item !== undefined, 'a key that exists has an item');
       return item;
     });
-  }
-
-  noteMemoryFull(isFull: boolean): void {
-    this.#contents.history.isMemoryFull = isFull;
   }
 
   hasKeyInIndex(key: Key): boolean {

@@ -2,15 +2,30 @@
  * Makes the contents durable: first the segments, then the head that names them. Each flush then
  * does a share of the upkeep, in proportion to what was appended, so that the upkeep keeps up with
  * any load: it writes a piece of a checkpoint, cleans, and removes the files that nothing needs.
+ *
+ * Invariants, which head-invariants.ts asserts before each head is written:
+ *
+ * - F1. A head names only durable records, in segments that ascend and do not overlap.
+ * - F2. Its end, slot, revision, oldest revision and checkpoint never go back.
+ * - F3. It names every record that a start replays: those from its checkpoint to its end.
+ * - F4. It drops a segment only if nothing in it lives and the history does not need it.
+ *
+ * And these are asserted here:
+ *
+ * - F5. A file is removed only after a head without it is durable.
+ * - F6. At most one checkpoint exists that is newer than the head's.
  */
+import { assert } from '../../paxos/assert.ts';
 import type { Database, DatabaseWrite } from '../database/database.ts';
 import type { StateMeta } from '../state/state-meta.ts';
 import { type Checkpoint, checkpointName, CheckpointWriter } from './checkpoint.ts';
 import { Cleaner } from './cleaner.ts';
 import type { Contents, Totals } from './contents.ts';
+import { DiskBudget } from './disk-budget.ts';
 import { emptyHead, type Head, headWrite } from './head.ts';
+import { assertNextHead } from './head-invariants.ts';
 import type { Readers } from './readers.ts';
-import type { Segment } from './segments.ts';
+import { garbageOf, type Segment } from './segments.ts';
 import type { Task } from './task.ts';
 
 export interface FlushLimits {
@@ -39,8 +54,13 @@ const WORK_FACTOR = 4;
 const TOMBSTONE_BYTES = 1024;
 /** A start replays about this much of a checkpoint's size. To replay takes far longer than to load. */
 const REPLAYED_SHARE = 1 / 2;
+/** While space is wanted, a flush does this many times the least maintenance. */
+const URGENT_FACTOR = 2;
+/** While space is wanted, a checkpoint is written if that frees this share of its size. */
+const URGENT_GAIN_SHARE = 1 / 8;
 
 export class Flusher {
+  readonly budget: DiskBudget;
   readonly #database: Database;
   readonly #contents: Contents;
   readonly #readers: Readers;
@@ -58,6 +78,10 @@ export class Flusher {
     [];
   /** `Contents.appended` at the last flush. */
   #seen = { bytes: 0, deletions: 0 };
+  /** Entries of the index when the last checkpoint was completed, or the engine opened. */
+  #checkpointEntries: number;
+  /** Whether every target must go, even if that frees less than its checkpoint costs. */
+  #isDefragmenting = false;
   #hasWork: boolean;
 
   constructor(
@@ -70,7 +94,13 @@ export class Flusher {
     this.#contents = parts.contents;
     this.#readers = parts.readers;
     this.#limits = limits;
-    this.#cleaner = new Cleaner(parts.contents);
+    const { index, segments } = parts.contents;
+    this.budget = new DiskBudget(() => segments.end - segments.written);
+    this.#cleaner = new Cleaner(parts.contents, this.budget, () => ({
+      from: this.#head.checkpoint.from,
+      remainingBytes: this.#writer === undefined ? 0 : this.#remainingCheckpointBytes,
+    }));
+    this.#checkpointEntries = index.size;
     this.#head = head;
     this.#isHeadStored = isHeadStored;
     this.#hasWork = this.#isWorkLeft();
@@ -86,6 +116,13 @@ export class Flusher {
     return this.#hasWork;
   }
 
+  /** As in `Cleaner.targets`. Also notices work for which the disk has space again. */
+  setTargets(targets: ReadonlySet<Segment> | undefined, isDefragmenting: boolean): void {
+    this.#cleaner.targets = targets;
+    this.#isDefragmenting = isDefragmenting;
+    this.#hasWork ||= this.#isMaintenanceDue();
+  }
+
   *flush(flush: Flush): Task<void> {
     const { segments } = this.#contents;
     const before = this.#head;
@@ -97,6 +134,7 @@ export class Flusher {
       this.#isHeadStored = true;
     }
     yield* segments.write(head.end);
+    assertNextHead(before, head, segments);
     yield* this.#write([...writes, headWrite(head)]);
     this.#head = head;
     this.#release(before, flush.totals);
@@ -112,7 +150,7 @@ export class Flusher {
     readonly head: Head;
     readonly writes: readonly DatabaseWrite[];
   } {
-    const { history, index } = this.#contents;
+    const { history } = this.#contents;
     const { contentSum, end, size } = totals;
     let { checkpoint } = this.#head;
     if (this.#complete !== undefined && this.#complete.end <= end) {
@@ -121,8 +159,7 @@ export class Flusher {
     }
     const added = history.store(end);
     const flushedRevision = this.#head.meta.revision;
-    const hasTombstones = index.size > index.live;
-    const deleted = history.age({ ...meta, compactedRevision, flushedRevision, hasTombstones });
+    const deleted = history.age({ ...meta, compactedRevision, flushedRevision });
     const { bytes: historyBytes, oldestRevision, storedMarks: marks } = history;
     const head = {
       identity: this.#head.identity,
@@ -146,9 +183,10 @@ export class Flusher {
 
   #isDead({ lastRevision, lastSuperseded, length, liveBytes, place }: Segment): boolean {
     const { history, segments } = this.#contents;
+    if (liveBytes > 0) return false;
     const now = segments.all.find((segment) => segment.place === place);
     if (now === undefined || this.#retired.has(place)) return true;
-    if (now === segments.open || now.length > length || liveBytes > 0) return false;
+    if (now === segments.open || now.length > length) return false;
     return Math.max(lastRevision, lastSuperseded, now.lastSuperseded) <= history.oldestRevision;
   }
 
@@ -169,17 +207,21 @@ export class Flusher {
   }
 
   *#removeSegment(segment: Segment): Task<void> {
+    const isNamed = this.#head.segments.some(({ place }) => place === segment.place);
+    assert(!isNamed, 'F5: the head does not name a segment that is removed');
     this.#retired.delete(segment.place);
     yield* this.#contents.segments.remove(segment);
   }
 
   *#removeCheckpoint(checkpoint: Checkpoint): Task<void> {
+    assert(checkpoint.number !== this.#head.checkpoint.number, "F5: the head's checkpoint stays");
     yield (done) => this.#database.files.remove(checkpointName(checkpoint), done);
   }
 
   *#upkeep(): Task<void> {
-    const { appended, index, segments } = this.#contents;
-    const { workBytes } = this.#limits;
+    const { appended } = this.#contents;
+    const isUrgent = this.#cleaner.targets !== undefined;
+    const workBytes = this.#limits.workBytes * (isUrgent ? URGENT_FACTOR : 1);
     const bytes = Math.max(workBytes, WORK_FACTOR * (appended.bytes - this.#seen.bytes));
     const deletions = WORK_FACTOR * (appended.deletions - this.#seen.deletions);
     const isBusy = appended.bytes > this.#seen.bytes;
@@ -188,12 +230,32 @@ export class Flusher {
     const tombstones = Math.ceil(workBytes / TOMBSTONE_BYTES) + deletions;
     yield* this.#cleaner.sweep(tombstones, this.#head.meta.revision);
     yield* this.#cleaner.clean(bytes, isBusy);
+    yield* this.#writeCheckpoint(bytes);
+  }
+
+  /** An upper bound: a checkpoint leaves out the unused part of each page. */
+  get #remainingCheckpointBytes(): number {
+    return Math.max(0, this.#contents.index.bytes - (this.#writer?.bytes ?? 0));
+  }
+
+  *#writeCheckpoint(maxBytes: number): Task<void> {
+    const { index, segments } = this.#contents;
     if (this.#isCheckpointDue()) {
       const next = { number: this.#head.checkpoint.number + 1, from: segments.end };
       this.#writer = new CheckpointWriter(this.#database.files, index, next);
     }
     const writer = this.#writer;
-    if (writer === undefined || !(yield* writer.write(bytes))) return;
+    if (writer === undefined) return;
+    const isNext =
+      this.#complete === undefined && writer.number === this.#head.checkpoint.number + 1;
+    assert(isNext, 'F6: one checkpoint is written at a time');
+    if (this.#remainingCheckpointBytes > this.budget.maxBytes) {
+      // Something else has filled the disk. The cleaner has more use for the space.
+      this.#writer = undefined;
+      return yield* this.#removeCheckpoint(writer);
+    }
+    if (!(yield* writer.write(maxBytes))) return;
+    this.#checkpointEntries = index.size;
     const checkpoint = { number: writer.number, from: writer.from, bytes: writer.bytes };
     this.#complete = { checkpoint, end: segments.end };
     this.#writer = undefined;
@@ -201,6 +263,9 @@ export class Flusher {
 
   #isCheckpointDue(): boolean {
     if (this.#writer !== undefined || this.#complete !== undefined) return false;
+    const neededBytes = this.#remainingCheckpointBytes + this.#cleaner.remainingBytes;
+    if (neededBytes > this.budget.maxBytes) return false;
+    if (this.#isCheckpointUrgent()) return true;
     const { index, segments } = this.#contents;
     const { bytes, from } = this.#head.checkpoint;
     const { checkpointBytes } = this.#limits;
@@ -213,10 +278,26 @@ export class Flusher {
     return waiting.some(({ length }) => length >= worthIt);
   }
 
+  #isCheckpointUrgent(): boolean {
+    const { targets } = this.#cleaner;
+    if (targets === undefined) return false;
+    const { bytes, from } = this.#head.checkpoint;
+    const replayed = [...targets].filter(({ length, place }) => place + length > from);
+    if (garbageOf(replayed) > URGENT_GAIN_SHARE * bytes) return true;
+    if (this.#cleaner.hasWork) return false;
+    const hasShrunk = this.#contents.index.size < (1 - URGENT_GAIN_SHARE) * this.#checkpointEntries;
+    return hasShrunk || (this.#isDefragmenting && replayed.length > 0);
+  }
+
   #isWorkLeft(): boolean {
-    const { checkpoint, end, segments } = this.#head;
     if (this.#writer !== undefined || this.#complete !== undefined) return true;
-    if (this.#contents.segments.end > end || this.#unneeded.length > 0) return true;
+    if (this.#contents.segments.end > this.#head.end || this.#unneeded.length > 0) return true;
+    return this.#isMaintenanceDue();
+  }
+
+  #isMaintenanceDue(): boolean {
+    const { checkpoint, segments } = this.#head;
+    if (this.#contents.history.isDiscardDue) return true;
     if (this.#cleaner.hasWork || this.#isCheckpointDue()) return true;
     return segments.some((segment) => !this.#isNeeded(segment, checkpoint));
   }

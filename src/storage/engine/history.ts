@@ -31,7 +31,6 @@ interface Now extends Pick<StateMeta, 'revision' | 'timeMs'> {
   readonly compactedRevision: number;
   /** The revision of the last flush. What came after it is not history yet. */
   readonly flushedRevision: number;
-  readonly hasTombstones: boolean;
 }
 
 const MARK_TAG = 0x66;
@@ -50,8 +49,8 @@ export class History {
   #bytes = 0;
   /** Reads at lower revisions, and the changes up to this one, are no longer possible. */
   oldestRevision: number;
-  /** As in `State.noteMemoryFull`. */
-  isMemoryFull = false;
+  /** The history up to this revision goes, whatever the limits say. */
+  #discarded = 0;
 
   constructor(
     limits: HistoryLimits & { readonly markBytes: number },
@@ -74,10 +73,27 @@ export class History {
     return this.#stored;
   }
 
+  /** The lowest revision that `keep` holds, or infinity. */
+  get pinnedRevision(): number {
+    return Math.min(...Array.from(this.#kept, ({ revision }) => revision));
+  }
+
+  /** Whether `discardUpTo` waits for nothing but flushes. */
+  get isDiscardDue(): boolean {
+    return Math.min(this.#discarded, this.pinnedRevision) > this.oldestRevision;
+  }
+
+  /** Takes effect in `age`. Returns false if that history is gone or going already. */
+  discardUpTo(revision: number): boolean {
+    if (revision <= Math.max(this.#discarded, this.oldestRevision)) return false;
+    this.#discarded = revision;
+    return true;
+  }
+
   /** Changes up to the result are gone, or have used up half of a limit. */
   agingUpTo(nowMs: number, revision: number): number {
     const byNumber = revision - Math.ceil(this.#limits.historyRevisions / 2);
-    return Math.max(this.oldestRevision, this.#ages.agingUpTo(nowMs), byNumber);
+    return Math.max(this.oldestRevision, this.#discarded, this.#ages.agingUpTo(nowMs), byNumber);
   }
 
   /** `superseded`: the size of the record that the change has replaced. */
@@ -139,8 +155,7 @@ export class History {
 
   /** Raises `oldestRevision` as far as the limits ask. Returns the deletions of the marks below it. */
   age(now: Now): readonly DatabaseWrite[] {
-    const kept = Array.from(this.#kept, ({ revision }) => revision);
-    const due = Math.min(this.#dueUpTo(now), now.flushedRevision, ...kept);
+    const due = Math.min(this.#dueUpTo(now), now.flushedRevision, this.pinnedRevision);
     this.oldestRevision = Math.max(this.oldestRevision, due);
     const young = this.#marks.findIndex(({ revision }) => revision > this.oldestRevision);
     const gone = this.#marks.splice(0, young < 0 ? this.#stored : Math.min(young, this.#stored));
@@ -149,10 +164,10 @@ export class History {
     return gone.map(({ place }) => ({ key: markKey(place) }));
   }
 
-  #dueUpTo({ compactedRevision, hasTombstones, revision, timeMs }: Now): number {
-    const discarded = this.isMemoryFull && hasTombstones ? revision : compactedRevision - 1;
+  #dueUpTo({ compactedRevision, revision, timeMs }: Now): number {
+    const compacted = compactedRevision - 1;
     const { historyBytes, historyMs, historyRevisions } = this.#limits;
-    let due = Math.max(this.oldestRevision, revision - historyRevisions);
+    let due = Math.max(this.oldestRevision, this.#discarded, revision - historyRevisions);
     let bytes = this.#bytes;
     for (const [at, mark] of this.#marks.entries()) {
       const ageMs = timeMs - mark.timeMs;
@@ -161,7 +176,7 @@ export class History {
       const nextAgeMs = timeMs - (this.#marks[at + 1]?.timeMs ?? timeMs);
       const isSpared = bytes <= SMALL_HISTORY_BYTES && nextAgeMs <= historyMs;
       if (ageMs > historyMs) due = Math.max(due, mark.revision - Number(isSpared));
-      if (ageMs > COMPACTED_MS) due = Math.max(due, Math.min(mark.revision, discarded));
+      if (ageMs > COMPACTED_MS) due = Math.max(due, Math.min(mark.revision, compacted));
       if (bytes > historyBytes) due = Math.max(due, mark.revision);
       if (mark.revision > due) break;
       bytes -= mark.superseded;

@@ -49,6 +49,16 @@ export function segmentName({ place }: Pick<Segment, 'place'>): string {
   return `${place.toString(16).padStart(PLACE_DIGITS, '0')}.segment`;
 }
 
+/** Size of the records that are not current items. */
+export function garbageOf(segments: readonly Segment[]): number {
+  return segments.reduce((bytes, { length, liveBytes }) => bytes + length - liveBytes, 0);
+}
+
+/** The history needs the segment while its oldest revision is below this one. */
+export function neededBelow({ lastRevision, lastSuperseded }: Segment): number {
+  return Math.max(lastRevision, lastSuperseded);
+}
+
 export class Segments {
   /** Part of the check of each record. */
   readonly salt: number;

@@ -231,8 +231,6 @@ export class OldState extends StateReader implements State {
     });
   }
 
-  noteMemoryFull(): void {}
-
   hasKeyInIndex(): boolean {
     return false;
   }

@@ -17,6 +17,7 @@ import type { Slot } from '../../paxos/command.ts';
 import type { Membership } from '../../paxos/membership.ts';
 import type { WatchScan } from '../database/scans.ts';
 import type { DamagedStateError } from '../database/storage-error.ts';
+import type { SpaceReclaimer } from './space-reclaimer.ts';
 import type { StateView, ViewContent } from './state-view.ts';
 
 export interface State {
@@ -61,6 +62,8 @@ export interface State {
   readonly flushing: boolean;
   /** Present while this is an old state that moves to the engine at level 4. */
   readonly move?: MoveStatus | undefined;
+  /** Only the engine has one. */
+  readonly reclaimer?: SpaceReclaimer | undefined;
 
   /** Changes up to this revision are gone, or have used up half of a limit of the history. */
   agingRevision(nowMs: number): number;
@@ -68,11 +71,6 @@ export interface State {
   item(key: Key): Item | undefined;
   /** Like `item`, but may read the value only when it is used (kv/item.ts). */
   itemToReplace(key: Key): Item | undefined;
-  /**
-   * A deleted key takes memory as long as its deletion is in the history. So while memory is full and
-   * there are such keys, the history keeps only the last `COMPACTED_MS`.
-   */
-  noteMemoryFull(isFull: boolean): void;
   /** Whether the key exists, so that writing it takes no more memory. False for the old state. */
   hasKeyInIndex(key: Key): boolean;
   /** False if `load` should come before `item`. */

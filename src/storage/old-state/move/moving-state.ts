@@ -156,8 +156,8 @@ export class MovingState implements State {
     return this.#current.itemToReplace(key);
   }
 
-  noteMemoryFull(isFull: boolean): void {
-    this.#current.noteMemoryFull(isFull);
+  get reclaimer(): State['reclaimer'] {
+    return this.#current.reclaimer;
   }
 
   hasKeyInIndex(key: Key): boolean {

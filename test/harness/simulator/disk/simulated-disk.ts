@@ -29,6 +29,7 @@ import { MAX_EPOCH, slotKey, slotOfKey } from '../../../../src/storage/log/log-r
 import { MemoryWitness } from '../../../../src/storage/log/memory-witness.ts';
 import { META_KEY } from '../../../../src/storage/state/state-meta.ts';
 import type { Choices } from '../choices.ts';
+import { check } from '../ghost/invariant.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Probes } from '../probes/probes.ts';
 import type { Random, RandomStreams } from '../random.ts';
@@ -52,6 +53,7 @@ const DAMAGED_WRITES = 0.2;
 const UNREADABLE = 0.25;
 /** The share of this damage that hits the files of an engine, and not its head or its marks. */
 const IN_FILES = 0.7;
+const LAST_SPACE = 'I25: a replica never uses up the last space of its disk';
 
 export interface SimulatedDiskOptions {
   readonly time: VirtualTime;
@@ -98,6 +100,8 @@ export class SimulatedDisk {
   #busyUntilMs = 0;
   #hungUntilMs = 0;
   #failure: { readonly code: DiskErrorCode; left: number } | undefined;
+  /** Space for the files of the state and of a snapshot in transfer. LevelDB's are not modelled. */
+  capacityBytes = Number.POSITIVE_INFINITY;
   isCalm = false;
   calmMs = CALM_MS;
 
@@ -116,6 +120,7 @@ export class SimulatedDisk {
     };
     const fail = (operation: Operation): Error | undefined => {
       if (operation === 'write') this.traffic.writes();
+      if (operation === 'write') check(this.freeBytes > 0, LAST_SPACE, `replica ${options.id}`);
       return this.#fail(operation);
     };
     this.#state = new MemoryDatabase({ schedule, fail });
@@ -153,6 +158,12 @@ export class SimulatedDisk {
 
   get state(): MemoryDatabase {
     return this.#state;
+  }
+
+  get freeBytes(): number {
+    if (this.capacityBytes === Number.POSITIVE_INFINITY) return this.capacityBytes;
+    const sizes = [...this.#state.files.sizes, ...(this.#staged?.files.sizes ?? [])];
+    return sizes.reduce((free, [, bytes]) => free - bytes, this.capacityBytes);
   }
 
   /** The slot of the state that a crash would leave; 0 if its meta record is missing or damaged. */

@@ -84,6 +84,8 @@ function reportText(event: Exclude<ReplicaEvent, { readonly type: 'role' }>): st
       return `cuts its log above the damaged slot ${event.slot}`;
     case 'logHeld':
       return `keeps its log above slot ${event.slot} for a peer`;
+    case 'historyCut':
+      return `cuts its history at revision ${event.oldestRevision}: ${event.cause}`;
     case 'logLetGo':
       return 'stops keeping its log for a peer';
     case 'damagedState':

@@ -92,7 +92,6 @@ export class SimulatedReplica {
       this.#processor?.clockChanged();
     });
     this.#launcher = new Launcher(time, options.plan.launcherMs, () => this.start());
-    this.diskSpace = new SimulatedDiskSpace(time, () => this.#record('disk', 'is nearly full'));
     this.disk = new SimulatedDisk({
       ...options,
       deliver: (complete) => this.#processor?.take(complete),
@@ -101,6 +100,8 @@ export class SimulatedReplica {
         options.ghost.damaged(id, what);
       },
     });
+    const onFull = (): void => this.#record('disk', 'is nearly full');
+    this.diskSpace = new SimulatedDiskSpace(time, this.disk, onFull);
   }
 
   /** The software version of the next process. */

@@ -1,0 +1,94 @@
+/**
+ * Files that occupy disk space so that it can be freed when nothing else can. They hold random
+ * bytes, because a file system that compresses or deduplicates would hardly store zeros.
+ */
+import { randomFill } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { open, rm, stat, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+
+/** Released when the disk counts as full, so that deletes have space. */
+export const DELETE_RESERVE = 'reserve';
+/** Released only by a start, so that whatever has filled the disk cannot have taken this too. */
+export const START_RESERVE = 'start-reserve';
+
+/** LevelDB opens a database by turning its journals, at most two of 16 MiB, into tables. */
+const START_BYTES = 32 * 1024 * 1024;
+const OWNER_ONLY = 0o600;
+const PIECE_BYTES = 1024 * 1024;
+/** Enough to recognise a reserve of zeros, which earlier versions wrote. */
+const SAMPLE_BYTES = 64;
+
+const fillAtRandom = promisify<Uint8Array, Uint8Array>(randomFill);
+
+/** Deletes the reserves if the databases may not open otherwise. Returns whether it deleted any. */
+export async function releaseReservesForStart(root: string): Promise<boolean> {
+  const paths = [DELETE_RESERVE, START_RESERVE].map((name) => join(root, name)).filter(existsSync);
+  if (paths.length === 0) return false;
+  // The disk monitor reports a disk that cannot be measured.
+  const counts = await statfs(root).catch(() => undefined);
+  if (counts === undefined || counts.bavail * counts.bsize >= START_BYTES) return false;
+  for (const path of paths) await rm(path, { force: true });
+  return true;
+}
+
+export class ReserveFile {
+  /** Its size on the disk. */
+  bytes = 0;
+  readonly #path: string;
+
+  constructor(root: string, name: string) {
+    this.#path = join(root, name);
+  }
+
+  /** Takes over the file of an earlier process. */
+  async adopt(): Promise<void> {
+    if (await isOfZeros(this.#path)) await rm(this.#path);
+    this.bytes = await sizeOf(this.#path);
+  }
+
+  async release(): Promise<void> {
+    if (this.bytes === 0) return;
+    await rm(this.#path, { force: true });
+    this.bytes = 0;
+  }
+
+  /** Grows the file to this size. It writes real data, because a sparse file occupies no space. */
+  async take(bytes: number, isCancelled: () => boolean): Promise<void> {
+    if (this.bytes >= bytes) return;
+    const file = await open(this.#path, 'a', OWNER_ONLY);
+    try {
+      const piece = new Uint8Array(PIECE_BYTES);
+      for (let left = bytes - this.bytes; left > 0 && !isCancelled(); left -= piece.length) {
+        await fillAtRandom(piece);
+        await file.write(piece, 0, Math.min(left, piece.length));
+      }
+      await file.sync();
+    } finally {
+      await file.close();
+      this.bytes = await sizeOf(this.#path);
+    }
+  }
+}
+
+async function sizeOf(path: string): Promise<number> {
+  try {
+    return (await stat(path)).size;
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return 0;
+    throw error;
+  }
+}
+
+/** Looks only at the start of the file. False if there is none. */
+async function isOfZeros(path: string): Promise<boolean> {
+  if ((await sizeOf(path)) === 0) return false;
+  const file = await open(path, 'r');
+  try {
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(SAMPLE_BYTES), 0, SAMPLE_BYTES, 0);
+    return buffer.subarray(0, bytesRead).every((byte) => byte === 0);
+  } finally {
+    await file.close();
+  }
+}

@@ -1,0 +1,26 @@
+/** How much maintenance may write. Cleaning and checkpoints both take space before they free any. */
+import { type DiskCapacity, UNLIMITED_DISK } from '../state/space-reclaimer.ts';
+
+/** Left for the acceptor's log and for deletes. With less than twice as much free, half is left. */
+const UNTOUCHED_BYTES = 32 * 1024 * 1024;
+
+export class DiskBudget {
+  disk: DiskCapacity = UNLIMITED_DISK;
+  readonly #unwrittenBytes: () => number;
+
+  /** `unwrittenBytes`: size of the records that are appended but not on the disk yet. */
+  constructor(unwrittenBytes: () => number) {
+    this.#unwrittenBytes = unwrittenBytes;
+  }
+
+  /** This much can be written without making the disk count as full. */
+  get spareBytes(): number {
+    return Math.min(this.maxBytes, this.disk.spareBytes - this.#unwrittenBytes());
+  }
+
+  /** The limit for work that gives the space back as soon as it is done. */
+  get maxBytes(): number {
+    const freeBytes = this.disk.freeBytes - this.#unwrittenBytes();
+    return Math.max(freeBytes / 2, freeBytes - UNTOUCHED_BYTES);
+  }
+}

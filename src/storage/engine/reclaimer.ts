@@ -1,0 +1,173 @@
+/**
+ * Decides what the engine gives up for space. Normally it keeps its whole history and tolerates
+ * segments that are half garbage. When the disk or the memory is short, and during a
+ * defragmentation, the history is cut and the cleaner gets a stricter goal.
+ */
+import type {
+  DefragmentDone,
+  DiskCapacity,
+  DiskShortage,
+  HistoryCut,
+  HistoryCutCause,
+  SpaceReclaimer,
+} from '../state/space-reclaimer.ts';
+import { COMPACTED_MS, SMALL_HISTORY_BYTES } from '../state/state-options.ts';
+import type { State } from '../state/state.ts';
+import type { Contents } from './contents.ts';
+import type { Flusher } from './flusher.ts';
+import { garbageOf, neededBelow, type Segment } from './segments.ts';
+
+/** The least share of garbage for which a segment is rewritten. It bounds write amplification. */
+const SHORTAGE_GARBAGE_SHARE = 1 / 8;
+const SEVERE_GARBAGE_SHARE = 1 / 64;
+/** A defragmentation may leave this share of the garbage in dense segments, and as much in history. */
+const LEFT_SHARE = 1 / 8;
+/** Time for open watches to report a change before a defragmentation discards it. */
+const DEFRAGMENT_HISTORY_MS = 1_000;
+
+interface Defragmentation {
+  /** Segments from this offset on were begun after the request. */
+  readonly end: number;
+  readonly minGarbageShare: number;
+  /** History that no client has compacted stays, unless it pins more garbage than this. */
+  readonly maxPinnedBytes: number;
+  cutsHistory: boolean;
+}
+
+export class Reclaimer implements SpaceReclaimer {
+  readonly #state: Pick<State, 'revision' | 'compactedRevision'>;
+  readonly #contents: Contents;
+  readonly #flusher: Flusher;
+  /** The revision at each tick of the last `COMPACTED_MS`, and at the one before. Oldest first. */
+  readonly #samples: { readonly atMs: number; readonly revision: number }[] = [];
+  readonly #waiters = new Set<DefragmentDone>();
+  #memoryHistoryMs: number | undefined;
+  #defragmentation: Defragmentation | undefined;
+
+  constructor(
+    state: Pick<State, 'revision' | 'compactedRevision'>,
+    contents: Contents,
+    flusher: Flusher,
+  ) {
+    this.#state = state;
+    this.#contents = contents;
+    this.#flusher = flusher;
+  }
+
+  /** Less garbage is not worth any history, or a new segment: 1 MiB by default. */
+  get #minGarbageBytes(): number {
+    return this.#contents.segments.leastBytes / 4;
+  }
+
+  watchDisk(disk: DiskCapacity): void {
+    this.#flusher.budget.disk = disk;
+  }
+
+  limitHistoryForMemory(historyMs: number | undefined): void {
+    this.#memoryHistoryMs = historyMs;
+  }
+
+  defragment(done: DefragmentDone): () => void {
+    const { segments } = this.#contents;
+    const leftBytes = LEFT_SHARE * garbageOf(segments.all);
+    const bytes = segments.all.reduce((sum, { length }) => sum + length, 0);
+    if (segments.open !== undefined && garbageOf([segments.open]) > 0) segments.seal();
+    this.#defragmentation = {
+      end: segments.open?.place ?? segments.end,
+      minGarbageShare: leftBytes / Math.max(1, bytes),
+      maxPinnedBytes: Math.max(leftBytes, SMALL_HISTORY_BYTES),
+      cutsHistory: this.#defragmentation?.cutsHistory ?? false,
+    };
+    this.#waiters.add(done);
+    return () => void this.#waiters.delete(done);
+  }
+
+  stop(): void {
+    this.#endDefragmentation('stopped');
+  }
+
+  tick(nowMs: number, shortage: DiskShortage | undefined): HistoryCut | undefined {
+    const { index } = this.#contents;
+    this.#samples.push({ atMs: nowMs, revision: this.#state.revision });
+    while (nowMs - (this.#samples[1]?.atMs ?? nowMs) >= COMPACTED_MS) this.#samples.shift();
+    const forDisk = this.#targetsOfShortage(shortage);
+    const forRequest = this.#targetsOfDefragmentation();
+    const cutsForRequest = this.#defragmentation?.cutsHistory === true;
+    const cuts = [
+      this.#cut('disk', forDisk.length > 0 ? shortage?.historyMs : undefined),
+      this.#cut('memory', index.size > index.live ? this.#memoryHistoryMs : undefined),
+      this.#cut('defragment', cutsForRequest ? DEFRAGMENT_HISTORY_MS : undefined),
+    ];
+    const isDefragmenting = forRequest.length > 0;
+    const isUrgent = shortage !== undefined || isDefragmenting;
+    const targets = isUrgent ? new Set([...forDisk, ...forRequest]) : undefined;
+    this.#flusher.setTargets(targets, isDefragmenting);
+    if (!isDefragmenting) this.#endDefragmentation('done');
+    else if (this.#isStarved(forRequest)) this.#endDefragmentation('diskFull');
+    return cuts.findLast((cut) => cut !== undefined);
+  }
+
+  #targetsOfShortage(shortage: DiskShortage | undefined): readonly Segment[] {
+    if (shortage === undefined) return [];
+    const { segments } = this.#contents;
+    const share = shortage.isSevere ? SEVERE_GARBAGE_SHARE : SHORTAGE_GARBAGE_SHARE;
+    const sparse = segments.all.filter((segment) => isSparse(segment, share));
+    const open = sparse.filter((segment) => segment === segments.open);
+    if (garbageOf(open) >= this.#minGarbageBytes) segments.seal();
+    const sealed = sparse.filter((segment) => segment !== segments.open);
+    return garbageOf(sealed) >= this.#minGarbageBytes ? sealed : [];
+  }
+
+  /** Also discards the history that clients have compacted. */
+  #targetsOfDefragmentation(): readonly Segment[] {
+    const job = this.#defragmentation;
+    if (job === undefined) return [];
+    const { history, segments } = this.#contents;
+    const { compactedRevision } = this.#state;
+    const sparse = segments.all.filter(
+      (segment) => segment.place < job.end && isSparse(segment, job.minGarbageShare),
+    );
+    const pinnedAbove = (revision: number): number =>
+      garbageOf(sparse.filter((segment) => neededBelow(segment) > revision));
+    // A watch may begin with the changes of the compacted revision, so they go only for a gain.
+    const gain = pinnedAbove(compactedRevision - 1) - pinnedAbove(compactedRevision);
+    const compacted = compactedRevision - Number(gain < this.#minGarbageBytes);
+    history.discardUpTo(Math.min(compacted, this.#revisionBefore(DEFRAGMENT_HISTORY_MS)));
+    const floor = Math.max(compacted, history.oldestRevision);
+    job.cutsHistory ||= pinnedAbove(floor) > job.maxPinnedBytes;
+    return job.cutsHistory ? sparse : sparse.filter((segment) => neededBelow(segment) <= floor);
+  }
+
+  /** Whether only the lack of disk space keeps these segments. */
+  #isStarved(targets: readonly Segment[]): boolean {
+    const { history, segments } = this.#contents;
+    const awaitsHistory = (segment: Segment): boolean =>
+      neededBelow(segment) > history.oldestRevision;
+    const emptied = segments.all.filter(({ liveBytes }) => liveBytes === 0);
+    return !this.#flusher.hasWork && ![...targets, ...emptied].some(awaitsHistory);
+  }
+
+  #endDefragmentation(outcome: Parameters<DefragmentDone>[0]): void {
+    const waiters = [...this.#waiters];
+    this.#waiters.clear();
+    this.#defragmentation = undefined;
+    for (const done of waiters) done(outcome);
+  }
+
+  #cut(cause: HistoryCutCause, historyMs: number | undefined): HistoryCut | undefined {
+    if (historyMs === undefined) return undefined;
+    const oldestRevision = this.#revisionBefore(historyMs);
+    const isNew = this.#contents.history.discardUpTo(oldestRevision);
+    return isNew ? { cause, oldestRevision } : undefined;
+  }
+
+  /** A revision that the state had reached this long before the last tick, or 0. */
+  #revisionBefore(ms: number): number {
+    const nowMs = this.#samples.at(-1)?.atMs ?? 0;
+    return this.#samples.findLast(({ atMs }) => nowMs - atMs >= ms)?.revision ?? 0;
+  }
+}
+
+function isSparse({ length, liveBytes }: Segment, minGarbageShare: number): boolean {
+  return length - liveBytes > minGarbageShare * length;
+}
