@@ -3,6 +3,7 @@ import type { Item } from '../../kv/item.ts';
 import { isInRange } from '../../kv/key-range.ts';
 import { isSystemKey } from '../../kv/system-records.ts';
 import type { ChangedItem, Changes, ChangesQuery } from '../state/state.ts';
+import type { ChangeFinder } from './change-finder.ts';
 import type { Contents } from './contents.ts';
 import type { Mark } from './history.ts';
 import { EXPIRED, lengthAt, readRecord, revisionAt, type StoredRecord } from './record.ts';
@@ -42,58 +43,112 @@ interface Found extends Omit<ChangedItem, 'before'> {
 /** All changes of one revision are returned together, and none above `revision`. */
 export function* readChanges(
   contents: Contents,
+  finder: ChangeFinder,
   query: ChangesQuery,
   revision: number,
 ): Task<Changes | 'compacted'> {
-  const { history } = contents;
-  const { after, limit, maxBytes, range, withBefore } = query;
-  const changes: Found[] = [];
-  const replaced: (Pointer & { readonly change: Found })[] = [];
-  let upTo = Math.max(after, revision);
-  let last = after;
-  let bytes = 0;
-  let scanned = 0;
-  let place = 0;
-  const visit = (record: StoredRecord): boolean => {
-    const { item, key, links, role } = record;
-    const isFull = changes.length >= limit || bytes >= maxBytes || scanned >= MAX_SCANNED_BYTES;
-    if (isFull && last > after && record.revision > last)
-      upTo = Math.min(upTo, record.revision - 1);
-    if (record.revision > upTo) return false;
-    last = record.revision;
-    scanned += record.length;
-    place = record.place + record.length;
-    if (isSystemKey(key) || !isInRange(key, range)) return true;
+  const { after, range } = query;
+  const { pointers, upTo } = yield* finder.find(range, after, revision);
+  const page = new ChangePage(contents, query, pointers === undefined ? revision : upTo);
+  const isRead = yield* pointers === undefined ? page.scan() : page.fetch(pointers);
+  return isRead ? yield* page.finish() : 'compacted';
+}
+
+/** Collects the result of one read. `scan` and `fetch` return false if its history is gone. */
+class ChangePage {
+  readonly #contents: Contents;
+  readonly #query: ChangesQuery;
+  readonly #changes: Found[] = [];
+  readonly #replaced: (Pointer & { readonly change: Found })[] = [];
+  #upTo: number;
+  /** The revision of the last record that was visited, and the place after it. */
+  #last: number;
+  #place = 0;
+  #bytes = 0;
+  #scanned = 0;
+
+  constructor(contents: Contents, query: ChangesQuery, upTo: number) {
+    this.#contents = contents;
+    this.#query = query;
+    this.#upTo = Math.max(query.after, upTo);
+    this.#last = query.after;
+  }
+
+  /** Visits the changes of all keys. */
+  *scan(): Task<boolean> {
+    const contents = this.#contents;
+    const { after } = this.#query;
+    // The last mark may have grown since it was visited.
+    const visit = (record: StoredRecord): boolean =>
+      record.place < this.#place || this.#visit(record);
+    for (let pauseAt = TURN_BYTES; after >= contents.history.oldestRevision;) {
+      const mark = after < this.#upTo ? contents.history.markAfter(after, this.#place) : undefined;
+      if (mark === undefined || !(yield* visitChanges(contents, mark, after, visit))) return true;
+      if (this.#scanned < pauseAt) continue;
+      pauseAt = this.#scanned + TURN_BYTES;
+      yield NEXT_TURN;
+    }
+    return false;
+  }
+
+  /** Visits only these changes. */
+  *fetch(pointers: readonly Pointer[]): Task<boolean> {
+    const { history, reader } = this.#contents;
+    const { after, limit } = this.#query;
+    let at = pointers.findIndex(({ revision }) => revision > after);
+    while (after >= history.oldestRevision) {
+      const next = pointers[at];
+      if (next === undefined || !this.#includes(next.revision)) return true;
+      const records = yield* reader.batch(pointers.slice(at, at + Math.min(limit, BATCH_RECORDS)));
+      if (!records.every((record) => this.#visit(record))) return true;
+      at += records.length;
+      if (this.#changes.length >= BATCH_RECORDS || this.#scanned >= TURN_BYTES) yield NEXT_TURN;
+    }
+    return false;
+  }
+
+  /** Adds the items that the changes have replaced. */
+  *finish(): Task<Changes> {
+    for (let at = 0; at < this.#replaced.length;) {
+      if (at > 0) yield NEXT_TURN;
+      const batch = this.#replaced.slice(at, at + BATCH_RECORDS);
+      const records = yield* this.#contents.reader.batch(batch);
+      for (const [number, { change }] of batch.entries()) change.before = records[number]?.item;
+      at += records.length;
+    }
+    return { type: 'changes', changes: this.#changes, upTo: this.#upTo };
+  }
+
+  /** Whether the next record, which has this revision, is part of the page. A full page ends before it. */
+  #includes(revision: number): boolean {
+    const { after, limit, maxBytes } = this.#query;
+    const isFull =
+      this.#changes.length >= limit ||
+      this.#bytes >= maxBytes ||
+      this.#scanned >= MAX_SCANNED_BYTES;
+    if (isFull && this.#last > after && revision > this.#last)
+      this.#upTo = Math.min(this.#upTo, revision - 1);
+    return revision <= this.#upTo;
+  }
+
+  #visit({ item, key, length, links, place, revision, role }: StoredRecord): boolean {
+    if (!this.#includes(revision)) return false;
+    this.#last = revision;
+    this.#scanned += length;
+    this.#place = place + length;
+    if (isSystemKey(key) || !isInRange(key, this.#query.range)) return true;
     const copy = item === undefined ? undefined : { ...item, value: copyOf(item.value) };
     const isExpired = (role & EXPIRED) !== 0;
-    const change = { revision: last, key, item: copy, before: undefined, isExpired };
-    changes.push(change);
-    bytes += item?.value.length ?? 0;
+    const change = { revision, key, item: copy, before: undefined, isExpired };
+    this.#changes.push(change);
+    this.#bytes += item?.value.length ?? 0;
     const [link] = links;
-    if (withBefore && link !== undefined && item?.version !== 1) {
-      replaced.push({ change, ...link });
-      bytes += link.length;
+    if (this.#query.withBefore && link !== undefined && item?.version !== 1) {
+      this.#replaced.push({ change, ...link });
+      this.#bytes += link.length;
     }
     return true;
-  };
-  for (let pauseAt = TURN_BYTES; ;) {
-    if (after < history.oldestRevision) return 'compacted';
-    const mark = after < upTo ? history.markAfter(after, place) : undefined;
-    // The last mark may have grown since it was visited.
-    const isNew = (record: StoredRecord): boolean => record.place < place || visit(record);
-    if (mark === undefined || !(yield* visitChanges(contents, mark, after, isNew))) break;
-    if (scanned < pauseAt) continue;
-    pauseAt = scanned + TURN_BYTES;
-    yield NEXT_TURN;
   }
-  for (let at = 0; at < replaced.length;) {
-    if (at > 0) yield NEXT_TURN;
-    const batch = replaced.slice(at, at + BATCH_RECORDS);
-    const records = yield* contents.reader.batch(batch);
-    for (const [number, { change }] of batch.entries()) change.before = records[number]?.item;
-    at += records.length;
-  }
-  return { type: 'changes', changes, upTo };
 }
 
 /** Short values share a larger piece of memory, which is several times cheaper. */

@@ -38,6 +38,7 @@ import type {
   StateChange,
 } from '../state/state.ts';
 import { readChanges } from './change-feed.ts';
+import { ChangeFinder } from './change-finder.ts';
 import { type Contents, stateHash, type Totals } from './contents.ts';
 import { EngineScrub } from './engine-scrub.ts';
 import { EngineView, type Importer } from './engine-stream.ts';
@@ -64,6 +65,7 @@ export class Engine implements State, Importer {
   readonly reclaimer: Reclaimer;
   readonly #database: Database;
   readonly #contents: Contents;
+  readonly #finder: ChangeFinder;
   readonly #limits: EngineLimits;
   readonly #readers: Readers;
   readonly #flusher: Flusher;
@@ -88,6 +90,7 @@ export class Engine implements State, Importer {
   ) {
     this.#database = database;
     this.#contents = contents;
+    this.#finder = new ChangeFinder(contents);
     this.#limits = limits;
     this.#readers = new Readers(database, (error) => this.onDamage(error));
     const parts = { database, contents, readers: this.#readers };
@@ -273,7 +276,7 @@ export class Engine implements State, Importer {
   }
 
   changes(query: ChangesQuery, done: ChangesDone): void {
-    const task = readChanges(this.#contents, query, this.revision);
+    const task = readChanges(this.#contents, this.#finder, query, this.revision);
     this.#readers.read(task, 'compacted', (error, changes) => {
       const { oldestRevision } = this.#contents.history;
       done(error, changes === 'compacted' ? { type: 'compacted', oldestRevision } : changes);
