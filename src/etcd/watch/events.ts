@@ -25,6 +25,27 @@ function bytesOfKeyValue(kv: Outgoing<'KeyValue'> | undefined): number {
   return kv === undefined ? 0 : KEY_VALUE_BYTES + (kv.key?.length ?? 0) + (kv.value?.length ?? 0);
 }
 
+/** Divides events between revisions. Each batch fits into `maxBytes`, unless it is one revision. */
+export function batchesOf(
+  events: readonly Outgoing<'Event'>[],
+  maxBytes: number,
+): readonly (readonly Outgoing<'Event'>[])[] {
+  if (events[0]?.kv?.mod_revision === events.at(-1)?.kv?.mod_revision) return [events];
+  const batches: Outgoing<'Event'>[][] = [];
+  // The first event of the open batch and of the current revision, and the bytes before each.
+  let batch = { at: 0, bytes: 0 };
+  let revision = batch;
+  let bytes = 0;
+  for (const [at, event] of events.entries()) {
+    if (event.kv?.mod_revision !== events[revision.at]?.kv?.mod_revision) revision = { at, bytes };
+    bytes += bytesOfEvent(event);
+    if (revision === batch || RESPONSE_BYTES + bytes - batch.bytes <= maxBytes) continue;
+    batches.push(events.slice(batch.at, revision.at));
+    batch = revision;
+  }
+  return [...batches, events.slice(batch.at)];
+}
+
 /** Each fragment fits into a response of `maxBytes`, unless it is a single event. */
 export function fragmentsOf(
   events: readonly Outgoing<'Event'>[],

@@ -10,7 +10,7 @@ import type { Watch, WatchResult } from '../../host/watches/watches.ts';
 import type { ChangedItem } from '../../storage/state/state.ts';
 import { FAILURES } from '../failures.ts';
 import type { Outgoing } from '../protocol/messages.ts';
-import { eventOf, fragmentsOf } from './events.ts';
+import { batchesOf, eventOf, fragmentsOf } from './events.ts';
 import { KeyWatch, needsNoHistory } from './key-watch.ts';
 import type { WatchOutput } from './watch-output.ts';
 import type { WatchRequest } from './watch-request.ts';
@@ -219,7 +219,7 @@ export class StreamWatch implements Resumable {
     if (this.#isClosed) return;
     const { output, request } = this.#options;
     const maxBytes = output.call.port.limits.requestBytes;
-    const parts = request.wantsFragments ? fragmentsOf(events, maxBytes) : [events];
+    const parts = (request.wantsFragments ? fragmentsOf : batchesOf)(events, maxBytes);
     const { upTo } = this.#source;
     this.#silence?.refresh();
     this.#known = events.at(-1)?.kv?.mod_revision ?? this.#known;
@@ -227,7 +227,11 @@ export class StreamWatch implements Resumable {
     for (const [at, part] of parts.entries()) {
       // A response without events would be a promise of progress.
       if (part.length === 0) continue;
-      output.send(upTo, { watch_id: this.id, events: part, fragment: at < parts.length - 1 });
+      const next = parts[at + 1]?.[0]?.kv?.mod_revision;
+      const fragment = request.wantsFragments && next !== undefined;
+      // Some clients resume after the revision of the header.
+      const revision = fragment || next === undefined ? upTo : next - 1;
+      output.send(revision, { watch_id: this.id, events: part, fragment });
     }
     this.#continue();
   }

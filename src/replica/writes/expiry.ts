@@ -1,16 +1,12 @@
 /**
  * Ends expired leases and keys. The leader looks for those that are due in cluster time, and orders
- * an `Expire` command that names them. Whether they end is decided when that command is applied: a
+ * `Expire` commands that name them. Whether they end is decided when their command is applied: a
  * lease that was renewed meanwhile stays, and so does a key that was written. Nothing ends if
  * another leader has taken over.
  */
+import { valueLength } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
-import {
-  type Expire,
-  type ExpiredKey,
-  type ExpiredLease,
-  MAX_EXPIRED,
-} from '../../kv/leases/lease-operations.ts';
+import { type Expire, MAX_EXPIRED } from '../../kv/leases/lease-operations.ts';
 import { decodeLease, dueOf, duesFrom, isDueKey, leaseKey } from '../../kv/leases/lease-records.ts';
 import { isSame } from '../../paxos/ballot.ts';
 import { peekClusterTimeMs } from '../../paxos/cluster-time.ts';
@@ -18,6 +14,7 @@ import type { State } from '../../storage/state/state.ts';
 import type { WriteOptions } from '../outcomes.ts';
 import type { Loop } from '../loop.ts';
 import type { Clock } from '../ports.ts';
+import { ExpiryBatches } from './expiry-batches.ts';
 
 export type DueStore = Pick<State, 'ballot' | 'itemToReplace' | 'keys' | 'load'>;
 
@@ -91,30 +88,34 @@ export class Expiry {
       .map((key) => dueOf(key).untilMs)
       .find((untilMs, at) => at >= MAX_EXPIRED || untilMs > timeMs);
     this.#nextMs = Math.min(this.#nextMs, left ?? NEVER);
-    if (due.leases.length + due.keys.length === 0) return;
-    this.#isBusy = true;
-    const expire = { type: 'expire', ballot: role.ballot, ...due } as const;
+    let pending = due.all.length;
+    this.#isBusy = pending > 0;
     const [first] = keys;
     const firstMs = first === undefined ? NEVER : dueOf(first).untilMs;
-    write(expire, { deadlineMs: EXPIRE_MS }, () => {
-      this.#isBusy = false;
-      this.#nextMs = Math.min(this.#nextMs, firstMs);
-    });
+    for (const batch of due.all) {
+      write({ type: 'expire', ballot: role.ballot, ...batch }, { deadlineMs: EXPIRE_MS }, () => {
+        pending -= 1;
+        this.#isBusy = pending > 0;
+        this.#nextMs = Math.min(this.#nextMs, firstMs);
+      });
+    }
   }
 
-  #due(keys: readonly Key[], timeMs: number): Pick<Expire, 'leases' | 'keys'> {
+  #due(keys: readonly Key[], timeMs: number): ExpiryBatches {
     const { store } = this.#options;
-    const due: { leases: ExpiredLease[]; keys: ExpiredKey[] } = { leases: [], keys: [] };
+    const due = new ExpiryBatches();
     for (const key of keys) {
       const one = dueOf(key);
-      if (one.untilMs > timeMs) break;
+      if (one.untilMs > timeMs || due.isFull) break;
       if (one.type === 'key') {
         const item = store.itemToReplace(one.key);
-        if (item !== undefined) due.keys.push({ key: one.key, revision: item.revision });
+        if (item === undefined) continue;
+        due.addKey({ key: one.key, revision: item.revision }, valueLength(item));
       } else {
         const item = store.itemToReplace(leaseKey(one.lease));
         if (item === undefined) continue;
-        due.leases.push({ lease: one.lease, renewals: decodeLease(item.value).renewals });
+        const lease = decodeLease(item.value);
+        due.addLease({ lease: one.lease, renewals: lease.renewals }, lease.keys);
       }
     }
     return due;

@@ -1,0 +1,55 @@
+/**
+ * Divides what is due among `Expire` commands. Each command is one revision, which a watch on the
+ * etcd port gets in one response, perhaps with the previous values. gRPC clients end their watch at
+ * a response above 4 MiB, so what merely expires at the same time must not add up to that.
+ */
+import { MAX_CHANGED_KEYS, MAX_SUPERSEDED_BYTES } from '../../kv/apply-context.ts';
+import type { ExpiredKey, ExpiredLease } from '../../kv/leases/lease-operations.ts';
+
+/** The keys and values of one command, unless it has a single key or lease. */
+const BATCH_BYTES = 1024 * 1024;
+
+interface Batch {
+  readonly leases: ExpiredLease[];
+  readonly keys: ExpiredKey[];
+}
+
+export class ExpiryBatches {
+  readonly all: Batch[] = [];
+  /** Takes keys with a TTL of their own, and leases without keys. */
+  #shared: Batch | undefined;
+  #sharedBytes = 0;
+  #bytes = 0;
+  #leasedKeys = 0;
+
+  /** The commands may share a slot, so together they do about as much as one command may. */
+  get isFull(): boolean {
+    return this.#leasedKeys >= MAX_CHANGED_KEYS || this.#bytes >= MAX_SUPERSEDED_BYTES;
+  }
+
+  addKey(expired: ExpiredKey, valueBytes: number): void {
+    this.#batchFor(expired.key.length + valueBytes).keys.push(expired);
+  }
+
+  /** A lease with keys gets a revision of its own, as in etcd, so their size need not be known. */
+  addLease(expired: ExpiredLease, keys: number): void {
+    this.#leasedKeys += keys;
+    (keys === 0 ? this.#batchFor(0) : this.#newBatch()).leases.push(expired);
+  }
+
+  #batchFor(bytes: number): Batch {
+    this.#bytes += bytes;
+    this.#sharedBytes += bytes;
+    if (this.#shared === undefined || this.#sharedBytes > BATCH_BYTES) {
+      this.#shared = this.#newBatch();
+      this.#sharedBytes = bytes;
+    }
+    return this.#shared;
+  }
+
+  #newBatch(): Batch {
+    const batch = { leases: [], keys: [] };
+    this.all.push(batch);
+    return batch;
+  }
+}
