@@ -4,7 +4,7 @@
  * (`limits.listItems`) has the value of that setting.
  */
 import { type ApiLimits, DEFAULT_API_LIMITS } from '../api/limits.ts';
-import { MAX_CHANGED_KEYS } from '../kv/apply-context.ts';
+import { MAX_CHANGED_KEYS, MAX_DELETED_KEYS } from '../kv/apply-context.ts';
 import {
   MAX_RESULT_BYTES,
   MAX_TRANSACTION_RANGES,
@@ -30,7 +30,9 @@ export interface HttpLimits extends ApiLimits {
   readonly queryParameters: number;
   /** Keys that one command changes. */
   readonly changedKeys: number;
-  /** Keys that the range guards of a transaction, and its lists that count, sort or filter, read. */
+  /** From level 5: keys that one command deletes by ranges without `prev`, or reads in range guards. */
+  readonly deletedKeys: number;
+  /** Keys that a transaction reads in lists that count, sort or filter; below level 5 also in guards. */
   readonly scannedKeys: number;
   readonly listItems: number;
   readonly listItemsByDefault: number;
@@ -104,6 +106,7 @@ export const DEFAULT_HTTP_LIMITS: HttpLimits = {
   jsonMembers: 1000,
   queryParameters: 32,
   changedKeys: MAX_CHANGED_KEYS,
+  deletedKeys: MAX_DELETED_KEYS,
   scannedKeys: SCANNED_PER_CHANGED * MAX_CHANGED_KEYS,
   listItems: 10_000,
   listItemsByDefault: 1000,

@@ -26,7 +26,7 @@ import { isOpen } from './leases/lock-and-lease-grants.ts';
 import { LeaseDraft, lockOf } from './leases/lease-draft.ts';
 import type { EndLimits } from './leases/lease-end.ts';
 import type { Fence } from './leases/lease-operations.ts';
-import { lockKey } from './leases/lease-records.ts';
+import { leaseKey, lockKey } from './leases/lease-records.ts';
 import type { ClientCommand } from './operation.ts';
 import { runToEnd } from './pausable.ts';
 import { loaded, readBefore, usedByLifetimeChange } from './used-values.ts';
@@ -110,8 +110,8 @@ function* fencedSteps(
   if (fence !== undefined) yield* loaded(view, [lockKey(fence.name)]);
   if (isStale(view, fence)) return staleFence(view, fence, context);
   const applied = yield* applySteps(view, operation, context, limits);
-  const { lifetimes } = applied;
-  if (lifetimes === undefined || lifetimes.length === 0) return applied;
+  const { lifetimes = [], released } = applied;
+  if (lifetimes.length === 0 && (released?.size ?? 0) === 0) return applied;
   return yield* withLifetimes(view, applied, lifetimes, context);
 }
 
@@ -133,6 +133,13 @@ function* withLifetimes(
   context: ApplyContext,
 ): Applying<Applied> {
   const draft = new LeaseDraft(view, context);
+  const released = [...(applied.released ?? [])];
+  for (const [at, [lease, keys]] of released.entries()) {
+    const read = readBefore(view, released, at, ([id]) => [leaseKey(id)]);
+    if (read !== undefined) yield read;
+    draft.countKeys(lease, -keys);
+    yield 0;
+  }
   for (const [at, { after, before, key }] of lifetimes.entries()) {
     const read = readBefore(view, lifetimes, at, usedByLifetimeChange);
     if (read !== undefined) yield read;

@@ -5,7 +5,8 @@ import type { Item } from './item.ts';
 import type { KeyRange } from './key-range.ts';
 import type { Key } from './key.ts';
 import type { LeadersBallot } from './leases/lease-operations.ts';
-import type { Lifetime } from './lifetime.ts';
+import type { LeaseId, Lifetime } from './lifetime.ts';
+import type { PackedKeys } from './range-deletes/packed-keys.ts';
 
 /** When an operation takes place. */
 export interface Moment {
@@ -47,6 +48,22 @@ export interface Write {
   readonly item: Item | undefined;
   /** True if the key is deleted because its time to live has ended. */
   readonly isExpired?: boolean;
+  /** Makes this the delete of a whole range, whose first key is `key`. No store sees such a write. */
+  readonly bulk?: BulkDelete;
+}
+
+/** See range-deletes/bulk-deletes.ts. */
+interface BulkDelete {
+  readonly range: KeyRange;
+  readonly keys: PackedKeys;
+  /** The system records of the keys' lifetimes, without the system prefix. */
+  readonly records: PackedKeys;
+}
+
+/** The writes of one revision, which may be too many for an array. */
+export interface Writes extends Iterable<Write> {
+  /** An upper bound. */
+  readonly length: number;
 }
 
 /** A key whose lifetime was set, changed or removed. */
@@ -64,11 +81,24 @@ export interface Applied {
   readonly answer: KeptAnswer;
   /** Lifetime changes of the written keys, if any. */
   readonly lifetimes?: readonly LifetimeChange[] | undefined;
+  /** How many keys each lease loses to bulk deletes. These keys are not in `lifetimes`. */
+  readonly released?: ReadonlyMap<LeaseId, number> | undefined;
 }
 
 export interface ApplyLimits {
   /** Maximum number of keys that one operation may change. */
   readonly changedKeys: number;
+  /**
+   * Maximum number of further keys that it may delete by ranges without `prev`. Absent below
+   * cluster level 5, where every delete counts toward `changedKeys` and `MAX_SUPERSEDED_BYTES`.
+   */
+  readonly deletedKeys?: number;
+}
+
+/** A limit on keys, and the count that has exceeded it. */
+export interface Excess {
+  readonly max: number;
+  readonly actual: number;
 }
 
 /** A range that will be scanned in the store, and how many of its keys are needed. */
@@ -97,6 +127,9 @@ export function* scanned(view: View, range: KeyRange, limit: number): Applying<r
 
 /** Not configurable, because the states of replicas with different limits would differ. */
 export const MAX_CHANGED_KEYS = 100_000;
+/** `deletedKeys` as a multiple of `changedKeys`. */
+export const DELETED_PER_CHANGED = 10;
+export const MAX_DELETED_KEYS = DELETED_PER_CHANGED * MAX_CHANGED_KEYS;
 
 /**
  * Maximum size of all values that one command replaces or deletes. They are read, kept as history,

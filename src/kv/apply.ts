@@ -29,6 +29,7 @@ import { isLeaseOperation } from './leases/lease-codec.ts';
 import type { EndLimits } from './leases/lease-end.ts';
 import type { Condition, Delete, Increment, Operation, Put, Revisions } from './operation.ts';
 import { runToEnd } from './pausable.ts';
+import { BulkDeletes } from './range-deletes/bulk-deletes.ts';
 import { applyCompact, applyFirstRevision, COMPACTION_KEY } from './revisions.ts';
 import { transactionSteps } from './transactions/apply-transaction.ts';
 import { unreachable } from './unreachable.ts';
@@ -67,7 +68,8 @@ export function* applySteps(
   }
   if (operation.type === 'firstRevision') return applyFirstRevision(context);
   if (operation.type === 'deleteRange') {
-    return yield* deleteRangeSteps(view, operation.prefix, context.revision, limits);
+    const steps = limits.deletedKeys === undefined ? deleteRangeSteps : bulkDeleteSteps;
+    return yield* steps(view, operation.prefix, context.revision, limits);
   }
   return yield* transactionSteps(view, operation, context, limits);
 }
@@ -142,7 +144,21 @@ function applyDelete(before: Item | undefined, operation: Delete, revision: numb
   return { writes: [{ key, item: undefined }], answer, lifetimes };
 }
 
-/** Reads one key more than the limit, which is enough to know that there are too many. */
+function* bulkDeleteSteps(
+  view: View,
+  prefix: Key,
+  revision: number,
+  limits: ApplyLimits,
+): Applying<Applied> {
+  const deletes = new BulkDeletes(view, limits);
+  const result = yield* deletes.delete(rangeOfPrefix(prefix));
+  if ('max' in result) return { writes: [], answer: { type: 'tooManyKeys', revision, ...result } };
+  const { deleted, writes } = result;
+  const answer = { type: 'deleted', deleted, revision: revision + Math.sign(deleted) } as const;
+  return { writes, answer, released: deletes.released };
+}
+
+/** Below level 5. Reads one key more than the limit, to know whether there are too many. */
 function* deleteRangeSteps(
   view: View,
   prefix: Key,

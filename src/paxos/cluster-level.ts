@@ -43,6 +43,8 @@ export const ETCD_OPERATIONS: Level = 3;
 export const CALM_CLUSTER: Level = 4;
 /** From this level on, there can be users and roles. */
 export const USERS_AND_ROLES: Level = 4;
+/** From this level on, a range delete takes a million keys of any size (kv/range-deletes). */
+export const BULK_DELETES: Level = 5;
 
 /**
  * Level 1 is not written to the record, because version 0.1.0 rejects fields that it does not

@@ -3,11 +3,11 @@
  * here, never when a command is proposed. The result depends only on the store, the slot and the
  * bytes of its commands, so every replica reaches the same state.
  *
- * A command may change 100,000 keys, which takes seconds. So a slot is applied in steps, a limited
+ * A command may delete a million keys, which takes seconds. So a slot is applied in steps, a limited
  * number of keys per turn of the loop, to leave time for heartbeats and reads. No change of the
  * slot is visible until the last step, and the next slot waits until then.
  */
-import type { KeysQuery } from '../storage/state/state.ts';
+import type { KeysQuery, RevisionWrites } from '../storage/state/state.ts';
 import { isForbidden, rulesForLeases } from '../kv/access/access-check.ts';
 import { isAccessOperation } from '../kv/access/access-codec.ts';
 import { accessAfter, type AccessState } from '../kv/access/access-records.ts';
@@ -16,7 +16,14 @@ import type { Rules } from '../kv/access/rules.ts';
 import type { CommandAnswer } from '../kv/answer.ts';
 import { type CommandLimits, commandSteps, plainOperation } from '../kv/apply-command.ts';
 import { applyToKey } from '../kv/apply.ts';
-import type { Applying, RangeRead, ValueRead, View, Write } from '../kv/apply-context.ts';
+import {
+  type Applying,
+  DELETED_PER_CHANGED,
+  type RangeRead,
+  type ValueRead,
+  type View,
+  type Write,
+} from '../kv/apply-context.ts';
 import { ballotOfBatch, decodeBatch } from '../kv/batch-codec.ts';
 import { decodeCommand } from '../kv/command-codec.ts';
 import type { CommandId } from '../kv/command-id.ts';
@@ -28,7 +35,7 @@ import { KEY_BYTES, type Pausable } from '../kv/pausable.ts';
 import { areInMemory, usedByAction } from '../kv/used-values.ts';
 import { type Ballot, isHigher } from '../paxos/ballot.ts';
 import type { Command, Slot } from '../paxos/command.ts';
-import { type Level, levelOf, WAITING_ANSWERS } from '../paxos/cluster-level.ts';
+import { BULK_DELETES, type Level, levelOf, WAITING_ANSWERS } from '../paxos/cluster-level.ts';
 import type { Membership } from '../paxos/membership.ts';
 import { SlotWork, type StoreBeforeSlot } from './slot-work.ts';
 import { ballotAfter, timeAfter } from './writes/stamp.ts';
@@ -48,7 +55,7 @@ export interface AppliedStore extends StoreBeforeSlot {
     readonly timeMs: number;
     readonly ballot?: Ballot;
     readonly membership?: Membership;
-    readonly revisions: readonly { readonly revision: number; readonly writes: readonly Write[] }[];
+    readonly revisions: readonly RevisionWrites[];
     readonly noted: { readonly answers: number; readonly writes: readonly Write[] };
     readonly isCompaction: boolean;
   }): Pausable<void>;
@@ -102,6 +109,7 @@ const LOAD_BYTES = 1024 * 1024;
 
 export class Applier {
   readonly #options: ApplierOptions;
+  readonly #bulkLimits: CommandLimits;
   #chosen: Chosen[] = [];
   /** The remaining steps of the slot that is being applied. */
   #steps: Generator<Pause, void, void> | undefined;
@@ -118,6 +126,8 @@ export class Applier {
   constructor(options: ApplierOptions) {
     this.#options = options;
     this.#access = options.access;
+    const deletedKeys = DELETED_PER_CHANGED * options.limits.changedKeys;
+    this.#bulkLimits = { ...options.limits, deletedKeys };
   }
 
   /** Access control after the last applied slot. Another object after each change. */
@@ -292,7 +302,8 @@ export class Applier {
   }
 
   *#applyCommand(work: SlotWork, command: ClientCommand): Generator<Pause, void, void> {
-    const { limits, store } = this.#options;
+    const { store } = this.#options;
+    const limits = this.#level >= BULK_DELETES ? this.#bulkLimits : this.#options.limits;
     const { revision, timeMs } = work;
     const waits = this.#level >= WAITING_ANSWERS ? { deferredAnswers: work.waiting.answers } : {};
     const moment = { id: command.id, revision, timeMs, ballot: store.ballot, ...waits };
@@ -356,12 +367,19 @@ function* withScans<Result>(
 function* readRange(work: SlotWork, { limit, range }: RangeRead): Generator<Pause, Reading, void> {
   const { changes } = work;
   // Keys that this slot deleted are still in the store, so the limit is raised by their number.
-  const reading: Reading = { range, limit: limit + work.deleted, keys: [] };
-  yield reading;
+  const stored = yield* work.tombstones.scan({ range, limit: limit + work.deleted }, readStore);
   const changed = { written: work.written(), has: (key: Key) => changes.has(key) };
-  const keys =
-    changes.size === 0 ? reading.keys : yield* mergeKeys(reading.keys, changed, { range, limit });
+  const keys = changes.size === 0 ? stored : yield* mergeKeys(stored, changed, { range, limit });
   return { range, limit, keys };
+}
+
+function* readStore(
+  range: RangeRead['range'],
+  limit: number,
+): Generator<Pause, readonly Key[], void> {
+  const reading: Reading = { range, limit, keys: [] };
+  yield reading;
+  return reading.keys;
 }
 
 function keysOf(

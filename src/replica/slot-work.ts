@@ -1,12 +1,14 @@
 /** What the commands of one slot have changed so far. The store has none of it yet. */
 import type { AccessState } from '../kv/access/access-records.ts';
 import type { CommandAnswer } from '../kv/answer.ts';
-import type { Write } from '../kv/apply-context.ts';
+import type { Write, Writes } from '../kv/apply-context.ts';
 import type { CommandId } from '../kv/command-id.ts';
 import { type DeferredWrites, NO_DEFERRED_WRITES, withDeferred } from '../kv/deferred-writes.ts';
 import type { Item } from '../kv/item.ts';
 import type { Key } from '../kv/key.ts';
 import { Pace, type Pausable } from '../kv/pausable.ts';
+import { expanded } from '../kv/range-deletes/bulk-deletes.ts';
+import { RangeTombstones } from '../kv/range-deletes/range-tombstones.ts';
 import { isSystemKey } from '../kv/system-records.ts';
 import type { State } from '../storage/state/state.ts';
 
@@ -18,7 +20,9 @@ export class SlotWork {
   readonly #store: StoreBeforeSlot;
   /** `null` for a key that is deleted. */
   readonly changes = new Map<Key, Item | null>();
-  readonly revisions: { revision: number; writes: readonly Write[] }[] = [];
+  /** Hides keys of the store. `changes` takes precedence. */
+  readonly tombstones = new RangeTombstones();
+  readonly revisions: { revision: number; writes: Writes }[] = [];
   readonly answers: { id: CommandId; answer: CommandAnswer }[] = [];
   /** System keys that were written. */
   readonly system: Key[] = [];
@@ -44,7 +48,8 @@ export class SlotWork {
   item(key: Key): Item | undefined {
     // To look for a new key, even in an empty map, means to hash all of it.
     const changed = this.changes.size === 0 ? undefined : this.changes.get(key);
-    return changed === undefined ? this.#store.itemToReplace(key) : (changed ?? undefined);
+    if (changed !== undefined) return changed ?? undefined;
+    return this.tombstones.hides(key) ? undefined : this.#store.itemToReplace(key);
   }
 
   isInMemory(key: Key): boolean {
@@ -56,24 +61,42 @@ export class SlotWork {
     for (const write of this.#begin(own)) this.#change(write);
   }
 
-  /** Like `add`, but can be paused. */
+  /** Like `add`, but can be paused, and takes bulk deletes. */
   *addSteps(own: readonly Write[]): Pausable<void> {
     const pace = new Pace();
-    for (const write of this.#begin(own)) {
-      this.#change(write);
+    const hasBulk = own.some(({ bulk }) => bulk !== undefined);
+    if (hasBulk && !this.isLastCommand) yield* this.#hideRanges(own);
+    for (const write of this.#begin(own, hasBulk)) {
+      if (write.bulk === undefined) this.#change(write);
+      pace.add(0);
+      if (pace.isPauseDue) yield pace.take();
+    }
+  }
+
+  /** Hides the ranges of bulk deletes, also what earlier commands of the slot wrote into them. */
+  *#hideRanges(writes: readonly Write[]): Pausable<void> {
+    const added = new RangeTombstones();
+    for (const { bulk } of writes) {
+      if (bulk === undefined) continue;
+      added.add(bulk.range);
+      this.tombstones.add(bulk.range);
+    }
+    const pace = new Pace();
+    for (const key of this.changes.keys()) {
+      if (added.hides(key)) this.changes.delete(key);
       pace.add(0);
       if (pace.isPauseDue) yield pace.take();
     }
   }
 
   /** Returns all writes of the new revision. They include those that were waiting. */
-  #begin(own: readonly Write[]): readonly Write[] {
+  #begin(own: readonly Write[], hasBulk = false): readonly Write[] {
     if (own.length === 0) return own;
     const writes = withDeferred(own, this.waiting);
     this.waiting = NO_DEFERRED_WRITES;
     if (this.noted.answers > 0) this.noted = { answers: 0, writes: [] };
     this.revision += 1;
-    this.revisions.push({ revision: this.revision, writes });
+    this.revisions.push({ revision: this.revision, writes: hasBulk ? expanded(writes) : writes });
     return writes;
   }
 

@@ -386,7 +386,7 @@ describe('other work gets its turn', () => {
     expect([...bench.applier.access.users.values()].map(({ roles }) => roles)).toEqual(
       names.map(() => []),
     );
-    const writes = bench.store.changes.at(-1)?.revisions[0]?.writes ?? [];
+    const writes = [...(bench.store.changes.at(-1)?.revisions[0]?.writes ?? [])];
     expect([...accessAfter(before, writes)].length).toBeGreaterThanOrEqual(names.length);
   });
 

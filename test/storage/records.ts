@@ -3,7 +3,7 @@
 import type { Command } from '../../src/paxos/command.ts';
 import type { LogRecord } from '../../src/paxos/effects.ts';
 import type { Membership } from '../../src/paxos/membership.ts';
-import type { RevisionWrites } from '../../src/storage/state/state.ts';
+import type { Write } from '../../src/kv/apply-context.ts';
 
 export const IDENTITY = {
   clusterId: '0123456789abcdef0123456789abcdef',
@@ -56,7 +56,11 @@ export function stopAt(slot: number): Extract<LogRecord, { type: 'accepted' }> {
   return { type: 'accepted', epoch: 1, slot, ballot, command };
 }
 
-export function put(key: string, value: string, revision: number): RevisionWrites {
+export function put(
+  key: string,
+  value: string,
+  revision: number,
+): { revision: number; writes: readonly Write[] } {
   const item = {
     value: bytes(value),
     contentType: 'text/plain',

@@ -19,6 +19,8 @@ export interface DeleteOptions extends KeyOptions, WriteOptions {
 
 /** In a transaction. */
 const STEP_KEYS = 1000;
+/** A refused step is halved, and later ones grow again by this factor. */
+const STEP_GROWTH = 1.1;
 
 export async function del(call: Call<DeleteOptions>): Promise<void> {
   const { args, options } = call;
@@ -89,14 +91,19 @@ async function deleteRange(call: Call<DeleteOptions>, range: Range): Promise<voi
   const result = await session
     .write(write, ({ kv }, given) => kv.deleteRange(range, { ...wanted, ...given }))
     .catch((error: unknown) => {
-      const reason = error instanceof CommandError ? error.cause : error;
-      if (reason instanceof SynodError && reason.code === 'too_many_keys') return undefined;
+      if (isTooLarge(error)) return undefined;
       throw error;
     });
   if (result === undefined) return deleteInSteps(call, range);
   if (session.isJson) return session.out.json(result);
   const deleted = `${numberIn(objectOf(result), 'deleted').toLocaleString('en')} deleted`;
   session.out.done(result.revision, startMs, deleted);
+}
+
+/** Whether a delete of fewer keys may succeed. */
+function isTooLarge(error: unknown): boolean {
+  const reason = error instanceof CommandError ? error.cause : error;
+  return reason instanceof SynodError && reason.status === 413;
 }
 
 function rangeText({ end, prefix = '', start }: Range): string {
@@ -118,17 +125,26 @@ async function deleteInSteps(call: Call<DeleteOptions>, range: Range): Promise<v
   const startMs = performance.now();
   let deleted = 0;
   let revision = 0;
+  let limit = STEP_KEYS;
   for (;;) {
     const { items: keys } = await session.read(({ kv }, given) =>
-      kv.keys(range, { limit: STEP_KEYS, ...given }),
+      kv.keys(range, { limit, ...given }),
     );
     if (keys.length === 0) break;
     const json = deletionOf(keys.map((key) => (typeof key === 'string' ? { key } : key)));
     const undone = `stopped after ${deleted.toLocaleString('en')} keys`;
     const fence = fenceOf(options.fence);
-    ({ revision } = await session.write({ undone }, ({ kv }, given) =>
-      kv.txn(json, { fence, ...given }),
-    ));
+    try {
+      ({ revision } = await session.write({ undone }, ({ kv }, given) =>
+        kv.txn(json, { fence, ...given }),
+      ));
+    } catch (error) {
+      // Below level 5, the size of the values limits a step too.
+      if (!isTooLarge(error) || keys.length === 1) throw error;
+      limit = Math.ceil(keys.length / 2);
+      continue;
+    }
+    limit = Math.min(STEP_KEYS, Math.ceil(STEP_GROWTH * limit));
     deleted += keys.length;
     progress.at(deleted);
   }

@@ -7,10 +7,12 @@ import { mayReadRange, type Rules } from '../../kv/access/rules.ts';
 import {
   countParts,
   countRanges,
+  hasAction,
   MAX_TRANSACTION_PARTS,
   MAX_TRANSACTION_RANGES,
 } from '../../kv/transactions/transaction.ts';
 import type { CommandAnswer } from '../../kv/answer.ts';
+import { MAX_DELETED_KEYS } from '../../kv/apply-context.ts';
 import type { Operation } from '../../kv/operation.ts';
 import { assert } from '../../paxos/assert.ts';
 import type { Call } from '../call.ts';
@@ -34,6 +36,12 @@ import { deleteOf, putOf } from './writes.ts';
 const OLD_RANGE = ofServer(
   'unimplemented',
   'a txn that writes cannot read at a revision: leave the revision out',
+);
+
+const LARGE_DELETE = ofServer(
+  'invalidArgument',
+  `request is too large: one request deletes at most ${MAX_DELETED_KEYS} keys, and fewer with ` +
+    'prev_kv, with very many leases or below cluster level 5; "synod del" deletes a range of any size',
 );
 
 export const KV_SERVICE: Handlers = {
@@ -149,12 +157,23 @@ function write(
   operation: Operation,
   done: (answer: CommandAnswer) => void,
 ): void {
+  const finish = (result: CommandAnswer | Failure): void => {
+    if (result instanceof Failure) call.fail(explained(result, operation));
+    else done(result);
+  };
   if (!returnsValues(operation) || call.share.take(RESULT_BYTES))
-    return call.write(operation, done);
+    return call.tryWrite(operation, finish);
   call.share.takeLater(RESULT_BYTES, deadlineOf(call), (hasRoom) => {
-    if (hasRoom && !call.isOver) call.write(operation, done);
+    if (hasRoom && !call.isOver) call.tryWrite(operation, finish);
     else call.fail(FAILURES.tooManyRequests);
   });
+}
+
+/** etcd has no limit on a range delete, so its users are told the way out. */
+function explained(failure: Failure, operation: Operation): Failure {
+  if (operation.type !== 'transaction') return failure;
+  if (!hasAction(operation, ({ type }) => type === 'deleteKeys')) return failure;
+  return failure === FAILURES.tooLarge ? LARGE_DELETE : failure;
 }
 
 function compact({ revision }: RequestOf<'Compact'>, call: CallOf<'Compact'>): void {

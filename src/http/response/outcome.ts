@@ -10,6 +10,7 @@ import type {
   PutDone,
   TransactionDone,
 } from '../../kv/answer.ts';
+import { MAX_DELETED_KEYS } from '../../kv/apply-context.ts';
 import { isAccessOperation } from '../../kv/access/access-codec.ts';
 import type { Operation } from '../../kv/operation.ts';
 import { ACCESS_CONTROL, ETCD_OPERATIONS, type Level } from '../../paxos/cluster-level.ts';
@@ -230,8 +231,11 @@ function replyOfAnswer(answer: CommandAnswer): WriteReply {
     }
     case 'tooManyKeys': {
       const { actual, max } = answer;
-      const detail = `this would change ${actual} keys at once; at most ${max} are allowed (\`changedKeys\`)`;
-      const extra = { limit: 'changedKeys', max, actual };
+      const limit = max === MAX_DELETED_KEYS ? 'deletedKeys' : 'changedKeys';
+      const detail =
+        `this would change ${actual} keys at once; at most ${max} are allowed (\`${limit}\`). ` +
+        '`synod del` deletes a range of any size';
+      const extra = { limit, max, actual };
       return {
         type: 'refused',
         revision,
@@ -297,10 +301,11 @@ function keyAbsent(action: number): Problem {
 }
 
 function tooManyScanned(max: number, actual: number): Problem {
+  const limit = max === MAX_DELETED_KEYS ? 'deletedKeys' : 'scannedKeys';
   const detail =
     `the guards and lists of the transaction would look at more than ${max} keys ` +
-    '(`scannedKeys`): use smaller ranges';
-  return new Problem('too_many_scanned', detail, { extra: { limit: 'scannedKeys', max, actual } });
+    `(\`${limit}\`): use smaller ranges`;
+  return new Problem('too_many_scanned', detail, { extra: { limit, max, actual } });
 }
 
 function alreadyCompacted(compactedRevision: number): Problem {

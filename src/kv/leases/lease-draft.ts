@@ -151,17 +151,20 @@ export class LeaseDraft {
     return (this.#changes.has(key) ? this.#changes.get(key) : this.view.item(key)) !== undefined;
   }
 
-  #hold(id: LeaseId, key: Key): void {
+  /** Adds to the number of keys that belong to the lease. */
+  countKeys(id: LeaseId, added: number): void {
     const lease = this.lease(id);
     if (lease === undefined) throw new Error(`a key of lease ${id}, which is not there`);
-    this.setLease(id, { ...lease, keys: lease.keys + 1 });
+    this.setLease(id, { ...lease, keys: lease.keys + added });
+  }
+
+  #hold(id: LeaseId, key: Key): void {
+    this.countKeys(id, 1);
     this.set(heldKey(id, key), NOTHING);
   }
 
   #release(id: LeaseId, key: Key): void {
-    const lease = this.lease(id);
-    if (lease === undefined) throw new Error(`a key of lease ${id}, which is not there`);
-    this.setLease(id, { ...lease, keys: lease.keys - 1 });
+    this.countKeys(id, -1);
     this.delete(heldKey(id, key));
   }
 

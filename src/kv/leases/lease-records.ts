@@ -64,6 +64,7 @@ const NUMBER_BYTES = 8;
 const LENGTH_BYTES = 2;
 const BYTE = 256;
 const LEASES = systemKey('l');
+const HELD = systemKey('k');
 const DUES = systemKey('d');
 const OF_LEASE = 'l';
 const OF_KEY = 'k';
@@ -118,6 +119,13 @@ export function dueOf(key: Key): Due {
   const rest = name.slice(1 + NUMBER_BYTES);
   if (rest.startsWith(OF_KEY)) return { type: 'key', untilMs, key: rest.slice(1) };
   return { type: 'lease', untilMs, lease: numberIn(rest, 1) };
+}
+
+/** The client's key whose lease or due time this system record holds, if it is such a record. */
+export function keyOfLifetimeRecord(record: Key): Key | undefined {
+  if (record.startsWith(HELD)) return keyOfHeld(record);
+  const due = isDueKey(record) ? dueOf(record) : undefined;
+  return due?.type === 'key' ? due.key : undefined;
 }
 
 export function lockKey(name: Key): Key {

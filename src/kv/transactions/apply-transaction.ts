@@ -39,24 +39,26 @@ export function* transactionSteps(
   limits: ApplyLimits,
 ): Applying<Applied> {
   const { revision } = context;
-  const budget = new ScanBudget(limits);
+  // A range that can be deleted can also be guarded. Lists then have a budget of their own.
+  const budget = new ScanBudget(limits, limits.deletedKeys);
+  const ofLists = limits.deletedKeys === undefined ? budget : new ScanBudget(limits);
   const branch = yield* chooseBranch(view, transaction, budget);
   if (budget.isExceeded) return { writes: [], answer: { ...tooManyScanned(budget), revision } };
   const { failed } = branch;
   if (failed.length > 0 && transaction.otherwise === undefined) {
     return { writes: [], answer: { type: 'guardsFailed', revision, failed } };
   }
-  const actions = new Actions({ view, context, limits, budget });
+  const actions = new Actions({ view, context, limits, budget: ofLists });
   const results = yield* actions.doAll(branch);
   if (results === undefined) return { writes: [], answer: actions.refusal };
-  const { lifetimes, writes } = yield* actions.overlay.changed();
+  const { lifetimes, released, writes } = yield* actions.overlay.changed();
   const answer = {
     type: 'transaction',
     succeeded: failed.length === 0,
     revision: writes.length === 0 ? revision : revision + 1,
     results,
   } as const;
-  return { writes, answer, lifetimes };
+  return { writes, answer, lifetimes, released };
 }
 
 function tooManyScanned({ max }: ScanBudget) {
@@ -89,7 +91,7 @@ class Actions {
 
   constructor(around: TransactionContext) {
     this.#around = around;
-    this.overlay = new Overlay(around.view, around.limits.changedKeys);
+    this.overlay = new Overlay(around.view, around.limits);
     this.#next = around.context.revision + 1;
   }
 
@@ -188,6 +190,11 @@ class Actions {
   *#deleteKeys(range: KeyRange, wantsPrev: boolean): Applying<ActionResult | undefined> {
     const { overlay } = this;
     const { limits, view } = this.#around;
+    if (!wantsPrev && limits.deletedKeys !== undefined) {
+      const deleted = yield* overlay.deleteInBulk(range);
+      if (typeof deleted === 'number') return { type: 'deleted', deleted };
+      return this.#refuse({ type: 'tooManyKeys', ...deleted });
+    }
     const gone: ListedItem[] | undefined = wantsPrev ? [] : undefined;
     const keys = yield* overlay.scan(range, limits.changedKeys + 1);
     for (const [at, key] of keys.entries()) {

@@ -2,6 +2,8 @@
 import {
   type Applied,
   type Applying,
+  type ApplyLimits,
+  type Excess,
   type LifetimeChange,
   MAX_SUPERSEDED_BYTES,
   scanned,
@@ -9,11 +11,12 @@ import {
   type Write,
 } from '../apply-context.ts';
 import { type Item, valueLength } from '../item.ts';
-import type { KeyRange } from '../key-range.ts';
+import { isInRange, type KeyRange } from '../key-range.ts';
 import type { Key } from '../key.ts';
 import type { Lifetime } from '../lifetime.ts';
 import { mergeKeys } from '../merge-keys.ts';
 import { Pace, type Pausable } from '../pausable.ts';
+import { BulkDeletes } from '../range-deletes/bulk-deletes.ts';
 
 interface Change extends Write {
   item: Item | undefined;
@@ -22,8 +25,11 @@ interface Change extends Write {
 export class Overlay {
   readonly pace = new Pace();
   readonly #view: View;
-  readonly #maxChanged: number;
+  readonly #limits: ApplyLimits;
   readonly #changes = new Map<Key, Change>();
+  /** The changes and the bulk deletes, in the order of their actions. */
+  readonly #writes: Write[] = [];
+  #bulk: BulkDeletes | undefined;
   /** How many of the changed keys hold no item now. */
   #deleted = 0;
   /** Limited lifetimes that changed keys had before. */
@@ -32,21 +38,44 @@ export class Overlay {
   #hasLifetimes = false;
   #supersededBytes = 0;
 
-  constructor(view: View, maxChanged: number) {
+  constructor(view: View, limits: ApplyLimits) {
     this.#view = view;
-    this.#maxChanged = maxChanged;
+    this.#limits = limits;
   }
 
   item(key: Key): Item | undefined {
     const change = this.#changes.get(key);
-    const item = change === undefined ? this.#view.item(key) : change.item;
+    const item = change === undefined ? this.#stored(key) : change.item;
     this.pace.add(valueLength(item));
     return item;
   }
 
+  #stored(key: Key): Item | undefined {
+    return this.#bulk?.tombstones.hides(key) === true ? undefined : this.#view.item(key);
+  }
+
+  /** Needs `deletedKeys` in the limits. Returns the number of deleted keys. */
+  *deleteInBulk(range: KeyRange): Applying<number | Excess> {
+    this.#bulk ??= new BulkDeletes(this.#view, this.#limits);
+    const result = yield* this.#bulk.delete(range, this.#changes);
+    if ('max' in result) return result;
+    this.#writes.push(...result.writes);
+    let { deleted } = result;
+    for (const { item, key } of this.#changes.values()) {
+      if (item !== undefined && isInRange(key, range)) {
+        this.write(key, item, undefined);
+        deleted += 1;
+      }
+      if (this.#view.goesOn?.(0) !== true) yield 0;
+    }
+    return deleted;
+  }
+
   /** The first keys of the range, including written and excluding deleted ones. */
   *scan(range: KeyRange, limit: number): Applying<readonly Key[]> {
-    const stored = yield* scanned(this.#view, range, limit + this.#deleted);
+    const read = { range, limit: limit + this.#deleted };
+    const scan = (part: KeyRange, count: number) => scanned(this.#view, part, count);
+    const stored = yield* this.#bulk?.tombstones.scan(read, scan) ?? scan(range, read.limit);
     const changed = { written: this.#written(), has: (key: Key) => this.#changes.has(key) };
     return yield* mergeKeys(stored, changed, { range, limit }, this.#view);
   }
@@ -55,15 +84,13 @@ export class Overlay {
    * `before`: what the key holds now. Returns the limit and the number of changed keys if the
    * transaction changes too many keys or too much data.
    */
-  write(
-    key: Key,
-    before: Item | undefined,
-    item: Item | undefined,
-  ): { readonly max: number; readonly actual: number } | undefined {
+  write(key: Key, before: Item | undefined, item: Item | undefined): Excess | undefined {
     const change = this.#changes.get(key);
     if (change === undefined) {
-      this.#changes.set(key, { key, item });
-      if (before !== undefined) this.#supersede(key, before);
+      const first = { key, item };
+      this.#changes.set(key, first);
+      this.#writes.push(first);
+      if (before !== undefined) this.#supersede(first, before);
     } else {
       if (change.item === undefined) this.#deleted -= 1;
       change.item = item;
@@ -72,27 +99,28 @@ export class Overlay {
     else if (item.lifetime !== undefined) this.#hasLifetimes = true;
     const { size } = this.#changes;
     const isTooLong = this.#supersededBytes > MAX_SUPERSEDED_BYTES;
-    const max = isTooLong ? size - 1 : this.#maxChanged;
+    const max = isTooLong ? size - 1 : this.#limits.changedKeys;
     return size > max ? { max, actual: size } : undefined;
   }
 
   /** All changes of the transaction. */
-  *changed(): Pausable<Pick<Applied, 'writes' | 'lifetimes'>> {
-    const writes = [...this.#changes.values()];
-    if (!this.#hasLifetimes) return { writes };
+  *changed(): Pausable<Pick<Applied, 'writes' | 'lifetimes' | 'released'>> {
+    const [writes, released] = [this.#writes, this.#bulk?.released];
+    if (!this.#hasLifetimes) return { writes, released };
     const lifetimes: LifetimeChange[] = [];
-    for (const { item, key } of writes) {
+    for (const { item, key } of this.#changes.values()) {
       const [before, after] = [this.#lifetimes.get(key), item?.lifetime];
       if (before !== undefined || after !== undefined) lifetimes.push({ key, before, after });
       this.pace.add(0);
       if (this.pace.isPauseDue) yield this.pace.take();
     }
-    return { writes, lifetimes };
+    return { writes, lifetimes, released };
   }
 
   /** `before`: what the key held before the transaction. */
-  #supersede(key: Key, before: Item): void {
-    this.#supersededBytes += valueLength(before);
+  #supersede({ item, key }: Write, before: Item): void {
+    const isCounted = item !== undefined || this.#limits.deletedKeys === undefined;
+    if (isCounted) this.#supersededBytes += valueLength(before);
     if (before.lifetime === undefined) return;
     this.#lifetimes.set(key, before.lifetime);
     this.#hasLifetimes = true;

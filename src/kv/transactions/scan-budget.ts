@@ -17,6 +17,8 @@ export interface Walk {
   visit(key: Key): number | Pausable<void>;
 }
 
+const MAX_PAGE_KEYS = 16_384;
+
 export class ScanBudget {
   readonly max: number;
   /** For the guards on single keys, which have no budget. */
@@ -24,9 +26,9 @@ export class ScanBudget {
   readonly #pageKeys: number;
   #used = 0;
 
-  constructor({ changedKeys }: ApplyLimits) {
-    this.max = SCANNED_PER_CHANGED * changedKeys;
-    this.#pageKeys = changedKeys;
+  constructor({ changedKeys }: ApplyLimits, max = SCANNED_PER_CHANGED * changedKeys) {
+    this.max = max;
+    this.#pageKeys = Math.min(changedKeys, MAX_PAGE_KEYS);
   }
 
   get isExceeded(): boolean {

@@ -6,7 +6,7 @@
  * slot that the state has reached. After a crash the state therefore matches a prefix of the log,
  * and the slots after it are applied again. A read may call `done` before it returns.
  */
-import type { Write } from '../../kv/apply-context.ts';
+import type { Write, Writes } from '../../kv/apply-context.ts';
 import type { DeferredWrites } from '../../kv/deferred-writes.ts';
 import type { Item } from '../../kv/item.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
@@ -160,7 +160,7 @@ export interface Noted {
 
 export interface RevisionWrites {
   readonly revision: number;
-  readonly writes: readonly Write[];
+  readonly writes: Writes;
 }
 
 export interface KeysQuery extends KeyRange {

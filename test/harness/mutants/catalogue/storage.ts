@@ -106,7 +106,7 @@ export class Replica {`,
     mutations: [
       {
         file: 'replica/slot-work.ts',
-        find: '(changed ?? undefined)',
+        find: 'changed ?? undefined',
         replace: 'this.#store.itemToReplace(key)',
       },
     ],

@@ -229,8 +229,8 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
     mutations: [
       {
         file: 'kv/transactions/overlay.ts',
-        find: 'const item = change === undefined ? this.#view.item(key) : change.item;',
-        replace: 'const item = this.#view.item(key);',
+        find: 'const item = change === undefined ? this.#stored(key) : change.item;',
+        replace: 'const item = this.#stored(key);',
       },
     ],
     hints: [4],

@@ -290,6 +290,7 @@ export class ChosenLog {
       return { writes: [], answer: current === undefined ? answer : { ...answer, current } };
     }
     const { passedIds } = leases;
+    this.model.hasBulkDeletes = (this.#level ?? this.#firstLevel()) >= 5;
     const result = this.model.apply(operation, { id, timeMs, ballot: this.#ballot });
     leaseAnswered(this.#probes, operation, result.answer);
     extendedAnswered(this.#probes, operation, result.answer, revision);

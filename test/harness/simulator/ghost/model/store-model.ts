@@ -23,7 +23,7 @@ import type {
 import type { Transaction } from '../../../../../src/kv/transactions/transaction.ts';
 import { AccessModel } from './access-model.ts';
 import { LeaseModel, type ModelMoment } from './lease-model.ts';
-import { modelTransaction, sumOf } from './transaction-model.ts';
+import { exceededBulkLimit, modelTransaction, sumOf } from './transaction-model.ts';
 import { type ContentHash, EMPTY_HASH, itemHash, minus, plus } from './content-hash.ts';
 
 export interface ModelWrite {
@@ -53,6 +53,8 @@ export class StoreModel {
   #compacted: number | undefined;
   readonly leases: LeaseModel;
   readonly access = new AccessModel();
+  /** From level 5, a range that is deleted without `prev` has limits of its own. */
+  hasBulkDeletes = false;
 
   constructor(maxChangedKeys: number, leases: LeaseLimits = DEFAULT_LEASE_LIMITS) {
     this.#maxChangedKeys = maxChangedKeys;
@@ -162,14 +164,17 @@ export class StoreModel {
   }
 
   #deleteRange(prefix: string): ModelResult {
-    const keys = [...this.#items.keys()].filter((key) => key.startsWith(prefix));
-    const max = this.#maxChangedKeys;
-    if (keys.length > max) {
+    const keys = [...this.#items.keys()].filter((key) => key.startsWith(prefix)).toSorted();
+    const limit = this.#maxChangedKeys;
+    const exceeded = keys.length > limit ? limit : undefined;
+    const items = keys.map((key) => this.#items.get(key));
+    const max = this.hasBulkDeletes ? exceededBulkLimit(items, limit) : exceeded;
+    if (max !== undefined) {
       return this.#unchanged({ type: 'tooManyKeys', revision: 0, max, actual: max + 1 });
     }
     if (keys.length === 0) return this.#unchanged({ type: 'deleted', deleted: 0, revision: 0 });
     const revision = this.#revision + 1;
-    const writes = keys.toSorted().map((key) => ({ key, item: undefined }));
+    const writes = keys.map((key) => ({ key, item: undefined }));
     return this.#changed({ type: 'deleted', deleted: keys.length, revision }, writes);
   }
 
@@ -196,7 +201,7 @@ export class StoreModel {
     const maxChangedKeys = this.#maxChangedKeys;
     const lifetimeOf = (requested: RequestedLifetime | undefined) =>
       this.leases.lifetimeOf(requested, timeMs);
-    const bounds = { maxChangedKeys, lifetimeOf };
+    const bounds = { maxChangedKeys, lifetimeOf, hasBulkDeletes: this.hasBulkDeletes };
     const outcome = modelTransaction(this.#items, transaction, next, bounds);
     const { after, answer, written } = outcome;
     if (after === undefined) return this.#unchanged({ ...answer, revision: 0 });

@@ -20,6 +20,8 @@ type Items = ReadonlyMap<string, Item>;
 /** The limits of the API. */
 export interface TransactionBounds {
   readonly maxChangedKeys: number;
+  /** From level 5, range guards and range deletes without `prev` have limits of their own. */
+  readonly hasBulkDeletes?: boolean;
   /** The lifetime that a put requests. `'gone'`: its lease has ended. */
   readonly lifetimeOf: (requested: RequestedLifetime | undefined) => Lifetime | undefined | 'gone';
 }
@@ -35,6 +37,20 @@ export interface TransactionOutcome {
 const MAX = Number.MAX_SAFE_INTEGER;
 /** A transaction may look at this many keys in whole ranges for each key that it may change. */
 const SCANNED_PER_CHANGED = 2;
+const DELETED_PER_CHANGED = 10;
+
+/** The first limit that range deletes of these items exceed: that on keys, or that on leases. */
+export function exceededBulkLimit(
+  items: readonly (Item | undefined)[],
+  maxChangedKeys: number,
+): number | undefined {
+  const maxKeys = DELETED_PER_CHANGED * maxChangedKeys;
+  const leases = items
+    .slice(0, maxKeys)
+    .flatMap((item) => (item?.lifetime?.type === 'lease' ? [item.lifetime.lease] : []));
+  if (new Set(leases).size > maxChangedKeys) return maxChangedKeys;
+  return items.length > maxKeys ? maxKeys : undefined;
+}
 
 export function modelTransaction(
   before: Items,
@@ -44,7 +60,10 @@ export function modelTransaction(
 ): TransactionOutcome {
   const steps = new Steps(before, next, bounds);
   const failed = failedGuards(before, transaction);
-  steps.look(guardedKeys(before, transaction));
+  const guarded = guardedKeys(before, transaction);
+  const max = DELETED_PER_CHANGED * bounds.maxChangedKeys;
+  if (bounds.hasBulkDeletes !== true) steps.look(guarded);
+  else if (guarded > max) steps.refusal = { type: 'tooManyScanned', max, actual: max + 1 };
   if (failed.length > 0 && transaction.otherwise === undefined) {
     steps.refusal ??= { type: 'guardsFailed', failed };
   }
@@ -108,6 +127,9 @@ class Steps {
   readonly #before: Items;
   readonly #next: number;
   readonly #bounds: TransactionBounds;
+  /** The written keys that count toward `maxChangedKeys`, and the deleted items that do not. */
+  readonly #changed = new Set<string>();
+  readonly #bulk: (Item | undefined)[] = [];
   #looked = 0;
 
   constructor(before: Items, next: number, bounds: TransactionBounds) {
@@ -129,7 +151,7 @@ class Steps {
     const max = this.#bounds.maxChangedKeys;
     return chosenActions(this.#before, transaction).map((action, at) => {
       const result = this.#do(action, outer ?? at);
-      if (this.written.size > max) this.refusal ??= { type: 'tooManyKeys', max, actual: max + 1 };
+      if (this.#changed.size > max) this.refusal ??= { type: 'tooManyKeys', max, actual: max + 1 };
       return result;
     });
   }
@@ -144,13 +166,13 @@ class Steps {
         return this.#delete(entriesIn(this.items, action.key, `${action.key}\0`), action.prev);
       case 'deletePrefix': {
         const all = entriesIn(this.items, action.prefix, undefined);
-        return this.#delete(
+        return this.#deleteRange(
           all.filter(({ key }) => key.startsWith(action.prefix)),
           false,
         );
       }
       case 'deleteKeys':
-        return this.#delete(entriesIn(this.items, action.start, action.end), action.prev);
+        return this.#deleteRange(entriesIn(this.items, action.start, action.end), action.prev);
       case 'get':
         return { type: 'got', key: action.key, item: this.items.get(action.key) ?? null };
       case 'list':
@@ -206,11 +228,26 @@ class Steps {
     const item = { ...content, createRevision, revision: this.#next, version };
     this.items.set(key, lifetime === undefined ? item : { ...item, lifetime });
     this.written.add(key);
+    this.#changed.add(key);
     return version;
+  }
+
+  #deleteRange(entries: readonly ListedItem[], wantsPrev: boolean | undefined): ActionResult {
+    const { hasBulkDeletes, maxChangedKeys } = this.#bounds;
+    if (hasBulkDeletes !== true || wantsPrev === true) return this.#delete(entries, wantsPrev);
+    for (const { item, key } of entries) {
+      if (!this.#changed.has(key)) this.#bulk.push(item);
+      this.items.delete(key);
+      this.written.add(key);
+    }
+    const max = exceededBulkLimit(this.#bulk, maxChangedKeys);
+    if (max !== undefined) this.refusal ??= { type: 'tooManyKeys', max, actual: max + 1 };
+    return { type: 'deleted', deleted: entries.length };
   }
 
   #delete(entries: readonly ListedItem[], wantsPrev: boolean | undefined): ActionResult {
     for (const { key } of entries) {
+      this.#changed.add(key);
       this.items.delete(key);
       this.written.add(key);
     }

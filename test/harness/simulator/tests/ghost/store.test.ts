@@ -148,7 +148,7 @@ describe('the model of the store', () => {
 /** The same slot with another value or under another key. */
 function rewritten(key: string, text: string): (first: StateChange) => StateChange {
   return (first) => {
-    const item = first.revisions[0]?.writes[0]?.item;
+    const item = [...(first.revisions[0]?.writes ?? [])][0]?.item;
     const value = new TextEncoder().encode(text);
     const writes = [{ key, item: item === undefined ? item : { ...item, value } }];
     return { ...first, revisions: [{ revision: 1, writes }] };

@@ -1,0 +1,107 @@
+/**
+ * Deletes ranges of up to a million keys without an object for each key, and without reading a value.
+ * A whole range travels as one `Write`, which is expanded only while the store consumes it.
+ */
+import {
+  type Applying,
+  type ApplyLimits,
+  type Excess,
+  scanned,
+  type View,
+  type Write,
+  type Writes,
+} from '../apply-context.ts';
+import { valueLength } from '../item.ts';
+import { keyAfter, type KeyRange } from '../key-range.ts';
+import type { Key } from '../key.ts';
+import { heldKey, keyDueKey } from '../leases/lease-records.ts';
+import type { LeaseId, Lifetime } from '../lifetime.ts';
+import { systemKey, unprefixed } from '../system-records.ts';
+import { PackedKeys } from './packed-keys.ts';
+import { RangeTombstones } from './range-tombstones.ts';
+
+const PAGE_KEYS = 4096;
+
+/** The range deletes of one command. */
+export class BulkDeletes {
+  readonly tombstones = new RangeTombstones();
+  /** How many keys each lease loses. */
+  readonly released = new Map<LeaseId, number>();
+  readonly #view: View;
+  readonly #maxKeys: number;
+  /** The record of each lease is rewritten, which costs as much as any other changed key. */
+  readonly #maxLeases: number;
+  #keys = 0;
+
+  constructor(view: View, { changedKeys, deletedKeys = changedKeys }: ApplyLimits) {
+    this.#view = view;
+    this.#maxKeys = deletedKeys;
+    this.#maxLeases = changedKeys;
+  }
+
+  /** Skips the keys in `changed`, for which the command has other writes. */
+  *delete(
+    range: KeyRange,
+    changed?: ReadonlyMap<Key, unknown>,
+  ): Applying<{ readonly deleted: number; readonly writes: readonly Write[] } | Excess> {
+    const view = this.#view;
+    const bulk = { range, keys: new PackedKeys(), records: new PackedKeys() };
+    for (let { start } = range; ;) {
+      const read = { range: { start, end: range.end }, limit: PAGE_KEYS };
+      const page = yield* this.tombstones.scan(read, (rest, limit) => scanned(view, rest, limit));
+      for (const key of page) {
+        if (changed !== undefined && changed.size > 0 && changed.has(key)) continue;
+        const item = view.item(key);
+        bulk.keys.push(key);
+        if (item?.lifetime !== undefined) bulk.records.push(this.#release(key, item.lifetime));
+        this.#keys += 1;
+        if (this.#keys > this.#maxKeys) return { max: this.#maxKeys, actual: this.#keys };
+        const leases = this.released.size;
+        if (leases > this.#maxLeases) return { max: this.#maxLeases, actual: leases };
+        // The legacy store reads the value with the item.
+        if (view.goesOn?.(valueLength(item)) !== true) yield valueLength(item);
+      }
+      const last = page[PAGE_KEYS - 1];
+      if (last === undefined) break;
+      start = keyAfter(last);
+    }
+    const [key] = bulk.keys;
+    if (key === undefined) return { deleted: 0, writes: [] };
+    this.tombstones.add(range);
+    return { deleted: bulk.keys.length, writes: [{ key, item: undefined, bulk }] };
+  }
+
+  /** Returns the name of the system record that tracks the key's lifetime. */
+  #release(key: Key, lifetime: Lifetime): string {
+    if (lifetime.type === 'until') return unprefixed(keyDueKey(lifetime.untilMs, key));
+    this.released.set(lifetime.lease, (this.released.get(lifetime.lease) ?? 0) + 1);
+    return unprefixed(heldKey(lifetime.lease, key));
+  }
+}
+
+/** One write for each key. A key that a transaction has written again is not deleted first. */
+export function expanded(writes: readonly Write[]): Writes {
+  const single = new Set<Key>();
+  let length = 0;
+  for (const { bulk, key } of writes) {
+    length += bulk === undefined ? 1 : bulk.keys.length + bulk.records.length;
+    if (bulk === undefined) single.add(key);
+  }
+  return {
+    length,
+    *[Symbol.iterator]() {
+      for (const write of writes) {
+        const { bulk } = write;
+        if (bulk === undefined) {
+          yield write;
+          continue;
+        }
+        for (const key of bulk.keys) if (!single.has(key)) yield { key, item: undefined };
+        for (const name of bulk.records) {
+          const key = systemKey(name);
+          if (!single.has(key)) yield { key, item: undefined };
+        }
+      }
+    },
+  };
+}

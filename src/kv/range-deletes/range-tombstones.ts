@@ -1,0 +1,75 @@
+/**
+ * The ranges that a transaction or a slot has deleted, but whose keys are still in the store. A range
+ * tombstone hides its keys, and the system records of their lifetimes. Keys that were written after
+ * the delete are the caller's business.
+ */
+import type { RangeRead } from '../apply-context.ts';
+import { keyAfter, type KeyRange } from '../key-range.ts';
+import type { Key } from '../key.ts';
+import { keyOfLifetimeRecord } from '../leases/lease-records.ts';
+import { END_OF_KEYS, isSystemKey } from '../system-records.ts';
+
+interface Tombstone {
+  readonly start: Key;
+  readonly end: Key;
+}
+
+const PAGE_KEYS = 1024;
+
+export class RangeTombstones {
+  /** Ascending, with a gap between any two. */
+  readonly #all: Tombstone[] = [];
+
+  add({ end = END_OF_KEYS, start }: KeyRange): void {
+    const merged = { start, end };
+    const from = this.#firstReaching(start);
+    let to = from;
+    for (let next = this.#all[to]; next !== undefined && next.start <= end; next = this.#all[to]) {
+      if (next.start < start) merged.start = next.start;
+      if (next.end > end) merged.end = next.end;
+      to += 1;
+    }
+    this.#all.splice(from, to - from, merged);
+  }
+
+  hides(key: Key): boolean {
+    if (this.#all.length === 0) return false;
+    const owner = isSystemKey(key) ? keyOfLifetimeRecord(key) : key;
+    return owner !== undefined && this.#covering(owner) !== undefined;
+  }
+
+  /** The first keys of the range that `scanStore` finds and no tombstone hides. */
+  *scan<Pause>(
+    { limit, range }: RangeRead,
+    scanStore: (range: KeyRange, limit: number) => Generator<Pause, readonly Key[], void>,
+  ): Generator<Pause, readonly Key[], void> {
+    if (this.#all.length === 0) return yield* scanStore(range, limit);
+    const keys: Key[] = [];
+    for (let { start } = range; keys.length < limit;) {
+      start = this.#covering(start)?.end ?? start;
+      if (start >= (range.end ?? END_OF_KEYS)) break;
+      const page = yield* scanStore({ start, end: range.end }, PAGE_KEYS);
+      for (const key of page) if (keys.length < limit && !this.hides(key)) keys.push(key);
+      const last = page[PAGE_KEYS - 1];
+      if (last === undefined) break;
+      start = keyAfter(last);
+    }
+    return keys;
+  }
+
+  #covering(key: Key): Tombstone | undefined {
+    const found = this.#all[this.#firstReaching(key)];
+    return found !== undefined && found.start <= key && key < found.end ? found : undefined;
+  }
+
+  /** The index of the first tombstone that ends at the key or after it. */
+  #firstReaching(key: Key): number {
+    let [low, high] = [0, this.#all.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if ((this.#all[middle]?.end ?? END_OF_KEYS) < key) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}

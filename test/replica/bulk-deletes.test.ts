@@ -1,0 +1,156 @@
+/** Range deletes from level 5 on, through the applier and the engine. */
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { NO_ACCESS_CONTROL } from '../../src/kv/access/access-records.ts';
+import type { CommandAnswer } from '../../src/kv/answer.ts';
+import { encodeBatch } from '../../src/kv/batch-codec.ts';
+import { encodeCommand } from '../../src/kv/command-codec.ts';
+import { rangeOfPrefix } from '../../src/kv/key-range.ts';
+import type { RequestedLifetime } from '../../src/kv/lifetime.ts';
+import type { Operation, Put } from '../../src/kv/operation.ts';
+import type { Action, Transaction } from '../../src/kv/transactions/transaction.ts';
+import { Applier } from '../../src/replica/applier.ts';
+import { DEFAULT_REPLICA_LIMITS } from '../../src/replica/limits.ts';
+import { MemoryDatabase } from '../../src/storage/database/memory-database.ts';
+import type { Changes } from '../../src/storage/state/state.ts';
+import { called, open } from '../storage/engine/engines.ts';
+
+async function replicaAt(firstLevel: number, changedKeys = 100_000) {
+  const store = await open(new MemoryDatabase());
+  const answers: CommandAnswer[] = [];
+  let finish: ((error: Error | undefined) => void) | undefined;
+  const applier = new Applier({
+    store,
+    firstLevel,
+    access: NO_ACCESS_CONTROL,
+    limits: { ...DEFAULT_REPLICA_LIMITS, changedKeys, unflushedBytes: Infinity },
+    defer: queueMicrotask,
+    onAnswer: (_id, _slot, answer) => answers.push(answer),
+    onApplied: () => finish?.(undefined),
+    onFailed: (error) => finish?.(error),
+    watchDisk: () => () => {},
+  });
+  /** Applies the operations as one slot. */
+  async function apply(...operations: readonly Operation[]): Promise<CommandAnswer[]> {
+    const id = '0'.repeat(32);
+    const bytes = encodeBatch(operations.map((operation) => encodeCommand({ id, operation })));
+    await called((done) => {
+      finish = done;
+      applier.push(store.appliedUpTo + 1, { type: 'batch', timeMs: 1, bytes });
+      applier.run();
+    });
+    return answers.splice(0);
+  }
+  return { store, apply };
+}
+
+function put(key: string, lifetime?: RequestedLifetime, value = Uint8Array.of(1)): Put {
+  return { type: 'put', key, value, contentType: '', prev: false, lifetime };
+}
+
+function puts(count: number, lifetimeOf?: (at: number) => RequestedLifetime | undefined): Put[] {
+  return Array.from({ length: count }, (_, at) => put(`k/${at}`, lifetimeOf?.(at)));
+}
+
+function txn(...whenMet: readonly Action[]): Transaction {
+  return { type: 'transaction', guards: [], whenMet };
+}
+
+const GRANT = { type: 'leaseGrant', ttlMs: 5000 } as const;
+const LEASE = { type: 'lease', lease: 1 } as const;
+const TTL = { type: 'ttl', ttlMs: 5000 } as const;
+const RANGE_DELETES: readonly (readonly [string, Operation])[] = [
+  ['a prefix', { type: 'deleteRange', prefix: 'k/' }],
+  ['a range', txn({ type: 'deleteKeys', start: 'k/', end: 'k0' })],
+  [
+    'a guarded prefix, as from the web UI',
+    {
+      ...txn({ type: 'deletePrefix', prefix: 'k/' }),
+      guards: [{ type: 'createRevision', key: 'k/', end: 'k0', comparison: '<', operand: 1e9 }],
+    },
+  ],
+];
+
+test.each([
+  ...RANGE_DELETES,
+  ['single keys', txn(...puts(70).map(({ key }) => ({ type: 'delete', key }) as const))] as const,
+])('deleting %s depends on the size of the values only below level 5', async (_, operation) => {
+  const value = new Uint8Array(1_000_000);
+  for (const level of [4, 5]) {
+    const { apply, store } = await replicaAt(level);
+    for (const { key } of puts(70)) await apply(put(key, undefined, value));
+    await apply(operation);
+    expect(store.size.keys).toBe(level === 4 ? 70 : 0);
+  }
+});
+
+test.each(RANGE_DELETES)('deleting %s takes ten times changedKeys', async (_, operation) => {
+  const { apply, store } = await replicaAt(5, 500);
+  await apply(...puts(5001), put('other'));
+  expect(await apply(operation)).toMatchObject([{ max: 5000, actual: 5001, revision: 5002 }]);
+  await apply({ type: 'delete', key: 'k/7', prev: false });
+  expect(await apply(operation)).toMatchObject([{ revision: 5004 }]);
+  expect(store.size.keys).toBe(1);
+});
+
+test('a range delete rewrites at most changedKeys leases', async () => {
+  const { apply } = await replicaAt(5, 2);
+  await apply(GRANT, GRANT, GRANT, ...puts(3, (at) => ({ type: 'lease', lease: at + 1 })));
+  expect(await apply({ type: 'deleteRange', prefix: '' })).toMatchObject([
+    { type: 'tooManyKeys', max: 2, actual: 3 },
+  ]);
+});
+
+/** The content sum includes the records of leases and due times. */
+async function outcomeAt(level: number, slots: readonly (readonly Operation[])[]) {
+  const { apply, store } = await replicaAt(level);
+  const answers = [];
+  for (const slot of slots) answers.push(await apply(...slot));
+  const query = { range: rangeOfPrefix(''), limit: Infinity, maxBytes: Infinity };
+  const read = await called<Changes>((done) =>
+    store.changes({ after: 0, withBefore: false, ...query }, done),
+  );
+  if (read.type !== 'changes') throw new Error('the history is gone');
+  const events = read.changes.map(({ key, revision }) => `${revision} ${key}`).toSorted();
+  return { answers, events, sum: store.contentSum };
+}
+
+test('later commands of the slot see past thousands of deleted keys and their leases', async () => {
+  const slots: Operation[][] = [
+    [GRANT, ...puts(6000, (at) => [LEASE, TTL, undefined][at % 3]), put('a'), put('z', LEASE)],
+    [
+      { type: 'deleteRange', prefix: 'k/' },
+      put('k/3', LEASE),
+      txn({ type: 'list', start: '', limit: 5, keysOnly: true }),
+      { type: 'leaseRevoke', lease: 1 },
+    ],
+  ];
+  expect(await outcomeAt(5, slots)).toEqual(await outcomeAt(4, slots));
+});
+
+test('within the limits of level 4, both levels give the same results, events and state', async () => {
+  const anyKey = fc.constantFrom('a', 'aa', 'ab', 'b', 'ba', 'c');
+  const prefix = fc.constantFrom('', 'a', 'ab', 'b');
+  const anyPut = fc
+    .tuple(anyKey, fc.constantFrom(undefined, LEASE, TTL))
+    .map(([key, lifetime]) => put(key, lifetime));
+  const anyAction: fc.Arbitrary<Action> = fc.oneof(
+    { arbitrary: anyPut, weight: 3 },
+    fc.record({ type: fc.constantFrom('get', 'delete'), key: anyKey }),
+    fc.record({ type: fc.constant('deletePrefix'), prefix }),
+    fc.record({ type: fc.constant('deleteKeys'), start: prefix, end: anyKey, prev: fc.boolean() }),
+    prefix.map((start) => ({ type: 'list', start, limit: 2, keysOnly: false }) as const),
+  );
+  const anyOperation: fc.Arbitrary<Operation> = fc.oneof(
+    { arbitrary: anyPut, weight: 4 },
+    { arbitrary: fc.array(anyAction, { maxLength: 6 }).map((all) => txn(...all)), weight: 4 },
+    fc.record({ type: fc.constant('deleteRange'), prefix }),
+    fc.constantFrom<Operation>({ ...GRANT, lease: 1 }, { type: 'leaseRevoke', lease: 1 }),
+  );
+  const anySlots = fc.array(fc.array(anyOperation, { minLength: 1 }), { maxLength: 5 });
+  const property = fc.asyncProperty(anySlots, async (later) => {
+    const slots = [[GRANT], ...later];
+    expect(await outcomeAt(5, slots)).toEqual(await outcomeAt(4, slots));
+  });
+  await fc.assert(property, { numRuns: 300 });
+});
