@@ -14,6 +14,9 @@ import type { ReplicaId } from '../paxos/ballot.ts';
 import { leaderOf } from '../paxos/core-state.ts';
 import { isPhase2Quorum } from '../paxos/membership.ts';
 import type { RoomLevel } from '../paxos/messages.ts';
+import type { Operation } from '../kv/operation.ts';
+import type { State } from '../storage/state/state.ts';
+import { outgrowsDisk } from './delete-capacity.ts';
 import type { Loop } from './loop.ts';
 import { bestSuccessor, hasVoted, needsSnapshot } from './membership/leadership-transfer.ts';
 import type { MemberStatus, Peers } from './peers.ts';
@@ -32,6 +35,7 @@ export interface DiskPressureOptions {
 export class DiskPressure {
   readonly #options: DiskPressureOptions;
   #isGrowthRefused = false;
+  #isVoterFull = false;
   #reported: RoomLevel = 'ok';
   /** Replicas that this leader has already asked to take over. */
   readonly #asked = new Set<ReplicaId>();
@@ -52,6 +56,14 @@ export class DiskPressure {
     return diskWarning(this.#options.diskSpace.level);
   }
 
+  /** Whether this leader refuses the operation because it deletes too many keys at once. */
+  refusesDelete(operation: Operation, store: State): boolean {
+    const { diskSpace, loop } = this.#options;
+    if (operation.type !== 'deleteRange' && operation.type !== 'transaction') return false;
+    const isLeader = loop.core.role.name === 'leader';
+    return isLeader && outgrowsDisk(operation, store, diskSpace, this.#isVoterFull);
+  }
+
   /** Called once per status interval. */
   tick(): void {
     const { diskSpace, loop, peers } = this.#options;
@@ -65,6 +77,7 @@ export class DiskPressure {
     const voters = peers.members(core).filter(({ role }) => role === 'voter');
     const withRoom = voters.filter(hasRoom).map(({ id }) => id);
     const isFull = voters.some(({ disk }) => disk === 'full');
+    this.#isVoterFull = isFull;
     this.#isGrowthRefused = isFull && !isPhase2Quorum(core.membership, new Set(withRoom));
     if (diskSpace.level === 'full' && !this.#isGrowthRefused) this.#handOver();
   }

@@ -462,6 +462,7 @@ export class Replica {
 
   #roomRefusal(operation: Operation): NotDoneReason | undefined {
     if (this.diskPressure.isGrowthRefused && grows(operation)) return 'diskFull';
+    if (this.diskPressure.refusesDelete(operation, this.store)) return 'diskFull';
     return this.memoryPressure.refuses(operation) ? 'memoryFull' : undefined;
   }
 

@@ -10,10 +10,12 @@ import type { RequestedLifetime } from '../../src/kv/lifetime.ts';
 import type { Operation, Put } from '../../src/kv/operation.ts';
 import type { Action, Transaction } from '../../src/kv/transactions/transaction.ts';
 import { Applier } from '../../src/replica/applier.ts';
+import { outgrowsDisk } from '../../src/replica/delete-capacity.ts';
 import { DEFAULT_REPLICA_LIMITS } from '../../src/replica/limits.ts';
 import { MemoryDatabase } from '../../src/storage/database/memory-database.ts';
 import type { Changes } from '../../src/storage/state/state.ts';
-import { called, open } from '../storage/engine/engines.ts';
+import { flush } from '../storage/calls.ts';
+import { called, open, settle, write } from '../storage/engine/engines.ts';
 
 async function replicaAt(firstLevel: number, changedKeys = 100_000) {
   const store = await open(new MemoryDatabase());
@@ -91,6 +93,33 @@ test.each(RANGE_DELETES)('deleting %s takes ten times changedKeys', async (_, op
   await apply({ type: 'delete', key: 'k/7', prev: false });
   expect(await apply(operation)).toMatchObject([{ revision: 5004 }]);
   expect(store.size.keys).toBe(1);
+});
+
+test('a range delete is refused if its tombstones could fill a disk', async () => {
+  const { apply, store } = await replicaAt(5);
+  await apply(...puts(3000).map(({ key }) => put(key.padEnd(1000, '.'))), put('small/1'));
+  const outgrows = (operation: Operation, freeBytes: number): boolean =>
+    outgrowsDisk(operation, store, { freeBytes, headroomBytes: 0 }, false);
+  for (const [, operation] of RANGE_DELETES) {
+    expect([4e6, 6e6].map((bytes) => outgrows(operation, bytes))).toEqual([true, false]);
+  }
+  expect(outgrows({ type: 'deleteRange', prefix: 'small/' }, 0)).toBe(false);
+});
+
+test('the records of a long slot leave memory before its end, and a crash discards them', async () => {
+  const database = new MemoryDatabase();
+  const store = await open(database, { workBytes: 1000, segmentBytes: 16_384, joinedWrites: 10 });
+  const keys = puts(1000).map(({ key }) => key);
+  write(store, Object.fromEntries(keys.map((key) => [key, 'v'])));
+  await settle(store);
+  const writes = keys.map((key) => ({ key, item: undefined }));
+  const steps = store.applySteps({ slot: 2, timeMs: 2, revisions: [{ revision: 2, writes }] });
+  for (let at = 0; at < 900; at += 1) steps.next();
+  expect(store.isMoving).toBe(true);
+  await flush(store);
+  expect(store).toMatchObject({ pendingBytes: 0, size: { keys: 1000 } });
+  expect(store.item('k/1')).toMatchObject({ revision: 1 });
+  expect(await open(database)).toMatchObject({ hash: store.hash, size: { keys: 1000 } });
 });
 
 test('a range delete rewrites at most changedKeys leases', async () => {

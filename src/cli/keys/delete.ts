@@ -103,7 +103,7 @@ async function deleteRange(call: Call<DeleteOptions>, range: Range): Promise<voi
 /** Whether a delete of fewer keys may succeed. */
 function isTooLarge(error: unknown): boolean {
   const reason = error instanceof CommandError ? error.cause : error;
-  return reason instanceof SynodError && reason.status === 413;
+  return reason instanceof SynodError && (reason.status === 413 || reason.code === 'disk_full');
 }
 
 function rangeText({ end, prefix = '', start }: Range): string {

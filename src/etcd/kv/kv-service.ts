@@ -13,7 +13,7 @@ import {
 } from '../../kv/transactions/transaction.ts';
 import type { CommandAnswer } from '../../kv/answer.ts';
 import { MAX_DELETED_KEYS } from '../../kv/apply-context.ts';
-import type { Operation } from '../../kv/operation.ts';
+import { grows, type Operation } from '../../kv/operation.ts';
 import { assert } from '../../paxos/assert.ts';
 import type { Call } from '../call.ts';
 import { Failure, FAILURES, ofServer } from '../failures.ts';
@@ -42,6 +42,11 @@ const LARGE_DELETE = ofServer(
   'invalidArgument',
   `request is too large: one request deletes at most ${MAX_DELETED_KEYS} keys, and fewer with ` +
     'prev_kv, with very many leases or below cluster level 5; "synod del" deletes a range of any size',
+);
+
+const NO_SPACE_TO_DELETE = ofServer(
+  'resourceExhausted',
+  'too little disk space to delete this many keys at once: "synod del" deletes them in steps',
 );
 
 export const KV_SERVICE: Handlers = {
@@ -173,6 +178,7 @@ function write(
 function explained(failure: Failure, operation: Operation): Failure {
   if (operation.type !== 'transaction') return failure;
   if (!hasAction(operation, ({ type }) => type === 'deleteKeys')) return failure;
+  if (failure === FAILURES.noSpace && !grows(operation)) return NO_SPACE_TO_DELETE;
   return failure === FAILURES.tooLarge ? LARGE_DELETE : failure;
 }
 

@@ -6,7 +6,7 @@ import { mapInSteps } from '../../api/turns.ts';
 import { SMALL_BYTES } from '../../api/memory-budget.ts';
 import type { Resumable } from '../../api/resume-points.ts';
 import { memoryOfChanges } from '../../api/memory-estimates.ts';
-import type { Watch, WatchResult } from '../../host/watches/watches.ts';
+import type { Watch, WatchedChanges, WatchResult } from '../../host/watches/watches.ts';
 import type { ChangedItem } from '../../storage/state/state.ts';
 import { FAILURES } from '../failures.ts';
 import type { Outgoing } from '../protocol/messages.ts';
@@ -137,12 +137,13 @@ export class StreamWatch implements Resumable {
     this.#stoppedAt = undefined;
     if (this.#isClosed) return;
     this.#pull((result) => {
-      if (result.type === 'changes') this.#enqueue(result.changes);
+      if (result.type === 'changes') this.#enqueue(result);
       else this.#endAsCompacted(result.oldestRevision);
     });
   }
 
-  #enqueue(changes: readonly ChangedItem[]): void {
+  #enqueue(result: WatchedChanges): void {
+    const { changes } = result;
     const { output } = this.#options;
     const first = changes.find((change) => this.#wants(change));
     if (first === undefined) return this.#continue();
@@ -153,7 +154,7 @@ export class StreamWatch implements Resumable {
     if (isBlocked && !output.reserve(bytes)) return this.#readAgainLater(after, bytes);
     output.queue.add(() => {
       output.release(bytes);
-      if (!this.#isClosed) this.#send(changes, after);
+      if (!this.#isClosed) this.#send(result, after);
     });
   }
 
@@ -176,7 +177,7 @@ export class StreamWatch implements Resumable {
       this.#source.close();
       this.#source = this.#open(after);
       this.#pull((result) => {
-        if (result.type === 'changes') this.#send(result.changes, after);
+        if (result.type === 'changes') this.#send(result, after);
         else {
           call.share.release();
           this.#endAsCompacted(result.oldestRevision);
@@ -189,25 +190,61 @@ export class StreamWatch implements Resumable {
   }
 
   /** Only for the running step of the queue, which lasts until all events are made. */
-  #send(changes: readonly ChangedItem[], after: number): void {
-    const { output, request } = this.#options;
+  #send(result: WatchedChanges, after: number): void {
+    const { changes } = result;
+    const { output } = this.#options;
     const { port, share } = output.call;
     const { turns } = port.api.capacity;
     const missingBytes = memoryOfChanges(changes) - share.keptBytes;
     if (missingBytes > 0 && !share.take(missingBytes)) return this.#readAgain(after, missingBytes);
     const release = output.queue.hold();
-    const steps = mapInSteps(changes, (change) => {
-      const withPrev = request.wantsPrev && change.revision > this.#compactedRevision;
-      return this.#wants(change) ? eventOf(change, withPrev) : undefined;
-    });
+    const finish = (): void => {
+      share.release();
+      release();
+    };
+    if (result.isPartial === true) return this.#sendPieces(result, [], finish);
+    const steps = mapInSteps(changes, (change) => this.#eventOf(change));
     const make = (): void =>
       turns.run(steps, (events) => {
         this.#tell(events);
-        share.release();
-        release();
+        finish();
       });
     if (share.keptBytes <= SMALL_BYTES) make();
     else turns.soon(make);
+  }
+
+  /**
+   * Sends a revision that is too large for one message as fragments, even to a client that has not
+   * asked for them. Nothing may come between them. The `unsent` events wait for later ones, so that
+   * the last response has some although filters have emptied the last piece.
+   */
+  #sendPieces({ changes, isPartial }: WatchedChanges, unsent: Events, finish: () => void): void {
+    const { output } = this.#options;
+    const { api, limits } = output.call.port;
+    const steps = mapInSteps(changes, (change) => this.#eventOf(change));
+    api.capacity.turns.run(steps, (made) => {
+      const parts = fragmentsOf([...unsent, ...made], limits.requestBytes);
+      for (const events of parts.slice(0, -1)) {
+        output.send(changes[0]?.revision ?? 0, { watch_id: this.id, events, fragment: true });
+      }
+      const last = parts.at(-1) ?? [];
+      if (isPartial === true) return output.queue.whenRoom(() => this.#pullPiece(last, finish));
+      this.#tell(last);
+      finish();
+    });
+  }
+
+  #pullPiece(unsent: Events, finish: () => void): void {
+    this.#pull((result) => {
+      if (result.type === 'changes') return this.#sendPieces(result, unsent, finish);
+      this.#tellCompacted(result.oldestRevision);
+      finish();
+    });
+  }
+
+  #eventOf(change: ChangedItem): Outgoing<'Event'> | undefined {
+    const withPrev = this.#options.request.wantsPrev && change.revision > this.#compactedRevision;
+    return this.#wants(change) ? eventOf(change, withPrev) : undefined;
   }
 
   #wants({ item }: ChangedItem): boolean {
@@ -236,14 +273,16 @@ export class StreamWatch implements Resumable {
     this.#continue();
   }
 
-  /** Tells the lowest revision at which a new watch can start. */
   #endAsCompacted(oldestRevision: number): void {
+    this.#options.output.queue.add(() => this.#tellCompacted(oldestRevision));
+  }
+
+  /** Tells the lowest revision at which a new watch can start. */
+  #tellCompacted(oldestRevision: number): void {
     const { onCompacted, output } = this.#options;
     const ended = { watch_id: this.id, canceled: true, compact_revision: oldestRevision + 1 };
-    output.queue.add(() => {
-      if (this.#isClosed) return;
-      onCompacted(this);
-      output.send(output.revision, ended);
-    });
+    if (this.#isClosed) return;
+    onCompacted(this);
+    output.send(output.revision, ended);
   }
 }

@@ -66,6 +66,7 @@ class SendQueue<Response> {
   readonly #call: Call<Response>;
   readonly #steps = new Set<{ readonly run: Step }>();
   #isFull = false;
+  #onRoom: (() => void) | undefined;
   #holds = 0;
   #isRunning = false;
 
@@ -73,6 +74,9 @@ class SendQueue<Response> {
     this.#call = call;
     call.onDrain(() => {
       this.#isFull = false;
+      const resume = this.#onRoom;
+      this.#onRoom = undefined;
+      resume?.();
       this.#run();
     });
     call.onEnd(() => this.#steps.clear());
@@ -93,6 +97,12 @@ class SendQueue<Response> {
   /** Only for the step that is running. */
   send(response: Response): void {
     if (!this.#call.send(response)) this.#isFull = true;
+  }
+
+  /** For a step that holds the queue: calls `resume` once the client has read what was sent. */
+  whenRoom(resume: () => void): void {
+    if (this.#isFull) this.#onRoom = resume;
+    else resume();
   }
 
   /** Makes the running step last until the returned function is called. */

@@ -9,7 +9,11 @@
  * changed key. A watch that is behind reads the history for itself until it has caught up with the
  * others. Only a few may read from the disk at a time, because the log is written by the same few
  * threads.
+ *
+ * A range delete can be too large to hold in memory. Each watch reads such a revision for itself,
+ * and reports it in pieces.
  */
+import { MAX_CHANGED_KEYS } from '../../kv/apply-context.ts';
 import { type KeyRange, rangeOfPrefix } from '../../kv/key-range.ts';
 import type { ReplicaLimits } from '../../replica/limits.ts';
 import type { Scheduler } from '../../replica/ports.ts';
@@ -41,10 +45,17 @@ export interface WatchedStore {
  * `oldestRevision` is the lowest `after` that a new watch can have.
  */
 export type WatchResult =
-  | { readonly type: 'changes'; readonly changes: readonly ChangedItem[] }
+  | WatchedChanges
   | { readonly type: 'compacted'; readonly oldestRevision: number };
 
-type WatchQuery = Pick<ChangesQuery, 'after' | 'range' | 'withBefore'>;
+export interface WatchedChanges {
+  readonly type: 'changes';
+  readonly changes: readonly ChangedItem[];
+  /** These are a piece of one revision, and the next pull has more of it. */
+  readonly isPartial?: boolean;
+}
+
+type WatchQuery = Pick<ChangesQuery, 'after' | 'range' | 'withBefore' | 'cursor'>;
 
 export type PullDone = (error: Error | undefined, result: WatchResult) => void;
 
@@ -59,12 +70,15 @@ export interface Watch {
 export interface WatchesOptions {
   readonly store: () => WatchedStore;
   readonly scheduler: Pick<Scheduler, 'defer'>;
-  readonly limits: Pick<ReplicaLimits, 'watchesPerTurn' | 'watchBytesPerTurn' | 'watchReads'>;
+  readonly limits: Pick<ReplicaLimits, 'watchesPerTurn' | 'watchBytesPerTurn' | 'watchReads'> &
+    Partial<Pick<ReplicaLimits, 'changedKeys'>>;
 }
 
 /** The limits of one read. It always includes all changes of its last revision. */
 const CHANGES = 256;
 const CHANGED_BYTES = 1024 * 1024;
+/** Replaces `CHANGES` within a revision that is read in pieces. */
+const PIECE_CHANGES = 2_048;
 /** Taking this many watches out of the waiting ones uses up a turn. */
 const MANY_WATCHES = 4_096;
 const NO_CHANGES: WatchResult = { type: 'changes', changes: [] };
@@ -89,6 +103,8 @@ export class Watches {
   /** Watches that must read from the disk, in the order in which they asked. */
   readonly #behind = new Set<OpenWatch>();
   #reads = 0;
+  /** The last revision that was too large to read whole. Watches take turns at it, as at the disk. */
+  #oversized = 0;
   /** The waiting watches have seen all changes up to this revision. */
   #upTo = 0;
   /** New changes are being read for the waiting watches, or reported to one after the other. */
@@ -194,8 +210,8 @@ export class Watches {
    * Reads the next changes for one watch: at once if they are in memory, else when it is its turn.
    */
   catchUp(watch: OpenWatch): void {
-    if (watch.upTo >= this.#options.store().flushedRevision) {
-      this.#read(watch.query, (error, changes) => watch.read(error, changes));
+    if (watch.upTo >= Math.max(this.#oversized, this.#options.store().flushedRevision)) {
+      this.#readFor(watch, (error, changes) => watch.read(error, changes));
     } else {
       this.#behind.add(watch);
       this.#readNext();
@@ -207,7 +223,7 @@ export class Watches {
       if (this.#reads >= this.#options.limits.watchReads) return;
       this.#behind.delete(watch);
       this.#reads += 1;
-      this.#read(watch.query, (error, changes) => {
+      this.#readFor(watch, (error, changes) => {
         watch.read(error, changes);
         this.#options.scheduler.defer(() => {
           this.#reads -= 1;
@@ -217,8 +233,21 @@ export class Watches {
     }
   }
 
+  #readFor(watch: OpenWatch, done: ChangesDone): void {
+    const { query } = watch;
+    const store = this.#options.store();
+    if (query.cursor !== undefined && watch.cursorStore !== store) {
+      const error = new Error('the state was replaced in the middle of a revision');
+      return done(error, { type: 'changes', changes: [], upTo: query.after });
+    }
+    watch.cursorStore = store;
+    this.#read(query, done);
+  }
+
   #read(query: WatchQuery, done: ChangesDone): void {
-    const bounds = { limit: CHANGES, maxBytes: CHANGED_BYTES };
+    const { changedKeys: wholeChanges = MAX_CHANGED_KEYS } = this.#options.limits;
+    const limit = query.cursor === undefined ? CHANGES : Math.min(PIECE_CHANGES, wholeChanges);
+    const bounds = { limit, maxBytes: CHANGED_BYTES, wholeChanges };
     this.#options.store().changes({ ...query, ...bounds }, done);
   }
 
@@ -240,7 +269,9 @@ export class Watches {
 
   /** Each step reports to one watch, and yields the number of bytes that were reported. */
   *#reports(error: Error | undefined, changes: Changes): Generator<number> {
-    if (error !== undefined || changes.type === 'compacted') {
+    const isOversized = changes.type === 'changes' && changes.cursor !== undefined;
+    if (isOversized) this.#oversized = changes.upTo + 1;
+    if (error !== undefined || changes.type === 'compacted' || isOversized) {
       // Each watch reads for itself, because some have seen more than others, and may continue.
       // Move the common revision to the end first: a watch that has seen everything can then wait
       // again at once for new changes, instead of for the ones that are gone.
@@ -311,6 +342,9 @@ class OpenWatch implements Watch {
   readonly #watches: Watches;
   readonly #range: KeyRange;
   #upTo: number;
+  /** Present in the middle of a revision. It is valid only for `cursorStore`. */
+  #cursor: number | undefined;
+  cursorStore: WatchedStore | undefined;
   #done: PullDone | undefined;
   #isClosed = false;
 
@@ -361,12 +395,13 @@ class OpenWatch implements Watch {
   }
 
   get query(): WatchQuery {
-    return { after: this.#upTo, range: this.#range, withBefore: this.options.withBefore };
+    const { withBefore } = this.options;
+    return { after: this.#upTo, range: this.#range, withBefore, cursor: this.#cursor };
   }
 
   /** Waits with the other watches, or reads the history until it has caught up with them. */
   resume(): void {
-    if (this.#isClosed || this.#watches.wait(this)) return;
+    if (this.#isClosed || (this.#cursor === undefined && this.#watches.wait(this))) return;
     this.#watches.catchUp(this);
   }
 
@@ -377,9 +412,13 @@ class OpenWatch implements Watch {
     if (changes.type === 'compacted') {
       return this.#report(undefined, this.#watches.compacted(changes.oldestRevision), after);
     }
-    if (changes.changes.length > 0) return this.#report(undefined, changes, changes.upTo);
+    this.#cursor = changes.cursor;
+    const isPartial = changes.cursor !== undefined;
+    if (!isPartial) this.cursorStore = undefined;
+    const result = isPartial ? { isPartial, ...changes } : changes;
+    if (changes.changes.length > 0) return this.#report(undefined, result, changes.upTo);
     this.#upTo = changes.upTo;
-    if (changes.upTo > after) this.#watches.defer(() => this.resume());
+    if (changes.upTo > after || isPartial) this.#watches.defer(() => this.resume());
     else this.#watches.waitForMore(this);
   }
 }

@@ -35,7 +35,8 @@ const NOT_DONE: Readonly<Record<NotDoneReason, readonly [ProblemCode, string]>> 
   closing: ['closing', 'this replica is shutting down: use another replica'],
   diskFull: [
     'disk_full',
-    'too many replicas have a nearly full disk: delete keys to make room (deletes still work)',
+    'too many replicas have a nearly full disk: delete keys to make room (deletes still work; ' +
+      '`synod del` deletes in steps a range that is too large for the space left)',
   ],
   memoryFull: ['memory_full', MEMORY_REFUSAL],
 };

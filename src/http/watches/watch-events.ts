@@ -16,6 +16,8 @@ interface TextOptions {
   /** The part of the changes to send: `from` is inclusive, `to` is exclusive. */
   readonly from: number;
   readonly to: number;
+  /** Whether the last revision continues after these changes. */
+  readonly isPartial?: boolean;
 }
 
 function eventOf({ isExpired, item }: Change): 'put' | 'delete' | 'expire' {
@@ -52,7 +54,8 @@ export class WatchEventTexts {
     const known = texts.get(shape);
     if (known !== undefined) return known;
     const events = changes.slice(from, to).map((change, at) => {
-      const isLast = changes[from + at + 1]?.revision !== change.revision;
+      const isLast =
+        options.isPartial !== true && changes[from + at + 1]?.revision !== change.revision;
       const json =
         changes.length > SHARED_CHANGES
           ? jsonOf(change, withPrev, this.#ttl)

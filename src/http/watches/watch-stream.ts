@@ -139,6 +139,8 @@ class WatchedChanges implements StreamSource, Resumable {
   #sentUpTo: number;
   /** The changes that are being sent, piece by piece: one revision can change 100,000 keys. */
   #sending: { readonly changes: readonly Change[]; sent: number } | undefined;
+  /** Whether the last changes were only a piece of their revision. */
+  #isPartial = false;
 
   constructor(exchange: HttpExchange, options: WatchOptions) {
     this.#exchange = exchange;
@@ -172,21 +174,23 @@ class WatchedChanges implements StreamSource, Resumable {
         const { revision } = this.#exchange.context.replica.store;
         stream.finish(resetText(stream.format, revision, result.oldestRevision));
       } else {
-        this.#take(result.changes, stream);
+        this.#take(result.changes, result.isPartial === true, stream);
       }
     });
   }
 
   /** Changes that many watches get together count for the first of them. */
-  #take(changes: readonly Change[], stream: EventStream): void {
+  #take(changes: readonly Change[], isPartial: boolean, stream: EventStream): void {
     const { caller, context, response } = this.#exchange;
     const bytes = memoryOfChanges(changes);
-    if (bytes > PIECE_BYTES && !context.watchEventTexts.has(changes)) {
+    // The later pieces of a revision reuse the memory of its first.
+    if (!this.#isPartial && bytes > PIECE_BYTES && !context.watchEventTexts.has(changes)) {
       const share = context.unsent.shareOf(response);
       const missingBytes = bytes - share.keptBytes;
       if (missingBytes > 0 && !share.take(missingBytes))
         return this.#readAgain(missingBytes, (changes[0]?.revision ?? 0) - 1, stream);
     }
+    this.#isPartial = isPartial;
     this.#sending = { changes, sent: 0 };
     const { rules } = caller;
     if (rules === undefined) return this.#sendNext(stream);
@@ -213,6 +217,7 @@ class WatchedChanges implements StreamSource, Resumable {
   }
 
   #release(): void {
+    if (this.#isPartial) return;
     this.#exchange.context.unsent.shareOf(this.#exchange.response).release();
   }
 
@@ -226,7 +231,8 @@ class WatchedChanges implements StreamSource, Resumable {
       this.#sending = undefined;
       this.#sentUpTo = this.#watch.upTo;
     }
-    const shape = { format: stream.format, withPrev: this.#options.withBefore, from, to };
+    const [withPrev, isPartial] = [this.#options.withBefore, this.#isPartial];
+    const shape = { format: stream.format, withPrev, from, to, isPartial };
     stream.send(this.#exchange.context.watchEventTexts.bytes(changes, shape));
     if (to === changes.length) this.#release();
   }

@@ -1,4 +1,5 @@
 /** Reads what changed after a revision. That is the order in which the segments have it. */
+import { MAX_SUPERSEDED_BYTES } from '../../kv/apply-context.ts';
 import type { Item } from '../../kv/item.ts';
 import { isInRange } from '../../kv/key-range.ts';
 import { isSystemKey } from '../../kv/system-records.ts';
@@ -40,14 +41,18 @@ interface Found extends Omit<ChangedItem, 'before'> {
   before: Item | undefined;
 }
 
-/** All changes of one revision are returned together, and none above `revision`. */
+/** Returns no change above `revision`. */
 export function* readChanges(
   contents: Contents,
   finder: ChangeFinder,
   query: ChangesQuery,
   revision: number,
 ): Task<Changes | 'compacted'> {
-  const { after, range } = query;
+  const { after, cursor, range } = query;
+  if (cursor !== undefined) {
+    const piece = new ChangePage(contents, query, after + 1);
+    return (yield* piece.scan()) ? yield* piece.finish() : 'compacted';
+  }
   const { pointers, upTo } = yield* finder.find(range, after, revision);
   const page = new ChangePage(contents, query, pointers === undefined ? revision : upTo);
   const isRead = yield* pointers === undefined ? page.scan() : page.fetch(pointers);
@@ -63,7 +68,11 @@ class ChangePage {
   #upTo: number;
   /** The revision of the last record that was visited, and the place after it. */
   #last: number;
-  #place = 0;
+  #place: number;
+  /** Where the last revision begins in `#changes` and `#replaced`, and the size of what it replaced. */
+  #lastStart = { changes: 0, replaced: 0 };
+  #lastReplacedBytes = 0;
+  #cursor: number | undefined;
   #bytes = 0;
   #scanned = 0;
 
@@ -72,6 +81,7 @@ class ChangePage {
     this.#query = query;
     this.#upTo = Math.max(query.after, upTo);
     this.#last = query.after;
+    this.#place = query.cursor ?? 0;
   }
 
   /** Visits the changes of all keys. */
@@ -116,7 +126,31 @@ class ChangePage {
       for (const [number, { change }] of batch.entries()) change.before = records[number]?.item;
       at += records.length;
     }
-    return { type: 'changes', changes: this.#changes, upTo: this.#upTo };
+    const rest = this.#cursor === undefined ? {} : { cursor: this.#cursor };
+    return { type: 'changes', changes: this.#changes, upTo: this.#upTo, ...rest };
+  }
+
+  /** Ends the page before the change at this place, if its revision is too large to be held whole. */
+  #cutsRevision(revision: number, place: number): boolean {
+    const { cursor, limit, maxBytes, wholeChanges } = this.#query;
+    if (wholeChanges === undefined) return false;
+    const changes = this.#changes;
+    if (changes.at(-1)?.revision !== revision) {
+      this.#lastStart = { changes: changes.length, replaced: this.#replaced.length };
+      this.#lastReplacedBytes = 0;
+    }
+    if (cursor === undefined) {
+      const count = changes.length - this.#lastStart.changes;
+      if (count < wholeChanges && this.#lastReplacedBytes <= MAX_SUPERSEDED_BYTES) return false;
+      changes.length = this.#lastStart.changes;
+      this.#replaced.length = this.#lastStart.replaced;
+      if (changes.length === 0) this.#cursor = 0;
+    } else {
+      if (changes.length < limit && this.#bytes < maxBytes) return false;
+      this.#cursor = place;
+    }
+    this.#upTo = revision - 1;
+    return true;
   }
 
   /** Whether the next record, which has this revision, is part of the page. A full page ends before it. */
@@ -137,6 +171,7 @@ class ChangePage {
     this.#scanned += length;
     this.#place = place + length;
     if (isSystemKey(key) || !isInRange(key, this.#query.range)) return true;
+    if (this.#cutsRevision(revision, place)) return false;
     const copy = item === undefined ? undefined : { ...item, value: copyOf(item.value) };
     const isExpired = (role & EXPIRED) !== 0;
     const change = { revision, key, item: copy, before: undefined, isExpired };
@@ -146,6 +181,7 @@ class ChangePage {
     if (this.#query.withBefore && link !== undefined && item?.version !== 1) {
       this.#replaced.push({ change, ...link });
       this.#bytes += link.length;
+      this.#lastReplacedBytes += link.length;
     }
     return true;
   }

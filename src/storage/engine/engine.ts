@@ -176,7 +176,17 @@ export class Engine implements State, Importer {
   }
 
   get isMoving(): boolean {
-    return this.#flusher.hasWork;
+    return this.#flusher.hasWork || this.#writesAhead;
+  }
+
+  /**
+   * Whether a flush only writes the records of the unfinished slot, which would otherwise pile up in
+   * memory. No head names them yet, so a start cuts them off like a torn end.
+   */
+  get #writesAhead(): boolean {
+    const { end } = this.#contents.segments;
+    const isLarge = end - (this.#beforeSlot?.end ?? end) > this.#limits.workBytes;
+    return isLarge && this.durablyApplied > 0 && this.durablyApplied === this.appliedUpTo;
   }
 
   get flushing(): boolean {
@@ -332,12 +342,15 @@ export class Engine implements State, Importer {
   flush(done: (error: Error | undefined) => void): void {
     assert(this.#state === 'ready', `a flush while the state is ${this.#state}`);
     this.#state = 'flushing';
-    const totals = this.#beforeSlot ?? this.#contents.cut();
+    const writesAhead = this.#writesAhead;
+    const totals = writesAhead ? this.#contents.cut() : (this.#beforeSlot ?? this.#contents.cut());
     this.#taken = totals.end;
     const { compactedRevision, progress } = this;
     const isImported = progress !== undefined || this.#hasEndedImport;
     const flush = { totals, meta: this.#meta, compactedRevision, progress, isImported };
-    const task = this.#flusher.flush(flush);
+    const task = writesAhead
+      ? this.#contents.segments.write(totals.end)
+      : this.#flusher.flush(flush);
     run(this.#database, task, (outcome) => {
       const error = errorOf(outcome);
       this.#state = error === undefined ? 'ready' : 'failed';

@@ -3,6 +3,8 @@
  * segments that are half garbage. When the disk or the memory is short, and during a
  * defragmentation, the history is cut and the cleaner gets a stricter goal.
  */
+import type { KeyRange } from '../../kv/key-range.ts';
+import { END_OF_KEYS } from '../../kv/system-records.ts';
 import type {
   DefragmentDone,
   DiskCapacity,
@@ -24,6 +26,10 @@ const SEVERE_GARBAGE_SHARE = 1 / 64;
 const LEFT_SHARE = 1 / 8;
 /** Time for open watches to report a change before a defragmentation discards it. */
 const DEFRAGMENT_HISTORY_MS = 1_000;
+
+/** The size of a tombstone's record without its key. */
+const TOMBSTONE_OVERHEAD_BYTES = 40;
+const SAMPLED_KEYS = 32;
 
 interface Defragmentation {
   /** Segments from this offset on were begun after the request. */
@@ -80,6 +86,18 @@ export class Reclaimer implements SpaceReclaimer {
     };
     this.#waiters.add(done);
     return () => void this.#waiters.delete(done);
+  }
+
+  tombstoneBytes({ end = END_OF_KEYS, start }: KeyRange): number {
+    const { index } = this.#contents;
+    let [keys, bytes] = [0, 0];
+    index.scan(start, end, Infinity, (key, { lifetime }) => {
+      // A lifetime has a system record, which contains the key.
+      bytes += (lifetime === undefined ? 1 : 2) * (TOMBSTONE_OVERHEAD_BYTES + key.length);
+      keys += 1;
+      return keys < SAMPLED_KEYS;
+    });
+    return keys < SAMPLED_KEYS ? bytes : (bytes / keys) * index.count(start, end);
   }
 
   stop(): void {

@@ -1,4 +1,5 @@
 /** How a replica makes its state give back disk space and memory. Nothing here is replicated. */
+import type { KeyRange } from '../../kv/key-range.ts';
 
 /** The disk of the data directory, as it was last measured. */
 export interface DiskCapacity {
@@ -43,6 +44,8 @@ export interface SpaceReclaimer {
   tick(nowMs: number, shortage: DiskShortage | undefined): HistoryCut | undefined;
   /** Frees the garbage that the files hold now. The returned function ends the wait, not the work. */
   defragment(done: DefragmentDone): () => void;
+  /** Estimates what deleting the range would append, from its first keys. */
+  tombstoneBytes(range: KeyRange): number;
   /** No tick follows. */
   stop(): void;
 }

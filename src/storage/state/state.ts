@@ -227,6 +227,13 @@ export interface ChangesQuery {
   readonly range: KeyRange;
   /** Whether to include the items that the keys held before. */
   readonly withBefore: boolean;
+  /**
+   * The engine returns no revision whole that has more changes in the range than this, or previous
+   * items of more than `MAX_SUPERSEDED_BYTES`. The result then has a `cursor`.
+   */
+  readonly wholeChanges?: number;
+  /** From the last result. Reads a piece of the revision that follows `after`, within the limits. */
+  readonly cursor?: number | undefined;
   /** Once this many changes or bytes were read, no further revision is started. */
   readonly limit: number;
   readonly maxBytes: number;
@@ -234,7 +241,13 @@ export interface ChangesQuery {
 
 export type Changes =
   /** All changes in the range up to revision `upTo`, which is at most the state's. */
-  | { readonly type: 'changes'; readonly changes: readonly ChangedItem[]; readonly upTo: number }
+  | {
+      readonly type: 'changes';
+      readonly changes: readonly ChangedItem[];
+      readonly upTo: number;
+      /** The next revision has more changes from here on. `changes` is a piece of it, or empty. */
+      readonly cursor?: number;
+    }
   /** Some of the changes have been deleted, perhaps while they were being read. */
   | { readonly type: 'compacted'; readonly oldestRevision: number };
 

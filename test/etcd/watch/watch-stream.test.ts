@@ -57,6 +57,42 @@ function expectHonest({ responses }: Stream): void {
   expect(late).toEqual([]);
 }
 
+test('an oversized revision comes as adjacent fragments, but only to watches of much of it', () => {
+  const world = new ServiceWorld({
+    replicaLimits: { changedKeys: 2 },
+    limits: { requestBytes: 200 },
+  });
+  const keys = ['k1', 'k2', 'k3', 'k4', 'k5', 'k6', 'k7'];
+  for (const key of keys) world.put(key);
+  world.settle();
+  const stream = watch(world, [
+    create('k', 'l'),
+    create('k', 'l', { prev_kv: true }),
+    create('k1', 'k3'),
+    create('k', 'l', { filters: [1] }),
+  ]);
+  const value = bytes('v');
+  const put = { type: 'put', key: 'k0', value, contentType: '' } as const;
+  const whenMet = [put, { type: 'deleteKeys', start: 'k1' } as const];
+  world.write({ type: 'transaction', guards: [], whenMet });
+  stream.request(PROGRESS);
+  world.put('k1');
+  world.settle();
+  const all = ['k0@9', ...keys.map((key) => `-${key}@9`), 'k1@10'];
+  expect([0, 1, 2, 3].map((id) => eventsOf(stream, id))).toEqual([
+    all,
+    all,
+    ['-k1@9', '-k2@9', 'k1@10'],
+    ['k0@9', 'k1@10'],
+  ]);
+  const { responses } = stream;
+  const joins = responses.flatMap(({ fragment, watch_id }, at) =>
+    fragment ? [`${watch_id} ${responses[at + 1]?.watch_id}`] : [],
+  );
+  expect(new Set(joins)).toEqual(new Set(['0 0', '1 1']));
+  expectHonest(stream);
+});
+
 describe('a stream of watches', () => {
   test('gives each watch an id and the events of its keys, also after a half-close', () => {
     const world = new ServiceWorld();

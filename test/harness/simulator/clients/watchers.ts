@@ -133,14 +133,16 @@ export class Watcher {
     this.#pull(this.#watch);
   }
 
-  #pull(watch: Watch): void {
+  /** `pieces`: what it has of a revision that is reported in pieces. */
+  #pull(watch: Watch, pieces: Changes['changes'] = []): void {
     this.#isPulling = true;
     watch.pull((error, result) => {
       this.#isPulling = false;
       if (this.#watch !== watch) return;
       if (error !== undefined) this.#host = undefined;
       else if (result.type === 'compacted') this.#compacted(result.oldestRevision);
-      else this.#take(watch, result);
+      else if (result.isPartial === true) this.#pull(watch, [...pieces, ...result.changes]);
+      else this.#take(watch, { ...result, changes: [...pieces, ...result.changes] });
     });
   }
 

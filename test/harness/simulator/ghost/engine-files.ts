@@ -41,8 +41,16 @@ export class EngineFiles {
     if (this.#cleaning.delete(id)) this.#probes.reached('crashMidCleaning');
     if (before?.progress !== undefined) this.#probes.reached('moveResumed');
     if (before?.checkpoint.bytes) this.#probes.reached('checkpointLoaded');
+    let isInSlot = false;
+    const applySteps = store.applySteps.bind(store);
+    store.applySteps = function* (change) {
+      isInSlot = true;
+      yield* applySteps(change);
+      isInSlot = false;
+    };
     const flush = store.flush.bind(store);
     store.flush = (done) => {
+      const mayWriteAhead = isInSlot && store.appliedUpTo === store.durablyApplied;
       const isOnlyMoved =
         isEngine(store) && store.pendingBytes > 0 && store.revision === before?.meta.revision;
       const wasOld = !isEngine(store);
@@ -50,7 +58,8 @@ export class EngineFiles {
       flush((error) => {
         this.#cleaning.delete(id);
         const head = error === undefined && !isDamaged() ? engineIn(database) : undefined;
-        if (head !== undefined) this.#check(`replica ${id}`, store, head, database.files.sizes);
+        if (head !== undefined)
+          this.#check(`replica ${id}`, store, head, database.files.sizes, mayWriteAhead);
         if (head !== undefined && isOnlyMoved) this.#probes.reached('recordMoved');
         if (head !== undefined && wasOld) this.#probes.reached('stateMoved');
         before = headIn(database);
@@ -59,16 +68,24 @@ export class EngineFiles {
     };
   }
 
-  #check(where: string, store: State, head: Head, files: ReadonlyMap<string, number>): void {
+  #check(
+    where: string,
+    store: State,
+    head: Head,
+    files: ReadonlyMap<string, number>,
+    mayWriteAhead: boolean,
+  ): void {
     const { checkpoint, meta, segments } = head;
     const sum = this.sums.after(meta.appliedUpTo);
     const text = `slot ${meta.appliedUpTo} at ${where}`;
     check(sum?.digests === meta.contentSum, "I12: the engine's sum is that of its items", text);
     const named = new Map(segments.map((segment) => [segmentName(segment), segment.length]));
     if (checkpoint.bytes > 0) named.set(checkpointName(checkpoint), checkpoint.bytes);
+    const last = segments.at(-1);
+    const growing = mayWriteAhead && last !== undefined ? segmentName(last) : undefined;
     for (const [name, bytes] of named) {
       check(
-        files.get(name) === bytes,
+        name === growing ? (files.get(name) ?? 0) >= bytes : files.get(name) === bytes,
         "I13: the engine's files are as its head says",
         `${name}, ${text}`,
       );
