@@ -273,6 +273,7 @@ function openNetwork(parts: Parts): Promise<HttpNetwork> {
         if (parts.host === undefined) done({ type: 'notApplied', reason: 'notReady' });
         else parts.host.serveMembershipRequest(request, done);
       },
+      keepSnapshot: (from) => parts.host?.keepSnapshot(from),
       serveSnapshot(from, request, done) {
         if (parts.host === undefined) done(undefined);
         else parts.host.serveSnapshot(from, request, done);

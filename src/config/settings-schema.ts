@@ -312,7 +312,7 @@ const limitsSchema = z.strictObject({
   snapshotBytesPerSecond: z
     .int()
     .min(1_000)
-    .default(33_554_432)
+    .default(134_217_728)
     .describe('maximum rate at which snapshots are read, for all peers together'),
   listItems: z
     .int()

@@ -65,6 +65,8 @@ export interface SnapshotTransfer {
   /** Copied so far. */
   readonly records: number;
   readonly bytes: number;
+  /** An estimate of `bytes` at the end, if the sender has one. */
+  readonly expectedBytes?: number;
 }
 
 export interface ReplicaStatus {

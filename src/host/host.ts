@@ -370,6 +370,10 @@ export class Host implements ReplicaApi, NetworkHandlers {
     else this.#lifecycle.snapshots.serve(from, request, done);
   }
 
+  keepSnapshot(from: ReplicaId): void {
+    this.#lifecycle.snapshots.keep(from);
+  }
+
   serveProbe(): Probed {
     const { directory, diskSpace, version, wallMs } = this.#options;
     const { genesis, incarnation } = directory;

@@ -13,6 +13,9 @@ import { memoryWarning } from '../replica/memory-pressure.ts';
 import type { Replica } from '../replica/replica.ts';
 import { SUSPECT_ADVICE } from '../replica/lost-writes.ts';
 
+/** The start of the reason why a lagging replica is not ready. */
+export const CATCHING_UP = 'catching up';
+
 export function runningStatus(
   replica: Replica,
   host: {
@@ -91,7 +94,17 @@ function reasonsOf(
   if (host.leader === undefined) reasons.push('no leader is known');
   if (isFetchingSnapshot(core) && core.role.name !== 'leader')
     reasons.push('too far behind for the logs of its peers; fetching a snapshot from one of them');
-  if (isCatchingUp(core)) reasons.push(`catching up from slot ${core.learner.chosenUpTo}`);
+  const obstacle = replica.peers.readObstacle(core);
+  if (obstacle === 'behind' || isCatchingUp(core)) {
+    const { announced, appliedUpTo, chosenUpTo } = core.learner;
+    reasons.push(
+      `${CATCHING_UP} from slot ${appliedUpTo} to ${Math.max(announced.upTo, chosenUpTo)}`,
+    );
+  } else if (obstacle === 'unheard') {
+    reasons.push(
+      'the leader does not hear this replica; check the network from here to its peer port',
+    );
+  }
   return reasons;
 }
 

@@ -8,7 +8,7 @@
 import { accept, release } from './acceptor.ts';
 import { assert } from './assert.ts';
 import { isAtLeast, type ReplicaId } from './ballot.ts';
-import { isSameCommand, type Proposal, type Slot } from './command.ts';
+import { commandBytes, isSameCommand, type Proposal, type Slot } from './command.ts';
 import type { CoreState, Fetching, LearnerState } from './core-state.ts';
 import type { Input } from './effects.ts';
 import { isRoundTooHigh, stepDown, yieldTo } from './election.ts';
@@ -19,10 +19,12 @@ import { peersOf, type Turn } from './turn.ts';
 /** Ticks without progress before slots are fetched. Most gaps close by themselves sooner. */
 const PATIENCE_TICKS = 3;
 /**
- * A fetch without an answer after this many ticks counts as failed. If the peer is known to be cut
+ * A fetch that has been silent for this many ticks counts as failed. If the peer is known to be cut
  * off, this replica does not wait so long.
  */
 const FETCH_TICKS = 300;
+/** Backpressure: no more slots are fetched while this much of them waits to be applied. */
+const MAX_UNAPPLIED_BYTES = 8 * 1024 * 1024;
 
 type FetchedSlots = Pick<Extract<Input, { type: 'fetched' }>, 'proposals' | 'floor'>;
 
@@ -34,6 +36,12 @@ export function receiveSnapshotFailed({ learner }: CoreState, from: ReplicaId): 
   learner.floors.delete(from);
   noteFailed(learner, from);
   learner.failedSnapshots = [...learner.failedSnapshots.filter((id) => id !== from), from];
+}
+
+/** Waits for the peer whose slots are arriving, because another fetch would only share the link. */
+export function receiveFetchProgress(core: CoreState, from: ReplicaId): void {
+  if (isFetchingSnapshot(core)) return;
+  core.learner.fetching = { from, what: 'slots', fromLeader: false, ticks: 0, isArriving: true };
 }
 
 /** Takes over chosen slots that a peer has sent, in order, and asks for more. */
@@ -105,7 +113,8 @@ export function tickLearner(turn: Turn): void {
     fetching.ticks += 1;
     if (fetching.what === 'snapshot') return;
     const hasLostSource = fetching.fromLeader && election.leader !== fetching.from;
-    const leader = leaderToAskInstead(turn.core, fetching);
+    const leader =
+      fetching.isArriving === true ? undefined : leaderToAskInstead(turn.core, fetching);
     const isInTime = fetching.ticks < FETCH_TICKS + turn.core.extraTicks;
     if (!hasLostSource && leader === undefined && isInTime) return;
     stopWaitingFor(turn.core, fetching.from);
@@ -160,7 +169,7 @@ export function fetchIfBehind(turn: Turn, patienceTicks: number): void {
   if (core.ended !== undefined) return;
   const patience = learner.isPausing ? PATIENCE_TICKS : patienceTicks;
   if (learner.fetching !== undefined || learner.behindTicks < patience) return;
-  if (!hasRoomToPull(core)) return;
+  if (!hasRoomToPull(core) || isNextOnItsWay(core)) return;
   const source = sourceOf(core);
   if (source === undefined) return;
   const { from, what } = source;
@@ -173,7 +182,23 @@ export function fetchIfBehind(turn: Turn, patienceTicks: number): void {
 /** Whether there is memory for more slots. If the store has applied everything, there must be. */
 function hasRoomToPull({ acceptor, learner, limits }: CoreState): boolean {
   const behind = learner.chosenUpTo - learner.appliedUpTo;
-  return behind === 0 || (behind <= limits.openSlots && acceptor.openBytes < limits.openBytes);
+  if (behind === 0) return true;
+  if (behind > limits.openSlots || acceptor.openBytes >= limits.openBytes) return false;
+  let bytes = 0;
+  for (const [slot, { command }] of acceptor.accepted) {
+    if (slot <= learner.chosenUpTo) bytes += commandBytes(command);
+  }
+  return bytes < MAX_UNAPPLIED_BYTES;
+}
+
+/**
+ * Whether the `accept` for the next slot may still be crossing a slow link. Heartbeats overtake it,
+ * but later `accept`s and the leader's status do not, so either of those shows that it was lost.
+ */
+function isNextOnItsWay({ acceptor, election, learner }: CoreState): boolean {
+  if (!learner.isLeaderSending || election.leader === undefined) return false;
+  const reported = learner.peersChosenUpTo.get(election.leader) ?? 0;
+  return Math.max(acceptor.highestSlot, reported) <= learner.chosenUpTo;
 }
 
 /**

@@ -41,6 +41,8 @@ export const ACCESS_CONTROL: Level = 2;
 export const ETCD_OPERATIONS: Level = 3;
 /** From this level on, a write survives its leader, and peers may use what version 0.4.0 added. */
 export const CALM_CLUSTER: Level = 4;
+/** From this level on, slots and snapshots are streamed, and a snapshot tells its expected size. */
+export const FETCH_STREAMS: Level = 5;
 /** From this level on, there can be users and roles. */
 export const USERS_AND_ROLES: Level = 4;
 /** From this level on, a range delete takes a million keys of any size (kv/range-deletes). */

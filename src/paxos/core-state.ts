@@ -51,6 +51,8 @@ export interface Fetching {
   readonly what: 'slots' | 'snapshot';
   /** The peer was the leader when it was asked. */
   readonly fromLeader: boolean;
+  /** The response has begun to arrive, and `ticks` counts from its latest bytes. */
+  readonly isArriving?: boolean;
   ticks: number;
 }
 
@@ -78,6 +80,8 @@ export interface LearnerState {
   slowPeer: ReplicaId | undefined;
   /** The last fetch brought nothing, so the next one waits. */
   isPausing: boolean;
+  /** A message from the leader had partly arrived at the last tick. */
+  isLeaderSending: boolean;
 }
 
 export interface ElectionState {
@@ -374,6 +378,7 @@ export function createCoreState(options: CoreOptions): CoreState {
       failedSnapshots: [],
       slowPeer: undefined,
       isPausing: false,
+      isLeaderSending: false,
     },
     election: {
       heard: ZERO_BALLOT,

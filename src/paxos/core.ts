@@ -17,6 +17,7 @@ import {
 import {
   notePeer,
   receiveFetched,
+  receiveFetchProgress,
   receiveSnapshotFailed,
   stopWaitingFor,
   tickLearner,
@@ -81,6 +82,7 @@ function handleInput(turn: Turn, input: Input): void {
       break;
     case 'tick':
       core.extraTicks = input.extraTicks ?? 0;
+      core.learner.isLeaderSending = input.isLeaderSending ?? false;
       if (core.role.name === 'leader') core.role.heartbeatIn -= input.missedTicks ?? 0;
       tick(turn, input.diskStalled, input.isPromisePending ?? false);
       break;
@@ -95,7 +97,10 @@ function handleInput(turn: Turn, input: Input): void {
       break;
     case 'linkClosed':
       receiveLinkClosed(turn, input.peer);
-      stopWaitingFor(core, input.peer);
+      if (core.learner.fetching?.isArriving !== true) stopWaitingFor(core, input.peer);
+      break;
+    case 'fetchProgress':
+      receiveFetchProgress(core, input.from);
       break;
     case 'fetched':
       receiveFetched(turn, input.from, input);

@@ -18,6 +18,7 @@ export type Input =
    * `extraTicks`: how much longer than the least to wait for others (timeouts.ts); 0 if absent.
    * `missedTicks`: how many ticks the replica was not running. They are nobody's silence.
    * `isPromisePending`: the write of the latest promise is not durable yet.
+   * `isLeaderSending`: a message from the leader has partly arrived.
    */
   | {
       readonly type: 'tick';
@@ -25,6 +26,7 @@ export type Input =
       readonly extraTicks?: number;
       readonly missedTicks?: number;
       readonly isPromisePending?: boolean;
+      readonly isLeaderSending?: boolean;
     }
   /** Proposes a batch in the next slot. Only allowed while `canPropose` is true. */
   | { readonly type: 'propose'; readonly bytes: Uint8Array }
@@ -34,6 +36,8 @@ export type Input =
   | { readonly type: 'read'; readonly nonce: number }
   /** The stream from a peer has ended, which hints that the peer is down. */
   | { readonly type: 'linkClosed'; readonly peer: ReplicaId }
+  /** A part of the response to a `fetch` has arrived. Optional, but slow links need it. */
+  | { readonly type: 'fetchProgress'; readonly from: ReplicaId }
   /** Chosen slots from a peer, in order; `undefined` if the fetch failed. */
   | {
       readonly type: 'fetched';

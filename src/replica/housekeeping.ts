@@ -221,12 +221,20 @@ export class Housekeeping {
     diskSpeed.tick(nowMs, Math.max(writingMs, diskWaits.busyMs(nowMs)));
     const diskStalled = diskSpeed.isStalled(loop.core, patience.extraMs, peers);
     const { extraTicks } = patience;
+    const isLeaderSending = peers.isLeaderSending(loop.core);
     const lateTicks = Math.floor(lateMs / limits.tickMs);
     const madeUp = Math.min(lateTicks, Math.floor(extraTicks / limits.core.leaderTimeoutTicks));
     for (let left = ticks + madeUp; left > 0; left -= 1) {
       const missedTicks = left === 1 ? lateTicks - madeUp : 0;
       const isPromisePending = !loop.commit.isDurable(loop.core.acceptor.promisedWrite);
-      loop.input({ type: 'tick', diskStalled, extraTicks, missedTicks, isPromisePending });
+      loop.input({
+        type: 'tick',
+        diskStalled,
+        extraTicks,
+        missedTicks,
+        isPromisePending,
+        isLeaderSending,
+      });
     }
   }
 

@@ -126,7 +126,7 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
   },
   snapshots: {
     chunkBytes: 256 * 1024,
-    bytesPerSecond: 32 * 1024 * 1024,
+    bytesPerSecond: 128 * 1024 * 1024,
     sent: 2,
     idleMs: 60_000,
     retryMs: 200,

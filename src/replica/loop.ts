@@ -18,6 +18,7 @@ import { unreachable } from '../paxos/assert.ts';
 import type { Membership } from '../paxos/membership.ts';
 import type { Message } from '../paxos/messages.ts';
 import type { Network } from '../transport/network.ts';
+import { ChosenFetcher } from './chosen-fetcher.ts';
 import { GroupCommit, type LogAppender } from './group-commit.ts';
 import type { StepWatchers } from './traces/step-watchers.ts';
 import type { Clock, Meter, Scheduler } from './ports.ts';
@@ -75,6 +76,7 @@ const STAGES = ['events', 'vote', 'apply', 'turnEnd', 'write'] as const;
 export class Loop {
   readonly commit: GroupCommit;
   readonly #options: LoopOptions;
+  readonly #fetcher: ChosenFetcher;
   #core: CoreState;
   #events: (() => void)[] = [];
   readonly #onIdle: ((error: Error | undefined) => void)[] = [];
@@ -89,6 +91,11 @@ export class Loop {
     this.#options = options;
     this.#core = options.core;
     this.commit = new GroupCommit(options.log, options.meter);
+    this.#fetcher = new ChosenFetcher({
+      ...options,
+      isStopped: () => this.#isStopped,
+      post: (input) => this.post(() => this.input(input)),
+    });
   }
 
   /** The core of the current epoch. Each epoch has a new one. */
@@ -238,7 +245,10 @@ export class Loop {
       case 'chosen':
         return handlers.onChosen(effect.slot, effect.command);
       case 'fetch':
-        return this.#fetchChosen(effect.to, effect.from);
+        return this.#fetcher.fetch(effect.to, {
+          epoch: this.core.membership.epoch,
+          from: effect.from,
+        });
       case 'fetchSnapshot':
         return this.#fetchSnapshot(effect.to, effect.above);
       case 'roleChanged':
@@ -294,16 +304,6 @@ export class Loop {
 
   #sent(to: ReplicaId, message: Message): void {
     for (const watcher of this.#options.stepWatchers.all) watcher.sent?.(this.core, to, message);
-  }
-
-  #fetchChosen(to: ReplicaId, from: Slot): void {
-    const { network, catchUpBytes } = this.#options;
-    const { epoch } = this.core.membership;
-    network.fetchChosen(to, { epoch, from, maxBytes: catchUpBytes }, (answer) => {
-      const proposals = answer?.type === 'chosenSlots' ? answer.proposals : undefined;
-      const floor = answer?.type === 'trimmed' ? answer.floor : undefined;
-      this.post(() => this.input({ type: 'fetched', from: to, proposals, floor }));
-    });
   }
 
   #fetchSnapshot(to: ReplicaId, above: Slot): void {

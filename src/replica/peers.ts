@@ -11,6 +11,7 @@ import type { ReadGrant } from './outcomes.ts';
 import type { Divergence } from './divergence.ts';
 import { missingVotersWarning } from './membership/missing-voters.ts';
 import type { Clock, DiskSpace } from './ports.ts';
+import { type ReadObstacle, ReadReadiness } from './reads/read-readiness.ts';
 
 export interface MemberStatus {
   readonly id: ReplicaId;
@@ -49,6 +50,7 @@ export class Peers {
   readonly #options: PeersOptions;
   readonly #statuses = new Map<ReplicaId, Status>();
   readonly #heardAtMs = new Map<ReplicaId, number>();
+  readonly #readiness = new ReadReadiness();
   readonly #beganAtMs: number;
   #leaderSeenAtMs: number;
   /** The status that was last sent, as JSON; empty if the last interval was skipped. */
@@ -94,7 +96,19 @@ export class Peers {
 
   tick(core: CoreState, nowMs: number): void {
     if (knowsLeader(core)) this.#leaderSeenAtMs = nowMs;
+    this.#readiness.check(core, nowMs, this.#options.patience.extraMs);
     this.#refresh(core, knownAsOf(core, nowMs));
+  }
+
+  /** Why this replica cannot serve reads although it follows a leader. */
+  readObstacle(core: CoreState): ReadObstacle | undefined {
+    const { clock, patience } = this.#options;
+    return this.#readiness.check(core, clock.nowMs(), patience.extraMs);
+  }
+
+  /** Whether a message from the leader has partly arrived. */
+  isLeaderSending({ election: { leader } }: CoreState): boolean {
+    return leader !== undefined && this.#options.network.isReceiving?.(leader) === true;
   }
 
   /** How long no leader has been known, in ms. */

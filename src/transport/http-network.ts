@@ -19,8 +19,10 @@ import type {
   Addressed,
   ChosenResponse,
   ChosenRequest,
+  Fetched,
   Network,
   NetworkHandlers,
+  OnProgress,
   SnapshotResponse,
   SnapshotRequest,
 } from './network.ts';
@@ -178,6 +180,7 @@ export class HttpNetwork implements Network {
         this.#isClosed ? done(undefined) : options.handlers.serveChosen(request, done, by),
       serveSnapshot: (from, request, done) =>
         this.#isClosed ? done(undefined) : options.handlers.serveSnapshot(from, request, done),
+      keepSnapshot: (from) => this.#isClosed || options.handlers.keepSnapshot?.(from),
       serveProbe: () => (this.#isClosed ? undefined : options.handlers.serveProbe()),
       serveEtcdUrl: () => ({ url: options.etcdUrl?.() ?? null }),
       serveMoveRoom: () => options.moveRoom?.(),
@@ -248,9 +251,14 @@ export class HttpNetwork implements Network {
     return this.#links.get(to)?.isLinked ?? false;
   }
 
+  isReceiving(from: ReplicaId): boolean {
+    return this.#server.isReceiving(from);
+  }
+
   send(to: ReplicaId, message: PeerMessage): boolean {
     const link = this.#links.get(to);
     if (link === undefined || !link.isLinked) return false;
+    if (link.isCarrying(message)) return true;
     const line = this.#signer.signIfFits(to, message);
     if (line === undefined) {
       this.#counters.count('lineTooLong');
@@ -264,21 +272,31 @@ export class HttpNetwork implements Network {
   fetchChosen(
     to: ReplicaId,
     request: ChosenRequest,
-    done: (response: ChosenResponse | undefined) => void,
+    done: Fetched<ChosenResponse>,
+    onProgress?: OnProgress,
   ): void {
-    const peer = this.#directory.peers.get(to);
-    if (peer === undefined || this.#isClosed) return queueMicrotask(() => done(undefined));
-    return this.#chosenClient.fetch(peer, request, done);
+    this.#catchUp(this.#chosenClient, to, [request, done, onProgress]);
   }
 
   fetchSnapshot(
     to: ReplicaId,
     request: SnapshotRequest,
-    done: (response: SnapshotResponse | undefined) => void,
+    done: Fetched<SnapshotResponse>,
+    onProgress?: OnProgress,
+  ): void {
+    this.#catchUp(this.#snapshotClient, to, [request, done, onProgress]);
+  }
+
+  #catchUp<Request, Response>(
+    client: RequestClient<Request, Response>,
+    to: ReplicaId,
+    [request, done, onProgress]: [Request, Fetched<Response>, OnProgress | undefined],
   ): void {
     const peer = this.#directory.peers.get(to);
-    if (peer === undefined || this.#isClosed) return queueMicrotask(() => done(undefined));
-    return this.#snapshotClient.fetch(peer, request, done);
+    if (peer === undefined || this.#isClosed) queueMicrotask(() => done(undefined));
+    else if (this.#directory.knowsFetchStreams(to))
+      client.fetchStreamed(peer, request, done, onProgress);
+    else client.fetch(peer, request, done, onProgress);
   }
 
   probe(to: Addressed, done: (response: Probed | undefined) => void): void {

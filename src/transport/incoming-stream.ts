@@ -13,7 +13,7 @@ import type { TransportLimits } from './limits.ts';
 import { LineSplitter } from './line-splitter.ts';
 import type { StreamMessage } from './messages/messages.ts';
 import { sendProblem, type RefusalCounters, type RefusalReason } from './refusal.ts';
-import { STREAM_TYPE } from './routes.ts';
+import { RECEIVING_LINE, STREAM_TYPE } from './routes.ts';
 import type { Timers } from './timers.ts';
 
 export interface IncomingStreamOptions {
@@ -47,6 +47,8 @@ export interface RefusedSender {
 
 /** To read such a line and to act on it would together hold the event loop too long. */
 const LONG_LINE_BYTES = 1024 * 1024;
+/** A frame that is incomplete for this long is reported, before the peer's core sends it again. */
+const REPORT_MS = 50;
 
 export class IncomingStream {
   readonly #options: IncomingStreamOptions;
@@ -57,6 +59,8 @@ export class IncomingStream {
   #ended = false;
   #silentPeriods = 0;
   #cancelTimer: () => void;
+  #saidReceiving = false;
+  #cancelReport: (() => void) | undefined;
 
   constructor(options: IncomingStreamOptions) {
     this.#options = options;
@@ -73,6 +77,11 @@ export class IncomingStream {
     return this.#sender;
   }
 
+  /** Whether a frame has begun to arrive, and is not handed on yet. */
+  get isReceiving(): boolean {
+    return this.#splitter.isMidLine || this.#held !== undefined;
+  }
+
   get #address(): string | undefined {
     return this.#options.request.socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/, '');
   }
@@ -83,6 +92,7 @@ export class IncomingStream {
     this.#ended = true;
     this.#release();
     this.#cancelTimer();
+    this.#cancelReport?.();
     this.#options.request.destroy();
     this.#options.onEnd(this);
   }
@@ -92,6 +102,24 @@ export class IncomingStream {
     this.#silentPeriods = 0;
     const fits = this.#splitter.push(chunk, this.#maxLineBytes, (line) => this.#onLine(line));
     if (!fits) this.#refuse('lineTooLong');
+    else this.#planReport();
+  }
+
+  /** Tells the peer soon when its frames begin to arrive slowly, and when they have all arrived. */
+  #planReport(): void {
+    if (this.#ended || this.#sender === undefined) return;
+    if (this.#splitter.isMidLine === this.#saidReceiving) {
+      this.#cancelReport?.();
+      this.#cancelReport = undefined;
+    } else this.#cancelReport ??= this.#options.timers.after(REPORT_MS, () => this.#report());
+  }
+
+  #report(): void {
+    const { response } = this.#options;
+    this.#saidReceiving = this.#splitter.isMidLine;
+    this.#planReport();
+    if (response.writableNeedDrain || response.writableEnded) return;
+    response.write(this.#saidReceiving ? RECEIVING_LINE : '\n');
   }
 
   readonly #maxLineBytes = (): number => {
@@ -154,11 +182,11 @@ export class IncomingStream {
   }
 
   #planPeriod(): void {
-    const { timers, limits, response } = this.#options;
+    const { timers, limits } = this.#options;
     this.#cancelTimer = timers.after(limits.keepAliveMs, () => {
       this.#silentPeriods += 1;
       if (this.#silentPeriods > limits.silentPeriods) return this.end();
-      if (!response.writableNeedDrain && !response.writableEnded) response.write('\n');
+      this.#report();
       this.#planPeriod();
     });
   }
@@ -176,6 +204,7 @@ export class IncomingStream {
     this.#ended = true;
     this.#release();
     this.#cancelTimer();
+    this.#cancelReport?.();
     this.#options.counters.count(reason);
     sendProblem(this.#options.response, reason);
     this.#options.onEnd(this);

@@ -22,7 +22,7 @@ export interface TransportLimits {
   readonly handshakeMs: number;
   readonly minBackOffMs: number;
   readonly maxBackOffMs: number;
-  /** One catch-up request, from its start to its last byte, at both ends. */
+  /** Both ends give up a request after this much silence. A catch-up may take any time. */
   readonly fetchMs: number;
   /**
    * Asking a replica who it is. It can answer at once, and the membership request that waits for
@@ -90,3 +90,12 @@ export const MAX_SNAPSHOT_BYTES = 6_000_000;
 export const MAX_SNAPSHOT_KEY_BYTES = 4_096;
 /** How long the client of a forwarded request may still wait: one day. */
 export const MAX_REMAINING_MS = 86_400_000;
+
+/** A fetch stream runs ahead of its replica by at most this, plus one frame. */
+export const MAX_READ_AHEAD_BYTES = 8 * MIB;
+export const MAX_READ_AHEAD_FRAMES = 256;
+
+/** The credit that a frame of a fetch stream uses. The minimum bounds the number of short frames. */
+export function creditFor(lineBytes: number): number {
+  return Math.max(lineBytes, MAX_READ_AHEAD_BYTES / MAX_READ_AHEAD_FRAMES);
+}

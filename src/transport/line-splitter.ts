@@ -18,6 +18,10 @@ export class LineSplitter {
   /** How many lines have come since the last long one. */
   #shortLines = 0;
 
+  get isMidLine(): boolean {
+    return this.#pendingBytes > 0;
+  }
+
   /**
    * Calls `onLine` for each complete line, without its line break. The line is a view that is only
    * valid during the call. Stops when `onLine` returns false. Returns false as soon as a line is

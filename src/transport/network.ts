@@ -56,6 +56,8 @@ export interface SnapshotPart {
   readonly digest: string;
   /** Totals of the whole snapshot. Only in the last chunk. */
   readonly totals: { readonly records: number; readonly bytes: number } | undefined;
+  /** An estimate of `totals.bytes`, for showing the progress. Sent from level 5 on. */
+  readonly expectedBytes?: number;
 }
 
 export type SnapshotResponse =
@@ -78,6 +80,12 @@ export interface KnownWrites {
 
 export const NO_KNOWN_WRITES: KnownWrites = { sequence: 0, witnessed: 0 };
 
+/** Gets `undefined` if the fetch failed. `hasNext`: the following response has arrived too. */
+export type Fetched<Response> = (response: Response | undefined, hasNext?: boolean) => void;
+
+/** A part of the response has arrived. Returning false aborts the fetch, without a call of `done`. */
+export type OnProgress = () => boolean;
+
 export interface Network {
   /**
    * False: there is no link or the peer's queue is full, and nothing was sent. True: the message
@@ -85,17 +93,22 @@ export interface Network {
    * several peers in a row, it is encoded once.
    */
   send(to: ReplicaId, message: PeerMessage): boolean;
-  /** Uses a separate request. `undefined` if it failed: ask again, or ask another peer. */
+  /**
+   * Uses a separate connection, and fails on silence, never on duration. The network may read ahead
+   * of a caller that requests consecutive slots.
+   */
   fetchChosen(
     to: ReplicaId,
     request: ChosenRequest,
-    done: (response: ChosenResponse | undefined) => void,
+    done: Fetched<ChosenResponse>,
+    onProgress?: OnProgress,
   ): void;
   /** The same for a chunk of a snapshot. */
   fetchSnapshot(
     to: ReplicaId,
     request: SnapshotRequest,
-    done: (response: SnapshotResponse | undefined) => void,
+    done: Fetched<SnapshotResponse>,
+    onProgress?: OnProgress,
   ): void;
   /** Asks the replica at this address who it is. It need not be a peer. */
   probe(to: Addressed, done: (response: Probed | undefined) => void): void;
@@ -107,6 +120,8 @@ export interface Network {
   ): void;
   /** Whether the peer has accepted our stream, as far as we know. */
   isLinked(to: ReplicaId): boolean;
+  /** Whether a message from the peer has partly arrived. Absent if messages arrive as a whole. */
+  isReceiving?(from: ReplicaId): boolean;
 }
 
 /** A replica and its address. */
@@ -144,6 +159,8 @@ export interface NetworkHandlers {
     request: SnapshotRequest,
     done: (response: SnapshotResponse | undefined) => void,
   ): void;
+  /** The peer is still receiving chunks that were served, so its snapshot is not idle. */
+  keepSnapshot?(from: ReplicaId): void;
   /** Answers any replica that has the cluster's secret. `undefined` if it cannot answer yet. */
   serveProbe(): Probed | undefined;
   serveMembershipRequest(

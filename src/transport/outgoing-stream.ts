@@ -14,7 +14,7 @@ import { bytesOfLine } from './line-splitter.ts';
 import { type ConnectOptions, failureText, lastingTrouble, postToPeer } from './peer-request.ts';
 import { refusalIn } from './peer-warnings.ts';
 import type { RefusalReason } from './refusal.ts';
-import { STREAM_PATH } from './routes.ts';
+import { RECEIVING_LINE, STREAM_PATH } from './routes.ts';
 import type { Timers } from './timers.ts';
 
 export interface OutgoingStreamOptions extends ConnectOptions {
@@ -49,6 +49,7 @@ export class OutgoingStream {
   #queuedBytes = 0;
   #flushPlanned = false;
   #socketFull = false;
+  #isBackedUp = false;
   #hasWrittenThisPeriod = false;
   #silentPeriods = 0;
   #cancelTimer: () => void = () => {};
@@ -79,6 +80,11 @@ export class OutgoingStream {
 
   get isLinked(): boolean {
     return this.#state === 'linked';
+  }
+
+  /** Whether the peer has reported that it is still receiving what was sent. */
+  get isBackedUp(): boolean {
+    return this.#isBackedUp;
   }
 
   /** Takes a line in pieces. False: it was not accepted, and nothing of it is sent. */
@@ -116,6 +122,7 @@ export class OutgoingStream {
 
   #onData(piece: Buffer): void {
     this.#silentPeriods = 0;
+    this.#isBackedUp = piece.toString('latin1').endsWith(RECEIVING_LINE);
     const refusal = this.#refusal;
     if (refusal === undefined) return;
     refusal.problem += piece.toString('latin1', 0, MAX_PROBLEM_CHARS - refusal.problem.length);

@@ -8,7 +8,7 @@
  */
 import { assert } from '../paxos/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
-import { CALM_CLUSTER, levelOf } from '../paxos/cluster-level.ts';
+import { CALM_CLUSTER, FETCH_STREAMS, levelOf } from '../paxos/cluster-level.ts';
 import { memberOf, type Incarnation, type Member, type Membership } from '../paxos/membership.ts';
 import type { Envelope, FrameHeader } from './signed-frame.ts';
 import { isBootstrapType, isForAnyIncarnation, PROBE_TYPE } from './messages/messages.ts';
@@ -104,6 +104,13 @@ export class PeerDirectory {
     const membership = this.#membership;
     if (membership === undefined || levelOf(membership) < CALM_CLUSTER) return false;
     return !isBootstrapType(type) && type !== PROBE_TYPE && memberOf(membership, to) !== undefined;
+  }
+
+  /** Whether the peer serves fetch streams. A replica that has left may run an older version. */
+  knowsFetchStreams(peer: ReplicaId): boolean {
+    const membership = this.#membership;
+    if (membership === undefined || levelOf(membership) < FETCH_STREAMS) return false;
+    return memberOf(membership, peer) !== undefined;
   }
 
   #incarnationTo(to: ReplicaId, type: string): Incarnation {

@@ -4,6 +4,8 @@
  * for a while.
  */
 import type { Buffer } from 'node:buffer';
+import type { PeerMessage } from './messages/messages.ts';
+import { RepeatFilter } from './repeat-filter.ts';
 import { OutgoingStream, type OutgoingStreamOptions } from './outgoing-stream.ts';
 
 export interface PeerLinkOptions extends Omit<
@@ -21,6 +23,7 @@ export class PeerLink {
   readonly #options: PeerLinkOptions;
   #stream: OutgoingStream | undefined;
   #failures = 0;
+  #repeats = new RepeatFilter();
   #closed: (() => void) | undefined;
   #cancelTimer: () => void = () => {};
 
@@ -35,6 +38,11 @@ export class PeerLink {
 
   get isLinked(): boolean {
     return this.#stream?.isLinked ?? false;
+  }
+
+  /** Call it before each message. True if an earlier copy of it may still be on its way. */
+  isCarrying(message: PeerMessage): boolean {
+    return this.#repeats.isRepeat(message) && this.#stream?.isBackedUp === true;
   }
 
   send(line: readonly Buffer[]): boolean {
@@ -59,6 +67,7 @@ export class PeerLink {
   #connect(): void {
     const { makeHello, onChange, ...shared } = this.#options;
     const { limits, timers } = shared;
+    this.#repeats = new RepeatFilter();
     let wasLinked = false;
     this.#stream = new OutgoingStream({
       ...shared,

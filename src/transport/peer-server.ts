@@ -50,6 +50,7 @@ import {
 import { RequestServer } from './request-server.ts';
 import {
   CHOSEN_PATH,
+  CHOSEN_STREAM_PATH,
   ETCD_URL_PATH,
   HEARTBEATS_PATH,
   MEMBERSHIP_PATH,
@@ -58,6 +59,7 @@ import {
   PROBLEM_TYPE,
   REPORT_PATH,
   SNAPSHOT_PATH,
+  SNAPSHOT_STREAM_PATH,
   STREAM_PATH,
   STREAM_TYPE,
 } from './routes.ts';
@@ -80,6 +82,7 @@ export interface PeerServerOptions {
   readonly onLinkClosed: (sender: Sender) => void;
   readonly serveChosen: NetworkHandlers['serveChosen'];
   readonly serveSnapshot: NetworkHandlers['serveSnapshot'];
+  readonly keepSnapshot: NetworkHandlers['keepSnapshot'];
   readonly serveProbe: NetworkHandlers['serveProbe'];
   readonly serveMembershipRequest: NetworkHandlers['serveMembershipRequest'];
   readonly serveEtcdUrl: () => EtcdUrl;
@@ -110,18 +113,23 @@ export class PeerServer {
     };
     const { limits } = options;
     const shared = { ...options, onKnown };
+    const chosen = new RequestServer(CHOSEN, {
+      ...shared,
+      serve(from, { maxBytes, ...request }, done) {
+        const most = Math.min(maxBytes, limits.chosenBytes);
+        options.serveChosen({ ...request, maxBytes: most }, done, from);
+      },
+    });
+    const snapshot = new RequestServer(SNAPSHOT, {
+      ...shared,
+      serve: options.serveSnapshot,
+      onCredit: options.keepSnapshot,
+    });
     this.#requestServers = new Map<string | undefined, { readonly serve: Serve }>([
-      [
-        CHOSEN_PATH,
-        new RequestServer(CHOSEN, {
-          ...shared,
-          serve(from, { maxBytes, ...request }, done) {
-            const most = Math.min(maxBytes, limits.chosenBytes);
-            options.serveChosen({ ...request, maxBytes: most }, done, from);
-          },
-        }),
-      ],
-      [SNAPSHOT_PATH, new RequestServer(SNAPSHOT, { ...shared, serve: options.serveSnapshot })],
+      [CHOSEN_PATH, chosen],
+      [CHOSEN_STREAM_PATH, chosen],
+      [SNAPSHOT_PATH, snapshot],
+      [SNAPSHOT_STREAM_PATH, snapshot],
       [
         PROBE_PATH,
         new RequestServer(PROBE, {
@@ -173,6 +181,11 @@ export class PeerServer {
         resolve(portOf(server.address()));
       });
     });
+  }
+
+  /** Whether a frame has partly arrived on the peer's first stream. */
+  isReceiving(peer: ReplicaId): boolean {
+    return [...this.#current.values()].some((it) => it.sender?.id === peer && it.isReceiving);
   }
 
   /** Ends the streams of a replica that is no longer a peer. */
@@ -352,7 +365,9 @@ const PATHS: readonly (string | undefined)[] = [
   STREAM_PATH,
   HEARTBEATS_PATH,
   CHOSEN_PATH,
+  CHOSEN_STREAM_PATH,
   SNAPSHOT_PATH,
+  SNAPSHOT_STREAM_PATH,
   PROBE_PATH,
   MEMBERSHIP_PATH,
   ETCD_URL_PATH,

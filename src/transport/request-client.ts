@@ -1,10 +1,13 @@
 /**
- * Sends single requests to peers: for chosen slots, snapshots, probes and changes of membership.
+ * Sends requests to peers: for chosen slots, snapshots, probes and changes of membership.
  * Each uses a connection of its own, so that a long response never delays a heartbeat.
  */
 import { Buffer } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
+import { assert } from '../paxos/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
+import { FetchStream } from './fetch-stream.ts';
+import type { Fetched, OnProgress } from './network.ts';
 import type { Peer } from './peer-directory.ts';
 import { type ConnectOptions, postToPeer } from './peer-request.ts';
 import type { MessageSigner, VerifiedMessage } from './message-signer.ts';
@@ -13,7 +16,7 @@ import { lineOf } from './line-splitter.ts';
 import { Malformed } from './messages/json-checks.ts';
 import type { RequestKind } from './messages/request-kind.ts';
 import type { RefusalCounters } from './refusal.ts';
-import type { Timers } from './timers.ts';
+import { SilenceTimer, type Timers } from './timers.ts';
 
 /** To verify and to parse a longer response would be too much for one turn of the event loop. */
 const LONG_RESPONSE_BYTES = 2 * 1024 * 1024;
@@ -27,11 +30,19 @@ export interface RequestClientOptions extends ConnectOptions {
 
 type Verified = VerifiedMessage<unknown>;
 
+interface OpenStream {
+  readonly peer: ReplicaId;
+  readonly nonce: string;
+  readonly frames: FetchStream<Verified>;
+}
+
 export class RequestClient<Request, Response> {
   readonly #kind: RequestKind<Request, Response>;
   readonly #options: RequestClientOptions;
   /** Stops each request in progress. */
   readonly #inProgress = new Set<() => void>();
+  /** The stream that is reading ahead, and the encoded request whose response it has next. */
+  #ahead: { readonly stream: OpenStream; readonly request: string } | undefined;
 
   constructor(kind: RequestKind<Request, Response>, options: RequestClientOptions) {
     this.#kind = kind;
@@ -39,15 +50,16 @@ export class RequestClient<Request, Response> {
   }
 
   /** Never calls `done` before it returns, nor for a request that `close` stops. */
-  fetch(peer: Peer, wanted: Request, done: (response: Response | undefined) => void): void {
-    const { limits, timers, signer, lookup, tls } = this.#options;
-    const { path, type } = this.#kind;
+  fetch(peer: Peer, wanted: Request, done: Fetched<Response>, onProgress?: OnProgress): void {
+    const { limits, timers, lookup, tls } = this.#options;
+    const { path, stream } = this.#kind;
     if (this.#inProgress.size >= limits.fetches) return queueMicrotask(() => done(undefined));
     const nonce = randomBytes(16).toString('hex');
-    const body = Buffer.from(this.#kind.encodeRequest(nonce, wanted));
+    let cancelParse: (() => void) | undefined;
     const stop = () => {
       this.#inProgress.delete(stop);
-      cancelTimer();
+      silence.cancel();
+      cancelParse?.();
       abort();
     };
     const finish = (verified?: Verified) => {
@@ -55,32 +67,90 @@ export class RequestClient<Request, Response> {
       done(verified && this.#parse(verified, nonce, wanted));
     };
     const receive = (response: Buffer) => {
-      const verified = this.#verify(response, peer.id);
+      const line = lineOf(response);
+      const verified = line && this.#verify(line, peer.id);
       if (response.length <= LONG_RESPONSE_BYTES) return finish(verified);
-      cancelTimer();
-      cancelTimer = timers.after(0, () => finish(verified));
+      silence.cancel();
+      cancelParse = timers.after(0, () => finish(verified));
     };
     const pieces: Buffer[] = [];
     const abort = postToPeer(new URL(path, peer.peerUrl), {
       lookup,
       tls,
-      body: signer.signBody(peer.id, type, body),
+      body: this.#sign(peer, nonce, wanted),
       maxResponseBytes: limits.lineBytes,
       onStatus: (status) => status === 200 || finish(),
-      onData: (piece) => pieces.push(piece),
+      onData: (piece) => {
+        pieces.push(piece);
+        // The other kinds have short responses, for which a client waits with a deadline.
+        if (stream !== undefined) silence.restart();
+        if (lineOf(piece) === undefined && onProgress?.() === false) stop();
+      },
       onEnd: (error) => (error === undefined ? receive(Buffer.concat(pieces)) : finish()),
     });
-    let cancelTimer = timers.after(limits.fetchMs, () => finish());
+    const silence = new SilenceTimer(timers, limits.fetchMs, () => finish());
     this.#inProgress.add(stop);
+  }
+
+  /** Like `fetch`, but reads ahead. The peer must support fetch streams. */
+  fetchStreamed(
+    peer: Peer,
+    wanted: Request,
+    done: Fetched<Response>,
+    onProgress: OnProgress = () => true,
+  ): void {
+    const stream = this.#continued(peer, wanted) ?? this.#openStream(peer, wanted);
+    if (stream === undefined) return queueMicrotask(() => done(undefined));
+    stream.frames.take((verified, hasNext) => {
+      const response = verified && this.#parse(verified, stream.nonce, wanted);
+      const next = response === undefined ? undefined : this.#kind.stream?.next(wanted, response);
+      if (next === undefined) {
+        stream.frames.close();
+      } else {
+        this.#ahead?.stream.frames.close();
+        this.#ahead = { stream, request: this.#kind.encodeRequest('', next) };
+      }
+      done(response, hasNext);
+    }, onProgress);
+  }
+
+  /** The stream whose next frame is the response to this request. Closes one that has another. */
+  #continued(peer: Peer, wanted: Request): OpenStream | undefined {
+    const { request, stream } = this.#ahead ?? {};
+    this.#ahead = undefined;
+    const isNext = stream?.peer === peer.id && request === this.#kind.encodeRequest('', wanted);
+    if (isNext && stream.frames.isUsable) return stream;
+    stream?.frames.close();
+    return undefined;
+  }
+
+  #openStream(peer: Peer, wanted: Request): OpenStream | undefined {
+    const { stream } = this.#kind;
+    assert(stream !== undefined, 'only a catch-up is streamed');
+    if (this.#inProgress.size >= this.#options.limits.fetches) return undefined;
+    const nonce = randomBytes(16).toString('hex');
+    const stop = (): void => frames.close();
+    const frames = new FetchStream({
+      ...this.#options,
+      url: new URL(stream.path, peer.peerUrl),
+      line: this.#sign(peer, nonce, wanted),
+      verify: (line) => this.#verify(line, peer.id),
+      onClosed: () => this.#inProgress.delete(stop),
+    });
+    this.#inProgress.add(stop);
+    return { peer: peer.id, nonce, frames };
   }
 
   close(): void {
     for (const stop of this.#inProgress) stop();
   }
 
-  #verify(response: Buffer, peer: ReplicaId): Verified | undefined {
-    const line = lineOf(response);
-    if (line === undefined) return undefined;
+  #sign(peer: Peer, nonce: string, wanted: Request): Buffer {
+    const body = Buffer.from(this.#kind.encodeRequest(nonce, wanted));
+    return this.#options.signer.signBody(peer.id, this.#kind.type, body);
+  }
+
+  #verify(line: Buffer, peer: ReplicaId): Verified | undefined {
     const { signer, counters } = this.#options;
     const received = signer.verifyAs(line, (body) => body);
     if (typeof received !== 'string' && received.frame.from === peer) return received;

@@ -1,15 +1,18 @@
-/** Answers single requests from peers: one frame comes in and one is sent back. */
+/**
+ * Serves requests from peers. One frame comes in, and one is sent back, or on a fetch stream as many
+ * as the peer gives credit for (fetch-stream.ts).
+ */
 import { Buffer } from 'node:buffer';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ReplicaId } from '../paxos/ballot.ts';
-import type { MessageSigner, VerifiedMessage } from './message-signer.ts';
+import type { MessageSigner } from './message-signer.ts';
 import { MAX_FRAMING_BYTES } from './signed-frame.ts';
-import type { TransportLimits } from './limits.ts';
-import { lineOf } from './line-splitter.ts';
+import { creditFor, type TransportLimits } from './limits.ts';
+import { lineOf, LineSplitter } from './line-splitter.ts';
 import { sendProblem, type RefusalCounters, type RefusalReason } from './refusal.ts';
 import type { RequestKind } from './messages/request-kind.ts';
 import { STREAM_TYPE } from './routes.ts';
-import type { Timers } from './timers.ts';
+import { SilenceTimer, type Timers } from './timers.ts';
 
 export interface RequestServerOptions<Request, Response> {
   readonly signer: MessageSigner;
@@ -23,7 +26,21 @@ export interface RequestServerOptions<Request, Response> {
   ) => void;
   /** The request contained a valid frame, so its connection no longer counts as a stranger. */
   readonly onKnown: (request: IncomingMessage) => void;
+  /** The peer has shown that it is still reading its fetch stream. */
+  readonly onCredit?: ((from: ReplicaId) => void) | undefined;
 }
+
+/** A verified request. */
+interface Admitted<Request> {
+  readonly from: ReplicaId;
+  readonly nonce: string;
+  readonly request: Request;
+}
+
+const HEADERS = { 'content-type': STREAM_TYPE, 'cache-control': 'no-store', connection: 'close' };
+/** A single response is written in pieces of this size, each of which shows that the peer reads. */
+const PIECE_BYTES = 32 * 1024;
+const CREDIT = /^\d{1,15}$/;
 
 export class RequestServer<Request, Response> {
   readonly #kind: RequestKind<Request, Response>;
@@ -40,47 +57,116 @@ export class RequestServer<Request, Response> {
 
   serve(request: IncomingMessage, response: ServerResponse): void {
     const { timers, limits } = this.#options;
-    const cancelTimer = timers.after(limits.fetchMs, () => response.destroy());
-    response.on('close', cancelTimer);
+    const silence = new SilenceTimer(timers, limits.fetchMs, () => response.destroy());
+    response.on('close', () => silence.cancel());
     response.on('error', () => response.destroy());
+    request.on('error', () => response.destroy());
+    if (request.url === this.#kind.path) this.#serveOne(request, response, silence);
+    else this.#serveStream(request, response, silence);
+  }
+
+  #serveOne(request: IncomingMessage, response: ServerResponse, silence: SilenceTimer): void {
     const pieces: Buffer[] = [];
     let length = 0;
     request.on('data', (piece: Buffer) => {
       length += piece.length;
       pieces.push(piece);
-      if (length > limits.firstLineBytes) this.#refuse(response, 'lineTooLong');
+      if (length > this.#options.limits.firstLineBytes) this.#refuse(response, 'lineTooLong');
     });
-    request.on('error', () => response.destroy());
+    const write = (rest: Buffer): void => {
+      silence.restart();
+      if (response.destroyed) return;
+      if (rest.length <= PIECE_BYTES) response.end(rest);
+      else response.write(rest.subarray(0, PIECE_BYTES), () => write(rest.subarray(PIECE_BYTES)));
+    };
     request.on('end', () => {
-      if (!response.headersSent) this.#onBody(request, response, Buffer.concat(pieces));
+      if (response.headersSent) return;
+      const admitted = this.#admit(response, lineOf(Buffer.concat(pieces)));
+      if (admitted === undefined) return;
+      this.#respond(response, admitted, (line) => {
+        response.writeHead(200, { ...HEADERS, 'content-length': line.length });
+        write(line);
+      });
     });
   }
 
-  #onBody(request: IncomingMessage, response: ServerResponse, body: Buffer): void {
-    const line = lineOf(body);
-    if (line === undefined) return this.#refuse(response, 'badFrame');
-    const received = this.#options.signer.verifyAs(line, (value) => this.#kind.parseRequest(value));
-    if (typeof received === 'string') return this.#refuse(response, received);
-    this.#options.onKnown(request);
-    this.#respond(response, received);
+  /** The peer closes the connection. A close from here could discard frames that are on their way. */
+  #serveStream(request: IncomingMessage, response: ServerResponse, silence: SilenceTimer): void {
+    const { limits, onCredit } = this.#options;
+    const splitter = new LineSplitter();
+    let grant: ((credit: number) => void) | undefined;
+    let admitted: Admitted<Request> | undefined;
+    const isOpen = (): boolean => !response.writableEnded && !response.destroyed;
+    const onLine = (line: Buffer): boolean => {
+      const text = line.toString('latin1');
+      if (admitted === undefined) {
+        admitted = this.#admit(response, line);
+        grant = admitted && this.#streamTo(response, admitted);
+      } else if (CREDIT.test(text)) {
+        silence.restart();
+        onCredit?.(admitted.from);
+        grant?.(Number(text));
+      } else this.#refuse(response, 'badFrame');
+      return isOpen();
+    };
+    request.on('data', (piece: Buffer) => {
+      const fits = !isOpen() || splitter.push(piece, () => limits.firstLineBytes, onLine);
+      if (!fits) this.#refuse(response, 'lineTooLong');
+    });
+    request.on('end', () => this.#refuse(response, 'badFrame'));
   }
 
-  #respond(
-    response: ServerResponse,
-    { frame, body }: VerifiedMessage<{ readonly nonce: string; readonly request: Request }>,
-  ): void {
-    const { limits, serve } = this.#options;
-    if (this.#serving >= limits.fetchesServed) return this.#refuse(response, 'unavailable');
+  /** Returns the function that takes credit. Whatever the credit, only one frame is in memory. */
+  #streamTo(response: ServerResponse, admitted: Admitted<Request>): (credit: number) => void {
+    /** `undefined` while a frame is being read or written, and after the last one. */
+    let next: Request | undefined = admitted.request;
+    let [sent, credit] = [0, 0];
+    const sendNext = (): void => {
+      const request = next;
+      if (request === undefined || sent >= credit || response.destroyed) return;
+      next = undefined;
+      this.#respond(response, { ...admitted, request }, (line, result) => {
+        const following = this.#kind.stream?.next(request, result);
+        if (!response.headersSent) response.writeHead(200, HEADERS);
+        sent += creditFor(line.length);
+        response.write(line, () => {
+          next = following;
+          setImmediate(sendNext);
+        });
+      });
+    };
+    return (granted) => {
+      credit = Math.max(credit, granted);
+      sendNext();
+    };
+  }
+
+  /** Returns `undefined` if it has refused the request. */
+  #admit(response: ServerResponse, line: Buffer | undefined): Admitted<Request> | undefined {
+    const { limits, onKnown, signer } = this.#options;
+    if (line === undefined) return void this.#refuse(response, 'badFrame');
+    const received = signer.verifyAs(line, (value) => this.#kind.parseRequest(value));
+    if (typeof received === 'string') return void this.#refuse(response, received);
+    onKnown(response.req);
+    if (this.#serving >= limits.fetchesServed) return void this.#refuse(response, 'unavailable');
     this.#serving += 1;
     response.on('close', () => {
       this.#serving -= 1;
     });
-    serve(frame.from, body.request, (result) => {
-      if (response.destroyed) return;
+    return { from: received.frame.from, ...received.body };
+  }
+
+  #respond(
+    response: ServerResponse,
+    { from, nonce, request }: Admitted<Request>,
+    send: (line: Buffer, result: Response) => void,
+  ): void {
+    this.#options.serve(from, request, (result) => {
+      if (response.destroyed || response.writableEnded) return;
       if (result === undefined) return this.#refuse(response, 'unavailable');
-      const line = this.#seal(frame.from, body.nonce, result);
+      const line = this.#seal(from, nonce, result);
       if (line === undefined) return this.#refuse(response, 'lineTooLong');
-      this.#send(response, line);
+      send(line, result);
     });
   }
 
@@ -91,18 +177,8 @@ export class RequestServer<Request, Response> {
     return signer.signBodyIfFits(to, this.#kind.type, Buffer.from(body));
   }
 
-  #send(response: ServerResponse, line: Buffer): void {
-    response.writeHead(200, {
-      'content-type': STREAM_TYPE,
-      'content-length': line.length,
-      'cache-control': 'no-store',
-      connection: 'close',
-    });
-    response.end(line);
-  }
-
   #refuse(response: ServerResponse, reason: RefusalReason): void {
-    if (response.headersSent) return;
+    if (response.destroyed || response.writableEnded) return;
     this.#options.counters.count(reason);
     sendProblem(response, reason);
   }

@@ -3,6 +3,8 @@ export const STREAM_PATH = '/paxos/v1/stream';
 export const HEARTBEATS_PATH = '/paxos/v1/heartbeats';
 export const CHOSEN_PATH = '/paxos/v1/chosen';
 export const SNAPSHOT_PATH = '/paxos/v1/snapshot';
+export const CHOSEN_STREAM_PATH = '/paxos/v1/chosen-stream';
+export const SNAPSHOT_STREAM_PATH = '/paxos/v1/snapshot-stream';
 export const PROBE_PATH = '/paxos/v1/probe';
 export const MEMBERSHIP_PATH = '/paxos/v1/order';
 export const ETCD_URL_PATH = '/paxos/v1/etcd-url';
@@ -13,3 +15,9 @@ export const REPORT_PATH = '/paxos/v1/report';
 export const STREAM_TYPE = 'application/x-ndjson';
 /** Explains a refusal (RFC 9457). */
 export const PROBLEM_TYPE = 'application/problem+json';
+
+/**
+ * Replaces the empty keep-alive line in the response to a stream while a frame has partly arrived.
+ * Versions up to 0.4.0 take any bytes there for a keep-alive.
+ */
+export const RECEIVING_LINE = '1\n';

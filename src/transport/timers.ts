@@ -13,3 +13,25 @@ export const SYSTEM_TIMERS: Timers = {
     return () => clearTimeout(timer);
   },
 };
+
+/** Calls `onSilence` when `restart` has not been called for `silentMs`. */
+export class SilenceTimer {
+  #start: (() => () => void) | undefined;
+  #stop: (() => void) | undefined;
+
+  constructor(timers: Timers, silentMs: number, onSilence: () => void) {
+    this.#start = () => timers.after(silentMs, onSilence);
+    this.restart();
+  }
+
+  restart(): void {
+    this.#stop?.();
+    this.#stop = this.#start?.();
+  }
+
+  /** Ends the timer for good. */
+  cancel(): void {
+    this.#start = undefined;
+    this.#stop?.();
+  }
+}

@@ -3,6 +3,7 @@
  * so a client needs to reach only one replica, and its token goes nowhere else.
  */
 import type { ReplicaApi } from '../../host/api.ts';
+import { CATCHING_UP } from '../../host/status.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { MemberStatus } from '../../replica/peers.ts';
 import type { Figures, Report } from '../../transport/messages/report-schema.ts';
@@ -42,10 +43,17 @@ export class ClusterReports {
   }
 
   own(): Report {
-    const { clock, sources, traffic } = this.#options;
+    const { clock, replica, sources, traffic } = this.#options;
     const nowMs = clock.nowMs();
     const uptimeMs = Math.round(nowMs - traffic.startMs);
-    return { ...sources.figures(), uptimeMs, traffic: traffic.report(nowMs) };
+    const { reasons, transfers } = replica.status();
+    return {
+      ...sources.figures(),
+      uptimeMs,
+      traffic: traffic.report(nowMs),
+      ...(reasons.some((reason) => reason.startsWith(CATCHING_UP)) ? { catchingUp: true } : {}),
+      ...(transfers.length > 0 ? { transfers: [...transfers] } : {}),
+    };
   }
 
   /** By id. Always has this replica, even while it knows no members. */

@@ -1,10 +1,15 @@
 /** `synod status` and `synod metrics`. */
-import type { ClusterStatus, Member } from '../../client/routes/cluster.ts';
+import { type CatchUp, catchUpOf } from '../../client/catch-up.ts';
+import type { ClusterStatus, Member, MemberReport } from '../../client/routes/cluster.ts';
 import { UsageError } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
+import { amount } from '../progress.ts';
+import type { Session } from '../session.ts';
 import { countVoters, viewCluster, votersSentence } from './cluster-view.ts';
 
 const HEAD = ['REPLICA', 'ROLE', 'APPLIED', 'LAG', 'DISK', 'CLIENTS'];
+/** Longer than a replica waits for the reports of its peers. */
+const REPORTS_MS = 3_000;
 
 export async function status({ session }: Call<object>): Promise<void> {
   const { out } = session;
@@ -16,6 +21,30 @@ export async function status({ session }: Call<object>): Promise<void> {
   );
   out.note(votersSentence(await countVoters(session, view)));
   if (view.leader === null) out.note('No replica leads at the moment.');
+  const reports = await reportsIfBehind(session, view);
+  for (const member of view.members) {
+    const catchUp = catchUpOf(member, view.members, reports);
+    if (catchUp !== undefined) out.note(catchUpSentence(member.id, catchUp));
+  }
+}
+
+/** The table is complete without the reports, which versions before 0.4.0 do not have. */
+async function reportsIfBehind(
+  session: Session,
+  { members, ready }: ClusterStatus,
+): Promise<readonly MemberReport[]> {
+  if (ready && members.every(({ lag, reachable }) => reachable && lag === 0)) return [];
+  const asked = session.client.cluster.reports({ timeoutMs: REPORTS_MS });
+  return (await asked.catch(() => undefined))?.replicas ?? [];
+}
+
+export function catchUpSentence(id: number, catchUp: CatchUp): string {
+  if (catchUp.type === 'slots')
+    return `Replica ${id} is catching up: at slot ${catchUp.slot} of ${catchUp.goal}.`;
+  const { bytes, expectedBytes, from } = catchUp;
+  const total =
+    expectedBytes === undefined ? 'so far' : `of about ${amount(expectedBytes, 'bytes')}`;
+  return `Replica ${id} is fetching a snapshot from replica ${from}: ${amount(bytes, 'bytes')} ${total}.`;
 }
 
 export async function metrics({ session }: Call<object>): Promise<void> {

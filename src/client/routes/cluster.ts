@@ -47,6 +47,8 @@ export interface Transfer {
   readonly slot: number;
   readonly records: number;
   readonly bytes: number;
+  /** An estimate of `bytes` at the end, from cluster level 5 on. */
+  readonly expectedBytes?: number;
 }
 
 export interface ClusterStatus {
@@ -102,6 +104,10 @@ export interface ReplicaReport {
   readonly events: readonly PastEvent[];
   readonly uptimeMs: number;
   readonly traffic: Traffic;
+  /** Present while it lags too much to be ready. */
+  readonly catchingUp?: boolean;
+  /** The snapshots that it sends or receives, if any. */
+  readonly transfers?: readonly Transfer[];
 }
 
 export interface MemberReport {

@@ -4,8 +4,16 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { isFromBrowser } from '../../transport/browser-requests.ts';
 import { sendProblem } from '../../transport/refusal.ts';
-import { CHOSEN_PATH, MEMBERSHIP_PATH, PROBE_PATH, SNAPSHOT_PATH } from '../../transport/routes.ts';
+import {
+  CHOSEN_PATH,
+  CHOSEN_STREAM_PATH,
+  MEMBERSHIP_PATH,
+  PROBE_PATH,
+  SNAPSHOT_PATH,
+  SNAPSHOT_STREAM_PATH,
+} from '../../transport/routes.ts';
 import { ExchangeRelay } from './exchange-relay.ts';
+import { FetchRelay } from './fetch-relay.ts';
 import type { LinkTarget, Relay, RelayOptions } from './relay.ts';
 import { StreamRelay } from './stream-relay.ts';
 import { Exchanges } from './upstream.ts';
@@ -76,6 +84,8 @@ export class LinkPort {
       linkOf: this.#linkOf,
       onEnd: (relay) => this.#relays.delete(relay),
     };
+    const isFetch = request.url === CHOSEN_STREAM_PATH || request.url === SNAPSHOT_STREAM_PATH;
+    if (isFetch) return void this.#relays.add(new FetchRelay(options));
     const isExchange = request.method === 'POST' && EXCHANGES.includes(request.url);
     const relay = isExchange
       ? new ExchangeRelay(options, this.#exchanges)

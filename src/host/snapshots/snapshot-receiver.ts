@@ -1,6 +1,6 @@
 /**
- * Fetches the state of a peer into a staging database, one chunk at a time. Each chunk is durable
- * before the next one is requested, so a transfer can continue after a lost connection or a
+ * Fetches the state of a peer into a staging database, chunk by chunk. The network reads ahead. The
+ * progress is stored with the chunks, so a transfer can continue after a lost connection or a
  * restart. If anything is wrong with the data, it is thrown away and the transfer starts again.
  */
 import type { Clock, ReceiverFact } from '../../replica/ports.ts';
@@ -10,13 +10,14 @@ import type { Level } from '../../paxos/cluster-level.ts';
 import type { Epoch } from '../../paxos/membership.ts';
 import type { Database } from '../../storage/database/database.ts';
 import type { StagingOptions } from '../../storage/engine/staged-engine.ts';
-import { Staging } from '../../storage/state/snapshot-staging.ts';
+import { type Added, Staging } from '../../storage/state/snapshot-staging.ts';
 import { DamagedStateError, DiskFullError } from '../../storage/database/storage-error.ts';
 import { unreachable } from '../../paxos/assert.ts';
-import type { Network, SnapshotResponse, SnapshotPart } from '../../transport/network.ts';
+import type { Fetched, Network, SnapshotResponse, SnapshotPart } from '../../transport/network.ts';
+import type { SnapshotTransfer } from '../api.ts';
 import type { SnapshotLimits } from '../../replica/limits.ts';
 
-/** Give up on a response after this if the link was interrupted since the request. */
+/** Give up on a response after this much silence if the link was interrupted meanwhile. */
 const SILENT_MS = 2_000;
 
 /** Holds a state that is not complete yet, and replaces the state of the replica by it. */
@@ -70,7 +71,7 @@ export class SnapshotReceiver {
   /** How often the transfer has started from the beginning. */
   #beginnings = 0;
   #askAgainAtMs: number | undefined;
-  /** When the pending request was sent; `undefined` if none is pending. */
+  /** When the pending request was sent, or last made progress; `undefined` if none is pending. */
   #askedAtMs: number | undefined;
   /**
    * The link was interrupted since the request, which may be lost although the link works again.
@@ -80,6 +81,7 @@ export class SnapshotReceiver {
   #requests = 0;
   /** The staging database contains nothing from an earlier transfer. */
   #isFresh = false;
+  #expectedBytes: number | undefined;
   #isEnded = false;
 
   constructor(options: SnapshotReceiverOptions) {
@@ -92,9 +94,11 @@ export class SnapshotReceiver {
     return this.#from;
   }
 
-  /** How much is durable; zeros before the first answer. */
-  get progress(): { readonly slot: Slot; readonly records: number; readonly bytes: number } {
-    return this.#staging?.progress ?? { slot: 0, records: 0, bytes: 0 };
+  /** How much has been staged; zeros before the first response. */
+  get progress(): Omit<SnapshotTransfer, 'direction' | 'peer'> {
+    const { slot = 0, records = 0, bytes = 0 } = this.#staging?.progress ?? {};
+    const expectedBytes = this.#expectedBytes;
+    return { slot, records, bytes, ...(expectedBytes === undefined ? {} : { expectedBytes }) };
   }
 
   start(): void {
@@ -158,19 +162,26 @@ export class SnapshotReceiver {
     this.#askedAtMs = clock.nowMs();
     this.#wasLinkLost = false;
     const request = { epoch, above, id, index: chunks, after, maxBytes: limits.chunkBytes };
-    network.fetchSnapshot(this.from, request, (answer) => {
-      if (this.#isEnded || number !== this.#requests) return;
+    const isWanted = (): boolean => !this.#isEnded && number === this.#requests;
+    const done: Fetched<SnapshotResponse> = (answer, hasNext = false) => {
+      if (!isWanted()) return;
       this.#askedAtMs = undefined;
-      this.#receive(staging, answer);
+      this.#receive(staging, answer, hasNext);
+    };
+    network.fetchSnapshot(this.from, request, done, () => {
+      if (!isWanted()) return false;
+      this.#askedAtMs = clock.nowMs();
+      this.#wasLinkLost = false;
+      return true;
     });
   }
 
-  #receive(staging: Staging, answer: SnapshotResponse | undefined): void {
+  #receive(staging: Staging, answer: SnapshotResponse | undefined, hasNext: boolean): void {
     if (answer === undefined) return this.#retryLater();
     this.#failures = 0;
     switch (answer.type) {
       case 'snapshotChunk':
-        return this.#add(staging, answer);
+        return this.#add(staging, answer, hasNext);
       case 'snapshotGone':
         return this.#restart('begunAnew');
       case 'snapshotBehind':
@@ -199,20 +210,22 @@ export class SnapshotReceiver {
     else this.#restart('begunAnew');
   }
 
-  #add(staging: Staging, answer: SnapshotPart): void {
+  #add(staging: Staging, answer: SnapshotPart, hasNext: boolean): void {
     const { above, onFact } = this.#options;
     const { id, slot } = staging.progress;
     const isFirst = id === '' && answer.slot > above;
     if (isFirst) staging.begin({ from: this.from, id: answer.id, slot: answer.slot });
     else if (id !== answer.id || slot !== answer.slot) return this.#restart('refusedChunk');
-    staging.add(answer, (error, added) => {
+    this.#expectedBytes = answer.expectedBytes;
+    const done = (error: Error | undefined, added: Added): void => {
       if (error !== undefined) return this.#diskFailed(error);
       if (this.#isEnded) return;
       if (added === 'refused') return this.#restart('refusedChunk');
       if (added === 'more') return this.#ask(staging);
       onFact('complete', answer.slot);
       this.#finish(staging);
-    });
+    };
+    staging.add(answer, done, hasNext);
   }
 
   #finish(staging: Staging): void {

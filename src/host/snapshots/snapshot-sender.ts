@@ -1,8 +1,8 @@
 /**
  * Sends the state to peers that need slots which are no longer in the log. Each peer reads one
  * consistent view of the state, and requests it chunk by chunk, so only one chunk is in memory. The
- * read rate is limited, and the loop never waits for these reads. A peer can request the last chunk
- * again, but no earlier one.
+ * read rate is limited, and the loop never waits for these reads. A peer can go back as far as a
+ * lost connection or a crash can set it back.
  */
 import { toError } from '../../config/unknown-values.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
@@ -13,6 +13,8 @@ import {
   firstDigest,
   nextDigest,
 } from '../../storage/state/snapshot-chunk.ts';
+import { MAX_BUFFERED_CHUNKS } from '../../storage/state/snapshot-staging.ts';
+import { MAX_READ_AHEAD_FRAMES } from '../../transport/limits.ts';
 import type { StatePart, StateView } from '../../storage/state/state-view.ts';
 import type { WatchScan } from '../../storage/database/scans.ts';
 import type { SnapshotResponse, SnapshotRequest } from '../../transport/network.ts';
@@ -24,6 +26,8 @@ export interface SnapshotSenderOptions {
   /** Returns `undefined` if there is no state yet. */
   readonly openView: (watchScan: WatchScan) => StateView | undefined;
   readonly watchDisk: WatchScan;
+  /** Estimates the size of a snapshot; `undefined` if that is unknown, or not for this peer. */
+  readonly expectedBytes?: (to: ReplicaId) => number | undefined;
   readonly clock: Clock;
   readonly limits: SnapshotLimits;
   /** 32 random hexadecimal digits. */
@@ -46,6 +50,10 @@ const HUNG_MS = 5_000;
  * the transport's `fetchMs`, because after either of them the receiver asks again.
  */
 const LATE_MS = 4_000;
+/** How many chunks back a transfer can be resumed: twice what can be sent and not durable yet. */
+const KEPT_POSITIONS = 2 * (MAX_READ_AHEAD_FRAMES + MAX_BUFFERED_CHUNKS);
+/** Size of the rate limit's token bucket. Without one, each chunk would wait for a tick. */
+const BURST_MS = 50;
 
 type Done = (answer: SnapshotResponse | undefined) => void;
 
@@ -62,7 +70,10 @@ interface Sending {
   readonly to: ReplicaId;
   readonly id: string;
   readonly view: StateView;
-  /** The start of the chunk that was read last, which may be requested again. */
+  readonly expectedBytes: number | undefined;
+  /** Where the recent chunks and the next one begin, by index. */
+  readonly positions: Map<number, Position>;
+  /** The start of `chunk`, which was read last. */
   last: Position;
   next: Position;
   chunk: SnapshotResponse | undefined;
@@ -80,6 +91,7 @@ export interface SnapshotProgress {
   readonly slot: Slot;
   readonly records: number;
   readonly bytes: number;
+  readonly expectedBytes?: number;
 }
 
 const NOTHING = new Uint8Array(0);
@@ -102,8 +114,15 @@ export class SnapshotSender {
   }
 
   get sent(): readonly SnapshotProgress[] {
-    return Array.from(this.#sendings, ([to, { view, next }]) => {
-      return { to, slot: view.slot, records: next.records, bytes: next.bytes };
+    return Array.from(this.#sendings, ([to, sending]) => {
+      const { next, view } = sending;
+      return {
+        to,
+        slot: view.slot,
+        records: next.records,
+        bytes: next.bytes,
+        ...estimateOf(sending),
+      };
     });
   }
 
@@ -125,6 +144,14 @@ export class SnapshotSender {
     }
     known.isFirstLate = false;
     this.#queue(known, request, done);
+  }
+
+  /** The peer is still receiving, so its snapshot and the log above it are kept. */
+  keep(to: ReplicaId): void {
+    const sending = this.#sendings.get(to);
+    if (sending?.chunk === undefined) return;
+    sending.usedAtMs = this.#options.clock.nowMs();
+    this.#options.onSent(to, sending.view.slot);
   }
 
   /**
@@ -199,9 +226,10 @@ export class SnapshotSender {
     const id = drawId();
     const digest = firstDigest(id, view.slot);
     const start = { index: 0, after: NOTHING, digest, records: 0, bytes: 0 };
-    const place = { last: start, next: start, chunk: undefined };
+    const place = { positions: new Map([[0, start]]), last: start, next: start, chunk: undefined };
     const use = { usedAtMs: 0, isDone: false, isFirstLate: false, waiting: undefined };
-    const sending: Sending = { to: from, id, view, ...place, ...use };
+    const expectedBytes = this.#options.expectedBytes?.(from);
+    const sending: Sending = { to: from, id, view, expectedBytes, ...place, ...use };
     this.#sendings.set(from, sending);
     this.#options.onSending('begun', from, view.slot);
     this.#queue(sending, request, done);
@@ -225,9 +253,10 @@ export class SnapshotSender {
 
   #read(sending: Sending, { request, done }: NonNullable<Sending['waiting']>): void {
     const { clock, limits, onFatal } = this.#options;
-    const position = positionOf(sending, request) ?? sending.next;
-    const after = position.index === 0 ? undefined : position.after;
+    const position = positionOf(sending, request);
     sending.waiting = undefined;
+    if (position === undefined) return done({ type: 'snapshotGone' });
+    const after = position.index === 0 ? undefined : position.after;
     if (position === sending.last && sending.chunk !== undefined) return done(sending.chunk);
     this.#progressAtMs = clock.nowMs();
     let isAnswered = false;
@@ -271,21 +300,35 @@ export class SnapshotSender {
     const records = encodeRecords(entries);
     const next: Position = {
       index: position.index + 1,
-      after: entries.at(-1)?.[0] ?? position.after,
+      // The key is copied, because it may be part of a much larger buffer.
+      after: new Uint8Array(entries.at(-1)?.[0] ?? position.after),
       digest: nextDigest(position.digest, records),
       records: position.records + entries.length,
       bytes: position.bytes + bytesOf(entries),
     };
     sending.last = position;
     sending.next = next;
+    sending.positions.set(next.index, next).delete(next.index - KEPT_POSITIONS);
     if (!more && !sending.isDone) this.#options.onSending('whole', sending.to, view.slot);
     sending.isDone = !more;
     sending.usedAtMs = clock.nowMs();
-    this.#freeAtMs = sending.usedAtMs + (records.length / limits.bytesPerSecond) * 1_000;
+    const burstMs = position.index === 0 ? 0 : BURST_MS;
+    this.#freeAtMs =
+      Math.max(this.#freeAtMs, sending.usedAtMs - burstMs) +
+      (records.length / limits.bytesPerSecond) * 1_000;
     const { digest } = next;
     const totals = more ? undefined : { records: next.records, bytes: next.bytes };
     const { slot } = view;
-    return { type: 'snapshotChunk', id, slot, index: position.index, records, digest, totals };
+    return {
+      type: 'snapshotChunk',
+      id,
+      slot,
+      index: position.index,
+      records,
+      digest,
+      totals,
+      ...estimateOf(sending),
+    };
   }
 
   #end(to: ReplicaId): void {
@@ -302,10 +345,17 @@ function isOwed({ isFirstLate, view }: Sending, { above, epoch }: SnapshotReques
 }
 
 /** Where the requested chunk begins; `undefined` if it can no longer be read. */
-function positionOf({ last, next }: Sending, request: SnapshotRequest): Position | undefined {
-  return [next, last].find(({ after, index }) => {
-    return index === request.index && isSameBytes(after, request.after);
-  });
+function positionOf({ positions }: Sending, request: SnapshotRequest): Position | undefined {
+  const position = positions.get(request.index);
+  return position !== undefined && isSameBytes(position.after, request.after)
+    ? position
+    : undefined;
+}
+
+/** The expected size, corrected by what has been sent. Only the last chunk reaches it. */
+function estimateOf({ expectedBytes, isDone, next }: Sending): { readonly expectedBytes?: number } {
+  if (expectedBytes === undefined) return {};
+  return { expectedBytes: isDone ? next.bytes : Math.max(expectedBytes, next.bytes + 1) };
 }
 
 function isSameBytes(one: Uint8Array, other: Uint8Array): boolean {

@@ -4,7 +4,7 @@
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
-import type { Level } from '../../paxos/cluster-level.ts';
+import { FETCH_STREAMS, type Level, levelOf } from '../../paxos/cluster-level.ts';
 import { type Membership, memberOf } from '../../paxos/membership.ts';
 import { StagingLock } from '../../storage/state/staged-state.ts';
 import type { State } from '../../storage/state/state.ts';
@@ -52,6 +52,9 @@ interface Rebuild {
   againAtMs: number;
 }
 
+/** Roughly what a snapshot adds to each key and its value. */
+const ENTRY_BYTES = 60;
+
 export class Snapshots {
   readonly #options: SnapshotsOptions;
   readonly #lock = new StagingLock();
@@ -76,6 +79,7 @@ export class Snapshots {
     this.#joinedIn = membership.epoch;
     this.#sender = new SnapshotSender({
       openView: (watchScan) => store.openView(watchScan),
+      expectedBytes: (to) => (this.#knowsEstimates(to) ? expectedBytesOf(store) : undefined),
       watchDisk,
       clock,
       limits: limits.snapshots,
@@ -100,6 +104,17 @@ export class Snapshots {
     }
     this.#sender.serve(from, request, done);
     this.#keepTicking();
+  }
+
+  /** The peer is still receiving chunks that were served. */
+  keep(to: ReplicaId): void {
+    this.#sender?.keep(to);
+  }
+
+  #knowsEstimates(peer: ReplicaId): boolean {
+    const membership = this.#membership;
+    if (membership === undefined || levelOf(membership) < FETCH_STREAMS) return false;
+    return memberOf(membership, peer) !== undefined;
   }
 
   /** The membership has changed. */
@@ -168,15 +183,14 @@ export class Snapshots {
   }
 
   get transfers(): readonly SnapshotTransfer[] {
-    const sent = (this.#sender?.sent ?? []).map(
-      ({ to, slot, records, bytes }): SnapshotTransfer => {
-        return { direction: 'to', peer: to, slot, records, bytes };
-      },
-    );
+    const sent = (this.#sender?.sent ?? []).map(({ to, ...progress }): SnapshotTransfer => ({
+      direction: 'to',
+      peer: to,
+      ...progress,
+    }));
     if (this.#receiver === undefined) return sent;
     const { from, progress } = this.#receiver;
-    const { slot, records, bytes } = progress;
-    return [...sent, { direction: 'from', peer: from, slot, records, bytes }];
+    return [...sent, { direction: 'from', peer: from, ...progress }];
   }
 
   /** Sends and fetches nothing more until `begin` is called again. */
@@ -220,4 +234,8 @@ export class Snapshots {
       if (rebuild.next % peers.length === 0) rebuild.onNoneFound();
     });
   }
+}
+
+function expectedBytesOf({ historyBytes, size }: State): number | undefined {
+  return size && size.bytes + size.keys * ENTRY_BYTES + historyBytes;
 }

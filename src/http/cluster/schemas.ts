@@ -37,6 +37,7 @@ const Transfer = z.object({
   slot,
   records: z.int().min(0),
   bytes: z.int().min(0),
+  expectedBytes: z.int().min(0).optional().describe('an estimate of `bytes` at the end'),
 });
 
 export const quorums = z.object({ phase1: z.int().min(1), phase2: z.int().min(1) });

@@ -1,4 +1,4 @@
-/** Receives the snapshot of an engine. Each chunk is imported, and flushed with its progress. */
+/** Receives the snapshot of an engine. Chunks are imported, and flushed with their progress. */
 import { toError } from '../../config/unknown-values.ts';
 import { assert } from '../../paxos/assert.ts';
 import { CALM_CLUSTER, type Level } from '../../paxos/cluster-level.ts';
@@ -47,6 +47,10 @@ export class StagedEngine implements StagedState {
       engine.progress = progress;
       engine.flush(end);
     });
+  }
+
+  buffer(entries: readonly Entry[], done: WriteDone): void {
+    this.add(entries, undefined, done);
   }
 
   /** The head has the exact length of each segment, so the scrub shows that no entry is missing. */

@@ -3,7 +3,7 @@
  * four bytes. The digest of each chunk covers the previous digest and its own bytes, so the last
  * one covers all chunks in order.
  */
-import { hash } from 'node:crypto';
+import { createHash, hash } from 'node:crypto';
 import type { Slot } from '../../paxos/command.ts';
 import { asBuffer, UINT32_BYTES } from '../database/bytes.ts';
 import type { Entry } from '../database/database.ts';
@@ -34,7 +34,7 @@ export function firstDigest(id: string, slot: Slot): string {
 }
 
 export function nextDigest(previous: string, records: Uint8Array): string {
-  return hash('sha256', Buffer.concat([Buffer.from(previous, 'hex'), records]), 'hex');
+  return createHash('sha256').update(previous, 'hex').update(records).digest('hex');
 }
 
 export function bytesOf(entries: readonly Entry[]): number {
@@ -79,4 +79,15 @@ export function decodeRecords(bytes: Uint8Array): readonly Entry[] | undefined {
     entries.push([key, value]);
   }
   return entries;
+}
+
+/** A copy of the last record's key; `undefined` if the bytes are not valid records. */
+export function lastKeyOf(bytes: Uint8Array): Uint8Array | undefined {
+  const records = asBuffer(bytes);
+  const endOf = (at: number): number =>
+    at + UINT32_BYTES > records.length ? Infinity : at + UINT32_BYTES + records.readUInt32BE(at);
+  let last = 0;
+  for (let at = 0; at < records.length; at = endOf(endOf(at))) last = at;
+  if (endOf(endOf(last)) !== records.length) return undefined;
+  return Buffer.from(records.subarray(last + UINT32_BYTES, endOf(last)));
 }

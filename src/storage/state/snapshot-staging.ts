@@ -38,10 +38,15 @@ export type Added = 'more' | 'complete' | 'refused';
 
 type AddDone = (error: Error | undefined, added: Added) => void;
 
+/** Group commit: at most this much is buffered before a flush, and fetched again after a crash. */
+export const MAX_BUFFERED_CHUNKS = 16;
+const MAX_BUFFERED_BYTES = 4 * 1024 * 1024;
+
 export class Staging {
   readonly #database: Database;
   readonly #options: StagingOptions;
   #progress = NO_PROGRESS;
+  #durable = NO_PROGRESS;
   /** `undefined` until the kind is known. */
   #staged: StagedState | undefined;
   /** The meta record, once the last chunk has arrived. */
@@ -57,7 +62,7 @@ export class Staging {
     this.#staged = this.#stagedState(earlier.isEngine);
   }
 
-  /** The durable part of the transfer. */
+  /** What has been added. */
   get progress(): SnapshotProgress {
     return this.#progress;
   }
@@ -72,8 +77,11 @@ export class Staging {
     this.#progress = { ...NO_PROGRESS, from, id, slot, digest: firstDigest(id, slot) };
   }
 
-  /** The chunk is durable when `done` is called without an error. */
-  add(chunk: SnapshotChunk, done: AddDone): void {
+  /**
+   * The chunk is durable when `done` is called without an error. But if `hasNext` says that the next
+   * chunk is waiting, the two may share a flush.
+   */
+  add(chunk: SnapshotChunk, done: AddDone, hasNext = false): void {
     const entries = this.#verified(chunk);
     const staged = this.#staged;
     if (entries === undefined || staged === undefined) return done(undefined, 'refused');
@@ -86,13 +94,19 @@ export class Staging {
     }
     const records = entries.filter(([key]) => !META_KEY.equals(key));
     const text = isLast ? undefined : progressText(this.#options.identity, progress);
-    staged.add(records, text, (error) => {
+    const added = (error: Error | undefined): void => {
       if (error !== undefined) return done(error, 'refused');
       this.#progress = progress;
       if (meta === undefined) return done(undefined, 'more');
       this.#meta = meta;
       done(undefined, 'complete');
-    });
+    };
+    const hasRoom =
+      progress.chunks - this.#durable.chunks < MAX_BUFFERED_CHUNKS &&
+      progress.bytes - this.#durable.bytes < MAX_BUFFERED_BYTES;
+    if (hasNext && hasRoom && staged.buffer !== undefined) return staged.buffer(records, added);
+    this.#durable = progress;
+    staged.add(records, text, added);
   }
 
   /** Reads and verifies everything, and turns the database into a state. */

@@ -14,6 +14,8 @@ export interface StagedState {
    * fetched again after a crash.
    */
   add(entries: readonly Entry[], progress: string | undefined, done: WriteDone): void;
+  /** Takes entries that the next `add` makes durable. Absent if each chunk is stored by itself. */
+  buffer?(entries: readonly Entry[], done: WriteDone): void;
   /**
    * Reads everything once more, and makes it a state with this meta record. `totals`: of all entries
    * that were added.

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { MAX_PROPOSALS } from '../limits.ts';
 import type { ChosenResponse, ChosenRequest } from '../network.ts';
-import { CHOSEN_PATH } from '../routes.ts';
+import { CHOSEN_PATH, CHOSEN_STREAM_PATH } from '../routes.ts';
 import { refuse } from './json-checks.ts';
 import { belongsTo, epochProposalText, PROPOSAL } from './proposal-json.ts';
 import { type RequestKind, requestParser, responseParser } from './request-kind.ts';
@@ -69,4 +69,12 @@ export const CHOSEN: RequestKind<ChosenRequest, ChosenResponse> = {
   parseRequest: requestParser(TYPE, REQUEST),
   encodeResponse: encodeChosen,
   parseResponse: (value, nonce, { from }) => parseChosen(value, nonce, from),
+  stream: {
+    path: CHOSEN_STREAM_PATH,
+    next(request, response) {
+      if (response.type === 'trimmed' || response.proposals.length === 0) return undefined;
+      const from = request.from + response.proposals.length;
+      return from > response.chosenUpTo ? undefined : { ...request, from };
+    },
+  },
 };

@@ -49,7 +49,21 @@ export const FIGURES = z.object({
   events: z.array(PAST_EVENT).describe('its latest events since it started, the oldest first'),
 });
 
-export const REPORT = FIGURES.extend({ uptimeMs: count, traffic: TRAFFIC });
+const TRANSFER = z.object({
+  direction: z.enum(['to', 'from']),
+  peer: count,
+  slot: count,
+  records: count,
+  bytes: count,
+  expectedBytes: count.optional().describe('an estimate of `bytes` at the end'),
+});
+
+export const REPORT = FIGURES.extend({
+  uptimeMs: count,
+  traffic: TRAFFIC,
+  catchingUp: z.boolean().optional().describe('present while it lags too much to be ready'),
+  transfers: z.array(TRANSFER).optional().describe('snapshots that it sends or receives, if any'),
+});
 
 export type Times = z.infer<typeof TIMES>;
 export type TrafficReport = z.infer<typeof TRAFFIC>;

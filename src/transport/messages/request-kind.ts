@@ -15,6 +15,12 @@ export interface RequestKind<Request, Response> {
   /** The result has at most `maxBytes` if the response can be shortened. */
   encodeResponse(nonce: string, response: Response, maxBytes: number): string;
   parseResponse(value: unknown, nonce: string, request: Request): Response;
+  /** Present if the responses can be streamed (fetch-stream.ts). */
+  readonly stream?: {
+    readonly path: string;
+    /** The request that follows this response; `undefined` if the response is the last. */
+    next(request: Request, response: Response): Request | undefined;
+  };
 }
 
 /** `schema` describes the body without its type and its nonce. */

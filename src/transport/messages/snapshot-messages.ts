@@ -3,9 +3,10 @@
  * its own checksum, which the receiver verifies.
  */
 import { z } from 'zod';
+import { lastKeyOf } from '../../storage/state/snapshot-chunk.ts';
 import { MAX_SNAPSHOT_BYTES, MAX_SNAPSHOT_KEY_BYTES } from '../limits.ts';
 import type { SnapshotResponse, SnapshotRequest } from '../network.ts';
-import { SNAPSHOT_PATH } from '../routes.ts';
+import { SNAPSHOT_PATH, SNAPSHOT_STREAM_PATH } from '../routes.ts';
 import { base64, refuse } from './json-checks.ts';
 import { type RequestKind, requestParser, responseParser } from './request-kind.ts';
 import {
@@ -47,6 +48,7 @@ const parseResponse = responseParser(
       digest: z.string().regex(/^[0-9a-f]{64}$/),
       records: bytesUpTo(MAX_SNAPSHOT_BYTES),
       totals: z.strictObject({ records: POSITIVE, bytes: POSITIVE }).exactOptional(),
+      expectedBytes: COUNT.exactOptional(),
     }),
     variant('snapshotGone', {}),
     variant('snapshotBehind', { appliedUpTo: COUNT }),
@@ -61,17 +63,10 @@ export const SNAPSHOT: RequestKind<SnapshotRequest, SnapshotResponse> = {
   parseRequest: requestParser(TYPE, REQUEST),
   encodeResponse(nonce, response) {
     if (response.type !== 'snapshotChunk') return JSON.stringify({ ...response, nonce });
-    const { type, id, slot, index, digest, records, totals } = response;
-    return JSON.stringify({
-      type,
-      nonce,
-      id,
-      slot,
-      index,
-      digest,
-      records: base64(records),
-      totals,
-    });
+    const { type, id, slot, index, digest, records, totals, expectedBytes } = response;
+    const head = JSON.stringify({ type, nonce, id, slot, index, digest, totals, expectedBytes });
+    // Base64 needs no escapes, and `JSON.stringify` would check every byte for them.
+    return `${head.slice(0, -1)},"records":"${base64(records)}"}`;
   },
   parseResponse(value, nonce, { above, id, index }) {
     const response = parseResponse(value, nonce);
@@ -83,5 +78,13 @@ export const SNAPSHOT: RequestKind<SnapshotRequest, SnapshotResponse> = {
     if (response.index !== index) refuse('not the requested chunk');
     if (response.slot <= above) refuse('a state that is too old');
     return { ...response, index, totals: response.totals };
+  },
+  stream: {
+    path: SNAPSHOT_STREAM_PATH,
+    next(request, response) {
+      if (response.type !== 'snapshotChunk' || response.totals !== undefined) return undefined;
+      const after = lastKeyOf(response.records);
+      return after && { ...request, id: response.id, index: response.index + 1, after };
+    },
   },
 };

@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
 import { texts } from '../app/language.ts';
+import { catchUpOf } from '../../client/catch-up.ts';
 import type { ClusterStatus, MemberReport } from '../../client/routes/cluster.ts';
 import { client, lostAtMs } from './connection.ts';
 import { EventList } from './event-list.tsx';
@@ -70,6 +71,7 @@ function State({ status }: { readonly status: ClusterStatus }): JSX.Element {
             key={member.id}
             member={member}
             told={toldBy(member.id)}
+            catchUp={catchUpOf(member, members, reports?.replicas ?? [])}
             isLeader={member.id === leader}
             isOwn={member.id === replica}
             isLost={isOld && member.id === replica}

@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import { durationText, momentText, nowMs } from './clock.ts';
+import type { CatchUp } from '../../client/catch-up.ts';
 import type { Member, MemberReport, ReplicaReport } from '../../client/routes/cluster.ts';
 import { countText, type Figure, Figures, known } from './figures.tsx';
 import { webUiAt } from './replica-url.ts';
@@ -33,6 +34,9 @@ const TEXT = texts(
     writes: 'Writes, 15 min',
     applied: 'Applied slot',
     lag: 'Slots behind',
+    slots: (slot: string, goal: string) => `Catching up: at slot ${slot} of ${goal}.`,
+    snapshot: (from: number, size: string, total: string | undefined) =>
+      `Fetching a snapshot from replica ${from}: ${size} ${total === undefined ? 'so far' : `of about ${total}`}.`,
     ballot: (ballot: string) => `Ballot ${ballot}`,
     version: (version: string) => `version ${version}`,
     uptime: (duration: string) => `up ${duration}`,
@@ -61,6 +65,9 @@ const TEXT = texts(
     writes: '15 分钟写入',
     applied: '已执行槽位',
     lag: '落后槽位数',
+    slots: (slot: string, goal: string) => `正在追赶日志：已执行到槽位 ${slot}，目标槽位 ${goal}。`,
+    snapshot: (from: number, size: string, total: string | undefined) =>
+      `正在从副本 ${from} 拉取快照：已传输 ${size}${total === undefined ? '' : `，共约 ${total}`}。`,
     ballot: (ballot: string) => `提案编号 ${ballot}`,
     version: (version: string) => `版本 ${version}`,
     uptime: (duration: string) => `已运行 ${duration}`,
@@ -73,6 +80,7 @@ interface CardProps {
   readonly member: Member;
   /** `undefined` until the reports have arrived. */
   readonly told: MemberReport | undefined;
+  readonly catchUp: CatchUp | undefined;
   readonly isLeader: boolean;
   /** Whether this web UI comes from it. */
   readonly isOwn: boolean;
@@ -82,7 +90,7 @@ interface CardProps {
 }
 
 export function ReplicaCard(props: CardProps): JSX.Element {
-  const { isLeader, isLost, isOwn, member, silentSinceMs, told } = props;
+  const { catchUp, isLeader, isLost, isOwn, member, silentSinceMs, told } = props;
   const { ballot, clientUrl, id, reachable, version } = member;
   const text = TEXT.value;
   const report = reachable ? told?.report : undefined;
@@ -102,6 +110,7 @@ export function ReplicaCard(props: CardProps): JSX.Element {
         )}
       </div>
       <Figures figures={figuresOf(member, report ?? undefined)} />
+      {catchUp !== undefined && <CatchUpProgress catchUp={catchUp} />}
       {!reachable && silentSinceMs !== undefined && <Silence sinceMs={silentSinceMs} />}
       {reachable && told?.missing !== undefined && <p class="fine">{text[told.missing]}</p>}
       <p class="fine dim">{details.filter((one) => one !== undefined).join(' · ')}</p>
@@ -134,6 +143,22 @@ function toneOf({ isLeader, isLost, member: { reachable, role } }: RoleProps): s
 /** Without the seconds after the first minute. */
 function uptimeText(ms: number): string {
   return durationText(ms < MINUTE_MS ? ms : ms - (ms % MINUTE_MS));
+}
+
+function CatchUpProgress({ catchUp }: { readonly catchUp: CatchUp }): JSX.Element {
+  const text = TEXT.value;
+  if (catchUp.type === 'slots') {
+    return <p class="fine">{text.slots(countText(catchUp.slot), countText(catchUp.goal))}</p>;
+  }
+  const { bytes, expectedBytes, from } = catchUp;
+  const total = expectedBytes === undefined ? undefined : sizeText(expectedBytes);
+  const sentence = text.snapshot(from, sizeText(bytes), total);
+  return (
+    <p class="fine">
+      {sentence}{' '}
+      {total !== undefined && <progress aria-label={sentence} max={expectedBytes} value={bytes} />}
+    </p>
+  );
 }
 
 function Silence({ sinceMs }: { readonly sinceMs: number }): JSX.Element {

@@ -16,6 +16,7 @@ import { READ_LEASES } from './catalogue/read-leases.ts';
 import { CLIENT_LEASES } from './catalogue/client-leases.ts';
 import { LONG_ITEMS } from './catalogue/long-items.ts';
 import { LOG } from './catalogue/log.ts';
+import { NARROW_LINKS } from './catalogue/narrow-links.ts';
 import { LEADERSHIP } from './catalogue/leadership.ts';
 import { CONSENSUS } from './catalogue/consensus.ts';
 import { DISKS } from './catalogue/disks.ts';
@@ -36,6 +37,7 @@ const OF_OLD_WORLDS: readonly Mutant[] = [
   ...QUORUMS,
   ...LOG,
   ...LEADERSHIP,
+  ...NARROW_LINKS,
   ...EPOCHS,
   ...READS,
   ...READ_LEASES,

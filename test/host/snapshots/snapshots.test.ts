@@ -290,7 +290,7 @@ describe('a sender', () => {
     return answer;
   }
 
-  test('sends the last chunk again on request, but no earlier one', () => {
+  test('sends earlier chunks again on request, but none from an unknown position', () => {
     const world = worldOf();
     writeSome(world, 20);
     const first = chunk(world, 2);
@@ -299,7 +299,8 @@ describe('a sender', () => {
     const chunkTwo = chunk(world, 2, second);
     expect(chunk(world, 2, second)).toEqual(chunkTwo);
     chunk(world, 2, { id, index: 2, after: lastKeyOf(chunkTwo.records) });
-    expect(ask(world, 2, { id })).toEqual({ type: 'snapshotGone' });
+    expect(chunk(world, 2, { id })).toEqual(first);
+    expect(chunk(world, 2, second)).toEqual(chunkTwo);
     expect(ask(world, 2, { ...second, after: new Uint8Array([1]) })).toEqual({
       type: 'snapshotGone',
     });

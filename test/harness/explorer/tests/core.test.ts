@@ -112,6 +112,7 @@ const LEARNER: Treatments<LearnerState> = {
   // Only ticks read it.
   slowPeer: 'decides nothing',
   isPausing: 'named',
+  isLeaderSending: 'constant',
 };
 const ELECTION: Treatments<ElectionState> = {
   heard: 'named',

@@ -11,6 +11,7 @@ import { idsOf } from '../replica/replica-status.ts';
 import { DAMAGED_PAGES } from './damaged-state.ts';
 import { type DirectedWorld, Director } from './director.ts';
 import { PEERS_REJOINED, PEERS_REPLACED, STATE_LOST_PEERS_REPLACED } from './long-absences.ts';
+import { NARROW_ACCEPTS, NARROW_SLOTS, NARROW_SNAPSHOT } from './narrow-links.ts';
 import { LEADER_RETURNS, SLOW_GO_BETWEEN } from './rival-leaders.ts';
 import { LEADER_CRASHES } from './sample-run.ts';
 import { STALE_COMMANDS, STALE_HEARTBEATS, WALL_CLOCK_SET_BACK } from './stale-clocks.ts';
@@ -19,6 +20,9 @@ import { UNCHOSEN_LOG } from './unchosen-log.ts';
 const DIRECTED_WORLDS: Readonly<Record<DirectedName, DirectedWorld>> = {
   leaderReturns: LEADER_RETURNS,
   slowGoBetween: SLOW_GO_BETWEEN,
+  narrowSlots: NARROW_SLOTS,
+  narrowSnapshot: NARROW_SNAPSHOT,
+  narrowAccepts: NARROW_ACCEPTS,
   peersRejoined: PEERS_REJOINED,
   peersReplaced: PEERS_REPLACED,
   stateLostPeersReplaced: STATE_LOST_PEERS_REPLACED,

@@ -8,6 +8,7 @@ import type { SnapshotResponse, SnapshotPart } from '../../../../src/transport/n
 import type { Choices } from '../choices.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Random } from '../random.ts';
+import type { Bandwidth } from './bandwidth.ts';
 
 /** The delay of a healed link. */
 const CALM_MS = 1;
@@ -25,6 +26,7 @@ const LOST: Arrivals = [];
 export class LinkState {
   readonly from: ReplicaId;
   readonly to: ReplicaId;
+  readonly bandwidth: Bandwidth;
   readonly #random: Random;
   readonly #choices: Choices;
   readonly #plan: Plan;
@@ -42,10 +44,16 @@ export class LinkState {
 
   constructor(
     ends: { readonly from: ReplicaId; readonly to: ReplicaId },
-    options: { readonly plan: Plan; readonly random: Random; readonly choices: Choices },
+    options: {
+      readonly plan: Plan;
+      readonly random: Random;
+      readonly choices: Choices;
+      readonly bandwidth: Bandwidth;
+    },
   ) {
     this.from = ends.from;
     this.to = ends.to;
+    this.bandwidth = options.bandwidth;
     this.#random = options.random;
     this.#choices = options.choices;
     this.#plan = options.plan;
@@ -54,6 +62,11 @@ export class LinkState {
 
   get isCut(): boolean {
     return this.isPartitioned || (this.#blocks > 0 && !this.isCalm);
+  }
+
+  heal(): void {
+    this.isCalm = true;
+    this.bandwidth.bytesPerSecond = Infinity;
   }
 
   /** Each `block` must be followed by an `unblock`. */

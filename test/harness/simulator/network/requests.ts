@@ -9,12 +9,14 @@ import type {
   ChosenResponse,
   ChosenRequest,
   NetworkHandlers,
+  OnProgress,
   SnapshotResponse,
   SnapshotRequest,
 } from '../../../../src/transport/network.ts';
 import type { ReleasedReader } from '../replica/released-reader.ts';
 import { chunkBody, fetchBody, fetchedBody } from '../trace/message-body.ts';
 import type { MessageBody } from '../trace/trace-event.ts';
+import { bytesOfProposals } from './bandwidth.ts';
 import type { EpochProposal } from '../../../../src/paxos/command.ts';
 import type { PeerMessage } from '../../../../src/transport/messages/messages.ts';
 
@@ -37,6 +39,9 @@ export interface SimulatedRequest<Answer> {
     done: (answer: Answer | undefined) => void,
   ) => void;
   readonly done: (answer: Answer | undefined) => void;
+  readonly onProgress?: OnProgress | undefined;
+  /** The size of a long response. */
+  readonly bytesOf?: (answer: Answer | undefined) => number;
   /** Request and answer in the form that the old version's schema describes. */
   readonly content: object;
   readonly answeredTo: (reader: ReleasedReader, answer: Answer | undefined) => void;
@@ -51,6 +56,7 @@ export function chosenSlotsRequest(
     type: 'fetchChosen',
     asked: fetchBody(request),
     answered: fetchedBody,
+    bytesOf: (answer) => (answer?.type === 'chosenSlots' ? bytesOfProposals(answer.proposals) : 0),
     serve(handlers, from, to, answer) {
       const done = (served: ChosenResponse | undefined): void => {
         if (served?.type === 'chosenSlots') watch.served(to, served.proposals);
@@ -72,6 +78,7 @@ export function snapshotChunkRequest(
     type: 'fetchSnapshot',
     asked: { type: 'fetchSnapshot', part: request.index },
     answered: chunkBody,
+    bytesOf: (answer) => (answer?.type === 'snapshotChunk' ? answer.records.length : 0),
     serve: (handlers, from, _to, answer) => handlers.serveSnapshot(from, request, answer),
     done,
     content: { type: 'snapshot', ...request },

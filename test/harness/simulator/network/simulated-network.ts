@@ -5,6 +5,7 @@
  */
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Incarnation } from '../../../../src/paxos/membership.ts';
+import { isBeat } from '../../../../src/transport/heartbeat-lane.ts';
 import { DEFAULT_LIMITS } from '../../../../src/transport/limits.ts';
 import type { PeerMessage } from '../../../../src/transport/messages/messages.ts';
 import type {
@@ -23,6 +24,7 @@ import type { VirtualTime } from '../time/virtual-time.ts';
 import { messageBody } from '../trace/message-body.ts';
 import type { MessageBody } from '../trace/trace-event.ts';
 import type { Trace } from '../trace/trace.ts';
+import { Bandwidth, bytesOfMessage } from './bandwidth.ts';
 import { Echoes } from './echoes.ts';
 import { LinkState } from './link.ts';
 import {
@@ -121,7 +123,8 @@ export class SimulatedNetwork {
     if (known !== undefined) return known;
     const { choices, plan, streams } = this.#options;
     const random = streams.of(`link ${from}>${to}`);
-    const link = new LinkState({ from, to }, { plan, random, choices });
+    const bandwidth = new Bandwidth(this.#time, plan, streams.of(`bandwidth ${from}>${to}`));
+    const link = new LinkState({ from, to }, { plan, random, choices, bandwidth });
     this.#links.set(key, link);
     return link;
   }
@@ -139,7 +142,7 @@ export class SimulatedNetwork {
   calm(ids: readonly ReplicaId[]): void {
     this.#isPeaceful = true;
     for (const from of ids) {
-      for (const to of ids) if (from !== to) this.link(from, to).isCalm = true;
+      for (const to of ids) if (from !== to) this.link(from, to).heal();
     }
   }
 
@@ -154,14 +157,18 @@ export class SimulatedNetwork {
   portOf(from: ReplicaId, directory: PeerDirectory): Network {
     return {
       send: (to, message) => this.#send(from, to, message, directory),
-      fetchChosen: (to, request, done) => {
-        this.#ask(from, to, chosenSlotsRequest(this.#options.watch, request, done), directory);
+      fetchChosen: (to, request, done, onProgress) => {
+        const asked = chosenSlotsRequest(this.#options.watch, request, done);
+        this.#ask(from, to, { ...asked, onProgress }, directory);
       },
-      fetchSnapshot: (to, request, done) => {
+      fetchSnapshot: (to, request, done, onProgress) => {
+        // Nothing is read ahead here, but some chunks share a flush as if it were.
+        const hasNext = directory.knowsFetchStreams(to) && request.index % 4 > 1;
         const arrived = (answer: SnapshotResponse | undefined): void =>
-          done(this.link(to, from).chunkOf(answer));
-        this.#ask(from, to, snapshotChunkRequest(request, arrived), directory);
+          done(this.link(to, from).chunkOf(answer), hasNext);
+        this.#ask(from, to, { ...snapshotChunkRequest(request, arrived), onProgress }, directory);
       },
+      isReceiving: (peer) => this.link(peer, from).bandwidth.isStreamBusy,
       probe: ({ id }, done) => this.#ask(from, id, probeRequest(done), directory),
       sendMembershipRequest: (to, request, done) =>
         this.#ask(from, to, orderRequest(request, done), directory),
@@ -198,8 +205,12 @@ export class SimulatedNetwork {
     };
     this.echoes.note(to, message, () => this.#arrive(to, number, true, arrive));
     const link = this.link(from, to);
-    if (!link.losesType(message.type)) this.#carry(link, number, arrive);
-    else if (this.#trace.isRecording) this.#recordLost(number, 'chance');
+    const onEnd = (): void => {
+      if (!link.losesType(message.type)) this.#carry(link, number, arrive);
+      else if (this.#trace.isRecording) this.#recordLost(number, 'chance');
+    };
+    if (isBeat(message)) onEnd();
+    else link.bandwidth.transmit('stream', { bytes: bytesOfMessage(message), onEnd });
     return true;
   }
 
@@ -287,7 +298,22 @@ export class SimulatedNetwork {
     };
     const close = (): void => this.#time.after(CLOSE_NOTICE_MS, () => finish(undefined));
     const { fetchMs, probeMs } = DEFAULT_LIMITS;
-    this.#time.after(request.type === 'probe' ? probeMs : fetchMs, () => finish(undefined));
+    let packets = 0;
+    const awaitPacket = (): void => {
+      const seen = (packets += 1);
+      this.#time.after(request.type === 'probe' ? probeMs : fetchMs, () => {
+        if (seen === packets) finish(undefined);
+      });
+    };
+    const onPacket = (): boolean => {
+      if (isDone || this.#endpoints.get(from) !== asker || this.link(to, from).isCut) return false;
+      awaitPacket();
+      asker?.process.take(() => {
+        isDone ||= request.onProgress?.() === false;
+      });
+      return true;
+    };
+    awaitPacket();
     if (this.link(from, to).refusesRequest() || !this.#endpoints.has(to)) return close();
     this.#openRequests.add(to, close);
     const header = directory.headerTo(to, request.type);
@@ -301,7 +327,10 @@ export class SimulatedNetwork {
       const answer = (answered: Answer | undefined): void => {
         if (!this.#endpoints.has(from)) return;
         const send = (): number => this.#noteFetch(to, from, () => request.answered(answered));
-        this.#carryAtLast(this.link(to, from), send, () => finish(answered));
+        const back = this.link(to, from);
+        const onEnd = (): void => this.#carryAtLast(back, send, () => finish(answered));
+        const bytes = request.bytesOf?.(answered) ?? 0;
+        back.bandwidth.transmit('ownConnection', { bytes, onPacket, onEnd });
       };
       if (refusal === undefined) request.serve(endpoint.handlers, from, to, answer);
       else answer(undefined);

@@ -112,6 +112,9 @@ export interface Plan
 export const DIRECTED_NAMES = [
   'leaderReturns',
   'slowGoBetween',
+  'narrowSlots',
+  'narrowSnapshot',
+  'narrowAccepts',
   'peersRejoined',
   'peersReplaced',
   'stateLostPeersReplaced',

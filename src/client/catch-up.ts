@@ -1,0 +1,42 @@
+/** How far a member has got with catching up, as the CLI and the web UI show it. */
+import type { Member, MemberReport } from './routes/cluster.ts';
+
+export type CatchUp =
+  | { readonly type: 'slots'; readonly slot: number; readonly goal: number }
+  | {
+      readonly type: 'snapshot';
+      readonly from: number;
+      readonly bytes: number;
+      readonly expectedBytes: number | undefined;
+    };
+
+/** `undefined` if the member is not known to be catching up. */
+export function catchUpOf(
+  member: Member,
+  members: readonly Member[],
+  reports: readonly MemberReport[],
+): CatchUp | undefined {
+  const own = reports.find(({ id }) => id === member.id)?.report ?? undefined;
+  if (own === undefined) return snapshotSentTo(member, reports);
+  const received = own.transfers?.find(({ direction }) => direction === 'from');
+  if (received !== undefined) {
+    const { bytes, expectedBytes, peer } = received;
+    return { type: 'snapshot', from: peer, bytes, expectedBytes };
+  }
+  if (own.catchingUp !== true) return undefined;
+  const goal = Math.max(...members.map(({ chosenUpTo }) => chosenUpTo));
+  return { type: 'slots', slot: member.appliedUpTo, goal };
+}
+
+/** A replica that has lost its state reports nothing, so the sender of its snapshot has to. */
+function snapshotSentTo(member: Member, reports: readonly MemberReport[]): CatchUp | undefined {
+  for (const { id, report } of reports) {
+    for (const { bytes, direction, expectedBytes, peer, slot } of report?.transfers ?? []) {
+      // A sender keeps a snapshot for a while after its last chunk.
+      const isOver = member.reachable ? member.appliedUpTo >= slot : bytes === expectedBytes;
+      if (direction !== 'to' || peer !== member.id || isOver) continue;
+      return { type: 'snapshot', from: id, bytes, expectedBytes };
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,59 @@
+/**
+ * Executes the core's fetches of chosen slots. When a peer stays silent, the core asks another one,
+ * so several requests may be open. The first response that begins to arrive gets the link to itself:
+ * the others are aborted at their first bytes, and the core waits for as long as that one moves.
+ */
+import type { ReplicaId } from '../paxos/ballot.ts';
+import type { Input } from '../paxos/effects.ts';
+import type { ChosenRequest, ChosenResponse, Network } from '../transport/network.ts';
+
+export interface ChosenFetcherOptions {
+  readonly network: Pick<Network, 'fetchChosen'>;
+  readonly catchUpBytes: number;
+  readonly isStopped: () => boolean;
+  /** Passes an input to the core in the next turn. */
+  readonly post: (input: Input) => void;
+}
+
+/** A response is never limited to less than `catchUpBytes` divided by this. */
+const MAX_DIVISOR = 64;
+
+export class ChosenFetcher {
+  readonly #options: ChosenFetcherOptions;
+  /** The open requests whose response may take the link. */
+  #wanted: readonly ChosenRequest[] = [];
+  /**
+   * Shortens the responses after one was cut off, until the replica has caught up. Versions up to
+   * 0.4.0 end a response after 10 s, and some links do not keep a connection for long.
+   */
+  #divisor = 1;
+
+  constructor(options: ChosenFetcherOptions) {
+    this.#options = options;
+  }
+
+  fetch(to: ReplicaId, { epoch, from }: Omit<ChosenRequest, 'maxBytes'>): void {
+    const { catchUpBytes, isStopped, network, post } = this.#options;
+    const request = { epoch, from, maxBytes: Math.ceil(catchUpBytes / this.#divisor) };
+    this.#wanted = [...this.#wanted.filter((other) => other.from === from), request];
+    let hasBegun = false;
+    const onProgress = (): boolean => {
+      if (isStopped() || !this.#wanted.includes(request)) return false;
+      this.#wanted = [request];
+      hasBegun = true;
+      post({ type: 'fetchProgress', from: to });
+      return true;
+    };
+    const done = (response: ChosenResponse | undefined): void => {
+      this.#wanted = this.#wanted.filter((other) => other !== request);
+      const slots = response?.type === 'chosenSlots' ? response : undefined;
+      if (response === undefined && hasBegun)
+        this.#divisor = Math.min(MAX_DIVISOR, 4 * this.#divisor);
+      if (slots !== undefined && from + slots.proposals.length > slots.chosenUpTo)
+        this.#divisor = 1;
+      const floor = response?.type === 'trimmed' ? response.floor : undefined;
+      post({ type: 'fetched', from: to, proposals: slots?.proposals, floor });
+    };
+    network.fetchChosen(to, request, done, onProgress);
+  }
+}

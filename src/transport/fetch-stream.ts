@@ -1,0 +1,140 @@
+/**
+ * The receiving end of a fetch stream: one request for chosen slots or a snapshot, to which the peer
+ * sends the response and then those to the requests that would follow it. The replica still takes
+ * one response at a time, but does not wait a round trip for each.
+ *
+ * Flow control is by credit. Each further line of the request is a number of bytes, and the peer
+ * begins a frame only while it has sent less than that in total. The credit runs ahead by what the
+ * replica takes in one keep-alive period. So it doubles with each round trip on a fast link, and
+ * leaves no long queue in front of the heartbeats on a slow one.
+ */
+import { Buffer } from 'node:buffer';
+import { Readable } from 'node:stream';
+import { creditFor, MAX_READ_AHEAD_BYTES, type TransportLimits } from './limits.ts';
+import { LineSplitter } from './line-splitter.ts';
+import type { Fetched, OnProgress } from './network.ts';
+import { type ConnectOptions, postToPeer } from './peer-request.ts';
+import { SilenceTimer, type Timers } from './timers.ts';
+
+export interface FetchStreamOptions<Frame> extends ConnectOptions {
+  readonly url: URL;
+  /** The signed request. */
+  readonly line: Buffer;
+  readonly limits: TransportLimits;
+  readonly timers: Timers;
+  /** Returns `undefined` for an invalid frame, which ends the stream. */
+  readonly verify: (line: Buffer) => Frame | undefined;
+  readonly onClosed: () => void;
+}
+
+export class FetchStream<Frame> {
+  readonly #options: FetchStreamOptions<Frame>;
+  readonly #body = new Readable({ read: () => {} });
+  readonly #splitter = new LineSplitter();
+  readonly #frames: { readonly frame: Frame; readonly bytes: number }[] = [];
+  readonly #silence: SilenceTimer;
+  readonly #abort: () => void;
+  #taker: { readonly done: Fetched<Frame>; readonly onProgress: OnProgress } | undefined;
+  /** Credit used by the frames that were taken: in total, in this period, and in the one before. */
+  readonly #taken = { total: 0, period: 0, lastPeriod: 0 };
+  #credit = 0;
+  #isConnected = true;
+  #delivery: NodeJS.Immediate | undefined;
+  #cancelPeriod = (): void => {};
+
+  constructor(options: FetchStreamOptions<Frame>) {
+    this.#options = options;
+    const { limits, line, lookup, timers, tls, url } = options;
+    this.#body.push(line);
+    this.#abort = postToPeer(url, {
+      lookup,
+      tls,
+      body: this.#body,
+      onStatus: (status) => status === 200 || this.#disconnect(),
+      onData: (piece) => this.#onData(piece),
+      onEnd: () => this.#disconnect(),
+    });
+    this.#silence = new SilenceTimer(timers, limits.fetchMs, () => {
+      if (this.#taker === undefined) this.close();
+      else this.#disconnect();
+    });
+    this.#planPeriod();
+  }
+
+  /** Whether `take` may still yield a frame. */
+  get isUsable(): boolean {
+    return this.#isConnected || this.#frames.length > 0;
+  }
+
+  /** Calls `done` in a later turn, with the next frame, or with `undefined` if the stream failed. */
+  take(done: Fetched<Frame>, onProgress: OnProgress): void {
+    this.#taker = { done, onProgress };
+    this.#silence.restart();
+    const { lastPeriod, period, total } = this.#taken;
+    const ahead = Math.min(MAX_READ_AHEAD_BYTES, Math.max(1, period, lastPeriod));
+    this.#credit = Math.max(this.#credit, total + ahead);
+    this.#sendCredit();
+    this.#planDelivery();
+  }
+
+  /** Drops a pending `take` without calling it back. */
+  close(): void {
+    this.#taker = undefined;
+    this.#frames.length = 0;
+    this.#disconnect();
+    this.#silence.cancel();
+    clearImmediate(this.#delivery);
+    this.#options.onClosed();
+  }
+
+  #onData(piece: Buffer): void {
+    const { limits, verify } = this.#options;
+    this.#silence.restart();
+    const onLine = (line: Buffer): boolean => {
+      if (line.length === 0) return true;
+      const sent = this.#frames.reduce((sum, { bytes }) => sum + bytes, this.#taken.total);
+      const frame = sent < this.#credit ? verify(line) : undefined;
+      if (frame === undefined) this.#disconnect();
+      else this.#frames.push({ frame, bytes: creditFor(line.length + 1) });
+      return this.#isConnected;
+    };
+    if (!this.#splitter.push(piece, () => limits.lineBytes, onLine)) this.#disconnect();
+    if (this.#frames.length > 0) this.#planDelivery();
+    else if (this.#isConnected && this.#taker?.onProgress() === false) this.close();
+  }
+
+  #planDelivery(): void {
+    const taker = this.#taker;
+    if (taker === undefined || (this.#isConnected && this.#frames.length === 0)) return;
+    this.#taker = undefined;
+    this.#delivery = setImmediate(() => {
+      const { bytes = 0, frame } = this.#frames.shift() ?? {};
+      this.#taken.total += bytes;
+      this.#taken.period += bytes;
+      taker.done(frame, this.#frames.length > 0);
+    });
+  }
+
+  /** Repeats the credit as a keep-alive, because the peer cannot see that a long frame is arriving. */
+  #planPeriod(): void {
+    const { limits, timers } = this.#options;
+    this.#cancelPeriod = timers.after(limits.keepAliveMs, () => {
+      this.#taken.lastPeriod = this.#taken.period;
+      this.#taken.period = 0;
+      this.#sendCredit();
+      this.#planPeriod();
+    });
+  }
+
+  #sendCredit(): void {
+    if (this.#isConnected) this.#body.push(Buffer.from(`${this.#credit}\n`));
+  }
+
+  /** The frames that have arrived can still be taken. */
+  #disconnect(): void {
+    this.#isConnected = false;
+    this.#abort();
+    this.#cancelPeriod();
+    this.#planDelivery();
+  }
+}
