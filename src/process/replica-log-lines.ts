@@ -115,11 +115,13 @@ function snapshotLine({ fact, from, slot }: Extract<ReplicaEvent, { type: 'snaps
     begunAnew: `fetching a new ${what}, which no longer has the previous one`,
     refusedChunk: `fetching the ${what} again from the start: a chunk was damaged`,
     damagedStaging: `fetching the ${what} again from the start: the stored part was damaged`,
+    noSpace: `not enough disk space for the ${what} beside the current state; enlarge the disk or free space on it`,
     complete: `received the whole ${what}`,
     installed: `installing the ${what}`,
     failed: `could not fetch a ${what}`,
   }[fact];
-  return { level: fact === 'refusedChunk' ? 'warn' : 'info', fields: { from, slot, fact }, text };
+  const level = fact === 'refusedChunk' || fact === 'noSpace' ? 'warn' : 'info';
+  return { level, fields: { from, slot, fact }, text };
 }
 
 function roleLine({ role, ballot, leader, why }: Extract<ReplicaEvent, { type: 'role' }>): LogLine {

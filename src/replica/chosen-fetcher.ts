@@ -32,7 +32,7 @@ export class ChosenFetcher {
     this.#options = options;
   }
 
-  fetch(to: ReplicaId, { epoch, from }: Omit<ChosenRequest, 'maxBytes'>): void {
+  request(to: ReplicaId, { epoch, from }: Omit<ChosenRequest, 'maxBytes'>): void {
     const { catchUpBytes, isStopped, network, post } = this.#options;
     const request = { epoch, from, maxBytes: Math.ceil(catchUpBytes / this.#divisor) };
     this.#wanted = [...this.#wanted.filter((other) => other.from === from), request];

@@ -245,7 +245,7 @@ export class Loop {
       case 'chosen':
         return handlers.onChosen(effect.slot, effect.command);
       case 'fetch':
-        return this.#fetcher.fetch(effect.to, {
+        return this.#fetcher.request(effect.to, {
           epoch: this.core.membership.epoch,
           from: effect.from,
         });

@@ -59,6 +59,7 @@ export type ReceiverFact =
   | 'begunAnew'
   | 'refusedChunk'
   | 'damagedStaging'
+  | 'noSpace'
   | 'complete';
 
 /** Events that an operator should see, one log line each. They never contain a key or a value. */

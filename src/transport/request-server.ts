@@ -174,7 +174,11 @@ export class RequestServer<Request, Response> {
     const { signer, limits } = this.#options;
     const room = limits.lineBytes - 2 * MAX_FRAMING_BYTES;
     const body = this.#kind.encodeResponse(nonce, result, room);
-    return signer.signBodyIfFits(to, this.#kind.type, Buffer.from(body));
+    return signer.signBodyIfFits(
+      to,
+      this.#kind.type,
+      typeof body === 'string' ? Buffer.from(body) : body,
+    );
   }
 
   #refuse(response: ServerResponse, reason: RefusalReason): void {

@@ -74,6 +74,25 @@ describe('catch-up', () => {
     expect(asked).toEqual([REQUEST]);
   });
 
+  it('carries long and short commands in one response, and a stop that is not ASCII', async () => {
+    const cluster = await linkedCluster(2);
+    const mixed = [9_000, 1, 9_001, 0, 9_002].flatMap((bytes, at) =>
+      proposals(5 + at, 1, Buffer.alloc(bytes, `${at}~?`)),
+    );
+    const { members } = cluster.membership;
+    const renamed = members.map((it) =>
+      Object.assign({}, it, { clientUrl: `http://bücher:${it.id}` }),
+    );
+    const membership = { ...cluster.membership, epoch: 2, members: renamed };
+    const command = { type: 'stop', timeMs: 10, membership } as const;
+    const stop = { epoch: 1, slot: 10, ballot: { round: 2, leader: 1 }, command };
+    for (const sent of [mixed, [...mixed, stop]]) {
+      cluster.station(2).serveChosen = (_request, done) =>
+        done({ type: 'chosenSlots', chosenUpTo: 10, proposals: sent });
+      expect(slotsOf(await fetch(cluster.station(1), 2))).toEqual(sent);
+    }
+  });
+
   it('may return none, or fail', async () => {
     const cluster = await linkedCluster(2);
     const [asker, server] = [cluster.station(1), cluster.station(2)];
@@ -223,7 +242,7 @@ async function withForger(respond: (nonce: string, one: Station) => Buffer): Pro
 describe('a response', () => {
   const answer: ChosenResponse = { type: 'chosenSlots', chosenUpTo: 7, proposals: proposals(5, 3) };
   const wire = (nonce = NONCE, given: ChosenResponse = answer) =>
-    JSON.parse(encodeChosen(nonce, given, 1e6));
+    JSON.parse(encodeChosen(nonce, given, 1e6).toString());
 
   it('is accepted for the request that it belongs to', () => {
     expect(parseChosen(wire(), NONCE, 5)).toEqual(answer);

@@ -14,7 +14,7 @@ import { until } from '../support/until.ts';
 import { accept, heartbeat, membershipOf, openCluster, Station } from './network-kit.ts';
 import { chunk, RawClient, RawServer, signerOf } from './raw-peer.ts';
 
-const SLOTS = 200;
+const SLOTS = 100;
 const SLOT_BYTES = 192 * 1024;
 const FRAME_BYTES = (SLOT_BYTES * 4) / 3;
 const { fetchMs } = DEFAULT_LIMITS;

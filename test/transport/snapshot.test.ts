@@ -88,7 +88,7 @@ function request(change: object): unknown {
 }
 
 function answer(change: object): unknown {
-  return { ...JSON.parse(SNAPSHOT.encodeResponse(NONCE, CHUNK, 1_000_000)), ...change };
+  return { ...JSON.parse(SNAPSHOT.encodeResponse(NONCE, CHUNK, 1_000_000).toString()), ...change };
 }
 
 describe('the format of requests and answers', () => {

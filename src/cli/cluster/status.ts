@@ -38,7 +38,7 @@ async function reportsIfBehind(
   return (await asked.catch(() => undefined))?.replicas ?? [];
 }
 
-export function catchUpSentence(id: number, catchUp: CatchUp): string {
+function catchUpSentence(id: number, catchUp: CatchUp): string {
   if (catchUp.type === 'slots')
     return `Replica ${id} is catching up: at slot ${catchUp.slot} of ${catchUp.goal}.`;
   const { bytes, expectedBytes, from } = catchUp;

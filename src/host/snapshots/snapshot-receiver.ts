@@ -3,7 +3,7 @@
  * progress is stored with the chunks, so a transfer can continue after a lost connection or a
  * restart. If anything is wrong with the data, it is thrown away and the transfer starts again.
  */
-import type { Clock, ReceiverFact } from '../../replica/ports.ts';
+import type { Clock, DiskSpace, ReceiverFact } from '../../replica/ports.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Level } from '../../paxos/cluster-level.ts';
@@ -19,6 +19,8 @@ import type { SnapshotLimits } from '../../replica/limits.ts';
 
 /** Give up on a response after this much silence if the link was interrupted meanwhile. */
 const SILENT_MS = 2_000;
+/** After a transfer that ran out of disk space, the next one waits this many times as long. */
+const NO_SPACE_BACKOFF = 5;
 
 /** Holds a state that is not complete yet, and replaces the state of the replica by it. */
 export interface StagingArea {
@@ -52,6 +54,7 @@ export interface SnapshotReceiverOptions extends StagingOptions {
   readonly epoch: Epoch;
   readonly network: Network;
   readonly area: StagingArea;
+  readonly diskSpace: Pick<DiskSpace, 'isExhausted'>;
   readonly clock: Clock;
   readonly limits: SnapshotLimits;
   readonly onFact: (fact: ReceiverFact, slot: Slot) => void;
@@ -82,11 +85,15 @@ export class SnapshotReceiver {
   /** The staging database contains nothing from an earlier transfer. */
   #isFresh = false;
   #expectedBytes: number | undefined;
+  readonly #startedAtMs: number;
+  /** Set while the receiver backs off for lack of disk space. */
+  #backOffUntilMs: number | undefined;
   #isEnded = false;
 
   constructor(options: SnapshotReceiverOptions) {
     this.#options = options;
     this.#from = options.from;
+    this.#startedAtMs = options.clock.nowMs();
   }
 
   /** The sender. Differs from the requested peer if an earlier transfer continues. */
@@ -114,7 +121,9 @@ export class SnapshotReceiver {
   }
 
   tick(): void {
-    const { clock, network } = this.#options;
+    const { clock, diskSpace, network } = this.#options;
+    if (clock.nowMs() >= (this.#backOffUntilMs ?? Infinity) && !diskSpace.isExhausted)
+      return this.#fail();
     this.#wasLinkLost ||= !network.isLinked(this.#from);
     const isOverdue = clock.nowMs() - (this.#askedAtMs ?? Infinity) >= SILENT_MS;
     if (isOverdue && this.#wasLinkLost) return this.#giveUp();
@@ -211,7 +220,8 @@ export class SnapshotReceiver {
   }
 
   #add(staging: Staging, answer: SnapshotPart, hasNext: boolean): void {
-    const { above, onFact } = this.#options;
+    const { above, diskSpace, onFact } = this.#options;
+    if (diskSpace.isExhausted) return this.#backOff(answer.slot);
     const { id, slot } = staging.progress;
     const isFirst = id === '' && answer.slot > above;
     if (isFirst) staging.begin({ from: this.from, id: answer.id, slot: answer.slot });
@@ -226,6 +236,15 @@ export class SnapshotReceiver {
       this.#finish(staging);
     };
     staging.add(answer, done, hasNext);
+  }
+
+  /** Frees the space of the staged state, because the replica needs the last of it to keep running. */
+  #backOff(slot: Slot): void {
+    const { clock, onFact } = this.#options;
+    onFact('noSpace', slot);
+    this.#open(true, () => {
+      this.#backOffUntilMs = clock.nowMs() + NO_SPACE_BACKOFF * (clock.nowMs() - this.#startedAtMs);
+    });
   }
 
   #finish(staging: Staging): void {

@@ -12,7 +12,13 @@ import type { Network, SnapshotResponse, SnapshotRequest } from '../../transport
 import type { SnapshotTransfer } from '../api.ts';
 import type { SendingFact } from '../replica-events.ts';
 import type { ReplicaLimits } from '../../replica/limits.ts';
-import type { Clock, MembershipStore, ReplicaEvent, Scheduler } from '../../replica/ports.ts';
+import type {
+  Clock,
+  DiskSpace,
+  MembershipStore,
+  ReplicaEvent,
+  Scheduler,
+} from '../../replica/ports.ts';
 import { SnapshotReceiver, type StagingArea } from './snapshot-receiver.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
 
@@ -21,6 +27,7 @@ export interface SnapshotsOptions {
   readonly directory: Pick<MembershipStore, 'incarnation' | 'noteLevel'>;
   readonly network: Network;
   readonly staging: StagingArea;
+  readonly diskSpace: Pick<DiskSpace, 'isExhausted'>;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly limits: ReplicaLimits;
@@ -144,6 +151,7 @@ export class Snapshots {
       noteLevel: (level) => this.#options.directory.noteLevel(level),
       network,
       area: staging,
+      diskSpace: this.#options.diskSpace,
       clock,
       limits: limits.snapshots,
       onFact: (fact, slot) => observe({ type: 'snapshot', fact, from: receiver.from, slot }),

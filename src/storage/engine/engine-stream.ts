@@ -24,6 +24,7 @@ import type { PartDone, StatePart, StateView } from '../state/state-view.ts';
 import { visitChanges } from './change-feed.ts';
 import type { Contents } from './contents.ts';
 import type { Head } from './head.ts';
+import type { Mark } from './history.ts';
 import { itemsAt } from './key-reads.ts';
 import type { Readers } from './readers.ts';
 import {
@@ -213,16 +214,36 @@ export class EngineView implements StateView {
   *#addChanges(from: number, part: Part): Task<boolean> {
     const after = this.#oldestRevision;
     for (let place = from; ; yield NEXT_TURN) {
-      const mark = this.#contents.history.markAfter(after, place);
-      if (mark === undefined) return true;
-      const end = mark.place + mark.length;
+      const marks = this.#marksFrom(place, part.left);
+      const [first, last] = [marks[0], marks.at(-1)];
+      if (first === undefined || last === undefined) return true;
+      const end = last.place + last.length;
+      const span = { ...last, place: first.place, length: end - first.place };
       let isPast = false;
-      const isWhole = yield* visitChanges(this.#contents, mark, after, (record) => {
+      const isWhole = yield* visitChanges(this.#contents, span, after, (record) => {
         isPast = record.revision > this.revision;
-        return !isPast && (record.place < place || part.add(changeEntry(record, mark.timeMs)));
+        const { timeMs } = marks.findLast((mark) => mark.place <= record.place) ?? first;
+        return !isPast && (record.place < place || part.add(changeEntry(record, timeMs)));
       });
       if (!isWhole) return isPast;
       place = end;
     }
+  }
+
+  /** Adjacent marks for one read. On a busy replica, each read waits for turns of the event loop. */
+  #marksFrom(place: number, maxBytes: number): readonly Mark[] {
+    const { history, segments } = this.#contents;
+    const first = history.markAfter(this.#oldestRevision, place);
+    if (first === undefined) return [];
+    const marks = [first];
+    for (let end = first.place + first.length; end - Math.max(place, first.place) <= maxBytes;) {
+      const next = history.markAfter(this.#oldestRevision, end);
+      if (next?.place !== end || next.revision - first.revision > BATCH_RECORDS) break;
+      if (segments.isInMemory(end) || segments.holding(end) !== segments.holding(first.place))
+        break;
+      marks.push(next);
+      end += next.length;
+    }
+    return marks;
   }
 }

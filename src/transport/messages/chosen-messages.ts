@@ -1,10 +1,12 @@
 /** A request to catch up, and its response. */
+import { Buffer } from 'node:buffer';
 import { z } from 'zod';
 import { MAX_PROPOSALS } from '../limits.ts';
 import type { ChosenResponse, ChosenRequest } from '../network.ts';
 import { CHOSEN_PATH, CHOSEN_STREAM_PATH } from '../routes.ts';
 import { refuse } from './json-checks.ts';
-import { belongsTo, epochProposalText, PROPOSAL } from './proposal-json.ts';
+import { asciiOf, lengthOf } from './message-encoder.ts';
+import { belongsTo, epochProposalPieces, type Piece, PROPOSAL } from './proposal-json.ts';
 import { type RequestKind, requestParser, responseParser } from './request-kind.ts';
 import { COUNT, integerIn, listOf, POSITIVE, variant } from './value-schemas.ts';
 
@@ -30,20 +32,20 @@ export function encodeFetch(nonce: string, { epoch, from, maxBytes }: ChosenRequ
 }
 
 /** Includes as many proposals as fit into `maxBytes` of JSON. The requester asks for the rest. */
-export function encodeChosen(nonce: string, response: ChosenResponse, maxBytes: number): string {
+export function encodeChosen(nonce: string, response: ChosenResponse, maxBytes: number): Buffer {
   if (response.type === 'trimmed') {
-    return `{"type":"trimmed","nonce":"${nonce}","floor":${response.floor}}`;
+    return Buffer.from(`{"type":"trimmed","nonce":"${nonce}","floor":${response.floor}}`);
   }
   const head = `{"type":"chosenSlots","nonce":"${nonce}","chosenUpTo":${response.chosenUpTo}`;
   let room = maxBytes - head.length;
-  const texts: string[] = [];
+  const pieces: Piece[] = [];
   for (const proposal of response.proposals) {
-    const proposalJson = epochProposalText(proposal);
-    room -= proposalJson.length + 1;
+    const added = epochProposalPieces(proposal);
+    room -= added.reduce((sum, piece) => sum + lengthOf(piece), 1);
     if (room < 0) break;
-    texts.push(proposalJson);
+    pieces.push(pieces.length === 0 ? '' : ',', ...added);
   }
-  return `${head},"proposals":[${texts.join(',')}]}`;
+  return asciiOf([`${head},"proposals":[`, ...pieces, ']}']);
 }
 
 /** `nonce` and `from` belong to the request. */

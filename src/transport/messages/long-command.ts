@@ -1,8 +1,8 @@
 /**
- * Reads a frame with a long `accept` or `forward`. Nearly all bytes between replicas are the commands
- * of such messages. So the command is decoded straight from the frame, and a regular expression reads
- * the text around it. The result is the same as that of `JSON.parse`, except that the command's bytes
- * are decoded already.
+ * Reads a frame with a long `accept`, `forward` or catch-up response. Nearly all bytes between
+ * replicas are the commands of such messages. So they are decoded straight from the frame, and only
+ * the text around them is parsed. The result is the same as that of `JSON.parse`, except that the
+ * bytes are decoded already.
  */
 import { Buffer } from 'node:buffer';
 import { BASE64_SLICE_BYTES, base64Length } from './json-checks.ts';
@@ -55,13 +55,16 @@ const FORWARD: Shape = {
   },
 };
 
+const CATCH_UP = /^\{"type":"(chosenSlots|snapshotChunk)"/;
+const CLOSING_BRACE = 0x7d;
+
 /** `undefined` for any other frame, which may still be valid. */
 export function parseLongCommand(frame: Buffer): unknown {
   if (frame.length < MIN_FRAME_BYTES) return undefined;
   const envelope = ENVELOPE.exec(frame.toString('latin1', 0, MAX_START_BYTES));
   if (envelope === null) return undefined;
   const text = frame.subarray(envelope[0].length);
-  const body = parseBody(text, ACCEPT) ?? parseBody(text, FORWARD);
+  const body = parseBody(text, ACCEPT) ?? parseBody(text, FORWARD) ?? parseCatchUp(text);
   return body === undefined ? undefined : frameOf(envelope, body);
 }
 
@@ -73,7 +76,33 @@ function parseBody(text: Buffer, shape: Shape): object | undefined {
   return bytes === undefined ? undefined : shape.bodyOf(start, bytes, Number(end[1]));
 }
 
-function frameOf(envelope: RegExpExecArray, body: object): object {
+/** Replaces each long base64 string by a placeholder, which `JSON.parse` turns into its bytes. */
+function parseCatchUp(text: Buffer): unknown {
+  const type = CATCH_UP.exec(text.toString('latin1', 0, MAX_END_BYTES))?.[1];
+  // Without escapes, each quote begins or ends a string, and no string looks like a placeholder.
+  if (type === undefined || text.includes('\\') || text.at(-1) !== CLOSING_BRACE) return undefined;
+  const start = type === 'chosenSlots' ? ',"bytes":"' : ',"records":"';
+  const decoded = new Map<unknown, Buffer>();
+  let json = '';
+  let copied = 0;
+  for (let at = text.indexOf(start); at !== -1;) {
+    const from = at + start.length;
+    const end = text.indexOf('"', from);
+    if (end === -1) return undefined;
+    const bytes = end - from < MIN_FRAME_BYTES ? undefined : decodeBase64(text.subarray(from, end));
+    if (bytes !== undefined) {
+      json += `${text.toString('utf8', copied, from)}\\n${from}`;
+      decoded.set(`\n${from}`, bytes);
+      copied = end;
+    }
+    at = text.indexOf(start, end);
+  }
+  if (decoded.size === 0) return undefined;
+  json += text.toString('utf8', copied, text.length - 1);
+  return JSON.parse(json, (_, value: unknown) => decoded.get(value) ?? value);
+}
+
+function frameOf(envelope: RegExpExecArray, body: unknown): object {
   const [, version, cluster, from, fromIncarnation, to, toIncarnation, sequence, witnessed] =
     envelope;
   return {

@@ -56,7 +56,7 @@ export function encodeBody(message: StreamMessage): Buffer {
 }
 
 /** To join long strings first would copy them twice more. */
-function asciiOf(pieces: readonly Piece[]): Buffer {
+export function asciiOf(pieces: readonly Piece[]): Buffer {
   const bytes = Buffer.allocUnsafe(pieces.reduce((sum, piece) => sum + lengthOf(piece), 0));
   let at = 0;
   for (const piece of pieces) {
@@ -71,7 +71,7 @@ function asciiOf(pieces: readonly Piece[]): Buffer {
   return bytes;
 }
 
-function lengthOf(piece: Piece): number {
+export function lengthOf(piece: Piece): number {
   return typeof piece === 'string' ? piece.length : base64Length(piece.length);
 }
 

@@ -49,8 +49,15 @@ export function proposalText(proposal: Proposal): string {
   return `{"slot":${slot},"ballot":${ballotText(ballot)},"command":${commandText(command)}}`;
 }
 
-export function epochProposalText(proposal: EpochProposal): string {
-  return `{"epoch":${proposal.epoch},${proposalText(proposal).slice(1)}`;
+/** In ASCII: the URLs of a stop may have other characters, which are escaped. */
+export function epochProposalPieces({ ballot, command, epoch, slot }: EpochProposal): Piece[] {
+  const head = `{"epoch":${epoch},"slot":${slot},"ballot":${ballotText(ballot)},"command":`;
+  if (command.type !== 'stop') return [head, ...commandPieces(command), '}'];
+  return [head, commandText(command).replaceAll(/[\u0080-\uffff]/g, escaped), '}'];
+}
+
+function escaped(unit: string): string {
+  return `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
 }
 
 /** Any valid ballot, including `ZERO_BALLOT`. */

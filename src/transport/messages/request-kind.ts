@@ -1,4 +1,5 @@
 /** What all single requests to a peer have in common: one frame is sent and one comes back. */
+import type { Buffer } from 'node:buffer';
 import type { z } from 'zod';
 import { isObject } from '../../config/unknown-values.ts';
 import { refuse } from './json-checks.ts';
@@ -13,7 +14,7 @@ export interface RequestKind<Request, Response> {
   /** Throws `Malformed` if the request is invalid, as `parseResponse` does for a response. */
   parseRequest(value: unknown): { readonly nonce: string; readonly request: Request };
   /** The result has at most `maxBytes` if the response can be shortened. */
-  encodeResponse(nonce: string, response: Response, maxBytes: number): string;
+  encodeResponse(nonce: string, response: Response, maxBytes: number): string | Buffer;
   parseResponse(value: unknown, nonce: string, request: Request): Response;
   /** Present if the responses can be streamed (fetch-stream.ts). */
   readonly stream?: {

@@ -8,6 +8,7 @@ import { MAX_SNAPSHOT_BYTES, MAX_SNAPSHOT_KEY_BYTES } from '../limits.ts';
 import type { SnapshotResponse, SnapshotRequest } from '../network.ts';
 import { SNAPSHOT_PATH, SNAPSHOT_STREAM_PATH } from '../routes.ts';
 import { base64, refuse } from './json-checks.ts';
+import { asciiOf } from './message-encoder.ts';
 import { type RequestKind, requestParser, responseParser } from './request-kind.ts';
 import {
   bytesUpTo,
@@ -65,8 +66,7 @@ export const SNAPSHOT: RequestKind<SnapshotRequest, SnapshotResponse> = {
     if (response.type !== 'snapshotChunk') return JSON.stringify({ ...response, nonce });
     const { type, id, slot, index, digest, records, totals, expectedBytes } = response;
     const head = JSON.stringify({ type, nonce, id, slot, index, digest, totals, expectedBytes });
-    // Base64 needs no escapes, and `JSON.stringify` would check every byte for them.
-    return `${head.slice(0, -1)},"records":"${base64(records)}"}`;
+    return asciiOf([`${head.slice(0, -1)},"records":"`, records, '"}']);
   },
   parseResponse(value, nonce, { above, id, index }) {
     const response = parseResponse(value, nonce);

@@ -41,6 +41,7 @@ const TEXT = texts<EventTexts>(
       begunAnew: 'begun anew',
       refusedChunk: 'a chunk was damaged',
       damagedStaging: 'the stored part was damaged',
+      noSpace: 'not enough disk space',
       complete: 'received',
     },
     events: {
@@ -83,6 +84,7 @@ const TEXT = texts<EventTexts>(
       begunAnew: '重新传输',
       refusedChunk: '数据块损坏',
       damagedStaging: '已接收的部分损坏',
+      noSpace: '磁盘空间不足',
       complete: '接收完毕',
       installed: '已安装',
       failed: '失败',

@@ -10,6 +10,7 @@ import {
 } from '../../../src/host/snapshots/snapshot-receiver.ts';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
 import { StagingLock } from '../../../src/storage/state/staged-state.ts';
+import type { Network } from '../../../src/transport/network.ts';
 
 const UNREADABLE = new Error('IO error: 000005.ldb: Input/output error');
 
@@ -19,7 +20,8 @@ function none(): never {
 
 function receiverOf(open: StagingArea['open']) {
   const told: string[] = [];
-  const world = { nowMs: 0, isLinked: true };
+  const world = { nowMs: 0, isLinked: true, isExhausted: false };
+  const requests: Parameters<Network['fetchSnapshot']>[] = [];
   const receiver = new SnapshotReceiver({
     from: 2,
     mayContinue: () => true,
@@ -31,12 +33,16 @@ function receiverOf(open: StagingArea['open']) {
     network: {
       send: none,
       fetchChosen: none,
-      fetchSnapshot: (to) => void told.push(`asks ${to}`),
+      fetchSnapshot: (...request) => {
+        requests.push(request);
+        told.push(`asks ${request[0]}`);
+      },
       probe: none,
       sendMembershipRequest: none,
       isLinked: () => world.isLinked,
     },
     area: { open, adopt: none, setAside: none, hasSetAside: none, discardDamaged: none },
+    diskSpace: world,
     clock: { nowMs: () => world.nowMs },
     limits: DEFAULT_REPLICA_LIMITS.snapshots,
     onFact: (fact) => void told.push(fact),
@@ -45,7 +51,7 @@ function receiverOf(open: StagingArea['open']) {
     onFatal: ({ message }) => void told.push(`fatal: ${message}`),
   });
   receiver.start();
-  return { receiver, told, world };
+  return { receiver, requests, told, world };
 }
 
 test('a transfer starts again if the remains of an earlier one cannot be read', () => {
@@ -91,4 +97,40 @@ test('a request may be lost with a link that was interrupted for a moment', () =
   world.nowMs = 2_000;
   receiver.tick();
   expect(told).toEqual(['begun', 'asks 2', 'failed']);
+});
+
+test('a chunk that keeps arriving is waited for, even while the link counts as lost', () => {
+  const { receiver, requests, told, world } = receiverOf((_fresh, done) =>
+    done(undefined, new MemoryDatabase()),
+  );
+  const onProgress = requests[0]?.[3];
+  for (world.isLinked = false; world.nowMs < 60_000; world.nowMs += 1_000) {
+    receiver.tick();
+    expect(onProgress?.()).toBe(true);
+  }
+  world.nowMs += 1_000;
+  receiver.tick();
+  expect(told).toEqual(['begun', 'asks 2', 'failed']);
+  expect(onProgress?.()).toBe(false);
+});
+
+test('a snapshot that would take the last disk space is deleted, and tried again later', () => {
+  let emptied = 0;
+  const { receiver, requests, told, world } = receiverOf((fresh, done) => {
+    emptied += Number(fresh);
+    done(undefined, new MemoryDatabase());
+  });
+  Object.assign(world, { nowMs: 1_000, isExhausted: true });
+  const chunk = { id: 'a', slot: 5, index: 0, records: new Uint8Array(), digest: '' };
+  requests[0]?.[2]({ type: 'snapshotChunk', totals: undefined, ...chunk });
+  expect(emptied).toBe(2);
+  for (const [nowMs, isExhausted, last] of [
+    [5_999, false, 'noSpace'],
+    [6_000, true, 'noSpace'],
+    [6_001, false, 'failed'],
+  ]) {
+    Object.assign(world, { nowMs, isExhausted });
+    receiver.tick();
+    expect(told.at(-1)).toBe(last);
+  }
 });

@@ -21,6 +21,7 @@ const SNAPSHOT_PROBES: { readonly [Fact in SnapshotFact]: ProbeName } = {
   complete: 'snapshotComplete',
   installed: 'snapshotInstalled',
   failed: 'snapshotFailed',
+  noSpace: 'snapshotFailed',
 };
 
 const LOG_DAMAGE = /^(?:damaged record|the log lost synced writes)/;

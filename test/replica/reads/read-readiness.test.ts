@@ -1,0 +1,34 @@
+/** A follower is ready only while it can serve reads. The simulator's narrow links test the lag. */
+import { expect, test } from 'vitest';
+import { ReadReadiness } from '../../../src/replica/reads/read-readiness.ts';
+import { CalmWorld } from '../calm-world.ts';
+
+test('a follower that hears the leader but is not heard is not ready', () => {
+  const world = new CalmWorld().start();
+  const [follower = 0] = world.followers;
+  const status = () => world.host(follower).status();
+  world.network.cut([[follower, world.leader]]);
+  world.runMs(20_000);
+  expect(world.answered(world.read(follower))[0]?.type).toBe('refused');
+  expect(status().reasons).toEqual([expect.stringContaining('the leader does not hear')]);
+  world.network.cut([]);
+  world.until(() => status().ready, 'readiness');
+});
+
+test.each([
+  [500, undefined],
+  [3_000, 'behind'],
+])('a steady lag of %i ms gives a steady result', (lagMs, obstacle) => {
+  const world = new CalmWorld().start();
+  const core = world.host(world.followers[0] ?? 0).replica?.core ?? expect.fail('no follower');
+  const readiness = new ReadReadiness();
+  const seen = new Set<unknown>();
+  for (let nowMs = 0; nowMs < 20_000; nowMs += 100) {
+    core.election.known = { atMs: nowMs, upTo: 0 };
+    core.learner.announced = { ...core.learner.announced, upTo: nowMs + lagMs };
+    core.learner.appliedUpTo = nowMs;
+    const result = readiness.check(core, nowMs, 0);
+    if (nowMs >= 1_000) seen.add(result);
+  }
+  expect([...seen]).toEqual([obstacle]);
+});
