@@ -1,5 +1,6 @@
 /** What a replica does when its state or its log on the disk is damaged, or its state is wrong. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
+import { META_KEY } from '../../src/storage/state/state-meta.ts';
 import { OLD_STATE } from '../harness/simulator/plan/state-worlds.ts';
 import type { SimulatedReplica } from '../harness/simulator/replica/simulated-replica.ts';
 import { CalmWorld, put } from '../replica/calm-world.ts';
@@ -299,6 +300,36 @@ test.each(['linearizable', 'local'] as const)(
     expect(host.store.item('key-4')).toBeDefined();
   },
 );
+
+test('a flush that meets the damage too does not end the process during the repair', () => {
+  const world = new CalmWorld().start();
+  const [id = 0] = world.followers;
+  const host = world.host(id);
+  const sync = vi.spyOn(world.replica(id).disk.state.files, 'sync').mockReturnValueOnce();
+  written(world, 1);
+  world.until(() => sync.mock.calls.length > 0, 'a flush');
+  const missing = new DamagedStateError('a segment', 'it is missing');
+  world.ghost.damaged(id, 'state');
+  host.replica?.store.onDamage(missing);
+  world.until(() => host.replica === undefined, 'a repair');
+  sync.mock.lastCall?.[1](missing);
+  world.until(() => host.status().ready, 'a new state', LIMIT_MS);
+  expect(host.store.item('key-0')).toBeDefined();
+});
+
+test('a legacy store is repaired if a later scrub finds its meta record damaged', () => {
+  const world = new CalmWorld(1, {}, 0, '0.3.0').start();
+  written(world, 1);
+  world.runMs(1_000);
+  const host = world.host(1);
+  const before = host.replica;
+  world.ghost.damaged(1, 'state');
+  const zeros = { key: META_KEY, value: new Uint8Array(64) };
+  world.replica(1).disk.state.write([zeros], { sync: true }, () => undefined);
+  world.until(() => host.replica !== before, 'a repair', 2 * LIMIT_MS);
+  world.until(() => host.store.item('key-0') !== undefined, 'a new state');
+  expect(host.status().ready).toBe(true);
+});
 
 test('a replica that has found damage is not ready, even before the repair begins', () => {
   const world = new CalmWorld().start();

@@ -5,6 +5,7 @@
 import { expect, test } from 'vitest';
 import { memberOf, type Membership } from '../../src/paxos/membership.ts';
 import { MissedEpochs } from '../../src/host/missed-epochs.ts';
+import { startVoterChange } from '../harness/simulator/faults/membership-changes.ts';
 import { Cores } from '../paxos/cores.ts';
 import type { MembershipOutcome } from '../../src/transport/membership-request.ts';
 import { CalmWorld, memberOf as addressOf, Pending, put } from '../replica/calm-world.ts';
@@ -131,6 +132,21 @@ test('a replica that lost its log and its state rejoins with the help of the mem
     replica.directory.incarnation !== before && replica.host?.status().ready === true;
   world.until(isBack, 'its return', LIMIT_MS);
   expect(world.host(1).store.item('k7')).toBeDefined();
+});
+
+test('the only member fetches a lost state from the replicas that were members before', () => {
+  const world = new CalmWorld(3, { trimMs: 10, flushMs: 10, logMargins: MARGINS }).start();
+  writeSome(world, 20);
+  const { leader } = world;
+  const { replica } = world.host(leader);
+  const alone = { members: [leader], voters: [leader], quorums: { phase1: 1, phase2: 1 } };
+  startVoterChange(replica, replica?.core.membership, alone);
+  world.runMs(2_000);
+  expect(world.host(leader).status().members).toHaveLength(1);
+  world.replica(leader).loseState();
+  world.replica(leader).start();
+  world.until(() => world.host(leader).status().ready, 'a state', LIMIT_MS);
+  expect(world.host(leader).store.item('k0')).toBeDefined();
 });
 
 const [A, B] = ['a'.repeat(32), 'b'.repeat(32)];

@@ -4,7 +4,7 @@ import type { RoomLevel } from '../../src/paxos/messages.ts';
 import type { ReplicaEvent } from '../../src/replica/ports.ts';
 import { LogTrimmer } from '../../src/replica/log-trimmer.ts';
 import type { TrimRequest } from '../../src/storage/log/trim-floor-keeper.ts';
-import type { FloorFound, TrimFloor } from '../../src/storage/log/trim-floor.ts';
+import { type FloorFound, NO_FLOOR, type TrimFloor } from '../../src/storage/log/trim-floor.ts';
 import { LoopBench } from './loop-bench.ts';
 
 const MARGINS = { slots: 100, bytes: 1e9, ageMs: 1e9, chainBytes: 1e6, heldBytes: 1e6 };
@@ -37,9 +37,9 @@ beforeEach(() => {
   events = [];
 });
 
-function trimmerOf(damagedUpTo = 0, isDiskShort = false): LogTrimmer {
+function trimmerOf(damagedUpTo = 0, isDiskShort = false, bench = new LoopBench()): LogTrimmer {
   return new LogTrimmer({
-    loop: new LoopBench().loop,
+    loop: bench.loop,
     log,
     store: { durablyApplied: 0, base: 0 },
     limits: { trimMs: 10, logMargins: MARGINS, snapshots: { idleMs: IDLE_MS } },
@@ -66,6 +66,18 @@ describe('the trimmer', () => {
     expect(log.requests).toHaveLength(2);
     trimmer.tick(30);
     expect(events).toEqual([]);
+  });
+
+  test('searches for the next floor only after the log has taken the last one', () => {
+    const bench = new LoopBench();
+    const trimmer = trimmerOf(0, false, bench);
+    trimmer.tick(0);
+    log.found?.(undefined, NO_FLOOR);
+    trimmer.tick(20);
+    expect([log.requests.length, log.trimmed]).toEqual([1, []]);
+    bench.turn();
+    trimmer.tick(40);
+    expect([log.requests.length, log.trimmed]).toEqual([2, [NO_FLOOR]]);
   });
 
   test('ignores the margins until a damaged record is cut off', () => {

@@ -2,6 +2,7 @@
  * Requirements for snapshots on every database: sent in chunks, staged, and installed as a whole.
  */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { COMPACTION_KEY } from '../../src/kv/revisions.ts';
 import type { Database, Entry } from '../../src/storage/database/database.ts';
 import {
   bytesOf,
@@ -284,6 +285,19 @@ export function testSnapshot(makeDisk: () => Disk): void {
         await expect(read(view, undefined, 1_000_000)).rejects.toThrow(DamagedStateError);
       });
 
+      it('whose record of the compaction is damaged after it arrived is not installed', async () => {
+        const slot = ITEMS + 1;
+        // Revision 0, followed by a string that `flipIn` can find.
+        const compaction = put(COMPACTION_KEY, '\0\0\0\0\0\0\0\0compaction', slot);
+        const revisions = [compaction, put('last', valueOf(slot), slot + 1)];
+        sender.apply({ slot, timeMs: slot, revisions });
+        await flush(sender);
+        staging.begin({ from: 1, id: ID, slot });
+        expect(await addAll(staging, await chunksOf(viewOf(sender), 1))).toBe('complete');
+        await flipIn(target, 'compaction');
+        expect(await finish(staging)).toBe(false);
+      });
+
       it('whose file is damaged after it arrived is not installed', async () => {
         await addAll(staging, await chunksOf(viewOf(sender), 300));
         await flipIn(target, valueOf(3));
@@ -292,8 +306,7 @@ export function testSnapshot(makeDisk: () => Disk): void {
     }
 
     function testOldState(): void {
-      // From seed 10128 of the simulator: the damaged record was sent again and again, and no peer
-      // accepted it.
+      // Otherwise the damaged record would be sent again and again, and no peer would accept it.
       it.each(['key', 'value'] as const)('is not sent with a damaged %s', async (at) => {
         const { entries } = await read(viewOf(sender), undefined, 1_000_000);
         const whole = entries.map(([key, value]) => ({ key, value }));

@@ -82,6 +82,16 @@ describe('with a genesis', () => {
     expect(passing).toEqual(['hello', 'introduce']);
   });
 
+  it('accepts an order from a suspect that knows only an earlier incarnation of this replica', () => {
+    const suspect = new PeerDirectory({ replicaId: 1, incarnation: incarnationOf(1) });
+    const membership = membershipOf(URLS);
+    const earlier = { incarnation: incarnationOf(2, 0) };
+    const members = membership.members.map((one) => (one.id === 2 ? { ...one, ...earlier } : one));
+    suspect.setMembership({ ...membership, members });
+    const judge = (type: string) => mine.judge({ ...FRAME, ...suspect.headerTo(2, type) }, type);
+    expect([judge('order'), judge('heartbeat')]).toEqual([undefined, 'wrongIncarnation']);
+  });
+
   it('accepts messages of a removed member until the next change, and refuses them afterwards', () => {
     const changed = directory(true);
     const without = membershipOf(new Map([...URLS].filter(([id]) => id !== 1)));

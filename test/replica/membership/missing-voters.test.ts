@@ -91,3 +91,14 @@ test('leader and follower warn while a voter is down, and stop when it is back',
   world.runMs(2_000);
   expect(warnings()).toEqual([[], []]);
 });
+
+test('followers that send each other a status only every few seconds stay reachable', () => {
+  const world = new CalmWorld(3, { statusMs: 3_000 }).start();
+  const [id = 0] = world.followers;
+  world.runMs(3_000);
+  for (let look = 0; look < 6; look += 1) {
+    world.runMs(500);
+    const { members } = world.host(id).status();
+    expect(members.map(({ reachable }) => reachable)).toEqual([true, true, true]);
+  }
+});

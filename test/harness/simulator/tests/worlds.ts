@@ -1,20 +1,18 @@
 /** Runs simulated worlds, and checks that they did enough. */
-import { ON_OLD_STATE } from '../plan/state-worlds.ts';
 import { World, type WorldResult } from '../world.ts';
 
 /** Every planned world has at least this many events. */
-export const MIN_EVENTS = 1_000;
+const MIN_EVENTS = 1_000;
 
 /** The least that an average world must do for the checks to mean anything. */
 const LEAST = { applied: 20, reads: 10, leaders: 2 } as const;
 
 /** Runs a world; a failure names the command that replays it. */
-export function runWorld(seed: number, state?: 'old'): WorldResult {
+export function runWorld(seed: number): WorldResult {
   try {
-    return new World({ seed, plan: state === 'old' ? ON_OLD_STATE : {} }).run();
+    return new World({ seed }).run();
   } catch (error) {
-    const flag = state === undefined ? '' : ` --state ${state}`;
-    throw new Error(`npm run simulate -- --seed ${seed}${flag}: ${String(error)}`, {
+    throw new Error(`npm run simulate -- --seed ${seed}: ${String(error)}`, {
       cause: error,
     });
   }
