@@ -2,7 +2,7 @@
  * All planted bugs. Those with an `M` come from a list of known mistakes in Paxos implementations,
  * and those with an `O` were added for this code.
  */
-import { ON_OLD_STATE } from '../simulator/plan/state-worlds.ts';
+import { ON_ENGINE, ON_OLD_STATE } from '../simulator/plan/state-worlds.ts';
 import { World } from '../simulator/world.ts';
 import { ACCESS } from './catalogue/access.ts';
 import { BALLOTS } from './catalogue/ballots.ts';
@@ -30,8 +30,7 @@ import { STATE } from './catalogue/state.ts';
 import { WATCHES_AND_RETRIES } from './catalogue/watches-and-retries.ts';
 import type { Mutant, Omission } from './mutant.ts';
 
-/** The seeds of these bugs are those of worlds with the old state, whatever the engine does. */
-const OF_OLD_WORLDS: readonly Mutant[] = [
+const BUGS: readonly Mutant[] = [
   ...BALLOTS,
   ...DURABILITY,
   ...QUORUMS,
@@ -55,15 +54,19 @@ const OF_OLD_WORLDS: readonly Mutant[] = [
   ...ACCESS,
   ...LONG_ITEMS,
   ...ETCD_OPERATIONS,
-].map((mutant) => {
-  const plan = mutant.plan === undefined ? ON_OLD_STATE : { ...ON_OLD_STATE, ...mutant.plan };
-  const { like: seed } = mutant;
-  return Object.assign({}, mutant, {
-    plan: seed === undefined ? plan : new World({ seed, plan }).plan,
-  });
-});
+  ...ENGINE,
+];
 
-export const CATALOGUE: readonly Mutant[] = [...OF_OLD_WORLDS, ...ENGINE].toSorted((a, b) =>
+/** A bug runs on the engine, unless it is in code that only the legacy store executes. */
+function withStore(mutant: Mutant): Mutant {
+  const isLegacy = mutant.mutations.some(({ file }) => /^storage\/old-state\/[^/]+$/.test(file));
+  const store = isLegacy ? ON_OLD_STATE : ON_ENGINE;
+  const plan = mutant.plan === undefined ? store : { ...store, ...mutant.plan };
+  const { like: seed } = mutant;
+  return { ...mutant, plan: seed === undefined ? plan : new World({ seed, plan }).plan };
+}
+
+export const CATALOGUE: readonly Mutant[] = BUGS.map(withStore).toSorted((a, b) =>
   a.id.localeCompare(b.id, 'en', { numeric: true }),
 );
 

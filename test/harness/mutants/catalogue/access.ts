@@ -1,5 +1,6 @@
 /** Access control: tokens, and what they allow. */
 import type { Mutant } from '../mutant.ts';
+import { CHANGING_RIGHTS } from '../plans.ts';
 
 export const ACCESS: readonly Mutant[] = [
   {
@@ -14,7 +15,8 @@ export const ACCESS: readonly Mutant[] = [
         replace: '(decoded.by === undefined && isForbidden(work.access, decoded)) ||',
       },
     ],
-    hints: [54],
+    plan: CHANGING_RIGHTS,
+    hints: [1],
   },
   {
     id: 'O134',
@@ -48,7 +50,8 @@ export const ACCESS: readonly Mutant[] = [
         replace: 'token !== undefined',
       },
     ],
-    hints: [398],
+    plan: CHANGING_RIGHTS,
+    hints: [1],
   },
   {
     id: 'O330',
@@ -62,6 +65,7 @@ export const ACCESS: readonly Mutant[] = [
         replace: 'role === granted[at] || at >= 0',
       },
     ],
-    hints: [379],
+    plan: { ...CHANGING_RIGHTS, hasUsers: true },
+    hints: [1],
   },
 ];

@@ -127,7 +127,8 @@ export const BALLOTS: readonly Mutant[] = [
 /** For each open slot, the reported`,
       },
     ],
-    hints: [98],
+    plan: { directed: 'rivalProposals' },
+    hints: [1],
   },
   {
     id: 'M06b',
@@ -135,7 +136,8 @@ export const BALLOTS: readonly Mutant[] = [
     title: 'a new leader proposes the command that was reported first',
     expected: ['I1', 'I8', 'I10'],
     mutations: [{ file: 'paxos/campaign.ts', find: IS_BEST, replace: 'best === undefined' }],
-    hints: [98],
+    plan: { directed: 'rivalProposals' },
+    hints: [1],
   },
   {
     id: 'M06c',
@@ -150,7 +152,8 @@ export const BALLOTS: readonly Mutant[] = [
         replace: '      const best = inherited.get(proposal.slot);\n      const slotIsOpen = true;',
       },
     ],
-    hints: [98],
+    plan: { directed: 'rivalProposals' },
+    hints: [1],
   },
   {
     id: 'M06d',
@@ -164,6 +167,7 @@ export const BALLOTS: readonly Mutant[] = [
         replace: 'best === undefined || isHigher(best.ballot, proposal.ballot)',
       },
     ],
-    hints: [98],
+    plan: { directed: 'rivalProposals' },
+    hints: [1],
   },
 ];

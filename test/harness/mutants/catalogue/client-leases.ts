@@ -1,5 +1,6 @@
 /** Clients' leases, keys with a time to live, locks and fences. */
 import type { Mutant } from '../mutant.ts';
+import { CONTENDED_LOCKS } from '../plans.ts';
 
 export const CLIENT_LEASES: readonly Mutant[] = [
   {
@@ -171,8 +172,8 @@ export const CLIENT_LEASES: readonly Mutant[] = [
           'for (const ticket of (yield* ticketsOf(draft.view, name, leases)).toReversed()) {',
       },
     ],
-    like: 110,
-    hints: [8],
+    plan: CONTENDED_LOCKS,
+    hints: [1],
   },
   {
     id: 'O113',
@@ -233,7 +234,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: 'exactFields(value, NAMES)',
       },
     ],
-    like: 1023,
-    hints: [186],
+    plan: { ...CONTENDED_LOCKS, replicas: 3, clients: 4, framed: true },
+    hints: [1],
   },
 ];

@@ -1,5 +1,6 @@
 /** Trimming the log, and installing the state of a peer. */
 import type { Mutant } from '../mutant.ts';
+import { SHORT_LOGS } from '../plans.ts';
 
 /** Both ends check this, so one alone would not show the mistake. */
 const FLOOR_ASSERTIONS = [
@@ -82,7 +83,8 @@ export const COMPACTION: readonly Mutant[] = [
         replace: 'this.#database.write(last, { sync: false },',
       },
     ],
-    hints: [2396],
+    plan: SHORT_LOGS,
+    hints: [1],
   },
   {
     id: 'O60',
@@ -110,8 +112,8 @@ export const COMPACTION: readonly Mutant[] = [
         replace: '      sequence: sequence - 1,\n      checksum: Buffer.from(checksum),',
       },
     ],
-    plan: { crashEveryMs: 150, awayMs: 5 },
-    hints: [1913],
+    plan: { directed: 'lateSlot' },
+    hints: [1],
   },
   {
     id: 'O62',
@@ -153,7 +155,8 @@ export const COMPACTION: readonly Mutant[] = [
         replace: 'if (base + floor < 0) return false;',
       },
     ],
-    hints: [503],
+    plan: SHORT_LOGS,
+    hints: [1],
   },
   {
     id: 'O332',
@@ -167,7 +170,8 @@ export const COMPACTION: readonly Mutant[] = [
         replace: 'storage.log.noteBase(slot, (error) => { staging.adopt(); done(error); });',
       },
     ],
-    hints: [2202],
+    plan: { directed: 'interruptedInstall' },
+    hints: [1],
   },
   {
     id: 'O65',
@@ -206,7 +210,8 @@ export const COMPACTION: readonly Mutant[] = [
         replace: 'if (floor < 0) {',
       },
     ],
-    hints: [142],
+    plan: { ...SHORT_LOGS, lostStateEveryMs: 200 },
+    hints: [1],
   },
   {
     id: 'O67',
@@ -220,8 +225,8 @@ export const COMPACTION: readonly Mutant[] = [
         replace: 'floor: recovered.floor,',
       },
     ],
-    plan: { hasUsers: false },
-    hints: [475],
+    plan: { directed: 'interruptedInstall' },
+    hints: [1],
   },
   {
     id: 'O68',
@@ -256,7 +261,8 @@ export const COMPACTION: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [260],
+    plan: { directed: 'lateSlot' },
+    hints: [1],
   },
   {
     id: 'O70',

@@ -111,7 +111,8 @@ export const CONSENSUS: readonly Mutant[] = [
         replace: '  if (hasOpenStop',
       },
     ],
-    hints: [47],
+    plan: { directed: 'sleepers' },
+    hints: [1],
   },
   {
     id: 'O08',
@@ -153,8 +154,8 @@ export const CONSENSUS: readonly Mutant[] = [
         replace: '  return known !== undefined && message.part >= 0;',
       },
     ],
-    like: 38002,
-    hints: [4],
+    plan: { directed: 'shrinkingPromise' },
+    hints: [1],
   },
   {
     id: 'O11',

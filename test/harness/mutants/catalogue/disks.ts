@@ -1,5 +1,6 @@
 /** Disks that are nearly full or unreadable. */
 import type { Mutant } from '../mutant.ts';
+import { CALM } from '../plans.ts';
 
 export const DISKS: readonly Mutant[] = [
   {
@@ -28,7 +29,8 @@ export const DISKS: readonly Mutant[] = [
         replace: "answer({ type: 'notApplied', reason: noRoom });",
       },
     ],
-    hints: [190],
+    plan: { ...CALM, noRoomEveryMs: 200, noRoomMs: 200 },
+    hints: [1],
   },
   {
     id: 'O124',

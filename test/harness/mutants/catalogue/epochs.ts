@@ -1,5 +1,6 @@
 /** Changes of the membership, and the epochs that they begin. */
 import type { Mutant } from '../mutant.ts';
+import { CHANGING_MEMBERS } from '../plans.ts';
 
 const NOTHING_ABOVE_A_STOP = {
   file: 'paxos/leader.ts',
@@ -82,7 +83,8 @@ export const EPOCHS: readonly Mutant[] = [
     : { membership: genesis, epochFrom: 1, proposals };`,
       },
     ],
-    hints: [50],
+    plan: CHANGING_MEMBERS,
+    hints: [1],
   },
   {
     id: 'M97',
@@ -102,7 +104,8 @@ export const EPOCHS: readonly Mutant[] = [
             },`,
       },
     ],
-    hints: [68],
+    plan: CHANGING_MEMBERS,
+    hints: [1],
   },
   {
     id: 'O80',
@@ -130,7 +133,8 @@ export const EPOCHS: readonly Mutant[] = [
         replace: 'this.#starts.find(({ from }) => from <= slot)',
       },
     ],
-    hints: [574],
+    plan: CHANGING_MEMBERS,
+    hints: [1],
   },
   {
     id: 'O82',
@@ -144,7 +148,8 @@ export const EPOCHS: readonly Mutant[] = [
         replace: 'if (epoch >= 1) return undefined;',
       },
     ],
-    hints: [167],
+    plan: CHANGING_MEMBERS,
+    hints: [1],
   },
   {
     id: 'O83',
@@ -169,6 +174,7 @@ export const EPOCHS: readonly Mutant[] = [
           "  return membership.members.some((member) => member.id === id && member.role !== 'nonVoting');",
       },
     ],
-    hints: [1635],
+    plan: CHANGING_MEMBERS,
+    hints: [1],
   },
 ];

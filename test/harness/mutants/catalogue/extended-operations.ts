@@ -1,5 +1,6 @@
 /** The operations of level 3. */
 import type { Mutant } from '../mutant.ts';
+import { CHANGING_RIGHTS, NESTED_TRANSACTIONS } from '../plans.ts';
 
 export const ETCD_OPERATIONS: readonly Mutant[] = [
   {
@@ -29,7 +30,8 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
         const succeeded = late.failed.length === 0;`,
       },
     ],
-    hints: [64],
+    plan: NESTED_TRANSACTIONS,
+    hints: [1],
   },
   {
     id: 'O151',
@@ -43,8 +45,8 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
         replace: 'if (isMet !== undefined) return 0;',
       },
     ],
-    like: 10,
-    hints: [34],
+    plan: NESTED_TRANSACTIONS,
+    hints: [1],
   },
   {
     id: 'O152a',
@@ -190,6 +192,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
         replace: 'return true;',
       },
     ],
-    hints: [349],
+    plan: CHANGING_RIGHTS,
+    hints: [1],
   },
 ];

@@ -1,5 +1,6 @@
 /** Records that do not say where they belong, removed replicas, and versions. */
 import type { Mutant } from '../mutant.ts';
+import { CALM, CHANGING_MEMBERS, REPLAYED_LOGS } from '../plans.ts';
 
 const SEALED = 'value.write(this.#checksum(whole.subarray(from)), 0,';
 const CHECKED = 'Buffer.concat([this.#identity, key, value.subarray(CHECKSUM_BYTES)])';
@@ -22,7 +23,8 @@ export const IDENTITY: readonly Mutant[] = [
         replace: 'value.subarray(CHECKSUM_BYTES)',
       },
     ],
-    hints: [867],
+    plan: { ...REPLAYED_LOGS, misplacedRecordEveryMs: 300 },
+    hints: [1],
   },
   {
     id: 'O130b',
@@ -42,7 +44,8 @@ export const IDENTITY: readonly Mutant[] = [
         replace: 'Buffer.concat([this.#identity, value.subarray(CHECKSUM_BYTES)])',
       },
     ],
-    hints: [867],
+    plan: { ...REPLAYED_LOGS, misplacedRecordEveryMs: 300 },
+    hints: [1],
   },
   {
     id: 'O131',
@@ -56,8 +59,8 @@ export const IDENTITY: readonly Mutant[] = [
         replace: '',
       },
     ],
-    like: 574,
-    hints: [4],
+    plan: CHANGING_MEMBERS,
+    hints: [1],
   },
   {
     id: 'O132',
@@ -85,7 +88,8 @@ export const IDENTITY: readonly Mutant[] = [
         replace: 'undefined;',
       },
     ],
-    hints: [609],
+    plan: { ...CALM, oldShare: 0.7, upgradeEveryMs: 100, awayMs: 5 },
+    hints: [1],
   },
   {
     id: 'O133b',

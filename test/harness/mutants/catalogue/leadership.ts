@@ -41,8 +41,8 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '    role.ticks = 0;',
       },
     ],
-    like: 7889,
-    hints: [167],
+    plan: { directed: 'outdatedCandidate' },
+    hints: [1],
   },
   {
     id: 'M44a',
@@ -59,8 +59,8 @@ export const LEADERSHIP: readonly Mutant[] = [
         ),
       },
     ],
-    like: 500,
-    hints: [12],
+    plan: { directed: 'onlyEchoes' },
+    hints: [1],
   },
   {
     id: 'M44b',
@@ -140,7 +140,8 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '  if (core.writes < 0) {',
       },
     ],
-    hints: [189],
+    plan: { directed: 'onlyEchoes' },
+    hints: [1],
   },
   {
     id: 'M48',
@@ -188,7 +189,8 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '  const isLatest = beat > 0;',
       },
     ],
-    hints: [139],
+    plan: { directed: 'onlyEchoes' },
+    hints: [1],
   },
   {
     id: 'O14',
@@ -202,7 +204,8 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '  if (beat > 0) {',
       },
     ],
-    hints: [12646],
+    plan: { directed: 'onlyEchoes' },
+    hints: [1],
   },
   {
     id: 'O15',
@@ -216,7 +219,8 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '  hearBallot(turn, ballot, true, isHere || isNews);',
       },
     ],
-    hints: [691],
+    plan: { directed: 'onlyEchoes' },
+    hints: [1],
   },
   {
     id: 'O127a',
@@ -245,6 +249,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '  if (isSame(acceptor.promised, acceptor.promised)) return;',
       },
     ],
-    hints: [246],
+    plan: { directed: 'lostTakeOver' },
+    hints: [1],
   },
 ];

@@ -1,5 +1,6 @@
 /** Which votes count, and how many are needed. */
 import type { Mutant } from '../mutant.ts';
+import { SUSPECTS } from '../plans.ts';
 
 export const ON_ACCEPTED_QUORUM = '  if (!isPhase2Quorum(core.membership, entry.votes)) return;';
 const ON_PROMISED_QUORUM =
@@ -150,6 +151,7 @@ export const QUORUMS: readonly Mutant[] = [
         replace: 'return isVoter(core.membership, core.self);',
       },
     ],
-    hints: [603],
+    plan: SUSPECTS,
+    hints: [1],
   },
 ];

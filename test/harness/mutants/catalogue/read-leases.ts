@@ -1,5 +1,6 @@
 /** Read leases. */
 import type { Mutant } from '../mutant.ts';
+import { LEASE_TRANSFERS } from '../plans.ts';
 
 const DROPPED_FOR_TRANSFER =
   '  role.lease = undefined;\n  role.transfer = { to, ticks: 0, takesLastBatch };\n';
@@ -37,8 +38,8 @@ export const READ_LEASES: readonly Mutant[] = [
         replace: '  const untilMs = nowMs + countedMs(',
       },
     ],
-    plan: { pauseEveryMs: 400, pauseMs: 800, networkMs: 10 },
-    hints: [13127],
+    plan: { directed: 'lateGrants' },
+    hints: [1],
   },
   {
     id: 'M57a',
@@ -52,7 +53,8 @@ export const READ_LEASES: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [16159],
+    plan: { directed: 'grantersRestart' },
+    hints: [1],
   },
   {
     id: 'M57b',
@@ -67,7 +69,8 @@ export const READ_LEASES: readonly Mutant[] = [
   core.grants.last = undefined;\n`,
       },
     ],
-    hints: [4642],
+    plan: { directed: 'holderDisconnects' },
+    hints: [1],
   },
   {
     id: 'M57c',
@@ -81,7 +84,8 @@ export const READ_LEASES: readonly Mutant[] = [
         replace: '!mayCampaign(core)) loseLeader',
       },
     ],
-    hints: [10073],
+    plan: { directed: 'holderDisconnects', leaseless: 1 },
+    hints: [1],
   },
   {
     id: 'M59',
@@ -95,7 +99,7 @@ export const READ_LEASES: readonly Mutant[] = [
         replace: '  role.transfer = { to, ticks: 0, takesLastBatch };\n',
       },
     ],
-    like: 80334,
+    plan: LEASE_TRANSFERS,
     hints: [1],
   },
   {
@@ -110,7 +114,8 @@ export const READ_LEASES: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [1101],
+    plan: { directed: 'unannouncedWrite' },
+    hints: [1],
   },
   {
     id: 'O121',
@@ -124,6 +129,7 @@ export const READ_LEASES: readonly Mutant[] = [
         replace: '    return false;',
       },
     ],
-    hints: [1051],
+    plan: { directed: 'holderSuspended' },
+    hints: [1],
   },
 ];

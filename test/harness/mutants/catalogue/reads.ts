@@ -32,7 +32,8 @@ export const READS: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [82],
+    plan: { directed: 'unannouncedWrite' },
+    hints: [1],
   },
   {
     id: 'M51a',
@@ -148,8 +149,8 @@ export const READS: readonly Mutant[] = [
         replace: '  const atMs = nowMs;',
       },
     ],
-    like: 538,
-    hints: [118],
+    plan: { directed: 'sleepers' },
+    hints: [1],
   },
   {
     id: 'O17',
@@ -163,7 +164,7 @@ export const READS: readonly Mutant[] = [
         replace: '  return atMs === undefined ? undefined : { atMs: nowMs, upTo };',
       },
     ],
-    like: 5978,
-    hints: [210],
+    plan: { directed: 'sleepers' },
+    hints: [1],
   },
 ];

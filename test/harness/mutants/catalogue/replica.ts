@@ -1,5 +1,6 @@
 /** The loop around the core: requests, forwarded commands, reads, and rejoining. */
 import type { Mutant } from '../mutant.ts';
+import { CHANGING_MEMBERS } from '../plans.ts';
 
 export const REPLICA: readonly Mutant[] = [
   {
@@ -193,8 +194,7 @@ export const REPLICA: readonly Mutant[] = [
         replace: 'const durableUpTo = appliedUpTo;',
       },
     ],
-    plan: { loss: 0.2, pullRefusal: 0.8, diskSlowness: 0.2, slowDiskMs: 300, cutEveryMs: 400 },
-    like: 2113,
+    plan: { directed: 'stuckLog' },
     hints: [1],
   },
   {
@@ -220,8 +220,15 @@ export const REPLICA: readonly Mutant[] = [
     mutations: [
       { file: 'replica/replica.ts', find: '    this.membershipRequests.close();\n', replace: '' },
     ],
-    like: 1500,
-    hints: [3],
+    plan: {
+      ...CHANGING_MEMBERS,
+      closeEveryMs: 300,
+      orderEveryMs: 10,
+      crashEveryMs: 0,
+      pauseEveryMs: 200,
+      pauseMs: 500,
+    },
+    hints: [1],
   },
   {
     id: 'O94',
@@ -267,8 +274,8 @@ export const REPLICA: readonly Mutant[] = [
       const sender = this.lostWrites.senderOf(from);`,
       },
     ],
-    like: 1141,
-    hints: [110],
+    plan: { directed: 'interruptedRejoining' },
+    hints: [1],
   },
   {
     id: 'O98',
@@ -282,7 +289,8 @@ export const REPLICA: readonly Mutant[] = [
         replace: '    if (this.#isAsking || this.#asked > 0 || nowMs < ASK_MS) return;',
       },
     ],
-    hints: [880],
+    plan: { directed: 'interruptedRejoining' },
+    hints: [1],
   },
   {
     id: 'O123',

@@ -1,5 +1,6 @@
 /** Writes that survive their leader (src/replica/writes/stamp.ts). See also O22. */
 import type { Mutant } from '../mutant.ts';
+import { CALM } from '../plans.ts';
 
 export const RESUBMISSION: readonly Mutant[] = [
   {
@@ -70,7 +71,8 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [72],
+    plan: { ...CALM, lostType: 'forward' },
+    hints: [1],
   },
   {
     id: 'O207',

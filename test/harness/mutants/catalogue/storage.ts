@@ -1,5 +1,6 @@
 /** Applying commands, flushing the state, and recovery. */
 import type { Mutant } from '../mutant.ts';
+import { REPLAYED_LOGS } from '../plans.ts';
 
 export const STORAGE: readonly Mutant[] = [
   {
@@ -14,7 +15,8 @@ export const STORAGE: readonly Mutant[] = [
         replace: 'return loop.commit.settledUpTo(store.appliedUpTo) >= 0;',
       },
     ],
-    hints: [8002],
+    plan: { directed: 'stuckLog' },
+    hints: [1],
   },
   {
     id: 'O41',
@@ -181,8 +183,8 @@ export class Replica {`,
         replace: '    if (checksum(bound).length < 0) {',
       },
     ],
-    like: 58,
-    hints: [4],
+    plan: { ...REPLAYED_LOGS, flippedBitEveryMs: 400 },
+    hints: [1],
   },
   {
     id: 'O48',
@@ -200,7 +202,8 @@ export class Replica {`,
     }`,
       },
     ],
-    hints: [61],
+    plan: { ...REPLAYED_LOGS, flippedBitEveryMs: 400 },
+    hints: [1],
   },
   {
     id: 'O92',

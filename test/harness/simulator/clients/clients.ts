@@ -14,7 +14,7 @@ import { Random, type RandomStreams } from '../random.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 import type { Trace } from '../trace/trace.ts';
 import type { VirtualTime } from '../time/virtual-time.ts';
-import { Calls } from './calls.ts';
+import { Calls, type ReadRequest } from './calls.ts';
 import { AgeCheck } from './reads.ts';
 import { Client, ReadConsistencies } from './client.ts';
 import { markedContent } from './content.ts';
@@ -166,6 +166,13 @@ export class Clients {
         this.#calls.page(at, { store, revision: store.revision }, { ...all, revision });
       }
     });
+  }
+
+  /** Reads the key that the world itself writes. */
+  read(at: SimulatedReplica, consistency: ReadRequest['consistency']): void {
+    const deadlineMs = WORLD_DEADLINE_TICKS * this.#options.plan.limits.tickMs;
+    const request = { client: WORLD, at, deadlineMs, consistency, key: 'k1', minRevision: 0 };
+    this.#calls.read(request, () => undefined);
   }
 
   /** Sends a write of the world itself. */

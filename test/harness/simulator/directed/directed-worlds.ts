@@ -8,6 +8,7 @@ import { DEFAULT_REPLICA_LIMITS } from '../../../../src/replica/limits.ts';
 import type { HealedWorld } from '../liveness/healed-world.ts';
 import type { DirectedName, Plan } from '../plan/plan.ts';
 import { idsOf } from '../replica/replica-status.ts';
+import { ONLY_ECHOES, OUTDATED_CANDIDATE } from './blocked-elections.ts';
 import { DAMAGED_PAGES } from './damaged-state.ts';
 import { type DirectedWorld, Director } from './director.ts';
 import { PEERS_REJOINED, PEERS_REPLACED, STATE_LOST_PEERS_REPLACED } from './long-absences.ts';
@@ -15,6 +16,22 @@ import { NARROW_ACCEPTS, NARROW_SLOTS, NARROW_SNAPSHOT } from './narrow-links.ts
 import { LEADER_RETURNS, SLOW_GO_BETWEEN } from './rival-leaders.ts';
 import { LEADER_CRASHES } from './sample-run.ts';
 import { STALE_COMMANDS, STALE_HEARTBEATS, WALL_CLOCK_SET_BACK } from './stale-clocks.ts';
+import {
+  LOST_TAKE_OVER,
+  RIVAL_PROPOSALS,
+  SHRINKING_PROMISE,
+  SLEEPERS,
+  UNANNOUNCED_WRITE,
+} from './interrupted-leaders.ts';
+import { INTERRUPTED_REJOINING } from './interrupted-rejoining.ts';
+import {
+  GRANTERS_RESTART,
+  HOLDER_DISCONNECTS,
+  HOLDER_SUSPENDED,
+  LATE_GRANTS,
+} from './lease-holders.ts';
+import { STUCK_LOG } from './stuck-log.ts';
+import { INTERRUPTED_INSTALL, LATE_SLOT } from './trimmed-logs.ts';
 import { UNCHOSEN_LOG } from './unchosen-log.ts';
 
 const DIRECTED_WORLDS: Readonly<Record<DirectedName, DirectedWorld>> = {
@@ -32,11 +49,27 @@ const DIRECTED_WORLDS: Readonly<Record<DirectedName, DirectedWorld>> = {
   damagedPages: DAMAGED_PAGES,
   wallClockSetBack: WALL_CLOCK_SET_BACK,
   leaderCrashes: LEADER_CRASHES,
+  onlyEchoes: ONLY_ECHOES,
+  outdatedCandidate: OUTDATED_CANDIDATE,
+  lostTakeOver: LOST_TAKE_OVER,
+  rivalProposals: RIVAL_PROPOSALS,
+  shrinkingPromise: SHRINKING_PROMISE,
+  sleepers: SLEEPERS,
+  unannouncedWrite: UNANNOUNCED_WRITE,
+  interruptedRejoining: INTERRUPTED_REJOINING,
+  grantersRestart: GRANTERS_RESTART,
+  holderDisconnects: HOLDER_DISCONNECTS,
+  holderSuspended: HOLDER_SUSPENDED,
+  lateGrants: LATE_GRANTS,
+  stuckLog: STUCK_LOG,
+  interruptedInstall: INTERRUPTED_INSTALL,
+  lateSlot: LATE_SLOT,
 };
 
 /** The faulty phase ends before its first event, so no random fault strikes. */
 const UNEVENTFUL = {
   events: 0,
+  keepsOldState: false,
   replicas: 3,
   strangers: 0,
   quorums: undefined,

@@ -1,6 +1,7 @@
 /** The steps from which the course of a directed world is put together. */
 import type { Slot } from '../../../../src/paxos/command.ts';
 import type { RequestedChange } from '../../../../src/transport/membership-request.ts';
+import type { PeerMessage } from '../../../../src/transport/messages/messages.ts';
 import { check, violate } from '../ghost/invariant.ts';
 import { isChanging } from '../liveness/final-checks.ts';
 import type { HealedWorld } from '../liveness/healed-world.ts';
@@ -62,6 +63,33 @@ export class Director {
     return replicas.find(isLeading) ?? violate(ON_COURSE, 'no replica leads');
   }
 
+  /** Cuts all links of this replica, and restores all others. */
+  isolate(replica: SimulatedReplica): void {
+    const { partitions, replicas } = this.world;
+    partitions.cut('isolated', idsOf([replica, ...without(replicas, replica)]));
+  }
+
+  /** From now on all links lose the messages of this type, and of no other. */
+  mute(type: PeerMessage['type'] | undefined): void {
+    const { network, replicas } = this.world;
+    for (const from of replicas) {
+      for (const to of without(replicas, from)) network.link(from.id, to.id).mutedType = type;
+    }
+  }
+
+  /** Returns the first of these replicas that leads. Its NOOP need not be chosen yet. */
+  elect(replicas: readonly SimulatedReplica[]): SimulatedReplica {
+    this.until('a replica leads', () => replicas.some(isLeading));
+    return replicas.find(isLeading) ?? violate(ON_COURSE, 'no replica leads');
+  }
+
+  /** Returns when this replica leads the others. */
+  handOver(replicas: readonly SimulatedReplica[], to: SimulatedReplica): void {
+    this.settle(replicas).host?.transferLeadership(to.id, () => undefined);
+    this.until(`replica ${to.id} leads`, () => isLeading(to));
+    this.settle(replicas);
+  }
+
   /** Returns when the write is applied. */
   write(at: SimulatedReplica, bytes?: number): void {
     let outcome = '';
@@ -79,6 +107,19 @@ export class Director {
       this.wait(2 * (flushMs + trimMs));
       this.write(at);
     }
+  }
+
+  /** Ends the process, and takes its last vote off its disk. Returns how many writes are left. */
+  loseVote(replica: SimulatedReplica, leader: SimulatedReplica): number {
+    const copy = replica.copyDisk();
+    if (copy === undefined) throw new Error(`replica ${replica.id} is not running`);
+    this.write(leader);
+    this.until(
+      'it has voted',
+      () => (replica.host?.replica?.log.durableSequence ?? 0) > copy.sequence,
+    );
+    replica.rollBackDisk(copy, false);
+    return copy.sequence;
   }
 
   /** Returns when the order is carried out. */

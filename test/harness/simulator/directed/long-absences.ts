@@ -71,14 +71,7 @@ export const PEERS_REJOINED: DirectedWorld = {
 /** Takes the last write off its disk, so that it must come back in a new incarnation. */
 function rejoin(director: Director, replica: SimulatedReplica, leader: SimulatedReplica): void {
   const { incarnation } = replica.directory;
-  const copy = replica.copyDisk();
-  if (copy === undefined) throw new Error(`replica ${replica.id} is not running`);
-  director.write(leader);
-  director.until(
-    'it has voted',
-    () => (replica.host?.replica?.log.durableSequence ?? 0) > copy.sequence,
-  );
-  replica.rollBackDisk(copy, false);
+  director.loseVote(replica, leader);
   replica.start();
   director.until('it has rejoined', () => replica.directory.incarnation !== incarnation);
 }

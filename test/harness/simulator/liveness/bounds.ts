@@ -18,6 +18,7 @@
  *   20 ms a slot  to read, transfer, write and apply it alone, on a healed network and disk; if
  *                 acceptors have memory for one open slot only, the time between two proposals of it
  */
+import { isDeepStrictEqual } from 'node:util';
 import { ASK_MS } from '../../../../src/host/readmission.ts';
 import type { Plan } from '../plan/plan.ts';
 import { DEFAULT_LOG_MARGINS } from '../../../../src/storage/log/trim-floor-keeper.ts';
@@ -79,7 +80,7 @@ export class LivenessBounds {
   /** 0 if logs are not trimmed. */
   #snapshotMs(slots: number): number {
     const { logMargins, snapshots } = this.#plan.limits;
-    if (logMargins === DEFAULT_LOG_MARGINS) return 0;
+    if (isDeepStrictEqual(logMargins, DEFAULT_LOG_MARGINS)) return 0;
     const { idleMs, retryMs, tries } = snapshots;
     return 5 * SLOT_MS * slots + 2 * (idleMs + tries * (retryMs + FETCH_MS));
   }

@@ -124,6 +124,21 @@ export const DIRECTED_NAMES = [
   'damagedPages',
   'wallClockSetBack',
   'leaderCrashes',
+  'onlyEchoes',
+  'outdatedCandidate',
+  'lostTakeOver',
+  'rivalProposals',
+  'shrinkingPromise',
+  'sleepers',
+  'unannouncedWrite',
+  'interruptedRejoining',
+  'grantersRestart',
+  'holderDisconnects',
+  'holderSuspended',
+  'lateGrants',
+  'stuckLog',
+  'interruptedInstall',
+  'lateSlot',
 ] as const;
 
 export type DirectedName = (typeof DIRECTED_NAMES)[number];

@@ -8,6 +8,7 @@ import { UNBOUNDED } from './replica-limits.ts';
 
 /** A world with this plan is the same whatever else this file draws. */
 export const ON_OLD_STATE = { keepsOldState: true } as const;
+export const ON_ENGINE = { keepsOldState: false } as const;
 
 /** More than most worlds write. The engine sets memory of this size aside. */
 const LARGE_BYTES = 50_000;

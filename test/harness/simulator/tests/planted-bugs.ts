@@ -9,7 +9,6 @@ import type { Mutant } from '../../mutants/mutant.ts';
 import { plantMutations } from '../../mutants/planting.ts';
 import { SourceCopies, type SourceCopy } from '../../mutants/source-copy.ts';
 import { seedRange } from '../../mutants/seeds.ts';
-import { ON_OLD_STATE } from '../plan/state-worlds.ts';
 
 /** Also tried if no known seed finds the bug any more. */
 const MORE_SEEDS = 20;
@@ -31,6 +30,7 @@ export const OTHER_BUGS = FIRST.filter(({ id }) => !QUICK.includes(id));
 export function describePlantedBugs(bugs: readonly Mutant[]): void {
   const copies = new SourceCopies();
   const outcomes = new Map<string, Outcome>();
+  const baselines = baselinesOf(copies, bugs);
 
   beforeAll(async () => {
     const tasks = bugs.map((mutant) => ({
@@ -44,14 +44,16 @@ export function describePlantedBugs(bugs: readonly Mutant[]): void {
       keepsCopies: false,
       onOutcome: (outcome: Outcome) => void outcomes.set(outcome.search.mutant.id, outcome),
     };
-    await new SearchPool([...tasks, baseline(copies, bugs)], options).run();
+    await new SearchPool([...tasks, ...baselines], options).run();
     await copies.close();
   }, 300_000);
 
   describe('planted bugs are found', () => {
     test('by seeds that pass without the bug', () => {
-      expect(outcomes.get('none')).toMatchObject({ problem: undefined });
-      expect(outcomes.get('none')?.search.kill).toBeUndefined();
+      for (const { mutant } of baselines) {
+        expect(outcomes.get(mutant.id)).toMatchObject({ problem: undefined });
+        expect(outcomes.get(mutant.id)?.search.kill).toBeUndefined();
+      }
     });
 
     test.each(bugs)('$id: $title', (mutant) => {
@@ -71,11 +73,13 @@ function copyOf(
   return copies.make(`known-${id}`, (directory) => plantMutations(directory, mutations));
 }
 
-/** The same copy without a bug, run with all seeds that should find one. */
-function baseline(copies: SourceCopies, bugs: readonly Mutant[]) {
-  const seeds = [...new Set(bugs.flatMap(({ hints }) => hints))];
-  const mutant = { id: 'none', expected: [], plan: ON_OLD_STATE };
-  return { mutant, seeds, copy: () => copyOf(copies, { id: 'none', mutations: [] }) };
+/** For each plan a copy without a bug, run with all seeds that should find one in that plan. */
+function baselinesOf(copies: SourceCopies, bugs: readonly Mutant[]) {
+  return Array.from(new Set(bugs.map(({ plan }) => plan)), (plan, at) => {
+    const seeds = [...new Set(bugs.flatMap((bug) => (bug.plan === plan ? bug.hints : [])))];
+    const mutant = { id: `none-${at}`, expected: [], plan: plan ?? {}, mutations: [] };
+    return { mutant, seeds, copy: () => copyOf(copies, mutant) };
+  });
 }
 
 function sayWhereMoved({ hints, id }: Mutant, seed: number): void {
