@@ -9,6 +9,7 @@ import { CatchUp } from './access/catch-up.ts';
 import { Capacity } from './capacity.ts';
 import { Intake } from './intake.ts';
 import type { ApiLimits } from './limits.ts';
+import type { OnLimit } from './metrics/limit-warnings.ts';
 import { Metrics } from './metrics/metrics.ts';
 import { certificateMetrics, statusMetrics, type Validity } from './metrics/replica-metrics.ts';
 import { Traffic } from './metrics/traffic.ts';
@@ -22,6 +23,7 @@ export interface ApiContext {
   readonly catchUp: CatchUp;
   readonly intake: Intake;
   readonly metrics: Metrics;
+  readonly onLimit: OnLimit;
   readonly reports: ClusterReports;
   readonly resumePoints: ResumePoints;
   readonly traffic: Traffic;
@@ -32,6 +34,7 @@ export interface ApiOptions extends AccessOptions, AuditOptions {
   readonly limits: Pick<ApiLimits, 'unsentBytes'>;
   /** Those of the replica, to which the ports add their own. */
   readonly metrics?: Metrics;
+  readonly onLimit?: OnLimit;
   /** The certificate in use on each port with TLS. */
   readonly certificates?: () => Readonly<Record<string, Validity>>;
   readonly reportSources?: ReportSources;
@@ -40,6 +43,8 @@ export interface ApiOptions extends AccessOptions, AuditOptions {
 export function createApiContext(options: ApiOptions): ApiContext {
   const { certificates = () => ({}), clock, limits, metrics = new Metrics(), replica } = options;
   const capacity = new Capacity(limits, clock);
+  const { onLimit = () => undefined } = options;
+  capacity.memory.onLimit = onLimit;
   const intake = new Intake();
   const traffic = new Traffic(clock.nowMs());
   const sources = options.reportSources ?? NO_SOURCES;
@@ -51,6 +56,7 @@ export function createApiContext(options: ApiOptions): ApiContext {
     catchUp: new CatchUp(replica, intake),
     intake,
     metrics,
+    onLimit,
     reports: new ClusterReports({ replica, clock, traffic, sources }),
     resumePoints: new ResumePoints(replica, capacity.turns),
     traffic,

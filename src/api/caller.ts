@@ -52,7 +52,7 @@ export function mayPropose(command: Parameters<typeof mayDo>[1]): Right {
   return (rules) => rules.length > 0 && mayDo(rules, command);
 }
 
-type Api = Pick<ApiContext, 'access' | 'audit' | 'catchUp'>;
+type Api = Pick<ApiContext, 'access' | 'audit' | 'catchUp' | 'onLimit'>;
 
 export class Caller {
   readonly #api: Api;
@@ -171,7 +171,10 @@ export class Caller {
       return this.denial;
     }
     const waitS = this.#access.countRequest(token);
-    if (waitS > 0) return { type: 'overRate', ratePerSecond: token.ratePerSecond ?? 0, waitS };
+    if (waitS > 0) {
+      this.#api.onLimit('ratePerSecond');
+      return { type: 'overRate', ratePerSecond: token.ratePerSecond ?? 0, waitS };
+    }
     return right(token.rules) ? undefined : { type: 'forbidden' };
   }
 

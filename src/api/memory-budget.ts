@@ -12,6 +12,7 @@
  */
 import { ChurnSet } from '../replica/churn-map.ts';
 import type { Clock, Deadline } from './deadline.ts';
+import type { OnLimit } from './metrics/limit-warnings.ts';
 import type { Turns } from './turns.ts';
 
 /** A response up to this size never waits. */
@@ -44,6 +45,7 @@ class Reader {
 }
 
 export class MemoryBudget {
+  onLimit: OnLimit = () => undefined;
   readonly #limitBytes: number;
   readonly #clock: Clock;
   readonly #turns: Turns;
@@ -141,7 +143,7 @@ export class MemoryBudget {
     this.#sweepLater();
     for (const oldest of this.#sending) {
       if (this.fits(-this.#limitBytes / 4)) return;
-      if (oldest !== this.#overdrawn && oldest !== share) oldest.cut();
+      if (oldest !== this.#overdrawn && oldest !== share) oldest.cut('unsentBytes');
     }
   }
 
@@ -161,11 +163,14 @@ export class MemoryBudget {
     for (const reader of this.#waiting) {
       for (const waiter of reader.waiters) {
         isScarce ||= !this.#isBehind(waiter.share) && !this.#hasRoom(waiter.share, waiter.bytes);
-        if (waiter.deadline?.isPastWaiting === true) this.#endWait(waiter, false);
+        if (waiter.deadline?.isPastWaiting !== true) continue;
+        this.onLimit('unsentBytes');
+        this.#endWait(waiter, false);
       }
     }
     if (!isScarce) return;
-    for (const share of this.#sending) if (share.reader.readAtMs <= stalledAtMs) share.cut();
+    for (const share of this.#sending)
+      if (share.reader.readAtMs <= stalledAtMs) share.cut('unsentBytes');
   }
 
   #wakeLater(): void {
@@ -254,7 +259,9 @@ export class Share {
     this.#change(0, -bytes);
   }
 
-  cut(): void {
+  /** Disconnects the client because of this limit. */
+  cut(limit: 'sendMs' | 'unsentBytes'): void {
+    if (!this.isClosed) this.#budget.onLimit(limit);
     this.close();
     this.#cut();
   }

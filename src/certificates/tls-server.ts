@@ -29,6 +29,7 @@ export interface TlsServerOptions {
    * displaces the oldest, so this must be less than what the server accepts at all.
    */
   readonly maxHandshakes?: number;
+  readonly onDisplaced?: () => void;
   /** For ALPN, the preferred one first; only HTTP/1.1 unless given. */
   readonly protocols?: readonly string[];
   /** Whether a port with a CA asks for a certificate although it needs none (client-names.ts). */
@@ -132,6 +133,7 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
     const [[oldest, displaced] = [name, socket]] = opening;
     opening.delete(oldest);
     displaced.destroy();
+    options.onDisplaced?.();
   });
 
   return () => {

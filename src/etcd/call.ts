@@ -176,8 +176,10 @@ export class Call<Response = never> {
     const streams = port.limits.streams / (this.#isPublicStream ? 2 : 1);
     if (port.isClosing) this.fail(FAILURES.stopped);
     else if (this.hasLostAccess()) this.fail(FAILURES.invalidToken);
-    else if (port.longLived.size >= streams) this.fail(FAILURES.tooManyRequests);
-    else {
+    else if (port.longLived.size >= streams) {
+      port.api.onLimit('streams', 'etcd');
+      this.fail(FAILURES.tooManyRequests);
+    } else {
       this.#isLongLived = true;
       port.requests -= 1;
       port.longLived.add(this);
@@ -267,6 +269,8 @@ export class Call<Response = never> {
     if (!caller.has(right)) return appeal();
     const options = { deadlineMs, by: caller.sender, requiresLeader: this.needsLeader };
     const onOutcome = (outcome: WriteOutcome): void => {
+      if (outcome.type === 'applied' && outcome.answer.type === 'tooManyLeases')
+        port.api.onLimit('leases');
       const result = resultOf(outcome);
       if (result === FAILURES.permissionDenied) return appeal();
       const isGranted = !(result instanceof Failure) && result.type === 'leaseGranted';

@@ -10,7 +10,9 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { keepAddress } from '../api/access/audit.ts';
 import type { Intake } from '../api/intake.ts';
+import type { OnLimit } from '../api/metrics/limit-warnings.ts';
 import { closeFlooded, isClosing, pacePipelined } from '../api/pipelining.ts';
+import { ProbeConnections } from '../api/probe-connections.ts';
 import type { HttpExchange } from './exchange.ts';
 import type { HttpLimits } from './limits.ts';
 import type { Problem } from './problem.ts';
@@ -58,6 +60,8 @@ export class Connection {
 export class Connections {
   readonly #limits: HttpLimits;
   readonly #intake: Intake;
+  readonly #onLimit: OnLimit;
+  readonly #probes = new ProbeConnections(['/livez', '/readyz', '/metrics', '/v1/cluster']);
   readonly #connections = new WeakMap<Duplex, Connection>();
   readonly #open = new Set<Socket>();
   /** The open connections whose clients have not sent a complete request head, oldest first. */
@@ -65,9 +69,10 @@ export class Connections {
   /** Pipelined requests of all connections. */
   #waiting = 0;
 
-  constructor(limits: HttpLimits, intake: Intake) {
+  constructor(limits: HttpLimits, intake: Intake, onLimit: OnLimit) {
     this.#limits = limits;
     this.#intake = intake;
+    this.#onLimit = onLimit;
   }
 
   /** Passes the requests of `server` on to `serve`. */
@@ -94,7 +99,7 @@ export class Connections {
    * Above the limit, the oldest connection that has not sent a complete request head is closed to
    * make room for the new one. A client that opens many connections and sends nothing, or a byte at
    * a time, therefore cannot keep others out. If all connections have sent a request, the new one
-   * is closed.
+   * may only send a probe.
    */
   #accept(socket: Socket): void {
     const connection = this.of(socket);
@@ -109,7 +114,9 @@ export class Connections {
     if (this.#open.size <= this.#limits.connections) return;
     const [oldest = socket] = this.#silent;
     this.#forget(oldest);
-    oldest.destroy();
+    this.#onLimit('clientConnections', 'client');
+    if (oldest === socket) this.#probes.add(socket);
+    else oldest.destroy();
   }
 
   /**
@@ -136,7 +143,7 @@ export class Connections {
 
   #arrive(request: IncomingMessage, response: ServerResponse, serve: RequestListener): void {
     const { socket } = request;
-    if (isClosing(socket)) return;
+    if (isClosing(socket) || this.#probes.refuses(request, response)) return;
     const connection = this.of(socket);
     if (connection.isSilent) {
       connection.isSilent = false;
@@ -148,6 +155,7 @@ export class Connections {
     }
     const { pipelinedRequests, allPipelinedRequests } = this.#limits;
     if (connection.waiting.length >= pipelinedRequests || this.#waiting >= allPipelinedRequests) {
+      this.#onLimit('pipelinedRequests', 'client');
       closeFlooded(this.#intake, socket);
       return;
     }

@@ -103,6 +103,7 @@ export class HttpContext implements ApiContext {
   readonly capacity: Capacity;
   readonly catchUp: CatchUp;
   readonly intake: Intake;
+  readonly onLimit: ApiContext['onLimit'];
   isClosing = false;
   listStreams = 0;
   /** Open watches. Each one ends its stream when the server closes. */
@@ -144,6 +145,7 @@ export class HttpContext implements ApiContext {
     this.capacity = api.capacity;
     this.catchUp = api.catchUp;
     this.intake = api.intake;
+    this.onLimit = api.onLimit;
     this.metrics = api.metrics;
     this.resumePoints = api.resumePoints;
     this.unsent = new UnsentResponses(options.limits, options.clock, this.capacity.memory);

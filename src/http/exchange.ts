@@ -123,7 +123,10 @@ export class HttpExchange {
 
   /** Reserves memory for a part of the body until the response. Returns false if there is no room. */
   hold(bytes: number): boolean {
-    if (!this.context.load.hold(bytes)) return false;
+    if (!this.context.load.hold(bytes)) {
+      this.context.onLimit('heldBodyBytes', 'client');
+      return false;
+    }
     this.#heldBytes += bytes;
     return true;
   }
@@ -238,6 +241,8 @@ export class HttpExchange {
   refuse(problem: Problem, revision: number = this.context.replica.store.revision): void {
     this.#release();
     const { context, request, requestId, response } = this;
+    if (problem.code === 'too_many_leases') context.onLimit('leases');
+    if (problem.code === 'lock_queue_full') context.onLimit('lockWaiters');
     const at = this.#replay?.revision ?? revision;
     const allowed = this.lostRight() ?? problem;
     const isPrivate = allowed.privateId !== undefined || isRefusedAccess(allowed);

@@ -118,7 +118,7 @@ export class UnsentResponses {
     for (const [share, untilMs] of this.#untilMs) {
       if (untilMs > nowMs) return;
       this.#untilMs.delete(share);
-      share.cut();
+      share.cut('sendMs');
     }
   }
 }

@@ -68,7 +68,7 @@ export function buildHttpServer({ onTlsFailure, tls, ...options }: ServerOptions
   const context = new HttpContext(options, options.pages ?? pagesOf(table.routes, options));
   context.metrics.add(metricsOf(context));
   let closeTls: (() => void) | undefined;
-  const connections = new Connections(context.limits, context.intake);
+  const connections = new Connections(context.limits, context.intake, context.onLimit);
   const app = fastify({
     serverFactory: (serve) => {
       const server = buildNodeServer(context, connections, serve);
@@ -76,6 +76,7 @@ export function buildHttpServer({ onTlsFailure, tls, ...options }: ServerOptions
         closeTls = speakTls(server, {
           tls,
           namesClients: true,
+          onDisplaced: () => context.onLimit('tlsHandshakes', 'client'),
           refuse: (refusal) => refuseTls(context, refusal),
           onFailure: (failure, address) => {
             if (probeIn(failure) === undefined) onTlsFailure?.(failure, address);

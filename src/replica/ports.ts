@@ -39,6 +39,8 @@ export interface Meter {
   syncEnded(): void;
   /** A write or a read that has waited for the cluster since then gets its outcome. */
   waited(sinceMs: number): void;
+  /** This limit has refused a write or a read. */
+  readonly onLimit: (limit: 'pendingRequests' | 'pendingBytes' | 'pendingReads') => void;
 }
 
 /** Watches every step of the core, for simulations and tools. It must not change anything. */

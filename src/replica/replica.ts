@@ -114,7 +114,7 @@ export class Replica {
       },
     });
     store.onDamage = (error) => this.#loop.fail(error);
-    this.#writes = new PendingWrites(limits);
+    this.#writes = new PendingWrites(limits, options.meter?.onLimit);
     this.#proposer = new Proposer({
       ...options,
       loop: this.#loop,
@@ -123,6 +123,7 @@ export class Replica {
     });
     this.#appliedAtMs = clock.nowMs();
     this.#reads = new PendingReads({
+      onLimit: options.meter?.onLimit,
       ask: (nonce) => this.#loop.input({ type: 'read', nonce }),
       position: store,
       loading: { store, loop: this.#loop },

@@ -77,6 +77,7 @@ export interface HttpNetworkOptions extends PeerSecrets {
   readonly onPeerWarning: (news: PeerWarning) => void;
   /** A connection to the peer port failed because of TLS, and no warning says so. */
   readonly onTlsFailure?: OnTlsFailure;
+  readonly onLimit?: (limit: 'peerConnections' | 'tlsHandshakes') => void;
   readonly timers: Timers;
   /** Returns a number from 0 up to, not including, 1. */
   readonly random: () => number;
@@ -173,6 +174,7 @@ export class HttpNetwork implements Network {
         if (!this.#isClosed) this.#warnings.say(`a peer at ${address}`, why);
       },
       onTlsFailure: options.onTlsFailure,
+      onLimit: options.onLimit,
       onReceived: (received) => this.#onReceived(received),
       onLink: (sender) => this.#onLinkFrom(sender, true),
       onLinkClosed: (sender) => this.#onLinkFrom(sender, false),

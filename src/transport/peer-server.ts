@@ -78,6 +78,8 @@ export interface PeerServerOptions {
   readonly onTlsRefused: (why: string, address: string) => void;
   /** Any other connection that fails because of TLS. */
   readonly onTlsFailure?: OnTlsFailure | undefined;
+  /** This limit has closed a connection. */
+  readonly onLimit?: ((limit: 'peerConnections' | 'tlsHandshakes') => void) | undefined;
   readonly onLink: (sender: Sender) => void;
   readonly onLinkClosed: (sender: Sender) => void;
   readonly serveChosen: NetworkHandlers['serveChosen'];
@@ -221,6 +223,7 @@ export class PeerServer {
       (request, response) => this.#onRequest(request, response),
     );
     server.maxConnections = limits.connections;
+    server.on('drop', () => this.#options.onLimit?.('peerConnections'));
     server.on('connection', (socket) => this.#onConnection(socket));
     server.on('clientError', (error, socket) => this.#onClientError(error, socket));
     for (const event of ['checkContinue', 'checkExpectation']) {
@@ -240,6 +243,7 @@ export class PeerServer {
         refuse: (refusal) => this.#refuseTls(refusal),
         onFailure: (failure, address) => this.#onTlsFailure(failure, address),
         maxHandshakes: limits.strangers,
+        onDisplaced: () => this.#options.onLimit?.('tlsHandshakes'),
       });
     }
     return server;
@@ -272,6 +276,7 @@ export class PeerServer {
     if (this.#strangers.size <= this.#options.limits.strangers) return;
     const [oldest] = this.#strangers;
     oldest?.destroy();
+    this.#options.onLimit?.('peerConnections');
   }
 
   #onRequest(request: IncomingMessage, response: ServerResponse): void {

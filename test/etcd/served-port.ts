@@ -66,7 +66,9 @@ export async function servePort(options: Options = {}) {
   const guarded = isGuarded
     ? { adminToken: ADMIN_TOKEN, audit: (entry: AuditEntry) => audited.push(entry) }
     : {};
-  const api = createApiContext({ replica, limits, clock, ...guarded });
+  const reached = new Set<string>();
+  const onLimit = (limit: string): void => void reached.add(limit);
+  const api = createApiContext({ replica, limits, clock, onLimit, ...guarded });
   const { capacity, metrics } = api;
   const port = new EtcdPort({
     api,
@@ -164,6 +166,8 @@ export async function servePort(options: Options = {}) {
     url,
     time,
     audited,
+    /** The limits that have turned a client away. */
+    reached,
     ask,
     all,
     close,

@@ -105,6 +105,7 @@ test('refuses a third backup at the same time, until a client leaves', async () 
   for (let look = 0; look < 1_000 && (await ask()) === 503; look += 1);
   give(new Pieces(Buffer.from('all')));
   expect(await ask()).toBe(200);
+  expect(http.reached).toContain('backups');
 });
 
 test('frees the place of a client that left before the backup was ready', async () => {

@@ -133,6 +133,7 @@ test('stops collecting events when the last reader leaves, and frees its place',
   await until(() => http.replica.stepWatchers.all.length === 0);
   const again = await open();
   again.response.destroy();
+  expect(http.reached).toContain('eventReaders');
 });
 
 test('does not count as a request in flight, and ends when the server closes', async () => {

@@ -91,6 +91,7 @@ test('above the limit, the oldest connection without a request is closed for a n
   expect(await isServed()).toBe(true);
   expect(await nextResponse(kept)).toContain('200 OK');
   await until(() => silent.filter(({ destroyed }) => !destroyed).length <= 4);
+  expect(http.reached).toContain('clientConnections');
 });
 
 test('above the limit, a new connection is closed if all others have sent a request', async () => {
@@ -180,6 +181,7 @@ test('too many pipelined requests end the connection', async () => {
   expect(await receiveAll(await open(put.repeat(20)))).toBe('');
   http.replica.release();
   expect(await isServed()).toBe(true);
+  expect(http.reached).toContain('pipelinedRequests');
 });
 
 test('a pipelined request whose body is invalid is refused in its turn', async () => {
@@ -260,6 +262,7 @@ test('requests above the limit get a 503 and are not applied, while probes still
   expect((await call(http.port, 'GET', '/livez')).status).toBe(200);
   http.replica.release();
   expect(await isServed()).toBe(true);
+  expect(http.reached).toContain('inFlightRequests');
 });
 
 test('the memory for bodies is limited, and released after the response', async () => {
@@ -277,6 +280,7 @@ test('the memory for bodies is limited, and released after the response', async 
   for (let i = 0; i < 5; i += 1) {
     expect((await call(http.port, 'PUT', '/v1/kv/b', { body })).status).toBeLessThan(300);
   }
+  expect(http.reached).toContain('heldBodyBytes');
 });
 
 test('the memory for an unfinished body is released when its connection closes', async () => {
@@ -313,6 +317,7 @@ test('the memory for unread responses is limited: clients that do not read make 
   expect(mostBytes).toBeLessThan(4_000_000 + 1_048_576);
   for (const socket of sockets) socket.resume();
   await until(() => sockets.some(({ destroyed }) => destroyed));
+  expect(http.reached).toContain('unsentBytes');
 });
 
 test('closing responds to the requests in flight, and closes idle connections', async () => {

@@ -19,6 +19,8 @@ export interface HttpFixture {
   readonly replica: MemoryReplica;
   readonly port: number;
   readonly url: string;
+  /** The limits that have turned a client away. */
+  readonly reached: ReadonlySet<string>;
 }
 
 export async function startHttp(
@@ -28,7 +30,8 @@ export async function startHttp(
   const replica = new MemoryReplica();
   const clock = { nowMs: () => performance.now() };
   const common = { replica, limits: { ...DEFAULT_HTTP_LIMITS, ...limits }, clock, ...options };
-  const api = createApiContext(common);
+  const reached = new Set<string>();
+  const api = createApiContext({ onLimit: (limit) => reached.add(limit), ...common });
   let level = 'info';
   const server = buildHttpServer({
     logLevel: { get: () => level, set: (next) => void (level = next) },
@@ -49,5 +52,5 @@ export async function startHttp(
     ...common,
   });
   const port = await server.listen({ host: '127.0.0.1', port: 0 });
-  return { server, api, replica, port, url: `http://127.0.0.1:${port}` };
+  return { server, api, replica, reached, port, url: `http://127.0.0.1:${port}` };
 }

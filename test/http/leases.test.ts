@@ -109,6 +109,7 @@ describe('a lease', () => {
     await grant();
     const response = await grant();
     expect([response.status, json(response)]).toMatchObject([503, { code: 'too_many_leases' }]);
+    expect(http.reached).toContain('leases');
   });
 });
 

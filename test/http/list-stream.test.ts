@@ -87,4 +87,5 @@ test('waits for a slow client, and ends with its connection', async () => {
     return response.statusCode === 200 && lines.endsWith('}\n') ? true : undefined;
   };
   await waitFor(isServed, { what: 'a list', limitMs: 5000 });
+  expect(http.reached).toContain('listStreams');
 });

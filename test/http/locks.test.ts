@@ -176,6 +176,7 @@ describe('a client that waits for a lock', () => {
     expect([third.status, json(third)]).toMatchObject([503, { code: 'lock_queue_full' }]);
     await fenced('DELETE', '/v1/locks/l', 'l=1');
     expect((await second).status).toBe(201);
+    expect(http.reached).toContain('lockWaiters');
   });
 
   test('gets the same lock if it repeats the request with its key', async () => {

@@ -73,6 +73,7 @@ test('responds at once if too many reads are waiting', async () => {
   expect((await wait('"1"', '30')).status).toBe(304);
   await call(http.port, 'PUT', '/v1/kv/a', { body: 'two' });
   expect((await Promise.all(waiting)).map(({ status }) => status)).toEqual([200, 200]);
+  expect(http.reached).toContain('waitingReads');
 });
 
 test('ends when the client disconnects or the server closes', async () => {

@@ -239,6 +239,7 @@ describe('a watch', () => {
     expect((await call(http.port, 'GET', '/v1/watch?prefix=')).status).toBe(503);
     for (const watching of open3) watching.close();
     await until(() => http.server.load().requests === 0);
+    expect(http.reached).toContain('watches');
   });
 
   test('is told if its history is no longer kept, and ends', async () => {
@@ -449,5 +450,6 @@ describe('a client that reads slowly', () => {
     watching.response.resume();
     await until(() => watching.response.destroyed || watching.isEnded);
     expect(watching.events.length).toBeLessThan(PUTS);
+    expect(http.reached).toContain('watchHeartbeatMs');
   });
 });

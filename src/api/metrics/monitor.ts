@@ -11,7 +11,8 @@ import { BoundedLog, type WriteLine } from './bounded-log.ts';
 import { causeOf, causeText } from './causes.ts';
 import { type Elected, Elections } from './elections.ts';
 import { type EventLoopOptions, MeasuredScheduler } from './event-loop.ts';
-import { counter, Metrics, type TimedRequest } from './metrics.ts';
+import { LimitWarnings, type OnLimit } from './limit-warnings.ts';
+import { counter, labelled, Metrics, type TimedRequest } from './metrics.ts';
 import { isTooSlow, type Resource, slowWarning, WINDOW_MS } from './slow-warnings.ts';
 import { Spans } from './spans.ts';
 import { RecentTimes } from './traffic.ts';
@@ -38,6 +39,7 @@ export class Monitor implements Meter {
   readonly recentSyncs: RecentTimes;
   readonly #options: MonitorOptions;
   readonly #elections: Elections;
+  readonly #limits: LimitWarnings;
   readonly #logs: Readonly<Record<'requests' | 'syncs' | 'elections', BoundedLog>>;
   readonly #syncs = this.metrics
     .histogram(
@@ -66,6 +68,7 @@ export class Monitor implements Meter {
     const { clock, logger } = options;
     this.#options = options;
     this.#elections = new Elections(clock.nowMs());
+    this.#limits = new LimitWarnings(options.self, logger);
     this.recentSyncs = new RecentTimes(clock.nowMs());
     const warn: WriteLine = (fields, text) => logger.warn(fields, text);
     this.#logs = {
@@ -81,12 +84,21 @@ export class Monitor implements Meter {
           'A handover and a change of members count too.',
         () => this.#elections.count,
       ),
+      synod_limit_refusals_total: labelled(
+        { type: 'counter', label: 'limit' },
+        'Connections, requests and streams that a limit on load has turned away.',
+        () => [...this.#limits.totals],
+      ),
     });
   }
 
   get warnings(): readonly string[] {
-    return [...this.#tooSlow].map((resource) => slowWarning(resource, this.#options.self));
+    const slow = [...this.#tooSlow].map((resource) => slowWarning(resource, this.#options.self));
+    return [...slow, ...this.#limits.warnings];
   }
+
+  readonly onLimit: OnLimit = (limit, port) =>
+    this.#limits.add(limit, port, this.#options.clock.nowMs());
 
   syncBegan(nowMs: number): void {
     this.#syncBeganAtMs = nowMs;
@@ -199,6 +211,7 @@ export class Monitor implements Meter {
     this.#review('disk', this.#longSyncs.msSince(nowMs - WINDOW_MS));
     this.#review('processor', this.#longStalls.msSince(nowMs - WINDOW_MS));
     for (const log of Object.values(this.#logs)) log.tick(nowMs);
+    this.#limits.tick(nowMs);
   }
 
   #review(resource: Resource, lostMs: number): void {

@@ -12,7 +12,7 @@ import type { Password } from '../../kv/access/users.ts';
 import type { Call } from '../call.ts';
 import { FAILURES } from '../failures.ts';
 
-type Asking = Pick<Call, 'caller' | 'fail' | 'isOver'>;
+type Asking = Pick<Call, 'caller' | 'fail' | 'isOver' | 'port'>;
 
 /** 32 MiB and about 0.1 s. */
 const COST = { N: 32_768, r: 8, p: 1, maxmem: 64 * 1024 * 1024 };
@@ -70,7 +70,10 @@ export class Passwords {
   #inTurn(call: Asking, start: () => boolean): void {
     const address = call.caller.address ?? '';
     const queue = this.#waiting.get(address) ?? [];
-    if (queue.length >= WAITING_PER_ADDRESS) return call.fail(FAILURES.tooManyRequests);
+    if (queue.length >= WAITING_PER_ADDRESS) {
+      call.port.api.onLimit('passwordChecks', 'etcd');
+      return call.fail(FAILURES.tooManyRequests);
+    }
     queue.push(() => !call.isOver && start());
     this.#waiting.set(address, queue);
     this.#next();

@@ -36,5 +36,7 @@ export function snapshot(call: CallOf<'Snapshot'>): void {
       },
     },
   );
-  if (!isBegun) call.fail(TOO_MANY);
+  if (isBegun) return;
+  call.port.api.onLimit('backups');
+  call.fail(TOO_MANY);
 }

@@ -49,6 +49,8 @@ export interface ConnectionOptions {
   /** Calls `step` after about the time that a call takes. */
   readonly soon: (step: () => void) => unknown;
   readonly onStream: (stream: Stream) => void;
+  /** This limit has ended a stream or the connection. */
+  readonly onLimit?: (limit: 'http2Streams' | 'http2Frames' | 'sendMs') => void;
   /** The header block of a response that tells the client why its request is refused. */
   readonly explain: (refusal: Refusal, headers: Headers) => Uint8Array;
 }
@@ -164,6 +166,7 @@ export class Connection {
       const what = this.#hasSettings ? 'a header block' : 'the preface with its SETTINGS';
       this.#fail('enhanceYourCalm', `${what} took more than ${headersMs} ms to arrive`);
     } else if (nowMs - (this.#unreadSinceMs ?? nowMs) > sendMs) {
+      this.#options.onLimit?.('sendMs');
       this.#fail('enhanceYourCalm', `the client has read nothing for ${sendMs} ms`);
     }
     this.#guard.renew();
@@ -195,6 +198,7 @@ export class Connection {
       if (this.#input === 'queued') this.#readFrames();
     } catch (error) {
       if (!(error instanceof ConnectionError)) throw error;
+      if (error.error === 'enhanceYourCalm') this.#options.onLimit?.('http2Frames');
       this.#fail(error.error, error.message);
     }
   };
@@ -280,6 +284,7 @@ export class Connection {
     this.#guard.noteWork();
     if (this.#finalStreamId !== undefined) return this.#guard.noteReset();
     if (this.#streams.size >= this.#maxStreams) {
+      this.#options.onLimit?.('http2Streams');
       // The code alone, because it tells clients that they may send the request again (8.7).
       this.#writer.number(FRAME.reset, id, ERROR.refusedStream);
       return this.#guard.noteReset();

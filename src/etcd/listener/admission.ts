@@ -149,7 +149,10 @@ export function requestBytesOf({ caller, method, port }: Call<Message>): number 
 function refusalOf(port: PortContext, { method, needsLeader }: CallHead): Failure | undefined {
   const { limits, replica } = port;
   if (port.isClosing) return FAILURES.stopped;
-  if (port.requests >= limits.inFlightRequests) return FAILURES.tooManyRequests;
+  if (port.requests >= limits.inFlightRequests) {
+    port.api.onLimit('inFlightRequests', 'etcd');
+    return FAILURES.tooManyRequests;
+  }
   if (isHealthCheck(method)) return undefined;
   const status = replica.briefStatus();
   if (status === undefined) return FAILURES.noLeader;

@@ -238,7 +238,7 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
   sweep(nowMs: number): void {
     const { receiveMs, sendMs } = this.port.limits;
     const isSent = this.share.unsentBytes === 0;
-    if (nowMs - this.#unreadSinceMs > sendMs) this.share.cut();
+    if (nowMs - this.#unreadSinceMs > sendMs) this.share.cut('sendMs');
     else if (nowMs - this.#receivingSinceMs > receiveMs) this.#call?.fail(TOO_SLOW);
     else if (isSent && this.#input === 'open' && nowMs - this.#endedAtMs > LINGER_MS) this.cut();
   }
@@ -259,7 +259,10 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
     // Callers who may be refused once the replica has caught up must leave room for the others.
     const isDoubted = this.#head !== undefined && this.#call === undefined;
     const roomBytes = this.port.limits.heldBodyBytes / (isDoubted ? 4 : 1);
-    if (this.#load.heldBytes + bytes > roomBytes) return FAILURES.tooManyRequests;
+    if (this.#load.heldBytes + bytes > roomBytes) {
+      this.port.api.onLimit('heldBodyBytes', 'etcd');
+      return FAILURES.tooManyRequests;
+    }
     this.#hold(bytes);
     return undefined;
   }

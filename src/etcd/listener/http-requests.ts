@@ -73,7 +73,7 @@ function responderOf(
   const open: Open = {
     share,
     sweep(nowMs) {
-      if (nowMs > untilMs) share.cut();
+      if (nowMs > untilMs) share.cut('sendMs');
     },
   };
   load.open.add(open);

@@ -7,6 +7,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Socket } from 'node:net';
 import { closeFlooded, isClosing, pacePipelined } from '../../api/pipelining.ts';
 import { keepAddress } from '../../api/access/audit.ts';
+import { PROBE_CONNECTIONS, ProbeConnections } from '../../api/probe-connections.ts';
 import type { PortTls } from '../../certificates/port-tls.ts';
 import {
   addressOf,
@@ -15,6 +16,7 @@ import {
   type TlsRefusal,
 } from '../../certificates/tls-failures.ts';
 import { speakTls } from '../../certificates/tls-server.ts';
+import { PROBE_PATHS } from '../cluster/probes.ts';
 import { CODE, Failure } from '../failures.ts';
 import type { Connection } from '../http2/connection.ts';
 import { NO_BYTES } from '../http2/frames.ts';
@@ -34,6 +36,8 @@ export class Listener {
   /** Accepts all connections, and serves those of HTTP/1.1. */
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
+  /** Those of the sockets that are beyond the limit. */
+  readonly #probes = new ProbeConnections(['/metrics', ...PROBE_PATHS]);
   /** The bytes of connections that have closed. */
   readonly #closed = { received: 0, sent: 0 };
   readonly #http2 = new Set<Connection>();
@@ -58,6 +62,7 @@ export class Listener {
       namesClients: true,
       refuse: refuseTls,
       onFailure,
+      onDisplaced: () => context.port.api.onLimit('tlsHandshakes', 'etcd'),
     });
   }
 
@@ -109,10 +114,15 @@ export class Listener {
       this.#sockets.delete(socket);
       addBytes(this.#closed, socket);
     });
+    const { api, limits } = this.#context.port;
+    if (this.#sockets.size - this.#probes.size > limits.connections) {
+      api.onLimit('clientConnections', 'etcd');
+      this.#probes.add(socket);
+    }
     if ('alpnProtocol' in socket) {
       return socket.alpnProtocol === 'h2' ? this.#serveHttp2(socket) : serveHttp1(socket);
     }
-    const timer = setTimeout(end, this.#context.port.limits.headersMs);
+    const timer = setTimeout(end, limits.headersMs);
     socket.once('close', () => clearTimeout(timer));
     socket.once('end', end);
     const look = (): void => {
@@ -130,6 +140,8 @@ export class Listener {
   }
 
   #serveHttp2(socket: Socket): void {
+    // A gRPC client tries another member only if it cannot connect.
+    if (this.#probes.has(socket)) return void socket.destroy();
     const connection = serveHttp2(this.#context, socket);
     this.#http2.add(connection);
     socket.once('close', () => this.#http2.delete(connection));
@@ -151,12 +163,15 @@ export class Listener {
     const pipelined = new WeakMap<Socket, Set<ServerResponse>>();
     const server = createServer(options, (message, response): void => {
       const { socket } = message;
-      if (isClosing(socket)) return;
+      if (isClosing(socket) || this.#probes.refuses(message, response)) return;
       const request = requestOf(message);
       if (response.socket !== null) return serveHttp(this.#context, request, response);
       const waiting = pipelined.get(socket) ?? waitingOn(socket);
       pipelined.set(socket, waiting);
-      if (waiting.size >= limits.pipelinedRequests) return closeFlooded(api.intake, socket);
+      if (waiting.size >= limits.pipelinedRequests) {
+        api.onLimit('pipelinedRequests', 'etcd');
+        return closeFlooded(api.intake, socket);
+      }
       const requests = (): IncomingMessage[] => [...waiting].map(({ req }) => req);
       pacePipelined(api.intake, socket, { count: waiting.add(response).size, requests });
       response.once('socket', () => waiting.delete(response));
@@ -164,7 +179,9 @@ export class Listener {
         if (!socket.destroyed) serveHttp(this.#context, request, response);
       });
     });
-    server.maxConnections = limits.connections;
+    // This count includes connections that are still in their TLS handshake.
+    server.maxConnections = limits.connections + 2 * PROBE_CONNECTIONS;
+    server.on('drop', () => api.onLimit('clientConnections', 'etcd'));
     return server;
   }
 }

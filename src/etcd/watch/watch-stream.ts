@@ -123,6 +123,7 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
     if (reason !== undefined) return this.#refuse(reason, revision);
     const { watches } = this.#call.port.limits;
     if (this.#totals.watches >= watches) {
+      this.#call.port.api.onLimit('watches', 'etcd');
       const full = `${FAILURES.tooManyRequests.text}: this member has ${watches} watches open, its limit`;
       // A refused watch ends for good. A stream that has nothing to lose can try another member.
       if (this.#watches.size > 0) return this.#refuse(full, revision);

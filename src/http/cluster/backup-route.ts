@@ -41,6 +41,7 @@ export function serveBackup(exchange: HttpExchange): void {
   const { context } = exchange;
   expectNoInput(exchange);
   if (streamBackup(context, sinkOf(exchange))) return;
+  context.onLimit('backups');
   throw new Problem(
     'overloaded',
     `${context.limits.backups} backups are already being read, the limit (\`backups\`): ` +

@@ -29,6 +29,7 @@ interface StreamedList {
 export function streamList(exchange: HttpExchange, list: StreamedList): void {
   const { context } = exchange;
   if (context.listStreams >= context.limits.listStreams) {
+    context.onLimit('listStreams', 'client');
     exchange.refuse(
       new Problem(
         'overloaded',

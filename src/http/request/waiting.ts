@@ -29,7 +29,9 @@ const MARGIN_MS = 10_000;
 /** Calls `wait.done` once, unless the client is gone. */
 export function waitFor<Found>(exchange: HttpExchange, wait: Wait<Found>): void {
   const { context, request, response } = exchange;
-  if (context.waits.size >= context.limits.waitingReads || context.isClosing) {
+  if (context.isClosing) return wait.done(undefined);
+  if (context.waits.size >= context.limits.waitingReads) {
+    context.onLimit('waitingReads', 'client');
     return wait.done(undefined);
   }
   const { socket } = request;

@@ -79,6 +79,7 @@ export class EventStream {
     this.#exchange.endStream();
     // Even heartbeats do not get through: the client is gone or reads nothing.
     request.socket.setTimeout(STALLED_HEARTBEATS * watchHeartbeatMs);
+    request.socket.once('timeout', () => context.onLimit('watchHeartbeatMs', 'client'));
     response.flushHeaders();
     // The client will connect again, to another replica or to this one after its restart.
     if (context.isClosing) return this.end();
@@ -112,8 +113,9 @@ export class EventStream {
     this.#exchange.response.end();
   }
 
-  /** Disconnects the client, because the stream cannot continue. */
-  cut(): void {
+  /** Disconnects the client, because the stream cannot continue, perhaps due to a limit. */
+  cut(limit?: 'untakenEvents'): void {
+    if (limit !== undefined) this.#exchange.context.onLimit(limit, 'client');
     this.#exchange.response.destroy();
   }
 

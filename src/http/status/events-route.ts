@@ -51,6 +51,7 @@ export function serveEvents(exchange: HttpExchange): void {
   const kinds = query.choices('kinds');
   expectNoBody(exchange);
   if (context.eventReaders.size >= context.limits.eventReaders) {
+    context.onLimit('eventReaders', 'client');
     throw new Problem(
       'overloaded',
       `${context.limits.eventReaders} clients are already reading the events, the limit ` +
@@ -74,7 +75,7 @@ class ReplicaEvents implements StreamSource {
   pull(stream: EventStream): void {
     this.#reader.pull((events) => {
       if (stream.isOver) return;
-      if (events === undefined) return stream.cut();
+      if (events === undefined) return stream.cut('untakenEvents');
       const selected = events.filter(({ event }) => this.#kinds?.has(event.type) ?? true);
       if (selected.length === 0) this.pull(stream);
       else stream.send(selected.map((event) => textOf(stream.format, event)).join(''));

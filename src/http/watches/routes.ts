@@ -153,8 +153,9 @@ function beginOnceReady(exchange: HttpExchange, watch: WatchRequest, after: numb
 }
 
 function refusesAnotherWatch(exchange: HttpExchange): boolean {
-  const { limits, watches } = exchange.context;
+  const { limits, onLimit, watches } = exchange.context;
   if (watches.size < limits.watches) return false;
+  onLimit('watches', 'client');
   const detail =
     `this replica already has ${limits.watches} watches open, its limit (\`watches\`): use ` +
     'another replica';

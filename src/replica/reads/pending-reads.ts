@@ -6,6 +6,7 @@
 import type { Slot } from '../../paxos/command.ts';
 import type { Granted, NotDoneReason, ReadGrant, ReadOptions } from '../outcomes.ts';
 import type { BatchTiming } from '../batch-timing.ts';
+import type { Meter } from '../ports.ts';
 import { ColdReads, type Loading } from './cold-reads.ts';
 
 /** The pause before the next round after a refusal, since the leader may not be known yet. */
@@ -44,6 +45,7 @@ export class PendingReads {
   readonly #ask: (nonce: number) => void;
   readonly #position: Position;
   readonly #maxReads: number;
+  readonly #onLimit: Meter['onLimit'] | undefined;
   readonly #cold: ColdReads<Waiting>;
   readonly #timing: Pick<BatchTiming, 'isDue' | 'cut'>;
   #nonce: number;
@@ -61,6 +63,7 @@ export class PendingReads {
     readonly timing: Pick<BatchTiming, 'isDue' | 'cut'>;
     readonly firstNonce: number;
     readonly maxReads: number;
+    readonly onLimit?: Meter['onLimit'] | undefined;
   }) {
     this.#ask = options.ask;
     this.#position = options.position;
@@ -70,6 +73,7 @@ export class PendingReads {
     this.#timing = options.timing;
     this.#nonce = options.firstNonce;
     this.#maxReads = options.maxReads;
+    this.#onLimit = options.onLimit;
   }
 
   get size(): number {
@@ -78,8 +82,13 @@ export class PendingReads {
   }
 
   add(request: ReadRequest): void {
-    if (this.size >= this.#maxReads) request.settle({ type: 'refused', reason: 'overloaded' });
+    if (this.size >= this.#maxReads) this.#refuseOverloaded(request);
     else this.#arrived.push(request);
+  }
+
+  #refuseOverloaded(request: ReadRequest): void {
+    this.#onLimit?.('pendingReads');
+    request.settle({ type: 'refused', reason: 'overloaded' });
   }
 
   /** A read that waits only for the store, not for the leader. */
@@ -89,7 +98,7 @@ export class PendingReads {
     if (isDue && !this.#cold.isCold(request)) {
       request.settle(granted(request, appliedUpTo, revision));
     } else if (this.size >= this.#maxReads) {
-      request.settle({ type: 'refused', reason: 'overloaded' });
+      this.#refuseOverloaded(request);
     } else if (isDue) {
       this.#cold.add({ request, readIndex: appliedUpTo });
     } else {

@@ -13,6 +13,7 @@ import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import { ChurnMap } from '../churn-map.ts';
 import type { NotDoneReason, WriteOutcome } from '../outcomes.ts';
+import type { Meter } from '../ports.ts';
 import type { TracedWrite } from '../traces/traced-write.ts';
 import { isBelow, type Stamp } from './stamp.ts';
 
@@ -58,13 +59,15 @@ export interface PendingWriteLimits {
 
 export class PendingWrites {
   readonly #limits: PendingWriteLimits;
+  readonly #onLimit: Meter['onLimit'] | undefined;
   readonly #byId = new ChurnMap<CommandId, PendingWrite>();
   #queue: PendingWrite[] = [];
   #head = 0;
   #bytes = 0;
   #resubmitted = 0;
 
-  constructor(limits: PendingWriteLimits) {
+  constructor(limits: PendingWriteLimits, onLimit?: Meter['onLimit']) {
+    this.#onLimit = onLimit;
     this.#limits = limits;
   }
 
@@ -90,10 +93,9 @@ export class PendingWrites {
     const earlier = this.#byId.get(request.id);
     // A peer makes another attempt only when it knows that the last one will never be applied.
     if (earlier !== undefined) this.settle(earlier, LEADER_GONE);
-    const isFull =
-      this.#byId.size >= this.#limits.pendingRequests ||
-      this.#bytes + request.bytes.length > this.#limits.pendingBytes;
-    if (isFull) {
+    const areTooMany = this.#byId.size >= this.#limits.pendingRequests;
+    if (areTooMany || this.#bytes + request.bytes.length > this.#limits.pendingBytes) {
+      this.#onLimit?.(areTooMany ? 'pendingRequests' : 'pendingBytes');
       request.settle({ type: 'notApplied', reason: 'overloaded' });
       return;
     }

@@ -177,6 +177,7 @@ describe.each(['Watch', 'LeaseKeepAlive'] as const)('a %s stream is opened again
     await port.untilMetric('streams', 1);
     await port.write({ type: 'tokenDelete', name: 'app' });
     expect(await last.ended()).toEqual(FAILURES.invalidToken);
+    expect(port.reached).toContain('ratePerSecond');
   });
 
   test('when a request stalls, and when the port closes', async () => {

@@ -118,6 +118,8 @@ test('requests that are arriving have limits on their number, memory and time', 
   );
   await port.untilMetric('request_bytes', 0);
   expect((await port.put('a')).header?.revision).toBe(2);
+  expect(port.reached).toContain('inFlightRequests');
+  expect(port.reached).toContain('heldBodyBytes');
 });
 
 test('a client that does not read loses its call, and one that has gone leaves nothing', async () => {
@@ -136,6 +138,7 @@ test('a client that does not read loses its call, and one that has gone leaves n
   destroySoon(session);
   await port.untilMetric('streams', 0);
   await port.untilMetric('connections', 1);
+  expect(port.reached).toContain('streams');
 });
 
 test('clients that cancel their calls as they say goodbye leave no connection behind', async () => {
@@ -275,4 +278,5 @@ test('a connection with too many pipelined requests is closed, and leaves nothin
   socket.write(request);
   expect(await readAll(socket)).toBe('');
   await port.untilMetric('requests', 0);
+  expect(port.reached).toContain('pipelinedRequests');
 });

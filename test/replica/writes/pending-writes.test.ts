@@ -94,8 +94,11 @@ describe('each request ends exactly once', () => {
 
   test('a request is refused if too many are pending, and the others continue', () => {
     const client = new Client();
-    const writes = new PendingWrites({ pendingRequests: 10, pendingBytes: 25 });
+    const reached: string[] = [];
+    const limits = { pendingRequests: 10, pendingBytes: 25 };
+    const writes = new PendingWrites(limits, (limit) => reached.push(limit));
     for (const id of ['a', 'b', 'c']) writes.add(client.request(id));
+    expect(reached).toEqual(['pendingBytes']);
     expect(client.of('c')).toEqual([{ type: 'notApplied', reason: 'overloaded' }]);
     writes.applied('a', 1, ANSWER);
     writes.add(client.request('d'));

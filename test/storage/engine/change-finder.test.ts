@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { isInRange, keyAfter, type KeyRange, rangeOfPrefix } from '../../../src/kv/key-range.ts';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';

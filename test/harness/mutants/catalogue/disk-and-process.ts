@@ -122,9 +122,8 @@ ${APPENDED}
     mutations: [
       {
         file: 'replica/writes/pending-writes.ts',
-        find: `      this.#byId.size >= this.#limits.pendingRequests ||
-      this.#bytes`,
-        replace: '      this.#bytes',
+        find: 'if (areTooMany || this.#bytes',
+        replace: 'if (this.#bytes',
       },
     ],
     hints: [4],
@@ -137,7 +136,7 @@ ${APPENDED}
     mutations: [
       {
         file: 'replica/reads/pending-reads.ts',
-        find: `    if (this.size >= this.#maxReads) request.settle({ type: 'refused', reason: 'overloaded' });
+        find: `    if (this.size >= this.#maxReads) this.#refuseOverloaded(request);
     else this.#arrived.push(request);`,
         replace: '    this.#arrived.push(request);',
       },

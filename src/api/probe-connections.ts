@@ -1,0 +1,63 @@
+/**
+ * A few connections beyond a port's limit, each for one health check or one scrape of the metrics.
+ * Without them, an orchestrator would restart a replica that merely has many clients, and nobody
+ * could ask it for the reason.
+ */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+
+/** A further one displaces the oldest that has sent no request. */
+export const PROBE_CONNECTIONS = 32;
+/** How long the request may take to arrive, and then the response to be read. */
+const REQUEST_MS = 1_000;
+const RESPONSE_MS = 10_000;
+
+export class ProbeConnections {
+  readonly #paths: ReadonlySet<string>;
+  /** Oldest first, each with the timer that closes it. */
+  readonly #open = new Map<Socket, NodeJS.Timeout>();
+  readonly #served = new WeakSet<Socket>();
+
+  constructor(paths: Iterable<string>) {
+    this.#paths = new Set(paths);
+  }
+
+  get size(): number {
+    return this.#open.size;
+  }
+
+  has(socket: Socket): boolean {
+    return this.#open.has(socket);
+  }
+
+  add(socket: Socket): void {
+    this.#closeAfter(socket, REQUEST_MS);
+    socket.once('close', () => {
+      clearTimeout(this.#open.get(socket));
+      this.#open.delete(socket);
+    });
+    const open = [...this.#open.keys()].filter(({ destroyed }) => !destroyed);
+    if (open.length > PROBE_CONNECTIONS) open.find((one) => !this.#served.has(one))?.destroy();
+  }
+
+  /** Closes the connection, and returns true, if it is beyond the limit and this is not its one probe. */
+  refuses({ method, socket, url = '' }: IncomingMessage, response: ServerResponse): boolean {
+    if (!this.has(socket)) return false;
+    const [path = ''] = url.split('?', 1);
+    const isRead = method === 'GET' || method === 'HEAD' || method === 'OPTIONS';
+    if (!isRead || !this.#paths.has(path) || this.#served.has(socket)) {
+      socket.destroy();
+      return true;
+    }
+    this.#served.add(socket);
+    this.#closeAfter(socket, RESPONSE_MS);
+    response.shouldKeepAlive = false;
+    return false;
+  }
+
+  #closeAfter(socket: Socket, ms: number): void {
+    clearTimeout(this.#open.get(socket));
+    const close = (): void => void socket.destroy();
+    this.#open.set(socket, setTimeout(close, ms));
+  }
+}
