@@ -364,6 +364,7 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
       for (const warning of openPort()) logger.warn(warning);
     }, setImmediate),
     onRejoined,
+    onCopy: onFatal,
     onFatal,
   });
 }

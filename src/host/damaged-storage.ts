@@ -6,13 +6,18 @@
  * - A damaged **log** may have held votes that nobody else knows. So the replica becomes a suspect:
  *   it stops working on this log, and asks to rejoin the cluster (readmission.ts). Until then its
  *   state may be the only complete copy, so peers can still fetch it.
+ * - A **diverged** replica has a state or a vote that contradicts the cluster. Its log may hold
+ *   another history, and would rebuild the same state. So it keeps both for the operator, and runs
+ *   again only on a peer's state. It has forgotten no vote, and so remains a voter.
  */
+import { Disagreement } from '../paxos/assert.ts';
+import type { Slot } from '../paxos/command.ts';
 import { latestOf, type Membership } from '../paxos/membership.ts';
 import { SUSPECT_ADVICE } from '../replica/lost-writes.ts';
 import type { Replica } from '../replica/replica.ts';
 import { DamagedStateError, isLogDamage } from '../storage/database/storage-error.ts';
 import type { State } from '../storage/state/state.ts';
-import { type HostOptions, runOrFail } from './host-options.ts';
+import { type DivergenceStore, type HostOptions, runOrFail } from './host-options.ts';
 import { withoutKey } from './replica-events.ts';
 import type { ReplicaRun } from './replica-run.ts';
 import { type Scrub, startScrub } from './scrub.ts';
@@ -57,6 +62,10 @@ export class DamagedStorage {
   /** This replica has stopped with an error. */
   replicaFailed(replica: Replica, error: Error): void {
     const { onFatal, run, scheduler } = this.#options;
+    if (error instanceof Disagreement) {
+      const reason = `its log differs from that of the leader at slot ${error.slot}`;
+      return runOrFail(this.#options, () => this.diverged(reason, error.slot));
+    }
     if (!(error instanceof DamagedStateError) && !isLogDamage(error)) return onFatal(error);
     scheduler.defer(() => {
       if (run.replica !== replica) return;
@@ -73,14 +82,42 @@ export class DamagedStorage {
     run.defer(() => this.replaceState(error.message));
   }
 
-  /**
-   * Stops serving the state, moves it aside, and fetches a new copy from a peer. Without `damage`,
-   * the reason was reported earlier.
-   */
-  replaceState(damage?: string): void {
+  /** The running replica contradicts the cluster at this slot. No restart forgets that. */
+  diverged(finding: string, slot: Slot): void {
+    const { directory, observe, run } = this.#options;
+    directory.diverged.mark(slot);
+    const reason = `${finding}; setting its data aside, and fetching the state from a peer`;
+    observe({ type: 'diverged', reason });
+    run.defer(() => this.abandonHistory(slot));
+  }
+
+  /** Sets the data aside, and makes the log depend on a peer's state at this slot or a later one. */
+  abandonHistory(slot: Slot): void {
+    const { directory, restart, run } = this.#options;
+    const { diverged, genesis } = directory;
+    const { storage } = run;
+    if (genesis === undefined || storage === undefined || run.isClosed) return;
+    run.waitsFor = 'it has diverged from the cluster; setting its data aside';
+    this.#isReported = true;
+    const base = Math.max(slot, storage.recovered.base, storage.store.base);
+    restart(genesis, (done) => {
+      const finish = (error: Error | undefined): void => {
+        if (error === undefined) runOrFail(this.#options, () => diverged.unmark());
+        done(error);
+      };
+      diverged.setAside((error) => {
+        if (run.isClosed) return;
+        if (error === undefined) storage.log.noteBase(base, finish);
+        else done(error);
+      });
+    });
+  }
+
+  /** Stops serving the state, moves it aside, and fetches a new copy from a peer. */
+  replaceState(damage: string): void {
     const { directory, restart, run, staging } = this.#options;
     const { genesis } = directory;
-    if (damage !== undefined) this.#report(damage);
+    this.#report(damage);
     this.#isReported = true;
     if (genesis === undefined || run.isClosed) return;
     run.waitsFor = 'its state was damaged or wrong; fetching a new copy from a peer';
@@ -120,6 +157,7 @@ export class DamagedStorage {
       run.waitsFor += '; peers cannot fetch its state either: it was damaged, and was moved aside';
     }
     if (state === undefined || state.durablyApplied === 0 || run.isClosed) return;
+    if (directory.diverged.slot !== undefined) return;
     if (membership !== undefined) this.#offerState(state, membership);
   }
 
@@ -135,6 +173,14 @@ export class DamagedStorage {
       },
     });
   }
+}
+
+export function divergedWarning({ keptIn }: DivergenceStore): string | undefined {
+  if (keptIn === undefined) return undefined;
+  return (
+    `this replica had diverged from the cluster, which may lack acknowledged writes that ${keptIn} ` +
+    'holds; read that folder with "synod recover --dir", then move it away or delete it'
+  );
 }
 
 export interface OfferedStateOptions extends HostOptions {

@@ -1,6 +1,7 @@
 /** What a replica gets from outside, from its start to its end. */
 import { toError } from '../config/unknown-values.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
+import type { Slot } from '../paxos/command.ts';
 import type { Membership } from '../paxos/membership.ts';
 import type { ReplicaLimits } from '../replica/limits.ts';
 import type { SuspicionStore } from '../replica/lost-writes.ts';
@@ -29,10 +30,24 @@ export type StorageOpened = (
   state?: State,
 ) => void;
 
+/** The part of the data directory that knows of a history that differs from the cluster's. */
+export interface DivergenceStore {
+  /** The marked slot. While there is one, nobody may see the state. */
+  readonly slot: Slot | undefined;
+  /** The folder with the data that was set aside, until an operator removes it. */
+  readonly keptIn: string | undefined;
+  /** Durable when it returns, as is `unmark`. Both throw if the disk fails. */
+  mark(slot: Slot): void;
+  unmark(): void;
+  /** Keeps the data for an operator, and leaves an empty state. May be repeated after a crash. */
+  setAside(done: (error: Error | undefined) => void): void;
+}
+
 interface HostDirectory
   extends GenesisStore, SuspicionStore, ReadmissionStore, MembershipStore, AccessMemory {
   /** Size of the state on the disk, if it is known. */
   readonly stateBytes?: number;
+  readonly diverged: DivergenceStore;
 }
 
 export interface HostOptions {
@@ -71,6 +86,8 @@ export interface HostOptions {
   readonly watcher?: StepWatcher | undefined;
   /** The replica was readmitted in another incarnation, and must restart to begin in that one. */
   readonly onRejoined: () => void;
+  /** Another process is this member, so this one must end. Without it, nothing checks for that. */
+  readonly onCopy?: (error: Error) => void;
   readonly onFatal: (error: Error) => void;
 }
 

@@ -6,8 +6,10 @@
 import type { CommandId } from '../kv/command-id.ts';
 import type { Key } from '../kv/key.ts';
 import type { Operation } from '../kv/operation.ts';
+import { assert } from '../paxos/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
+import { leaderOf } from '../paxos/core-state.ts';
 import type { Membership } from '../paxos/membership.ts';
 import {
   type BootstrapMessage,
@@ -48,6 +50,7 @@ import type {
 import { type Access, KnownAccess } from './access.ts';
 import { openBackup } from './backup.ts';
 import { Bootstrap } from './bootstrap.ts';
+import { divergedWarning } from './damaged-storage.ts';
 import { EventFeed, type EventReader } from './event-feed.ts';
 import { GracefulShutdown, handOver } from './graceful-shutdown.ts';
 import { drawHex, type HostOptions, runOrFail } from './host-options.ts';
@@ -56,6 +59,7 @@ import { type HeldLock, LockWaits } from './watches/lock-waits.ts';
 import { logEntries } from './log-entries.ts';
 import { LOST_MS, MissedEpochs, runningReplica } from './missed-epochs.ts';
 import { startIfRoom } from './move-room.ts';
+import { OwnAddress } from './own-address.ts';
 import { Readmission } from './readmission.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { ReplicaEvent } from '../replica/ports.ts';
@@ -110,12 +114,15 @@ export class Host implements ReplicaApi, NetworkHandlers {
   readonly #bootstrap: Bootstrap;
   readonly #readmission: Readmission;
   readonly #missedEpochs: MissedEpochs;
-  readonly #stopTicks: () => void;
+  readonly #address: OwnAddress;
   readonly #lifecycle: Lifecycle;
   readonly #watches: Watches;
   readonly #lockWaits: LockWaits;
   readonly #access: KnownAccess;
   readonly #feed: EventFeed;
+  #stopTicks: (() => void) | undefined;
+  #isStarted = false;
+  #hasBegun = false;
   #isClosed = false;
 
   constructor(given: HostOptions) {
@@ -137,9 +144,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
       directory: options.directory,
       membership: () => this.#lifecycle.membership,
       network: options.network,
-      runStep: (step) => {
-        if (!this.#isClosed) runOrFail(options, step);
-      },
+      runStep: (step) => this.#runStep(step),
       drawClusterId: () => drawHex(options.drawInteger, 32),
       onGenesis: (membership) => this.#begin(membership, true),
       onRefused: (reason) => options.observe({ type: 'refused', reason }),
@@ -158,8 +163,10 @@ export class Host implements ReplicaApi, NetworkHandlers {
       if (this.replica === undefined || this.#lifecycle.isReplaying) return;
       this.#access.applied(this.replica.access);
     });
+    this.#address = new OwnAddress(options);
     this.#readmission = new Readmission({
       ...options,
+      isReached: () => this.#address.isReached,
       membership: () => this.#lifecycle.membership ?? options.directory.latest,
       leader: () => this.leader()?.id,
     });
@@ -173,20 +180,35 @@ export class Host implements ReplicaApi, NetworkHandlers {
       running: () => runningReplica(this.replica, options.directory, options.clock),
       onLeftBehind: (membership) => this.#lifecycle.continueFrom(membership),
     });
-    this.#stopTicks = options.scheduler.every(BOOTSTRAP_MS, () => {
-      runOrFail(this.#options, () => {
+  }
+
+  /** Continues from a stored genesis record, or starts to look for one. */
+  start(): void {
+    assert(!this.#isStarted, 'a host starts once');
+    this.#isStarted = true;
+    if (this.#isClosed) return;
+    this.#stopTicks = this.#options.scheduler.every(BOOTSTRAP_MS, () => {
+      this.#runStep(() => {
+        this.#address.tick();
         this.#bootstrap.tick();
         this.#readmission.tick();
         this.#missedEpochs.tick();
       });
     });
-  }
-
-  /** Continues from a stored genesis record, or starts to look for one. */
-  start(): void {
     const { genesis } = this.#options.directory;
     if (genesis !== undefined) this.#begin(genesis, false);
-    runOrFail(this.#options, () => this.#bootstrap.tick());
+    this.#runStep(() => this.#bootstrap.tick());
+  }
+
+  /** The peer port is open before `start` and after `close`. Peers repeat what is ignored then. */
+  #runStep(step: () => void): void {
+    if (this.#isStarted && !this.#isClosed) runOrFail(this.#options, step);
+  }
+
+  /** The running replica, unless clients must not see its state. */
+  get #serving(): Replica | undefined {
+    const { replica } = this;
+    return replica?.divergence.isInDoubt(leaderOf(replica.core)) === true ? undefined : replica;
   }
 
   get replica(): Replica | undefined {
@@ -209,9 +231,9 @@ export class Host implements ReplicaApi, NetworkHandlers {
   status(): ReplicaStatus {
     const replica = this.replica;
     const { transfers } = this.#lifecycle.snapshots;
-    const { warning } = this.#access;
+    const own = [this.#access.warning, divergedWarning(this.#options.directory.diverged)];
     const peerWarnings = this.#options.peerWarnings?.() ?? [];
-    const warnings = warning === undefined ? peerWarnings : [...peerWarnings, warning];
+    const warnings = [...peerWarnings, ...own.filter((warning) => warning !== undefined)];
     if (replica === undefined) {
       const reason = this.#bootstrap.waitsFor ?? this.#lifecycle.waitsFor;
       return startingStatus(this.replicaId, this.#options.directory.genesis, reason, {
@@ -229,7 +251,8 @@ export class Host implements ReplicaApi, NetworkHandlers {
   }
 
   write(operation: Operation, options: WriteOptions, done: WriteDone): void {
-    if (this.replica !== undefined) this.replica.write(operation, options, this.#timed(done));
+    const replica = this.#serving;
+    if (replica !== undefined) replica.write(operation, options, this.#timed(done));
     else done({ type: 'notApplied', reason: 'notReady' });
   }
 
@@ -238,7 +261,8 @@ export class Host implements ReplicaApi, NetworkHandlers {
     const timed = isLocal ? done : this.#timed(done);
     // A local read would go back in time. The others wait for their read index.
     const isTooOld = isLocal && this.#lifecycle.isReplaying;
-    if (this.replica !== undefined && !isTooOld) this.replica.read(options, timed);
+    const replica = this.#serving;
+    if (replica !== undefined && !isTooOld) replica.read(options, timed);
     else done({ type: 'refused', reason: 'notReady' });
   }
 
@@ -286,7 +310,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
     { deadlineMs }: { readonly deadlineMs: number },
     done: (outcome: BackupOutcome) => void,
   ): void {
-    const { replica } = this;
+    const replica = this.#serving;
     const { clock, limits, scheduler } = this.#options;
     if (replica === undefined) done({ type: 'notDone', reason: 'notReady' });
     else openBackup({ replica, clock, scheduler, tickMs: limits.tickMs, deadlineMs }, done);
@@ -319,8 +343,9 @@ export class Host implements ReplicaApi, NetworkHandlers {
 
   /** A closing replica still votes, hands over leadership, and receives answers. */
   onMessage(from: ReplicaId, message: PeerMessage, knownWrites: KnownWrites): void {
+    this.#address.isReached = true;
     if (!isBootstrap(message)) this.replica?.onMessage(from, message, knownWrites);
-    else if (!this.#isClosed) runOrFail(this.#options, () => this.#receiveBootstrap(from, message));
+    else this.#runStep(() => this.#receiveBootstrap(from, message));
   }
 
   #receiveBootstrap(from: ReplicaId, message: BootstrapMessage): void {
@@ -341,9 +366,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
   }
 
   onLink(): void {
-    if (!this.#isClosed && this.replica === undefined) {
-      runOrFail(this.#options, () => this.#bootstrap.tick());
-    }
+    if (this.replica === undefined) this.#runStep(() => this.#bootstrap.tick());
   }
 
   onLinkClosed(peer: ReplicaId): void {
@@ -366,7 +389,9 @@ export class Host implements ReplicaApi, NetworkHandlers {
     done: (answer: SnapshotResponse | undefined) => void,
   ): void {
     const canRead = this.replica?.knowsLevel(from) !== false;
-    if (this.#isClosed || !canRead) done(undefined);
+    // If no state has a majority, a copy of the leader's gives it one.
+    const isWithheld = this.#serving !== this.replica && this.leader()?.id !== this.replicaId;
+    if (this.#isClosed || !canRead || isWithheld) done(undefined);
     else this.#lifecycle.snapshots.serve(from, request, done);
   }
 
@@ -375,6 +400,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
   }
 
   serveProbe(): Probed {
+    this.#address.isProbed = true;
     const { directory, diskSpace, version, wallMs } = this.#options;
     const { genesis, incarnation } = directory;
     const clusterId = genesis?.clusterId ?? '';
@@ -395,7 +421,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
    */
   close(withinMs: number, done: () => void): void {
     this.#isClosed = true;
-    this.#stopTicks();
+    this.#stopTicks?.();
     this.#lifecycle.close();
     const replica = this.replica;
     if (replica === undefined) done();
@@ -403,6 +429,8 @@ export class Host implements ReplicaApi, NetworkHandlers {
   }
 
   #begin(genesis: Membership, isNew: boolean): void {
+    assert(this.#isStarted && !this.#hasBegun, 'a host begins once, after its start');
+    this.#hasBegun = true;
     const { observe, onMembership } = this.#options;
     onMembership(genesis);
     const members = genesis.members.map(({ id }) => id);

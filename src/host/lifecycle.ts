@@ -6,6 +6,7 @@
  */
 import { readAccess } from '../kv/access/access-records.ts';
 import type { Key } from '../kv/key.ts';
+import { assert } from '../paxos/assert.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import { memberOf, type Membership } from '../paxos/membership.ts';
@@ -119,6 +120,8 @@ export class Lifecycle {
     const options = this.#options;
     suspectIfLogIsShort(options.directory, storage.recovered);
     this.#run.storage = storage;
+    const { slot } = options.directory.diverged;
+    if (slot !== undefined) return this.#damage.abandonHistory(slot);
     this.#damage.reportStateSetAside();
     this.snapshots.begin(genesis, storage.store);
     const missing = missingState(genesis, storage, options.staging.hasSetAside());
@@ -173,6 +176,7 @@ export class Lifecycle {
   }
 
   #startReplica(genesis: Membership, storage: OpenedStorage): void {
+    assert(this.replica === undefined, 'one replica at a time runs on a log and a state');
     const { drawInteger, ...options } = this.#options;
     const epoch = findEpoch(genesis, storage.store, storage.recovered);
     const gap = firstGap(epoch, storage);
@@ -204,13 +208,7 @@ export class Lifecycle {
       bootNonce: drawHex(drawInteger, 16),
       onFatal: (error) => this.#damage.replicaFailed(replica, error),
       onApplied: this.#onApplied,
-      onWrongState: (reason) => {
-        options.observe({ type: 'diverged', reason });
-        options.scheduler.defer(() => {
-          if (this.#run.replica !== replica) return;
-          runOrFail(options, () => this.#damage.replaceState());
-        });
-      },
+      onWrongState: (reason, slot) => this.#damage.diverged(reason, slot),
       fetchSnapshot: (from, above, failed) => {
         if (this.#run.isClosed) failed();
         else this.snapshots.pull(from, above, failed);

@@ -4,13 +4,15 @@
  * one, as an operator would do after the loss of a disk. The leader agrees if it can reach a quorum
  * of the other replicas.
  *
+ * It asks only once a peer has reached it at the member's address. Otherwise a started copy of a
+ * data directory would evict the original (own-address.ts).
+ *
  * As soon as any member sends a membership that names the new incarnation, the replica restarts
  * with an empty log and state, and fetches the state from a peer. Until then it keeps its data,
  * which may be all that is left if the other replicas do not come back.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { type Incarnation, type Membership, memberOf } from '../paxos/membership.ts';
-import type { MembershipOutcome } from '../transport/membership-request.ts';
 import type { Network } from '../transport/network.ts';
 import type { Clock, ReplicaEvent } from '../replica/ports.ts';
 
@@ -34,6 +36,7 @@ export interface ReadmissionOptions {
   /** The latest membership that this replica knows; `undefined` if it knows none yet. */
   readonly membership: () => Membership | undefined;
   readonly leader: () => ReplicaId | undefined;
+  readonly isReached: () => boolean;
   readonly observe: (event: ReplicaEvent) => void;
   /** The process must restart the replica. */
   readonly onRejoined: () => void;
@@ -42,10 +45,17 @@ export interface ReadmissionOptions {
 /** How often to ask the leader, and how long it may take to execute the request. */
 export const ASK_MS = 1_000;
 const MEMBERSHIP_REQUEST_MS = 5_000;
+/** Peers answer each introduction. After this long without a message, the operator is told. */
+const UNREACHED_MS = 5_000;
+const UNREACHED =
+  'no peer has reached this process at the address of its member. Start the other replicas; ' +
+  'if the address has changed, run "synod members move"; if this data directory is a copy, ' +
+  'stop this process';
 
 export class Readmission {
   readonly #options: ReadmissionOptions;
   #askedAtMs = Number.NEGATIVE_INFINITY;
+  #introducedAtMs: number | undefined;
   #isAsking = false;
   #asked = 0;
   #refusal: string | undefined;
@@ -63,6 +73,12 @@ export class Readmission {
     const others = known.members.map(({ id }) => id).filter((id) => id !== this.#options.self);
     this.#introduce(others);
     const nowMs = clock.nowMs();
+    this.#introducedAtMs ??= nowMs;
+    if (!this.#options.isReached()) {
+      if (nowMs - this.#introducedAtMs >= UNREACHED_MS && others.length > 0)
+        this.#report(UNREACHED);
+      return;
+    }
     if (this.#isAsking || nowMs - this.#askedAtMs < ASK_MS) return;
     this.#askedAtMs = nowMs;
     this.#ask(others);
@@ -103,14 +119,14 @@ export class Readmission {
       { order, dryRun: false, remainingMs: MEMBERSHIP_REQUEST_MS },
       (outcome) => {
         this.#isAsking = false;
-        this.#noteOutcome(outcome);
+        if (outcome?.type === 'refused') this.#report(outcome.reason);
       },
     );
   }
 
-  #noteOutcome(outcome: MembershipOutcome | undefined): void {
-    if (outcome?.type !== 'refused' || outcome.reason === this.#refusal) return;
-    this.#refusal = outcome.reason;
-    this.#options.observe({ type: 'notLetIn', reason: outcome.reason });
+  #report(reason: string): void {
+    if (reason === this.#refusal) return;
+    this.#refusal = reason;
+    this.#options.observe({ type: 'notLetIn', reason });
   }
 }

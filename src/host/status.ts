@@ -88,6 +88,8 @@ function reasonsOf(
     );
   }
   if (suspicion !== undefined) reasons.push(`suspect: ${suspicion}; ${SUSPECT_ADVICE}`);
+  if (replica.divergence.isInDoubt(host.leader))
+    reasons.push('its state is in doubt until a majority shares it; start all voters');
   if (host.isClosed) reasons.push('shutting down');
   else if (replica.isStopped) reasons.push('stopped after an error; the log says which');
   if (replica.diskSpeed.isHung) reasons.push('the disk has not answered for several seconds');

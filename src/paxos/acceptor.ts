@@ -8,7 +8,7 @@
  * - A promise reports everything accepted above the chosen slots, including proposals that are not
  *   durable yet. The promise waits for a later write than theirs (I7).
  */
-import { assert } from './assert.ts';
+import { assert, assertAgreed } from './assert.ts';
 import { type Ballot, isAtLeast, isHigher, isSame, type ReplicaId } from './ballot.ts';
 import { commandBytes, isSameCommand, type Proposal, type Slot } from './command.ts';
 import { type AcceptorState, type CoreState, FORGOTTEN } from './core-state.ts';
@@ -90,7 +90,7 @@ export function accept(turn: Turn, proposal: Proposal): boolean {
     assert(!isHigher(existing.ballot, ballot), 'I5: an accepted ballot never decreases');
     const isOpen = slot > core.learner.chosenUpTo;
     if (isSame(existing.ballot, ballot) || !isOpen) {
-      assert(isSameCommand(existing.command, command), 'I3, I1: one command for a ballot and slot');
+      assertAgreed(isSameCommand(existing.command, command), slot, 'I3, I1: one command per slot');
     }
     if (isSame(existing.ballot, ballot)) return false;
   }

@@ -12,3 +12,20 @@ export function assert(condition: boolean, message: string): asserts condition {
 export function unreachable(value: never): never {
   throw new AssertionFailed(`unreachable: ${JSON.stringify(value)}`);
 }
+
+/**
+ * Two commands for one slot. Besides a bug, a quorum can cause this if one of its disks was reset to
+ * an old copy. The core must not be stepped again.
+ */
+export class Disagreement extends AssertionFailed {
+  readonly slot: number;
+
+  constructor(slot: number, message: string) {
+    super(message);
+    this.slot = slot;
+  }
+}
+
+export function assertAgreed(isSame: boolean, slot: number, message: string): void {
+  if (!isSame) throw new Disagreement(slot, message);
+}

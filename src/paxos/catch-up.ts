@@ -6,7 +6,7 @@
  * this replica fetches a snapshot of the state instead. Meanwhile it neither campaigns nor leads.
  */
 import { accept, release } from './acceptor.ts';
-import { assert } from './assert.ts';
+import { assertAgreed } from './assert.ts';
 import { isAtLeast, type ReplicaId } from './ballot.ts';
 import { commandBytes, isSameCommand, type Proposal, type Slot } from './command.ts';
 import type { CoreState, Fetching, LearnerState } from './core-state.ts';
@@ -61,7 +61,7 @@ export function receiveFetched(
     // Slots of a later epoch are fetched again there, because they need a promise of that epoch.
     if (core.ended !== undefined || proposal.epoch !== core.membership.epoch) break;
     if (isRoundTooHigh(turn, from, proposal.ballot)) break;
-    if (proposal.slot === learner.chosenUpTo + 1) learnChosen(turn, proposal);
+    if (proposal.slot === learner.chosenUpTo + 1) learnChosen(turn, from, proposal);
   }
   chooseAnnounced(turn);
   if (learner.chosenUpTo === before) {
@@ -76,11 +76,19 @@ export function receiveFetched(
 
 /**
  * Records a slot that was chosen elsewhere, unless this replica holds it in at least that ballot.
+ * If it holds another command, the history has forked. It then gives way to its leader only, so that
+ * one returning replica cannot stop a working quorum.
  */
-function learnChosen(turn: Turn, proposal: Proposal): void {
+function learnChosen(turn: Turn, from: ReplicaId, proposal: Proposal): void {
   const own = turn.core.acceptor.accepted.get(proposal.slot);
   if (own !== undefined && isAtLeast(own.ballot, proposal.ballot)) {
-    assert(isSameCommand(own.command, proposal.command), 'I1: one command is chosen for a slot');
+    const isSame = isSameCommand(own.command, proposal.command);
+    if (!isSame && from !== turn.core.election.leader) {
+      const reason = `has another history at slot ${proposal.slot}; was a disk reset to an old copy?`;
+      turn.effects.push({ type: 'alarm', from, reason });
+      return;
+    }
+    assertAgreed(isSame, proposal.slot, 'I1: one command is chosen for a slot');
   } else {
     yieldTo(turn, proposal.ballot);
     release(turn.core.acceptor, proposal.slot);

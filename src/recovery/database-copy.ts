@@ -4,12 +4,12 @@
  * system can.
  */
 import { constants, existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
-import { copyFile } from 'node:fs/promises';
+import { copyFile, open, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { messageOf } from '../config/unknown-values.ts';
 import { freeSpaceOf } from '../storage/directory/free-space.ts';
 import { FILES_FOLDER } from '../storage/database/files.ts';
-import { StorageError } from '../storage/database/storage-error.ts';
+import { isMediaError, StorageError } from '../storage/database/storage-error.ts';
 
 export interface Copied {
   readonly bytes: number;
@@ -24,6 +24,7 @@ export interface Copied {
 const LOCK = 'LOCK';
 /** LevelDB writes about as much again when it replays a log. */
 const ROOM_FACTOR = 2;
+const BLOCK_BYTES = 4096;
 
 /**
  * Rejects with a `StorageError` if the scratch directory has too little space for these databases.
@@ -53,7 +54,12 @@ export async function copyDatabase(from: string, to: string): Promise<Copied | u
   for (const name of filesOf(from)) {
     try {
       mkdirSync(dirname(join(to, name)), { recursive: true });
-      await copyFile(join(from, name), join(to, name), constants.COPYFILE_FICLONE);
+      const [source, target] = [join(from, name), join(to, name)];
+      await copyFile(source, target, constants.COPYFILE_FICLONE).catch(async (error: unknown) => {
+        if (!isMediaError(error)) throw error;
+        const lostBytes = await copyReadableBlocks(source, target);
+        if (lostBytes > 0) problems.push(`${lostBytes} bytes of ${source} cannot be read`);
+      });
       bytes += statSync(join(to, name)).size;
     } catch (error) {
       const detail = messageOf(error);
@@ -61,6 +67,27 @@ export async function copyDatabase(from: string, to: string): Promise<Copied | u
     }
   }
   return { bytes, problems };
+}
+
+/** Puts zeros in the place of bad sectors, and returns how many bytes those are. */
+export async function copyReadableBlocks(from: string, to: string): Promise<number> {
+  const bytes = Buffer.alloc(statSync(from).size);
+  const source = await open(from, 'r');
+  let lostBytes = 0;
+  try {
+    for (let at = 0; at < bytes.length; at += BLOCK_BYTES) {
+      const length = Math.min(BLOCK_BYTES, bytes.length - at);
+      const { bytesRead } = await source.read(bytes, at, length, at).catch((error: unknown) => {
+        if (!isMediaError(error)) throw error;
+        return { bytesRead: 0 };
+      });
+      lostBytes += length - bytesRead;
+    }
+  } finally {
+    await source.close();
+  }
+  await writeFile(to, bytes, { mode: 0o600 });
+  return lostBytes;
 }
 
 /** Relative to the database. */

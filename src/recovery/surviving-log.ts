@@ -2,7 +2,7 @@
  * The log of a surviving directory. It is intact if its chain is complete from the end to the trim
  * floor. Even then the end may be lost, which the witness and the logs of the peers can show.
  */
-import { copyFileSync, existsSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Slot } from '../paxos/command.ts';
 import type { AcceptorLog, RecoveredLog } from '../storage/log/acceptor-log.ts';
@@ -12,6 +12,7 @@ import { type LogEvidence, readLogEvidence } from '../storage/log/log-evidence.t
 import { openAcceptorLog } from '../storage/log/log-recovery.ts';
 import type { Witness } from '../storage/log/witness.ts';
 import { openWitnessFile } from '../storage/log/witness-file.ts';
+import { copyReadableBlocks } from './database-copy.ts';
 
 export interface SurvivingLog {
   readonly database: LevelDatabase;
@@ -56,7 +57,7 @@ export async function readWitness(
 ): Promise<Witness> {
   const copy = join(scratch, 'witness');
   if (!existsSync(join(root, 'witness'))) return { found: undefined, note: () => undefined };
-  copyFileSync(join(root, 'witness'), copy);
+  await copyReadableBlocks(join(root, 'witness'), copy);
   const file = openWitnessFile(copy, { incarnation, onFailed: () => undefined });
   const { found } = file;
   await file.close();

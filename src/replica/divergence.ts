@@ -8,8 +8,8 @@
  * both warn the operator. Several replicas that differ from this one prove nothing by themselves,
  * because each of them may be wrong in its own way.
  *
- * Only the state is in doubt. The acceptor's log has its own checksums, so the replica keeps
- * voting.
+ * Until a majority decides, a replica whose state is in doubt serves no clients. It keeps voting,
+ * because the cluster may need it to admit the member that breaks the tie.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
@@ -34,7 +34,7 @@ export interface DivergenceOptions {
   /** The state at start. */
   readonly start: HashedSlot;
   /** Called once, when a majority of the voters holds another state. */
-  readonly onDiverged: (reason: string) => void;
+  readonly onDiverged: (reason: string, slot: Slot) => void;
 }
 
 export class Divergence {
@@ -45,6 +45,9 @@ export class Divergence {
   readonly #ahead = new Map<ReplicaId, HashedSlot>();
   /** For each peer that differed at the last comparison: its differing hashes, the latest last. */
   readonly #differing = new Map<ReplicaId, Map<Slot, string>>();
+  /** The peers that agreed at the last comparison. */
+  readonly #agreeing = new Set<ReplicaId>();
+  #reportedUpTo: Slot = 0;
   #membership: Membership;
   #latest: HashedSlot;
   #isDiverged = false;
@@ -56,9 +59,35 @@ export class Divergence {
     this.#keep(options.start);
   }
 
-  /** The hash of the current state, which is reported to the peers. */
+  /** The hash of the current state. */
   get latest(): HashedSlot {
     return this.#latest;
+  }
+
+  /**
+   * The hash for the next status message. A majority must report the same slot, which under load
+   * rarely happens by chance. So while a peer differs, each replica picks the slot since its last
+   * report that is divisible by the highest power of two.
+   */
+  nextReport(): HashedSlot {
+    const since = this.#reportedUpTo;
+    let report = this.#latest;
+    this.#reportedUpTo = report.slot;
+    for (let step = 2; step < KEPT_SLOTS && this.#differing.size > 0; step *= 2) {
+      const slot = report.slot - (report.slot % step);
+      const kept = this.#kept[slot % KEPT_SLOTS];
+      if (slot <= since || kept?.slot !== slot) break;
+      report = kept;
+    }
+    return report;
+  }
+
+  /** Whether a majority differs from this state, or the leader does and no majority shares it. */
+  isInDoubt(leader: ReplicaId | undefined): boolean {
+    if (this.#differing.size === 0) return false;
+    if (this.#isMajority((id) => this.#differing.has(id))) return true;
+    if (leader === undefined || !this.#differing.has(leader)) return false;
+    return !this.#isMajority((id) => id === this.#options.self || this.#agreeing.has(id));
   }
 
   /** For an operator; `undefined` if no other replica is known to hold another state. */
@@ -90,10 +119,12 @@ export class Divergence {
 
   /** The state of a replica that is no longer a member does not count. */
   setMembership(membership: Membership): void {
-    this.#membership = membership;
-    for (const id of this.#differing.keys()) {
-      if (memberOf(membership, id) === undefined) this.#differing.delete(id);
+    for (const id of [...this.#differing.keys(), ...this.#agreeing, ...this.#ahead.keys()]) {
+      const member = memberOf(membership, id);
+      if (member && member.incarnation === memberOf(this.#membership, id)?.incarnation) continue;
+      for (const known of [this.#differing, this.#agreeing, this.#ahead]) known.delete(id);
     }
+    this.#membership = membership;
   }
 
   /** A peer has reported the hash of its state. */
@@ -114,8 +145,10 @@ export class Divergence {
     if (isOfEngine(own.hash) !== isOfEngine(hash)) return;
     if (own.hash === hash) {
       this.#differing.delete(from);
+      this.#agreeing.add(from);
       return;
     }
+    this.#agreeing.delete(from);
     this.#note(from, { slot, hash });
     this.#judge({ slot, hash });
   }
@@ -132,13 +165,17 @@ export class Divergence {
   /** Whether a majority reports this hash, which differs from the one of this replica. */
   #judge({ slot, hash }: HashedSlot): void {
     const { onDiverged, self } = this.#options;
-    const voters = votersOf(this.#membership);
-    const agreeing = voters.filter(({ id }) => {
+    const isOutvoted = this.#isMajority((id) => {
       return id !== self && this.#differing.get(id)?.get(slot) === hash;
     });
-    if (this.#isDiverged || agreeing.length < majorities(voters.length).phase1) return;
+    if (this.#isDiverged || !isOutvoted) return;
     this.#isDiverged = true;
-    onDiverged(this.warning ?? '');
+    onDiverged(this.warning ?? '', slot);
+  }
+
+  #isMajority(counts: (id: ReplicaId) => boolean): boolean {
+    const voters = votersOf(this.#membership);
+    return voters.filter(({ id }) => counts(id)).length >= majorities(voters.length).phase1;
   }
 }
 

@@ -138,7 +138,7 @@ export class Peers {
   sendStatus(core: CoreState, revision: number, slowDiskMs: number | undefined): void {
     const { diskSpace, divergence, log, memory, network, self, version } = this.#options;
     const { membership } = core;
-    const { slot, hash } = divergence.latest;
+    const { slot, hash } = divergence.nextReport();
     const tellsSpeed = slowDiskMs !== undefined && levelOf(membership) >= CALM_CLUSTER;
     const tellsMemory = memory.level !== 'ok' && levelOf(membership) >= CALM_CLUSTER;
     const status: Status = {

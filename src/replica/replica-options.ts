@@ -4,6 +4,7 @@ import type { Key } from '../kv/key.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { assert } from '../paxos/assert.ts';
 import { ZERO_BALLOT } from '../paxos/ballot.ts';
+import type { Slot } from '../paxos/command.ts';
 import { startCore } from '../paxos/core.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import type { Effect } from '../paxos/effects.ts';
@@ -55,7 +56,7 @@ export interface ReplicaOptions extends OpenedStorage {
   readonly onFatal: (error: Error) => void;
   readonly fetchSnapshot: FetchSnapshot;
   /** The state differs from that of a majority, and must not be served any more. Called once. */
-  readonly onWrongState: (reason: string) => void;
+  readonly onWrongState: (reason: string, slot: Slot) => void;
 }
 
 /** The Paxos core that continues from what the replica has found on its disk. */

@@ -19,7 +19,7 @@ function written(world: CalmWorld, count: number): void {
 
 describe('a state that a majority contradicts', () => {
   test.each([
-    ['from the log, if that is complete', {}],
+    ['from a peer, although the log is complete', {}],
     ['from a peer, if the log is trimmed', { trimMs: 10, flushMs: 10, logMargins: MARGINS }],
   ])('is rebuilt %s', (_, limits) => {
     const world = new CalmWorld(3, limits).start();
@@ -38,11 +38,12 @@ describe('a state that a majority contradicts', () => {
     world.until(isBack, 'a new state', 20_000);
     const after = world.host(wrong).replica;
     expect(after).not.toBe(before);
+    expect(after?.store.base).toBeGreaterThan(0);
     world.until(() => world.host(wrong).store.item('key-19') !== undefined, 'its content');
     expect(after?.store.hash).toBe(world.host(world.leader).replica?.store.hash);
   });
 
-  test('is not read locally while the log is applied again, so that no read goes back', () => {
+  test('or that is damaged, is not read locally while the log is applied again', () => {
     const world = new CalmWorld(3, { applyCommands: 1 }).start();
     written(world, 20);
     world.runMs(2_000);
@@ -50,8 +51,10 @@ describe('a state that a majority contradicts', () => {
     const host = world.host(wrong);
     const { replica: before, store } = host;
     const { revision } = store;
-    world.ghost.lostState(wrong);
-    world.contradict(wrong);
+    world.ghost.damaged(wrong, 'state');
+    host.read({ consistency: 'local', deadlineMs: LIMIT_MS }, () => {
+      throw new DamagedStateError('an item', 'its checksum is wrong');
+    });
     const granted: number[] = [];
     let refusedInReplay = 0;
     const isServed = (): boolean => {

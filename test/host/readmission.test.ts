@@ -46,6 +46,7 @@ let ordered: {
 let introduced: { readonly to: number; readonly message: PeerMessage }[];
 let events: ReplicaEvent[];
 let begun: number;
+let isReached: boolean;
 let readmission: Readmission;
 
 beforeEach(() => {
@@ -56,6 +57,7 @@ beforeEach(() => {
   introduced = [];
   events = [];
   begun = 0;
+  isReached = true;
   readmission = new Readmission({
     self: 3,
     directory: mark,
@@ -73,6 +75,7 @@ beforeEach(() => {
     clock: { nowMs: () => nowMs },
     membership: () => THREE,
     leader: () => leader,
+    isReached: () => isReached,
     observe: (event) => events.push(event),
     onRejoined: () => {
       begun += 1;
@@ -94,6 +97,16 @@ describe('a suspect', () => {
     ]);
     const order = { type: 'readmit', id: 3, from: mark.incarnation, to: NEXT };
     expect(ordered).toMatchObject([{ to: 2, request: { order, dryRun: false } }]);
+  });
+
+  test('does not ask until a peer has reached it, because it may be a copy', () => {
+    isReached = false;
+    tickFor(10_000);
+    expect(ordered).toEqual([]);
+    expect(events).toEqual([{ type: 'notLetIn', reason: expect.stringContaining('is a copy') }]);
+    isReached = true;
+    readmission.tick();
+    expect(ordered).toHaveLength(1);
   });
 
   test('asks one replica after the other if it knows no leader', () => {

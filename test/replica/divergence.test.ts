@@ -141,3 +141,27 @@ test('of two replicas, neither can be proved wrong', () => {
   expect(reasons).toEqual([]);
   expect(own.warning).toBeDefined();
 });
+
+test('a state is in doubt if the leader differs and no majority shares it, or a majority differs', () => {
+  const own = divergence(3);
+  const doubts = () => [1, 2, 3].map((leader) => own.isInDoubt(leader));
+  own.applied(1, 'a');
+  own.hear(2, { slot: 1, hash: 'x' });
+  expect(doubts()).toEqual([false, true, false]);
+  own.hear(3, { slot: 1, hash: 'a' });
+  expect(doubts()).toEqual([false, false, false]);
+  own.hear(3, { slot: 1, hash: 'y' });
+  expect(doubts()).toEqual([true, true, true]);
+});
+
+test('under load, a wrong state is found although no two replicas report at the same moment', () => {
+  const all = [1, 2, 3].map((id) => divergence(3, id));
+  for (let slot = 1; slot <= 1_000; slot += 1) {
+    for (const [at, one] of all.entries()) one.applied(slot, `${at === 0} ${slot}`);
+    if (slot % 70 !== 0) continue;
+    const from = (slot / 70) % 3;
+    const report = all[from]?.nextReport();
+    for (const [at, one] of all.entries()) if (report && at !== from) one.hear(from + 1, report);
+  }
+  expect(reasons).toHaveLength(1);
+});

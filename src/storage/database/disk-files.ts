@@ -8,7 +8,7 @@ import type { FileDone, FileRange, Files, ListDone, ReadDone } from './files.ts'
 import { type OpenFile, OpenFiles } from './open-files.ts';
 import { distribute, spansOf } from './read-spans.ts';
 import { ReadThread } from './read-thread.ts';
-import { DamagedStateError, DiskFullError, StorageError } from './storage-error.ts';
+import { DamagedStateError, DiskFullError, isMediaError, StorageError } from './storage-error.ts';
 
 /** So many spans of one call wait at a time, so that a long call does not hold up a short one. */
 const WAITING_SPANS = 64;
@@ -44,7 +44,9 @@ export class DiskFiles implements Files {
   }
 
   list(done: ListDone): void {
-    this.#finish(this.#list(), 'list the files', (error, sizes) => done(error, sizes ?? new Map()));
+    this.#finish(this.#list(), 'list the files', (error, sizes) => {
+      done(error && asReadError(error), sizes ?? new Map());
+    });
   }
 
   write(name: string, position: number, parts: readonly Uint8Array[], done: FileDone): void {
@@ -57,7 +59,9 @@ export class DiskFiles implements Files {
   }
 
   read(ranges: readonly FileRange[], done: ReadDone): void {
-    this.#finish(this.#read(ranges), 'read a file', (error, parts) => done(error, parts ?? []));
+    this.#finish(this.#read(ranges), 'read a file', (error, parts) => {
+      done(error && asReadError(error), parts ?? []);
+    });
   }
 
   readNow(range: FileRange): Buffer {
@@ -65,7 +69,7 @@ export class DiskFiles implements Files {
       return this.#open.useNow(range.name, ({ descriptor }) => readRangeNow(descriptor, range));
     } catch (error) {
       if (codeOf(error) === 'ENOENT') return NO_BYTES;
-      throw this.#errorOf(`read ${range.name}`, error);
+      throw asReadError(this.#errorOf(`read ${range.name}`, error));
     }
   }
 
@@ -74,7 +78,8 @@ export class DiskFiles implements Files {
       await setLength(file.descriptor, length);
       await this.#sync(file);
     });
-    this.#finish(truncated, `truncate ${name}`, done);
+    // The file system reads the block in which the file will end.
+    this.#finish(truncated, `truncate ${name}`, (error) => done(error && asReadError(error)));
   }
 
   remove(name: string, done: FileDone): void {
@@ -195,6 +200,10 @@ export class DiskFiles implements Files {
       ? new DiskFullError(`the disk is full: ${problem}`, { cause })
       : new StorageError(problem, { cause });
   }
+}
+
+function asReadError(error: Error): Error {
+  return isMediaError(error.cause) ? new DamagedStateError('the state', error.message) : error;
 }
 
 async function readRange(descriptor: number, { position, length }: FileRange): Promise<Buffer> {

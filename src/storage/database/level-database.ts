@@ -35,7 +35,7 @@ import { bytesAfter } from './scans.ts';
 import { checkTables } from './damage-check/damaged-tables.ts';
 import { DiskFiles } from './disk-files.ts';
 import { FILES_FOLDER } from './files.ts';
-import { asWriteError, StorageError } from './storage-error.ts';
+import { asWriteError, isMediaError, StorageError } from './storage-error.ts';
 import { ThreadedBatch } from './threaded-batch.ts';
 
 export interface LevelOptions {
@@ -224,8 +224,12 @@ export class LevelDatabase implements Database {
     } catch (error) {
       const cause = asError(error);
       const problem = `cannot read from the database: ${cause.message}`;
-      throw damaged(cause, this.#damageOf) ?? new StorageError(problem, { cause });
+      throw this.#readDamage(cause) ?? new StorageError(problem, { cause });
     }
+  }
+
+  #readDamage(error: unknown): Error | undefined {
+    return isMediaError(error) ? this.#damageOf?.(error) : damaged(error, this.#damageOf);
   }
 
   /**
@@ -252,7 +256,7 @@ export class LevelDatabase implements Database {
     try {
       values = await reading;
     } catch (error) {
-      problem = damaged(error, this.#damageOf) ?? asError(error);
+      problem = this.#readDamage(error) ?? asError(error);
     }
     done(problem, values);
   }
@@ -264,7 +268,7 @@ export class LevelDatabase implements Database {
     try {
       found = await reading;
     } catch (error) {
-      problem = damaged(error, this.#damageOf) ?? asError(error);
+      problem = this.#readDamage(error) ?? asError(error);
     }
     done(problem, found.entries, found.more);
   }

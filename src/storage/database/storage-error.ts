@@ -24,6 +24,24 @@ export function isDiskFullError(error: unknown): boolean {
   );
 }
 
+/**
+ * A bad sector is EIO or ENODATA. A file system that finds its own checksum or structure wrong says
+ * EBADMSG (74) or EUCLEAN (117), for which Node has no names.
+ */
+const MEDIA_CODE = /^(?:EIO|ENODATA|EBADMSG|EUCLEAN|Unknown system error -(?:74|117))$/;
+/** The same as LevelDB reports them, with glibc or musl. */
+const MEDIA_TEXT =
+  /: (?:Input\/output error|I\/O error|No data available|Bad message|Structure needs cleaning)$/;
+
+/**
+ * Whether a read failed because the disk has lost the data, which is damage. Missing permissions
+ * or descriptors are not: the data is still there.
+ */
+export function isMediaError(error: unknown): error is Error {
+  if (!(error instanceof Error)) return false;
+  return ('code' in error && MEDIA_CODE.test(String(error.code))) || MEDIA_TEXT.test(error.message);
+}
+
 /** Turns the error of a failed write into a `DiskFullError` if that is what it was. */
 export function asWriteError(cause: Error): Error {
   return isDiskFullError(cause)

@@ -17,6 +17,7 @@
  *   state/          LevelDB: the key-value state, or `state-1` and so on (state-directories.ts)
  *   state.json      which of these it is, once a state was installed from a peer
  *   damaged-state/  a damaged state, kept until there is a whole one again (damaged-state.ts)
+ *   diverged.json, diverged/   a history that differs from the cluster's (diverged-data.ts)
  */
 import { readdirSync, rmSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -42,6 +43,7 @@ import {
   type NextIncarnation,
   suspicionText,
 } from './directory-files.ts';
+import { DivergedData } from './diverged-data.ts';
 import { writeDurableFile, writeWholeFile } from './durable-file.ts';
 import { refuseFenced } from './fence.ts';
 import { freeSpaceOf } from './free-space.ts';
@@ -215,6 +217,7 @@ export class DataDirectory {
   readonly log: Database;
   /** Holds the state, and the one being fetched from a peer. */
   readonly states: StateDirectories;
+  readonly diverged: DivergedData;
   #genesis: Membership | undefined;
   #latest: Membership | undefined;
   /**
@@ -249,6 +252,7 @@ export class DataDirectory {
     this.#next = files.next?.incarnation;
     this.log = databases.log;
     this.states = databases.states;
+    this.diverged = new DivergedData(path, this.log, this.states);
   }
 
   get state(): LevelDatabase {

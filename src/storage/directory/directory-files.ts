@@ -6,6 +6,7 @@
  *   suspect.json    present if votes may have been forgotten here
  *   next-incarnation.json   the incarnation in which a suspect asks to rejoin (incarnation.ts)
  *   state.json      the number of the state's directory, once a state was installed from a peer
+ *   diverged.json   the slot at which this replica contradicts the cluster (diverged-data.ts)
  *   fenced.json     present if a recovery made another cluster from this directory
  *
  * Each file has a format version and a checksum. A file that was edited or damaged is refused.
@@ -14,6 +15,7 @@ import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { FIRST_LEVEL, type Level, levelOf, NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
+import type { Slot } from '../../paxos/command.ts';
 import type { Incarnation, Membership } from '../../paxos/membership.ts';
 import { membershipSchema, orderedMembership } from './membership-record.ts';
 import { OtherFormatError, StorageError } from '../database/storage-error.ts';
@@ -56,6 +58,8 @@ const positive = z.int().positive();
 const identitySchema = z.strictObject({ replicaId: positive, incarnation: hexId });
 
 const stateNumberSchema = z.strictObject({ number: positive });
+
+const divergedSchema = z.strictObject({ slot: z.int().nonnegative() });
 
 const suspicionSchema = z.strictObject({ reason: z.string() });
 
@@ -131,6 +135,14 @@ export function parseStateNumber(path: string, text: string): number {
   return unwrap(path, text, stateNumberSchema).number;
 }
 
+export function divergedSlotText(slot: Slot): string {
+  return wrap({ slot });
+}
+
+export function parseDivergedSlot(path: string, text: string): Slot {
+  return unwrap(path, text, divergedSchema).slot;
+}
+
 function wrap(content: object, format: number = FIRST_FORMAT): string {
   const file = { format, checksum: checksum(content), content };
   return `${JSON.stringify(file, undefined, 2)}\n`;
@@ -152,7 +164,7 @@ function parseJson(path: string, text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw damagedFile(path, 'it is not JSON');
+    throw damagedFile(path, text === '' ? 'it is empty or unreadable' : 'it is not JSON');
   }
 }
 

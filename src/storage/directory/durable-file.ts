@@ -12,6 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { isMediaError } from '../database/storage-error.ts';
 
 const OWNER_ONLY = 0o600;
 const OWNER_ONLY_DIRECTORY = 0o700;
@@ -40,12 +41,13 @@ export function writeWholeFile(path: string, text: string): void {
   renameSync(temporary, path);
 }
 
-/** `undefined` if there is no such file. */
+/** `undefined` if there is no such file. One that the disk cannot read is empty, and so damaged. */
 export function readFileIfThere(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+    if (isMediaError(error)) return '';
     throw error;
   }
 }

@@ -13,12 +13,12 @@
  * can lose the numbers of the last pause; `close` loses none.
  */
 import { hash } from 'node:crypto';
-import { closeSync, fsyncSync, openSync, readSync, write, writeSync } from 'node:fs';
+import { closeSync, fsyncSync, openSync, readSync, rmSync, write, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Incarnation } from '../../paxos/membership.ts';
 import { readUint64, UINT64_BYTES, writeUint64 } from '../database/bytes.ts';
 import { syncDirectory } from '../directory/durable-file.ts';
-import { StorageError } from '../database/storage-error.ts';
+import { isMediaError, StorageError } from '../database/storage-error.ts';
 import type { Witness } from './witness.ts';
 
 const OWNER_ONLY = 0o600;
@@ -38,11 +38,18 @@ export interface WitnessFileOptions {
   readonly onFailed: (error: Error) => void;
 }
 
-/** Creates the file durably if there is none. Throws if the disk fails. */
+/**
+ * Creates the file durably if there is none. One with a bad sector is replaced, because writes to
+ * that sector would fail too. Throws if the disk fails otherwise.
+ */
 export function openWitnessFile(path: string, options: WitnessFileOptions): WitnessFile {
   const { file, isNew } = openOrCreate(path);
   const halves = isNew ? [undefined, undefined] : readHalves(file, options.incarnation);
-  return new WitnessFile(file, options, halves);
+  const found = halves.map((half) => (half === 'unreadable' ? undefined : half));
+  if (!halves.includes('unreadable')) return new WitnessFile(file, options, found);
+  closeSync(file);
+  rmSync(path);
+  return new WitnessFile(create(path), options, found);
 }
 
 export class WitnessFile implements Witness {
@@ -146,13 +153,18 @@ function create(path: string): number {
 }
 
 /** `undefined` for a half that is missing or damaged. */
-function readHalves(file: number, incarnation: Incarnation): (number | undefined)[] {
+function readHalves(file: number, incarnation: Incarnation): (number | 'unreadable' | undefined)[] {
   return [0, 1].map((half) => {
     const bytes = Buffer.alloc(HALF_BYTES);
-    const read = readSync(file, bytes, 0, HALF_BYTES, half * PAGE_BYTES);
+    try {
+      if (readSync(file, bytes, 0, HALF_BYTES, half * PAGE_BYTES) < HALF_BYTES) return undefined;
+    } catch (error) {
+      if (isMediaError(error)) return 'unreadable';
+      throw error;
+    }
     const sequence = readUint64(bytes, SEQUENCE_AT);
     const expected = Buffer.alloc(HALF_BYTES);
-    if (read < HALF_BYTES || !Number.isSafeInteger(sequence)) return undefined;
+    if (!Number.isSafeInteger(sequence)) return undefined;
     fillHalf(expected, sequence, incarnation);
     return expected.equals(bytes) ? sequence : undefined;
   });

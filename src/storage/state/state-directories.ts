@@ -6,9 +6,9 @@
  *
  * A damaged state is moved aside (damaged-state.ts).
  */
-import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { toError } from '../../config/unknown-values.ts';
 import { assert } from '../../paxos/assert.ts';
 import type { Database } from '../database/database.ts';
@@ -115,6 +115,21 @@ export class StateDirectories {
     const opening = this.#next(async () => {
       await this.#state.close();
       this.#state = await setStateAside(this.#root, stateNameOf(this.#number), this.#options);
+      return this.#state;
+    });
+    void this.#reportOpened(opening, done);
+  }
+
+  /** Like `setAside`, but moves the state to `target`, once `prepare` has resolved. */
+  moveTo(target: string, prepare: () => Promise<void>, done: StagingDone): void {
+    const opening = this.#next(async () => {
+      await prepare();
+      await this.#state.close();
+      const path = join(this.#root, stateNameOf(this.#number));
+      renameSync(path, target);
+      syncDirectory(dirname(target));
+      this.#state = await openLevelDatabase(path, this.#options);
+      syncDirectory(this.#root);
       return this.#state;
     });
     void this.#reportOpened(opening, done);

@@ -40,7 +40,7 @@ const KILLERS: ReadonlyMap<string, string> = new Map([
  */
 const LEVELDB_ASSERTION = /deps\/leveldb\/\S+ .*Assertion `.*' failed\.$/;
 /** The replica found that its state differs from that of the others, and replaced it. */
-const DIVERGED = /its state differs from that of /;
+const DIVERGED = /its (?:state|log) differs from that of |has another history /;
 /** These errors are bugs, whatever the faults did to the replica. */
 const BUGS = /AssertionFailed|TypeError|ReferenceError|RangeError|SyntaxError/;
 

@@ -12,6 +12,7 @@
  */
 import { open, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isMediaError } from '../storage-error.ts';
 import { areInOrder, type BlockEntry, entriesOf } from './table-block.ts';
 import { ByteReader, FormatError } from './byte-reader.ts';
 import { maskedCrc32c } from './crc32c.ts';
@@ -72,14 +73,28 @@ export interface TableCheckOptions {
 
 /**
  * Reads all tables in the directory, and checks each while the next one is read. LevelDB itself
- * checks the other files, and for missing ones, when it opens. Rejects if the disk fails.
+ * checks the other files, and for missing ones, when it opens. A file that the disk cannot read is
+ * damage. Rejects on any other error.
  */
 export async function checkTables(
   path: string,
-  { isStrict = false, maxTotalBytes = Number.POSITIVE_INFINITY }: TableCheckOptions = {},
+  options: TableCheckOptions = {},
 ): Promise<TableCheck> {
-  const hole = isStrict ? await findJournalGap(path) : undefined;
-  if (hole !== undefined) return { damage: hole, isIntact: false };
+  try {
+    return await checkFiles(path, options);
+  } catch (error) {
+    if (!isMediaError(error)) throw error;
+    return { damage: `a file in ${path} cannot be read: ${error.message}`, isIntact: false };
+  }
+}
+
+async function checkFiles(
+  path: string,
+  { isStrict = false, maxTotalBytes = Number.POSITIVE_INFINITY }: TableCheckOptions,
+): Promise<TableCheck> {
+  // Journals are always read: after a read error, LevelDB drops the rest of one and deletes it.
+  const hole = await findJournalGap(path);
+  if (isStrict && hole !== undefined) return { damage: hole, isIntact: false };
   const { tables } = (await readManifest(path)) ?? { tables: [] };
   if (tables.reduce((bytes, { size }) => bytes + size, 0) > maxTotalBytes) {
     return { damage: undefined, isIntact: false };

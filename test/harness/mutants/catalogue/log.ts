@@ -164,13 +164,13 @@ export const LOG: readonly Mutant[] = [
       WHATEVER_BALLOT,
       {
         file: 'paxos/acceptor.ts',
-        find: "      assert(isSameCommand(existing.command, command), 'I3, I1: one command for a ballot and slot');",
+        find: "      assertAgreed(isSameCommand(existing.command, command), slot, 'I3, I1: one command per slot');",
         replace: '',
       },
       {
         file: 'paxos/catch-up.ts',
-        find: "    assert(isSameCommand(own.command, proposal.command), 'I1: one command is chosen for a slot');",
-        replace: '',
+        find: 'const isSame = isSameCommand(own.command, proposal.command);',
+        replace: 'const isSame = true;',
       },
     ],
     hints: [33],

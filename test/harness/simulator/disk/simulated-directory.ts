@@ -7,6 +7,7 @@ import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import { FIRST_LEVEL, type Level, levelOf } from '../../../../src/paxos/cluster-level.ts';
 import type { Incarnation, Membership } from '../../../../src/paxos/membership.ts';
 import type { GenesisStore } from '../../../../src/host/bootstrap.ts';
+import type { DivergenceStore } from '../../../../src/host/host-options.ts';
 import type { MembershipStore } from '../../../../src/replica/ports.ts';
 import type { ReadmissionStore } from '../../../../src/host/readmission.ts';
 import type { SuspicionStore } from '../../../../src/replica/lost-writes.ts';
@@ -20,6 +21,7 @@ export class SimulatedDirectory
   implements GenesisStore, SuspicionStore, ReadmissionStore, MembershipStore
 {
   readonly replicaId: ReplicaId;
+  readonly diverged: DivergenceStore & { slot: number | undefined };
   readonly #drawIncarnation: () => Incarnation;
   readonly #onSuspicion: (reason: string) => void;
   #incarnation: Incarnation;
@@ -34,7 +36,19 @@ export class SimulatedDirectory
     readonly replicaId: ReplicaId;
     readonly drawIncarnation: () => Incarnation;
     readonly onSuspicion: (reason: string) => void;
+    readonly setStateAside: DivergenceStore['setAside'];
   }) {
+    this.diverged = {
+      slot: undefined,
+      keptIn: undefined,
+      mark: (slot) => {
+        this.diverged.slot = slot;
+      },
+      unmark: () => {
+        this.diverged.slot = undefined;
+      },
+      setAside: options.setStateAside,
+    };
     this.replicaId = options.replicaId;
     this.#drawIncarnation = options.drawIncarnation;
     this.#onSuspicion = options.onSuspicion;
@@ -116,6 +130,7 @@ export class SimulatedDirectory
 
   /** Returns to the initial state, with a new incarnation. */
   renew(): void {
+    this.diverged.unmark();
     this.#incarnation = this.#drawIncarnation();
     this.#level = FIRST_LEVEL;
     this.#genesis = undefined;

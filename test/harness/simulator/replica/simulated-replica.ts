@@ -86,6 +86,7 @@ export class SimulatedReplica {
       replicaId: id,
       drawIncarnation: () => this.#random.integer(32).toString(16).padStart(32, '0'),
       onSuspicion: (reason) => this.#suspected(reason),
+      setStateAside: (done) => this.disk.staging.setAside(done),
     });
     this.clock = new ReplicaClock(time, (what) => {
       this.#record('clock', what);

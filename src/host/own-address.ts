@@ -1,0 +1,52 @@
+/**
+ * Tells a member from a process that runs on a copy of its data directory. Both have the same
+ * identity, and both can send. But peers send only to the member's address, so a copy hears nothing.
+ */
+import type { ReplicaId } from '../paxos/ballot.ts';
+import { memberOf } from '../paxos/membership.ts';
+import type { Clock, MembershipStore } from '../replica/ports.ts';
+import type { Network } from '../transport/network.ts';
+
+const PROBE_EVERY_MS = 2_000;
+
+export interface OwnAddressOptions {
+  readonly self: ReplicaId;
+  readonly directory: Pick<MembershipStore, 'incarnation' | 'latest'>;
+  readonly network: Pick<Network, 'probe'>;
+  readonly clock: Clock;
+  readonly onCopy?: (error: Error) => void;
+}
+
+export class OwnAddress {
+  /** Whether a peer's message has arrived, which proves that the member's address leads here. */
+  isReached = false;
+  /** Whether this process has answered a probe, perhaps its own. */
+  isProbed = false;
+  readonly #options: OwnAddressOptions;
+  #probeAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: OwnAddressOptions) {
+    this.#options = options;
+  }
+
+  /** Probes the member's address until something arrives here. A copy of a sole member is harmless. */
+  tick(): void {
+    const { clock, directory, network, onCopy, self } = this.#options;
+    const { incarnation, latest } = directory;
+    if (onCopy === undefined || !this.#mayBeCopy() || clock.nowMs() < this.#probeAtMs) return;
+    const member = latest && latest.members.length > 1 ? memberOf(latest, self) : undefined;
+    if (member === undefined) return;
+    this.#probeAtMs = clock.nowMs() + PROBE_EVERY_MS;
+    network.probe(member, (probed) => {
+      if (probed?.incarnation !== incarnation || !this.#mayBeCopy()) return;
+      const problem =
+        `this data directory is a copy: replica ${self} already runs at ${member.peerUrl}. To move ` +
+        'the replica, stop it before you copy its directory. To clone the data, restore a backup';
+      onCopy(new Error(problem));
+    });
+  }
+
+  #mayBeCopy(): boolean {
+    return !this.isReached && !this.isProbed;
+  }
+}

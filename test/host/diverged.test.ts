@@ -1,0 +1,53 @@
+/** A replica whose peers contradict it serves its own state no more, whenever it crashes. */
+import { expect, test } from 'vitest';
+import { CalmWorld, put } from '../replica/calm-world.ts';
+
+function contradicted(by: 'the leader' | 'both peers') {
+  const world = new CalmWorld().start();
+  world.answered(world.write(world.leader, put('key')));
+  world.runMs(2_000);
+  const [id = 0, other = 0] = world.followers;
+  const { divergence } = world.host(id).replica ?? {};
+  if (divergence === undefined) throw new Error('no replica');
+  const { hash, slot } = divergence.latest;
+  const report = (digit: string) => ({ slot, hash: digit.repeat(hash.length) });
+  const { diverged } = world.replica(id).directory;
+  const setAside = diverged.setAside.bind(diverged);
+  diverged.setAside = (done) => {
+    world.ghost.damaged(id, 'state');
+    world.ghost.lostState(id);
+    setAside(done);
+  };
+  divergence.hear(world.leader, report('f'));
+  divergence.hear(other, report(by === 'both peers' ? 'f' : 'e'));
+  return { world, id, peers: [world.replica(world.leader), world.replica(other)] };
+}
+
+test('it runs again only on the state of a peer, after a crash at any step', () => {
+  let steps = 0;
+  for (let wasMarked = true; wasMarked; steps += 1) {
+    const { id, peers, world } = contradicted('both peers');
+    const replica = world.replica(id);
+    for (const peer of peers) peer.crash('kill');
+    for (let left = steps; left > 0; left -= 1) world.time.step();
+    wasMarked = replica.directory.diverged.slot !== undefined;
+    replica.crash();
+    replica.start();
+    expect(() => world.until(() => replica.host?.replica !== undefined, 'run')).toThrow('no run');
+    for (const peer of peers) peer.start();
+    world.until(() => world.host(id).status().ready, 'repair', 20_000);
+    expect(world.host(id).replica?.store.base).toBeGreaterThan(0);
+    expect(world.host(id).store.revision).toBe(1);
+  }
+  expect(steps).toBeGreaterThan(2);
+});
+
+test('while no state has a majority, it refuses clients and says why', () => {
+  const { id, world } = contradicted('the leader');
+  const refused = { reason: 'notReady' };
+  expect(world.read(id).answer).toMatchObject(refused);
+  expect(world.read(id, { consistency: 'local' }).answer).toMatchObject(refused);
+  expect(world.write(id, put('key')).answer).toMatchObject(refused);
+  expect(world.host(id).status().reasons).toEqual([expect.stringContaining('is in doubt')]);
+  world.until(() => world.host(id).status().ready, 'agreement');
+});
