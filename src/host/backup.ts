@@ -62,7 +62,8 @@ function begin({ clock, replica }: BackupOptions): BackupOutcome {
   if (view === undefined) return { type: 'notDone', reason: 'notReady' };
   const { membership } = replica.core;
   const { clusterId } = membership;
-  return { type: 'backup', backup: new OpenBackup(view, clusterId, levelOf(membership)) };
+  const backup = new OpenBackup(replica.store, view, clusterId, levelOf(membership));
+  return { type: 'backup', backup };
 }
 
 function viewOf({ store }: Replica, watchScan: WatchScan): StateView | undefined {
@@ -79,12 +80,14 @@ class OpenBackup implements Backup {
   readonly slot: Slot;
   readonly clusterId: string;
   readonly #level: Level;
+  readonly #store: Replica['store'];
   readonly #view: StateView;
   readonly #writer = new BackupWriter();
   #after: Uint8Array | undefined;
   #stage: 'head' | 'records' | 'end' = 'head';
 
-  constructor(view: StateView, clusterId: string, level: Level) {
+  constructor(store: Replica['store'], view: StateView, clusterId: string, level: Level) {
+    this.#store = store;
     this.#view = view;
     this.slot = view.slot;
     this.clusterId = clusterId;
@@ -115,6 +118,7 @@ class OpenBackup implements Backup {
 
   #readRecords(done: (error: Error | undefined, piece: Uint8Array | undefined) => void): void {
     this.#view.read(this.#after, PIECE_BYTES, (error, { entries, more }) => {
+      if (error instanceof DamagedStateError) this.#store.onDamage(error);
       if (error !== undefined) return done(error, undefined);
       const [key] = entries.at(-1) ?? [];
       this.#after = key ?? this.#after;

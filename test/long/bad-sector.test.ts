@@ -46,11 +46,7 @@ async function filled(values: number) {
   await cluster.start();
   await putSome(client, 'after/');
   const expectRepaired = async (): Promise<void> => {
-    const isRight = async () => {
-      const response = await client.get('large/0');
-      return response.type === 'ok' && response.body === VALUE;
-    };
-    await expect.poll(isRight, WAIT).toBe(true);
+    await expect.poll(() => client.get('large/0'), WAIT).toMatchObject({ body: VALUE });
     await caughtUp(cluster);
     expect(victim.wholeLog()).not.toContain('"level":60');
   };
@@ -74,12 +70,13 @@ describe.skipIf((await shimMissing()) !== undefined)('a bad sector', () => {
     await expectRepaired();
   });
 
-  it.each(['kv/large/0', 'backup'])('that GET /v1/%s meets is repaired', async (path) => {
+  it.each(['kv/large/0', 'snapshot'])('that GET /v1/%s meets is repaired', async (path) => {
     const { expectRepaired, victim } = await filled(1);
     const said = spoil(victim, /\.segment$/);
     const body = fetch(`${victim.clientUrl}/v1/${path}`).then((response) => response.text());
     await Promise.allSettled([body]);
-    await expect.poll(said, WAIT).toContain('EIO');
+    // The scrub would find it too, but only after a minute.
+    await expect.poll(said, { timeout: 20_000 }).toContain('EIO');
     expect(said()).toContain(NEW_STATE);
     await expectRepaired();
   });
