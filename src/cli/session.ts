@@ -79,6 +79,7 @@ export class Session {
   /** `undefined` if none is used. */
   readonly context: Context | undefined;
   readonly timeoutMs: number;
+  readonly hasDefaultTimeout: boolean;
   readonly tokenFile: string | undefined;
   readonly #credentials: Credentials;
   #client: Client | undefined;
@@ -106,9 +107,9 @@ export class Session {
     this.endpoints = destination.endpoints;
     this.context = destination.context;
     const source = options.timeout === undefined ? 'SYNOD_TIMEOUT' : '--timeout';
-    const timeout = options.timeout ?? SYNOD_TIMEOUT;
-    this.timeoutMs =
-      timeout === undefined || timeout === '' ? DEFAULT_TIMEOUT_MS : parseDuration(source, timeout);
+    const timeout = options.timeout ?? SYNOD_TIMEOUT ?? '';
+    this.hasDefaultTimeout = timeout === '';
+    this.timeoutMs = this.hasDefaultTimeout ? DEFAULT_TIMEOUT_MS : parseDuration(source, timeout);
     this.#credentials = destination.credentials;
     this.tokenFile = this.#credentials.files.tokenFile;
     const isPlain = !this.endpoints.some((one) => /^https:/i.test(one));

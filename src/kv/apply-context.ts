@@ -35,6 +35,8 @@ export interface View {
   scan(range: KeyRange, limit: number): readonly Key[];
   /** False if the key's value is only on the disk (used-values.ts). Absent if none ever is. */
   isInMemory?(key: Key): boolean;
+  /** A cheap lower bound of the keys in the range. It may differ by replica, so it only saves work. */
+  minKeysIn?(range: KeyRange): number;
   /**
    * Counts a step as if these bytes had been yielded, and returns true, unless a pause is due. A
    * yield passes through every generator above it, which takes longer than to delete a key.

@@ -353,6 +353,7 @@ function* withScans<Result>(
     item: (key) => work.item(key),
     scan: (range, limit) => keysOf(read, range, limit),
     isInMemory: (key) => work.isInMemory(key),
+    minKeysIn: (range) => work.minKeysIn(range),
     goesOn,
   });
   for (;;) {

@@ -5,6 +5,7 @@ import type { Write, Writes } from '../kv/apply-context.ts';
 import type { CommandId } from '../kv/command-id.ts';
 import { type DeferredWrites, NO_DEFERRED_WRITES, withDeferred } from '../kv/deferred-writes.ts';
 import type { Item } from '../kv/item.ts';
+import type { KeyRange } from '../kv/key-range.ts';
 import type { Key } from '../kv/key.ts';
 import { Pace, type Pausable } from '../kv/pausable.ts';
 import { expanded } from '../kv/range-deletes/bulk-deletes.ts';
@@ -12,7 +13,10 @@ import { RangeTombstones } from '../kv/range-deletes/range-tombstones.ts';
 import { isSystemKey } from '../kv/system-records.ts';
 import type { State } from '../storage/state/state.ts';
 
-export type StoreBeforeSlot = Pick<State, 'revision' | 'waiting' | 'itemToReplace' | 'isInMemory'>;
+export type StoreBeforeSlot = Pick<
+  State,
+  'revision' | 'waiting' | 'itemToReplace' | 'isInMemory' | 'countInIndex'
+>;
 
 export class SlotWork {
   readonly timeMs: number;
@@ -54,6 +58,11 @@ export class SlotWork {
 
   isInMemory(key: Key): boolean {
     return this.changes.has(key) || this.#store.isInMemory(key);
+  }
+
+  minKeysIn(range: KeyRange): number {
+    if (!this.tombstones.isEmpty) return 0;
+    return (this.#store.countInIndex?.(range) ?? 0) - this.changes.size;
   }
 
   /** Makes a revision, unless nothing is written. */

@@ -90,8 +90,10 @@ test.each(RANGE_DELETES)('deleting %s takes ten times changedKeys', async (_, op
   const { apply, store } = await replicaAt(5, 500);
   await apply(...puts(5001), put('other'));
   expect(await apply(operation)).toMatchObject([{ max: 5000, actual: 5001, revision: 5002 }]);
-  await apply({ type: 'delete', key: 'k/7', prev: false });
-  expect(await apply(operation)).toMatchObject([{ revision: 5004 }]);
+  // After another command of the slot, the count of the index does not decide.
+  expect((await apply(put('other'), operation))[1]).toMatchObject({ max: 5000, actual: 5001 });
+  await apply({ type: 'delete', key: 'k/7', prev: false }, operation);
+  expect(store.revision).toBe(5005);
   expect(store.size.keys).toBe(1);
 });
 

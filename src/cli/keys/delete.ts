@@ -17,6 +17,8 @@ export interface DeleteOptions extends KeyOptions, WriteOptions {
   readonly yes?: boolean;
 }
 
+/** A million keys can take longer than the default timeout. */
+const RANGE_TIMEOUT_MS = 60_000;
 /** In a transaction. */
 const STEP_KEYS = 1000;
 /** A refused step is halved, and later ones grow again by this factor. */
@@ -80,7 +82,8 @@ async function deleteSeveral({ args, options, session }: Call<DeleteOptions>): P
 
 async function deleteRange(call: Call<DeleteOptions>, range: Range): Promise<void> {
   const { options, session } = call;
-  const wanted = { all: range.prefix === '', fence: fenceOf(options.fence) };
+  const timeoutMs = session.hasDefaultTimeout ? RANGE_TIMEOUT_MS : session.timeoutMs;
+  const wanted = { all: range.prefix === '', fence: fenceOf(options.fence), timeoutMs };
   if (options.yes !== true && !session.isCurl) {
     const { count } = await session.read(({ kv }, given) => kv.count(range, given));
     const keys = count === 1 ? '1 key' : `${count.toLocaleString('en')} keys`;

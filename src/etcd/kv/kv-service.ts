@@ -38,6 +38,8 @@ const OLD_RANGE = ofServer(
   'a txn that writes cannot read at a revision: leave the revision out',
 );
 
+const MAX_DELETE_MS = 60_000;
+
 const LARGE_DELETE = ofServer(
   'invalidArgument',
   `request is too large: one request deletes at most ${MAX_DELETED_KEYS} keys, and fewer with ` +
@@ -166,18 +168,29 @@ function write(
     if (result instanceof Failure) call.fail(explained(result, operation));
     else done(result);
   };
-  if (!returnsValues(operation) || call.share.take(RESULT_BYTES))
-    return call.tryWrite(operation, finish);
+  const submit = (): void => call.tryWrite(operation, finish, deadlineMsOf(call, operation));
+  if (!returnsValues(operation) || call.share.take(RESULT_BYTES)) return submit();
   call.share.takeLater(RESULT_BYTES, deadlineOf(call), (hasRoom) => {
-    if (hasRoom && !call.isOver) call.tryWrite(operation, finish);
+    if (hasRoom && !call.isOver) submit();
     else call.fail(FAILURES.tooManyRequests);
   });
 }
 
+function deletesRange(operation: Operation): boolean {
+  return (
+    operation.type === 'transaction' && hasAction(operation, ({ type }) => type === 'deleteKeys')
+  );
+}
+
+/** A million keys can take longer than `requestMs`, so a longer deadline of the client counts. */
+function deadlineMsOf({ deadlineMs, timeLeftMs }: Call<unknown>, operation: Operation): number {
+  if (timeLeftMs === Infinity || !deletesRange(operation)) return deadlineMs;
+  return Math.max(deadlineMs, Math.min(MAX_DELETE_MS, Math.ceil(timeLeftMs)));
+}
+
 /** etcd has no limit on a range delete, so its users are told the way out. */
 function explained(failure: Failure, operation: Operation): Failure {
-  if (operation.type !== 'transaction') return failure;
-  if (!hasAction(operation, ({ type }) => type === 'deleteKeys')) return failure;
+  if (!deletesRange(operation)) return failure;
   if (failure === FAILURES.noSpace && !grows(operation)) return NO_SPACE_TO_DELETE;
   return failure === FAILURES.tooLarge ? LARGE_DELETE : failure;
 }

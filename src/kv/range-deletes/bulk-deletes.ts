@@ -45,6 +45,8 @@ export class BulkDeletes {
     changed?: ReadonlyMap<Key, unknown>,
   ): Applying<{ readonly deleted: number; readonly writes: readonly Write[] } | Excess> {
     const view = this.#view;
+    const tooMany = { max: this.#maxKeys, actual: this.#maxKeys + 1 };
+    if ((view.minKeysIn?.(range) ?? 0) - (changed?.size ?? 0) > this.#maxKeys) return tooMany;
     const bulk = { range, keys: new PackedKeys(), records: new PackedKeys() };
     for (let { start } = range; ;) {
       const read = { range: { start, end: range.end }, limit: PAGE_KEYS };
@@ -55,9 +57,7 @@ export class BulkDeletes {
         bulk.keys.push(key);
         if (item?.lifetime !== undefined) bulk.records.push(this.#release(key, item.lifetime));
         this.#keys += 1;
-        if (this.#keys > this.#maxKeys) return { max: this.#maxKeys, actual: this.#keys };
-        const leases = this.released.size;
-        if (leases > this.#maxLeases) return { max: this.#maxLeases, actual: leases };
+        if (this.#keys > this.#maxKeys) return tooMany;
         // The legacy store reads the value with the item.
         if (view.goesOn?.(valueLength(item)) !== true) yield valueLength(item);
       }
@@ -65,6 +65,8 @@ export class BulkDeletes {
       if (last === undefined) break;
       start = keyAfter(last);
     }
+    const leases = this.released.size;
+    if (leases > this.#maxLeases) return { max: this.#maxLeases, actual: leases };
     const [key] = bulk.keys;
     if (key === undefined) return { deleted: 0, writes: [] };
     this.tombstones.add(range);
@@ -74,7 +76,9 @@ export class BulkDeletes {
   /** Returns the name of the system record that tracks the key's lifetime. */
   #release(key: Key, lifetime: Lifetime): string {
     if (lifetime.type === 'until') return unprefixed(keyDueKey(lifetime.untilMs, key));
-    this.released.set(lifetime.lease, (this.released.get(lifetime.lease) ?? 0) + 1);
+    const { released } = this;
+    const isRefused = released.size > this.#maxLeases;
+    if (!isRefused) released.set(lifetime.lease, (released.get(lifetime.lease) ?? 0) + 1);
     return unprefixed(heldKey(lifetime.lease, key));
   }
 }

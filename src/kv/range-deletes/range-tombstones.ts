@@ -20,6 +20,10 @@ export class RangeTombstones {
   /** Ascending, with a gap between any two. */
   readonly #all: Tombstone[] = [];
 
+  get isEmpty(): boolean {
+    return this.#all.length === 0;
+  }
+
   add({ end = END_OF_KEYS, start }: KeyRange): void {
     const merged = { start, end };
     const from = this.#firstReaching(start);
@@ -33,7 +37,7 @@ export class RangeTombstones {
   }
 
   hides(key: Key): boolean {
-    if (this.#all.length === 0) return false;
+    if (this.isEmpty) return false;
     const owner = isSystemKey(key) ? keyOfLifetimeRecord(key) : key;
     return owner !== undefined && this.#covering(owner) !== undefined;
   }
@@ -43,7 +47,7 @@ export class RangeTombstones {
     { limit, range }: RangeRead,
     scanStore: (range: KeyRange, limit: number) => Generator<Pause, readonly Key[], void>,
   ): Generator<Pause, readonly Key[], void> {
-    if (this.#all.length === 0) return yield* scanStore(range, limit);
+    if (this.isEmpty) return yield* scanStore(range, limit);
     const keys: Key[] = [];
     for (let { start } = range; keys.length < limit;) {
       start = this.#covering(start)?.end ?? start;

@@ -73,6 +73,8 @@ export interface State {
   itemToReplace(key: Key): Item | undefined;
   /** Whether the key exists, so that writing it takes no more memory. False for the old state. */
   hasKeyInIndex(key: Key): boolean;
+  /** The number of keys in the range between two slots, if the state has an index. */
+  countInIndex?(range: KeyRange): number | undefined;
   /** False if `load` should come before `item`. */
   isInMemory(key: Key): boolean;
   /** Brings the items into memory without blocking. */

@@ -46,7 +46,7 @@ const TEXT = texts(
 );
 
 /** Too many keys for one transaction, or a cluster that has no guards on ranges yet. */
-const FOR_THE_CLI = new Set(['too_many_keys', 'too_many_scanned', 'level_too_low']);
+const FOR_THE_CLI = new Set(['too_many_keys', 'too_many_scanned', 'disk_full', 'level_too_low']);
 
 export interface FolderDeleted {
   readonly type: 'folderDeleted';

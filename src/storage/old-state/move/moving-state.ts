@@ -160,6 +160,10 @@ export class MovingState implements State {
     return this.#current.reclaimer;
   }
 
+  countInIndex(range: KeyRange): number | undefined {
+    return this.#current.countInIndex?.(range);
+  }
+
   hasKeyInIndex(key: Key): boolean {
     return this.#current.hasKeyInIndex(key);
   }

@@ -45,11 +45,11 @@ export function exceededBulkLimit(
   maxChangedKeys: number,
 ): number | undefined {
   const maxKeys = DELETED_PER_CHANGED * maxChangedKeys;
-  const leases = items
-    .slice(0, maxKeys)
-    .flatMap((item) => (item?.lifetime?.type === 'lease' ? [item.lifetime.lease] : []));
-  if (new Set(leases).size > maxChangedKeys) return maxChangedKeys;
-  return items.length > maxKeys ? maxKeys : undefined;
+  const leases = items.flatMap((item) =>
+    item?.lifetime?.type === 'lease' ? [item.lifetime.lease] : [],
+  );
+  if (items.length > maxKeys) return maxKeys;
+  return new Set(leases).size > maxChangedKeys ? maxChangedKeys : undefined;
 }
 
 export function modelTransaction(
