@@ -93,6 +93,7 @@ export class Loop {
     this.commit = new GroupCommit(options.log, options.meter);
     this.#fetcher = new ChosenFetcher({
       ...options,
+      commit: this.commit,
       isStopped: () => this.#isStopped,
       post: (input) => this.post(() => this.input(input)),
     });
@@ -245,10 +246,7 @@ export class Loop {
       case 'chosen':
         return handlers.onChosen(effect.slot, effect.command);
       case 'fetch':
-        return this.#fetcher.request(effect.to, {
-          epoch: this.core.membership.epoch,
-          from: effect.from,
-        });
+        return this.#fetchChosen(effect.to, effect.from);
       case 'fetchSnapshot':
         return this.#fetchSnapshot(effect.to, effect.above);
       case 'roleChanged':
@@ -304,6 +302,11 @@ export class Loop {
 
   #sent(to: ReplicaId, message: Message): void {
     for (const watcher of this.#options.stepWatchers.all) watcher.sent?.(this.core, to, message);
+  }
+
+  #fetchChosen(to: ReplicaId, from: Slot): void {
+    const { membership, writes } = this.core;
+    this.#fetcher.request(to, { epoch: membership.epoch, from }, writes);
   }
 
   #fetchSnapshot(to: ReplicaId, above: Slot): void {

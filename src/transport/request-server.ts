@@ -144,11 +144,11 @@ export class RequestServer<Request, Response> {
   /** Returns `undefined` if it has refused the request. */
   #admit(response: ServerResponse, line: Buffer | undefined): Admitted<Request> | undefined {
     const { limits, onKnown, signer } = this.#options;
-    if (line === undefined) return void this.#refuse(response, 'badFrame');
+    if (line === undefined) return this.#refuse(response, 'badFrame');
     const received = signer.verifyAs(line, (value) => this.#kind.parseRequest(value));
-    if (typeof received === 'string') return void this.#refuse(response, received);
+    if (typeof received === 'string') return this.#refuse(response, received);
     onKnown(response.req);
-    if (this.#serving >= limits.fetchesServed) return void this.#refuse(response, 'unavailable');
+    if (this.#serving >= limits.fetchesServed) return this.#refuse(response, 'unavailable');
     this.#serving += 1;
     response.on('close', () => {
       this.#serving -= 1;
@@ -181,7 +181,7 @@ export class RequestServer<Request, Response> {
     );
   }
 
-  #refuse(response: ServerResponse, reason: RefusalReason): void {
+  #refuse(response: ServerResponse, reason: RefusalReason): undefined {
     if (response.destroyed || response.writableEnded) return;
     this.#options.counters.count(reason);
     sendProblem(response, reason);

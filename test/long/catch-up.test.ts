@@ -6,7 +6,7 @@ import { isUnderWay, leftBehind, SMALL, untilStatus } from '../support/outdated-
 test('synod status shows the progress of a snapshot, whichever replica it asks', async () => {
   const { cluster, load, victim } = await leftBehind({ ...SMALL, snapshotBytesPerSecond: 1_024 });
   await load.stop();
-  await victim.start();
+  victim.start();
   expect(await untilStatus(victim, 'a transfer', isUnderWay)).toMatchObject({ ready: false });
   const sentence = new RegExp(
     `Replica ${victim.id} is fetching a snapshot from replica \\d: [\\d.]+ \\w+ of about [\\d.]+ .B`,

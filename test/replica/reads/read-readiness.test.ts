@@ -20,7 +20,8 @@ test.each([
   [3_000, 'behind'],
 ])('a steady lag of %i ms gives a steady result', (lagMs, obstacle) => {
   const world = new CalmWorld().start();
-  const core = world.host(world.followers[0] ?? 0).replica?.core ?? expect.fail('no follower');
+  const core = world.host(world.followers[0] ?? 0).replica?.core;
+  if (core === undefined) throw new Error('no follower runs');
   const readiness = new ReadReadiness();
   const seen = new Set<unknown>();
   for (let nowMs = 0; nowMs < 20_000; nowMs += 100) {
