@@ -76,8 +76,8 @@ describe.skipIf((await shimMissing()) !== undefined)('a bad sector', () => {
     const body = fetch(`${victim.clientUrl}/v1/${path}`).then((response) => response.text());
     await Promise.allSettled([body]);
     // The scrub would find it too, but only after a minute.
-    await expect.poll(said, { timeout: 20_000 }).toContain('EIO');
-    expect(said()).toContain(NEW_STATE);
+    await expect.poll(said, { timeout: 20_000 }).toContain(NEW_STATE);
+    expect(said()).toContain('EIO');
     await expectRepaired();
   });
 
