@@ -7,7 +7,9 @@
  */
 import { keyAfter } from '../../../kv/key-range.ts';
 import type { Key } from '../../../kv/key.ts';
+import { PAGE_BYTES } from './cells.ts';
 import type { IndexEntry } from './index-entry.ts';
+import { assertLeaf } from './invariants.ts';
 import { KeptLookups } from './kept-lookups.ts';
 import { PageTree } from './page-tree.ts';
 import type { Page } from './page.ts';
@@ -102,10 +104,10 @@ export class KeyIndex {
     } else {
       const change = deleted - (leaf.isDeleted(found) ? 1 : 0);
       tree.account(leaf, 0 - change, change, entry.revision);
-      const { count } = leaf;
-      tree.replace(leaf, found, this.#probe);
-      if (leaf.count !== count) this.#kept.clear();
+      if (!tree.replace(leaf, found, this.#probe)) this.#kept.clear();
     }
+    // Sharing cells with its neighbours may have freed the leaf, or reused it as an inner page.
+    if (leaf.isFree || leaf.children !== undefined) this.#leaf = undefined;
   }
 
   /** Forgets the key. It leaves no tombstone. */
@@ -120,6 +122,39 @@ export class KeyIndex {
     this.#tree.account(leaf, deleted - 1, 0 - deleted, 0);
     this.#tree.remove(leaf, this.#found);
     this.#kept.clear();
+  }
+
+  /** Frees the pages that `delete` has made unnecessary. Call it until it returns `true`. */
+  compact(maxPages: number): boolean {
+    this.#sought = undefined;
+    this.#leaf = undefined;
+    this.#kept.clear();
+    return this.#tree.compact(maxPages);
+  }
+
+  /** Memory of the leaves in the range. A leaf that is partly in it counts in proportion. */
+  bytesIn(start: Key, end: Key | undefined): number {
+    return this.#sumOverLeaves(boundsOf(start, end), undefined, () => 1);
+  }
+
+  /** The part of `bytesIn` that tombstones take, if the entries of a leaf have similar sizes. */
+  tombstoneBytesIn(start: Key, end: Key | undefined): number {
+    return this.#sumOverLeaves(boundsOf(start, end), DELETED, (leaf) => leaf.deleted / leaf.count);
+  }
+
+  #sumOverLeaves(
+    bounds: Bounds,
+    filter: Filter | undefined,
+    shareOf: (leaf: Page) => number,
+  ): number {
+    const { root } = this.#tree;
+    if (root === undefined) return 0;
+    let pages = 0;
+    walk(root, bounds, filter, (leaf, first, end) => {
+      pages += (shareOf(leaf) * (end - first)) / leaf.count;
+      return true;
+    });
+    return Math.round(pages * PAGE_BYTES);
   }
 
   /** Number of live entries in the range. It takes no longer for many than for few. */
@@ -161,6 +196,7 @@ export class KeyIndex {
     let exported: ExportedPage | undefined;
     const bounds = after === undefined ? UNBOUNDED : boundsOf(keyAfter(after), undefined);
     walk(root, bounds, undefined, (leaf, first, end) => {
+      assertLeaf(leaf);
       exported = { bytes: leaf.export(first), last: leaf.key(end - 1) };
       return false;
     });
@@ -244,7 +280,8 @@ function walk(page: Page, bounds: Bounds, filter: Filter | undefined, visit: Vis
   for (let i = first; i <= last; i += 1) {
     const start = i === first ? bounds.start : undefined;
     const end = i === last ? bounds.end : undefined;
-    if (!walk(page.child(i), { start, end }, filter, visit)) return false;
+    const within = i === first || i === last ? { start, end } : UNBOUNDED;
+    if (!walk(page.child(i), within, filter, visit)) return false;
   }
   return true;
 }

@@ -24,12 +24,15 @@ export class PagePool {
   take(): Page {
     if (this.#free.length === 0) this.#grow();
     const page = this.#free.pop();
-    assert(page !== undefined, 'a new slab has pages');
+    assert(page?.isFree === true, 'the pool has only free pages');
+    page.isFree = false;
     page.setCells([]);
     return page;
   }
 
   release(page: Page): void {
+    assert(!page.isFree, 'a page of the index is released once');
+    page.isFree = true;
     page.parent = undefined;
     page.children = undefined;
     this.#free.push(page);

@@ -1,7 +1,11 @@
 /**
  * The shape of the B+tree: pages are split when they are full, and merged when they are nearly
- * empty. All leaves are equally deep, and none is empty. Whoever changes an entry first tells its
- * leaf and the pages above it (`account`). The tree keeps those counts right when cells move.
+ * empty. Whoever changes an entry first tells its leaf and the pages above it (`account`). The tree
+ * keeps those counts right when cells move. invariants.ts lists what always holds.
+ *
+ * Splits and merges alone leave pages anywhere between a quarter and completely full, so deleting
+ * scattered keys would free nothing. As in a B*-tree, neighbouring leaves therefore share their
+ * cells, both when one is full and after removals. That keeps memory proportional to the keys.
  */
 import { assert } from '../../../paxos/assert.ts';
 import {
@@ -16,18 +20,29 @@ import {
 import { PagePool } from './page-pool.ts';
 import type { Page } from './page.ts';
 import { Probe } from './probe.ts';
+import { type Part, redistribute } from './redistribution.ts';
 
 /** Keys in ascending order fill pages this far. The rest is for entries that grow later. */
 const RUN_FILL = 0.8;
 const NEARLY_EMPTY = 0.25;
 /** A merged page has room left, or the next few keys would split it again. */
 const MERGED_FILL = 0.75;
+/** How many leaves share their cells, and how full that may make them, when one is full. */
+const SPILL = { leaves: 6, fill: 0.85 } as const;
+/** The same after removals. It packs tighter, so that removed keys free at least their share. */
+const COMPACTION = { leaves: 16, fill: 0.92 } as const;
+/** A leaf with less room than this is full: an overwrite may add a jump to an entry. */
+const SPARE_BYTES = 16;
+/** A leaf is a hot spot if it got more than this share of the recent inserts around it. */
+const HOT_SHARE = 0.6;
 
 export class PageTree {
   readonly pool = new PagePool();
   readonly #maxCells: number;
   readonly #separator = new Probe();
   #root: Page | undefined;
+  /** Leaves that have lost cells since they were last compacted. */
+  readonly #thinned = new Set<Page>();
 
   constructor(maxCells: number) {
     assert(maxCells >= 2, 'a page of the index holds at least two keys');
@@ -61,22 +76,51 @@ export class PageTree {
   insert(page: Page, index: number, probe: Probe): void {
     const isInRun = index === page.nextInRun;
     page.nextInRun = index + 1;
-    if (page.count < this.#maxCells && page.insert(index, probe)) return;
+    if (page.count < this.#maxCells && page.insert(index, probe)) {
+      const isFull = page.usedBytes + page.cellBytes(index) + SPARE_BYTES > PAGE_BYTES;
+      if (isFull && !isInRun && page.children === undefined) this.#spill(page);
+      return;
+    }
     const cells = page.cells();
     cells.splice(index, 0, probe.toCell());
     const runCut = isInRun ? cutOfRun(cells, index + 1) : 0;
     this.#refill(page, cells, Math.max(runCut, cells.length >> 1));
   }
 
-  replace(leaf: Page, index: number, probe: Probe): void {
-    if (leaf.replace(index, probe)) return;
-    this.#refill(leaf, leaf.cells().with(index, probe.toCell()), leaf.count >> 1);
+  /** Returns whether every cell is still where it was. */
+  replace(leaf: Page, index: number, probe: Probe): boolean {
+    const { usedBytes } = leaf;
+    if (leaf.replace(index, probe)) {
+      if (leaf.usedBytes <= Math.max(usedBytes, PAGE_BYTES - SPARE_BYTES)) return true;
+      this.#spill(leaf);
+    } else {
+      this.#refill(leaf, leaf.cells().with(index, probe.toCell()), leaf.count >> 1);
+    }
+    return false;
   }
 
   remove(leaf: Page, index: number): void {
     leaf.remove(index);
+    this.#thinned.add(leaf);
     if (leaf.count === 0) this.#drop(leaf);
     else this.#shrink(leaf);
+  }
+
+  /** Frees pages around thinned leaves. Returns `false` if it stopped after `maxPages` of work. */
+  compact(maxPages: number): boolean {
+    let left = maxPages;
+    for (const leaf of this.#thinned) {
+      if (left <= 0) return false;
+      this.#thinned.delete(leaf);
+      const leaves = leavesAround(leaf, COMPACTION.leaves);
+      const pages = this.#pagesFor(leaves, COMPACTION.fill);
+      if (pages >= leaves.length) continue;
+      left -= leaves.length;
+      const parts = redistribute(leaves, pages, this.#maxCells);
+      if (parts.length < leaves.length) this.#replaceLeaves(leaves, parts);
+      else for (const one of leaves) this.#thinned.delete(one);
+    }
+    return true;
   }
 
   /** Adds an exported leaf, whose keys are above all others. */
@@ -86,15 +130,67 @@ export class PageTree {
     leaf.summarize();
     let last = this.#root;
     while (last?.children !== undefined) last = last.child(last.count);
-    if (last === undefined) {
-      this.#root = leaf;
-      return;
-    }
+    if (last === undefined) this.#root = leaf;
+    else this.#addLeaf(last, leaf);
+  }
+
+  /** Puts a leaf that no page counts yet right after `last`. */
+  #addLeaf(last: Page, leaf: Page): void {
     const below = last.taggedKey(last.count - 1);
     const above = leaf.taggedKey(0);
     assert(below < above, 'the pages of the index are not in order');
     this.account(last.parent, leaf.live, leaf.deleted, leaf.highestRevision);
     this.#addSibling(last, separatorOf(below, above), leaf);
+  }
+
+  /** Shares the cells of a full leaf with its neighbours, so that it need not be split. */
+  #spill(leaf: Page): void {
+    const leaves = leavesAround(leaf, SPILL.leaves);
+    // A leaf that gets most of the new keys would be full again at once.
+    const inserted = leaves.reduce((sum, one) => sum + one.inserted, 0);
+    if (leaves.length === 1 || leaf.inserted > HOT_SHARE * inserted) return;
+    const pages = Math.max(leaves.length, this.#pagesFor(leaves, SPILL.fill));
+    const parts = redistribute(leaves, pages, this.#maxCells);
+    if (parts.length <= pages) this.#replaceLeaves(leaves, parts);
+  }
+
+  #pagesFor(leaves: readonly Page[], fill: number): number {
+    let pages = 0;
+    for (const { count, usedBytes } of leaves) {
+      pages += Math.max(usedBytes / PAGE_BYTES, count / this.#maxCells);
+    }
+    return Math.ceil(pages / fill);
+  }
+
+  /** Replaces consecutive children of one parent by a leaf for each part. The entries are the same. */
+  #replaceLeaves(leaves: readonly Page[], parts: readonly Part[]): void {
+    const [first, ...others] = parts.map(({ prefix, ranges }) => {
+      const leaf = this.pool.take();
+      leaf.copyCells(prefix, ranges);
+      leaf.summarize();
+      return leaf;
+    });
+    const [old] = leaves;
+    assert(old?.parent !== undefined && first !== undefined, 'neighbouring leaves have a parent');
+    const { parent } = old;
+    const live = this.#root?.live;
+    const index = parent.indexOf(old);
+    for (const leaf of leaves) {
+      this.account(parent, 0 - leaf.live, 0 - leaf.deleted, 0);
+      if (leaf !== old) parent.remove(index);
+      this.#release(leaf);
+    }
+    parent.children?.splice(index, leaves.length, first);
+    first.parent = parent;
+    this.account(parent, first.live, first.deleted, first.highestRevision);
+    for (const [at, leaf] of others.entries()) this.#addLeaf(others[at - 1] ?? first, leaf);
+    assert(this.#root?.live === live, 'leaves that share their cells lose no entry');
+    if (parts.length < leaves.length) this.#shrink(parent);
+  }
+
+  #release(page: Page): void {
+    this.#thinned.delete(page);
+    this.pool.release(page);
   }
 
   /** Gives the page these cells. If they are too many, those from about `wantedCut` on move out. */
@@ -133,7 +229,7 @@ export class PageTree {
   /** Takes a page out of the tree that has no entries in or below it any more. */
   #drop(page: Page): void {
     const { parent } = page;
-    this.pool.release(page);
+    this.#release(page);
     if (parent?.children === undefined) {
       this.#root = undefined;
       return;
@@ -177,6 +273,7 @@ export class PageTree {
     left.setCells(cells);
     if (left.children !== undefined) adopt(left, left.children.concat(right.children ?? []));
     left.add(right.live, right.deleted, right.highestRevision);
+    if (left.children === undefined) this.#thinned.add(left);
     this.#drop(right);
     return true;
   }
@@ -189,6 +286,14 @@ export class PageTree {
 function cutOfRun(cells: readonly Cell[], end: number): number {
   const isSpoilt = prefixOf(cells.slice(0, end)).length > prefixOf(cells).length;
   return isSpoilt ? end : Math.min(end, Math.floor(cells.length * RUN_FILL));
+}
+
+/** Up to `count` consecutive children of the leaf's parent, with the leaf near their middle. */
+function leavesAround(leaf: Page, count: number): readonly Page[] {
+  const siblings = leaf.parent?.children ?? [leaf];
+  const centered = siblings.indexOf(leaf) - (count >> 1);
+  const first = Math.max(0, Math.min(centered, siblings.length - count));
+  return siblings.slice(first, first + count);
 }
 
 function adopt(parent: Page, children: Page[]): void {

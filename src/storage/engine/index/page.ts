@@ -29,6 +29,13 @@ export interface Slab {
   readonly codec: EntryCodec;
 }
 
+/** The cells of a page from `first` to before `end`. */
+export interface CellRange {
+  readonly page: Page;
+  readonly first: number;
+  readonly end: number;
+}
+
 const COUNT_BYTES = 2;
 const WORD_BYTES = 4;
 
@@ -45,6 +52,9 @@ export class Page {
   highestRevision = 0;
   /** Where the next cell goes if keys arrive in ascending order. */
   nextInRun = 0;
+  /** Cells inserted since the last `setCells`. */
+  inserted = 0;
+  isFree = true;
   readonly #slab: Slab;
   readonly #base: number;
 
@@ -96,6 +106,28 @@ export class Page {
     return child;
   }
 
+  indexOf(child: Page): number {
+    const index = this.children?.indexOf(child) ?? -1;
+    assert(index >= 0, 'a page of the index is a child of its parent');
+    return index;
+  }
+
+  isSorted(): boolean {
+    const { view } = this.#slab;
+    let lastAt = 0;
+    let lastLength = 0;
+    for (let i = 0; i < this.count; i += 1) {
+      const cell = this.#base + this.#offset(i);
+      const length = suffixLength(view, cell);
+      const at = cell + lengthBytes(length);
+      const order = compare(view, lastAt, view, at, Math.min(lastLength, length));
+      if (i > 0 && (order || lastLength - length) >= 0) return false;
+      lastAt = at;
+      lastLength = length;
+    }
+    return true;
+  }
+
   /** Tagged, like the result of `taggedKey`. */
   prefix(): string {
     return this.#slab.bytes.toString('latin1', this.#base, this.#base + this.#offset(0));
@@ -139,6 +171,7 @@ export class Page {
     this.#moveCells(index, length);
     for (let i = this.count; i >= index; i -= 1) this.#setOffset(i + 1, this.#offset(i) + length);
     this.count += 1;
+    this.inserted += 1;
     this.#copy(probe, from, this.#writeLength(this.#base + this.#offset(index), keyLength));
     return true;
   }
@@ -184,6 +217,7 @@ export class Page {
     const prefix = prefixOf(cells);
     let at = this.#writeText(this.#base, prefix, 0);
     this.count = 0;
+    this.inserted = 0;
     for (const { entry, key } of cells) {
       this.#setOffset(this.count, at - this.#base);
       this.count += 1;
@@ -194,21 +228,77 @@ export class Page {
     assert(this.usedBytes <= PAGE_BYTES, 'a page of the index overflows');
   }
 
+  /** The size of a cell with its offset, here or in a page whose prefix has another length. */
+  cellBytes(index: number, prefixLength?: number): number {
+    const at = this.#offset(index);
+    const bytes = this.#offset(index + 1) - at + OFFSET_BYTES;
+    const growth = prefixLength === undefined ? 0 : this.#offset(0) - prefixLength;
+    if (growth === 0) return bytes;
+    const length = suffixLength(this.#slab.view, this.#base + at);
+    return bytes + growth + lengthBytes(length + growth) - lengthBytes(length);
+  }
+
+  /** Fills an empty page with cells of other pages. They must fit, and have this prefix. */
+  copyCells(prefix: string, ranges: readonly CellRange[]): void {
+    this.#setOffset(0, this.#writeText(this.#base, prefix, 0) - this.#base);
+    for (const range of ranges) {
+      if (range.page.#offset(0) === prefix.length) this.#appendUnchanged(range);
+      else this.#appendWithNewPrefix(range);
+    }
+    assert(this.usedBytes <= PAGE_BYTES, 'a page of the index overflows');
+  }
+
+  #appendUnchanged({ end, first, page }: CellRange): void {
+    const at = this.#offset(this.count);
+    const from = page.#offset(first);
+    const cells = page.#slab.bytes.subarray(page.#base + from, page.#base + page.#offset(end));
+    this.#slab.bytes.set(cells, this.#base + at);
+    for (let i = first + 1; i <= end; i += 1) {
+      this.count += 1;
+      this.#setOffset(this.count, at + page.#offset(i) - from);
+    }
+  }
+
+  #appendWithNewPrefix({ end, first, page }: CellRange): void {
+    const { bytes } = this.#slab;
+    const source = page.#slab.bytes;
+    const growth = page.#offset(0) - this.#offset(0);
+    const gained = page.prefix().slice(this.#offset(0));
+    let at = this.#base + this.#offset(this.count);
+    for (let i = first; i < end; i += 1) {
+      const cell = page.#base + page.#offset(i);
+      const length = suffixLength(page.#slab.view, cell);
+      at = this.#writeText(this.#writeLength(at, length + growth), gained, 0);
+      const from = cell + lengthBytes(length) + Math.max(0, -growth);
+      at += copyBytes(source, from, page.#base + page.#offset(i + 1), bytes, at);
+      this.count += 1;
+      this.#setOffset(this.count, at - this.#base);
+    }
+  }
+
   /** Works out the counts and the highest revision from the entries or the children. */
-  summarize(): void {
-    this.live = 0;
-    this.deleted = 0;
-    this.highestRevision = 0;
+  summary(): Pick<Page, 'live' | 'deleted' | 'highestRevision'> {
+    const sum = { live: 0, deleted: 0, highestRevision: 0 };
     if (this.children !== undefined) {
-      for (const child of this.children) this.add(child.live, child.deleted, child.highestRevision);
-      return;
+      for (const child of this.children) {
+        sum.live += child.live;
+        sum.deleted += child.deleted;
+        sum.highestRevision = Math.max(sum.highestRevision, child.highestRevision);
+      }
+      return sum;
     }
     const { codec } = this.#slab;
     for (let i = 0; i < this.count; i += 1) {
       const at = this.#entryAt(i);
-      const deleted = codec.isDeleted(at) ? 1 : 0;
-      this.add(1 - deleted, deleted, codec.revision(at));
+      if (codec.isDeleted(at)) sum.deleted += 1;
+      else sum.live += 1;
+      sum.highestRevision = Math.max(sum.highestRevision, codec.revision(at));
     }
+    return sum;
+  }
+
+  summarize(): void {
+    Object.assign(this, this.summary());
   }
 
   add(live: number, deleted: number, revision: number): void {
@@ -292,12 +382,16 @@ export class Page {
   }
 
   #copy(probe: Probe, from: number, to: number): void {
-    const { bytes } = this.#slab;
-    const source = probe.bytes;
-    const length = probe.end - from;
-    if (length > 2 * SHORT_BYTES) source.copy(bytes, to, from, probe.end);
-    else for (let i = 0; i < length; i += 1) bytes[to + i] = source[from + i] ?? 0;
+    copyBytes(probe.bytes, from, probe.end, this.#slab.bytes, to);
   }
+}
+
+/** Returns the number of bytes. */
+function copyBytes(source: Buffer, from: number, end: number, target: Buffer, to: number): number {
+  const length = end - from;
+  if (length > 2 * SHORT_BYTES) source.copy(target, to, from, end);
+  else for (let i = 0; i < length; i += 1) target[to + i] = source[from + i] ?? 0;
+  return length;
 }
 
 function suffixLength(view: DataView, cell: number): number {

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compareKeys, type Key, MAX_KEY_BYTES } from '../../../../src/kv/key.ts';
@@ -55,6 +56,7 @@ const steps = fc.oneof(
   fc.record({ type: fc.constant('overwrite'), nth: fc.nat(), entry: entries }),
   fc.record({ type: fc.constant('fill'), key: keys, count: fc.nat(200), entry: entries }),
   fc.record({ type: fc.constant('delete'), key: keys }),
+  fc.record({ type: fc.constant('compact'), pages: fc.nat(100) }),
   fc.record({ type: fc.constant('thin'), nth: fc.nat(), count: fc.nat(300), spare: fc.nat(9) }),
   fc.record({
     type: fc.constant('read'),
@@ -88,6 +90,7 @@ class Twins {
   run(step: Step): void {
     if (step.type === 'set') this.set(step.key, step.entry);
     else if (step.type === 'delete') this.delete(step.key);
+    else if (step.type === 'compact') this.index.compact(step.pages);
     else if (step.type === 'read') this.read(step);
     else if (step.type === 'export') this.exportPage();
     else if (step.type === 'overwrite') {
@@ -160,6 +163,9 @@ class Twins {
     expectSame(this.index.size, this.map.size);
     expectSame(this.index.live, this.pairs.filter(([, entry]) => !entry.isDeleted).length);
     this.read({ start: '', end: undefined, revision: -1, limit: Infinity });
+    // An export asserts the invariants of each page.
+    let page = this.index.exportPage(undefined);
+    while (page !== undefined) page = this.index.exportPage(page.last);
   }
 }
 
@@ -214,6 +220,8 @@ const COUNT = 20_000;
 const numbered = (i: number): Key => `key-${String(i).padStart(8, '0')}`;
 const shuffled = (i: number): number => (i * i * 10 + i * 7_919) % COUNT;
 
+const random = (i: number): Key => createHash('md5').update(`${i}`).digest('hex');
+
 function indexOf(keyOf: (i: number) => Key, index = new KeyIndex()): KeyIndex {
   for (let i = 0; i < COUNT; i += 1) index.set(keyOf(i), entryOf(i));
   return index;
@@ -257,6 +265,34 @@ describe('the index of keys', () => {
     expect(index.bytes).toBeLessThan(bytes / 15);
     indexOf((i) => `new-${numbered(i)}`, index);
     expect(index.allocatedBytes).toBe(allocatedBytes);
+  });
+
+  it.each([
+    ['random keys', random, 4],
+    ['random keys', random, 10],
+    ['ascending keys', numbered, 4],
+    ['long keys', (i: number) => random(i).repeat(8), 4],
+    ['keys of any length', (i: number) => random(i).repeat(1 + (i % 31)), 4],
+  ])('gives back three quarters of the memory of deleted %s, each time (%#)', (_, keyOf, nth) => {
+    const index = indexOf(keyOf);
+    const full = index.bytes;
+    let keys = Array.from({ length: COUNT }, (_, i) => keyOf(i));
+    let next = COUNT;
+    for (let round = 0; round < 3; round += 1) {
+      const deleted = keys.filter((_, at) => at % nth === 0).toSorted(compareKeys);
+      const share = deleted.length / keys.length;
+      keys = keys.filter((_, at) => at % nth !== 0);
+      for (const key of deleted) index.delete(key);
+      expect(index.compact(Infinity)).toBe(true);
+      expect(1 - index.bytes / full).toBeGreaterThan(0.75 * share);
+      const kept = keys.length;
+      for (; index.bytes < full; next += 1) {
+        index.set(keyOf(next), entryOf(next));
+        keys.push(keyOf(next));
+      }
+      expect(keys.length - kept).toBeGreaterThan(0.75 * deleted.length);
+    }
+    expect(keys.filter((key) => index.get(key) === undefined)).toEqual([]);
   });
 
   it('exports nothing of a deleted key, and refuses pages that are cut or out of order', () => {

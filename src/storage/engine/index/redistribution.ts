@@ -1,0 +1,67 @@
+/** Plans how neighbouring leaves share their cells evenly. It decodes only the keys at the cuts. */
+import { assert } from '../../../paxos/assert.ts';
+import { commonLength, OFFSET_BYTES, PAGE_BYTES } from './cells.ts';
+import type { CellRange, Page } from './page.ts';
+
+/** The content of one new leaf. */
+export interface Part {
+  readonly prefix: string;
+  readonly ranges: readonly CellRange[];
+}
+
+/**
+ * Cuts the cells of the leaves into `pages` parts of about equal size. Every part fits into a page,
+ * so there may be more of them: cells are not divisible, and prefixes may get shorter.
+ */
+export function redistribute(leaves: readonly Page[], pages: number, maxCells: number): Part[] {
+  /** The size of the cells before each cell of all the leaves, and then of all. */
+  const offsets = [0];
+  let total = 0;
+  for (const leaf of leaves) {
+    for (let i = 0; i < leaf.count; i += 1) {
+      total += leaf.cellBytes(i);
+      offsets.push(total);
+    }
+  }
+  const parts: Part[] = [];
+  for (let first = 0; first < offsets.length - 1;) {
+    const from = offsets[first] ?? total;
+    const until = from + (total - from) / Math.max(1, pages - parts.length);
+    let end = first + 1;
+    while (end - first < maxCells && (offsets[end] ?? total) < until) end += 1;
+    let part = partOf(leaves, first, end);
+    while (!fits(part)) {
+      end -= 1 + ((end - first) >> 4);
+      part = partOf(leaves, first, end);
+    }
+    parts.push(part);
+    first = end;
+  }
+  return parts;
+}
+
+/** `first` and `end` count the cells of all the leaves. */
+function partOf(leaves: readonly Page[], first: number, end: number): Part {
+  const ranges: CellRange[] = [];
+  let before = 0;
+  for (const page of leaves) {
+    const from = Math.max(0, first - before);
+    const to = Math.min(page.count, end - before);
+    if (from < to) ranges.push({ page, first: from, end: to });
+    before += page.count;
+  }
+  const [head] = ranges;
+  const tail = ranges.at(-1);
+  assert(head !== undefined && tail !== undefined, 'a single cell fits into a page');
+  const lowest = head.page.taggedKey(head.first);
+  const highest = tail.page.taggedKey(tail.end - 1);
+  return { prefix: lowest.slice(0, commonLength(lowest, highest)), ranges };
+}
+
+function fits({ prefix, ranges }: Part): boolean {
+  let bytes = prefix.length + OFFSET_BYTES;
+  for (const { end, first, page } of ranges) {
+    for (let i = first; i < end; i += 1) bytes += page.cellBytes(i, prefix.length);
+  }
+  return bytes <= PAGE_BYTES;
+}
