@@ -24,7 +24,7 @@ import { memberOf, type Membership } from './paxos/membership.ts';
 import { Host } from './host/host.ts';
 import type { StorageOpened } from './host/host-options.ts';
 import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from './replica/limits.ts';
-import { usableBytesOf } from './replica/memory-pressure.ts';
+import { usableBytesOf } from './replica/memory-shares.ts';
 import type { Clock, Scheduler } from './replica/ports.ts';
 import { mostConnectionsOf } from './config/connection-limit.ts';
 import { keyMemoryOf, memoryLimitOf } from './config/memory-limit.ts';

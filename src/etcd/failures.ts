@@ -139,6 +139,7 @@ const NOT_DONE: Readonly<Record<NotDoneReason, Failure>> = {
   closing: FAILURES.stopped,
   diskFull: FAILURES.noSpace,
   memoryFull: FAILURES.noMemory,
+  responsesFull: FAILURES.tooManyRequests,
   removed: FAILURES.removed,
   levelTooLow: FAILURES.levelTooLow,
 };

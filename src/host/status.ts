@@ -9,7 +9,7 @@ import type { Leader, ReplicaStatus, SnapshotTransfer } from './api.ts';
 import type { MemberStatus } from '../replica/peers.ts';
 import { levelProblem, reportOf } from '../replica/membership/change-report.ts';
 import type { RoleStatus } from './replica-events.ts';
-import { memoryWarning } from '../replica/memory-pressure.ts';
+import { memoryWarning, responseMemoryWarning } from '../replica/memory-pressure.ts';
 import type { Replica } from '../replica/replica.ts';
 import { SUSPECT_ADVICE } from '../replica/lost-writes.ts';
 
@@ -34,6 +34,7 @@ export function runningStatus(
     peers.missingVoters(core),
     replica.diskPressure.warning,
     memoryWarning(replica.memoryPressure.level),
+    responseMemoryWarning(replica.memoryPressure.responseLevel),
     replica.divergence.warning,
     upgradeWarning(replica),
   ];

@@ -8,19 +8,16 @@ import {
   type ApplyContext,
   type Applying,
   type LifetimeChange,
-  scanned,
   type View,
   type Write,
 } from './apply-context.ts';
 import { applySteps, isOnOneKey, type KeyOperation } from './apply.ts';
 import {
-  dueRange,
+  expireResponses,
   isDecided,
   findKeptAnswer,
   keepAnswer,
-  MAX_DUE,
   type IdempotencyLimits,
-  usedToKeep,
 } from './idempotency.ts';
 import { isOpen } from './leases/lock-and-lease-grants.ts';
 import { LeaseDraft, lockOf } from './leases/lease-draft.ts';
@@ -75,17 +72,15 @@ export function* commandSteps(
   context: ApplyContext,
   limits: CommandLimits,
 ): Applying<CommandApplied> {
-  const { idempotency } = command;
+  const { idempotency, operation } = command;
+  if (operation.type === 'expire' && operation.responses)
+    return yield* expireResponses(view, context);
   if (idempotency === undefined) return yield* fencedSteps(view, command, context, limits);
-  yield* loaded(view, usedToKeep(idempotency, []));
   const known = yield* knownAnswer(view, command, context);
   if (known !== undefined) return { writes: [], answer: known };
-  const due = dueRange(view, context.timeMs);
-  const queue = due === undefined ? [] : yield* scanned(view, due, MAX_DUE + 1);
   const applied = yield* fencedSteps(view, command, context, limits);
   if (!isDecided(applied.answer)) return applied;
-  yield* loaded(view, usedToKeep(idempotency, queue));
-  return keepAnswer(view, idempotency, applied, { ...context, queue, limits: limits.idempotency });
+  return yield* keepAnswer(view, idempotency, applied, context, limits.idempotency);
 }
 
 /** The answer to a repeated request; `undefined` if the command must be applied. */
@@ -94,10 +89,8 @@ function* knownAnswer(
   { idempotency, operation }: Command,
   context: ApplyContext,
 ): Applying<CommandAnswer | undefined> {
-  const judged = idempotency === undefined ? undefined : findKeptAnswer(view, idempotency, context);
-  if (judged?.type !== 'known') return undefined;
-  const { answer } = judged;
-  if (answer.type !== 'replayed') return answer;
+  const answer = idempotency && (yield* findKeptAnswer(view, idempotency, context));
+  if (answer?.type !== 'replayed') return answer;
   return (yield* isOpen(view, operation, answer.answer, context)) ? undefined : answer;
 }
 

@@ -26,6 +26,8 @@ export interface ApplyContext extends Moment {
    * where every kept answer creates a revision.
    */
   readonly deferredAnswers?: number;
+  /** Whether responses are stored as from cluster level 5 on (responses/generations.ts). */
+  readonly hasGenerations?: boolean;
 }
 
 /** The store as the previous operations left it. */

@@ -10,14 +10,20 @@
  * An answer is kept for at least `keepMs` of cluster time. If there is no room for another answer,
  * the request is refused and nothing is done. Answers are never dropped early.
  */
-import { decodeAnswer, encodeAnswer } from './answer-codec.ts';
+import { encodeAnswer } from './answer-codec.ts';
 import type { CommandAnswer, KeptAnswer } from './answer.ts';
-import type { Applied, View, Write } from './apply-context.ts';
-import { ByteReader, ByteWriter, countLength } from './bytes.ts';
+import type { Applied, ApplyContext, Applying, Moment, View, Write } from './apply-context.ts';
 import { MAX_DEFERRED_ANSWER_BYTES, MAX_DEFERRED_ANSWERS } from './deferred-writes.ts';
-import type { KeyRange } from './key-range.ts';
-import type { Key } from './key.ts';
-import { unprefixed, systemItem, systemKey } from './system-records.ts';
+import { expireQueue, findInQueue, insertIntoQueue } from './responses/expiry-queue.ts';
+import {
+  expireGenerations,
+  findInGenerations,
+  insertIntoGeneration,
+} from './responses/generations.ts';
+import { decodeResponse, encodeResponse, type RecordChange } from './responses/stored-response.ts';
+import { systemItem, systemKey } from './system-records.ts';
+
+export { HASH_BYTES, MAX_KEPT_BYTES } from './responses/stored-response.ts';
 
 export interface IdempotencyKey {
   /** The key: 1 to `MAX_IDEMPOTENCY_KEY_BYTES` bytes. */
@@ -41,33 +47,11 @@ export const DEFAULT_IDEMPOTENCY_LIMITS: IdempotencyLimits = {
 };
 
 export const MAX_IDEMPOTENCY_KEY_BYTES = 255;
-export const HASH_BYTES = 32;
-/** Larger answers are kept without the data that they returned. */
-export const MAX_KEPT_BYTES = 65_536;
-/** Each new answer deletes at most this many expired ones. */
-export const MAX_DUE = 8;
+/** One command deletes at most this many expired responses of each layout. */
+const MAX_EXPIRED_RESPONSES = 2_048;
 
-const KEPT = 'o';
-const QUEUE = 'q';
-const COUNTERS: Key = systemKey('c');
-const TIME_BYTES = 8;
-const BYTE = 256;
-
-/** A kept answer. */
-interface Kept {
-  readonly hash: Uint8Array;
-  readonly untilMs: number;
-  readonly isCut: boolean;
-  readonly answer: KeptAnswer;
-  readonly bytes: number;
-}
-
-interface Counters {
-  readonly entries: number;
-  readonly bytes: number;
-  /** No answer expires before this time. */
-  readonly dueMs: number;
-}
+/** Holds the stored responses of both layouts (responses/), and nothing else. */
+export const RESPONSE_RECORDS = { start: systemKey('o'), end: systemKey('r') } as const;
 
 /** Like `Applied`, for a request with an idempotency key. */
 interface IdempotentlyApplied {
@@ -77,33 +61,17 @@ interface IdempotentlyApplied {
   readonly answer: CommandAnswer;
 }
 
-const NO_COUNTERS: Counters = { entries: 0, bytes: 0, dueMs: 0 };
-
-/** Whether a request is new or a repetition. */
-type KeptAnswerSearch =
-  | { readonly type: 'new' }
-  | { readonly type: 'known'; readonly answer: CommandAnswer };
-
-/** The records that are read for a request. `queue` is as for `keepAnswer`. */
-export function usedToKeep({ key }: IdempotencyKey, queue: readonly Key[]): readonly Key[] {
-  return [COUNTERS, recordKey(key), ...queue.map((queued) => recordKey(keyOfQueued(queued)))];
-}
-
-/** `timeMs` is the cluster time of the slot. */
-export function findKeptAnswer(
-  view: Pick<View, 'item'>,
-  idempotency: IdempotencyKey,
-  { revision, timeMs }: { readonly revision: number; readonly timeMs: number },
-): KeptAnswerSearch {
-  const kept = keptOf(view, idempotency.key);
-  if (kept === undefined || kept.untilMs <= timeMs) return { type: 'new' };
-  if (!isSame(kept.hash, idempotency.hash)) return known({ type: 'onceMismatch', revision });
-  const { answer, isCut } = kept;
-  return known({ type: 'replayed', revision, answer, isCut });
-}
-
-function known(answer: CommandAnswer): KeptAnswerSearch {
-  return { type: 'known', answer };
+/** The answer to a repeated request; `undefined` if the request is new. */
+export function* findKeptAnswer(
+  view: View,
+  { hash, key }: IdempotencyKey,
+  { revision, timeMs }: Moment,
+): Applying<CommandAnswer | undefined> {
+  const encoded = (yield* findInGenerations(view, key, timeMs)) ?? (yield* findInQueue(view, key));
+  const kept = encoded === undefined ? undefined : decodeResponse(encoded);
+  if (kept === undefined || kept.untilMs <= timeMs) return undefined;
+  if (!isSame(kept.hash, hash)) return { type: 'onceMismatch', revision };
+  return { type: 'replayed', revision, answer: kept.answer, isCut: kept.isCut };
 }
 
 /** Answers that mean "try again later" are not kept, so that the client can reuse the same key. */
@@ -111,56 +79,54 @@ export function isDecided({ type }: KeptAnswer): boolean {
   return type !== 'tooManyLeases' && type !== 'tooManyWaiters' && type !== 'lockLeft';
 }
 
-/** The range of answers that may have expired; `undefined` if there are none. */
-export function dueRange(view: Pick<View, 'item'>, timeMs: number): KeyRange | undefined {
-  const { dueMs, entries } = countersOf(view);
-  if (entries === 0 || dueMs > timeMs) return undefined;
-  // Starts at `dueMs`, because a scan would go through the history of all records deleted before
-  // it.
-  return { start: queueKey(dueMs, ''), end: systemKey(`${QUEUE}${'\xff'.repeat(TIME_BYTES)}`) };
+/** Adds what stores the answer to the writes of a request, or refuses the request. */
+export function* keepAnswer(
+  view: View,
+  idempotency: IdempotencyKey,
+  applied: Applied,
+  context: ApplyContext,
+  limits: IdempotencyLimits,
+): Applying<IdempotentlyApplied> {
+  const { hasGenerations = false, revision, timeMs } = context;
+  const untilMs = Math.ceil(timeMs + limits.keepMs);
+  const waits = canDefer(applied, context.deferredAnswers);
+  const answer = waits ? applied.answer : { ...applied.answer, revision: revision + 1 };
+  const { hash, key } = idempotency;
+  const response = { key, untilMs, encoded: encodeResponse(hash, untilMs, answer) };
+  const { bytes, changes, entries } = hasGenerations
+    ? yield* insertIntoGeneration(view, response, timeMs, limits.keepMs)
+    : yield* insertIntoQueue(view, response, timeMs);
+  const isFull = entries > limits.entries || bytes > limits.bytes;
+  // A request that has waited for a lock must be able to replace its answer with the final one.
+  if (isFull && !(hasGenerations && (yield* findKeptAnswer(view, idempotency, context)))) {
+    return { writes: [], answer: { type: 'onceFull', revision } };
+  }
+  const writes = [
+    ...applied.writes,
+    ...(applied.deferred ?? []),
+    ...writesOf(view, changes, revision + 1),
+  ];
+  return waits ? { writes: [], deferred: writes, answer } : { writes, answer };
 }
 
 /**
- * Keeps the answer to a new request and deletes expired ones. `queue` must hold the first `MAX_DUE`
- * + 1 keys of `dueRange`, or none if that is `undefined`.
+ * Deletes a batch of expired responses. It always creates a revision. Any leader may order it, even
+ * a deposed one: it deletes only what `findKeptAnswer` already ignores.
  */
-export function keepAnswer(
-  view: Pick<View, 'item'>,
-  idempotency: IdempotencyKey,
-  applied: Applied,
-  at: {
-    readonly revision: number;
-    readonly timeMs: number;
-    readonly queue: readonly Key[];
-    readonly limits: IdempotencyLimits;
-    /** See `ApplyContext`. */
-    readonly deferredAnswers?: number;
-  },
-): IdempotentlyApplied {
-  const { limits, queue, timeMs } = at;
-  const revision = at.revision + 1;
-  const writes: Write[] = [...applied.writes, ...(applied.deferred ?? [])];
-  const write = (key: Key, value: Uint8Array | undefined): void => {
-    const item = value === undefined ? undefined : systemItem(view.item(key), value, revision);
-    writes.push({ key, item });
-  };
-  const untilMs = Math.ceil(timeMs + limits.keepMs);
-  const own = { key: idempotency.key, untilMs };
-  const counters = deleteExpired(view, own, at, write);
-  const waits = canDefer(applied, at.deferredAnswers);
-  const answer = waits ? applied.answer : { ...applied.answer, revision };
-  const kept = encodeKept(idempotency.hash, untilMs, answer);
-  const bytes = counters.bytes + idempotency.key.length + kept.length;
-  const isFull = counters.entries >= limits.entries || bytes > limits.bytes;
-  if (isFull) return { writes: [], answer: { type: 'onceFull', revision: at.revision } };
-  write(recordKey(idempotency.key), kept);
-  write(queueKey(untilMs, idempotency.key), new Uint8Array());
-  const [left] = queue.filter((queued, at) => at >= MAX_DUE || untilOf(queued) > timeMs);
-  const isUnread = queue.length === 0 && counters.entries > 0;
-  const nextMs = isUnread ? counters.dueMs : untilMs;
-  const dueMs = left === undefined ? nextMs : untilOf(left);
-  write(COUNTERS, encodeCounters({ entries: counters.entries + 1, bytes, dueMs }));
-  return waits ? { writes: [], deferred: writes, answer } : { writes, answer };
+export function* expireResponses(view: View, { revision, timeMs }: Moment): Applying<Applied> {
+  const changes = [
+    ...(yield* expireQueue(view, timeMs, MAX_EXPIRED_RESPONSES)),
+    ...(yield* expireGenerations(view, timeMs, MAX_EXPIRED_RESPONSES)),
+  ];
+  const writes = writesOf(view, changes, revision + 1);
+  return { writes, answer: { type: 'expired', revision: revision + 1, deleted: 0 } };
+}
+
+function writesOf(view: View, changes: readonly RecordChange[], revision: number): Write[] {
+  return changes.map(([key, value]) => ({
+    key,
+    item: value === undefined ? undefined : systemItem(view.item(key), value, revision),
+  }));
 }
 
 /** Whether the answer can be kept without creating a revision. */
@@ -168,114 +134,6 @@ function canDefer({ answer, writes }: Applied, deferredAnswers: number | undefin
   if (writes.length > 0 || deferredAnswers === undefined) return false;
   if (deferredAnswers >= MAX_DEFERRED_ANSWERS) return false;
   return encodeAnswer(answer).length <= MAX_DEFERRED_ANSWER_BYTES;
-}
-
-/** Deletes up to `MAX_DUE` expired answers, and an expired answer under the request's own key. */
-function deleteExpired(
-  view: Pick<View, 'item'>,
-  own: { readonly key: string; readonly untilMs: number },
-  { queue, timeMs }: { readonly queue: readonly Key[]; readonly timeMs: number },
-  write: (key: Key, value: Uint8Array | undefined) => void,
-): Counters {
-  let { bytes, entries } = countersOf(view);
-  const { dueMs } = countersOf(view);
-  const gone = new Set<string>();
-  const forget = (key: string): void => {
-    const kept = gone.has(key) ? undefined : keptOf(view, key);
-    if (kept === undefined) return;
-    gone.add(key);
-    entries -= 1;
-    bytes -= key.length + kept.bytes;
-    // Records that are about to be written again are not deleted first.
-    const isOwn = key === own.key;
-    if (!isOwn || kept.untilMs !== own.untilMs) write(queueKey(kept.untilMs, key), undefined);
-    if (!isOwn) write(recordKey(key), undefined);
-  };
-  for (const queued of queue.slice(0, MAX_DUE)) {
-    if (untilOf(queued) <= timeMs) forget(keyOfQueued(queued));
-  }
-  forget(own.key);
-  return { entries, bytes, dueMs };
-}
-
-/** An answer that is too large is kept without the data that it returned. */
-function encodeKept(hash: Uint8Array, untilMs: number, answer: KeptAnswer): Uint8Array {
-  const whole = encodeAnswer(answer);
-  const isCut = whole.length > MAX_KEPT_BYTES;
-  const bytes = isCut ? encodeAnswer(cut(answer)) : whole;
-  const writer = new ByteWriter(HASH_BYTES + countLength(untilMs) + 1 + bytes.length);
-  writer.writeBytes(hash);
-  writer.writeCount(untilMs);
-  writer.writeByte(isCut ? 1 : 0);
-  writer.writeBytes(bytes);
-  return writer.finish();
-}
-
-function cut(answer: KeptAnswer): KeptAnswer {
-  if (answer.type === 'transaction') return { ...answer, results: [] };
-  if (answer.type === 'put') {
-    const { prev: _, ...rest } = answer;
-    return rest;
-  }
-  if (answer.type === 'deleted') {
-    const { prev: _, ...rest } = answer;
-    return rest;
-  }
-  if (answer.type === 'guardsFailed') return { ...answer, failed: [] };
-  return answer;
-}
-
-function keptOf(view: Pick<View, 'item'>, key: string): Kept | undefined {
-  const item = view.item(recordKey(key));
-  if (item === undefined) return undefined;
-  const reader = new ByteReader(item.value, 'kept answer');
-  const hash = reader.readBytes(HASH_BYTES);
-  const untilMs = reader.readCount();
-  const isCut = reader.readByte() === 1;
-  const answer = decodeAnswer(reader.readBytes(reader.remaining));
-  return { hash, untilMs, isCut, answer, bytes: item.value.length };
-}
-
-function countersOf(view: Pick<View, 'item'>): Counters {
-  const item = view.item(COUNTERS);
-  if (item === undefined) return NO_COUNTERS;
-  const reader = new ByteReader(item.value, 'counters');
-  return { entries: reader.readCount(), bytes: reader.readCount(), dueMs: reader.readCount() };
-}
-
-function encodeCounters({ bytes, dueMs, entries }: Counters): Uint8Array {
-  const length = countLength(entries) + countLength(bytes) + countLength(dueMs);
-  const writer = new ByteWriter(length);
-  writer.writeCount(entries);
-  writer.writeCount(bytes);
-  writer.writeCount(dueMs);
-  return writer.finish();
-}
-
-function recordKey(key: string): Key {
-  return systemKey(KEPT + key);
-}
-
-/** Keys of the queue are sorted by time. */
-function queueKey(untilMs: number, key: string): Key {
-  let time = '';
-  let rest = untilMs;
-  for (let left = TIME_BYTES; left > 0; left -= 1) {
-    time = String.fromCharCode(rest % BYTE) + time;
-    rest = Math.floor(rest / BYTE);
-  }
-  return systemKey(QUEUE + time + key);
-}
-
-function keyOfQueued(queued: Key): string {
-  return unprefixed(queued).slice(1 + TIME_BYTES);
-}
-
-function untilOf(queued: Key): number {
-  let untilMs = 0;
-  const name = unprefixed(queued);
-  for (let at = 1; at <= TIME_BYTES; at += 1) untilMs = untilMs * BYTE + name.charCodeAt(at);
-  return untilMs;
 }
 
 function isSame(a: Uint8Array, b: Uint8Array): boolean {

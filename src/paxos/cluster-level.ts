@@ -47,6 +47,8 @@ export const FETCH_STREAMS: Level = 5;
 export const USERS_AND_ROLES: Level = 4;
 /** From this level on, a range delete takes a million keys of any size (kv/range-deletes). */
 export const BULK_DELETES: Level = 5;
+/** From this level on, stored responses are compact, expire by themselves and have a memory limit. */
+export const RESPONSE_GENERATIONS: Level = 5;
 
 /**
  * Level 1 is not written to the record, because version 0.1.0 rejects fields that it does not

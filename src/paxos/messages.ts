@@ -220,6 +220,8 @@ export interface Status {
   readonly disk: RoomLevel;
   /** The room for more keys; absent if there is enough, or below level 4. */
   readonly memory?: RoomLevel;
+  /** The room for responses in the layout of level 5; absent if there is enough, as always below it. */
+  readonly responseMemory?: RoomLevel;
   /** How long its slowest recent disk operation took; absent if that was quick, or below level 4. */
   readonly slowDiskMs?: number;
   /** Up to which write each other replica's log is known to have been durable. */

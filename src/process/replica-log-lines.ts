@@ -2,7 +2,7 @@
 import { unreachable } from '../kv/unreachable.ts';
 import { formatBallot } from '../paxos/ballot.ts';
 import { diskWarning } from '../replica/disk-pressure.ts';
-import { memoryWarning } from '../replica/memory-pressure.ts';
+import { memoryWarning, responseMemoryWarning } from '../replica/memory-pressure.ts';
 import { SUSPECT_ADVICE } from '../replica/lost-writes.ts';
 import type { LogFields } from '../api/logger.ts';
 import type { ReplicaEvent } from '../replica/ports.ts';
@@ -51,6 +51,11 @@ export function replicaLine(event: ReplicaEvent): LogLine {
     case 'disk': {
       const text = diskWarning(event.level) ?? 'the disk has enough free space again';
       return { level: OF_ROOM[event.level], fields: { disk: event.level }, text };
+    }
+    case 'responseMemory': {
+      const text =
+        responseMemoryWarning(event.level) ?? 'there is enough memory for stored responses again';
+      return { level: OF_ROOM[event.level], fields: { responseMemory: event.level }, text };
     }
     case 'memory': {
       const text = memoryWarning(event.level) ?? 'there is enough memory for keys again';

@@ -35,7 +35,13 @@ import { KEY_BYTES, type Pausable } from '../kv/pausable.ts';
 import { areInMemory, usedByAction } from '../kv/used-values.ts';
 import { type Ballot, isHigher } from '../paxos/ballot.ts';
 import type { Command, Slot } from '../paxos/command.ts';
-import { BULK_DELETES, type Level, levelOf, WAITING_ANSWERS } from '../paxos/cluster-level.ts';
+import {
+  BULK_DELETES,
+  type Level,
+  levelOf,
+  RESPONSE_GENERATIONS,
+  WAITING_ANSWERS,
+} from '../paxos/cluster-level.ts';
 import type { Membership } from '../paxos/membership.ts';
 import { SlotWork, type StoreBeforeSlot } from './slot-work.ts';
 import { ballotAfter, timeAfter } from './writes/stamp.ts';
@@ -306,7 +312,9 @@ export class Applier {
     const limits = this.#level >= BULK_DELETES ? this.#bulkLimits : this.#options.limits;
     const { revision, timeMs } = work;
     const waits = this.#level >= WAITING_ANSWERS ? { deferredAnswers: work.waiting.answers } : {};
-    const moment = { id: command.id, revision, timeMs, ballot: store.ballot, ...waits };
+    const hasGenerations = this.#level >= RESPONSE_GENERATIONS;
+    const { ballot } = store;
+    const moment = { id: command.id, revision, timeMs, ballot, hasGenerations, ...waits };
     const goesOn = (bytes: number): boolean => this.#goesOn(bytes);
     const { answer, deferred, writes } = yield* withScans(work, goesOn, (view) => {
       return commandSteps(view, command, moment, limits);

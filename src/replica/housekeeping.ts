@@ -5,6 +5,7 @@ import type { AccessBootstrap } from './access-bootstrap.ts';
 import type { DiskPressure } from './disk-pressure.ts';
 import { DiskProbe, type DiskSpeed, type DiskWaits } from './disk-stalls.ts';
 import type { Expiry } from './writes/expiry.ts';
+import type { ResponseExpiry } from './writes/response-expiry.ts';
 import type { LeadershipTransfer } from './membership/leadership-transfer.ts';
 import type { ReplicaLimits } from './limits.ts';
 import type { LogTrimmer } from './log-trimmer.ts';
@@ -38,6 +39,7 @@ export interface HousekeepingOptions {
   readonly spaceRecovery: SpaceRecovery;
   readonly memoryPressure: MemoryPressure;
   readonly expiry: Expiry;
+  readonly responseExpiry: ResponseExpiry;
   readonly accessBootstrap: AccessBootstrap;
   readonly store: State;
   readonly clock: Clock;
@@ -196,6 +198,7 @@ export class Housekeeping {
     trimmer.tick(nowMs);
     this.#diskProbe.tick(nowMs);
     this.#options.expiry.tick(nowMs);
+    this.#options.responseExpiry.tick(nowMs);
     this.#options.accessBootstrap.tick();
     if (nowMs - this.#sweptAtMs >= limits.requestSweepMs) this.#sweep(nowMs);
     if (nowMs - this.#statusSentAtMs >= limits.statusMs - limits.tickMs / 2) {

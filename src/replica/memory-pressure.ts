@@ -1,40 +1,55 @@
 /**
- * What happens when the keys fill the memory. As with disks (disk-pressure.ts), each replica tells
- * the others how much room it has, and the leader refuses writes before they enter the log.
+ * What happens when the index fills the memory (memory-shares.ts). As with disks (disk-pressure.ts),
+ * each replica tells the others how much room it has, and the leader refuses writes before they
+ * enter the log.
  *
+ * - The history gives way first, which frees the tombstones.
  * - One full voter is enough, and a full leader does not hand over. Every replica holds every key, so
  *   a full one that went on applying new keys would be killed, and could not start again.
  * - Only writes that could create a key are refused. One that passes names only keys that exist, so
  *   it can at worst bring back a key that was deleted while it was on its way.
+ * - When stored responses fill their share, new idempotency keys are refused, those of deletes last.
+ *   No response is dropped early, and retries still get theirs.
  * - A voter that does not answer stops nothing, because nobody would hear that it has room again.
  */
-import { type Operation, writesKey } from '../kv/operation.ts';
+import type { IdempotencyLimits } from '../kv/idempotency.ts';
+import { type ClientCommand, grows, type Operation, writesKey } from '../kv/operation.ts';
+import { queuedRecordKey } from '../kv/responses/expiry-queue.ts';
+import { candidateRecords } from '../kv/responses/generations.ts';
+import type { ReplicaId } from '../paxos/ballot.ts';
+import { levelOf, RESPONSE_GENERATIONS } from '../paxos/cluster-level.ts';
 import { peekClusterTimeMs } from '../paxos/cluster-time.ts';
 import type { RoomLevel } from '../paxos/messages.ts';
 import { COMPACTED_MS } from '../storage/state/state-options.ts';
 import type { State } from '../storage/state/state.ts';
 import { roomLevelOf } from '../storage/watermarks.ts';
 import type { Loop } from './loop.ts';
-import type { WriteOptions } from './outcomes.ts';
+import { HARD_SHARE, type MemoryShares, memorySharesOf, SOFT_SHARE } from './memory-shares.ts';
+import type { NotDoneReason, WriteOptions } from './outcomes.ts';
 import type { MemberStatus } from './peers.ts';
 import type { ReplicaEvent } from './ports.ts';
 
-/** Free shares of the memory for keys. The last tenth takes writes in flight, leases and locks. */
-const SOFT_SHARE = 0.25;
-const HARD_SHARE = 0.1;
 /** While memory is short, the time of the state is at most this far behind. */
 const AGING_MS = 2_000;
-
-/** How much of the memory for keys they can take before new ones are refused. */
-export function usableBytesOf(keyMemoryBytes: number): number {
-  return Math.floor((1 - HARD_SHARE) * keyMemoryBytes);
-}
+/** How much history stays once keys and tombstones exceed each share of the limit. */
+const HISTORY_LIMITS = [
+  { share: 1.25, historyMs: 0 },
+  { share: 1, historyMs: 1_000 },
+  { share: 1 - SOFT_SHARE, historyMs: COMPACTED_MS },
+] as const;
+/** Tombstones below this share of the limit are not worth the history, unless keys are refused. */
+const MIN_TOMBSTONE_SHARE = 1 / 64;
 
 export interface MemoryPressureOptions {
   readonly loop: Loop;
-  readonly store: Pick<State, 'memoryBytes' | 'timeMs' | 'hasKeyInIndex' | 'reclaimer'>;
-  readonly limits: { readonly keyMemoryBytes: number };
+  readonly self: ReplicaId;
+  readonly store: Pick<
+    State,
+    'memoryBytes' | 'index' | 'timeMs' | 'waiting' | 'hasKeyInIndex' | 'reclaimer'
+  >;
+  readonly limits: { readonly keyMemoryBytes: number; readonly idempotency: IdempotencyLimits };
   readonly members: () => readonly MemberStatus[];
+  readonly responseLevelOf: (peer: ReplicaId) => RoomLevel;
   readonly write: (operation: Operation, options: WriteOptions, done: () => void) => void;
   readonly observe: (event: ReplicaEvent) => void;
 }
@@ -42,50 +57,82 @@ export interface MemoryPressureOptions {
 export class MemoryPressure {
   readonly #options: MemoryPressureOptions;
   #level: RoomLevel = 'ok';
+  #responseLevel: RoomLevel = 'ok';
   #isVoterFull = false;
+  #voterResponseLevels: readonly RoomLevel[] = [];
   #isAging = false;
+  #isCuttingHistory = false;
 
   constructor(options: MemoryPressureOptions) {
     this.#options = options;
     this.#measure();
   }
 
-  /** Of this replica. */
+  /** This replica's room for keys. */
   get level(): RoomLevel {
     return this.#level;
+  }
+
+  /** This replica's room for responses. `low`: only for those to writes that add no data. */
+  get responseLevel(): RoomLevel {
+    return this.#responseLevel;
   }
 
   get limitBytes(): number {
     return this.#options.limits.keyMemoryBytes;
   }
 
-  /** Whether this replica leads, and must refuse the operation at the moment. */
-  refuses(operation: Operation): boolean {
+  get shares(): MemoryShares {
+    return memorySharesOf(this.#options.store, this.limitBytes);
+  }
+
+  /** Why this replica, if it leads, must refuse the write at the moment. */
+  refusal(
+    operation: Operation,
+    idempotency: ClientCommand['idempotency'],
+  ): NotDoneReason | undefined {
     const { loop, store } = this.#options;
-    if (!this.#isVoterFull || loop.core.role.name !== 'leader') return false;
-    return writesKey(operation, (key) => !store.hasKeyInIndex(key));
+    if (loop.core.role.name !== 'leader') return undefined;
+    if (this.#isVoterFull && writesKey(operation, (key) => !store.hasKeyInIndex(key))) {
+      return 'memoryFull';
+    }
+    if (idempotency === undefined) return undefined;
+    const levels = this.#voterResponseLevels;
+    const isFull = levels.includes('full') || (levels.includes('low') && grows(operation));
+    return isFull && !this.#mayBeRetry(idempotency.key) ? 'responsesFull' : undefined;
+  }
+
+  #mayBeRetry(key: string): boolean {
+    const { limits, store } = this.#options;
+    const records = candidateRecords(key, store.timeMs, limits.idempotency.keepMs);
+    return [...records, queuedRecordKey(key)].some(
+      (record) => store.hasKeyInIndex(record) || store.waiting.writes.has(record),
+    );
   }
 
   /** Called once per status interval. Followers keep count too, because they may lead next. */
   tick(nowMs: number): void {
+    const { responseLevelOf, self, store } = this.#options;
     this.#measure();
     const members = this.#options.members().filter(({ reachable }) => reachable);
-    const short = members.filter(({ memory }) => memory !== 'ok');
-    this.#isVoterFull = short.some(({ memory, role }) => memory === 'full' && role === 'voter');
-    const isEngine = this.#options.store.memoryBytes > 0;
-    const isDiskFull = isEngine && members.some(({ disk }) => disk === 'full');
-    if (short.length > 0 || isDiskFull) this.#ageHistory(nowMs);
+    const voters = members.filter(({ role }) => role === 'voter');
+    this.#isVoterFull = voters.some(({ memory }) => memory === 'full');
+    this.#voterResponseLevels = voters.map(({ id }) =>
+      id === self ? this.#responseLevel : responseLevelOf(id),
+    );
+    const isDiskFull = store.memoryBytes > 0 && members.some(({ disk }) => disk === 'full');
+    if (isDiskFull || members.some(({ memory }) => memory !== 'ok')) this.#ageHistory(nowMs);
   }
 
   /**
-   * A deleted key takes memory and disk until it leaves the history, which ages only when slots are
-   * applied. There may be none while writes are refused, so the leader orders a command that does
-   * nothing.
+   * A replica of version 0.4.0 ages its history only when slots are applied. There may be none while
+   * writes are refused, so the leader orders a command that does nothing.
    */
   #ageHistory(nowMs: number): void {
     const { loop, store, write } = this.#options;
-    const { role } = loop.core;
-    if (role.name !== 'leader' || this.#isAging) return;
+    const { membership, role } = loop.core;
+    if (role.name !== 'leader' || this.#isAging || levelOf(membership) >= RESPONSE_GENERATIONS)
+      return;
     if (peekClusterTimeMs(loop.core, nowMs) - store.timeMs < AGING_MS) return;
     this.#isAging = true;
     const nothing = { type: 'expire', ballot: role.ballot, leases: [], keys: [] } as const;
@@ -95,15 +142,37 @@ export class MemoryPressure {
   }
 
   #measure(): void {
+    const { shares } = this;
+    this.#measureKeys(shares);
+    this.#measureResponses(shares);
+    const historyMs = this.#historyMs(shares);
+    this.#isCuttingHistory = historyMs !== undefined;
+    this.#options.store.reclaimer?.limitHistoryForMemory(historyMs);
+  }
+
+  #measureKeys({ chargedBytes }: MemoryShares): void {
     const { limitBytes } = this;
     const marks = { softBytes: SOFT_SHARE * limitBytes, hardBytes: HARD_SHARE * limitBytes };
-    const level = roomLevelOf(limitBytes - this.#options.store.memoryBytes, this.#level, marks);
-    this.#options.store.reclaimer?.limitHistoryForMemory(
-      level === 'full' ? COMPACTED_MS : undefined,
-    );
+    const level = roomLevelOf(limitBytes - chargedBytes, this.#level, marks);
     if (level === this.#level) return;
     this.#level = level;
     this.#options.observe({ type: 'memory', level });
+  }
+
+  #measureResponses({ generationBytes, maxResponseBytes, responseLimitBytes }: MemoryShares): void {
+    const marks = { softBytes: maxResponseBytes - responseLimitBytes, hardBytes: 0 };
+    const level = roomLevelOf(maxResponseBytes - generationBytes, this.#responseLevel, marks);
+    if (level === this.#responseLevel) return;
+    this.#responseLevel = level;
+    this.#options.observe({ type: 'responseMemory', level });
+  }
+
+  #historyMs({ keyBytes, tombstoneBytes }: MemoryShares): number | undefined {
+    const minBytes = this.#level === 'full' ? 0 : MIN_TOMBSTONE_SHARE * this.limitBytes;
+    if (tombstoneBytes <= minBytes) return undefined;
+    const limit = HISTORY_LIMITS.find(({ share }) => keyBytes > share * this.limitBytes);
+    // Hysteresis: all that an operator has deleted comes back, not only enough to pass the watermark.
+    return limit?.historyMs ?? (this.#isCuttingHistory ? COMPACTED_MS : undefined);
   }
 }
 
@@ -121,4 +190,16 @@ const WARNINGS: { readonly [Level in RoomLevel]: string | undefined } = {
 /** For an operator; `undefined` if there is enough room. */
 export function memoryWarning(level: RoomLevel): string | undefined {
   return WARNINGS[level];
+}
+
+const RESPONSE_ADVICE =
+  'wait until older responses expire (at most 11 minutes), write without `Idempotency-Key`, or restart the replicas with more memory (limits.memoryBytes)';
+
+export const RESPONSE_REFUSAL = `the responses stored for retries fill their share of a replica's memory: ${RESPONSE_ADVICE}`;
+
+/** For an operator; `undefined` if there is enough room. */
+export function responseMemoryWarning(level: RoomLevel): string | undefined {
+  if (level === 'ok') return undefined;
+  const writes = level === 'full' ? 'all writes' : 'puts and increments';
+  return `the responses stored for retries fill their share of the memory, so ${writes} with a new \`Idempotency-Key\` are refused while this replica votes: ${RESPONSE_ADVICE}`;
 }

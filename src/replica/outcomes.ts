@@ -21,6 +21,8 @@ export type NotDoneReason =
   | 'diskFull'
   /** Only for writes that could create a key. */
   | 'memoryFull'
+  /** Only for writes with a new idempotency key, from level 5 on. */
+  | 'responsesFull'
   /** This replica is no longer a member of its cluster. */
   | 'removed'
   /** The cluster's level does not allow this operation yet (paxos/cluster-level.ts). */

@@ -39,7 +39,7 @@ export interface PeersOptions {
   readonly network: Network;
   readonly clock: Clock;
   readonly diskSpace: DiskSpace;
-  readonly memory: { readonly level: RoomLevel };
+  readonly memory: { readonly level: RoomLevel; readonly responseLevel: RoomLevel };
   readonly limits: { readonly statusMs: number };
   readonly version: string;
   readonly divergence: Divergence;
@@ -154,6 +154,7 @@ export class Peers {
       suspect: core.isSuspect,
       disk: diskSpace.level,
       ...(tellsMemory ? { memory: memory.level } : {}),
+      ...(memory.responseLevel === 'ok' ? {} : { responseMemory: memory.responseLevel }),
       ...(tellsSpeed ? { slowDiskMs } : {}),
       known: log.known,
     };
@@ -164,6 +165,11 @@ export class Peers {
     }
     this.#sentStatus = text;
     for (const { id } of membership.members) if (id !== self) network.send(id, status);
+  }
+
+  /** The peer's room for stored responses, as it last said. */
+  responseLevelOf(peer: ReplicaId): RoomLevel {
+    return this.#statuses.get(peer)?.responseMemory ?? 'ok';
   }
 
   members(core: CoreState): MemberStatus[] {

@@ -84,7 +84,7 @@ export type ReplicaEvent =
   | { readonly type: 'caughtUp'; readonly chosenUpTo: number }
   | { readonly type: 'genesis'; readonly clusterId: string; readonly members: readonly ReplicaId[] }
   | { readonly type: 'refused'; readonly reason: string }
-  | { readonly type: 'disk' | 'memory'; readonly level: RoomLevel }
+  | { readonly type: 'disk' | 'memory' | 'responseMemory'; readonly level: RoomLevel }
   /** The state differs from that of a majority. */
   | { readonly type: 'diverged'; readonly reason: string }
   /** The replica may have forgotten votes. Reported again at each start. */

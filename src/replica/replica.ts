@@ -47,6 +47,7 @@ import { PendingReads } from './reads/pending-reads.ts';
 import { PendingWrites } from './writes/pending-writes.ts';
 import { Promotion } from './membership/promotion.ts';
 import { Proposer } from './writes/proposer.ts';
+import { ResponseExpiry } from './writes/response-expiry.ts';
 import { ReadLease } from './reads/read-lease.ts';
 import { type ReplicaOptions, startCoreFromStorage } from './replica-options.ts';
 import { type ChosenReads, readableAt, serveChosen } from './serve-chosen.ts';
@@ -119,7 +120,7 @@ export class Replica {
       ...options,
       loop: this.#loop,
       writes: this.#writes,
-      roomRefusal: (operation) => this.#roomRefusal(operation),
+      roomRefusal: (command) => this.#roomRefusal(command.operation, command),
     });
     this.#appliedAtMs = clock.nowMs();
     this.#reads = new PendingReads({
@@ -163,6 +164,7 @@ export class Replica {
       ...options,
       loop: this.#loop,
       members: () => this.peers.members(this.core),
+      responseLevelOf: (peer) => this.peers.responseLevelOf(peer),
       write: this.write.bind(this),
     });
     this.peers = new Peers({
@@ -215,6 +217,11 @@ export class Replica {
       spaceRecovery,
       memoryPressure: this.memoryPressure,
       expiry: this.#expiry,
+      responseExpiry: new ResponseExpiry({
+        ...options,
+        loop: this.#loop,
+        write: this.write.bind(this),
+      }),
       accessBootstrap,
     });
     this.#stopTicks = this.#housekeeping.start();
@@ -223,7 +230,9 @@ export class Replica {
   /** Orders an operation. `done` is called once, with the outcome. */
   write(operation: Operation, options: WriteOptions, done: WriteDone): void {
     const reason =
-      this.#refusal(options) ?? this.#roomRefusal(operation) ?? this.#levelRefusal(operation);
+      this.#refusal(options) ??
+      this.#roomRefusal(operation, options) ??
+      this.#levelRefusal(operation);
     if (reason !== undefined) return done({ type: 'notApplied', reason });
     this.#proposer.add(operation, options, done);
     this.#loop.wake();
@@ -461,10 +470,13 @@ export class Replica {
     this.#housekeeping.onTurnEnd();
   }
 
-  #roomRefusal(operation: Operation): NotDoneReason | undefined {
+  #roomRefusal(
+    operation: Operation,
+    { idempotency }: Pick<WriteOptions, 'idempotency'>,
+  ): NotDoneReason | undefined {
     if (this.diskPressure.isGrowthRefused && grows(operation)) return 'diskFull';
     if (this.diskPressure.refusesDelete(operation, this.store)) return 'diskFull';
-    return this.memoryPressure.refuses(operation) ? 'memoryFull' : undefined;
+    return this.memoryPressure.refusal(operation, idempotency);
   }
 
   #levelRefusal(operation: Operation): NotDoneReason | undefined {

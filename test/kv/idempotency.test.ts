@@ -11,7 +11,9 @@ import type { Item } from '../../src/kv/item.ts';
 import { isInRange, type KeyRange } from '../../src/kv/key-range.ts';
 import { DEFAULT_LEASE_LIMITS } from '../../src/kv/leases/lease-operations.ts';
 import type { Operation } from '../../src/kv/operation.ts';
-import { isSystemKey } from '../../src/kv/system-records.ts';
+import { queueDueMs } from '../../src/kv/responses/expiry-queue.ts';
+import { generationDueMs } from '../../src/kv/responses/generations.ts';
+import { isSystemKey, systemKey } from '../../src/kv/system-records.ts';
 import { applyAnnouncing } from './announced-reads.ts';
 
 const LIMITS: IdempotencyLimits = { keepMs: 100, entries: 1000, bytes: 1_000_000 };
@@ -25,9 +27,11 @@ class Store {
   readonly limits: IdempotencyLimits;
   revision = 0;
   timeMs = 0;
+  level: number;
   #commands = 0;
 
-  constructor(limits: Partial<IdempotencyLimits> = {}) {
+  constructor(level: number, limits: Partial<IdempotencyLimits> = {}) {
+    this.level = level;
     this.limits = { ...LIMITS, ...limits };
   }
 
@@ -41,7 +45,13 @@ class Store {
     const ballot = { round: 1, leader: 1 };
     this.#commands += 1;
     const id = `${this.#commands}`.padStart(32, '0');
-    const context = { id, revision: this.revision, timeMs: this.timeMs, ballot };
+    const context = {
+      id,
+      revision: this.revision,
+      timeMs: this.timeMs,
+      ballot,
+      hasGenerations: this.level >= 5,
+    };
     const limits = { changedKeys: 100, idempotency: this.limits, leases: DEFAULT_LEASE_LIMITS };
     const item = (one: string): Item | undefined => this.items.get(one);
     const scan = ({ end, start }: KeyRange, limit: number): readonly string[] => {
@@ -96,9 +106,19 @@ class Table {
 const add: Operation = { type: 'increment', key: 'n', by: 1 };
 const remove: Operation = { type: 'delete', key: 'none', prev: false };
 
-describe('a request with an idempotency key', () => {
+const expire: Operation = {
+  type: 'expire',
+  ballot: { round: 1, leader: 1 },
+  leases: [],
+  keys: [],
+  responses: true,
+};
+/** Two pairs with the same fingerprint. */
+const COLLIDING = ['costarring', 'liquid', 'declinate', 'macallums'];
+
+describe.each([4, 5])('at level %i, a request with an idempotency key', (level) => {
   it('takes effect once and gets the same answer again', () => {
-    const store = new Store();
+    const store = new Store(level);
     const first = store.do(add, 'k');
     expect(first).toMatchObject({ type: 'incremented', number: 1, revision: 1 });
     store.do(add);
@@ -112,13 +132,13 @@ describe('a request with an idempotency key', () => {
   });
 
   it('is refused if another request used the key', () => {
-    const store = new Store();
+    const store = new Store(level);
     store.do(add, 'k');
     expect(store.do(add, 'k', 'b')).toEqual({ type: 'onceMismatch', revision: 1 });
   });
 
   it('gets the same failure again, with a revision that exists', () => {
-    const store = new Store();
+    const store = new Store(level);
     const first = store.do(remove, 'k');
     expect(first).toEqual({ type: 'absent', revision: 1 });
     store.do({ type: 'put', key: 'none', value: new Uint8Array(), contentType: '', prev: false });
@@ -127,7 +147,7 @@ describe('a request with an idempotency key', () => {
   });
 
   it('takes effect again once its answer has expired, and not earlier', () => {
-    const store = new Store();
+    const store = new Store(level);
     store.do(add, 'k');
     store.timeMs = 99.5;
     expect(store.do(add, 'k').type).toBe('replayed');
@@ -139,7 +159,7 @@ describe('a request with an idempotency key', () => {
   it.each([{ entries: 3 }, { bytes: 150 }])(
     'is refused if there is no room to keep its answer: %o',
     (limits) => {
-      const store = new Store(limits);
+      const store = new Store(level, limits);
       for (const key of ['a', 'b', 'c']) store.do(add, key);
       const { revision } = store;
       expect(store.do(add, 'd')).toEqual({ type: 'onceFull', revision });
@@ -151,7 +171,7 @@ describe('a request with an idempotency key', () => {
   );
 
   it('gets its answer again without the data if that was too large to keep', () => {
-    const store = new Store();
+    const store = new Store(level);
     const value = new Uint8Array(MAX_KEPT_BYTES);
     const put: Operation = { type: 'put', key: 'x', value, contentType: '', prev: true };
     store.do(put);
@@ -166,7 +186,7 @@ describe('a request with an idempotency key', () => {
   });
 
   it('that waits for a lock gets the final answer again', () => {
-    const store = new Store();
+    const store = new Store(level);
     const release: Operation = { type: 'lockRelease', name: 'l' };
     const acquire: Operation = { type: 'lockAcquire', name: 'l', ttlMs: 50, waitMs: 20 };
     store.do(acquire);
@@ -192,7 +212,7 @@ describe('a request with an idempotency key', () => {
   });
 
   it('is applied again if it waited for a lock in vain', () => {
-    const store = new Store();
+    const store = new Store(level);
     const acquire: Operation = { type: 'lockAcquire', name: 'l', ttlMs: 50, waitMs: 20 };
     store.do(acquire);
     const queued = store.do(acquire, 'k');
@@ -204,30 +224,23 @@ describe('a request with an idempotency key', () => {
     expect(anew).not.toMatchObject({ waiter: queued.type === 'lockQueued' && queued.waiter });
   });
 
-  it('leaves no records behind', () => {
-    const store = new Store();
-    for (let at = 0; at < 50; at += 1) store.do(add, `k${at}`);
-    expect(store.systemItems).toBe(101);
-    store.timeMs = 1000;
-    for (let at = 0; at < 10; at += 1) store.do(add, `l${at}`);
-    expect(store.systemItems).toBe(21);
-  });
-
   it('behaves like a plain table of answers and their expiry times', () => {
     const step = fc.record({
-      key: fc.constantFrom('a', 'b', 'c', 'd'),
+      key: fc.constantFrom(...COLLIDING),
       request: fc.constantFrom('p', 'q'),
-      passes: fc.constantFrom(0, 0, 10, 45.5, 100),
+      passes: fc.constantFrom(0, 0, 10, level === 4 ? 45.5 : 40, 100),
+      expires: fc.boolean(),
     });
     fc.assert(
       fc.property(
         fc.array(step, { maxLength: 40 }),
         fc.constantFrom(2, 3, 100),
         (steps, entries) => {
-          const store = new Store({ entries });
+          const store = new Store(level, { entries });
           const table = new Table(entries);
-          for (const { key, passes, request } of steps) {
+          for (const { expires, key, passes, request } of steps) {
             store.timeMs += passes;
+            if (expires && level === 5) store.do(expire);
             const expected = table.expect(key, request, store);
             const answer = store.do(add, key, request);
             expect(answer).toMatchObject(expected);
@@ -238,5 +251,58 @@ describe('a request with an idempotency key', () => {
       ),
       { numRuns: 500 },
     );
+  });
+});
+
+describe('stored responses', () => {
+  it('are deleted by later requests at level 4', () => {
+    const store = new Store(4);
+    for (let at = 0; at < 50; at += 1) store.do(add, `k${at}`);
+    expect(store.systemItems).toBe(101);
+    store.timeMs = 1000;
+    for (let at = 0; at < 10; at += 1) store.do(add, `l${at}`);
+    expect(store.systemItems).toBe(21);
+  });
+
+  it('have short keys at level 5, unless their fingerprints collide', () => {
+    const store = new Store(5);
+    for (const key of ['k'.repeat(255), 'costarring', 'liquid']) store.do(add, key);
+    const records = [...store.items.keys()].filter((key) => key.startsWith(systemKey('p')));
+    expect(records.map((key) => key.slice(14))).toEqual(['', '', 'liquid']);
+  });
+
+  it('of both levels are replayed to their last moment, and then deleted in batches', () => {
+    const store = new Store(4, { entries: 10_000 });
+    store.timeMs = 5;
+    for (let at = 0; at < 3_000; at += 1) store.do(add, `old ${at}`);
+    store.level = 5;
+    for (let at = 0; at < 3_000; at += 1) store.do(add, `new ${at}`);
+    store.timeMs = 104.9;
+    store.do(expire);
+    store.do(add, 'young');
+    for (const key of ['old 7', 'new 7']) expect(store.do(add, key).type).toBe('replayed');
+    store.timeMs = 110;
+    const view = { item: (key: string) => store.items.get(key) };
+    store.do(expire);
+    expect([queueDueMs(view), generationDueMs(view)]).toEqual([105, 110]);
+    store.do(expire);
+    expect([queueDueMs(view), generationDueMs(view)]).toEqual([Infinity, 210]);
+    expect(store.systemItems).toBe(2);
+    expect(store.do(add, 'young').type).toBe('replayed');
+  });
+
+  it('are replaced by the final answer about a lock, even in a later generation without room', () => {
+    const store = new Store(5, { entries: 1 });
+    const acquire: Operation = { type: 'lockAcquire', name: 'l', ttlMs: 90, waitMs: 90 };
+    store.do(acquire);
+    const queued = store.do(acquire, 'k');
+    assert.ok(queued.type === 'lockQueued');
+    store.timeMs = 30;
+    store.do({ type: 'lockRelease', name: 'l' });
+    store.do({ type: 'lockLeave', name: 'l', waiter: queued.waiter, givesBack: false }, 'k');
+    expect(store.do(acquire, 'k')).toMatchObject({
+      type: 'replayed',
+      answer: { type: 'lockHeld' },
+    });
   });
 });

@@ -99,11 +99,23 @@ export function runningMetrics(host: { readonly replica: Replica | undefined }):
     ),
     synod_key_memory_bytes: gauge(
       'Memory that the keys take, with the deleted ones that the history still has.',
-      () => host.replica?.store.memoryBytes,
+      () => host.replica?.memoryPressure.shares.keyBytes,
     ),
     synod_key_memory_limit_bytes: gauge(
       'Memory that the keys may take. New keys are refused at nine tenths of it.',
       () => host.replica?.memoryPressure.limitBytes,
+    ),
+    synod_stored_responses: gauge(
+      'Responses that are stored for retries with an Idempotency-Key.',
+      () => host.replica?.memoryPressure.shares.responses,
+    ),
+    synod_response_memory_bytes: gauge(
+      'Memory that the stored responses take.',
+      () => host.replica?.memoryPressure.shares.responseBytes,
+    ),
+    synod_response_memory_limit_bytes: gauge(
+      'Memory that the stored responses may take before puts with a new Idempotency-Key are refused.',
+      () => host.replica?.memoryPressure.shares.responseLimitBytes,
     ),
     synod_log_bytes: gauge(
       'Size of the records in the log. An estimate of their disk space.',

@@ -85,6 +85,7 @@ function factsOf(happened: Exclude<ReplicaEvent, RoleEvent>): Facts | undefined 
       return { event, epoch: happened.epoch };
     case 'disk':
     case 'memory':
+    case 'responseMemory':
       return { event, state: happened.level };
     case 'snapshot':
       return { event, member: happened.from, state: happened.fact };

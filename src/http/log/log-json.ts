@@ -64,7 +64,8 @@ function jsonLeaseOperation(operation: LeaseOperation): string {
       const leases = operation.leases.map(({ lease }) => `"${lease}"`);
       const keys = operation.keys.map(({ key }) => `{${jsonKeyField(key)}}`);
       const ballot = `"ballot":{"round":${round},"leader":${leader}}`;
-      return `${op},${ballot},"leases":[${leases.join(',')}],"keys":[${keys.join(',')}]`;
+      const responses = operation.responses ? ',"responses":true' : '';
+      return `${op},${ballot}${responses},"leases":[${leases.join(',')}],"keys":[${keys.join(',')}]`;
     }
     default:
       return unreachable(operation);

@@ -14,7 +14,7 @@ import { MAX_DELETED_KEYS } from '../../kv/apply-context.ts';
 import { isAccessOperation } from '../../kv/access/access-codec.ts';
 import type { Operation } from '../../kv/operation.ts';
 import { ACCESS_CONTROL, ETCD_OPERATIONS, type Level } from '../../paxos/cluster-level.ts';
-import { MEMORY_REFUSAL } from '../../replica/memory-pressure.ts';
+import { MEMORY_REFUSAL, RESPONSE_REFUSAL } from '../../replica/memory-pressure.ts';
 import { firstVersionOf } from '../../replica/membership/level-versions.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 
@@ -39,6 +39,7 @@ const NOT_DONE: Readonly<Record<NotDoneReason, readonly [ProblemCode, string]>> 
       '`synod del` deletes in steps a range that is too large for the space left)',
   ],
   memoryFull: ['memory_full', MEMORY_REFUSAL],
+  responsesFull: ['idempotency_full', RESPONSE_REFUSAL],
 };
 
 function needsLevel(level: Level): string {

@@ -55,7 +55,7 @@ const EVENTS = [
   event(['rebuilds'], { above: slot, reason: why }),
   event(['caughtUp'], { chosenUpTo: slot }),
   event(['genesis'], { clusterId: z.string(), members: z.array(replicaId) }),
-  event(['disk', 'memory'], { level: z.enum(['ok', 'low', 'full']) }),
+  event(['disk', 'memory', 'responseMemory'], { level: z.enum(['ok', 'low', 'full']) }),
   event(['cutDamaged', 'logHeld'], { slot }),
   event(['logLetGo'], {}),
   event(['historyCut'], {

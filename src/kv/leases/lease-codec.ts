@@ -35,6 +35,8 @@ const TYPES = [
 
 /** The number of a `leaseGrant` that names its lease. */
 const NAMED_GRANT = 64;
+/** The number of an `expire` of stored responses. */
+const EXPIRE_RESPONSES = 65;
 
 const OPERATION_TYPES: ReadonlySet<string> = new Set(TYPES);
 
@@ -47,7 +49,8 @@ export function isLeaseOperation(
 /** Throws if `readLeaseOperation` would reject the operation. */
 export function writeLeaseOperation(sink: ByteSink, operation: LeaseOperation): void {
   const isNamed = operation.type === 'leaseGrant' && operation.lease !== undefined;
-  sink.writeByte(isNamed ? NAMED_GRANT : TYPES.indexOf(operation.type));
+  if (operation.type === 'expire' && operation.responses) sink.writeByte(EXPIRE_RESPONSES);
+  else sink.writeByte(isNamed ? NAMED_GRANT : TYPES.indexOf(operation.type));
   switch (operation.type) {
     case 'leaseGrant':
       if (operation.lease === 0) throw new Error('a lease with the id 0');
@@ -76,6 +79,7 @@ export function writeLeaseOperation(sink: ByteSink, operation: LeaseOperation): 
 
 export function readLeaseOperation(reader: ByteReader): LeaseOperation {
   const number = reader.readByte();
+  if (number === EXPIRE_RESPONSES) return { responses: true, ...readExpire(reader) };
   const type = number === NAMED_GRANT ? 'leaseGrant' : TYPES[number];
   switch (type) {
     case 'leaseGrant': {

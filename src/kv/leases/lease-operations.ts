@@ -74,6 +74,8 @@ export interface Expire {
   readonly ballot: LeadersBallot;
   readonly leases: readonly ExpiredLease[];
   readonly keys: readonly ExpiredKey[];
+  /** Deletes expired responses (idempotency.ts) instead of leases and keys. From level 5 on. */
+  readonly responses?: true;
 }
 
 /** Has no effect if the lease was renewed in the meantime. */

@@ -60,7 +60,7 @@ type Due =
 export const LEASE_COUNTERS: Key = systemKey('e');
 
 const ENDINGS: readonly (Ending | undefined)[] = [undefined, 'expired', 'revoked'];
-const NUMBER_BYTES = 8;
+export const NUMBER_BYTES = 8;
 const LENGTH_BYTES = 2;
 const BYTE = 256;
 const LEASES = systemKey('l');
@@ -207,7 +207,7 @@ export function decodeLeaseCounters(bytes: Uint8Array): LeaseCounters {
   return { leases: reader.readCount(), last: reader.readCount() };
 }
 
-function numberText(number: number): string {
+export function numberText(number: number): string {
   let text = '';
   let rest = number;
   for (let left = NUMBER_BYTES; left > 0; left -= 1) {
@@ -217,7 +217,7 @@ function numberText(number: number): string {
   return text;
 }
 
-function numberIn(text: string, from: number): number {
+export function numberIn(text: string, from: number): number {
   let number = 0;
   for (let at = from; at < from + NUMBER_BYTES; at += 1)
     number = number * BYTE + text.charCodeAt(at);

@@ -5,7 +5,7 @@
 import type { ActionResult, ListedItem } from '../../kv/answer.ts';
 import { decodeCommand } from '../../kv/command-codec.ts';
 import type { CommandId } from '../../kv/command-id.ts';
-import { type ClientCommand, isTimeless, type Operation } from '../../kv/operation.ts';
+import { type ClientCommand, isTimeless } from '../../kv/operation.ts';
 import { type Ballot, isHigher, isSame, type ReplicaId } from '../../paxos/ballot.ts';
 import { leaderTimeoutTicksOf } from '../../paxos/timeouts.ts';
 import type { Forward, Forwarded } from '../../transport/messages/messages.ts';
@@ -31,6 +31,7 @@ const FINAL_REFUSALS: readonly NotDoneReason[] = [
   'overloaded',
   'diskFull',
   'memoryFull',
+  'responsesFull',
   'deadline',
 ];
 
@@ -42,7 +43,7 @@ export interface ForwardingOptions {
   readonly traces: WriteTraces;
   readonly limits: { readonly tickMs: number; readonly requestSweepMs: number };
   /** Why this leader refuses the operation for want of disk space or memory, if it does. */
-  readonly roomRefusal: (operation: Operation) => NotDoneReason | undefined;
+  readonly roomRefusal: (command: ClientCommand) => NotDoneReason | undefined;
 }
 
 export class Forwarding {
@@ -145,7 +146,7 @@ export class Forwarding {
       const reason = this.#filter.refusalOf(id);
       return reason === undefined ? undefined : answer({ type: 'notApplied', reason });
     }
-    const noRoom = roomRefusal(command.operation);
+    const noRoom = roomRefusal(command);
     if (noRoom !== undefined) return answer({ type: 'notApplied', reason: noRoom });
     const trace = message.trace === true ? traces.begin() : undefined;
     writes.add({

@@ -1,7 +1,6 @@
 /**
- * Keeps the disk and the index from growing for ever. Once the changes of a segment have left the
- * history, and most of it is dead, the items that still live in it are appended again. Tombstones
- * leave the index when their deletion leaves the history.
+ * Keeps the disk from growing for ever. Once the changes of a segment have left the
+ * history, and most of it is dead, the items that still live in it are appended again.
  *
  * Invariants:
  *
@@ -11,13 +10,12 @@
  * - C4. Copies fit the disk budget. At most one segment at a time borrows space beyond what is
  *   spare, and only one whose removal needs no checkpoint, which would take yet more space.
  */
-import type { Key } from '../../kv/key.ts';
 import { assert } from '../../paxos/assert.ts';
 import type { Contents } from './contents.ts';
 import type { DiskBudget } from './disk-budget.ts';
 import type { StoredRecord } from './record.ts';
 import type { Segment } from './segments.ts';
-import { NEXT_TURN, type Task } from './task.ts';
+import type { Task } from './task.ts';
 
 /** So the segments outside the history take at most twice the size of their items. */
 const MAX_LIVE_SHARE = 1 / 2;
@@ -26,9 +24,8 @@ const MAX_LIVE_SHARE = 1 / 2;
  * items are overwritten meanwhile, and need not be moved.
  */
 const WAITING_SEGMENTS = 2;
-/** How much is read, and how many tombstones are looked at, in one turn of the event loop. */
+/** How much is read in one turn of the event loop. */
 const TURN_BYTES = 256 * 1024;
-const TURN_TOMBSTONES = 1024;
 
 /** What the cleaner must know of the checkpoints. */
 export interface CheckpointStatus {
@@ -48,10 +45,6 @@ export class Cleaner {
   #borrower: Segment | undefined;
   /** The segment that is being cleaned, and the place of its next record. */
   #cleaning: { readonly segment: Segment; place: number } | undefined;
-  /** The pass over the tombstones: its next key, and the lowest revision that it has left. */
-  #sweeping: { start: Key; oldestLeft: number } | undefined;
-  /** No tombstone has a lower revision. */
-  #oldestTombstone = 0;
 
   constructor(contents: Contents, budget: DiskBudget, checkpoint: () => CheckpointStatus) {
     this.#contents = contents;
@@ -65,7 +58,7 @@ export class Cleaner {
   }
 
   get hasWork(): boolean {
-    return this.#cleaning !== undefined || this.#isSweepDue || this.#deadest() !== undefined;
+    return this.#cleaning !== undefined || this.#deadest() !== undefined;
   }
 
   /** Goes through about so many bytes of segments. `isBusy`: changes have arrived since the last call. */
@@ -142,35 +135,5 @@ export class Cleaner {
     const { history } = this.#contents;
     assert(item.revision <= history.oldestRevision, 'C2: a moved item has left the history');
     this.#contents.keep(key, item);
-  }
-
-  get #isSweepDue(): boolean {
-    const { history, index } = this.#contents;
-    const isAnyOld = index.size > index.live && this.#oldestTombstone <= history.oldestRevision;
-    return isAnyOld || this.#sweeping !== undefined;
-  }
-
-  /** Looks at about so many tombstones. `revision`: those that come later are above it. */
-  *sweep(max: number, revision: number): Task<void> {
-    const { history, index } = this.#contents;
-    for (let left = max; left > 0 && this.#isSweepDue; left -= TURN_TOMBSTONES) {
-      if (left < max) yield NEXT_TURN;
-      const pass = (this.#sweeping ??= { start: '', oldestLeft: revision + 1 });
-      const old: Key[] = [];
-      let seen = 0;
-      const limit = Math.min(left, TURN_TOMBSTONES);
-      index.scanDeleted(pass.start, (key, entry) => {
-        pass.start = key;
-        seen += 1;
-        if (seen > limit) return false;
-        if (entry.revision <= history.oldestRevision) old.push(key);
-        else pass.oldestLeft = Math.min(pass.oldestLeft, entry.revision);
-        return true;
-      });
-      for (const key of old) index.delete(key);
-      if (seen > limit) continue;
-      this.#oldestTombstone = pass.oldestLeft;
-      this.#sweeping = undefined;
-    }
   }
 }

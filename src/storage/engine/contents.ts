@@ -5,6 +5,7 @@
 import type { Write } from '../../kv/apply-context.ts';
 import type { Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
+import { GENERATION_RECORDS } from '../../kv/responses/generations.ts';
 import { isSystemKey } from '../../kv/system-records.ts';
 import { assert } from '../../paxos/assert.ts';
 import type { Size } from '../state/state.ts';
@@ -138,7 +139,10 @@ export class Contents {
     if (before !== undefined) this.#count(key, before, -1);
     // The state machine is likely to need its own records again, and cannot always wait for them.
     // A key that clients read stays in the cache when it is written.
-    const isWanted = isSystemKey(key) || (before !== undefined && this.reader.wasRead(before));
+    // Stored responses would evict both, and only a retry reads one.
+    const isWanted = isSystemKey(key)
+      ? !key.startsWith(GENERATION_RECORDS.start)
+      : before !== undefined && this.reader.wasRead(before);
     if (isWanted && !entry.isDeleted && length <= CACHED_BYTES) {
       this.#cache.add(place, bytes.subarray(at, at + length), before?.place);
     }

@@ -168,6 +168,10 @@ export class Engine implements State, Importer {
     return this.#contents.history.bytes;
   }
 
+  get index(): State['index'] {
+    return this.#contents.index;
+  }
+
   get memoryBytes(): number {
     return this.#contents.index.bytes;
   }

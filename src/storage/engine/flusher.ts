@@ -24,6 +24,7 @@ import type { Contents, Totals } from './contents.ts';
 import { DiskBudget } from './disk-budget.ts';
 import { emptyHead, type Head, headWrite } from './head.ts';
 import { assertNextHead } from './head-invariants.ts';
+import { IndexCleaner } from './index-cleaner.ts';
 import type { Readers } from './readers.ts';
 import { garbageOf, type Segment } from './segments.ts';
 import type { Task } from './task.ts';
@@ -66,6 +67,7 @@ export class Flusher {
   readonly #readers: Readers;
   readonly #limits: FlushLimits;
   readonly #cleaner: Cleaner;
+  readonly #indexCleaner: IndexCleaner;
   #head: Head;
   #isHeadStored: boolean;
   #writer: CheckpointWriter | undefined;
@@ -96,6 +98,7 @@ export class Flusher {
     this.#limits = limits;
     const { index, segments } = parts.contents;
     this.budget = new DiskBudget(() => segments.end - segments.written);
+    this.#indexCleaner = new IndexCleaner(parts.contents);
     this.#cleaner = new Cleaner(parts.contents, this.budget, () => ({
       from: this.#head.checkpoint.from,
       remainingBytes: this.#writer === undefined ? 0 : this.#remainingCheckpointBytes,
@@ -228,7 +231,7 @@ export class Flusher {
     this.#seen = { ...appended };
     while (this.#unneeded[0]?.isUnread() === true) yield* this.#unneeded.shift()?.remove() ?? [];
     const tombstones = Math.ceil(workBytes / TOMBSTONE_BYTES) + deletions;
-    yield* this.#cleaner.sweep(tombstones, this.#head.meta.revision);
+    yield* this.#indexCleaner.sweep(tombstones, this.#head.meta.revision);
     yield* this.#cleaner.clean(bytes, isBusy);
     yield* this.#writeCheckpoint(bytes);
   }
@@ -298,7 +301,7 @@ export class Flusher {
   #isMaintenanceDue(): boolean {
     const { checkpoint, segments } = this.#head;
     if (this.#contents.history.isDiscardDue) return true;
-    if (this.#cleaner.hasWork || this.#isCheckpointDue()) return true;
+    if (this.#cleaner.hasWork || this.#indexCleaner.hasWork || this.#isCheckpointDue()) return true;
     return segments.some((segment) => !this.#isNeeded(segment, checkpoint));
   }
 }

@@ -5,7 +5,7 @@
 import type { Write } from '../../kv/apply-context.ts';
 import type { Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
-import { END_OF_KEYS, isSystemKey } from '../../kv/system-records.ts';
+import { END_OF_KEYS } from '../../kv/system-records.ts';
 import { assert } from '../../paxos/assert.ts';
 import type { Change } from './change-list.ts';
 import { type ContentSum, type Digest, digestOf } from '../state/content-sum.ts';
@@ -19,7 +19,7 @@ import {
   wholeLength,
 } from './long-items.ts';
 import { currentKey, decodeValue, sealItem, supersededKey } from './state-records.ts';
-import type { OldSize } from './state-size.ts';
+import { addRecords, emptySize, type OldSize } from './state-size.ts';
 import type { ReadableDatabase } from '../database/scans.ts';
 
 /** An item, as it is stored. */
@@ -74,7 +74,7 @@ export class StateLayer {
   /** Size of the superseded items. */
   supersededBytes = 0;
   /** By how much it changes the size of the state. */
-  readonly growth: OldSize = { keys: 0, bytes: 0, keyBytes: 0 };
+  readonly growth: OldSize = emptySize();
   /** Whether each item was put into the cache when it was written. */
   readonly isCached: boolean;
   /** The second records of the long items that were written in this layer. */
@@ -131,12 +131,8 @@ export class StateLayer {
       const isDeleted = whole === undefined;
       this.#add({ revision, key, superseded: beforeBytes, longItem, isDeleted, isExpired });
     }
-    if (!isSystemKey(key)) {
-      const keys = Number(whole !== undefined) - Number(beforeBytes !== undefined);
-      this.growth.keys += keys;
-      this.growth.keyBytes += keys * key.length;
-      this.growth.bytes += keys * key.length + (whole?.length ?? 0) - (beforeBytes ?? 0);
-    }
+    const records = Number(whole !== undefined) - Number(beforeBytes !== undefined);
+    addRecords(this.growth, key, records, (whole?.length ?? 0) - (beforeBytes ?? 0));
     this.bytes += key.length + (whole?.length ?? 0) + CHANGE_OVERHEAD_BYTES;
     return (before.whole?.length ?? 0) + (whole?.length ?? 0);
   }

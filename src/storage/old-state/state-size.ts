@@ -2,13 +2,32 @@
  * How many client keys a state has, and their size. No record on the disk says so. They are counted
  * once, while the first scrub reads the state anyway, and then follow each change.
  */
+import type { Key } from '../../kv/key.ts';
 import { isSystemKey } from '../../kv/system-records.ts';
 import type { Size } from '../state/state.ts';
 import { itemPlaceOf } from './state-records.ts';
 
+/** The added fields include system records, such as stored responses, which a migration copies too. */
 export interface OldSize extends Size {
-  /** The part of `bytes` that the keys take. */
+  records: number;
   keyBytes: number;
+  valueBytes: number;
+}
+
+const FIELDS = ['keys', 'bytes', 'records', 'keyBytes', 'valueBytes'] as const;
+
+export function emptySize(): OldSize {
+  return { keys: 0, bytes: 0, records: 0, keyBytes: 0, valueBytes: 0 };
+}
+
+/** `records`: 1 if the key is created, -1 if it is deleted. `valueBytes`: the growth of its item. */
+export function addRecords(size: OldSize, key: Key, records: number, valueBytes: number): void {
+  size.records += records;
+  size.keyBytes += records * key.length;
+  size.valueBytes += valueBytes;
+  if (isSystemKey(key)) return;
+  size.keys += records;
+  size.bytes += records * key.length + valueBytes;
 }
 
 /** Takes the current items of the durable state as it was when the count began. */
@@ -21,7 +40,7 @@ export class StateSize {
   /** When the state was opened; `undefined` until it is counted. */
   #opened: OldSize | undefined;
   /** The growth of the durable state since then. */
-  #flushed: OldSize = { keys: 0, bytes: 0, keyBytes: 0 };
+  #flushed = emptySize();
 
   constructor({ isEmpty }: { readonly isEmpty: boolean }) {
     this.#opened = isEmpty ? this.#flushed : undefined;
@@ -39,15 +58,11 @@ export class StateSize {
   /** `undefined` if the size is known already. */
   beginCount(): SizeCount | undefined {
     if (this.#opened !== undefined) return undefined;
-    const { bytes, keyBytes, keys } = this.#flushed;
-    const size = { keys: -keys, bytes: -bytes, keyBytes: -keyBytes };
+    const size = emptySize();
+    for (const field of FIELDS) size[field] -= this.#flushed[field];
     return {
       add(recordKey, value) {
-        const { key } = itemPlaceOf(recordKey);
-        if (isSystemKey(key)) return;
-        size.keys += 1;
-        size.keyBytes += key.length;
-        size.bytes += key.length + value.length;
+        addRecords(size, itemPlaceOf(recordKey).key, 1, value.length);
       },
       end: () => {
         this.#opened = size;
@@ -57,11 +72,7 @@ export class StateSize {
 }
 
 function sumOf(sizes: readonly OldSize[]): OldSize {
-  const sum = { keys: 0, bytes: 0, keyBytes: 0 };
-  for (const { bytes, keyBytes, keys } of sizes) {
-    sum.keys += keys;
-    sum.keyBytes += keyBytes;
-    sum.bytes += bytes;
-  }
+  const sum = emptySize();
+  for (const size of sizes) for (const field of FIELDS) sum[field] += size[field];
   return sum;
 }

@@ -20,6 +20,13 @@ import type { DamagedStateError } from '../database/storage-error.ts';
 import type { SpaceReclaimer } from './space-reclaimer.ts';
 import type { StateView, ViewContent } from './state-view.ts';
 
+/** As in engine/index/key-index.ts. */
+export interface IndexUsage {
+  count(start: Key, end: Key | undefined): number;
+  bytesIn(start: Key, end: Key | undefined): number;
+  tombstoneBytesIn(start: Key, end: Key | undefined): number;
+}
+
 export interface State {
   /** Called when a read finds a damaged record. */
   onDamage: (error: DamagedStateError) => void;
@@ -53,6 +60,8 @@ export interface State {
   readonly historyBytes: number;
   /** Approximate memory that the next flush will free. */
   readonly pendingBytes: number;
+  /** What parts of the index take. Absent in the old state. */
+  readonly index?: IndexUsage | undefined;
   /** Memory of the index. The old state has none. */
   readonly memoryBytes: number;
   /** A flush is due when this many times `flushBytes` (replica/limits.ts) are pending. */

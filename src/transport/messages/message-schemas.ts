@@ -69,6 +69,7 @@ export const MESSAGE = z.discriminatedUnion('type', [
     suspect: z.boolean(),
     disk: ROOM_LEVEL,
     memory: ROOM_LEVEL.exactOptional(),
+    responseMemory: ROOM_LEVEL.exactOptional(),
     slowDiskMs: POSITIVE.exactOptional(),
     known: listOf(KNOWN_LOG, MAX_MEMBERS),
   }),

@@ -56,6 +56,8 @@ const TEXT = texts<EventTexts>(
       campaignFailed: ({ own }) => `Replica ${own} was not elected`,
       epoch: ({ epoch }) => `New members or quorums: epoch ${epoch}`,
       disk: ({ own, state }) => `The disk of replica ${own} ${state}`,
+      responseMemory: ({ own, state }) =>
+        `The memory of replica ${own} for stored responses ${state}`,
       memory: ({ own, state }) => `The memory of replica ${own} ${state}`,
       snapshot: ({ member, own, state }) =>
         `Replica ${own} fetches a snapshot from replica ${member}: ${state}`,
@@ -101,6 +103,7 @@ const TEXT = texts<EventTexts>(
       campaignFailed: ({ own }) => `副本 ${own} 竞选失败`,
       epoch: ({ epoch }) => `集群配置变更，进入纪元 ${epoch}`,
       disk: ({ own, state }) => `副本 ${own} 的磁盘空间${state}`,
+      responseMemory: ({ own, state }) => `副本 ${own} 用于保存幂等响应的内存${state}`,
       memory: ({ own, state }) => `副本 ${own} 的可用内存${state}`,
       snapshot: ({ member, own, state }) => `副本 ${own} 从副本 ${member} 拉取快照：${state}`,
       suspect: ({ own }) => `副本 ${own} 的投票记录可能丢失，已暂停投票`,

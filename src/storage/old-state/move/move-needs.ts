@@ -7,18 +7,21 @@ const INDEX_BYTES = 48;
 const RECORD_BYTES = 64;
 /** A new checkpoint is written beside the last one. */
 const CHECKPOINTS = 2;
-/** For system keys, deleted keys, and what is written during the move. */
+/** For deleted keys, and what is written during the move. */
 export const MARGIN = 1.25;
 const LEAST_ITEM_BYTES = 16;
 const MIB = 1024 * 1024;
 
-export function needsOf({ bytes, keyBytes, keys }: OldSize, historyBytes: number): Room {
+export function needsOf(
+  { keyBytes, records: keys, valueBytes }: OldSize,
+  historyBytes: number,
+): Room {
   const memoryBytes = keyBytes + keys * INDEX_BYTES;
   // The history is taken to have items and keys of the usual size.
-  const itemBytes = Math.max(LEAST_ITEM_BYTES, (bytes - keyBytes) / Math.max(1, keys));
+  const itemBytes = Math.max(LEAST_ITEM_BYTES, valueBytes / Math.max(1, keys));
   const records = keys + historyBytes / itemBytes;
   const besideItems = records * (RECORD_BYTES + keyBytes / Math.max(1, keys));
-  const diskBytes = bytes - keyBytes + historyBytes + besideItems + CHECKPOINTS * memoryBytes;
+  const diskBytes = valueBytes + historyBytes + besideItems + CHECKPOINTS * memoryBytes;
   return times(MARGIN, { diskBytes, memoryBytes });
 }
 

@@ -117,6 +117,10 @@ export class MovingState implements State {
     return this.#current.historyBytes;
   }
 
+  get index(): State['index'] {
+    return this.#current.index;
+  }
+
   get memoryBytes(): number {
     return this.#current.memoryBytes;
   }

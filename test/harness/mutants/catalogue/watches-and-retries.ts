@@ -32,6 +32,20 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
     hints: [6],
   },
   {
+    id: 'M65c',
+    priority: 'P0',
+    title: 'the expiry of responses also deletes generations that have not ended',
+    expected: ['I12', 'I14'],
+    mutations: [
+      {
+        file: 'kv/responses/generations.ts',
+        find: 'end: prefixOf(Math.floor(timeMs) + 1)',
+        replace: 'end: GENERATION_RECORDS.end',
+      },
+    ],
+    hints: [6],
+  },
+  {
     id: 'M65b',
     priority: 'P0',
     title: 'when the table of kept answers is full, a new answer replaces an old one',
@@ -39,7 +53,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
     mutations: [
       {
         file: 'kv/idempotency.ts',
-        find: 'const isFull = counters.entries >= limits.entries || bytes > limits.bytes;',
+        find: 'const isFull = entries > limits.entries || bytes > limits.bytes;',
         replace: 'const isFull = bytes > limits.bytes;',
       },
     ],

@@ -245,6 +245,7 @@ export class ChosenLog {
       return { writes: [], answer: { type: 'forbidden', revision } };
     }
     if (idempotency === undefined) return this.#applyFenced(command, timeMs);
+    if ((this.#level ?? this.#firstLevel()) >= 5) this.#idempotency.useGenerations();
     const verdict = this.#idempotency.judge(idempotency, timeMs);
     switch (verdict.type) {
       case 'isKnown': {
@@ -289,6 +290,7 @@ export class ChosenLog {
       const answer = { type: 'staleFence', revision } as const;
       return { writes: [], answer: current === undefined ? answer : { ...answer, current } };
     }
+    if (operation.type === 'expire' && operation.responses) this.model.touch();
     const { passedIds } = leases;
     this.model.hasBulkDeletes = (this.#level ?? this.#firstLevel()) >= 5;
     const result = this.model.apply(operation, { id, timeMs, ballot: this.#ballot });

@@ -67,7 +67,8 @@ function reportText(event: Exclude<ReplicaEvent, { readonly type: 'role' }>): st
     case 'genesis':
       return 'has stored the genesis';
     case 'memory':
-      return `has the memory level ${event.level}`;
+    case 'responseMemory':
+      return `has the ${event.type} level ${event.level}`;
     case 'disk':
       return `disk: ${event.level}`;
     case 'diverged':

@@ -21,6 +21,7 @@ const REFUSALS: { readonly [Reason in NotDoneReason]: ProbeName } = {
   diskFull: 'refusedDiskFull',
   // No plan limits the memory.
   memoryFull: 'refusedDiskFull',
+  responsesFull: 'onceFull',
   levelTooLow: 'refusedLevel',
 };
 
@@ -96,6 +97,7 @@ export function leaseAnswered(probes: Probes, operation: Operation, answer: Comm
   const name = ANSWERED.get(answer.type);
   if (name !== undefined) probes.reached(name);
   if (answer.type !== 'expired' || operation.type !== 'expire') return;
+  if (operation.responses) return probes.reached('responsesExpired');
   if (answer.deleted > 0) probes.reached('keyExpired');
   const requested = operation.keys.length + operation.leases.length;
   if (answer.deleted === 0 && requested > 0) probes.reached('expiredNothing');

@@ -61,6 +61,7 @@ export const PROBES = {
   // Repeated requests
   replayed: 'a repeated request got the first answer again',
   onceMismatch: 'a different request used a known idempotency key',
+  responsesExpired: 'a leader had expired responses deleted',
   onceFull: 'no more answers could be kept for repeated requests',
   // Leases and locks
   leaseGranted: 'a lease was granted',

@@ -21,9 +21,15 @@ export type IdempotencyVerdict =
 export class IdempotencyModel {
   readonly #limits: IdempotencyLimits;
   readonly #entries = new Map<string, Entry>();
+  /** From level 5: until when each answer kept since then counts toward the limit. */
+  #countedUntilMs: number[] | undefined;
 
   constructor(limits: IdempotencyLimits) {
     this.#limits = limits;
+  }
+
+  useGenerations(): void {
+    this.#countedUntilMs ??= [];
   }
 
   /** `timeMs`: cluster time. */
@@ -36,11 +42,15 @@ export class IdempotencyModel {
     for (const [one, { untilMs }] of this.#entries) {
       if (timeMs >= untilMs) this.#entries.delete(one);
     }
-    return { type: this.#entries.size < this.#limits.entries ? 'isNew' : 'isFull' };
+    this.#countedUntilMs = this.#countedUntilMs?.filter((untilMs) => timeMs < untilMs);
+    const count = this.#countedUntilMs?.length ?? this.#entries.size;
+    return { type: count < this.#limits.entries ? 'isNew' : 'isFull' };
   }
 
   keep({ hash, key }: IdempotencyKey, timeMs: number, answer: KeptAnswer): void {
     const untilMs = Math.ceil(timeMs + this.#limits.keepMs);
     this.#entries.set(key, { hash, untilMs, answer });
+    const tenthMs = Math.ceil(this.#limits.keepMs / 10);
+    this.#countedUntilMs?.push(Math.ceil(untilMs / tenthMs) * tenthMs);
   }
 }

@@ -1,0 +1,146 @@
+/**
+ * Where responses are stored below cluster level 5. From then on these records are only read, and
+ * deleted when they expire.
+ *
+ *   'o' idempotency key                   the response
+ *   'q' expiry time (8)  idempotency key  nothing
+ *   'c'                                   the counters
+ */
+import { type Applying, scanned, type View } from '../apply-context.ts';
+import { ByteReader, ByteWriter, countLength } from '../bytes.ts';
+import { valueLength } from '../item.ts';
+import type { Key } from '../key.ts';
+import { NUMBER_BYTES, numberIn, numberText } from '../leases/lease-records.ts';
+import { systemKey } from '../system-records.ts';
+import { loaded } from '../used-values.ts';
+import {
+  decodeResponse,
+  type Insertion,
+  type NewResponse,
+  type RecordChange,
+} from './stored-response.ts';
+
+/** Each new response deletes at most this many expired ones. */
+const MAX_DUE = 8;
+
+export const QUEUE_COUNTERS: Key = systemKey('c');
+const RECORDS: Key = systemKey('o');
+const QUEUE: Key = systemKey('q');
+
+interface Counters {
+  readonly entries: number;
+  readonly bytes: number;
+  /** No answer expires before this time. */
+  readonly dueMs: number;
+}
+
+const NO_COUNTERS: Counters = { entries: 0, bytes: 0, dueMs: 0 };
+
+export function queuedRecordKey(key: string): Key {
+  return RECORDS + key;
+}
+
+export function* findInQueue(view: View, key: string): Applying<Uint8Array | undefined> {
+  const recordKey = queuedRecordKey(key);
+  yield* loaded(view, [recordKey]);
+  return view.item(recordKey)?.value;
+}
+
+/** Also deletes up to `MAX_DUE` expired responses, and an earlier one under the same key. */
+export function* insertIntoQueue(
+  view: View,
+  own: NewResponse,
+  timeMs: number,
+): Applying<Insertion> {
+  const { due, nextMs } = yield* headOfQueue(view, timeMs, MAX_DUE);
+  const gone = new Map(due.map((queued) => [keyOfQueued(queued), untilOf(queued)]));
+  const earlier = yield* findInQueue(view, own.key);
+  if (earlier !== undefined) gone.set(own.key, decodeResponse(earlier).untilMs);
+  const counters = countersOf(view);
+  let { bytes, entries } = counters;
+  const changes: RecordChange[] = [];
+  for (const [key, untilMs] of gone) {
+    const item = view.item(queuedRecordKey(key));
+    if (item === undefined) continue;
+    entries -= 1;
+    bytes -= key.length + valueLength(item);
+    // Records that are about to be written again are not deleted first.
+    const isOwn = key === own.key;
+    if (!isOwn || untilMs !== own.untilMs) changes.push([queueKey(untilMs, key), undefined]);
+    if (!isOwn) changes.push([queuedRecordKey(key), undefined]);
+  }
+  const dueMs = nextMs ?? (due.length === 0 && entries > 0 ? counters.dueMs : own.untilMs);
+  entries += 1;
+  bytes += own.key.length + own.encoded.length;
+  changes.push(
+    [queuedRecordKey(own.key), own.encoded],
+    [queueKey(own.untilMs, own.key), new Uint8Array()],
+    [QUEUE_COUNTERS, encodeCounters({ entries, bytes, dueMs })],
+  );
+  return { changes, entries, bytes };
+}
+
+/** Deletes up to `limit` expired responses. The counters go with the last of all. */
+export function* expireQueue(view: View, timeMs: number, limit: number): Applying<RecordChange[]> {
+  const { due, nextMs } = yield* headOfQueue(view, timeMs, limit);
+  if (queueDueMs(view) > timeMs) return [];
+  const changes = due.flatMap((queued): RecordChange[] => [
+    [queued, undefined],
+    [queuedRecordKey(keyOfQueued(queued)), undefined],
+  ]);
+  // Nothing is inserted any more, so only the time is kept up to date.
+  const counters =
+    nextMs === undefined ? undefined : encodeCounters({ ...countersOf(view), dueMs: nextMs });
+  return [...changes, [QUEUE_COUNTERS, counters]];
+}
+
+/** No response in the queue expires before this cluster time. */
+export function queueDueMs(view: Pick<View, 'item'>): number {
+  const { dueMs, entries } = countersOf(view);
+  return entries === 0 ? Infinity : dueMs;
+}
+
+/** Up to `limit` expired keys of the queue, and when the one after them expires, if it was read. */
+function* headOfQueue(
+  view: View,
+  timeMs: number,
+  limit: number,
+): Applying<{ readonly due: readonly Key[]; readonly nextMs: number | undefined }> {
+  yield* loaded(view, [QUEUE_COUNTERS]);
+  const dueMs = queueDueMs(view);
+  if (dueMs > timeMs) return { due: [], nextMs: undefined };
+  // A scan from the very start would go through the history of all records deleted before `dueMs`.
+  const range = { start: queueKey(dueMs, ''), end: QUEUE + '\xff'.repeat(NUMBER_BYTES) };
+  const queue = yield* scanned(view, range, limit + 1);
+  const due = queue.slice(0, limit).filter((queued) => untilOf(queued) <= timeMs);
+  const next = queue[due.length];
+  return { due, nextMs: next === undefined ? undefined : untilOf(next) };
+}
+
+function countersOf(view: Pick<View, 'item'>): Counters {
+  const item = view.item(QUEUE_COUNTERS);
+  if (item === undefined) return NO_COUNTERS;
+  const reader = new ByteReader(item.value, 'counters');
+  return { entries: reader.readCount(), bytes: reader.readCount(), dueMs: reader.readCount() };
+}
+
+function encodeCounters({ bytes, dueMs, entries }: Counters): Uint8Array {
+  const length = countLength(entries) + countLength(bytes) + countLength(dueMs);
+  const writer = new ByteWriter(length);
+  writer.writeCount(entries);
+  writer.writeCount(bytes);
+  writer.writeCount(dueMs);
+  return writer.finish();
+}
+
+function queueKey(untilMs: number, key: string): Key {
+  return QUEUE + numberText(untilMs) + key;
+}
+
+function keyOfQueued(queued: Key): string {
+  return queued.slice(QUEUE.length + NUMBER_BYTES);
+}
+
+function untilOf(queued: Key): number {
+  return numberIn(queued, QUEUE.length);
+}

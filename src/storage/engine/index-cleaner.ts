@@ -1,0 +1,102 @@
+/**
+ * Removes tombstones from the index, and frees the pages that they took.
+ *
+ * - A key's tombstone stays while its deletion is in the history, because reads of the past find the
+ *   older records through it.
+ * - Nobody reads the past of a stored response, so its tombstone goes once the deletion is durable
+ *   and no open snapshot is older. A later snapshot then has the deletion without the item, which
+ *   its receiver ignores.
+ */
+import { RESPONSE_RECORDS } from '../../kv/idempotency.ts';
+import type { KeyRange } from '../../kv/key-range.ts';
+import type { Key } from '../../kv/key.ts';
+import type { Contents } from './contents.ts';
+import type { KeyIndex } from './index/key-index.ts';
+import { NEXT_TURN, type Task } from './task.ts';
+
+/** Tombstones visited, and pages compacted, in one turn of the event loop. */
+const TURN_TOMBSTONES = 1024;
+const TURN_PAGES = 128;
+/** A tombstone that is removed uses only this much of the budget, so memory comes back quickly. */
+const REMOVAL_COST = 1 / 8;
+
+export class IndexCleaner {
+  readonly #sweeps: readonly Sweep[];
+  #flushedRevision = 0;
+
+  constructor({ history, index }: Contents) {
+    this.#sweeps = [
+      new Sweep(index, RESPONSE_RECORDS, () =>
+        Math.min(this.#flushedRevision, history.pinnedRevision),
+      ),
+      new Sweep(index, { start: '', end: undefined }, () => history.oldestRevision),
+    ];
+  }
+
+  get hasWork(): boolean {
+    return this.#sweeps.some(({ isDue }) => isDue);
+  }
+
+  /** `budget`: how many tombstones may be visited in vain. */
+  *sweep(budget: number, flushedRevision: number): Task<void> {
+    this.#flushedRevision = flushedRevision;
+    for (const sweep of this.#sweeps) yield* sweep.run(budget, flushedRevision);
+  }
+}
+
+/** Passes over the tombstones of a range, again and again. */
+class Sweep {
+  readonly #index: KeyIndex;
+  readonly #range: KeyRange;
+  /** Tombstones up to this revision may go. */
+  readonly #horizon: () => number;
+  /** The current pass: its next key, and the lowest revision that it has left behind. */
+  #pass: { start: Key; oldestLeft: number } | undefined;
+  /** No tombstone of the range has a lower revision. */
+  #oldestTombstone = 0;
+
+  constructor(index: KeyIndex, range: KeyRange, horizon: () => number) {
+    this.#index = index;
+    this.#range = range;
+    this.#horizon = horizon;
+  }
+
+  get isDue(): boolean {
+    if (this.#pass !== undefined) return true;
+    return this.#index.size > this.#index.live && this.#oldestTombstone <= this.#horizon();
+  }
+
+  *run(budget: number, flushedRevision: number): Task<void> {
+    for (let left = budget; left > 0 && this.isDue;) {
+      if (left < budget) yield NEXT_TURN;
+      const limit = Math.min(Math.ceil(left), TURN_TOMBSTONES);
+      const removed = this.#step(limit, flushedRevision);
+      left -= limit - removed + REMOVAL_COST * removed;
+      if (removed > 0) while (!this.#index.compact(TURN_PAGES)) yield NEXT_TURN;
+    }
+  }
+
+  /** Visits up to `limit` tombstones, and returns how many it has removed. */
+  #step(limit: number, flushedRevision: number): number {
+    const { end, start } = this.#range;
+    const pass = (this.#pass ??= { start, oldestLeft: flushedRevision + 1 });
+    const horizon = this.#horizon();
+    const old: Key[] = [];
+    let seen = 0;
+    this.#index.scanDeleted(pass.start, (key, entry) => {
+      if (end !== undefined && key >= end) return false;
+      pass.start = key;
+      seen += 1;
+      if (seen > limit) return false;
+      if (entry.revision <= horizon) old.push(key);
+      else pass.oldestLeft = Math.min(pass.oldestLeft, entry.revision);
+      return true;
+    });
+    for (const key of old) this.#index.delete(key);
+    if (seen <= limit) {
+      this.#oldestTombstone = pass.oldestLeft;
+      this.#pass = undefined;
+    }
+    return old.length;
+  }
+}
