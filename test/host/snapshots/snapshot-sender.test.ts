@@ -8,6 +8,7 @@ import type { WatchScan } from '../../../src/storage/database/scans.ts';
 import type { SnapshotResponse } from '../../../src/transport/network.ts';
 import { flush, openState } from '../../storage/calls.ts';
 import { IDENTITY, put } from '../../storage/records.ts';
+import { openKind } from '../../storage/state-kinds.ts';
 
 const unwatched = (): void => undefined;
 
@@ -69,33 +70,39 @@ test.each([
   expect(answers).toMatchObject([{ type: 'snapshotChunk', totals: {} }]);
 });
 
-test('a receiver whose chunk cannot be read is refused, however short a snapshot may be idle', async () => {
-  const time = new VirtualTime();
-  const database = new MemoryDatabase();
-  const store = await openState(database, IDENTITY, {});
-  store.apply({ slot: 1, timeMs: 1, revisions: [put('a', 'x', 1)] });
-  await flush(store);
-  database.scan = () => undefined;
-  const sender = new SnapshotSender({
-    openView: (watchScan) => store.openView(watchScan),
-    watchDisk: () => () => undefined,
-    clock: time,
-    limits: { ...DEFAULT_REPLICA_LIMITS.snapshots, idleMs: 100 },
-    drawId: () => '7'.repeat(32),
-    onSent: () => undefined,
-    onSending: () => undefined,
-    onFatal: (error) => expect.fail(error.message),
-  });
-  const answers: (SnapshotResponse | undefined)[] = [];
-  const request = { epoch: 1, above: 0, id: '', index: 0, after: new Uint8Array(0), maxBytes: 9 };
-  sender.serve(2, request, (answer) => answers.push(answer));
-  // The caller stops ticking once nothing is being sent.
-  while (answers.length === 0 && sender.sent.length > 0) {
-    time.after(100, () => sender.tick());
-    time.step();
-  }
-  expect(answers).toEqual([undefined]);
-});
+test.each([
+  ['in a scan', 'the old state', 'scan'],
+  ['before its first scan', 'the engine', 'defer'],
+] as const)(
+  'a receiver is refused if the read hangs %s, however short `idleMs` is',
+  async (_, kind, hung) => {
+    const time = new VirtualTime();
+    const database = new MemoryDatabase();
+    const store = await openKind(kind, database, IDENTITY, {});
+    store.apply({ slot: 1, timeMs: 1, revisions: [put('a', 'x', 1)] });
+    await flush(store);
+    database[hung] = () => undefined;
+    const sender = new SnapshotSender({
+      openView: (watchScan) => store.openView(watchScan),
+      watchDisk: () => () => undefined,
+      clock: time,
+      limits: { ...DEFAULT_REPLICA_LIMITS.snapshots, idleMs: 100 },
+      drawId: () => '7'.repeat(32),
+      onSent: () => undefined,
+      onSending: () => undefined,
+      onFatal: (error) => expect.fail(error.message),
+    });
+    const answers: (SnapshotResponse | undefined)[] = [];
+    const request = { epoch: 1, above: 0, id: '', index: 0, after: new Uint8Array(0), maxBytes: 9 };
+    sender.serve(2, request, (answer) => answers.push(answer));
+    // The caller stops ticking once nothing is being sent.
+    while (answers.length === 0 && sender.sent.length > 0 && time.nowMs() < 10_000) {
+      time.after(100, () => sender.tick());
+      time.step();
+    }
+    expect(answers).toEqual([undefined]);
+  },
+);
 
 /** A sender whose first chunk takes `readMs`, on a disk that is slow but does not hang. */
 async function slowSender(readMs: number) {
