@@ -105,3 +105,12 @@ export const CHANGING_MEMBERS = {
 
 /** A replica that may have lost votes asks to rejoin while the others have no leader. */
 export const SUSPECTS = { ...CALM, rolledBackDiskEveryMs: 150, cutEveryMs: 200 };
+
+export const OVERLAPPING_READS = {
+  ...CALM,
+  clients: 8,
+  keys: 1,
+  networkMs: 20,
+  duplication: 0.3,
+  duplicateMs: 100,
+};

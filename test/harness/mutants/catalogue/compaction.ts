@@ -247,7 +247,8 @@ export const COMPACTION: readonly Mutant[] = [
           '    const after = position.index === 0 ? k1 : position.after;',
       },
     ],
-    hints: [7],
+    plan: SHORT_LOGS,
+    hints: [1],
   },
   {
     id: 'O69',

@@ -1,5 +1,6 @@
 /** Mistakes that are possible in the code of the core. */
 import type { Mutant } from '../mutant.ts';
+import { OVERLAPPING_READS } from '../plans.ts';
 
 export const CONSENSUS: readonly Mutant[] = [
   {
@@ -91,7 +92,8 @@ export const CONSENSUS: readonly Mutant[] = [
   if (role.readQueue.length < MAX_WAITERS) role.readQueue.push(waiter);`,
       },
     ],
-    hints: [56],
+    plan: OVERLAPPING_READS,
+    hints: [1],
   },
   {
     id: 'O07',

@@ -1,6 +1,6 @@
 /** Disks that are nearly full or unreadable. */
 import type { Mutant } from '../mutant.ts';
-import { CALM } from '../plans.ts';
+import { CALM, SHORT_LOGS } from '../plans.ts';
 
 export const DISKS: readonly Mutant[] = [
   {
@@ -15,7 +15,8 @@ export const DISKS: readonly Mutant[] = [
         replace: "    if (diskSpace.level === 'full' && this.#isGrowthRefused) this.#handOver();",
       },
     ],
-    hints: [106],
+    plan: { ...CALM, events: 500, frozen: 1 },
+    hints: [1],
   },
   {
     id: 'O91',
@@ -44,7 +45,8 @@ export const DISKS: readonly Mutant[] = [
         replace: 'if (membership?.epoch === 0) this.#offerState(state, membership);',
       },
     ],
-    hints: [24],
+    plan: { ...SHORT_LOGS, events: 500 },
+    hints: [1],
   },
   {
     id: 'O125',

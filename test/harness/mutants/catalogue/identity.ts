@@ -103,6 +103,7 @@ export const IDENTITY: readonly Mutant[] = [
         replace: 'return Math.max(...versions.map(newestLevelOf));',
       },
     ],
-    hints: [33],
+    plan: { ...CALM, oldShare: 0.3, upgradeEveryMs: 1_000 },
+    hints: [1],
   },
 ];

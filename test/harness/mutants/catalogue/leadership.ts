@@ -1,5 +1,6 @@
 /** Becoming leader, keeping the leadership, and stepping down. */
 import type { Mutant } from '../mutant.ts';
+import { CALM } from '../plans.ts';
 
 const CHECK_FIRST = `  askPeers(turn, role);
   if (isPhase1Quorum(core.membership, role.granted)) startCampaign(turn, undefined);`;
@@ -79,7 +80,8 @@ export const LEADERSHIP: readonly Mutant[] = [
         ),
       },
     ],
-    hints: [71],
+    plan: { directed: 'onlyEchoes' },
+    hints: [1],
   },
   {
     id: 'M45a',
@@ -175,7 +177,8 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: 'let left = ticks + Math.min(500, lateTicks);',
       },
     ],
-    hints: [92],
+    plan: { ...CALM, events: 500, frozen: 1 },
+    hints: [1],
   },
   {
     id: 'O13',

@@ -102,7 +102,8 @@ export const LOG: readonly Mutant[] = [
     title: 'a follower treats its own proposal as chosen, whatever its ballot',
     expected: ['I1', 'I11', 'I12'],
     mutations: [WHATEVER_BALLOT],
-    hints: [33],
+    plan: { directed: 'stuckLog' },
+    hints: [1],
   },
   {
     id: 'M35',
@@ -173,6 +174,7 @@ export const LOG: readonly Mutant[] = [
         replace: 'const isSame = true;',
       },
     ],
-    hints: [33],
+    plan: { directed: 'stuckLog' },
+    hints: [1],
   },
 ];

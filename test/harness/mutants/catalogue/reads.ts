@@ -1,5 +1,6 @@
 /** Reads. For read leases, see `read-leases.ts`. */
 import type { Mutant } from '../mutant.ts';
+import { OVERLAPPING_READS } from '../plans.ts';
 import { ON_ACCEPTED_QUORUM } from './quorums.ts';
 
 const ASK_THE_LEADER =
@@ -55,7 +56,8 @@ export const READS: readonly Mutant[] = [
         replace: '  if (round === undefined) return;',
       },
     ],
-    hints: [84],
+    plan: OVERLAPPING_READS,
+    hints: [1],
   },
   {
     id: 'O126a',

@@ -1,6 +1,6 @@
 /** The loop around the core: requests, forwarded commands, reads, and rejoining. */
 import type { Mutant } from '../mutant.ts';
-import { CHANGING_MEMBERS } from '../plans.ts';
+import { CALM, CHANGING_MEMBERS, OVERLAPPING_READS } from '../plans.ts';
 
 export const REPLICA: readonly Mutant[] = [
   {
@@ -77,7 +77,8 @@ export const REPLICA: readonly Mutant[] = [
         replace: "if (role.name !== 'leader') return;",
       },
     ],
-    hints: [80],
+    plan: { ...CALM, transferEveryMs: 80, duplication: 0.3, duplicateMs: 500 },
+    hints: [1],
   },
   {
     id: 'O25',
@@ -152,7 +153,8 @@ export const REPLICA: readonly Mutant[] = [
     else this.#round = { ...this.#round, requests: [...this.#round.requests, request] };`,
       },
     ],
-    hints: [55],
+    plan: OVERLAPPING_READS,
+    hints: [1],
   },
   {
     id: 'O30',

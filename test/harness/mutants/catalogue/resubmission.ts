@@ -1,6 +1,6 @@
 /** Writes that survive their leader (src/replica/writes/stamp.ts). See also O22. */
 import type { Mutant } from '../mutant.ts';
-import { CALM } from '../plans.ts';
+import { CALM, SHORT_LOGS } from '../plans.ts';
 
 export const RESUBMISSION: readonly Mutant[] = [
   {
@@ -57,7 +57,8 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: '{ ...meta, base: meta.appliedUpTo, ballot: { round: 0, leader: 0 } }',
       },
     ],
-    hints: [7],
+    plan: SHORT_LOGS,
+    hints: [1],
   },
   {
     id: 'O206',

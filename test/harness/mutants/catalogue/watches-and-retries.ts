@@ -86,10 +86,9 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
     mutations: [
       {
         file: 'host/watches/watches.ts',
-        find: '    if (this.#isClosed || this.#watches.wait(this)) return;\n',
+        find: '    if (this.#isClosed || (this.#cursor === undefined &&',
         replace: `    this.#upTo = Math.max(this.#upTo, this.#watches.upTo);
-    if (this.#isClosed || this.#watches.wait(this)) return;
-`,
+    if (this.#isClosed || (this.#cursor === undefined &&`,
       },
     ],
     hints: [28],
