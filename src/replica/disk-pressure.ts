@@ -48,7 +48,11 @@ export class DiskPressure {
 
   /** Whether this leader refuses commands that add data at the moment. */
   get isGrowthRefused(): boolean {
-    return this.#isGrowthRefused && this.#options.loop.core.role.name === 'leader';
+    const { diskSpace, loop } = this.#options;
+    if (loop.core.role.name !== 'leader') return false;
+    // The writes of one status interval could take all that is left of this disk.
+    if (diskSpace.level === 'full') this.#checkVoters();
+    return this.#isGrowthRefused;
   }
 
   /** For an operator; `undefined` if there is enough room. */
@@ -66,7 +70,7 @@ export class DiskPressure {
 
   /** Called once per status interval. */
   tick(): void {
-    const { diskSpace, loop, peers } = this.#options;
+    const { diskSpace, loop } = this.#options;
     this.#report();
     const { core } = loop;
     this.#isGrowthRefused = false;
@@ -74,12 +78,17 @@ export class DiskPressure {
     const hasSuccessor = (leaderOf(core) ?? core.self) !== core.self;
     if (hasSuccessor || diskSpace.level !== 'full') this.#asked.clear();
     if (core.role.name !== 'leader') return;
-    const voters = peers.members(core).filter(({ role }) => role === 'voter');
+    this.#checkVoters();
+    if (diskSpace.level === 'full' && !this.#isGrowthRefused) this.#handOver();
+  }
+
+  #checkVoters(): void {
+    const { loop, peers } = this.#options;
+    const voters = peers.members(loop.core).filter(({ role }) => role === 'voter');
     const withRoom = voters.filter(hasRoom).map(({ id }) => id);
     const isFull = voters.some(({ disk }) => disk === 'full');
     this.#isVoterFull = isFull;
-    this.#isGrowthRefused = isFull && !isPhase2Quorum(core.membership, new Set(withRoom));
-    if (diskSpace.level === 'full' && !this.#isGrowthRefused) this.#handOver();
+    this.#isGrowthRefused = isFull && !isPhase2Quorum(loop.core.membership, new Set(withRoom));
   }
 
   #handOver(): void {

@@ -24,6 +24,17 @@ function fill(world: CalmWorld, ...ids: readonly number[]): void {
   for (const id of ids) world.replica(id).diskSpace.fill(FOR_EVER);
 }
 
+test('a leader refuses from the moment that its disk is full, or that it leads', () => {
+  const world = new CalmWorld(1).start();
+  world.runMs(STATUS_MS);
+  fill(world, 1);
+  expect(write(world, 1, put('a'))).toEqual(REFUSED);
+  world.replica(1).crash();
+  world.replica(1).start();
+  world.until(() => world.host(1).status().role === 'leader', 'leader');
+  expect(write(world, 1, put('a'))).toEqual(REFUSED);
+});
+
 describe('of three replicas', () => {
   test('writes continue if one follower is full', () => {
     const world = new CalmWorld(3).start();

@@ -59,6 +59,7 @@ function statusOf(call: CallOf<'Status'>, stateBytes: number): ResponseOf<'Statu
 function defragment(call: CallOf<'Defragment'>): void {
   const { reclaimer } = call.replica.store;
   if (reclaimer === undefined) return call.respond({ header: call.header() });
+  if (!call.makeLongLived()) return;
   const stopWaiting = reclaimer.defragment((outcome) => {
     if (outcome === 'done') call.respond({ header: call.header() });
     else call.fail(outcome === 'diskFull' ? FAILURES.noSpace : FAILURES.stopped);

@@ -20,6 +20,7 @@ import { NARROW_LINKS } from './catalogue/narrow-links.ts';
 import { LEADERSHIP } from './catalogue/leadership.ts';
 import { CONSENSUS } from './catalogue/consensus.ts';
 import { DISKS } from './catalogue/disks.ts';
+import { FINITE_DISKS } from './catalogue/finite-disks.ts';
 import { IDENTITY } from './catalogue/identity.ts';
 import { REPLICA } from './catalogue/replica.ts';
 import { RESUBMISSION } from './catalogue/resubmission.ts';
@@ -45,6 +46,7 @@ const BUGS: readonly Mutant[] = [
   ...DISK_AND_PROCESS,
   ...CONSENSUS,
   ...DISKS,
+  ...FINITE_DISKS,
   ...IDENTITY,
   ...REPLICA,
   ...RESUBMISSION,

@@ -97,6 +97,18 @@ describe('a monitor', () => {
     expect(monitor.level).toBe('low');
   });
 
+  test('keeps a reserve for the next start while the disk is low or full', async () => {
+    const disk = new Disk();
+    const file = join(disk.folder, 'start-reserve');
+    disk.room = 3_000;
+    const monitor = await disk.open();
+    disk.room = 500;
+    await becomes('full disk', () => monitor.level === 'full' && disk.reserved === 0);
+    expect(statSync(file).size).toBe(2 * MARKS.reserveBytes);
+    disk.room = 10_000;
+    await becomes('release', () => !existsSync(file));
+  });
+
   test('finds the reserve of an earlier process', async () => {
     const disk = new Disk();
     await (await disk.open()).close();

@@ -177,8 +177,17 @@ export class Clients {
 
   /** Sends a write of the world itself. */
   write(at: SimulatedReplica, done: (outcome: WriteOutcome) => void, bytes = WORLD_BYTES): void {
+    this.submit(at, (number) => plainPut(number, bytes), done);
+  }
+
+  /** Like `write`, for any operation that is marked with its number (content.ts). */
+  submit(
+    at: SimulatedReplica,
+    make: (number: number) => Operation,
+    done: (outcome: WriteOutcome) => void,
+  ): void {
     const deadlineMs = WORLD_DEADLINE_TICKS * this.#options.plan.limits.tickMs;
-    this.#calls.write({ client: WORLD, at, deadlineMs }, (number) => plainPut(number, bytes), done);
+    this.#calls.write({ client: WORLD, at, deadlineMs }, make, done);
   }
 
   /**

@@ -11,6 +11,7 @@ import { idsOf } from '../replica/replica-status.ts';
 import { ONLY_ECHOES, OUTDATED_CANDIDATE } from './blocked-elections.ts';
 import { DAMAGED_PAGES } from './damaged-state.ts';
 import { type DirectedWorld, Director } from './director.ts';
+import { FINITE_DISKS } from './finite-disks.ts';
 import { PEERS_REJOINED, PEERS_REPLACED, STATE_LOST_PEERS_REPLACED } from './long-absences.ts';
 import { NARROW_ACCEPTS, NARROW_SLOTS, NARROW_SNAPSHOT } from './narrow-links.ts';
 import { LEADER_RETURNS, SLOW_GO_BETWEEN } from './rival-leaders.ts';
@@ -47,6 +48,7 @@ const DIRECTED_WORLDS: Readonly<Record<DirectedName, DirectedWorld>> = {
   staleHeartbeats: STALE_HEARTBEATS,
   staleCommands: STALE_COMMANDS,
   damagedPages: DAMAGED_PAGES,
+  finiteDisks: FINITE_DISKS,
   wallClockSetBack: WALL_CLOCK_SET_BACK,
   leaderCrashes: LEADER_CRASHES,
   onlyEchoes: ONLY_ECHOES,

@@ -122,6 +122,7 @@ export const DIRECTED_NAMES = [
   'staleHeartbeats',
   'staleCommands',
   'damagedPages',
+  'finiteDisks',
   'wallClockSetBack',
   'leaderCrashes',
   'onlyEchoes',
