@@ -147,6 +147,24 @@ describe.skipIf(mountMissing)('small disks', () => {
     }
   });
 
+  it('let replicas start with no byte free, and free the space of deleted keys', async () => {
+    const limits = { diskSoftBytes: LARGE, diskHardBytes: 32 * MIB };
+    const { cluster, diskOf } = await startOnSmallDisks(SMALL, { limits });
+    const leader = await cluster.leader();
+    const [, count] = await putUntilRefused(leader);
+    await caughtUp(cluster);
+    await Promise.all(cluster.replicas.map((replica) => replica.kill()));
+    for (const replica of cluster.replicas) await diskOf(replica).fill(LIMIT_MS);
+    await cluster.start();
+    await cluster.leader();
+    for (let at = 0; at < count; at += 1) {
+      if (at % 4 === 0) continue;
+      expect((await write(leader, `load/${at}`, 'DELETE')).status).toBe(200);
+    }
+    await putAnswered(leader, 'after');
+    await caughtUp(cluster);
+  });
+
   it('end only the replica that has no byte left, which returns as a voter', async () => {
     const { cluster, diskOf } = await startOnSmallDisks(LARGE);
     const leader = await cluster.leader();

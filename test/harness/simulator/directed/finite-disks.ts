@@ -9,14 +9,16 @@ import { markedContent, markedRevision } from '../clients/content.ts';
 import { check } from '../ghost/invariant.ts';
 import { UNBOUNDED } from '../plan/replica-limits.ts';
 import { NO_TOKENS, ONE_VERSION } from '../plan/special-worlds.ts';
+import { isLeading } from '../replica/replica-status.ts';
 import type { DirectedWorld, Director } from './director.ts';
 
 const CAPACITY_BYTES = 300_000;
 const HARD_BYTES = 60_000;
-const VALUE_BYTES = 2_000;
+const VALUE_BYTES = 5_000;
 /** What is written until the leader hears of a full disk must fit below the watermark. */
-const PAUSE_MS = 30;
-const ROUNDS = 2;
+const PAUSE_MS = 120;
+/** One for each round. Only the larger one would be cleaned without a shortage. */
+const DELETED_SHARES = [0.3, 0.6];
 const RECOVERY_MS = 20_000;
 const FREED_SHARE = 3 / 4;
 
@@ -42,13 +44,12 @@ export const FINITE_DISKS: DirectedWorld = {
     },
   },
   run(director) {
-    const { founders, random } = director;
+    const { founders } = director;
     for (const { diskSpace } of founders) diskSpace.limit(CAPACITY_BYTES, HARD_BYTES);
     overwrite(director);
     let keys: readonly string[] = [];
-    for (let round = 0; round < ROUNDS; round += 1) {
+    for (const [round, share] of DELETED_SHARES.entries()) {
       keys = [...keys, ...fill(director, `round${round}/`)];
-      const share = random.pick([0.25, 0.4, 0.55, 0.7]);
       const doomed = keys.filter((_, at) => (at * share) % 1 < share);
       deleteAndRecover(director, doomed);
       keys = keys.filter((key) => !doomed.includes(key));
@@ -110,10 +111,12 @@ function put(director: Director, key: string): boolean {
 /** Repeats a write that fails because a leader with a full disk is handing over. */
 function submit(director: Director, make: (number: number) => Operation): WriteOutcome {
   const outcomes: WriteOutcome[] = [];
-  const leader = director.settle(director.founders);
+  const leader = director.founders.find(isLeading) ?? director.settle(director.founders);
   director.world.clients.submit(leader, make, (outcome) => outcomes.push(outcome));
   director.until('a write is answered', () => outcomes.length > 0);
   const [outcome] = outcomes;
   const isRefused = outcome?.type === 'notApplied' && outcome.reason === 'diskFull';
-  return outcome?.type === 'applied' || isRefused ? outcome : submit(director, make);
+  if (outcome?.type === 'applied' || isRefused) return outcome;
+  director.wait(PAUSE_MS);
+  return submit(director, make);
 }
