@@ -26,6 +26,8 @@ const SEVERE_GARBAGE_SHARE = 1 / 64;
 const LEFT_SHARE = 1 / 8;
 /** Time for open watches to report a change before a defragmentation discards it. */
 const DEFRAGMENT_HISTORY_MS = 1_000;
+/** A defragmentation fails after this long without space. Freed space is measured with a delay. */
+const STARVED_MS = 1_000;
 
 /** The size of a tombstone's record without its key. */
 const TOMBSTONE_OVERHEAD_BYTES = 40;
@@ -49,6 +51,8 @@ export class Reclaimer implements SpaceReclaimer {
   readonly #waiters = new Set<DefragmentDone>();
   #memoryHistoryMs: number | undefined;
   #defragmentation: Defragmentation | undefined;
+  /** The last tick at which no defragmentation was waiting for disk space. */
+  #unblockedAtMs = 0;
 
   constructor(
     state: Pick<State, 'revision' | 'compactedRevision'>,
@@ -121,7 +125,8 @@ export class Reclaimer implements SpaceReclaimer {
     const targets = isUrgent ? new Set([...forDisk, ...forRequest]) : undefined;
     this.#flusher.setTargets(targets, isDefragmenting);
     if (!isDefragmenting) this.#endDefragmentation('done');
-    else if (this.#isStarved(forRequest)) this.#endDefragmentation('diskFull');
+    if (!isDefragmenting || !this.#isStarved(forRequest)) this.#unblockedAtMs = nowMs;
+    else if (nowMs - this.#unblockedAtMs >= STARVED_MS) this.#endDefragmentation('diskFull');
     return cuts.findLast((cut) => cut !== undefined);
   }
 
