@@ -153,7 +153,7 @@ export const BALLOTS: readonly Mutant[] = [
       },
     ],
     plan: { directed: 'rivalProposals' },
-    hints: [1],
+    hints: [5],
   },
   {
     id: 'M06d',

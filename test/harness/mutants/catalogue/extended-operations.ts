@@ -31,7 +31,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
       },
     ],
     plan: NESTED_TRANSACTIONS,
-    hints: [1],
+    hints: [3],
   },
   {
     id: 'O151',
