@@ -35,6 +35,11 @@ server.on('stream', (stream, headers) => {
 server.listen(0, '127.0.0.1', () => console.log(server.address().port));
 process.stdin.resume().on('end', () => process.exit());`;
 
+/** Newer versions of Node's nghttp2 end the connection at a malformed request, and ignore PRIORITY. */
+const NGHTTP2_MINOR = Number(process.versions['nghttp2']?.split('.')[1]);
+const ENDS_CONNECTION = NGHTTP2_MINOR >= 67;
+const IGNORES_PRIORITY = NGHTTP2_MINOR >= 65;
+
 /** The cases in which Node does something else. */
 const IN_NODE: Readonly<Record<string, string>> = {
   'a URL as :authority': '1 protocol',
@@ -47,7 +52,8 @@ const IN_NODE: Readonly<Record<string, string>> = {
   // Here RFC 9113 names the other kind of error (6.9, 6.9.2).
   'an empty update of a stream': 'goAway',
   'an overflow of a stream': 'goAway',
-  'a setting that overflows a window': '1 flowControl',
+  'a setting that overflows a window': ENDS_CONNECTION ? 'goAway' : '1 flowControl',
+  ...(IGNORES_PRIORITY ? { 'PRIORITY without a stream': '' } : {}),
 };
 
 /** Each takes a turn of Node's event loop, and it needs two to answer a request. */
@@ -152,14 +158,17 @@ function differenceOf(ours: readonly Frame[], theirs: readonly Frame[]): string 
   const isOdd = (id: number): boolean =>
     linesOf(id).some((line) => line.startsWith(':') && !SOUND.has(line)) ||
     !linesOf(id).includes(':authority=localhost');
-  return more.length > 0 && more.every(isOdd)
+  const isEnded = ENDS_CONNECTION && their === 'goAway protocol';
+  return (isEnded ? [...ourBodies.keys()].some(isOdd) : more.length > 0 && more.every(isOdd))
     ? 'Node checks the form of pseudo-headers, and needs :authority'
     : undefined;
 }
 
 test.each(Object.entries(CASES))('%s', async (name, { frames, outcome }) => {
   const theirs = await askNode(frames);
-  expect(withoutCode(outcomeOf(theirs))).toBe(IN_NODE[name] ?? withoutCode(outcome));
+  const expected = IN_NODE[name] ?? withoutCode(outcome);
+  const isEnded = ENDS_CONNECTION && expected.startsWith('1 protocol');
+  expect(withoutCode(outcomeOf(theirs))).toBe(isEnded ? 'goAway' : expected);
   const ours = bodiesOf(askOurs(frames));
   for (const [id, body] of bodiesOf(theirs)) expect(ours.get(id) ?? body).toBe(body);
 });

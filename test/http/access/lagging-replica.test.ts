@@ -121,7 +121,13 @@ describe('a request that came before access control was applied', () => {
     expect(watch.status).toBe(200);
     await revoke(http.replica, 'mine');
     await order(http.replica, { type: 'delete', key: 'app/1', prev: false });
-    expect(await watch.text()).not.toContain('app/1');
+    let received = '';
+    const sink = new WritableStream({
+      write: (chunk) => void (received += Buffer.from(chunk).toString()),
+    });
+    // The connection is cut, which only newer versions of `fetch` report as an error.
+    await watch.body?.pipeTo(sink).catch(() => undefined);
+    expect(received).not.toContain('app/1');
   });
 });
 
