@@ -25,6 +25,7 @@ import { type Log, openLog } from './process/log.ts';
 import { guardOutput } from './process/lost-output.ts';
 import { etcdAddressOf } from './config/etcd-settings.ts';
 import { mostConnectionsOf } from './config/connection-limit.ts';
+import { memoryWarningsAtStart } from './config/memory-warnings.ts';
 import { closePorts, exitInTime, killLater } from './process/forced-exit.ts';
 import type { Embedding } from './process/server-loader.ts';
 import { openServer, type Server, type ServerOptions } from './server.ts';
@@ -89,7 +90,8 @@ async function check(config: Config): Promise<void> {
   const broken = complaints.filter(({ isBroken }) => isBroken);
   if (broken.length > 0) return refuse(broken.map(({ text }) => text));
   process.stdout.write(`the configuration of replica ${config.replicaId} is valid\n`);
-  for (const { text } of complaints) process.stdout.write(`warning: ${text}\n`);
+  const warnings = [...complaints.map(({ text }) => text), ...memoryWarningsAtStart(config.limits)];
+  for (const text of warnings) process.stdout.write(`warning: ${text}\n`);
 }
 
 async function run(
@@ -120,6 +122,7 @@ async function run(
   logger.info({ version, dataDir: config.dataDir, node: process.version }, 'starting');
   if (secrets.secret === undefined)
     logger.warn('no secret is set: any process on this machine can pose as a peer');
+  for (const text of memoryWarningsAtStart(config.limits)) logger.warn(text);
   const mostConnections = mostConnectionsOf(config);
   if (config.limits.clientConnections > mostConnections)
     logger.warn(

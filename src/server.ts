@@ -27,7 +27,8 @@ import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from './replica/limits.ts'
 import { usableBytesOf } from './replica/memory-shares.ts';
 import type { Clock, Scheduler } from './replica/ports.ts';
 import { mostConnectionsOf } from './config/connection-limit.ts';
-import { keyMemoryOf, memoryLimitOf } from './config/memory-limit.ts';
+import { bufferSizesOf, keyMemoryOf, memoryLimitOf } from './config/memory-limit.ts';
+import { memoryWarnings } from './config/memory-warnings.ts';
 import type { Credentials } from './process/credentials.ts';
 import { withLateRoles } from './process/late-roles.ts';
 import { openEtcdPortWarning, openPortWarning } from './process/open-port.ts';
@@ -104,7 +105,13 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     // The reserve file may or may not have been deleted already.
     const minFreeBytes = limits.diskHardBytes - limits.diskReserveBytes;
     const batchThread = new URL('storage/database/batch-thread.js', import.meta.url);
-    const directory = await openDataDirectory(dataDir, { replicaId, minFreeBytes, batchThread });
+    const { writeBufferBytes } = bufferSizesOf(limits);
+    const directory = await openDataDirectory(dataDir, {
+      replicaId,
+      minFreeBytes,
+      batchThread,
+      writeBufferBytes,
+    });
     opened.push(() => directory.close());
     const diskSpace = await watchDisk(options, directory);
     opened.push(() => diskSpace.close());
@@ -219,6 +226,7 @@ async function openEtcdPort(
     replica: host,
     limits: {
       ...httpLimits(config),
+      rangeBytes: bufferSizesOf(config.limits).rangeBytes,
       transactionOperations: config.limits.etcdTxnOperations,
       leaderlessMs: LEADERLESS_TIMEOUTS * config.timing.leaderTimeoutMs,
     },
@@ -320,6 +328,7 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
     return warnings.filter((text) => text !== undefined);
   };
   let isPortReported = false;
+  const ofMemory = memoryWarnings(config.limits);
   const { phase1, phase2 } = config.quorums;
   return new Host({
     self: config.replicaId,
@@ -336,6 +345,7 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
     network,
     peerWarnings: () => [
       ...openPort(),
+      ...ofMemory,
       ...credentials.warnings,
       ...network.warnings(),
       ...monitor.warnings,
@@ -438,11 +448,13 @@ function roomOf({ diskSpace, options }: Parts): Room {
 }
 
 function replicaLimits({ leaseReads, timing, limits }: Config): ReplicaLimits {
+  const { openBytes, unflushedBytes } = bufferSizesOf(limits);
   const leaderTimeoutTicks = Math.ceil(timing.leaderTimeoutMs / timing.tickMs);
   return {
     ...DEFAULT_REPLICA_LIMITS,
     core: {
       ...DEFAULT_CORE_LIMITS,
+      openBytes,
       heartbeatTicks: Math.max(1, Math.round(timing.heartbeatMs / timing.tickMs)),
       leaderTimeoutTicks,
       leaseGrantMs: leaseReads ? leaderTimeoutTicks * timing.tickMs : 0,
@@ -454,6 +466,7 @@ function replicaLimits({ leaseReads, timing, limits }: Config): ReplicaLimits {
     noLeaderMs: Math.max(DEFAULT_REPLICA_LIMITS.noLeaderMs, 2 * timing.leaderTimeoutMs),
     slotBytes: limits.slotBytes,
     pendingBytes: limits.pendingBytes,
+    unflushedBytes,
     keyMemoryBytes: keyMemoryOf(memoryLimitOf(limits.memoryBytes)),
     flushMs: timing.stateFlushMs,
     logMargins: {
@@ -506,8 +519,11 @@ function hostNamesOf({ allowedHosts = [], listen, members }: Config): readonly s
 
 function httpLimits(config: Config): HttpLimits {
   const { limits, timing } = config;
+  const { heldBodyBytes, unsentBytes } = bufferSizesOf(limits);
   return {
     ...DEFAULT_HTTP_LIMITS,
+    heldBodyBytes,
+    unsentBytes,
     valueBytes: limits.valueBytes,
     listItems: limits.listItems,
     listItemsByDefault: Math.min(DEFAULT_HTTP_LIMITS.listItemsByDefault, limits.listItems),

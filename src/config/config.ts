@@ -16,6 +16,7 @@ import {
   settingsOf,
 } from './setting-sources.ts';
 import { withEtcdDefaults } from './etcd-settings.ts';
+import { withMemoryDefaults } from './memory-limit.ts';
 import { nearestOf } from './nearest-name.ts';
 import { readAdminToken, readSecrets, type Secrets } from './secret.ts';
 
@@ -49,7 +50,8 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
     );
     return { type: 'refused', problems };
   }
-  const config = withEtcdDefaults(parsed.data, (path) => hasSetting(collected.settings, path));
+  const isGiven = (path: readonly string[]): boolean => hasSetting(collected.settings, path);
+  const config = withMemoryDefaults(withEtcdDefaults(parsed.data, isGiven), isGiven);
   const { adminTokenVariable, secretVariables } = collected;
   const twice = [
     ['secretFile', 'SYNOD_SECRET', secretVariables.secret] as const,

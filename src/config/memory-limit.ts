@@ -1,18 +1,69 @@
-/** How much memory a replica may use, and how much of that is for its keys. */
+/** How much memory a replica may use, and how it is divided among keys, caches and buffers. */
 import { totalmem } from 'node:os';
+import { cgroupMemoryBytes } from './cgroup.ts';
+import type { Config } from './settings-schema.ts';
 
+const MIB = 1024 * 1024;
+/** Node, the code and uncollected garbage take most of this, so smaller buffers would not help. */
+export const MIN_MEMORY_BYTES = 256 * MIB;
+/** From this limit on, caches and buffers have their full size. */
+const AMPLE_MEMORY_BYTES = 2048 * MIB;
 /** What a busy replica needs beside its keys: its code, caches, buffers, and requests in flight. */
-const OTHER_BYTES = 384 * 1024 * 1024;
-/** With less memory than that, a replica can still serve a small store that is not busy. */
-const LEAST_SHARE = 1 / 8;
+const OTHER_BYTES = 384 * MIB;
+const MIN_KEY_SHARE = 1 / 8;
+
+/** Read once, so that all parts are sized from the same figure, also after a reload. */
+let systemBytes: number | undefined;
 
 /** The setting, or else the limit of the cgroup, or else the memory of the machine. */
 export function memoryLimitOf(setting: number | undefined): number {
   // Where there is no limit, Node reports 0 or a huge number.
-  return setting ?? Math.min(process.constrainedMemory() || Infinity, totalmem());
+  return (
+    setting ??
+    (systemBytes ??= Math.min(
+      cgroupMemoryBytes(),
+      process.constrainedMemory() || Infinity,
+      totalmem(),
+    ))
+  );
 }
 
 /** Half of what is left, because a replica that fetches a peer's state holds the keys of both. */
 export function keyMemoryOf(limitBytes: number): number {
-  return Math.floor(Math.max((limitBytes - OTHER_BYTES) / 2, limitBytes * LEAST_SHARE));
+  return Math.floor(Math.max((limitBytes - OTHER_BYTES) / 2, limitBytes * MIN_KEY_SHARE));
+}
+
+/**
+ * Each size grows linearly from the minimum limit to an ample one. The smallest still holds the
+ * largest request. All are local to a replica, so the members of a cluster may differ.
+ */
+export function bufferSizesOf({ memoryBytes }: Pick<Config['limits'], 'memoryBytes'>) {
+  const growth =
+    (memoryLimitOf(memoryBytes) - MIN_MEMORY_BYTES) / (AMPLE_MEMORY_BYTES - MIN_MEMORY_BYTES);
+  const between = (minMiB: number, maxMiB: number): number =>
+    MIB * Math.floor(minMiB + (maxMiB - minMiB) * Math.min(1, Math.max(0, growth)));
+  return {
+    stateCacheBytes: between(8, 160),
+    pendingBytes: between(8, 64),
+    peerQueueBytes: between(8, 32),
+    heldBodyBytes: between(16, 128),
+    unsentBytes: between(16, 256),
+    rangeBytes: between(16, 256),
+    openBytes: between(16, 64),
+    unflushedBytes: between(8, 32),
+    writeBufferBytes: between(4, 16),
+  };
+}
+
+export const SIZED_SETTINGS = ['stateCacheBytes', 'pendingBytes', 'peerQueueBytes'] as const;
+
+/** Sizes the settings that the operator has not given. */
+export function withMemoryDefaults(
+  config: Config,
+  isGiven: (path: readonly string[]) => boolean,
+): Config {
+  const sizes = bufferSizesOf(config.limits);
+  const limits = { ...config.limits };
+  for (const name of SIZED_SETTINGS) if (!isGiven(['limits', name])) limits[name] = sizes[name];
+  return { ...config, limits };
 }

@@ -254,16 +254,23 @@ const limitsSchema = z.strictObject({
     .default(67_108_864)
     .describe(
       'total size of the client commands that are waiting for an answer; beyond it, new ones ' +
-        'are refused with 503',
+        'are refused with 503; the default is lower with less than 2 GiB of memory',
     ),
   peerQueueBytes: z
     .int()
     .min(8_388_608)
     .default(33_554_432)
     .describe(
-      'total size of the messages that are queued for one peer; beyond it, new ones are dropped',
+      'total size of the messages that are queued for one peer; beyond it, new ones are dropped; ' +
+        'the default is lower with less than 2 GiB of memory',
     ),
-  stateCacheBytes: z.int().min(0).default(167_772_160).describe('memory for recently used items'),
+  stateCacheBytes: z
+    .int()
+    .min(0)
+    .default(167_772_160)
+    .describe(
+      'memory for recently used items; the default is lower with less than 2 GiB of memory',
+    ),
   historyRevisions: z
     .int()
     .min(0)
@@ -325,8 +332,9 @@ const limitsSchema = z.strictObject({
     .min(1_048_576)
     .exactOptional()
     .describe(
-      'memory that the replica may use: it refuses new keys before they fill it; unless given, ' +
-        'the limit of its cgroup, or else the memory of the machine',
+      'memory that the replica may use: it sizes its caches and buffers from it, and refuses ' +
+        'new keys before they fill it; unless given, the lowest limit of its cgroup and the ' +
+        'parents of that, or else the memory of the machine',
     ),
   diskSoftBytes: z
     .int()

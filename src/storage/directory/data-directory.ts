@@ -89,6 +89,8 @@ export interface DirectoryOptions {
   readonly minFreeBytes?: number;
   /** As in `LevelOptions`, for the state. */
   readonly batchThread?: URL;
+  /** Size of LevelDB's write buffer, for the log and for the state. */
+  readonly writeBufferBytes?: number;
 }
 
 /**
@@ -122,7 +124,7 @@ export async function openDataDirectory(
   else refuseUnfinished(root);
   refuseFenced(root);
   if (readIdentity(root, options.replicaId) === undefined) markBeginning(root);
-  const log = await openLog(root);
+  const log = await openLog(root, options.writeBufferBytes);
   try {
     const wasReading = isMarkedReading(root);
     // Must come before the state is opened, because LevelDB then starts to read and merge tables.
@@ -132,14 +134,14 @@ export async function openDataDirectory(
     const mayFreeSpace = minFreeBytes > 0 && hasStagedState(root);
     tidyStates(root, mayFreeSpace && (await freeSpaceOf(root)()) < minFreeBytes);
     const states = await openStateDirectories(root, {
-      writeBufferBytes: staggeredBufferBytes(STATE_WRITE_BUFFER_BYTES),
+      writeBufferBytes: staggeredBufferBytes(options.writeBufferBytes ?? STATE_WRITE_BUFFER_BYTES),
       blockBytes: STATE_BLOCK_BYTES,
       compression: false,
       batchThread: options.batchThread,
       ...(wasReading ? {} : { maxCheckedBytes: MAX_CHECKED_BYTES }),
     });
     try {
-      return await openLocked(root, options.replicaId, log, states);
+      return await openLocked(root, options, log, states);
     } catch (error) {
       await states.close();
       throw error;
@@ -153,13 +155,14 @@ export async function openDataDirectory(
 /** Both databases are locked here, so no other process writes these files. */
 async function openLocked(
   root: string,
-  replicaId: ReplicaId,
+  options: DirectoryOptions,
   opened: Database,
   states: StateDirectories,
 ): Promise<DataDirectory> {
   // A recovery takes the same locks, and may have fenced the directory since the check before.
   refuseFenced(root);
-  const log = (await startNewIncarnation(root, replicaId, opened, states)) ?? opened;
+  const { replicaId } = options;
+  const log = (await startNewIncarnation(root, options, opened, states)) ?? opened;
   const identity =
     readIdentity(root, replicaId) ?? (await drawIdentity(root, replicaId, log, states.state));
   markBegun(root);
@@ -188,7 +191,7 @@ function sizeOfState(root: string): number {
  */
 async function startNewIncarnation(
   root: string,
-  replicaId: ReplicaId,
+  { replicaId, writeBufferBytes }: DirectoryOptions,
   log: Database,
   states: StateDirectories,
 ): Promise<Database | undefined> {
@@ -198,7 +201,7 @@ async function startNewIncarnation(
   rmSync(join(root, 'log'), { recursive: true, force: true });
   await states.replaceByEmpty();
   // Created first, so that its name becomes durable together with the other files.
-  const next = await openLog(root);
+  const next = await openLog(root, writeBufferBytes);
   try {
     beginIncarnation(root, { replicaId, incarnation }, membership);
     return next;

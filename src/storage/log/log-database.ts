@@ -25,24 +25,24 @@ const WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
  * If LevelDB finds the log damaged, returns a stand-in that reports the damage for every operation.
  * The log is only deleted if its directory was still being created, because it holds no votes then.
  */
-export async function openLog(root: string): Promise<Database> {
+export async function openLog(root: string, bufferBytes = WRITE_BUFFER_BYTES): Promise<Database> {
   try {
-    const log = await open(root);
+    const log = await open(root, bufferBytes);
     if (!(log instanceof UnreadableDatabase) || !isBeginning(root)) return log;
     await deleteLevelDatabase(join(root, 'log'));
-    return await open(root);
+    return await open(root, bufferBytes);
   } catch (error) {
     // This error comes after LevelDB took the lock, so no other process uses the directory.
     if (!isDiskFullError(error)) throw error;
     tidyStates(root, true);
-    return open(root);
+    return open(root, bufferBytes);
   }
 }
 
-async function open(root: string): Promise<Database> {
+async function open(root: string, bufferBytes: number): Promise<Database> {
   try {
     return await openLevelDatabase(join(root, 'log'), {
-      writeBufferBytes: staggeredBufferBytes(WRITE_BUFFER_BYTES),
+      writeBufferBytes: staggeredBufferBytes(bufferBytes),
       compression: false,
       damageOf: (cause) => new DamagedRecordError('the database of the log', cause.message),
     });

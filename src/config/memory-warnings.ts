@@ -1,0 +1,92 @@
+/** The reasons why a replica may outgrow its memory limit, each with its remedy. */
+import { totalmem } from 'node:os';
+import { bufferSizesOf, memoryLimitOf, MIN_MEMORY_BYTES, SIZED_SETTINGS } from './memory-limit.ts';
+import type { Config } from './settings-schema.ts';
+
+const MIB = 1024 * 1024;
+/** A limit of this size has room for the garbage of a heap that is sized for any machine. */
+const ANY_HEAP_BYTES = 1024 * MIB;
+
+export interface ProcessMemory {
+  /** What the cgroups and the machine allow. */
+  readonly allowedBytes: number;
+  /** What Node has sized its heap for: the limit of the own cgroup, or the machine's memory. */
+  readonly assumedBytes: number;
+  /** Node's options, from its command line and from `NODE_OPTIONS`. */
+  readonly nodeOptions: string;
+}
+
+function processMemory(): ProcessMemory {
+  return {
+    allowedBytes: memoryLimitOf(undefined),
+    assumedBytes: Math.min(process.constrainedMemory() || Infinity, totalmem()),
+    nodeOptions: [...process.execArgv, process.env['NODE_OPTIONS']].join(' '),
+  };
+}
+
+/** For the log and `--check`: all of `memoryWarnings`, and a limit below the minimum. */
+export function memoryWarningsAtStart(
+  limits: Config['limits'],
+  memory = processMemory(),
+): readonly string[] {
+  const limitBytes = limits.memoryBytes ?? memory.allowedBytes;
+  const warnings = memoryWarnings(limits, memory);
+  if (limitBytes >= MIN_MEMORY_BYTES) return warnings;
+  const remedy =
+    limits.memoryBytes === undefined ? 'give it more memory' : 'raise limits.memoryBytes';
+  return [
+    `the memory limit of ${inMiB(limitBytes)} is below the minimum of ${inMiB(MIN_MEMORY_BYTES)}, ` +
+      `so the replica may exceed it: ${remedy}`,
+    ...warnings,
+  ];
+}
+
+/** The settings, of Synod or of Node, that do not fit the limit. */
+export function memoryWarnings(
+  limits: Config['limits'],
+  memory = processMemory(),
+): readonly string[] {
+  const limitBytes = limits.memoryBytes ?? memory.allowedBytes;
+  const sizes = bufferSizesOf({ memoryBytes: limitBytes });
+  const oversized = SIZED_SETTINGS.filter(
+    (name) => limits[name] > Math.max(sizes[name], limitBytes / 4),
+  );
+  const warnings = oversized.map(
+    (name) =>
+      `limits.${name} is more than a quarter of the memory limit of ${inMiB(limitBytes)}, ` +
+      'so the replica may exceed that limit: lower or remove the setting',
+  );
+  if (limitBytes > memory.allowedBytes) {
+    warnings.push(
+      `limits.memoryBytes is ${inMiB(limitBytes)}, but the system allows only ` +
+        `${inMiB(memory.allowedBytes)}, so the replica may be killed: lower or remove the setting`,
+    );
+  }
+  if (isHeapOversized(limitBytes, memory)) {
+    // About what Node chooses where it sees the limit.
+    const youngMiB = Math.floor(limitBytes / MIN_MEMORY_BYTES) * 2;
+    const oldMiB = Math.floor(Math.max(MIN_MEMORY_BYTES, limitBytes / 2) / MIB);
+    warnings.push(
+      `Node has sized its heap for ${inMiB(memory.assumedBytes)}, so garbage may exceed the memory ` +
+        `limit of ${inMiB(limitBytes)}: put the limit on the replica's own cgroup, or start it with ` +
+        `NODE_OPTIONS="--max-semi-space-size=${youngMiB} --max-old-space-size=${oldMiB}"`,
+    );
+  }
+  return warnings;
+}
+
+/** Below the minimum, the remedy is more memory, and not a smaller heap. */
+function isHeapOversized(
+  limitBytes: number,
+  { assumedBytes, nodeOptions }: ProcessMemory,
+): boolean {
+  if (limitBytes < MIN_MEMORY_BYTES || limitBytes >= ANY_HEAP_BYTES) return false;
+  const isSized = [/--max.semi.space.size/, /--max.old.space.size/].every((option) =>
+    option.test(nodeOptions),
+  );
+  return !isSized && assumedBytes > 2 * limitBytes;
+}
+
+function inMiB(bytes: number): string {
+  return `${Math.floor(bytes / MIB)} MiB`;
+}
