@@ -4,7 +4,10 @@ import { MemoryBudget } from './memory-budget.ts';
 import { Turns } from './turns.ts';
 
 /** A page is not in the budget until it has been read, and the log needs the same few threads. */
-const PAGES_AT_ONCE = 8;
+const MAX_PAGES = 8;
+const MIN_PAGES = 2;
+/** So a smaller budget allows fewer pages at once: one for this many of its bytes. */
+const BUDGET_BYTES_PER_PAGE = 8 * 1024 * 1024;
 
 export class Capacity {
   readonly turns = new Turns();
@@ -12,15 +15,18 @@ export class Capacity {
   /** How many backups are being read. */
   backups = 0;
   readonly #waiting = new Set<() => void>();
+  readonly #pagesAtOnce: number;
   #pages = 0;
 
   constructor(limits: { readonly unsentBytes: number }, clock: Clock) {
     this.memory = new MemoryBudget(limits.unsentBytes, clock, this.turns);
+    const pages = Math.floor(limits.unsentBytes / BUDGET_BYTES_PER_PAGE);
+    this.#pagesAtOnce = Math.max(MIN_PAGES, Math.min(MAX_PAGES, pages));
   }
 
   /** Calls `read` when it may read a page of the store. It must call `endPage` afterwards. */
   beginPage(read: () => void): void {
-    if (this.#pages === PAGES_AT_ONCE) return void this.#waiting.add(read);
+    if (this.#pages === this.#pagesAtOnce) return void this.#waiting.add(read);
     this.#pages += 1;
     read();
   }

@@ -56,11 +56,17 @@ function readPieces(
   const { request } = exchange;
   let bytes = 0;
   const pieces: Buffer[] = [];
+  const refuse = (problem: Problem): void => {
+    // The pieces no longer count against `heldBodyBytes`, but the request lingers.
+    pieces.length = 0;
+    exchange.endReading();
+    exchange.refuse(problem);
+  };
   const take = (piece: Buffer): void => {
     if (exchange.isDone) return;
     bytes += piece.length;
     if (bytes > limit.maxBytes) {
-      refuse(exchange, tooManyBytes(limit, bytes));
+      refuse(tooManyBytes(limit, bytes));
     } else if (exchange.hold(piece.length)) {
       pieces.push(piece);
       // Node reads up to 2 MB of each connection in one turn.
@@ -68,7 +74,6 @@ function readPieces(
       exchange.context.intake.run(request.socket, () => request.resume());
     } else {
       refuse(
-        exchange,
         new Problem(
           'overloaded',
           'the request bodies that this replica holds in memory have reached the limit ' +
@@ -82,7 +87,7 @@ function readPieces(
     if (exchange.isDone) return;
     exchange.endReading();
     const only = pieces.length === 1 ? pieces[0] : undefined;
-    soon(exchange, bytes, () => done(only ?? Buffer.concat(pieces, bytes)));
+    soon(exchange, bytes, () => done(only ?? Buffer.concat(pieces.splice(0), bytes)));
   });
   if (first !== null) take(first);
 }
@@ -93,11 +98,6 @@ export function soon(exchange: HttpExchange, bytes: number, step: () => void): v
   exchange.context.intake.run(exchange.request.socket, () => {
     if (!exchange.isDone) step();
   });
-}
-
-function refuse(exchange: HttpExchange, problem: Problem): void {
-  exchange.endReading();
-  exchange.refuse(problem);
 }
 
 function tooManyBytes(limit: BodyLimit, actual: number): Problem {

@@ -11,13 +11,15 @@ import type { State } from '../../storage/state/state.ts';
 
 /** Only one load runs at a time: the log needs the same few threads, and values may be large. */
 const READS_PER_LOAD = 64;
+/** A load takes no further read at this size, so that its records fit into a small cache together. */
+const LOAD_BYTES = 2 * 1024 * 1024;
 
 export interface ColdRead {
   readonly request: { readonly keys?: readonly Key[] | undefined };
 }
 
 export interface Loading {
-  readonly store: Pick<State, 'isInMemory' | 'load'>;
+  readonly store: Pick<State, 'isInMemory' | 'load' | 'recordBytes'>;
   readonly loop: { post(step: () => void): void; fail(error: Error): void };
 }
 
@@ -58,7 +60,11 @@ export class ColdReads<Read extends ColdRead> {
   #loadNext(): void {
     const { loop, store } = this.#loading;
     const batch: Read[] = [];
-    for (const read of this.#reads) if (batch.push(read) === READS_PER_LOAD) break;
+    let bytes = 0;
+    for (const read of this.#reads) {
+      for (const key of read.request.keys ?? []) bytes += store.recordBytes(key);
+      if (batch.push(read) === READS_PER_LOAD || bytes >= LOAD_BYTES) break;
+    }
     this.#isLoading = batch.length > 0;
     if (!this.#isLoading) return;
     const keys = batch.flatMap(({ request }) => request.keys ?? []);

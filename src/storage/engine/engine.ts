@@ -227,6 +227,10 @@ export class Engine implements State, Importer {
     return this.#contents.index.get(key)?.isDeleted === false;
   }
 
+  recordBytes(key: Key): number {
+    return this.#entryToRead(key)?.length ?? 0;
+  }
+
   isInMemory(key: Key): boolean {
     const entry = this.#entryToRead(key);
     if (entry === undefined) return true;

@@ -10,7 +10,7 @@ const SET_SLOTS = 4;
 /** There is a slot for every so many bytes of the ring. */
 const SLOT_BYTES = 192;
 /** A longer record would push out too many others. */
-const LONGEST_SHARE = 8;
+const LONGEST_SHARE = 4;
 /** A slot has the record's place plus one, or 0 if it is unused, then `ADDED` and `ROOM`. */
 const SLOT_NUMBERS = 3;
 /** The value of `#added` where the record's room begins. */

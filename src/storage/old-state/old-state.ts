@@ -78,6 +78,7 @@ interface SlotChanges {
 
 export class OldState extends StateReader implements State {
   readonly memoryBytes = 0;
+  readonly recordBytes = (): number => 0;
   readonly flushFactor = 1;
   readonly #database: Database;
   /** The same database, for readers who need whole items. */

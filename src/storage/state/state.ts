@@ -84,6 +84,8 @@ export interface State {
   hasKeyInIndex(key: Key): boolean;
   /** The number of keys in the range between two slots, if the state has an index. */
   countInIndex?(range: KeyRange): number | undefined;
+  /** The size of the key's newest record, without reading it. 0 if no index has the key. */
+  recordBytes(key: Key): number;
   /** False if `load` should come before `item`. */
   isInMemory(key: Key): boolean;
   /** Brings the items into memory without blocking. */

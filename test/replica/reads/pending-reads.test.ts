@@ -19,6 +19,7 @@ class Bench {
     const loading: Loading = {
       store: {
         isInMemory: (key) => !key.startsWith('cold'),
+        recordBytes: (key) => (key.endsWith('large') ? 1_000_000 : 100),
         load: (keys, done) => this.loads.push({ keys, done }),
       },
       loop: { post: (step) => this.#steps.push(step), fail: (error) => this.failures.push(error) },
@@ -214,6 +215,16 @@ describe('a read of a key that is not in memory', () => {
     expect([all.flat().length, bench.loads.map(({ keys }) => keys.length)]).toEqual([64, [8]]);
     bench.endLoad();
     expect(all.flat()).toHaveLength(72);
+  });
+
+  test('shares it with fewer if their values would push each other out of a small cache', () => {
+    const bench = new Bench();
+    const all = [1, 2, 3, 4].map((at) => bench.addLocal({ keys: [`cold${at}large`] }));
+    bench.turn();
+    expect(bench.loads.map(({ keys }) => keys.length)).toEqual([3]);
+    bench.endLoad();
+    bench.endLoad();
+    expect(all.flat()).toHaveLength(4);
   });
 
   test('counts against the limit, and ends once, at its deadline, if the disk hangs', () => {

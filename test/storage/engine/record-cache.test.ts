@@ -1,11 +1,12 @@
 import { array, assert, integer, nat, property, tuple } from 'fast-check';
 import { expect, test } from 'vitest';
+import { bufferSizesOf } from '../../../src/config/memory-limit.ts';
 import { RecordCache } from '../../../src/storage/engine/record-cache.ts';
 
 const recordAt = (place: number, length: number) => Buffer.alloc(length, `${place};`);
 
 test('gives the bytes that were added at a place, or nothing', () => {
-  const adds = array(tuple(nat(7), integer({ min: 1, max: 130 })), { size: 'large' });
+  const adds = array(tuple(nat(7), integer({ min: 1, max: 260 })), { size: 'large' });
   const isExact = property(adds, (all) => {
     const cache = new RecordCache(1024);
     const newest = new Map<number, number>();
@@ -20,6 +21,12 @@ test('gives the bytes that were added at a place, or nothing', () => {
     }
   });
   assert(isExact);
+});
+
+test('the smallest default cache holds the largest default value', () => {
+  const cache = new RecordCache(bufferSizesOf({ memoryBytes: 1 }).stateCacheBytes);
+  cache.add(0, recordAt(0, 1_600_000));
+  expect(cache.has(0)).toBe(true);
 });
 
 test('overwriting one key pushes no other out', () => {

@@ -121,6 +121,10 @@ export class MovingState implements State {
     return this.#current.index;
   }
 
+  recordBytes(key: Key): number {
+    return this.#current.recordBytes(key);
+  }
+
   get memoryBytes(): number {
     return this.#current.memoryBytes;
   }
