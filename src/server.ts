@@ -519,10 +519,11 @@ function hostNamesOf({ allowedHosts = [], listen, members }: Config): readonly s
 
 function httpLimits(config: Config): HttpLimits {
   const { limits, timing } = config;
-  const { heldBodyBytes, unsentBytes } = bufferSizesOf(limits);
+  const { heldBodyBytes, listBytes, unsentBytes } = bufferSizesOf(limits);
   return {
     ...DEFAULT_HTTP_LIMITS,
     heldBodyBytes,
+    listBytes,
     unsentBytes,
     valueBytes: limits.valueBytes,
     listItems: limits.listItems,

@@ -49,6 +49,7 @@ export function bufferSizesOf({ memoryBytes }: Pick<Config['limits'], 'memoryByt
     heldBodyBytes: between(16, 128),
     unsentBytes: between(16, 256),
     rangeBytes: between(16, 256),
+    listBytes: between(1, 4),
     openBytes: between(16, 64),
     unflushedBytes: between(8, 32),
     writeBufferBytes: between(4, 16),

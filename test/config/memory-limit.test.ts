@@ -1,6 +1,6 @@
 import { totalmem } from 'node:os';
 import { describe, expect, test } from 'vitest';
-import { DEFAULT_API_LIMITS } from '../../src/api/limits.ts';
+import { DEFAULT_HTTP_LIMITS } from '../../src/http/limits.ts';
 import { cgroupMemoryBytes } from '../../src/config/cgroup.ts';
 import { type Config, loadConfig } from '../../src/config/config.ts';
 import { bufferSizesOf, keyMemoryOf, memoryLimitOf } from '../../src/config/memory-limit.ts';
@@ -47,7 +47,7 @@ test('with ample memory, each buffer has the default size of its part', () => {
   const { core, unflushedBytes } = DEFAULT_REPLICA_LIMITS;
   const { limits } = configSchema.parse(REQUIRED);
   expect({
-    ...DEFAULT_API_LIMITS,
+    ...DEFAULT_HTTP_LIMITS,
     ...ETCD_LIMITS,
     ...core,
     unflushedBytes,

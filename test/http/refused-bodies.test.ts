@@ -1,19 +1,11 @@
 import { once } from 'node:events';
-import { Session } from 'node:inspector/promises';
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
+import { liveBufferBytes } from '../support/live-memory.ts';
 import { startHttp } from './http-fixture.ts';
 
 const CLIENTS = 40;
 const HELD_BYTES = 800_000;
-
-async function liveBufferBytes(): Promise<number> {
-  const inspector = new Session();
-  inspector.connect();
-  await inspector.post('HeapProfiler.collectGarbage');
-  inspector.disconnect();
-  return process.memoryUsage().arrayBuffers;
-}
 
 test('a refused body takes no memory while its client is still sending', async () => {
   const http = await startHttp({ heldBodyBytes: HELD_BYTES, lingerMs: 60_000 });

@@ -154,23 +154,10 @@ export class Reading {
   }
 
   *item(key: Key, revision = this.revision, keeps: Keeping = 'nothing'): Work<Item | undefined> {
-    const { port, replica, share } = this.#call;
-    const { turns } = port.api.capacity;
-    if (
-      this.isAtGrant &&
-      revision === this.revision &&
-      turns.mayRead &&
-      replica.store.isInMemory(key)
-    ) {
-      const item = replica.store.item(key);
-      if (item === undefined) return undefined;
-      if (item.value.length > SMALL_BYTES) turns.noteRead(item.value.length);
-      if (keeps === 'nothing') return item;
-      if (share.take(memoryOf([{ key, item }], keeps === 'keys'))) {
-        this.#responseBytes += responseBytesOf([{ key, item }], keeps);
-        yield* this.#checkSize();
-        return item;
-      }
+    const ready = this.#itemInMemory(key, revision, keeps);
+    if (ready !== 'later') {
+      if (ready !== undefined && keeps !== 'nothing') yield* this.#checkSize();
+      return ready;
     }
     let found: Item | undefined;
     yield* this.walk({
@@ -235,6 +222,21 @@ export class Reading {
   *pause(): Work<void> {
     const { turns } = this.#call.port.api.capacity;
     if (turns.isSpent()) yield (done) => turns.later(done);
+  }
+
+  /** Not part of `item`, because a generator that waits for memory would keep the value alive. */
+  #itemInMemory(key: Key, revision: number, keeps: Keeping): Item | undefined | 'later' {
+    const { port, replica, share } = this.#call;
+    const { turns } = port.api.capacity;
+    const isCurrent = this.isAtGrant && revision === this.revision;
+    if (!isCurrent || !turns.mayRead || !replica.store.isInMemory(key)) return 'later';
+    const item = replica.store.item(key);
+    if (item === undefined) return undefined;
+    if (item.value.length > SMALL_BYTES) turns.noteRead(item.value.length);
+    if (keeps === 'nothing') return item;
+    if (!share.take(memoryOf([{ key, item }], keeps === 'keys'))) return 'later';
+    this.#responseBytes += responseBytesOf([{ key, item }], keeps);
+    return item;
   }
 
   get #rangeScan(): RangeScan {

@@ -9,6 +9,7 @@ import { waitFor } from '../../../src/dev/processes/wait.ts';
 import { destroySoon } from '../../../src/cli/keys/copy/http2-teardown.ts';
 import { binaryCodecOf, PREFIX_BYTES } from '../../../src/etcd/protocol/binary.ts';
 import { grpcPathOf, type MethodName, METHODS } from '../../../src/etcd/protocol/methods.ts';
+import { liveBufferBytes } from '../../support/live-memory.ts';
 import { bytes, type Request, type ServedPort, servePort, text } from '../served-port.ts';
 
 const ALL = { key: bytes('k'), range_end: bytes('l') };
@@ -219,4 +220,22 @@ test('a read has a budget of keys', async () => {
   const ask = (count: number) => port.ask('Txn', sorts(count));
   expect((await ask(3)).responses).toHaveLength(3);
   await expect(ask(4)).rejects.toThrow(/^8 .*too many keys/);
+});
+
+test('a read that waits for memory does not hold its value', async () => {
+  const reads = 100;
+  const port = await servePort({
+    limits: { unsentBytes: BUDGET_BYTES, requestMs: 3_600_000, sendMs: 3_600_000 },
+  });
+  await port.put('k', 'x'.repeat(BIG_BYTES));
+  const { memory } = port.capacity;
+  vi.spyOn(memory, 'admits').mockReturnValue(false);
+  const waits = vi.spyOn(memory, 'wait');
+  const send = clientOf(port);
+  const before = await liveBufferBytes();
+  for (let sent = 1; sent <= reads; sent += 1) {
+    send('Range', BIG);
+    await waitFor(() => waits.mock.calls.length === sent || undefined, { what: 'wait', ...WAIT });
+  }
+  expect((await liveBufferBytes()) - before).toBeLessThan((reads * BIG_BYTES) / 4);
 });
