@@ -51,7 +51,10 @@ export class DiskPressure {
     const { diskSpace, loop } = this.#options;
     if (loop.core.role.name !== 'leader') return false;
     // The writes of one status interval could take all that is left of this disk.
-    if (diskSpace.level === 'full') this.#checkVoters();
+    if (diskSpace.level === 'full') {
+      this.#report();
+      this.#checkVoters();
+    }
     return this.#isGrowthRefused;
   }
 
