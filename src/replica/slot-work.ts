@@ -10,12 +10,12 @@ import type { Key } from '../kv/key.ts';
 import { Pace, type Pausable } from '../kv/pausable.ts';
 import { expanded } from '../kv/range-deletes/bulk-deletes.ts';
 import { RangeTombstones } from '../kv/range-deletes/range-tombstones.ts';
-import { isSystemKey } from '../kv/system-records.ts';
+import { END_OF_KEYS, isSystemKey } from '../kv/system-records.ts';
 import type { State } from '../storage/state/state.ts';
 
 export type StoreBeforeSlot = Pick<
   State,
-  'revision' | 'waiting' | 'itemToReplace' | 'isInMemory' | 'countInIndex'
+  'revision' | 'waiting' | 'itemToReplace' | 'isInMemory' | 'index'
 >;
 
 export class SlotWork {
@@ -60,9 +60,9 @@ export class SlotWork {
     return this.changes.has(key) || this.#store.isInMemory(key);
   }
 
-  minKeysIn(range: KeyRange): number {
+  minKeysIn({ end = END_OF_KEYS, start }: KeyRange): number {
     if (!this.tombstones.isEmpty) return 0;
-    return (this.#store.countInIndex?.(range) ?? 0) - this.changes.size;
+    return (this.#store.index?.count(start, end) ?? 0) - this.changes.size;
   }
 
   /** Makes a revision, unless nothing is written. */

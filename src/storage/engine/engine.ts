@@ -13,7 +13,6 @@ import type { KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import { type Pausable, runToEnd } from '../../kv/pausable.ts';
 import { compactedRevisionIn, COMPACTION_KEY } from '../../kv/revisions.ts';
-import { END_OF_KEYS } from '../../kv/system-records.ts';
 import { assert } from '../../paxos/assert.ts';
 import type { Ballot } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
@@ -217,10 +216,6 @@ export class Engine implements State, Importer {
       assert(item !== undefined, 'a key that exists has an item');
       return item;
     });
-  }
-
-  countInIndex({ end = END_OF_KEYS, start }: KeyRange): number {
-    return this.#contents.index.count(start, end);
   }
 
   hasKeyInIndex(key: Key): boolean {

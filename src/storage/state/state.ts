@@ -82,8 +82,6 @@ export interface State {
   itemToReplace(key: Key): Item | undefined;
   /** Whether the key exists, so that writing it takes no more memory. False for the old state. */
   hasKeyInIndex(key: Key): boolean;
-  /** The number of keys in the range between two slots, if the state has an index. */
-  countInIndex?(range: KeyRange): number | undefined;
   /** The size of the key's newest record, without reading it. 0 if no index has the key. */
   recordBytes(key: Key): number;
   /** False if `load` should come before `item`. */

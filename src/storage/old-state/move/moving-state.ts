@@ -168,10 +168,6 @@ export class MovingState implements State {
     return this.#current.reclaimer;
   }
 
-  countInIndex(range: KeyRange): number | undefined {
-    return this.#current.countInIndex?.(range);
-  }
-
   hasKeyInIndex(key: Key): boolean {
     return this.#current.hasKeyInIndex(key);
   }
