@@ -229,6 +229,8 @@ test('a read that waits for memory does not hold its value', async () => {
   });
   await port.put('k', 'x'.repeat(BIG_BYTES));
   const { memory } = port.capacity;
+  // As if the cache were large enough for the value.
+  vi.spyOn(port.cluster.host(port.id).store, 'isInMemory').mockReturnValue(true);
   vi.spyOn(memory, 'admits').mockReturnValue(false);
   const waits = vi.spyOn(memory, 'wait');
   const send = clientOf(port);
