@@ -14,6 +14,9 @@
  *   3  the operations that etcd's clients need (kv/etcd-operations.ts)
  *   4  - writes that survive their leader
  *      - users and roles (kv/access/users.ts)
+ *   5  - range deletes of a million keys of any size (kv/range-deletes)
+ *      - stored responses that are compact and expire by themselves (kv/responses)
+ *      - missed slots and snapshots are streamed
  *
  * To add a level, add it here and name its version in replica/membership/level-versions.ts.
  */

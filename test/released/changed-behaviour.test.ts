@@ -6,6 +6,13 @@
  * (test/host/damaged-storage.test.ts, test/host/access.test.ts). A transfer of leadership to a
  * replica that could not campaign was tried, and is now refused at once
  * (test/http/cluster-and-log.test.ts, test/etcd/cluster.test.ts).
+ *
+ * Results of 0.4.0 that need a cluster to show:
+ * - Leases that expired together shared one revision (test/etcd/watch/response-size.test.ts).
+ * - A range delete was refused for the size of its values (test/replica/bulk-deletes.test.ts).
+ * - `Defragment` freed nothing (test/storage/engine/reclaimer.test.ts).
+ * - A replica that had diverged served its own state again (test/host/diverged.test.ts).
+ * - A follower that was far behind was ready (test/replica/reads/read-readiness.test.ts).
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
