@@ -80,7 +80,10 @@ export class GrpcWire implements Wire {
       ...(deadlineMs === undefined ? {} : { 'grpc-timeout': `${deadlineMs}m` }),
     };
     try {
-      const stream = (await this.#connection()).request(headers);
+      const session = await this.#connection();
+      // Node 26 does not throw for this, but fails the stream as if the request had been sent.
+      if (session.closed || session.destroyed) throw new Error('the connection is closed');
+      const stream = session.request(headers);
       // Whoever reads the stream gets the error. One that comes later is of no interest.
       return stream.on('error', () => undefined);
     } catch (cause) {
