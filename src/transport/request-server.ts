@@ -163,10 +163,10 @@ export class RequestServer<Request, Response> {
   ): void {
     this.#options.serve(from, request, (result) => {
       if (response.destroyed || response.writableEnded) return;
-      if (result === undefined) return this.#refuse(response, 'unavailable');
-      const line = this.#seal(from, nonce, result);
-      if (line === undefined) return this.#refuse(response, 'lineTooLong');
-      send(line, result);
+      const line = result === undefined ? undefined : this.#seal(from, nonce, result);
+      if (result === undefined) this.#refuse(response, 'unavailable');
+      else if (line === undefined) this.#refuse(response, 'lineTooLong');
+      else send(line, result);
     });
   }
 

@@ -32,6 +32,10 @@ async function bytesOf(url: string, request: RequestInit = {}): Promise<number> 
   return bytes;
 }
 
+async function readAll(url: string): Promise<void> {
+  await forEachKey(async (key) => expect(await bytesOf(`${url}/v1/kv/${key}`)).toBe(VALUE.length));
+}
+
 /** Node does not see the limit of a parent cgroup, so the replica says how to size the heap. */
 async function followWarning(cluster: ReplicaCluster): Promise<void> {
   await cluster.start();
@@ -76,8 +80,6 @@ test.for(['own', 'parent'] as const)(
     const { clientUrl, etcdUrl } = await cluster.leader();
     const etcd = new Etcd3({ hosts: etcdUrl });
     onTestFinished(() => closeSoon(etcd));
-    const readAll = (url: string) =>
-      forEachKey(async (key) => expect(await bytesOf(`${url}/v1/kv/${key}`)).toBe(VALUE.length));
 
     await phase('puts', () =>
       forEachKey(async (key) => {

@@ -80,16 +80,16 @@ it.skipIf(mountMissing)(
         const name = `${resource}, cycle ${cycle}`;
         const { kept, refusal } = await fill(synod, load);
         allKept.push(...kept);
-        expect(refusal, name).toContain(resource);
+        expect(refusal).toContain(resource);
         const health = await synod.run(['health']);
-        expect(health.status, name).not.toBe(0);
-        expect(health.stdout, name).toContain(resource);
+        expect(health.status).not.toBe(0);
+        expect(health.stdout).toContain(resource);
         const count = Number(await synod.output('ls', 'junk/', '--count'));
         firstCount ??= count;
         expect(count, `${name}: the room has come back`).toBeGreaterThan(firstCount / 2);
 
         const deleted = await synod.output('del', '--prefix', 'junk/', '--yes');
-        expect(deleted, name).toContain(`${count.toLocaleString('en')} deleted`);
+        expect(deleted).toContain(`${count.toLocaleString('en')} deleted`);
         for (const command of [['put', name, 'resumed'], ['health']]) {
           const succeeds = async () => (await synod.run(command)).status === 0 || undefined;
           const what = `success of synod ${command[0]} (${name})`;

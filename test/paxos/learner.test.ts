@@ -92,11 +92,11 @@ describe('catching up', () => {
     expect(cores.log(3)).toEqual(['1']);
   });
 
-  test('stops the replica if a peer has a different command for a chosen slot (M43)', () => {
+  test('stops the replica if its leader has a different command for a chosen slot (M43)', () => {
     const cores = new Cores({ replicas: 3, applies: false });
     cores.inject(2, 3, accept(1, 'x', { ballot: SECOND }));
     const proposals = [chosenAt(1, 'y')];
-    expect(() => cores.input(3, { type: 'fetched', from: 1, proposals })).toThrow('I1');
+    expect(() => cores.input(3, { type: 'fetched', from: 2, proposals })).toThrow('I1');
   });
 
   test('asks the next peer if one cannot serve, and asks the failed one last', () => {

@@ -86,9 +86,8 @@ test('responses that fill their share stop only new idempotency keys, until they
   repeatUntilRefused(world, remove);
   expect(write(world, put('only'), ['put 0 0', 'put 5 99'])).toBe('replayed');
 
-  const isFree = ({ responseBytes }: MemoryShares): boolean => responseBytes === 0;
   world.runMs(1.1 * KEEP_MS + STATUS_MS);
-  expect(sharesOf(world).map(isFree)).toEqual([true, true, true]);
+  expect(sharesOf(world).map(({ responseBytes }) => responseBytes)).toEqual([0, 0, 0]);
   const { chosenUpTo } = world.host(world.leader).status();
   world.runMs(2_000);
   expect(world.host(world.leader).status()).toMatchObject({ chosenUpTo, warnings: [] });

@@ -140,6 +140,6 @@ export const SOURCE_LINES = {
   ),
   logCheck: at('voting.ts', 30, 'granted: !isSticky(core, from) && !isBoundByLease(turn, from),'),
   logTick: at('campaign.ts', 28, 'election.ticksSinceLeader += 1;'),
-  logFetch: at('catch-up.ts', 52, 'for (const proposal of proposals ?? []) {'),
+  logFetch: at('catch-up.ts', 60, 'for (const proposal of proposals ?? []) {'),
   assertion: at('assert.ts', 8, 'if (!condition) throw new AssertionFailed(message);'),
 } as const;

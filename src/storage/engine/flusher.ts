@@ -255,7 +255,8 @@ export class Flusher {
     if (this.#remainingCheckpointBytes > this.budget.maxBytes) {
       // Something else has filled the disk. The cleaner has more use for the space.
       this.#writer = undefined;
-      return yield* this.#removeCheckpoint(writer);
+      yield* this.#removeCheckpoint(writer);
+      return;
     }
     if (!(yield* writer.write(maxBytes))) return;
     this.#checkpointEntries = index.size;

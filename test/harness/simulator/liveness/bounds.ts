@@ -18,7 +18,6 @@
  *   20 ms a slot  to read, transfer, write and apply it alone, on a healed network and disk; if
  *                 acceptors have memory for one open slot only, the time between two proposals of it
  */
-import { isDeepStrictEqual } from 'node:util';
 import { ASK_MS } from '../../../../src/host/readmission.ts';
 import type { Plan } from '../plan/plan.ts';
 import { DEFAULT_LOG_MARGINS } from '../../../../src/storage/log/trim-floor-keeper.ts';
@@ -79,8 +78,8 @@ export class LivenessBounds {
 
   /** 0 if logs are not trimmed. */
   #snapshotMs(slots: number): number {
-    const { logMargins, snapshots } = this.#plan.limits;
-    if (isDeepStrictEqual(logMargins, DEFAULT_LOG_MARGINS)) return 0;
+    const { snapshots } = this.#plan.limits;
+    if (!trimsLogs(this.#plan)) return 0;
     const { idleMs, retryMs, tries } = snapshots;
     return 5 * SLOT_MS * slots + 2 * (idleMs + tries * (retryMs + FETCH_MS));
   }
@@ -97,4 +96,9 @@ export class LivenessBounds {
     const silenceMs = ((core.heartbeatTicks + 2) * tickMs) / (1 - clockDrift);
     return patienceMs >= silenceMs + CALM_ROUND_TRIP_MS;
   }
+}
+
+/** No world writes enough to reach the default margins. Compared by value, since plans are copied. */
+export function trimsLogs({ limits }: Plan): boolean {
+  return JSON.stringify(limits.logMargins) !== JSON.stringify(DEFAULT_LOG_MARGINS);
 }

@@ -3,9 +3,8 @@
  * together with slots that are in no log any more, and one gets an unreadable log. The state of
  * this last one is then the only copy of those slots, and all three must recover with it.
  */
-import { isDeepStrictEqual } from 'node:util';
 import type { Slot } from '../../../../src/paxos/command.ts';
-import { DEFAULT_LOG_MARGINS } from '../../../../src/storage/log/trim-floor-keeper.ts';
+import { trimsLogs } from './bounds.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 import { appliedBy } from '../replica/replica-status.ts';
 import type { HealedWorld } from './healed-world.ts';
@@ -51,7 +50,7 @@ export function damageThreeReplicas(
  */
 function isPossible({ ghost, plan, replicas }: HealedWorld): boolean {
   const isSteady = plan.orderEveryMs === 0 && plan.stopEveryMs === 0 && plan.quorums === undefined;
-  const isTrimmed = !isDeepStrictEqual(plan.limits.logMargins, DEFAULT_LOG_MARGINS);
+  const isTrimmed = trimsLogs(plan);
   const areSound = replicas.every(({ isAtRisk, isFounded }) => isFounded && !isAtRisk);
   return (
     replicas.length === 3 &&
