@@ -40,7 +40,7 @@ export interface PeersOptions {
   readonly clock: Clock;
   readonly diskSpace: DiskSpace;
   readonly memory: { readonly level: RoomLevel; readonly responseLevel: RoomLevel };
-  readonly limits: { readonly statusMs: number };
+  readonly limits: { readonly statusMs: number; readonly tickMs: number };
   readonly version: string;
   readonly divergence: Divergence;
   readonly patience: { readonly extraMs: number };
@@ -50,7 +50,7 @@ export class Peers {
   readonly #options: PeersOptions;
   readonly #statuses = new Map<ReplicaId, Status>();
   readonly #heardAtMs = new Map<ReplicaId, number>();
-  readonly #readiness = new ReadReadiness();
+  readonly #readiness: ReadReadiness;
   readonly #beganAtMs: number;
   #leaderSeenAtMs: number;
   /** The status that was last sent, as JSON; empty if the last interval was skipped. */
@@ -65,6 +65,7 @@ export class Peers {
 
   constructor(options: PeersOptions) {
     this.#options = options;
+    this.#readiness = new ReadReadiness(options.limits.tickMs);
     this.#beganAtMs = options.clock.nowMs();
     this.#leaderSeenAtMs = this.#beganAtMs;
   }

@@ -10,6 +10,8 @@ import type { CoreState } from '../../paxos/core-state.ts';
 const MAX_LAG_MS = 2_000;
 /** A follower is not ready if the leader has confirmed none of its heartbeat responses this long. */
 const MAX_UNHEARD_MS = 5_000;
+/** Added to that: even on a healthy link, a confirmation is up to this many heartbeats old. */
+const CONFIRMATION_HEARTBEATS = 3;
 
 export type ReadObstacle = 'behind' | 'unheard';
 
@@ -19,6 +21,11 @@ export class ReadReadiness {
   /** Holds from the start, or from a missed goal, until a goal is reached in time. */
   #isBehind = true;
   #followsSinceMs: number | undefined;
+  readonly #tickMs: number;
+
+  constructor(tickMs: number) {
+    this.#tickMs = tickMs;
+  }
 
   /** Call it at each tick too. `extraMs`: by how much the leader timeout is raised at the moment. */
   check(core: CoreState, nowMs: number, extraMs: number): ReadObstacle | undefined {
@@ -35,7 +42,9 @@ export class ReadReadiness {
     this.#timeGoal(core, nowMs);
     if (this.#isBehind) return 'behind';
     const heardAtMs = Math.max(this.#followsSinceMs, election.known?.atMs ?? -Infinity);
-    return !core.isSuspect && nowMs - heardAtMs > MAX_UNHEARD_MS + extraMs ? 'unheard' : undefined;
+    const heartbeatMs = core.limits.heartbeatTicks * this.#tickMs;
+    const limitMs = MAX_UNHEARD_MS + CONFIRMATION_HEARTBEATS * heartbeatMs + extraMs;
+    return !core.isSuspect && nowMs - heardAtMs > limitMs ? 'unheard' : undefined;
   }
 
   #timeGoal({ learner }: CoreState, nowMs: number): void {

@@ -15,6 +15,16 @@ test('a follower that hears the leader but is not heard is not ready', () => {
   world.until(() => status().ready, 'readiness');
 });
 
+test('a follower stays ready between heartbeats that are seconds apart', () => {
+  const world = new CalmWorld(3, { tickMs: 400 });
+  for (const replica of world.replicas) replica.start();
+  world.runMs(60_000);
+  for (let sample = 0; sample < 50; sample += 1) {
+    world.runMs(100);
+    expect(world.followers.map((id) => world.host(id).status().reasons)).toEqual([[], []]);
+  }
+});
+
 test.each([
   [500, undefined],
   [3_000, 'behind'],
@@ -22,7 +32,7 @@ test.each([
   const world = new CalmWorld().start();
   const core = world.host(world.followers[0] ?? 0).replica?.core;
   if (core === undefined) throw new Error('no follower runs');
-  const readiness = new ReadReadiness();
+  const readiness = new ReadReadiness(10);
   const seen = new Set<unknown>();
   for (let nowMs = 0; nowMs < 20_000; nowMs += 100) {
     core.election.known = { atMs: nowMs, upTo: 0 };
