@@ -122,6 +122,7 @@ export const IN_CHINESE: ReadonlyMap<string, string> = new Map([
   ['closing', '副本正在关闭。'],
   ['disk_full', '磁盘即将写满。'],
   ['memory_full', '内存即将用尽。'],
+  ['idempotency_full', '为重试而保存的响应已达上限，请稍后再试。'],
   ['timed_out', '请求超时，但仍可能生效。'],
   ['interrupted', '副本处理中断，结果未知，请求可能已生效。'],
   ['leader_lost', '领导者无响应，请求可能已生效。'],
