@@ -51,7 +51,7 @@ export const ACCESS: readonly Mutant[] = [
       },
     ],
     plan: CHANGING_RIGHTS,
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'O330',
@@ -66,6 +66,6 @@ export const ACCESS: readonly Mutant[] = [
       },
     ],
     plan: { ...CHANGING_RIGHTS, hasUsers: true },
-    hints: [1],
+    hints: [2],
   },
 ];

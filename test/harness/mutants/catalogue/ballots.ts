@@ -48,7 +48,7 @@ export const BALLOTS: readonly Mutant[] = [
       find,
       replace: find.replace('isAtLeast(ballot, promised)', 'ballot.round >= promised.round'),
     })),
-    hints: [26],
+    hints: [21],
   },
   {
     id: 'M03b',
@@ -59,7 +59,7 @@ export const BALLOTS: readonly Mutant[] = [
       { file: 'paxos/ballot.ts', find: COMPARE, replace: 'return a.round - b.round;' },
       { file: 'paxos/ballot.ts', find: SAME, replace: 'return a.round === b.round;' },
     ],
-    hints: [5],
+    hints: [1],
   },
   {
     id: 'M04a',
@@ -82,7 +82,7 @@ export const BALLOTS: readonly Mutant[] = [
     title: 'ballots are compared only by their rounds',
     expected: ['I1', 'I3', 'I4', 'I5', 'I6', 'I7'],
     mutations: [{ file: 'paxos/ballot.ts', find: COMPARE, replace: 'return a.round - b.round;' }],
-    hints: [5],
+    hints: [1],
   },
   {
     id: 'M04c',

@@ -187,7 +187,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [4],
+    hints: [9],
   },
   {
     id: 'O114',

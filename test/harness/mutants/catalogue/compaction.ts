@@ -84,7 +84,7 @@ export const COMPACTION: readonly Mutant[] = [
       },
     ],
     plan: SHORT_LOGS,
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'O60',
@@ -211,7 +211,7 @@ export const COMPACTION: readonly Mutant[] = [
       },
     ],
     plan: { ...SHORT_LOGS, lostStateEveryMs: 200 },
-    hints: [1],
+    hints: [4],
   },
   {
     id: 'O67',
@@ -226,7 +226,7 @@ export const COMPACTION: readonly Mutant[] = [
       },
     ],
     plan: { directed: 'interruptedInstall' },
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'O68',
@@ -248,7 +248,7 @@ export const COMPACTION: readonly Mutant[] = [
       },
     ],
     plan: SHORT_LOGS,
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'O69',

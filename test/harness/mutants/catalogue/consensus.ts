@@ -172,7 +172,7 @@ export const CONSENSUS: readonly Mutant[] = [
           '  if (own !== undefined && own.ballot.round === proposal.ballot.round && own.ballot.leader === proposal.ballot.leader) {',
       },
     ],
-    hints: [55],
+    hints: [26],
   },
   {
     id: 'O12',

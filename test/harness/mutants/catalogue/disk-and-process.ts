@@ -141,7 +141,7 @@ ${APPENDED}
         replace: '    this.#arrived.push(request);',
       },
     ],
-    hints: [2],
+    hints: [13],
   },
   {
     id: 'M107',

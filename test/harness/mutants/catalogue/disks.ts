@@ -16,7 +16,7 @@ export const DISKS: readonly Mutant[] = [
       },
     ],
     plan: { ...CALM, events: 500, frozen: 1 },
-    hints: [1],
+    hints: [9],
   },
   {
     id: 'O91',
@@ -31,7 +31,7 @@ export const DISKS: readonly Mutant[] = [
       },
     ],
     plan: { ...CALM, noRoomEveryMs: 200, noRoomMs: 200 },
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'O124',
@@ -46,7 +46,7 @@ export const DISKS: readonly Mutant[] = [
       },
     ],
     plan: { ...SHORT_LOGS, events: 500 },
-    hints: [1],
+    hints: [3],
   },
   {
     id: 'O125',
@@ -60,6 +60,6 @@ export const DISKS: readonly Mutant[] = [
         replace: 'const isLost = error instanceof DamagedStateError && this.#isEnded;',
       },
     ],
-    hints: [24],
+    hints: [13],
   },
 ];

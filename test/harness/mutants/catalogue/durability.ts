@@ -20,7 +20,7 @@ export const DURABILITY: readonly Mutant[] = [
         replace: 'highestRound: 0,',
       },
     ],
-    hints: [6],
+    hints: [4],
   },
   {
     id: 'M12',
@@ -91,7 +91,7 @@ ${SYNCED_WRITE}
     else this.#database.scan({ gte, lt: gte, limit: 1 }, put);`,
       },
     ],
-    hints: [2],
+    hints: [3],
   },
   {
     id: 'M19a',

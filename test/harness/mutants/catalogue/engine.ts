@@ -106,7 +106,7 @@ export const ENGINE: readonly Mutant[] = [
       },
     ],
     plan: { ...BUSY, watchers: 3, engine: { ...BUSY.engine, segmentBytes: 3_000 } },
-    hints: [2],
+    hints: [8],
   },
   {
     id: 'O302a',
@@ -203,7 +203,7 @@ export const ENGINE: readonly Mutant[] = [
       history: ALL_HISTORY,
       engine: { ...BUSY.engine, checkpointBytes: UNBOUNDED },
     },
-    hints: [37],
+    hints: [40],
   },
   {
     id: 'O305',

@@ -51,7 +51,7 @@ export const EPOCHS: readonly Mutant[] = [
     title: 'a membership change can start while another one is in progress',
     expected: ['I20'],
     mutations: [NO_PROPOSAL_AFTER_A_STOP, NOTHING_ABOVE_A_STOP],
-    hints: [38],
+    hints: [50],
   },
   {
     id: 'M91',

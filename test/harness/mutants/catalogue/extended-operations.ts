@@ -150,7 +150,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
         replace: 'return level < ACCESS_CONTROL && isEtcdOperation',
       },
     ],
-    hints: [7],
+    hints: [50],
   },
   {
     id: 'O154b',
@@ -164,7 +164,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
         replace: 'return operation.ttlMs > MAX_TTL_MS;',
       },
     ],
-    hints: [7],
+    hints: [50],
   },
   {
     id: 'O155',

@@ -24,7 +24,7 @@ export const IDENTITY: readonly Mutant[] = [
       },
     ],
     plan: { ...REPLAYED_LOGS, misplacedRecordEveryMs: 300 },
-    hints: [1],
+    hints: [3],
   },
   {
     id: 'O130b',
@@ -45,7 +45,7 @@ export const IDENTITY: readonly Mutant[] = [
       },
     ],
     plan: { ...REPLAYED_LOGS, misplacedRecordEveryMs: 300 },
-    hints: [1],
+    hints: [3],
   },
   {
     id: 'O131',
@@ -60,7 +60,7 @@ export const IDENTITY: readonly Mutant[] = [
       },
     ],
     plan: CHANGING_MEMBERS,
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'O132',
@@ -89,7 +89,7 @@ export const IDENTITY: readonly Mutant[] = [
       },
     ],
     plan: { ...CALM, oldShare: 0.7, upgradeEveryMs: 100, awayMs: 5 },
-    hints: [1],
+    hints: [3],
   },
   {
     id: 'O133b',
@@ -104,6 +104,6 @@ export const IDENTITY: readonly Mutant[] = [
       },
     ],
     plan: { ...CALM, oldShare: 0.3, upgradeEveryMs: 1_000 },
-    hints: [1],
+    hints: [2],
   },
 ];

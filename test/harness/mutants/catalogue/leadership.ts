@@ -178,7 +178,7 @@ export const LEADERSHIP: readonly Mutant[] = [
       },
     ],
     plan: { ...CALM, events: 500, frozen: 1 },
-    hints: [1],
+    hints: [4],
   },
   {
     id: 'O13',

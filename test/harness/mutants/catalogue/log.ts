@@ -63,7 +63,7 @@ export const LOG: readonly Mutant[] = [
         replace: '    entry.ticks = 0;\n    entry.command = noop(turn, role.ballot);\n',
       },
     ],
-    hints: [2],
+    hints: [3],
   },
   {
     id: 'M31a',
@@ -154,7 +154,7 @@ export const LOG: readonly Mutant[] = [
         replace: '  if (role.inFlight.size !== 2) role.nextSlot += 1;\n  const entry',
       },
     ],
-    hints: [3],
+    hints: [9],
   },
   {
     id: 'M43',

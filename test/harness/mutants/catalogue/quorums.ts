@@ -23,7 +23,7 @@ export const QUORUMS: readonly Mutant[] = [
   if (counter.count < core.membership.quorums.phase2) return;`,
       },
     ],
-    hints: [19],
+    hints: [20],
   },
   {
     id: 'M08b',
@@ -42,7 +42,7 @@ export const QUORUMS: readonly Mutant[] = [
         replace: '  if (complete.length < core.membership.quorums.phase1) return;',
       },
     ],
-    hints: [36],
+    hints: [20],
   },
   {
     id: 'M21a',

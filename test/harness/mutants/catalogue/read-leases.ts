@@ -100,7 +100,7 @@ export const READ_LEASES: readonly Mutant[] = [
       },
     ],
     plan: LEASE_TRANSFERS,
-    hints: [1],
+    hints: [5],
   },
   {
     id: 'O120',

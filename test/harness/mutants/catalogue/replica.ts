@@ -34,7 +34,7 @@ export const REPLICA: readonly Mutant[] = [
         replace: "this.settle(request, { type: 'notApplied', reason: 'deadline' });",
       },
     ],
-    hints: [3],
+    hints: [10],
   },
   {
     id: 'O22',
@@ -230,7 +230,7 @@ export const REPLICA: readonly Mutant[] = [
       pauseEveryMs: 200,
       pauseMs: 500,
     },
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'O94',
@@ -292,7 +292,7 @@ export const REPLICA: readonly Mutant[] = [
       },
     ],
     plan: { directed: 'interruptedRejoining' },
-    hints: [1],
+    hints: [16],
   },
   {
     id: 'O123',

@@ -26,7 +26,7 @@ ${FLUSH.replace('writes,', 'position,')}
     });`,
       },
     ],
-    hints: [6],
+    hints: [30],
   },
   {
     id: 'M67b',
@@ -45,7 +45,7 @@ ${FLUSH.replace('writes,', 'items,')}
     });`,
       },
     ],
-    hints: [6],
+    hints: [30],
   },
   {
     id: 'M71',

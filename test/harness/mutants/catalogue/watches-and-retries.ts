@@ -29,7 +29,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: 'const untilMs = Math.ceil(timeMs + limits.keepMs / 2);',
       },
     ],
-    hints: [6],
+    hints: [10],
   },
   {
     id: 'M65c',
@@ -43,7 +43,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: 'end: GENERATION_RECORDS.end',
       },
     ],
-    hints: [6],
+    hints: [10],
   },
   {
     id: 'M65b',
@@ -91,7 +91,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
     if (this.#isClosed || (this.#cursor === undefined &&`,
       },
     ],
-    hints: [28],
+    hints: [2],
   },
   {
     id: 'M82',
@@ -260,6 +260,6 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: 'const base = before === undefined ? 0 : (numberIn(before.value) ?? 0);',
       },
     ],
-    hints: [2],
+    hints: [4],
   },
 ];
