@@ -155,8 +155,8 @@ export const COMPACTION: readonly Mutant[] = [
         replace: 'if (base + floor < 0) return false;',
       },
     ],
-    plan: SHORT_LOGS,
-    hints: [1],
+    plan: { ...SHORT_LOGS, crashEveryMs: 0, slowness: 0.2, slowMs: 150, loss: 0.1 },
+    hints: [3],
   },
   {
     id: 'O332',

@@ -1,5 +1,6 @@
 /** Disk errors, damaged values, and the limits of a process. */
 import type { Mutant } from '../mutant.ts';
+import { CALM } from '../plans.ts';
 
 const APPENDED = `      this.#state = error === undefined ? 'ready' : 'failed';
       if (error === undefined) this.#noteDurable();
@@ -20,7 +21,8 @@ export const DISK_AND_PROCESS: readonly Mutant[] = [
       done(error && undefined);`,
       },
     ],
-    hints: [28],
+    plan: { ...CALM, diskErrorEveryMs: 100 },
+    hints: [3],
   },
   {
     id: 'M99b',

@@ -108,7 +108,8 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
         replace: 'options.after >= compactedRevision - 2',
       },
     ],
-    hints: [5],
+    plan: { ...NESTED_TRANSACTIONS, watchers: 6 },
+    hints: [2],
   },
   {
     id: 'O152e',

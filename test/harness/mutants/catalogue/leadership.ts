@@ -128,7 +128,8 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '  if (core.writes < 0) {',
       },
     ],
-    hints: [107],
+    plan: { directed: 'hungLeader' },
+    hints: [1],
   },
   {
     id: 'M47',

@@ -80,7 +80,8 @@ export const LOG: readonly Mutant[] = [
     else proposeCommand(turn, role, command);`,
       },
     ],
-    hints: [33],
+    plan: { directed: 'inheritedGap' },
+    hints: [1],
   },
   {
     id: 'M31b',
@@ -94,7 +95,8 @@ export const LOG: readonly Mutant[] = [
         replace: 'nextSlot: Math.min(lastInherited + 1, ...inherited.keys()),',
       },
     ],
-    hints: [33],
+    plan: { directed: 'inheritedGap' },
+    hints: [1],
   },
   {
     id: 'M33',

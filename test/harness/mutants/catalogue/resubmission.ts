@@ -15,7 +15,8 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: 'isHigher(ballot, ballot) && mark.round > 0 ? []',
       },
     ],
-    hints: [32],
+    plan: { directed: 'voidSlots' },
+    hints: [1],
   },
   {
     id: 'O201',
@@ -29,7 +30,8 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: 'command.ballot',
       },
     ],
-    hints: [140],
+    plan: { directed: 'voidSlots' },
+    hints: [1],
   },
   {
     id: 'O202',

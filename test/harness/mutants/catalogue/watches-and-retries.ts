@@ -1,5 +1,6 @@
 /** Repeated requests, transactions, history and watches. */
 import type { Mutant } from '../mutant.ts';
+import { SHORT_LOGS } from '../plans.ts';
 
 export const WATCHES_AND_RETRIES: readonly Mutant[] = [
   {
@@ -190,7 +191,8 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: 'if (supersededAt <= this.revision) return true;',
       },
     ],
-    hints: [60],
+    plan: { ...SHORT_LOGS, watchers: 4 },
+    hints: [18],
   },
   {
     id: 'O104',

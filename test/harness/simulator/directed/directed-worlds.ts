@@ -18,11 +18,14 @@ import { LEADER_RETURNS, SLOW_GO_BETWEEN } from './rival-leaders.ts';
 import { LEADER_CRASHES } from './sample-run.ts';
 import { STALE_COMMANDS, STALE_HEARTBEATS, WALL_CLOCK_SET_BACK } from './stale-clocks.ts';
 import {
+  HUNG_LEADER,
+  INHERITED_GAP,
   LOST_TAKE_OVER,
   RIVAL_PROPOSALS,
   SHRINKING_PROMISE,
   SLEEPERS,
   UNANNOUNCED_WRITE,
+  VOID_SLOTS,
 } from './interrupted-leaders.ts';
 import { INTERRUPTED_REJOINING } from './interrupted-rejoining.ts';
 import {
@@ -54,6 +57,9 @@ const DIRECTED_WORLDS: Readonly<Record<DirectedName, DirectedWorld>> = {
   onlyEchoes: ONLY_ECHOES,
   outdatedCandidate: OUTDATED_CANDIDATE,
   lostTakeOver: LOST_TAKE_OVER,
+  hungLeader: HUNG_LEADER,
+  voidSlots: VOID_SLOTS,
+  inheritedGap: INHERITED_GAP,
   rivalProposals: RIVAL_PROPOSALS,
   shrinkingPromise: SHRINKING_PROMISE,
   sleepers: SLEEPERS,

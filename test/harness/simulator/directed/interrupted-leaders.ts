@@ -1,6 +1,8 @@
 /** Directed worlds in which a leader is stopped in the middle of its work. */
 import { DEFAULT_REPLICA_LIMITS } from '../../../../src/replica/limits.ts';
 import { NO_KNOWN_WRITES } from '../../../../src/transport/network.ts';
+import { check } from '../ghost/invariant.ts';
+import { isLeading } from '../replica/replica-status.ts';
 import { type DirectedWorld, without } from './director.ts';
 
 /** Enough for two rounds of heartbeats, and less than an election timeout. */
@@ -126,5 +128,64 @@ export const SHRINKING_PROMISE: DirectedWorld = {
     partitions.mend();
     director.settle([candidate, acceptor]);
     director.mute(undefined);
+  },
+};
+
+/** The leader's first proposal is lost and its second arrives. Its successor inherits the gap. */
+export const INHERITED_GAP: DirectedWorld = {
+  plan: { limits: { ...DEFAULT_REPLICA_LIMITS, slotBytes: 1 } },
+  run(director) {
+    const { clients, plan, replicas } = director.world;
+    const former = director.settle(replicas);
+    director.wait(MOMENT_MS);
+    for (const lost of ['accept', 'accepted'] as const) {
+      director.mute(lost);
+      clients.write(former, () => undefined);
+      director.wait(plan.limits.tickMs);
+    }
+    former.crash('kill');
+    director.mute(undefined);
+    director.elect(replicas);
+  },
+};
+
+/** A batch and a NOOP that only a former leader has accepted are chosen after a higher NOOP. */
+export const VOID_SLOTS: DirectedWorld = {
+  plan: { limits: { ...DEFAULT_REPLICA_LIMITS, slotBytes: 1 } },
+  run(director) {
+    const { clients, network, replicas } = director.world;
+    const former = director.settle(replicas);
+    const others = without(replicas, former);
+    director.mute('accept');
+    for (let slot = 0; slot < 2; slot += 1) clients.write(former, () => undefined);
+    director.wait(MOMENT_MS);
+    for (const from of others) {
+      for (const to of without(replicas, from))
+        network.link(from.id, to.id).mutedType = 'checkCampaign';
+    }
+    for (const replica of replicas) replica.crash('kill');
+    for (const replica of replicas) replica.start();
+    director.elect([former]);
+    director.wait(MOMENT_MS);
+    former.crash('kill');
+    director.mute(undefined);
+    const second = director.settle(others);
+    second.crash('kill');
+    former.start();
+    director.settle(without(replicas, second));
+  },
+};
+
+/** The leader's disk hangs. It still sends heartbeats, so it has to step down by itself. */
+export const HUNG_LEADER: DirectedWorld = {
+  plan: {},
+  run(director) {
+    const { clients, plan, replicas } = director.world;
+    const leader = director.settle(replicas);
+    leader.hangDisk(Number.POSITIVE_INFINITY);
+    clients.write(leader, () => undefined);
+    director.wait(10 * plan.limits.diskTimeoutMs);
+    const isReplaced = without(replicas, leader).some(isLeading);
+    check(isReplaced, 'L1: a leader whose disk hangs is replaced', `replica ${leader.id}`);
   },
 };
