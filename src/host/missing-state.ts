@@ -32,7 +32,7 @@ export function missingState(
   if (durablyApplied < Math.max(base, floor)) {
     const log =
       base > floor
-        ? `the state that had diverged or was installed at slot ${base} is missing`
+        ? `the state that was installed at slot ${base}, or had diverged there, is missing`
         : `its log begins above slot ${floor}`;
     const reason = `its state ends at slot ${durablyApplied}, but ${log}; fetching the state from a peer`;
     const above = Math.max(base, floor) - 1;
