@@ -59,7 +59,7 @@ function set(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 /** An endpoint without a scheme gets `https` if there is a CA or a certificate. */
 export function endpointsOf(list: string | undefined, hasTls = false): readonly string[] {
   const endpoints = endpointsIn(list).map((one) => withScheme(one, hasTls));
-  const wrong = endpoints.find((one) => !URL.canParse(one) || !/^https?:/i.test(one));
+  const wrong = endpoints.find((one) => URL.parse(one) === null || !/^https?:/i.test(one));
   if (wrong === undefined) return endpoints;
   throw new UsageError(`--endpoints: "${wrong}" is not a URL; write it like http://127.0.0.1:7600`);
 }

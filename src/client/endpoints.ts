@@ -47,7 +47,7 @@ export class Endpoints {
 
 /** Without a slash at its end. A path is kept, for a cluster behind a proxy. */
 function baseOf(text: string): string {
-  if (!URL.canParse(text) || !/^https?:/i.test(text)) {
+  if (!isUrl(text) || !/^https?:/i.test(text)) {
     throw new TypeError(
       `"${text}" is not the URL of a replica: write it like http://127.0.0.1:7600`,
     );
@@ -60,5 +60,14 @@ function baseOf(text: string): string {
 }
 
 function isSameOrigin(one: string, other: string): boolean {
-  return URL.canParse(other) && new URL(one).origin === new URL(other).origin;
+  return isUrl(other) && new URL(one).origin === new URL(other).origin;
+}
+
+/** On Node 20, `URL.canParse` may refuse Latin-1 letters, and older browsers lack `URL.parse`. */
+function isUrl(text: string): boolean {
+  try {
+    return new URL(text).href !== '';
+  } catch {
+    return false;
+  }
 }

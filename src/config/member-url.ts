@@ -20,7 +20,8 @@ export function isClientUrl(url: string): boolean {
 /** Only a scheme, a host and perhaps a port: the paths are fixed. */
 function isOrigin(url: string): boolean {
   const isShort = url.length <= MAX_URL_CHARS;
-  return isShort && /^https?:\/\/[^/?#@\\\s]+\/?$/.test(url) && URL.canParse(url);
+  // On Node 20, `URL.canParse` refuses Latin-1 letters once its caller is optimized.
+  return isShort && /^https?:\/\/[^/?#@\\\s]+\/?$/.test(url) && URL.parse(url) !== null;
 }
 
 /** In the spelling of `URL`. */
@@ -42,7 +43,7 @@ function addressProblem(text: string, example: string): string | undefined {
   if (text.length > MAX_URL_CHARS) return `must have at most ${MAX_URL_CHARS} characters`;
   if (!/^https?:\/\//.test(text))
     return `must be a URL that begins with http:// or https://, such as ${example}`;
-  if (!URL.canParse(text)) return `must be a valid URL, such as ${example}`;
+  if (URL.parse(text) === null) return `must be a valid URL, such as ${example}`;
   const { hostname, origin, password, username } = new URL(text);
   if (username !== '' || password !== '') return 'must not contain credentials';
   if (!isOrigin(text)) return `must have only a scheme, a host and a port, such as ${origin}`;

@@ -156,7 +156,7 @@ function launch(settings: ReplicaSettings): Child {
 
 /** No port is opened to other machines unless the settings say so. The replica refuses a wrong URL. */
 function addressOf(url = ''): Address {
-  if (!URL.canParse(url)) return {};
+  if (URL.parse(url) === null) return {};
   const { hostname, port } = new URL(url);
   return {
     ...(LOOPBACK.test(hostname) && { host: hostname }),

@@ -48,7 +48,7 @@ function sourceAddress(
   text: string,
   options: CopyOptions,
 ): Omit<SourcePlace, 'timeoutMs'> {
-  const url = URL.canParse(text) ? new URL(text) : undefined;
+  const url = URL.parse(text) ?? undefined;
   if (text.includes('@'))
     throw new UsageError(`${option}: the URL must not hold a user or a password`);
   if (url === undefined || !/^https?:$/.test(url.protocol) || url.href !== `${url.origin}/`) {
