@@ -149,8 +149,9 @@ export class Host implements ReplicaApi, NetworkHandlers {
       onGenesis: (membership) => this.#begin(membership, true),
       onRefused: (reason) => options.observe({ type: 'refused', reason }),
     });
-    this.#watches = new Watches({ ...options, store: () => this.store });
-    this.#lockWaits = new LockWaits(() => this.store);
+    const isInDoubt = (): boolean => this.#serving !== this.replica;
+    this.#watches = new Watches({ ...options, store: () => this.store, isInDoubt });
+    this.#lockWaits = new LockWaits(() => this.#serving?.store ?? EMPTY_STORE);
     this.#access = new KnownAccess({
       hasAdminToken: options.hasAdminToken === true,
       memory: options.directory,

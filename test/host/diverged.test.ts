@@ -51,3 +51,13 @@ test('while no state has a majority, it refuses clients and says why', () => {
   expect(world.host(id).status().reasons).toEqual([expect.stringContaining('is in doubt')]);
   world.until(() => world.host(id).status().ready, 'agreement');
 });
+
+test('a watch reports no change from a state in doubt', () => {
+  const { id, world } = contradicted('the leader');
+  const watched = { type: 'key', key: 'key' } as const;
+  const pulled: unknown[] = [];
+  const watch = world.host(id).watch({ watched, after: 0, withBefore: false });
+  watch.pull((error, result) => pulled.push(error?.message, result));
+  world.until(() => pulled.length > 0, 'pull');
+  expect(pulled).toEqual([expect.stringContaining('in doubt'), { type: 'changes', changes: [] }]);
+});

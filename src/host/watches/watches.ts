@@ -69,6 +69,8 @@ export interface Watch {
 
 export interface WatchesOptions {
   readonly store: () => WatchedStore;
+  /** Whether peers contradict the state. Watches then fail, and resume at another replica. */
+  readonly isInDoubt?: () => boolean;
   readonly scheduler: Pick<Scheduler, 'defer'>;
   readonly limits: Pick<ReplicaLimits, 'watchesPerTurn' | 'watchBytesPerTurn' | 'watchReads'> &
     Partial<Pick<ReplicaLimits, 'changedKeys'>>;
@@ -245,6 +247,10 @@ export class Watches {
   }
 
   #read(query: WatchQuery, done: ChangesDone): void {
+    if (this.#options.isInDoubt?.() === true) {
+      const error = new Error('the state of this replica is in doubt');
+      return done(error, { type: 'changes', changes: [], upTo: query.after });
+    }
     const { changedKeys: wholeChanges = MAX_CHANGED_KEYS } = this.#options.limits;
     const limit = query.cursor === undefined ? CHANGES : Math.min(PIECE_CHANGES, wholeChanges);
     const bounds = { limit, maxBytes: CHANGED_BYTES, wholeChanges };
