@@ -207,7 +207,7 @@ export class Calls {
         check(page.type === 'compacted', 'I29: no page is read below a compaction', text);
         probes.reached('pageBelowCompaction');
       }
-      if (page.type === 'compacted' && keepsHistory && !ghost.isHistoryCut) {
+      if (page.type === 'compacted' && keepsHistory && query.revision >= ghost.historyCutAt) {
         const isGivenUp = query.revision < ghost.log.model.compactedRevision;
         check(isGivenUp, 'I29: a compaction leaves its own revision and later ones', text);
       }

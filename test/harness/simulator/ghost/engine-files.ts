@@ -25,6 +25,8 @@ export function isEngine({ hash }: Pick<State, 'hash'>): boolean {
 
 export class EngineFiles {
   readonly sums = new RecordSums();
+  historyCutAt = 0;
+  readonly #reclaimers = new WeakSet<object>();
   readonly #limits: Plan['engine'];
   readonly #probes: Probes;
   /** Replicas whose flush in progress has nothing but moved records. */
@@ -41,6 +43,7 @@ export class EngineFiles {
     if (this.#cleaning.delete(id)) this.#probes.reached('crashMidCleaning');
     if (before?.progress !== undefined) this.#probes.reached('moveResumed');
     if (before?.checkpoint.bytes) this.#probes.reached('checkpointLoaded');
+    this.#watchCuts(store);
     let isInSlot = false;
     const applySteps = store.applySteps.bind(store);
     store.applySteps = function* (change) {
@@ -57,6 +60,7 @@ export class EngineFiles {
       if (isOnlyMoved) this.#cleaning.add(id);
       flush((error) => {
         this.#cleaning.delete(id);
+        this.#watchCuts(store);
         const head = error === undefined && !isDamaged() ? engineIn(database) : undefined;
         if (head !== undefined)
           this.#check(`replica ${id}`, store, head, database.files.sizes, mayWriteAhead);
@@ -65,6 +69,18 @@ export class EngineFiles {
         before = headIn(database);
         done(error);
       });
+    };
+  }
+
+  /** The replica's events would not do: they report one cut a minute. */
+  #watchCuts({ reclaimer }: State): void {
+    if (reclaimer === undefined || this.#reclaimers.has(reclaimer)) return;
+    this.#reclaimers.add(reclaimer);
+    const tick = reclaimer.tick.bind(reclaimer);
+    reclaimer.tick = (nowMs, shortage) => {
+      const cut = tick(nowMs, shortage);
+      this.historyCutAt = Math.max(this.historyCutAt, cut?.oldestRevision ?? 0);
+      return cut;
     };
   }
 

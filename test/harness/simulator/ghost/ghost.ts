@@ -71,8 +71,6 @@ export class Ghost {
   #history: string[] = [];
   leaders = 0;
   campaigns = 0;
-  /** A replica has said that it discards history for space. Its snapshots pass that loss on. */
-  isHistoryCut = false;
 
   constructor(options: GhostOptions = {}) {
     const { limits = DEFAULT_REPLICA_LIMITS, probes = new Probes(), trace } = options;
@@ -102,6 +100,11 @@ export class Ghost {
     return this.#states.highestApplied;
   }
 
+  /** The history below this revision was discarded for space somewhere. Snapshots pass that on. */
+  get historyCutAt(): number {
+    return this.#engineFiles?.historyCutAt ?? 0;
+  }
+
   /** The latest events, for the report of a failure. */
   get recent(): readonly string[] {
     return this.#history;
@@ -129,7 +132,6 @@ export class Ghost {
     check(event.type !== 'alarm', 'I22: no replica raises an alarm', JSON.stringify(event));
     if (event.type === 'role' && event.role === 'leader') this.leaders += 1;
     if (event.type === 'role' && event.role === 'candidate') this.campaigns += 1;
-    if (event.type === 'historyCut') this.isHistoryCut = true;
     if (event.type === 'snapshot' && event.fact === 'installed') {
       this.#compactions.installed(id, event.slot, this.#states.appliedUpTo(id));
     }
