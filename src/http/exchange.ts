@@ -87,6 +87,10 @@ export class HttpExchange {
     return this.caller.hasLostAccess() && this.isRead ? unauthorized() : undefined;
   }
 
+  get isReplayed(): boolean {
+    return this.#replay !== undefined;
+  }
+
   protected get isRead(): boolean {
     return SAFE_METHODS.has(this.request.method ?? '');
   }

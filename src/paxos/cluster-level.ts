@@ -17,6 +17,7 @@
  *   5  - range deletes of a million keys of any size (kv/range-deletes)
  *      - stored responses that are compact and expire by themselves (kv/responses)
  *      - missed slots and snapshots are streamed
+ *      - a client keeps its position in the queue of a lock from one request to the next
  *
  * To add a level, add it here and name its version in replica/membership/level-versions.ts.
  */
@@ -52,6 +53,8 @@ export const USERS_AND_ROLES: Level = 4;
 export const BULK_DELETES: Level = 5;
 /** From this level on, stored responses are compact, expire by themselves and have a memory limit. */
 export const RESPONSE_GENERATIONS: Level = 5;
+/** From this level on, a request for a lock can continue the wait of an earlier one. */
+export const LOCK_TICKETS: Level = 5;
 
 /**
  * Level 1 is not written to the record, because version 0.1.0 rejects fields that it does not

@@ -14,6 +14,7 @@ import {
   ETCD_OPERATIONS,
   type Level,
   levelOf,
+  LOCK_TICKETS,
   NEWEST_LEVEL,
   USERS_AND_ROLES,
 } from '../paxos/cluster-level.ts';
@@ -483,6 +484,8 @@ export class Replica {
     const level = levelOf(this.core.membership);
     if (level < ACCESS_CONTROL && isAccessOperation(operation)) return 'levelTooLow';
     if (level < USERS_AND_ROLES && operation.type === 'usersChange') return 'levelTooLow';
+    if (level < LOCK_TICKETS && operation.type === 'lockAcquire' && operation.ticket)
+      return 'levelTooLow';
     return level < ETCD_OPERATIONS && isEtcdOperation(operation) ? 'levelTooLow' : undefined;
   }
 

@@ -240,12 +240,16 @@ const anyLeaseOperation: fc.Arbitrary<LeaseOperation> = fc.oneof(
     type: fc.constantFrom('leaseRenew' as const, 'leaseRevoke' as const),
     lease: anyCount,
   }),
-  fc.record({
-    type: fc.constant('lockAcquire' as const),
-    name: anyKey,
-    ttlMs: anyTtl,
-    waitMs: fc.integer({ min: 0, max: MAX_TTL_MS }),
-  }),
+  fc.record(
+    {
+      type: fc.constant('lockAcquire' as const),
+      name: anyKey,
+      ttlMs: anyTtl,
+      waitMs: fc.integer({ min: 0, max: MAX_TTL_MS }),
+      ticket: fc.record({ position: anyCount, waiter: anyId }),
+    },
+    { requiredKeys: ['type', 'name', 'ttlMs', 'waitMs'] },
+  ),
   fc.record({
     type: fc.constant('lockLeave' as const),
     name: anyKey,

@@ -7,7 +7,6 @@ import type { Caller, Subject } from '../../api/caller.ts';
 import type { Caching } from '../context.ts';
 import { type Admitted, HttpExchange } from '../exchange.ts';
 import type { Problem } from '../problem.ts';
-import type { Replay } from '../response/outcome.ts';
 import type { Route } from '../route-spec.ts';
 import { denied, isRefusedAccess } from './refusals.ts';
 import { isAllowed, isPublic, namesInTarget } from './route-rule.ts';
@@ -20,7 +19,6 @@ export function isAudited(caller: Caller, { spec }: Route): boolean {
 export class GuardedExchange extends HttpExchange {
   override readonly requestId: string;
   #subject: Subject | undefined;
-  #isReplayed = false;
 
   constructor(admitted: Admitted) {
     super(admitted);
@@ -31,11 +29,6 @@ export class GuardedExchange extends HttpExchange {
 
   override willChange(subject: Subject): void {
     this.#subject = subject;
-  }
-
-  override replay(replay: Replay | undefined): void {
-    this.#isReplayed = replay !== undefined;
-    super.replay(replay);
   }
 
   override respond(...parts: Parameters<HttpExchange['respond']>): void {
@@ -74,6 +67,6 @@ export class GuardedExchange extends HttpExchange {
 
   #record(status: number, revision?: number): void {
     if (this.#subject === undefined || !isAudited(this.caller, this.route)) return;
-    this.caller.recordChange(this.#subject, { status, revision, isReplayed: this.#isReplayed });
+    this.caller.recordChange(this.#subject, { status, revision, isReplayed: this.isReplayed });
   }
 }

@@ -11,6 +11,8 @@ import type { IdempotencyKey } from '../../kv/idempotency.ts';
 import type { Key } from '../../kv/key.ts';
 import { leaseKey, lockKey } from '../../kv/leases/lease-records.ts';
 import { lockOf } from '../../kv/leases/lease-draft.ts';
+import { positionOf } from '../../kv/leases/lock-and-lease-grants.ts';
+import { LOCK_TICKETS } from '../../paxos/cluster-level.ts';
 import type { WriteOutcome } from '../../replica/outcomes.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { type Done, lockBusy, lockFree, replyOf, unknownOutcome } from '../response/outcome.ts';
@@ -25,7 +27,7 @@ import {
 import { jsonBytesField } from '../request/key-encoding.ts';
 import { leaseIn } from '../leases/time-left.ts';
 import { formatDuration } from '../request/numbers-and-durations.ts';
-import { redirectsToLeader } from '../request/prefer-header.ts';
+import { prefersToStayQueued, redirectsToLeader } from '../request/prefer-header.ts';
 import { parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
 import { parseKey } from '../keys/key-in-path.ts';
 import { waitFor } from '../request/waiting.ts';
@@ -33,6 +35,7 @@ import { parseWriteOptions, write } from '../request/write.ts';
 import { lockJson, LOCKS, serveLocks } from './lock-list.ts';
 import {
   acquireLockSchema,
+  formatTicket,
   lockAcquiredSchema,
   lockReleasedSchema,
   lockRenewedSchema,
@@ -90,7 +93,15 @@ const ACQUIRE = {
       content: { 'application/json': { type: 'json', schema: lockAcquiredSchema } },
     },
   },
-  problems: [...OF_WRITE, ...OF_KEY, ...OF_JSON, 'lock_held', 'lock_queue_full', 'too_many_leases'],
+  problems: [
+    ...OF_WRITE,
+    ...OF_KEY,
+    ...OF_JSON,
+    'lock_held',
+    'lock_queue_full',
+    'too_many_leases',
+    'level_too_low',
+  ],
   problemHeaders: { 409: ['Retry-After'] },
   example: {
     rest: 'jobs',
@@ -166,23 +177,43 @@ interface QueuePlace {
   readonly waiter: CommandId;
   /** Defined if the client may repeat the request. */
   readonly idempotency: IdempotencyKey | undefined;
+  /** Defined if the client stays in the queue after this request. */
+  readonly ticket: string | undefined;
 }
+
+/**
+ * A client gets a ticket this soon if it has none, since a broken connection would cost its position.
+ * So does a replayed request, because its place may be about to expire.
+ */
+const FIRST_TICKET_MS = 1_000;
 
 function serveAcquire(exchange: HttpExchange): void {
   const name = parseKey(exchange);
   const writeOptions = parseWriteOptions(parseQuery(exchange, ACQUIRE.query));
   if (redirectsToLeader(exchange)) return;
-  readJson(exchange, ACQUIRE.body.schema, ({ ttl: ttlMs, wait = 0 }, body) => {
-    const { requestMs, waitMs } = exchange.context.limits;
-    const request = { name, ttlMs, waitMs: Math.min(wait, waitMs) };
+  readJson(exchange, ACQUIRE.body.schema, ({ ticket, ttl: ttlMs, wait = 0 }, body) => {
+    const { limits, replica } = exchange.context;
+    const waitMs = Math.min(wait, limits.waitMs);
     // The place must stay in the queue until the wait here is certainly over.
-    const queuedMs = request.waitMs === 0 ? 0 : request.waitMs + requestMs;
-    const operation = { ...request, type: 'lockAcquire', waitMs: queuedMs } as const;
+    const queuedMs = waitMs === 0 ? 0 : waitMs + limits.requestMs;
+    const operation = {
+      type: 'lockAcquire',
+      name,
+      ttlMs,
+      waitMs: queuedMs,
+      ...(ticket && { ticket }),
+    } as const;
     write(exchange, operation, { ...writeOptions, body }, (answer, idempotency) => {
-      if (answer.type === 'lockHeld') respondHeld(exchange, name, answer);
-      else if (answer.type === 'lockQueued') {
-        waitInQueue(exchange, request.waitMs, { name, waiter: answer.waiter, idempotency });
-      } else throw new Error(`unexpected answer: ${answer.type}`);
+      if (answer.type === 'lockHeld') return respondHeld(exchange, name, answer);
+      if (answer.type !== 'lockQueued') throw new Error(`unexpected answer: ${answer.type}`);
+      const { revision, waiter } = answer;
+      const stays = prefersToStayQueued(exchange) && replica.status().level >= LOCK_TICKETS;
+      const next = stays
+        ? formatTicket({ position: positionOf(operation, revision), waiter })
+        : undefined;
+      const isBrief = stays && (ticket === undefined || exchange.isReplayed);
+      const place = { name, waiter, idempotency, ticket: next };
+      waitInQueue(exchange, isBrief ? Math.min(waitMs, FIRST_TICKET_MS) : waitMs, place);
     });
   });
 }
@@ -197,14 +228,15 @@ function respondHeld(exchange: HttpExchange, name: Key, held: HeldLock): void {
 
 function waitInQueue(exchange: HttpExchange, waitMs: number, place: QueuePlace): void {
   const { replica } = exchange.context;
-  const { name, idempotency, waiter } = place;
+  const { name, idempotency, ticket, waiter } = place;
   waitFor<HeldLock>(exchange, {
     waitMs,
     begin: (found) => replica.awaitLock(name, waiter, found),
     done: (held) => {
+      if (held === undefined && ticket !== undefined) exchange.refuse(lockBusy(0).with({ ticket }));
       // With an idempotency key, the response is stored before it is sent, so that a repetition gets
       // it too.
-      if (held === undefined || idempotency !== undefined) leaveQueue(exchange, place);
+      else if (held === undefined || idempotency !== undefined) leaveQueue(exchange, place);
       else respondHeld(exchange, name, held);
     },
     // With an idempotency key, the lock is released only if no repetition was told that it holds

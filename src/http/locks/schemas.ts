@@ -1,14 +1,45 @@
 /** The JSON in requests and responses about locks. */
 import { z } from 'zod';
+import type { LockTicket } from '../../kv/leases/lease-operations.ts';
 import { deleted, id, name, remaining, ttl } from '../leases/schemas.ts';
-import { closedObject, COMPONENTS, revision, ttlMs, waitMs } from '../openapi/building-blocks.ts';
+import {
+  closedObject,
+  COMPONENTS,
+  parsedText,
+  revision,
+  ttlMs,
+  waitMs,
+} from '../openapi/building-blocks.ts';
 import { TRACE_FIELD } from '../response/trace-schema.ts';
 
 const fence = z.int().min(1).describe('a number that grows with each holder of the lock');
-export const acquireLockSchema = closedObject({ ttl: ttlMs, wait: waitMs.optional() })
+const TICKET = /^([1-9]\d{0,15})-([0-9a-f]{32})$/;
+
+export function formatTicket({ position, waiter }: LockTicket): string {
+  return `${position}-${waiter}`;
+}
+
+function parseTicket(text: string): LockTicket | undefined {
+  const [, digits, waiter = ''] = TICKET.exec(text) ?? [];
+  const position = Number(digits);
+  return Number.isSafeInteger(position) ? { position, waiter } : undefined;
+}
+
+const ticket = parsedText(parseTicket, {
+  example: `17-${'0'.repeat(32)}`,
+  pattern: TICKET.source,
+  rule: 'the `ticket` of the last response',
+});
+
+export const acquireLockSchema = closedObject({
+  ttl: ttlMs,
+  wait: waitMs.optional(),
+  ticket: ticket.optional(),
+})
   .describe(
     'How long to hold the lock after each renewal (`ttl`), and how long to wait for it ' +
-      '(`wait`): not at all unless given, and never longer than the limit `waitMs`.',
+      '(`wait`): not at all unless given, and never longer than the limit `waitMs`. A `ticket` ' +
+      'continues an earlier wait at the same position.',
   )
   .register(COMPONENTS, { id: 'AcquireLock' });
 

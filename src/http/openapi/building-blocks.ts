@@ -138,9 +138,9 @@ interface TextRule {
   readonly pattern: string;
 }
 
-/** Text that is parsed as a number; durations become ms. */
-function parsedText(
-  parse: (text: string) => number | undefined,
+/** Text that is parsed; durations become ms. */
+export function parsedText<Value>(
+  parse: (text: string) => Value | undefined,
   { example, pattern, rule }: TextRule,
 ) {
   return z

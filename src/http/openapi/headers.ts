@@ -54,7 +54,8 @@ export const REQUEST_HEADERS = {
     about:
       '`redirect`: a follower responds with a 307 to the leader. `require-leader`: a replica that ' +
       'has had no leader for a second refuses at once. `wait=30`: a conditional ' +
-      'GET waits up to 30 seconds for a change. Unknown preferences are ignored.',
+      'GET waits up to 30 seconds for a change. `stay-queued`: a request that has waited for a lock ' +
+      'gets a `ticket` with its 409, to keep its position. Unknown preferences are ignored.',
     schema: TEXT,
   },
 } as const satisfies Readonly<Record<string, HeaderSpec>>;

@@ -39,6 +39,7 @@ export const problemSchema = z
       .optional()
       .describe('the indexes of the guards that do not hold, from 0'),
     action: whole.optional().describe('the index of the action that failed, from 0'),
+    ticket: z.string().optional().describe('send it with the next request for this lock'),
     oldestRevision: revision.optional().describe('the oldest revision that can be read'),
     oldestSlot: slot.optional().describe('the oldest slot that is kept'),
     reasons: z.array(z.string()).optional().describe('why the replica is not ready'),

@@ -1,13 +1,15 @@
 /**
  * `Prefer` (RFC 7240): `redirect` asks a follower to redirect to the leader, `require-leader` asks a
  * replica without a leader not to wait for one, and `wait=30` lets a read wait up to 30 seconds for a
- * change. Other preferences are ignored, as the standard requires.
+ * change. `stay-queued` keeps a client in the queue of a lock for its next request. Other preferences
+ * are ignored, as the standard requires.
  */
 import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';
 
 const REDIRECT = /(?:^|,)[ \t]*redirect[ \t]*(?:[;,]|$)/i;
 const REQUIRE_LEADER = /(?:^|,)[ \t]*require-leader[ \t]*(?:[;,]|$)/i;
+const STAY_QUEUED = /(?:^|,)[ \t]*stay-queued[ \t]*(?:[;,]|$)/i;
 const WAIT = /(?:^|,)[ \t]*wait[ \t]*(?:=[ \t]*([^;,]*))?(?:[;,]|$)/i;
 const SECONDS = /^(?:"(\d{1,9})"|(\d{1,9}))[ \t]*$/;
 const MS_PER_S = 1000;
@@ -32,6 +34,10 @@ export function redirectsToLeader(exchange: HttpExchange): boolean {
 
 export function prefersLeader({ headers: { prefer } }: HttpExchange): boolean {
   return prefer !== undefined && REQUIRE_LEADER.test(prefer);
+}
+
+export function prefersToStayQueued({ headers: { prefer } }: HttpExchange): boolean {
+  return prefer !== undefined && STAY_QUEUED.test(prefer);
 }
 
 /** At most `maxMs`; 0 if the client does not want to wait. */

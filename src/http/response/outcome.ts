@@ -13,7 +13,12 @@ import type {
 import { MAX_DELETED_KEYS } from '../../kv/apply-context.ts';
 import { isAccessOperation } from '../../kv/access/access-codec.ts';
 import type { Operation } from '../../kv/operation.ts';
-import { ACCESS_CONTROL, ETCD_OPERATIONS, type Level } from '../../paxos/cluster-level.ts';
+import {
+  ACCESS_CONTROL,
+  ETCD_OPERATIONS,
+  LOCK_TICKETS,
+  type Level,
+} from '../../paxos/cluster-level.ts';
 import { MEMORY_REFUSAL, RESPONSE_REFUSAL } from '../../replica/memory-pressure.ts';
 import { firstVersionOf } from '../../replica/membership/level-versions.ts';
 import { unreachable } from '../../kv/unreachable.ts';
@@ -140,6 +145,8 @@ export function replyOf(outcome: WriteOutcome, operation?: Operation): WriteRepl
 
 function notApplied(reason: NotDoneReason, operation: Operation | undefined): Problem {
   const isOfAccess = operation !== undefined && isAccessOperation(operation);
+  if (reason === 'levelTooLow' && operation?.type === 'lockAcquire')
+    return new Problem('level_too_low', needsLevel(LOCK_TICKETS));
   if (reason !== 'levelTooLow' || !isOfAccess) return notDone(reason);
   return new Problem('access_refused', needsLevel(ACCESS_CONTROL));
 }

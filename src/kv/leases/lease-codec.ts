@@ -18,6 +18,7 @@ import {
   type ExpiredLease,
   type Fence,
   type LeaseOperation,
+  type LockAcquire,
   MAX_EXPIRED,
 } from './lease-operations.ts';
 
@@ -37,6 +38,8 @@ const TYPES = [
 const NAMED_GRANT = 64;
 /** The number of an `expire` of stored responses. */
 const EXPIRE_RESPONSES = 65;
+/** The number of a `lockAcquire` with a ticket. */
+const ACQUIRE_WITH_TICKET = 66;
 
 const OPERATION_TYPES: ReadonlySet<string> = new Set(TYPES);
 
@@ -46,11 +49,16 @@ export function isLeaseOperation(
   return OPERATION_TYPES.has(operation.type);
 }
 
+function numberOf(operation: LeaseOperation): number {
+  if (operation.type === 'leaseGrant' && operation.lease !== undefined) return NAMED_GRANT;
+  if (operation.type === 'expire' && operation.responses) return EXPIRE_RESPONSES;
+  if (operation.type === 'lockAcquire' && operation.ticket) return ACQUIRE_WITH_TICKET;
+  return TYPES.indexOf(operation.type);
+}
+
 /** Throws if `readLeaseOperation` would reject the operation. */
 export function writeLeaseOperation(sink: ByteSink, operation: LeaseOperation): void {
-  const isNamed = operation.type === 'leaseGrant' && operation.lease !== undefined;
-  if (operation.type === 'expire' && operation.responses) sink.writeByte(EXPIRE_RESPONSES);
-  else sink.writeByte(isNamed ? NAMED_GRANT : TYPES.indexOf(operation.type));
+  sink.writeByte(numberOf(operation));
   switch (operation.type) {
     case 'leaseGrant':
       if (operation.lease === 0) throw new Error('a lease with the id 0');
@@ -62,7 +70,10 @@ export function writeLeaseOperation(sink: ByteSink, operation: LeaseOperation): 
     case 'lockAcquire':
       writeName(sink, operation.name);
       writeTtl(sink, operation.ttlMs);
-      return sink.writeCount(operation.waitMs);
+      sink.writeCount(operation.waitMs);
+      if (operation.ticket === undefined) return undefined;
+      sink.writeCount(operation.ticket.position);
+      return writeCommandId(sink, operation.ticket.waiter);
     case 'lockLeave':
       writeName(sink, operation.name);
       writeCommandId(sink, operation.waiter);
@@ -80,6 +91,10 @@ export function writeLeaseOperation(sink: ByteSink, operation: LeaseOperation): 
 export function readLeaseOperation(reader: ByteReader): LeaseOperation {
   const number = reader.readByte();
   if (number === EXPIRE_RESPONSES) return { responses: true, ...readExpire(reader) };
+  if (number === ACQUIRE_WITH_TICKET) {
+    const acquire = readAcquire(reader);
+    return { ticket: { position: reader.readCount(), waiter: readCommandId(reader) }, ...acquire };
+  }
   const type = number === NAMED_GRANT ? 'leaseGrant' : TYPES[number];
   switch (type) {
     case 'leaseGrant': {
@@ -90,7 +105,7 @@ export function readLeaseOperation(reader: ByteReader): LeaseOperation {
     case 'leaseRevoke':
       return { type, lease: readPositive(reader) };
     case 'lockAcquire':
-      return { type, name: readName(reader), ttlMs: readTtl(reader), waitMs: readWait(reader) };
+      return readAcquire(reader);
     case 'lockLeave': {
       const name = readName(reader);
       return { type, name, waiter: readCommandId(reader), givesBack: reader.readFlag() };
@@ -105,6 +120,11 @@ export function readLeaseOperation(reader: ByteReader): LeaseOperation {
     default:
       return unreachable(type);
   }
+}
+
+function readAcquire(reader: ByteReader): LockAcquire {
+  const name = readName(reader);
+  return { type: 'lockAcquire', name, ttlMs: readTtl(reader), waitMs: readWait(reader) };
 }
 
 export function writeFence(sink: ByteSink, { fence, name }: Fence): void {

@@ -38,6 +38,18 @@ export interface LockAcquire {
   readonly ttlMs: number;
   /** How long to wait in the queue, in cluster time; 0 means not to wait. */
   readonly waitMs: number;
+  /** Continues an earlier wait. From level 5 on. */
+  readonly ticket?: LockTicket;
+}
+
+/**
+ * A command with a ticket takes over the position, or the lock if that has been granted meanwhile.
+ * It becomes their owner, so a late `lockLeave` of the earlier waiter has no effect.
+ */
+export interface LockTicket {
+  /** The revision in which the client first joined the queue. */
+  readonly position: number;
+  readonly waiter: CommandId;
 }
 
 /** Leaves the queue. If the client has got the lock meanwhile, it keeps it or gives it back. */

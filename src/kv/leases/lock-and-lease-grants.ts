@@ -1,6 +1,8 @@
 /** Grants, renews and ends locks and leases: applies their operations to a view of the store. */
 import type { KeptAnswer, Unrevised } from '../answer.ts';
 import type { Applied, ApplyContext, Applying, View } from '../apply-context.ts';
+import type { CommandId } from '../command-id.ts';
+import type { Key } from '../key.ts';
 import type { LeaseId } from '../lifetime.ts';
 import type { Operation } from '../operation.ts';
 import { unreachable } from '../unreachable.ts';
@@ -62,12 +64,16 @@ export function* isOpen(
   const { revision, waiter } = queued;
   if (operation.type === 'lockLeave') return operation.waiter === waiter;
   if (operation.type !== 'lockAcquire') return false;
-  // The ticket number is the revision in which the request was queued.
-  const ticket = waiterKey(operation.name, revision);
+  const ticket = waiterKey(operation.name, positionOf(operation, revision));
   yield* loaded(view, [lockKey(operation.name), ticket]);
   if (lockOf(view, operation.name)?.owner === waiter) return false;
   const place = waiterOf(view, ticket);
   return place === undefined || place.untilMs <= timeMs;
+}
+
+/** The position in the queue of a request that was applied in this revision. */
+export function positionOf({ ticket }: LockAcquire, revision: number): number {
+  return Math.min(ticket?.position ?? revision, revision);
 }
 
 function changeFor(operation: LeaseOperation): LeaseChange {
@@ -131,10 +137,17 @@ function* acquire(
   operation: LockAcquire,
   limits: EndLimits,
 ): Applying<Unrevised> {
-  const { name, ttlMs } = operation;
+  const { name, ticket, ttlMs } = operation;
   const { id: owner } = draft.context;
   const lock = draft.lock(name);
+  if (lock !== undefined && lock.owner === ticket?.waiter) {
+    // The client counts the time to live from this request.
+    renew(draft, lock.lease);
+    draft.setLock(name, { ...lock, owner });
+    return heldBy(draft, lock);
+  }
   if (lock !== undefined && operation.waitMs > 0) return yield* queue(draft, operation, limits);
+  if (ticket !== undefined) yield* dequeue(draft, name, ticket.waiter, limits);
   if (lock !== undefined) return { type: 'lockBusy', freeInMs: freeInMs(draft, lock) };
   if (draft.counters.leases >= limits.leases.leases) return { type: 'tooManyLeases' };
   yield* takeLock(draft, name, { owner, ttlMs });
@@ -154,12 +167,13 @@ function* queue(
 ): Applying<Unrevised> {
   const { name, ttlMs, waitMs } = operation;
   const { id: owner, timeMs } = draft.context;
-  const tickets = yield* ticketsOf(draft.view, name, leases);
+  const own = waiterKey(name, positionOf(operation, draft.next));
+  const tickets = (yield* ticketsOf(draft.view, name, leases)).filter((key) => key !== own);
   const isPast = tickets.filter((ticket) => (waiterOf(draft.view, ticket)?.untilMs ?? 0) <= timeMs);
   if (tickets.length - isPast.length >= leases.waiters) return { type: 'tooManyWaiters' };
   for (const ticket of isPast) draft.delete(ticket);
   const waiter = encodeWaiter({ owner, ttlMs, untilMs: draft.after(waitMs) });
-  draft.set(waiterKey(name, draft.next), waiter);
+  draft.set(own, waiter);
   return { type: 'lockQueued', waiter: owner };
 }
 
@@ -170,11 +184,20 @@ function* leave(draft: LeaseDraft, operation: LockLeave, limits: EndLimits): App
     if (givesBack) yield* revoke(draft, lock.lease, limits);
     return givesBack ? { type: 'lockLeft' } : heldBy(draft, lock);
   }
+  yield* dequeue(draft, name, waiter, limits);
+  return { type: 'lockLeft' };
+}
+
+function* dequeue(
+  draft: LeaseDraft,
+  name: Key,
+  waiter: CommandId,
+  limits: EndLimits,
+): Applying<void> {
   for (const ticket of yield* ticketsOf(draft.view, name, limits.leases)) {
     if (waiterOf(draft.view, ticket)?.owner === waiter) draft.delete(ticket);
     yield 0;
   }
-  return { type: 'lockLeft' };
 }
 
 function heldBy(draft: LeaseDraft, lock: Lock | undefined): Unrevised {

@@ -279,6 +279,39 @@ describe('a lock', () => {
     expect(store.do({ ...acquire, waitMs: 0 })).toMatchObject({ type: 'lockHeld' });
   });
 
+  it.each([5, 50])('keeps the position of a ticket that comes back after %i ms', (timeMs) => {
+    const store = new Store();
+    store.do({ ...acquire, waitMs: 0 });
+    const ticket = { position: store.do({ ...acquire, waitMs: 10 }).revision, waiter: store.id };
+    store.timeMs = timeMs;
+    store.do({ ...acquire, waitMs: 1000 });
+    expect(store.do({ ...acquire, waitMs: 1000, ticket }).type).toBe('lockQueued');
+    const leave = { type: 'lockLeave', name: 'l', waiter: store.id, givesBack: false } as const;
+    store.do({ ...leave, waiter: ticket.waiter });
+    store.do({ type: 'lockRelease', name: 'l' }, FENCE('l', 1));
+    expect(store.do(leave).type).toBe('lockHeld');
+  });
+
+  it('that was granted between two requests is renewed, and safe from a late leave', () => {
+    const store = new Store();
+    store.do({ ...acquire, waitMs: 0 });
+    const ticket = { position: store.do({ ...acquire, waitMs: 10 }).revision, waiter: store.id };
+    store.do({ type: 'lockRelease', name: 'l' }, FENCE('l', 1));
+    store.timeMs = 60;
+    expect(store.do({ ...acquire, waitMs: 0, ticket })).toMatchObject({ fence: 3 });
+    store.do({ type: 'lockLeave', name: 'l', waiter: ticket.waiter, givesBack: true });
+    expect(store.do({ ...acquire, waitMs: 0 })).toMatchObject({ type: 'lockBusy', freeInMs: 100 });
+  });
+
+  it('is not granted to a ticket that has stopped waiting', () => {
+    const store = new Store();
+    store.do({ ...acquire, waitMs: 0 });
+    const ticket = { position: store.do({ ...acquire, waitMs: 10 }).revision, waiter: store.id };
+    expect(store.do({ ...acquire, waitMs: 0, ticket }).type).toBe('lockBusy');
+    store.do({ type: 'lockRelease', name: 'l' }, FENCE('l', 1));
+    expect(store.do({ ...acquire, waitMs: 0 }).type).toBe('lockHeld');
+  });
+
   it('has a queue that clients can leave', () => {
     const store = new Store();
     store.do({ ...acquire, waitMs: 0 });

@@ -7,6 +7,7 @@ import type { CommandId } from '../../../../src/kv/command-id.ts';
 import type { Fence } from '../../../../src/kv/leases/lease-operations.ts';
 import type { RequestedLifetime } from '../../../../src/kv/lifetime.ts';
 import type { Operation } from '../../../../src/kv/operation.ts';
+import { LOCK_TICKETS } from '../../../../src/paxos/cluster-level.ts';
 import type { WriteOutcome } from '../../../../src/replica/outcomes.ts';
 import type { HeldLock } from '../../../../src/host/watches/lock-waits.ts';
 import type { Choices } from '../choices.ts';
@@ -188,13 +189,14 @@ export class LeaseClient {
     remember(this.#leases, lease);
   }
 
-  /** Waits until it gets the lock or its time is up. Then it leaves the queue. */
+  /** Waits until it gets the lock or its time is up. Then it leaves the queue, or waits once more. */
   #queue(
-    { bytes, name, waitMs }: LeaseRequest,
+    request: LeaseRequest,
     at: SimulatedReplica,
-    { waiter }: Extract<CommandAnswer, { type: 'lockQueued' }>,
+    { revision, waiter }: Extract<CommandAnswer, { type: 'lockQueued' }>,
   ): void {
     const { calls, deadlineMs, number, probes, time } = this.#options;
+    const { bytes, name, ttlMs, waitMs } = request;
     let hasIt = false;
     const stop = at.host?.awaitLock(name, waiter, (held) => {
       hasIt = true;
@@ -205,6 +207,14 @@ export class LeaseClient {
     time.after(waitMs, () => {
       stop?.();
       if (hasIt || !at.isUp || this.#isStopped) return;
+      if (bytes === MOST_BYTES && (at.host?.briefStatus()?.level ?? 0) >= LOCK_TICKETS) {
+        const ticket = { position: revision, waiter };
+        const resume = (): Operation => ({ type: 'lockAcquire', name, ttlMs, waitMs, ticket });
+        calls.write({ client: number, at, deadlineMs }, resume, (outcome) => {
+          this.#learn({ ...request, bytes: 0 }, at, outcome);
+        });
+        return;
+      }
       const givesBack = bytes % 2 === 0;
       const leave = (): Operation => ({ type: 'lockLeave', name, waiter, givesBack });
       calls.write({ client: number, at, deadlineMs }, leave, (outcome) => {

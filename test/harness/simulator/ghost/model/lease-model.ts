@@ -22,6 +22,7 @@ interface ModelLease {
 }
 
 interface ModelWaiter {
+  readonly position: number;
   readonly owner: string;
   readonly ttlMs: number;
   readonly untilMs: number;
@@ -233,20 +234,31 @@ export class LeaseModel {
     operation: Extract<LeaseOperation, { type: 'lockAcquire' }>,
     at: ModelMoment,
   ): readonly [ModelAnswer, boolean] {
-    const { name, ttlMs, waitMs } = operation;
+    const { name, ticket, ttlMs, waitMs } = operation;
     const lock = this.#lock(name);
     if (lock.holder === undefined) {
       if (this.#leases.size >= this.#limits.leases) return [{ type: 'tooManyLeases' }, false];
       this.#take(name, { owner: at.id, ttlMs }, at);
       return [this.#held(name), true];
     }
+    if (lock.holder.owner === ticket?.waiter) {
+      lock.holder = { ...lock.holder, owner: at.id };
+      this.#renew(lock.holder.lease, at);
+      return [this.#held(name), true];
+    }
     if (waitMs === 0) {
       const untilMs = this.#leases.get(lock.holder.lease)?.untilMs ?? 0;
-      return [{ type: 'lockBusy', freeInMs: Math.max(0, Math.ceil(untilMs - at.timeMs)) }, false];
+      const hasLeft = lock.queue.some(({ owner }) => owner === ticket?.waiter);
+      lock.queue = lock.queue.filter(({ owner }) => owner !== ticket?.waiter);
+      return [{ type: 'lockBusy', freeInMs: Math.max(0, Math.ceil(untilMs - at.timeMs)) }, hasLeft];
     }
-    const patient = lock.queue.filter(({ untilMs }) => untilMs > at.timeMs);
+    const position = Math.min(ticket?.position ?? Infinity, this.#next);
+    const patient = lock.queue.filter(
+      (one) => one.untilMs > at.timeMs && one.position !== position,
+    );
     if (patient.length >= this.#limits.waiters) return [{ type: 'tooManyWaiters' }, false];
-    lock.queue = [...patient, { owner: at.id, ttlMs, untilMs: Math.ceil(at.timeMs + waitMs) }];
+    const waiter = { position, owner: at.id, ttlMs, untilMs: Math.ceil(at.timeMs + waitMs) };
+    lock.queue = [...patient, waiter].toSorted((a, b) => a.position - b.position);
     return [{ type: 'lockQueued', waiter: at.id }, true];
   }
 
