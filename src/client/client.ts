@@ -228,7 +228,10 @@ export class Client extends Store implements AsyncDisposable {
     return this.#requests.open({ ...options, method: 'GET', path, isRetryable: true });
   }
 
-  /** Ends watches and calls, and releases locks and leases. */
+  /**
+   * Aborts the signals of locks and leases, waits up to 5 s for the work of `withLock`, and releases
+   * them. Ends watches and calls.
+   */
   close(): Promise<void> {
     return this.#requests.close();
   }

@@ -2,11 +2,11 @@
 /** Leases and locks. They are renewed until they are released, and say when they were lost. */
 import { type Kinds, NUMBER } from './arguments.ts';
 import { pause } from './cutoff.ts';
-import { LeaseLost, LockHeld, SynodError } from './errors.ts';
+import { LeaseLost, LockHeld } from './errors.ts';
+import { Holding, type HoldingOptions, unlessUnreachable } from './holding.ts';
 import { apiDuration } from './item.ts';
 import { CALL, LEASE, TIME, WRITE } from './options.ts';
-import { Renewal } from './renewal.ts';
-import type { CallOptions, Request, Requests } from './requests.ts';
+import type { CallOptions, Requests } from './requests.ts';
 import type { BufferedResponse } from './responses.ts';
 import { LEASES, LOCKS } from './routes/leases.ts';
 import type { Fence, WriteOptions } from './write.ts';
@@ -22,7 +22,10 @@ export interface GrantOptions extends LeaseOptions {
 }
 
 export interface LockOptions extends LeaseOptions {
-  /** How long to wait while others hold the lock; for ever unless given. */
+  /**
+   * How long to wait while others hold the lock; for ever unless given. `timeoutMs` only limits how
+   * long the cluster may fail to respond.
+   */
   readonly waitMs?: number | undefined;
 }
 
@@ -30,60 +33,33 @@ export const GRANT: Kinds<GrantOptions & WriteOptions> = { ttlMs: NUMBER, id: LE
 export const LOCK: Kinds<LockOptions> = { ttlMs: NUMBER, waitMs: TIME, ...CALL };
 
 const TTL_MS = 10_000;
-/** Clients are served in order. One that has waited for so long asks again, as the last. */
+/** The longest wait of one request, which is below the idle timeout of most proxies. */
 const WAIT_MS = 30_000;
 const AGAIN_MS = 100;
 
-/** How something is renewed and released. */
-interface Holding {
-  readonly keepAlive: Request;
-  readonly release: Request;
-  readonly ttlMs: number;
-  /** When the request was sent that began it, or renewed it last. */
-  readonly sentAtMs: number;
-}
-
 class Held implements AsyncDisposable {
-  readonly #requests: Requests;
   readonly #holding: Holding;
-  readonly #renewal: Renewal;
-  #released: Promise<void> | undefined;
 
-  constructor(requests: Requests, holding: Holding) {
-    this.#requests = requests;
+  constructor(holding: Holding) {
     this.#holding = holding;
-    this.#renewal = new Renewal({
-      ...holding,
-      renew: async (options) => (await requests.ask({ ...holding.keepAlive, ...options })).sentAtMs,
-    });
-    requests.held.add(this);
   }
 
-  /** Aborts when it was lost: stop what you do under it. The reason is a `LeaseLost`. */
+  /**
+   * Aborts when it was lost, and before it is released: stop what you do under it. The reason is a
+   * `LeaseLost`.
+   */
   get signal(): AbortSignal {
-    return this.#renewal.signal;
+    return this.#holding.signal;
   }
 
   /** Throws `LeaseLost` if it was lost before. */
   release(): Promise<void> {
-    this.#released ??= this.#release();
-    return this.#released;
+    return this.#holding.release();
   }
 
   /** For `await using`. If no replica answers, it ends by itself when its `ttlMs` are over. */
-  async [Symbol.asyncDispose](): Promise<void> {
-    try {
-      await this.release();
-    } catch (error) {
-      if (error instanceof LeaseLost || !(error instanceof SynodError)) throw error;
-    }
-  }
-
-  async #release(): Promise<void> {
-    this.#requests.held.delete(this);
-    await this.#renewal.stop();
-    this.signal.throwIfAborted();
-    await this.#requests.ask(this.#holding.release);
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release().catch(unlessUnreachable);
   }
 }
 
@@ -91,10 +67,15 @@ class Held implements AsyncDisposable {
 export class Lease extends Held {
   readonly id: string;
 
-  constructor(requests: Requests, id: string, holding: Holding) {
-    super(requests, holding);
-    this.id = id;
+  constructor(holding: Holding) {
+    super(holding);
+    this.id = holding.lease;
   }
+}
+
+interface Acquired {
+  readonly fence: Fence;
+  readonly holding: Holding;
 }
 
 export class Lock extends Held {
@@ -103,55 +84,71 @@ export class Lock extends Held {
   /** The id of the lease that holds the lock. It can carry keys. */
   readonly lease: string;
 
-  constructor(requests: Requests, fence: Fence, lease: string, holding: Holding) {
-    super(requests, holding);
+  constructor({ fence, holding }: Acquired) {
+    super(holding);
     this.fence = fence;
-    this.lease = lease;
+    this.lease = holding.lease;
   }
 }
 
 export async function grantLease(requests: Requests, options: GrantOptions): Promise<Lease> {
   const { ttlMs = TTL_MS } = options;
   const grant = LEASES.grant(apiDuration(ttlMs), options);
-  const response = await requests.ask(grant);
-  const { id } = grant.parse(response);
-  const holding = { keepAlive: LEASES.keepAlive(id), release: LEASES.revoke(id), ttlMs };
-  return new Lease(requests, id, await confirm(requests, holding, response, options));
+  const response = await requests.ask({ endsFirst: true, ...grant });
+  const { id: lease } = grant.parse(response);
+  const terms = { lease, keepAlive: LEASES.keepAlive(lease), release: LEASES.revoke(lease), ttlMs };
+  return new Lease(new Holding(requests, await confirm(requests, terms, response, options)));
 }
 
-/** Waits until the lock is free. */
+/**
+ * Waits until the lock is free. Each request continues the wait of the one before with its ticket,
+ * and a last one that does not wait leaves the queue. Below cluster level 5 there are no tickets.
+ */
 export async function acquireLock(
   requests: Requests,
   name: string,
   options: LockOptions,
-): Promise<Lock> {
+): Promise<Acquired> {
   const { ttlMs = TTL_MS, waitMs = Number.POSITIVE_INFINITY } = options;
   const untilMs = performance.now() + waitMs;
+  let ticket: string | undefined;
   for (;;) {
-    const leftMs = Math.max(0, untilMs - performance.now());
+    const beganMs = performance.now();
+    const leftMs = Math.max(0, untilMs - beganMs);
     try {
-      return await acquireOnce(requests, name, { ...options, ttlMs, waitMs: leftMs });
+      return await acquireOnce(requests, name, { ...options, ticket, ttlMs, waitMs: leftMs });
     } catch (error) {
-      const isTaken = error instanceof LockHeld || error instanceof LeaseLost;
-      if (!isTaken || performance.now() >= untilMs) throw error;
+      if (!(error instanceof LockHeld || error instanceof LeaseLost)) throw error;
+      const next = error.problem['ticket'];
+      if (typeof next === 'string') ticket = next;
+      else if (performance.now() >= untilMs) throw error;
     }
-    await pause(AGAIN_MS, options.signal);
+    const pauseMs = Math.min(beganMs + AGAIN_MS, untilMs) - performance.now();
+    if (pauseMs > 0) await pause(pauseMs, options.signal);
   }
 }
 
 async function acquireOnce(
   requests: Requests,
   name: string,
-  options: LockOptions & { readonly ttlMs: number; readonly waitMs: number },
-): Promise<Lock> {
-  const { signal, timeoutMs, ttlMs } = options;
-  const waitMs = Math.floor(Math.min(options.waitMs, WAIT_MS));
-  const acquire = LOCKS.acquire(name, apiDuration(ttlMs), { signal, timeoutMs, waitMs });
-  const response = await requests.ask(acquire);
+  options: CallOptions & {
+    readonly ticket: string | undefined;
+    readonly ttlMs: number;
+    readonly waitMs: number;
+  },
+): Promise<Acquired> {
+  const { signal, ticket, timeoutMs, ttlMs } = options;
+  const waitMs = Math.ceil(Math.min(options.waitMs, WAIT_MS));
+  const call = { signal, stayQueued: true, ticket, timeoutMs, waitMs };
+  const acquire = LOCKS.acquire(name, apiDuration(ttlMs), call);
+  const response = await requests.ask({ endsFirst: true, ...acquire });
   const { fence: number, lease } = acquire.parse(response);
   const fence = { name, number };
-  const holding = { keepAlive: LOCKS.keepAlive(fence), release: LOCKS.release(fence), ttlMs };
-  return new Lock(requests, fence, lease, await confirm(requests, holding, response, options));
+  const terms = { lease, keepAlive: LOCKS.keepAlive(fence), release: LOCKS.release(fence), ttlMs };
+  return {
+    fence,
+    holding: new Holding(requests, await confirm(requests, terms, response, options)),
+  };
 }
 
 /**
@@ -160,10 +157,10 @@ async function acquireOnce(
  */
 async function confirm(
   requests: Requests,
-  holding: Omit<Holding, 'sentAtMs'>,
+  holding: Omit<HoldingOptions, 'sentAtMs'>,
   response: BufferedResponse,
   { signal, timeoutMs }: CallOptions,
-): Promise<Holding> {
+): Promise<HoldingOptions> {
   const { sentAtMs } = response;
   const isFresh = performance.now() - sentAtMs < holding.ttlMs / 3;
   if (isFresh && response.header('idempotency-replayed') === null) return { ...holding, sentAtMs };

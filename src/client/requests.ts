@@ -42,6 +42,8 @@ export interface Request extends CallOptions {
   readonly isPatient?: boolean | undefined;
   /** A status from 300 on that is a result, not a failure. */
   readonly expectedStatus?: number | undefined;
+  /** It ends when `close` begins. Other requests go on while the holders of locks clean up. */
+  readonly endsFirst?: boolean | undefined;
 }
 
 export interface RequestsOptions {
@@ -98,14 +100,22 @@ type Tried<T> =
   | { readonly type: 'succeeded'; readonly value: T }
   | { readonly type: 'failed'; readonly failed: Failed };
 
+/** A lease or a lock that has not been released. */
+export interface Holder {
+  /** Aborts its signal. */
+  notify(code: 'released' | 'client_closed'): void;
+  close(): Promise<void>;
+}
+
 export class Requests {
   readonly #endpoints: Endpoints;
   readonly #options: RequestsOptions;
   readonly #closing = new AbortController();
+  readonly #closed = new AbortController();
   /** Until when a refused token may be replaced. `undefined` while it is accepted. */
   #graceEndsMs: number | undefined = 0;
-  /** Leases and locks that have not been released. */
-  readonly held = new Set<{ release(): Promise<void> }>();
+  /** By each request that would end them (`targetOf`). */
+  readonly #holders = new Map<string, Holder>();
 
   constructor(urls: readonly string[], options: RequestsOptions) {
     this.#endpoints = new Endpoints(urls);
@@ -120,11 +130,31 @@ export class Requests {
     return this.#closing.signal.aborted;
   }
 
-  /** Releases what is held, and ends everything that is under way. */
+  /** Registers a holder with the requests that would end it. The result unregisters it. */
+  hold(holder: Holder, endings: readonly Request[]): () => void {
+    const targets = endings.map(targetOf);
+    for (const target of targets) this.#holders.set(target, holder);
+    if (this.isClosed) queueMicrotask(() => void this.close());
+    return () => {
+      // The id of a lost lease may have been granted again.
+      for (const target of targets)
+        if (this.#holders.get(target) === holder) this.#holders.delete(target);
+    };
+  }
+
+  /** Tells all holders, releases what they hold, and ends everything that is under way. */
   async close(): Promise<void> {
-    await Promise.allSettled([...this.held].map((one) => one.release()));
-    this.#closing.abort(new Error('the client was closed'));
+    const reason = new Error('the client was closed');
+    const holders = [...new Set(this.#holders.values())];
+    this.#closing.abort(reason);
+    for (const holder of holders) holder.notify('client_closed');
+    await Promise.allSettled(holders.map((holder) => holder.close()));
+    this.#closed.abort(reason);
     this.#options.close?.();
+  }
+
+  #endOf({ endsFirst = false }: Request): AbortSignal {
+    return (endsFirst ? this.#closing : this.#closed).signal;
   }
 
   /** Makes later requests go to another replica. */
@@ -134,15 +164,19 @@ export class Requests {
 
   /** Resolves when the whole response has arrived. */
   ask(request: Request): Promise<BufferedResponse> {
+    if (request.method === 'DELETE') this.#holders.get(targetOf(request))?.notify('released');
     return this.#untilResponse(request, readWhole);
   }
 
   /** Resolves when the headers have arrived. The limits of time end there; the signal does not. */
   open(request: Request): Promise<StreamedResponse> {
-    return this.#untilResponse(request, (response, { cutoff, endpoint }) => {
-      cutoff.limit(undefined);
-      return Promise.resolve(new StreamedResponse(endpoint, response, cutoff));
-    });
+    return this.#untilResponse(
+      { endsFirst: true, ...request },
+      (response, { cutoff, endpoint }) => {
+        cutoff.limit(undefined);
+        return Promise.resolve(new StreamedResponse(endpoint, response, cutoff));
+      },
+    );
   }
 
   async #untilResponse<T>(given: Request, read: Read<T>): Promise<T> {
@@ -154,7 +188,7 @@ export class Requests {
     let untilMs = performance.now() + (isKeyed ? Math.min(timeoutMs, RETRIED_MS) : timeoutMs);
     const latestMs = untilMs + (request.waitMs ?? 0);
     let outcome: Outcome = request.isContinued === true ? 'unknown' : 'not_applied';
-    const endings = [signal, this.#closing.signal];
+    const endings = [signal, this.#endOf(request)];
     for (let tries = 1; ; tries += 1) {
       const asked = typeof token === 'function' ? token() : token;
       const text = isPending(asked) ? await inTime(asked, { endings, outcome, untilMs }) : asked;
@@ -199,7 +233,7 @@ export class Requests {
     const { endpoint, extraMs, headers, read } = attempt;
     // Outside of `try`: it is a mistake of the caller if this cannot be made.
     const url = `${endpoint}${request.path}${queryText(request.query)}`;
-    const cutoff = new Cutoff(signal, this.#closing.signal);
+    const cutoff = new Cutoff(signal, this.#endOf(request));
     const longerMs = (): number => (unsent.has(cutoff.signal) ? 0 : extraMs);
     cutoff.limit(attempt.limitMs, longerMs);
     const sent = { endpoint, sentAtMs: performance.now(), cutoff };
@@ -222,6 +256,10 @@ export class Requests {
       return { type: 'failed', failed: failureOf(error, { cutoff, endpoint, limitMs }) };
     }
   }
+}
+
+function targetOf({ headers, path }: Request): string {
+  return `${path} ${headers?.['fence'] ?? ''}`;
 }
 
 function withKey(request: Request): Request {

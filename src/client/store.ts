@@ -31,11 +31,12 @@ import {
   type GrantOptions,
   type Lease,
   LOCK,
-  type Lock,
+  Lock,
   type LockOptions,
 } from './lease.ts';
 import { Listing, type Range, type Selection } from './listing.ts';
 import type { Key, Keyed } from './names.ts';
+import { observe } from './observer.ts';
 import {
   CALL,
   checkedRange,
@@ -322,14 +323,18 @@ export class Store {
 
   /** Waits for the lock, and holds it until it is released. */
   async lock(name: string, options: LockOptions = {}): Promise<Lock> {
+    return new Lock(await this.#acquire(name, options));
+  }
+
+  #acquire(name: string, options: LockOptions): ReturnType<typeof acquireLock> {
     check('lock: the name', name, NAME);
     checkOptions('lock', options, LOCK);
     return acquireLock(this.#requests, this.#space.name(name), options);
   }
 
   /**
-   * Does some work under a lock. Its `signal` aborts if the lock is lost; then this throws
-   * `LeaseLost`, even if the work continued to its end.
+   * Does some work under a lock. Its `signal` aborts if the lock is lost or the client is closed; then
+   * this throws `LeaseLost`, even if the work continued to its end.
    */
   async withLock<T>(
     name: string,
@@ -337,15 +342,8 @@ export class Store {
     options: LockOptions = {},
   ): Promise<T> {
     check('withLock: the second argument', work, FUNCTION);
-    const lock = await this.lock(name, options);
-    try {
-      const result = await work(lock.fence, lock.signal);
-      await lock[Symbol.asyncDispose]();
-      return result;
-    } catch (error) {
-      await lock.release().catch(() => undefined);
-      throw error;
-    }
+    const { fence, holding } = await this.#acquire(name, options);
+    return holding.run(() => work(fence, holding.signal));
   }
 
   /**
@@ -360,8 +358,14 @@ export class Store {
     check('elect: the name', name, TEXT);
     check('elect: the value', value, VALUE);
     for (;;) {
-      const lock = await this.lock(name, options);
+      const acquired = await this.#acquire(name, options);
+      const lock = new Lock(acquired);
       const { fence, lease } = lock;
+      const elected = (prev: Item | undefined): Elected => {
+        // By then the key may have been written again, without the lease.
+        acquired.holding.beforeRelease = () => this.delete(name, { fence });
+        return Object.assign(lock, { prev });
+      };
       const { signal, timeoutMs } = options;
       try {
         const { prev } = await this.put(name, value, {
@@ -371,10 +375,10 @@ export class Store {
           signal,
           timeoutMs,
         });
-        return Object.assign(lock, { prev });
+        return elected(prev);
       } catch (error) {
         const isWritten = error instanceof SynodError && error.code === 'answer_lost';
-        if (isWritten) return Object.assign(lock, { prev: undefined });
+        if (isWritten) return elected(undefined);
         await lock.release().catch(() => undefined);
         if (!(error instanceof LeaseLost)) throw error;
       }
@@ -388,11 +392,8 @@ export class Store {
   async *observe(name: string, options: CallOptions = {}): AsyncGenerator<Item | undefined, void> {
     check('observe: the name', name, TEXT);
     checkOptions('observe', options, CALL);
-    const elected = await this.get(name, options);
-    yield elected;
-    const watched = { ...options, key: name, initial: true };
-    for await (const { item } of new Watch(this.#requests, watched, this.#space, elected))
-      yield item;
+    const first = await this.get(name, options);
+    yield* observe(this.#requests, this.#space, { name, first }, options);
   }
 
   /**

@@ -84,13 +84,12 @@ export class Watch implements AsyncIterable<WatchEvent> {
   #revision: number | undefined;
   #hasBegun = false;
   #onReady: (failure?: Promise<never>) => void = () => undefined;
-  /**
-   * Resolves when the loop over the watch has taken the keys that exist (with `initial`), and no
-   * later change can be missed. Rejects if the watch ends before that.
-   */
-  readonly ready = new Promise<void>((resolve) => {
+  readonly #ready = new Promise<void>((resolve) => {
     this.#onReady = resolve;
   });
+  #isIterated = false;
+  /** The revision at which `ready` was asked for before the loop. The loop starts there. */
+  #pinned: Promise<number | undefined> | undefined;
 
   /** `known`: an item that the caller has seen already. */
   constructor(requests: Requests, options: WatchOptions, space: KeySpace, known?: Item) {
@@ -118,25 +117,60 @@ export class Watch implements AsyncIterable<WatchEvent> {
     return this.#revision;
   }
 
+  /**
+   * Resolves when no later change can be missed. With `initial`, a loop that is running has taken the
+   * existing keys by then. Rejects if the watch ends before that.
+   */
+  get ready(): Promise<void> {
+    if (!this.#isIterated && this.#pinned === undefined) {
+      this.#pinned = this.#pin();
+      this.#pinned.catch((error: unknown) => this.#fail(error));
+    }
+    return this.#ready;
+  }
+
+  /** Keeps no stream open, because the loop may never come. */
+  async #pin(): Promise<number | undefined> {
+    for await (const { id } of this.#serverEvents()) {
+      const revision = this.#revision ?? (id === undefined ? undefined : Number(id));
+      if (revision === undefined) continue;
+      if (this.#known === undefined) this.#revision = revision;
+      if (!this.#isIterated) this.#onReady();
+      return revision;
+    }
+    this.#fail(new Error('the client was closed'));
+    return undefined;
+  }
+
+  /** The loop gets the error too, so nobody has to wait for `ready`. */
+  #fail(reason: unknown): void {
+    const failed = Promise.reject(reason);
+    for (const promise of [failed, this.#ready]) promise.catch(() => undefined);
+    this.#onReady(failed);
+  }
+
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void, undefined> {
     let failure: unknown = new Error('the watch ended before it was ready');
+    const pinned = this.#isIterated ? undefined : this.#pinned;
+    this.#isIterated = true;
     try {
-      yield* this.#known === undefined ? this.#changes() : this.#state(this.#known);
+      const at = pinned && (await pinned);
+      yield* this.#known === undefined ? this.#changes() : this.#state(this.#known, at);
     } catch (error) {
       failure = error;
       throw error;
     } finally {
-      // The loop gets the error too, so nobody has to wait for `ready`.
-      const failed = Promise.reject(failure);
-      for (const promise of [failed, this.ready]) promise.catch(() => undefined);
-      this.#onReady(failed);
+      this.#fail(failure);
     }
   }
 
-  async *#state(known: Map<string, number>): AsyncGenerator<WatchEvent, void, undefined> {
-    for (;;) {
+  async *#state(
+    known: Map<string, number>,
+    pinned: number | undefined,
+  ): AsyncGenerator<WatchEvent, void, undefined> {
+    for (let at = pinned; ; at = undefined) {
       try {
-        if (this.#revision === undefined) this.#revision = yield* this.#differences(known);
+        if (this.#revision === undefined) this.#revision = yield* this.#differences(known, at);
         for await (const event of this.#changes()) {
           if (event.item === undefined) known.delete(toBase64(event.keyBytes));
           else known.set(toBase64(event.keyBytes), event.revision);
@@ -153,11 +187,15 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   /** Reads the keys, and gives out what differs from `known`. Returns the revision of what it read. */
-  async *#differences(known: Map<string, number>): AsyncGenerator<WatchEvent, number, undefined> {
+  async *#differences(
+    known: Map<string, number>,
+    at: number | undefined,
+  ): AsyncGenerator<WatchEvent, number, undefined> {
+    if (at === 0) return 0;
     const gone = new Set(known.keys());
     let revision = 0;
-    for await (const page of pagesOf((cursor) => this.#read(cursor))) {
-      ({ revision } = page);
+    for await (const page of pagesOf((cursor) => this.#read(cursor, at))) {
+      revision = at ?? page.revision;
       for (const json of page.items) {
         const event = new WatchEvent('put', this.#space.relative(json));
         const name = toBase64(event.keyBytes);
@@ -175,9 +213,9 @@ export class Watch implements AsyncIterable<WatchEvent> {
     return revision;
   }
 
-  async #read(cursor: string | undefined): Promise<Page<unknown>> {
+  async #read(cursor: string | undefined, revision: number | undefined): Promise<Page<unknown>> {
     const { end, key, prefix, signal, start, timeoutMs = Number.POSITIVE_INFINITY } = this.#options;
-    const call = { signal, timeoutMs };
+    const call = { revision, signal, timeoutMs };
     if (key === undefined) {
       return send(this.#requests, KV.range({ prefix, start, end }, { ...call, cursor }));
     }
@@ -192,15 +230,21 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   async *#changes(): AsyncGenerator<WatchEvent, void, undefined> {
+    for await (const event of this.#serverEvents()) {
+      const found = this.#take(event);
+      // Until then, a stream that breaks would start again from a later revision.
+      if (this.#revision !== undefined) this.#onReady();
+      if (found !== undefined) yield found;
+    }
+  }
+
+  /** Those of one stream after the other. Each stream begins with the id to resume from. */
+  async *#serverEvents(): AsyncGenerator<ServerEvent, void, undefined> {
     while (!this.#requests.isClosed) {
       const response = await this.#open();
       if (response === undefined) return;
-      this.#onReady();
       try {
-        for await (const event of serverEventsIn(response)) {
-          const found = this.#take(event);
-          if (found !== undefined) yield found;
-        }
+        yield* serverEventsIn(response);
       } catch (error) {
         if (!(error instanceof Unavailable)) throw error;
       }

@@ -1,5 +1,8 @@
+import { once } from 'node:events';
 import { expect, test } from 'vitest';
-import { LeaseLost, LockHeld } from '../../src/client/client.ts';
+import { connect, LeaseLost, LockHeld } from '../../src/client/client.ts';
+import { startHttp } from '../http/http-fixture.ts';
+import { until } from '../support/until.ts';
 import { startStore } from './store.ts';
 
 test('a lock has one holder, and its fence guards writes', async () => {
@@ -45,13 +48,15 @@ test('a lock is renewed for as long as it is held', async () => {
 });
 
 test('the loss of a lock is told by its signal, and by the end of the work', async () => {
-  const { store } = await startStore();
+  const { store, url } = await startStore();
   const work = store.withLock(
     'a',
     async (fence, signal) => {
       const headers = { fence: `a=${fence.number}` };
-      await store.request('DELETE', '/v1/locks/a', { headers });
-      await new Promise((resolve) => signal.addEventListener('abort', resolve));
+      await Promise.all([
+        once(signal, 'abort'),
+        fetch(`${url}/v1/locks/a`, { method: 'DELETE', headers }),
+      ]);
       expect(signal.reason).toBeInstanceOf(LeaseLost);
       return 'done in vain';
     },
@@ -99,3 +104,103 @@ test('closing the client releases what it holds', async () => {
   const free = await fetch(`${url}/v1/locks/a`);
   expect(await free.json()).toMatchObject({ code: 'lock_free' });
 });
+
+test('`close` tells the work under a lock, and keeps the lock until that has ended', async () => {
+  const { store, url } = await startStore();
+  await using other = connect(url);
+  let closed: Promise<void> | undefined;
+  const work = store.withLock('a', async (fence, signal) => {
+    closed = store.close();
+    expect(signal.reason).toMatchObject({ name: 'LeaseLost', code: 'client_closed' });
+    await expect(other.lock('a', { waitMs: 100 })).rejects.toBeInstanceOf(LockHeld);
+    await store.put('checkpoint', '7', { fence });
+  });
+  await expect(work).rejects.toBeInstanceOf(LeaseLost);
+  await closed;
+  await other.lock('a', { waitMs: 0 });
+  expect((await other.get('checkpoint'))?.text).toBe('7');
+});
+
+test('`close` gives up on work that does not stop, and leaves its lock to expire', async () => {
+  const { store, url } = await startStore();
+  const work = store.withLock('a', () => store.close(), { ttlMs: 60_000 });
+  await expect(work).rejects.toBeInstanceOf(LeaseLost);
+  expect((await fetch(`${url}/v1/locks/a`)).status).toBe(200);
+});
+
+test('a holder is told before any request that releases what it holds', async () => {
+  const { store } = await startStore();
+  const [a, b, c] = [await store.lock('a'), await store.lock('b'), await store.lease()];
+  const elected = await store.elect('d', 'anna');
+  const endings = [
+    [a, () => a.release()],
+    [b, () => store.locks.release(b.fence)],
+    [c, () => store.leases.revoke(c.id)],
+    [elected, () => store.close()],
+  ] as const;
+  expect((await store.withLock('e', (_, signal) => signal)).aborted).toBe(false);
+  for (const [{ signal }, end] of endings) {
+    expect(signal.aborted).toBe(false);
+    const ended = end();
+    expect(signal.reason).toBeInstanceOf(LeaseLost);
+    await ended;
+  }
+});
+
+test('waiters keep their order over many requests and a broken connection', async () => {
+  const { server, url } = await startHttp({ drainMs: 50, waitMs: 150 });
+  await using holder = connect(url);
+  const lock = await holder.lock('a');
+  const order: number[] = [];
+  const waiters = [];
+  for (const id of [1, 2, 3, 4]) {
+    let requests = 0;
+    const client = connect(url, {
+      fetch(target, init) {
+        requests += 1;
+        // Waiter 1 loses its connection when others are behind it.
+        const cut = id === 1 && requests === 5 && { signal: AbortSignal.timeout(50) };
+        return fetch(target, { ...init, ...cut });
+      },
+    });
+    waiters.push(client.withLock('a', () => order.push(id)));
+    await until(() => requests > 2);
+  }
+  await expect(holder.lock('a', { waitMs: 400 })).rejects.toBeInstanceOf(LockHeld);
+  await lock.release();
+  await Promise.all(waiters);
+  expect(order).toEqual([1, 2, 3, 4]);
+  await expect(holder.locks.get('a')).rejects.toMatchObject({ code: 'lock_free' });
+  await server.close();
+});
+
+test('below level 5 a waiter gets no ticket, and a wrong ticket is refused', async () => {
+  const { replica, store } = await startStore();
+  replica.level = 4;
+  await store.lock('a');
+  await expect(
+    store.locks.acquire('a', '1s', { waitMs: 1, stayQueued: true }),
+  ).rejects.not.toHaveProperty('problem.ticket');
+  await expect(store.locks.acquire('a', '1s', { ticket: '7' })).rejects.toThrow('last response');
+  await store.close();
+});
+
+test.each(['resigns', 'disappears'])(
+  'a leader whose key has lost its lease is not observed once it %s',
+  async (end) => {
+    const { store, url } = await startStore();
+    await using other = connect(url);
+    const anna = await store.elect('leader', 'anna', { ttlMs: 1_500 });
+    await store.put('leader', 'anna, busy', { fence: anna.fence });
+    const observed = other.observe('leader');
+    expect((await observed.next()).value?.text).toBe('anna, busy');
+    const told = once(anna.signal, 'abort');
+    await (end === 'resigns' ? anna.release() : other.leases.revoke(anna.lease));
+    const nobody = { done: false, value: undefined };
+    expect([await observed.next(), await other.observe('leader').next()]).toEqual([nobody, nobody]);
+    expect(await other.count('leader')).toBe(end === 'resigns' ? 0 : 1);
+    await other.elect('leader', 'berta');
+    expect((await observed.next()).value?.text).toBe('berta');
+    await Promise.all([observed.return(), told]);
+  },
+);

@@ -98,3 +98,19 @@ async function next(events: AsyncGenerator<WatchEvent, void>): Promise<WatchEven
   const { value } = await events.next();
   return value ?? undefined;
 }
+
+test.each([
+  [{ prefix: 'k' }, ['1', '2']],
+  [{ prefix: 'k', initial: true }, ['0', '1', '2']],
+  [{ key: 'k', initial: true }, ['0', '1', '2']],
+])('`ready` of %j resolves before the loop, which misses nothing later', async (options, texts) => {
+  const { store } = await startStore();
+  await store.put('k', '0');
+  const watch = store.watch(options);
+  await watch.ready;
+  for (const text of ['1', '2']) await store.put('k', text);
+  const seen = [];
+  for await (const { item } of watch) if (seen.push(item?.text) === texts.length) break;
+  expect(seen).toEqual(texts);
+  await expect(store.watch({ key: 'k', since: 99 }).ready).rejects.toThrow('revision');
+});

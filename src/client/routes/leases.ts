@@ -1,11 +1,12 @@
 /** `client.leases` and `client.locks`: single requests. Nothing here is renewed by itself. */
-import { argument, NAME, options, WHOLE } from '../arguments.ts';
+import { argument, NAME, options, TEXT, WHOLE } from '../arguments.ts';
 import type { Page } from '../listing.ts';
 import { nameSegment } from '../names.ts';
 import {
   CALL,
   DURATION,
   FENCE,
+  FLAG,
   LEASE,
   PAGE,
   type PageOptions,
@@ -51,6 +52,12 @@ export interface LockJson extends LockAcquired {
   readonly remaining: string;
 }
 
+interface AcquireOptions extends TracedOptions, Pick<Request, 'waitMs'> {
+  /** Stays in the queue after the wait. `problem.ticket` of `LockHeld` is for the next request. */
+  readonly stayQueued?: boolean | undefined;
+  readonly ticket?: string | undefined;
+}
+
 const ID = argument('the id', LEASE);
 const LOCK_NAME = argument('the name', NAME);
 const TTL = argument('the ttl', DURATION);
@@ -88,11 +95,17 @@ export const LEASES = {
 export const LOCKS = {
   /** Throws `LockHeld` if the lock is not free within `waitMs`; at once unless given. */
   acquire: route(
-    [LOCK_NAME, TTL, options({ waitMs: WHOLE, ...TRACED })],
-    (name: string, ttl: string, options: TracedOptions & Pick<Request, 'waitMs'> = {}) => {
-      const { waitMs } = options;
-      const body = jsonBody({ ttl, wait: waitMs === undefined ? undefined : `${waitMs}ms` });
-      const request = writeRequest('POST', lockPath(name), options, { ...body, waitMs });
+    [LOCK_NAME, TTL, options({ waitMs: WHOLE, stayQueued: FLAG, ticket: TEXT, ...TRACED })],
+    (name: string, ttl: string, options: AcquireOptions = {}) => {
+      const { stayQueued, ticket, waitMs } = options;
+      const body = jsonBody({
+        ttl,
+        wait: waitMs === undefined ? undefined : `${waitMs}ms`,
+        ticket,
+      });
+      const prefer = String(stayQueued) === 'true' ? 'stay-queued' : undefined;
+      const headers = { ...body.headers, ...(prefer && { prefer }) };
+      const request = writeRequest('POST', lockPath(name), options, { ...body, headers, waitMs });
       return returning<LockAcquired>('fence', request);
     },
   ),

@@ -1,0 +1,103 @@
+/** The life of a lease or a lock in this client. Its holder is told before it is released. */
+import { pause } from './cutoff.ts';
+import { LeaseLost, SynodError } from './errors.ts';
+import { Renewal } from './renewal.ts';
+import type { Holder, Request, Requests } from './requests.ts';
+import { LEASES } from './routes/leases.ts';
+
+/** How something is renewed and released. */
+export interface HoldingOptions {
+  readonly lease: string;
+  readonly keepAlive: Request;
+  readonly release: Request;
+  readonly ttlMs: number;
+  /** When the request was sent that began it, or renewed it last. */
+  readonly sentAtMs: number;
+}
+
+/** How long `close` waits for work under a lock: half of Docker's grace period after SIGTERM. */
+const CLOSE_GRACE_MS = 5_000;
+const DETAILS = { released: 'it was released', client_closed: 'the client was closed' };
+
+export class Holding implements Holder {
+  readonly lease: string;
+  /** Runs after the holder has been told, while the lock is still held. */
+  beforeRelease: (() => Promise<unknown>) | undefined;
+  readonly #ended = new AbortController();
+  readonly #renewal: Renewal;
+  readonly #sendRelease: () => Promise<unknown>;
+  readonly #unregister: () => void;
+  /** Aborts when the work of `run` has ended. */
+  #workEnded: AbortSignal | undefined;
+  #released: Promise<void> | undefined;
+
+  constructor(requests: Requests, options: HoldingOptions) {
+    const { keepAlive, lease, release } = options;
+    this.lease = lease;
+    this.#sendRelease = () => requests.ask(release);
+    this.#renewal = new Renewal({
+      ...options,
+      renew: async (call) => (await requests.ask({ ...keepAlive, ...call })).sentAtMs,
+    });
+    const lost = this.#renewal.signal;
+    lost.addEventListener('abort', () => this.#ended.abort(lost.reason));
+    this.#unregister = requests.hold(this, [release, LEASES.revoke(lease)]);
+  }
+
+  get signal(): AbortSignal {
+    return this.#ended.signal;
+  }
+
+  notify(code: keyof typeof DETAILS): void {
+    if (this.#released !== undefined) return;
+    const failure = { code, detail: DETAILS[code], retryable: false };
+    this.#ended.abort(new LeaseLost({ outcome: 'not_applied', ...failure }));
+  }
+
+  release(): Promise<void> {
+    this.notify('released');
+    return (this.#released ??= this.#release());
+  }
+
+  /** Releases the lock after the work. Work that has succeeded is not told: it knows. */
+  async run<T>(work: () => T | Promise<T>): Promise<T> {
+    const working = new AbortController();
+    this.#workEnded = working.signal;
+    try {
+      this.signal.throwIfAborted();
+      const result = await work();
+      this.signal.throwIfAborted();
+      await (this.#released ??= this.#release()).catch(unlessUnreachable);
+      return result;
+    } catch (error) {
+      await this.release().catch(() => undefined);
+      throw error;
+    } finally {
+      working.abort();
+    }
+  }
+
+  /** A lock whose work does not stop is left to expire, as if this process had crashed. */
+  async close(): Promise<void> {
+    if (this.#workEnded === undefined) return this.release();
+    await pause(CLOSE_GRACE_MS, this.#workEnded);
+    this.#unregister();
+    await (this.#released ?? this.#renewal.stop());
+  }
+
+  async #release(): Promise<void> {
+    try {
+      await this.#renewal.stop();
+      this.#renewal.signal.throwIfAborted();
+      await this.beforeRelease?.();
+      await this.#sendRelease();
+    } finally {
+      this.#unregister();
+    }
+  }
+}
+
+/** If no replica takes a release, the lease ends by itself when its time is over. */
+export function unlessUnreachable(error: unknown): void {
+  if (error instanceof LeaseLost || !(error instanceof SynodError)) throw error;
+}

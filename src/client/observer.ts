@@ -1,0 +1,79 @@
+/**
+ * Follows an election by watching its key. A key that was written without the lease of the lock can
+ * outlive its holder, and locks cannot be watched. So for such a key the lock is polled.
+ */
+import { pause } from './cutoff.ts';
+import { SynodError } from './errors.ts';
+import type { Item } from './item.ts';
+import type { KeySpace } from './key-space.ts';
+import type { CallOptions, Requests } from './requests.ts';
+import { send } from './routes/call.ts';
+import { LOCKS } from './routes/leases.ts';
+import { Watch } from './watch.ts';
+
+const POLL_MS = 500;
+
+/** Whether the key ends with the lock, belongs to its holder for now, or is left over. */
+type KeyStatus = 'attached' | 'detached' | 'stale';
+
+export async function* observe(
+  requests: Requests,
+  space: KeySpace,
+  { first, name }: { readonly first: Item | undefined; readonly name: string },
+  options: CallOptions,
+): AsyncGenerator<Item | undefined, void> {
+  const stop = new AbortController();
+  const signal = AbortSignal.any([stop.signal, ...(options.signal ? [options.signal] : [])]);
+  const call = { signal, timeoutMs: options.timeoutMs ?? Number.POSITIVE_INFINITY };
+  const watch = new Watch(requests, { key: name, initial: true, ...call }, space, first);
+  const events = watch[Symbol.asyncIterator]();
+  const statusOf = (item: Item | undefined) => keyStatus(requests, space.name(name), item, call);
+  let isVacant = false;
+  try {
+    for (let item = first; ;) {
+      let status = await statusOf(item);
+      if (status !== 'stale') yield item;
+      const changed = new AbortController();
+      const next = events.next().finally(() => changed.abort());
+      next.catch(() => undefined);
+      isVacant &&= status === 'stale';
+      while (status === 'detached') {
+        await pause(POLL_MS, changed.signal);
+        if (changed.signal.aborted) break;
+        status = await statusOf(item);
+      }
+      if (status === 'stale' && !isVacant) yield undefined;
+      isVacant = status === 'stale';
+      const event = await next;
+      if (event.done === true) return;
+      ({ item } = event.value);
+    }
+  } catch (error) {
+    if (!(error instanceof SynodError && requests.isClosed)) throw error;
+  } finally {
+    stop.abort();
+    await events.return();
+  }
+}
+
+async function keyStatus(
+  requests: Requests,
+  lock: string,
+  item: Item | undefined,
+  call: CallOptions,
+): Promise<KeyStatus> {
+  if (item === undefined) return 'stale';
+  // As `elect` has created it.
+  if (item.lease !== undefined && item.version === 1) return 'attached';
+  try {
+    const { fence, lease } = await send(requests, LOCKS.get(lock, call));
+    if (lease === item.lease) return 'attached';
+    // A fence is the revision in which the lock was granted.
+    return fence < item.revision ? 'detached' : 'stale';
+  } catch (error) {
+    if (error instanceof SynodError && error.code === 'lock_free') return 'stale';
+    // A token that may not read the lock has only the key to go by.
+    if (error instanceof SynodError && error.code === 'forbidden') return 'attached';
+    throw error;
+  }
+}
