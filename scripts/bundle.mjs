@@ -332,8 +332,15 @@ async function bundleLibrary(name, platform) {
   });
   const entryFileNames = `${name}.js`;
   await library.write({ dir: DIST, entryFileNames, format: 'esm', codeSplitting: false });
-  // The same module for `require`, so that there is only one of each class of errors.
-  writeFileSync(`${target}.cjs`, `module.exports = require('./${base}.js');\n`);
+  // For loaders that cannot require an ES module, such as Jest. Node itself requires the file above
+  // (`module-sync` in package.json), so that there is only one of each class of errors.
+  await library.write({
+    dir: DIST,
+    entryFileNames: `${name}.cjs`,
+    format: 'cjs',
+    codeSplitting: false,
+    paths: { '../client/client.js': '../client/client.cjs' },
+  });
   copyTypes(name);
   // A module can import the types of CommonJS, so one set of them serves both.
   writeFileSync(`${target}.d.ts`, `export * from './${base}.cjs';\n`);

@@ -1,5 +1,6 @@
 /** A process that a user's program starts, and that ends by itself when their channel closes. */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { isObject } from '../client/json.ts';
@@ -27,15 +28,18 @@ interface ChildOptions {
 const ERROR = 50;
 const FATAL = 60;
 const KEPT_LINES = 20;
-/** `NODE_OPTIONS` may load a test runner or open a debugger, and a setting must not come unasked. */
-const NOT_INHERITED = /^(?:SYNOD_|npm_|NODE_OPTIONS$)/;
+/**
+ * `NODE_OPTIONS` may load a test runner or open a debugger, and a setting must not come unasked. With
+ * the variable of `node --watch`, Node sends messages of its own over our channel.
+ */
+const NOT_INHERITED = /^(?:SYNOD_|npm_|NODE_OPTIONS$|WATCH_REPORT_DEPENDENCIES$)/;
 
-export function startChild(program: URL, { argument, onLog, variables }: ChildOptions): Child {
+export function startChild(program: string, { argument, onLog, variables }: ChildOptions): Child {
   if (process.platform === 'win32') {
     throw new Error('a replica of Synod does not run on Windows itself: use WSL');
   }
   const inherited = Object.entries(process.env).filter(([name]) => !NOT_INHERITED.test(name));
-  const words = ['--disable-proto=delete', fileURLToPath(program), JSON.stringify(argument)];
+  const words = ['--disable-proto=delete', program, JSON.stringify(argument)];
   const child = spawn(process.execPath, words, {
     // Ctrl-C reaches only the program, which may still need its replicas to shut down.
     detached: true,
@@ -61,6 +65,19 @@ export function startChild(program: URL, { argument, onLog, variables }: ChildOp
     });
   });
   return { process: child, ended };
+}
+
+export function findProgram(program: string): string {
+  try {
+    const file = fileURLToPath(new URL(program, import.meta.url));
+    if (existsSync(file)) return file;
+  } catch {
+    // In a CommonJS bundle, a module has no URL.
+  }
+  throw new Error(
+    'cannot find the files of the package "synod", which starts replicas from them. If your program ' +
+      'is bundled, mark "synod" as external (esbuild: --external:synod) and install it beside the bundle',
+  );
 }
 
 /** What a process writes when it has no log is an error. */

@@ -94,9 +94,9 @@ function leader(): Promise<object> {
 async function serve({ action, id = 0 }: { action: Action; id?: number }): Promise<void> {
   let reply;
   try {
-    reply = { result: await ACTIONS[action](id) };
+    reply = { type: 'reply', result: await ACTIONS[action](id) };
   } catch (error) {
-    reply = { error: [...complaints].join('\n') || messageOf(error) };
+    reply = { type: 'reply', error: [...complaints].join('\n') || messageOf(error) };
   }
   complaints.clear();
   if (process.connected) process.send?.(reply, undefined, undefined, () => undefined);

@@ -1,8 +1,8 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /** A cluster for tests, as the program sees it. Its work is done in `cluster-main.ts`. */
 import { type Client, connect } from '../client/client.ts';
-import { listIn, numberIn, objectOf, textIn } from '../client/json.ts';
-import { type Child, type LogEntry, startChild } from './child-process.ts';
+import { isObject, listIn, numberIn, objectOf, textIn } from '../client/json.ts';
+import { type Child, findProgram, type LogEntry, startChild } from './child-process.ts';
 
 export interface ClusterOptions {
   /** 1 unless given. Their ids count from 1. */
@@ -48,9 +48,10 @@ class Channel {
   readonly #waiting: ((reply: unknown) => void)[] = [];
 
   constructor({ onLog, ...options }: ClusterOptions) {
-    const program = new URL('cluster-main.js', import.meta.url);
-    this.child = startChild(program, { argument: options, onLog });
-    this.child.process.on('message', (reply) => this.#waiting.shift()?.(reply));
+    this.child = startChild(findProgram('cluster-main.js'), { argument: options, onLog });
+    this.child.process.on('message', (reply) => {
+      if (isObject(reply) && reply['type'] === 'reply') this.#waiting.shift()?.(reply);
+    });
   }
 
   async ask(action: Action, id?: number): Promise<unknown> {

@@ -18,24 +18,25 @@ import type { Effect as CoreEffect, Input as CoreInput, LogRecord } from '../pax
 import { canPropose } from '../paxos/leader.ts';
 import { majorities, MAX_MEMBERS, type Membership } from '../paxos/membership.ts';
 import type { Message } from '../paxos/messages.ts';
+import { checkPaxosOptions, checkRecord, inputCheckOf } from './paxos-checks.ts';
 
 export type { Ballot, Command, LogRecord, Message, ReplicaId, Slot };
 
-const INPUTS = [
-  'message',
-  'propose',
-  'read',
-  'applied',
-  'fetched',
-  'snapshotFailed',
-  'trimmed',
-  'transfer',
-  'linkClosed',
-] as const;
+type InputType =
+  | 'message'
+  | 'propose'
+  | 'read'
+  | 'applied'
+  | 'fetchProgress'
+  | 'fetched'
+  | 'snapshotFailed'
+  | 'trimmed'
+  | 'transfer'
+  | 'linkClosed';
 
 export type Input =
   /** One unit of time. With a tick of 10 ms, a silent leader is replaced after about 400 ms. */
-  { readonly type: 'tick' } | Extract<CoreInput, { readonly type: (typeof INPUTS)[number] }>;
+  { readonly type: 'tick' } | Extract<CoreInput, { readonly type: InputType }>;
 
 export type Effect = Exclude<CoreEffect, { readonly type: 'epochEnded' }>;
 
@@ -53,8 +54,10 @@ export interface PaxosOptions {
 
 export class Paxos {
   readonly #core: CoreState;
+  readonly #checkInput: (input: unknown) => void;
 
   constructor(options: PaxosOptions) {
+    checkPaxosOptions(options);
     const { members, self } = options;
     const isList = members.every(isId) && new Set(members).size === members.length;
     if (!isList || members.length > MAX_MEMBERS || !members.includes(self)) {
@@ -62,6 +65,7 @@ export class Paxos {
         `members must be up to ${MAX_MEMBERS} different whole numbers from 1, and include self`,
       );
     }
+    this.#checkInput = inputCheckOf(members);
     // There are no effects yet, because no slot above `appliedUpTo` is known to be chosen.
     this.#core = startCore({
       self,
@@ -86,8 +90,9 @@ export class Paxos {
 
   /** Returns the effects in the order in which you must execute them. */
   step(input: Input): Effect[] {
-    if (input.type !== 'tick' && !INPUTS.includes(input.type)) {
-      throw new TypeError(`the type of an input is one of tick, ${INPUTS.join(', ')}`);
+    this.#checkInput(input);
+    if (input.type === 'applied' && input.upTo > this.#core.learner.chosenUpTo) {
+      throw new RangeError(`step: slot ${input.upTo} cannot be applied, because it is not chosen`);
     }
     if (input.type === 'propose' && !this.canPropose) {
       throw new Error('this replica cannot propose now: check canPropose first');
@@ -115,10 +120,14 @@ function membershipOf(ids: readonly ReplicaId[]): Membership {
 
 function recoveredFrom(options: PaxosOptions): Recovered {
   const { appliedUpTo = 0, records = [], trimmedUpTo = 0 } = options;
+  if (appliedUpTo > 0 && options.records === undefined) {
+    throw new TypeError('Paxos: a restart needs records too, or this replica breaks its promises');
+  }
   if (trimmedUpTo > appliedUpTo) throw new TypeError('trimmedUpTo must not be above appliedUpTo');
   let promised = ZERO_BALLOT;
   const open = new Map<Slot, EpochProposal>();
   for (const record of records) {
+    checkRecord(record);
     if (isHigher(record.ballot, promised)) promised = record.ballot;
     if (record.type === 'accepted' && record.slot > appliedUpTo) open.set(record.slot, record);
   }

@@ -1,9 +1,10 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /** A lasting replica beside an application, which is started again when it fails. */
 import { readFileSync } from 'node:fs';
+import path from 'node:path';
 import { type Client, connect, type ConnectOptions } from '../client/client.ts';
 import { pause } from '../client/cutoff.ts';
-import { type Child, type LogEntry, startChild } from './child-process.ts';
+import { type Child, findProgram, type LogEntry, startChild } from './child-process.ts';
 
 interface Address {
   readonly host?: string;
@@ -81,14 +82,15 @@ export class LastingReplica implements Replica {
   #child: Child | undefined;
 
   static async start(settings: ReplicaSettings): Promise<Replica> {
-    const child = launch(settings);
+    const launch = launcherOf(settings);
+    const child = launch();
     const listening = new Promise<true>((resolve) => {
-      child.process.once('message', () => resolve(true));
+      child.process.on('message', (message) => message === 'listening' && resolve(true));
     });
     const first = await Promise.race([listening, child.ended]);
     if (first !== true) throw new Error(`startReplica: ${first?.message ?? 'it was stopped'}`);
     try {
-      return new LastingReplica(settings, child);
+      return new LastingReplica(settings, child, launch);
     } catch (error) {
       child.process.kill();
       await child.ended;
@@ -96,10 +98,10 @@ export class LastingReplica implements Replica {
     }
   }
 
-  private constructor(settings: ReplicaSettings, child: Child) {
+  private constructor(settings: ReplicaSettings, child: Child, launch: () => Child) {
     this.client = clientOf(settings);
     this.#settings = settings;
-    this.#kept = this.#keepRunning(child);
+    this.#kept = this.#keepRunning(child, launch);
   }
 
   get pid(): number | undefined {
@@ -118,10 +120,10 @@ export class LastingReplica implements Replica {
     return this.close();
   }
 
-  async #keepRunning(first: Child): Promise<void> {
+  async #keepRunning(first: Child, launch: () => Child): Promise<void> {
     const { signal } = this.#closing;
     let pauseMs = FIRST_PAUSE_MS;
-    for (let child = first; ; child = launch(this.#settings)) {
+    for (let child = first; ; child = launch()) {
       const startedMs = performance.now();
       this.#child = child;
       const error = await child.ended;
@@ -137,7 +139,8 @@ export class LastingReplica implements Replica {
   }
 }
 
-function launch(settings: ReplicaSettings): Child {
+/** Every start gets the same settings and paths, even if the program changes them or its directory. */
+function launcherOf(settings: ReplicaSettings): () => Child {
   const { adminToken, client: _client, onFailure: _onFailure, onLog, secret, ...file } = settings;
   const own = Array.isArray(file.members)
     ? settings.members.find((member) => member?.id === file.replicaId)
@@ -147,11 +150,14 @@ function launch(settings: ReplicaSettings): Child {
     client: { ...addressOf(own?.clientUrl), ...file.listen?.client },
     peer: { ...addressOf(own?.peerUrl), ...file.listen?.peer },
   };
-  return startChild(new URL('replica-main.js', import.meta.url), {
-    argument: { ...file, listen, log: { ...file.log, format: 'json' } },
-    variables: { SYNOD_SECRET: secret, SYNOD_ADMIN_TOKEN: adminToken },
-    onLog,
+  const program = findProgram('replica-main.js');
+  const json = JSON.stringify({ ...file, listen, log: { ...file.log, format: 'json' } });
+  const argument: object = JSON.parse(json, (name, value: unknown) => {
+    const isPath = /(?:Dir|File)$/.test(name) && typeof value === 'string' && value !== '';
+    return isPath ? path.resolve(value) : value;
   });
+  const variables = { SYNOD_SECRET: secret, SYNOD_ADMIN_TOKEN: adminToken };
+  return () => startChild(program, { argument, variables, onLog });
 }
 
 /** No port is opened to other machines unless the settings say so. The replica refuses a wrong URL. */

@@ -126,3 +126,38 @@ test('mistakes of the driver are refused', () => {
   expect(() => core.step({ type: 'propose', bytes: Buffer.of(1) })).toThrow('check canPropose');
   expect(() => core.step(JSON.parse('{"type":"stop"}'))).toThrow('one of tick');
 });
+
+const ballot = { round: 1, leader: 2 };
+const command = { type: 'batch', timeMs: 0, bytes: Buffer.of(1) };
+const accepted = { type: 'accepted', epoch: 1, slot: 1, ballot, command };
+const throughJson = (value: unknown) => JSON.parse(JSON.stringify(value));
+
+test.each([
+  [{ record: [] }, 'unknown option "record"'],
+  [{ records: [{ type: 'write', record: accepted }] }, 'one of promised, accepted'],
+  [{ records: [accepted] }, 'JSON does not'],
+  [{ records: [], appliedUpTo: '3' }, 'appliedUpTo must be a whole number'],
+  [{ appliedUpTo: 3 }, 'needs records'],
+  [{ members: undefined }, 'members must be an array'],
+])('the options %j are refused', (options, why) => {
+  expect(() => new Paxos(throughJson({ self: 1, members: MEMBERS, ...options }))).toThrow(why);
+});
+
+test.each([
+  [{ type: 'message', from: '2', message: accepted }, 'from must be one of the numbers 1, 2, 3'],
+  [{ type: 'message', from: 2, message: { type: 'send' } }, 'input.message must be'],
+  [{ type: 'message', from: 2, message: { ...accepted, type: 'accept' } }, 'JSON does not'],
+  [{ type: 'fetched', from: 2, records: [] }, 'unknown field "records"'],
+  [{ type: 'propose', bytes: 'cat' }, 'bytes must be a Uint8Array'],
+  [{ type: 'applied', slot: 1 }, 'upTo must be'],
+  [{ type: 'applied', upTo: 1 }, 'not chosen'],
+  [{ type: 'read' }, 'nonce must be'],
+  [null, 'must be an object'],
+])('the input %j is refused', (input, why) => {
+  expect(() => new Paxos({ self: 1, members: MEMBERS }).step(throughJson(input))).toThrow(why);
+});
+
+test('a driver can report the progress of a slow fetch', () => {
+  const core = new Paxos({ self: 1, members: MEMBERS });
+  expect(core.step({ type: 'fetchProgress', from: 2 })).toEqual([]);
+});

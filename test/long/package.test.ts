@@ -215,3 +215,53 @@ test('a checkout accepts an installation without its development packages', () =
   sh(folder, 'npm ci --omit=dev --no-audit --no-fund');
   expect(sh(folder, 'ls')).not.toContain('dist');
 });
+
+const JEST_TEST = `
+const { startCluster, SynodError } = require('synod');
+const { connect, LockHeld, Unavailable } = require('synod/client');
+const { Paxos } = require('synod/paxos');
+test('all three imports work', async () => {
+  expect(new Paxos({ self: 1, members: [1, 2] }).step({ type: 'tick' })).toBeInstanceOf(Array);
+  const cluster = await startCluster();
+  const store = connect(cluster.endpoints);
+  try {
+    const watch = store.watch({ key: 'a' });
+    await watch.ready;
+    await store.put('a', Buffer.from('1'));
+    for await (const { item } of watch) if (item.text === '1') break;
+    await cluster.client.lock('job');
+    await expect(store.lock('job', { waitMs: 0 })).rejects.toBeInstanceOf(LockHeld);
+    expect(LockHeld.prototype).toBeInstanceOf(SynodError);
+  } finally {
+    await store.close();
+    await cluster.close();
+  }
+  const late = connect(cluster.endpoints).put('a', '2', { timeoutMs: 500 });
+  await expect(late).rejects.toBeInstanceOf(Unavailable);
+}, 60000);`;
+
+test('Jest loads the package with its defaults, and esbuild is told to leave it out', ({
+  skip,
+}) => {
+  const folder = emptyFolder();
+  sh('.', `npm pack --silent --ignore-scripts --pack-destination ${folder}`);
+  const install =
+    'npm init -y && npm install --ignore-scripts --no-audit ./synod-*.tgz jest@30 esbuild';
+  const failure = failureOf(() => sh(folder, install));
+  skip(UNREACHABLE.test(failure), 'the npm registry cannot be reached');
+  expect(failure).toBe('');
+  writeFileSync(path.join(folder, 'synod.test.js'), JEST_TEST);
+  expect(JSON.parse(sh(folder, 'npx jest --json'))).toMatchObject({ numPassedTests: 1 });
+  const program = `import { startCluster } from 'synod';
+    startCluster().then((cluster) => cluster.close(), ({ message }) => console.log(message));`;
+  writeFileSync(path.join(folder, 'app.js'), program);
+  for (const [format, file] of [
+    ['cjs', 'out.cjs'],
+    ['esm', 'out.mjs'],
+  ]) {
+    const bundle = `npx esbuild app.js --bundle --platform=node --format=${format} --log-level=error`;
+    const run = `--outfile=${file} && node ${file}`;
+    expect(sh(folder, `${bundle} ${run}`)).toContain('--external:synod');
+    expect(sh(folder, `${bundle} --external:synod ${run}`)).toBe('');
+  }
+});

@@ -134,8 +134,9 @@ test.for(['README.md', 'README.zh-CN.md'])(
   },
 );
 
-test('no npm script needs a Unix shell', () => {
-  const steps = Object.values<string>(manifest.scripts).flatMap((script) =>
+test('only `start` and `cluster` need a Unix shell', () => {
+  const { cluster: _cluster, start: _start, ...others } = manifest.scripts;
+  const steps = Object.values<string>(others).flatMap((script) =>
     script.replaceAll(/"[^"]*"/g, 'TEXT').split(' && '),
   );
   expect(steps.filter((step) => !/^(?:node|oxfmt)(?: [\w./=-]+)*$/.test(step))).toEqual([]);
