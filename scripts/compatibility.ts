@@ -10,6 +10,7 @@ import {
   scriptCommand,
 } from '../src/process/command-line/program-run.ts';
 import { Checks } from '../test/harness/compatibility/checks.ts';
+import { CREDENTIALS } from '../test/harness/compatibility/credentials.ts';
 import { ETCD_TOOLS } from '../test/harness/compatibility/etcd-tools.ts';
 import { ETCDCTL } from '../test/harness/compatibility/etcdctl.ts';
 import { ANSWERS } from '../test/harness/compatibility/answers/answers.ts';
@@ -44,6 +45,7 @@ const PARTS = {
   tools: ETCD_TOOLS,
   nghttp: NGHTTP,
   python: PYTHON,
+  credentials: CREDENTIALS,
   haproxy: HAPROXY,
   nginx: NGINX,
   answers: ANSWERS,

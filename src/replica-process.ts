@@ -17,12 +17,13 @@ import { type ConfigSources, secretVariablesOf } from './config/setting-sources.
 import { toError } from './config/unknown-values.ts';
 import { Credentials } from './process/credentials.ts';
 import { rehearseElection } from './process/election-rehearsal.ts';
-import { endWithNpm } from './process/npm-parent.ts';
+import { PendingRestart } from './process/pending-restart.ts';
 import { openTls, ownAddresses, tlsComplaints } from './process/port-certificates.ts';
 import { onEndSignals, reload } from './process/signals.ts';
 import { complain } from './process/log-output.ts';
 import { type Log, openLog } from './process/log.ts';
 import { guardOutput } from './process/lost-output.ts';
+import { withUsableHosts } from './process/dual-stack.ts';
 import { etcdAddressOf } from './config/etcd-settings.ts';
 import { mostConnectionsOf } from './config/connection-limit.ts';
 import { memoryWarningsAtStart } from './config/memory-warnings.ts';
@@ -53,7 +54,6 @@ function versionOfThis(): string {
 /** `argv` has its flags. */
 export async function runReplica(argv: readonly string[], embedding?: Embedding): Promise<void> {
   const sources = { argv, env: { ...process.env }, settings: embedding?.settings };
-  endWithNpm();
   const loaded = loadConfig(sources);
   // Keeps the secrets out of child processes and crash reports.
   delete process.env['SYNOD_SECRET'];
@@ -99,7 +99,8 @@ async function run(
   sources: ConfigSources,
   onListening?: () => void,
 ): Promise<void> {
-  const { adminToken, config, secrets } = loaded;
+  const { adminToken, secrets } = loaded;
+  const config = await withUsableHosts(loaded.config);
   try {
     // Now, and not when the cluster level is raised: from then on, no older version could take over.
     loadXxh64();
@@ -113,8 +114,9 @@ async function run(
   const fatal = (error: unknown): never => endNow(log, error, 'fatal error');
   process.on('uncaughtException', fatal);
   const variables = secretVariablesOf(sources);
-  const credentials = new Credentials({ loaded, variables, ports: opened.ports, logger });
-  process.on('SIGHUP', () => reload(sources, { started: loaded, logger, credentials }));
+  const restart = new PendingRestart(sources, loaded);
+  const credentials = new Credentials({ loaded, variables, ports: opened.ports, logger, restart });
+  process.on('SIGHUP', () => reload(sources, { logger, credentials }));
   process.on('SIGUSR1', () => logger.info(NO_REOPENING));
   logWarnings(logger);
   const version = versionOfThis();

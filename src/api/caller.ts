@@ -8,12 +8,13 @@
  * a caller, it calls `catchUp` and asks again.
  */
 import { randomUUID } from 'node:crypto';
-import { clientNameOf } from '../certificates/client-names.ts';
+import { certificateProblemOf, clientNameOf } from '../certificates/client-certificates.ts';
 import { mayDo } from '../kv/access/access-check.ts';
 import type { Sender } from '../kv/access/access-operations.ts';
-import { ADMIN_RULES, type Rules } from '../kv/access/rules.ts';
+import { ADMIN_RULES, mayReadRange, readableParts, type Rules } from '../kv/access/rules.ts';
+import type { KeyRange } from '../kv/key-range.ts';
 import type { Operation } from '../kv/operation.ts';
-import { type AccessControl, areSameRules, type KnownToken } from './access/access-control.ts';
+import type { AccessControl, KnownToken } from './access/access-control.ts';
 import type { AuditedRequest } from './access/audit.ts';
 import { auditedName, namesIn, namesInRefused } from './access/audited-names.ts';
 import type { ApiContext } from './api-context.ts';
@@ -24,6 +25,8 @@ export type Right = (rules: Rules) => boolean;
 /** Why a caller is not served. With `tokensUnknown`, this replica cannot judge the token yet. */
 export type Denial =
   | { readonly type: 'noToken' | 'invalidToken' | 'tokensUnknown' | 'forbidden' }
+  /** It has sent no token, and its certificate is not valid, or names nobody. */
+  | { readonly type: 'badCertificate' | 'unknownName'; readonly why: string }
   | { readonly type: 'overRate'; readonly ratePerSecond: number; readonly waitS: number };
 
 export interface Origin {
@@ -61,6 +64,9 @@ export class Caller {
   #wasOn = false;
   #token: KnownToken | undefined;
   #requestId: string | undefined;
+  #admittedFor: Right = anyRules;
+  #admittedWith: Rules | undefined;
+  #needs: Set<Right> | undefined;
 
   constructor(api: Api, origin: Origin) {
     this.#api = api;
@@ -74,12 +80,20 @@ export class Caller {
    */
   get token(): KnownToken | undefined {
     if (!this.#wasOn && this.#access.isOn) this.#token ??= this.sentToken;
+    // A new password ends the user's token, but not its certificate.
+    const byCertificate = this.#origin.secret === undefined ? this.#token : undefined;
+    if (byCertificate && !this.#access.currentOf(byCertificate))
+      this.#token = this.sentToken ?? byCertificate;
     return this.#token;
   }
 
   /** Access control was on, and the request has no valid token. It may only use what is public. */
   get isStranger(): boolean {
     return this.#wasOn && this.#token === undefined;
+  }
+
+  get hasSentSecret(): boolean {
+    return this.#origin.secret !== undefined;
   }
 
   /** Whether it has sent a token, valid or not, or a certificate with a name. */
@@ -100,7 +114,7 @@ export class Caller {
   }
 
   get address(): string | undefined {
-    return this.#origin.socket.remoteAddress;
+    return this.#origin.socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/, '');
   }
 
   /** `token` as it is now; also `undefined` if it has been revoked. */
@@ -134,7 +148,8 @@ export class Caller {
 
   /** Why it lacks a right. A client whose token is missing or revoked should authenticate again. */
   get denial(): Denial {
-    if (this.token === undefined && this.#origin.secret === undefined) return { type: 'noToken' };
+    if (this.token === undefined && this.#origin.secret === undefined)
+      return denialWithoutToken(this.#origin.socket);
     return { type: this.currentToken === undefined ? 'invalidToken' : 'forbidden' };
   }
 
@@ -165,6 +180,8 @@ export class Caller {
   /** The first check of a request that is not public. It counts against the rate of the token. */
   admit(right: Right): Denial | undefined {
     const { token } = this;
+    this.#admittedFor = right;
+    this.#admittedWith = token?.rules;
     if (token === undefined) {
       if (!this.isStranger) return undefined;
       if (!this.#access.knowsTokens && this.hasCredentials) return { type: 'tokensUnknown' };
@@ -188,13 +205,28 @@ export class Caller {
     return rules === undefined || right(rules);
   }
 
+  /** A stream or a wait depends on this right, until the returned function is called. */
+  needs(right: Right): () => void {
+    (this.#needs ??= new Set()).add(right);
+    return () => this.#needs?.delete(right);
+  }
+
+  /** A stream depends on the right to all keys of the range that the caller may read now. */
+  needsReadable(range: KeyRange): void {
+    const parts = readableParts(this.rules ?? ADMIN_RULES, range);
+    this.needs((rules) => parts.every((part) => mayReadRange(rules, part) === 'all'));
+  }
+
   /**
-   * Whether its token has been revoked or its rules changed. While access control is off, everybody has
-   * the rules of the admin. A replica that catches up may learn of a change long after it happened.
+   * Whether it now lacks a valid token, the right for which it was admitted, or one that it `needs`. A
+   * replica that catches up may learn of a change long after it happened.
    */
   hasLostAccess(): boolean {
-    if (!this.#wasOn) return !areSameRules(this.rules ?? ADMIN_RULES, ADMIN_RULES);
-    return this.#token !== undefined && !this.#access.isUnchanged(this.#token);
+    if (this.isStranger || this.rules === undefined) return false;
+    const rules = this.currentToken?.rules;
+    if (rules === undefined) return true;
+    if (rules !== this.#admittedWith && !this.#admittedFor(rules)) return true;
+    return this.#needs !== undefined && ![...this.#needs].every((right) => right(rules));
   }
 
   /** Writes the line for a change, whether it was made or not. */
@@ -226,4 +258,14 @@ export class Caller {
     const token = name === undefined ? undefined : auditedName(name);
     return { requestId: this.requestId, client: this.address, token, operation, names, ...result };
   }
+}
+
+function denialWithoutToken(socket: object): Denial {
+  const [name, problem] = [clientNameOf(socket), certificateProblemOf(socket)];
+  if (name !== undefined) {
+    const why = `the client certificate is for ${JSON.stringify(name)}, which is no user and no token`;
+    return { type: 'unknownName', why };
+  }
+  if (problem === undefined) return { type: 'noToken' };
+  return { type: 'badCertificate', why: `the client certificate is refused: ${problem}` };
 }

@@ -7,12 +7,8 @@ import { lastToExpire } from './port-certificate.ts';
 import type { PortTls } from './port-tls.ts';
 import { certificateTrouble, UNKNOWN_CA } from './tls-failures.ts';
 import type { HandshakeFailure } from './trial-handshake.ts';
+import { dateText, type Validity, validityOf, WARN_BEFORE_MS, warnBeforeMs } from './validity.ts';
 
-const DAY_MS = 86_400_000;
-/** Earlier than this before its end, a certificate causes no warning. */
-const WARN_BEFORE_MS = 14 * DAY_MS;
-/** Certificates that live for hours are renewed when less than this of their life is left. */
-const WARN_SHARE = 0.2;
 /** A `caFile` with more is a bundle such as that of the system, in which some CA always expires. */
 const MAX_WATCHED_CAS = 16;
 
@@ -47,11 +43,6 @@ export function complaintsAbout(tls: PortTls, circumstances: Circumstances): rea
   ].filter((complaint) => complaint !== undefined);
 }
 
-export interface Validity {
-  readonly validFromMs: number;
-  readonly validUntilMs: number;
-}
-
 /** Of the certificate whose end breaks connections first: that of the port, or that of a CA. */
 export function firstToExpire(tls: PortTls): Validity {
   return [tls.certificate.chain[0], ...tls.certificate.signers, lastForClients(tls)]
@@ -63,15 +54,6 @@ export function firstToExpire(tls: PortTls): Validity {
 /** Once it has expired, no client has a valid certificate. */
 function lastForClients({ certificate, settings }: PortTls): X509Certificate | undefined {
   return settings.requireCertificate ? lastToExpire(certificate.caCertificates) : undefined;
-}
-
-function validityOf({ validFrom, validTo }: X509Certificate): Validity {
-  return { validFromMs: Date.parse(validFrom), validUntilMs: Date.parse(validTo) };
-}
-
-/** In UTC, to the minute: `2026-12-24 07:00 UTC`. */
-export function dateText(atMs: number): string {
-  return `${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 }
 
 function isAboutDates(failure: HandshakeFailure | undefined): boolean {
@@ -127,10 +109,6 @@ function watchedCas(tls: PortTls): readonly X509Certificate[] {
       all.filter((one) => one.subject === subject && one.publicKey.equals(publicKey)).toReversed(),
     );
   return [...new Set(all)].filter((one) => latestOf(one) === one);
-}
-
-function warnBeforeMs({ validFromMs, validUntilMs }: Validity): number {
-  return Math.min(WARN_BEFORE_MS, WARN_SHARE * (validUntilMs - validFromMs));
 }
 
 /** Its text follows the name of the certificate. */

@@ -2,7 +2,9 @@
  * How a port uses TLS. The certificate can be replaced while the port is in use: connections keep
  * the one that they began with, and new ones get the new one.
  */
+import { constants } from 'node:crypto';
 import type { SecureContextOptions, Server, TlsOptions } from 'node:tls';
+import { ClientCertificates } from './client-certificates.ts';
 import type { CertificateFiles, PortCertificate } from './port-certificate.ts';
 
 export interface PortTlsSettings extends CertificateFiles {
@@ -13,6 +15,7 @@ export interface PortTlsSettings extends CertificateFiles {
 }
 
 export class PortTls {
+  readonly clients = new ClientCertificates();
   #settings: PortTlsSettings;
   #certificate: PortCertificate;
   readonly #listeners = new Set<() => void>();
@@ -41,6 +44,7 @@ export class PortTls {
   }
 
   replace(settings: PortTlsSettings, certificate: PortCertificate): void {
+    this.clients.replaceCas(this.#certificate.caCertificates, certificate.caCertificates);
     this.#settings = settings;
     this.#certificate = certificate;
     for (const listener of this.#listeners) listener();
@@ -59,15 +63,29 @@ export class PortTls {
  */
 export function createTerminator(tls: PortTls, options: TlsOptions): Server {
   const { createServer } = process.getBuiltinModule('node:tls');
-  const terminator = createServer({ ...tls.context, ...options, rejectUnauthorized: false });
+  const terminator = createServer({
+    ...serverContextOf(tls),
+    ...options,
+    rejectUnauthorized: false,
+  });
   keepPartialTrust(terminator, tls);
   return terminator;
 }
 
 /** New connections get the certificate that `tls` has now. */
 export function renewTerminator(terminator: Server, tls: PortTls): void {
-  terminator.setSecureContext(tls.context);
+  terminator.setSecureContext(serverContextOf(tls));
   keepPartialTrust(terminator, tls);
+}
+
+/**
+ * A port that judges certificates resumes no sessions, because OpenSSL would not verify the chain
+ * again. Node keeps no sessions itself, so it is enough to issue no tickets.
+ */
+function serverContextOf({ context }: PortTls): SecureContextOptions {
+  return context.ca === undefined
+    ? context
+    : { secureOptions: constants.SSL_OP_NO_TICKET, ...context };
 }
 
 /**
@@ -75,7 +93,8 @@ export function renewTerminator(terminator: Server, tls: PortTls): void {
  * `allowPartialTrustChain` (Node 20 to 24), and it cannot be given a context. So this replaces the
  * one that it has made.
  */
-function keepPartialTrust(terminator: Server, { context }: PortTls): void {
+function keepPartialTrust(terminator: Server, tls: PortTls): void {
+  const context = serverContextOf(tls);
   if (context.ca === undefined) return;
   const { createSecureContext } = process.getBuiltinModule('node:tls');
   const ofServers = { honorCipherOrder: true, sessionIdContext: 'synod' };

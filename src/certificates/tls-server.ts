@@ -7,7 +7,7 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { noteClientName } from './client-names.ts';
+import { noteCertificateProblem } from './client-certificates.ts';
 import { createTerminator, type PortTls, renewTerminator } from './port-tls.ts';
 import {
   addressOf,
@@ -32,7 +32,7 @@ export interface TlsServerOptions {
   readonly onDisplaced?: () => void;
   /** For ALPN, the preferred one first; only HTTP/1.1 unless given. */
   readonly protocols?: readonly string[];
-  /** Whether a port with a CA asks for a certificate although it needs none (client-names.ts). */
+  /** Whether a port with a CA asks for a certificate although it needs none, to name the user. */
   readonly namesClients?: boolean;
 }
 
@@ -83,10 +83,17 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
     opening.delete(remoteEndOf(socket));
     // As every connection of an HTTP server.
     socket.allowHalfOpen = true;
-    const why = certificateProblem(socket);
-    if (why === undefined) noteClientName(socket);
-    if (why === undefined || !requireCertificate) serve(socket);
-    else refuseWith(socket, { type: 'badCertificate', why });
+    const certificate = socket.getPeerX509Certificate();
+    const why = certificate === undefined ? NO_CERTIFICATE : certificateProblem(socket);
+    if (why !== undefined && requireCertificate)
+      return refuseWith(socket, { type: 'badCertificate', why });
+    if (certificate === undefined) return serve(socket);
+    if (why === undefined) tls.clients.add(socket, certificate, options.namesClients === true);
+    else {
+      noteCertificateProblem(socket, why);
+      onFailure?.({ type: 'badCertificate', why }, addressOf(socket));
+    }
+    if (!socket.destroyed) serve(socket);
   });
 
   const shakeHands = (socket: Socket): void => {
@@ -148,12 +155,7 @@ function remoteEndOf({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress} ${remotePort}`;
 }
 
-/**
- * A client without a certificate counts as authorized once it resumes an earlier session, so the
- * certificate itself must be there too.
- */
 function certificateProblem(socket: TLSSocket): string | undefined {
-  if (socket.getPeerX509Certificate() === undefined) return NO_CERTIFICATE;
   if (socket.authorized) return undefined;
   // Node's types call it an error, but it is the code.
   return certificateTrouble(String(socket.authorizationError));

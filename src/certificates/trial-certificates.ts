@@ -21,8 +21,8 @@ export interface CertificateRequest {
   readonly hosts: readonly string[];
   /** Of the replica's files, `NAME.crt` and `NAME.key`. Default: `replica`. */
   readonly name?: string | undefined;
-  /** Makes only a client's certificate, with `name` as its common name. */
-  readonly isForUser?: boolean;
+  /** Makes only a client's certificate, with this common name. By default it names the files too. */
+  readonly user?: string | undefined;
   /** How long the certificates are valid. Default: 365. That of the CA lasts ten years. */
   readonly days?: number | undefined;
   /** Whether the certificates and keys of replica and client may be replaced. The CA never is. */
@@ -56,9 +56,11 @@ export async function makeCertificates(
   folder: string,
   order: CertificateRequest,
 ): Promise<CertificatesMade> {
-  const { days = DEFAULT_DAYS, isForUser = false, mayReplace = false, name = 'replica' } = order;
+  const { days = DEFAULT_DAYS, mayReplace = false, user } = order;
+  const { name = user?.replaceAll(NOT_IN_FILE_NAMES, '_') ?? 'replica' } = order;
+  const isForUser = user !== undefined;
   const hosts = isForUser ? [] : [...new Set([...order.hosts.map(plainHost), ...OWN_HOSTS])];
-  const problem = problemOf(hosts, name, days);
+  const problem = userProblem(user) ?? problemOf(hosts, name, days);
   if (problem !== undefined) return { type: 'refused', problem };
   const isNew = (file: string): boolean => !existsSync(path.join(folder, file));
   const existing = [`${name}.crt`, `${name}.key`].find((file) => !isNew(file));
@@ -69,12 +71,16 @@ export async function makeCertificates(
     const ca = isNew('ca.crt') && isNew('ca.key') ? await newCa() : await readCa(folder);
     if (typeof ca === 'string') return { type: 'refused', problem: ca };
     const validUntil = new Date(Math.min(Date.now() + days * DAY_MS, ca.untilMs));
-    const own = await issue(ca, { name, validUntil, ...(isForUser ? {} : { hosts }) });
+    const own = await issue(ca, {
+      name: user ?? name,
+      validUntil,
+      ...(isForUser ? {} : { hosts }),
+    });
     const needsClient = !isForUser && (mayReplace || (isNew('client.crt') && isNew('client.key')));
     const client = needsClient ? await issue(ca, { name: 'client', validUntil }) : undefined;
     const files = [
       ...(ca.isNew ? filesOf('ca', ca, 'the certificate authority') : []),
-      ...filesOf(name, own, isForUser ? `the user ${name}` : 'a replica'),
+      ...filesOf(name, own, isForUser ? `the user ${user}` : 'a replica'),
       ...(client === undefined ? [] : filesOf('client', client, 'a client')),
     ];
     mkdirSync(folder, { recursive: true });
@@ -100,12 +106,20 @@ function plainHost(host: string): string {
 
 const DNS_NAME = /^(\*\.)?[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?(\.[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?)*$/;
 
+const NOT_IN_FILE_NAMES = /^\.|[^\p{L}\p{N}_.@+-]/gu;
+
+/** RFC 5280 allows 64 characters in a common name. */
+function userProblem(user: string | undefined): string | undefined {
+  if (user === undefined || /^\P{Cc}{1,64}$/u.test(user)) return undefined;
+  return 'the name of a user in a certificate has 1 to 64 characters, and no control characters';
+}
+
 function problemOf(hosts: readonly string[], name: string, days: number): string | undefined {
   const wrong = hosts.find((host) => isIP(host) === 0 && !DNS_NAME.test(host));
   if (wrong !== undefined) {
     return `${wrong} is not a host: give a name or an IP address, without a scheme or a port`;
   }
-  if (!/^[\w-][\w.-]*$/.test(name) || name === 'ca' || name === 'client') {
+  if (name.search(NOT_IN_FILE_NAMES) >= 0 || /^(?:ca|client)?$/i.test(name)) {
     return `${name} cannot be the name of the files: use letters, digits, - and _, such as replica-1`;
   }
   if (Number.isInteger(days) && days >= 1 && days <= CA_DAYS) return undefined;
@@ -114,14 +128,19 @@ function problemOf(hosts: readonly string[], name: string, days: number): string
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 
+const CA_ALGORITHMS: Readonly<Record<string, { name: string; hash: string; namedCurve?: string }>> =
+  {
+    prime256v1: ALGORITHM,
+    secp384r1: { ...ALGORITHM, namedCurve: 'P-384' },
+    rsa: { name: 'RSASSA-PKCS1-v1_5', hash: 'SHA-256' },
+  };
+
 interface Made {
   readonly certificate: string;
   readonly key: string;
 }
 
 interface Ca extends Made {
-  readonly subject: string;
-  readonly publicKey: webcrypto.CryptoKey;
   readonly signingKey: webcrypto.CryptoKey;
   readonly untilMs: number;
   readonly isNew: boolean;
@@ -149,8 +168,6 @@ async function newCa(): Promise<Ca> {
     ],
   });
   return {
-    subject,
-    publicKey: keys.publicKey,
     signingKey: keys.privateKey,
     untilMs: notAfter.getTime(),
     isNew: true,
@@ -166,7 +183,6 @@ async function readCa(folder: string): Promise<Ca | string> {
   const missing = files.find((file) => !existsSync(file));
   if (missing !== undefined) return `${missing} is missing: ${advice}`;
   const [certificate = '', key = ''] = files.map((file) => readFileSync(file, 'utf8'));
-  const x509 = await loadLibrary();
   let parsed;
   let privateKey;
   try {
@@ -178,8 +194,10 @@ async function readCa(folder: string): Promise<Ca | string> {
   if (!parsed.ca || !parsed.checkPrivateKey(privateKey)) {
     return `${files.join(' and ')} do not belong together: ${advice}`;
   }
-  if (privateKey.asymmetricKeyDetails?.namedCurve !== 'prime256v1') {
-    return `${files[1]} must be an ECDSA key on the curve P-256`;
+  const { asymmetricKeyDetails: details, asymmetricKeyType: type = '' } = privateKey;
+  const algorithm = CA_ALGORITHMS[details?.namedCurve ?? type];
+  if (algorithm === undefined) {
+    return `${files[1]} must be an RSA key, or an ECDSA key on the curve P-256 or P-384`;
   }
   const untilMs = Date.parse(parsed.validTo);
   if (untilMs <= Date.now()) {
@@ -189,14 +207,11 @@ async function readCa(folder: string): Promise<Ca | string> {
   const signingKey = await subtle.importKey(
     'pkcs8',
     privateKey.export({ type: 'pkcs8', format: 'der' }),
-    ALGORITHM,
+    algorithm,
     false,
     ['sign'],
   );
-  const read = new x509.X509Certificate(certificate);
-  const publicKey = await read.publicKey.export(ALGORITHM, ['verify']);
-  const { subject } = read;
-  return { subject, publicKey, signingKey, untilMs, isNew: false, certificate, key };
+  return { signingKey, untilMs, isNew: false, certificate, key };
 }
 
 interface Wanted {
@@ -212,14 +227,17 @@ async function issue(ca: Ca, { name, hosts, validUntil }: Wanted): Promise<Made>
   const keys = await newKeys();
   const { clientAuth, serverAuth } = x509.ExtendedKeyUsage;
   const names = hosts?.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }) as const);
+  // Go finds the CA by the bytes of its name, and by its key identifier, so both are copied.
+  const issuer = new x509.X509Certificate(new X509Certificate(ca.certificate).toString());
+  const keyId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
   const certificate = await x509.X509CertificateGenerator.create({
-    subject: `CN=${name}`,
-    issuer: ca.subject,
+    subject: new x509.Name([{ CN: [{ utf8String: name }] }]),
+    issuer: issuer.subjectName,
     publicKey: keys.publicKey,
     signingKey: ca.signingKey,
     notBefore: new Date(Date.now() - EARLIER_MS),
     notAfter: validUntil,
-    signingAlgorithm: ALGORITHM,
+    signingAlgorithm: { name: ca.signingKey.algorithm.name, hash: 'SHA-256' },
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
@@ -228,7 +246,7 @@ async function issue(ca: Ca, { name, hosts, validUntil }: Wanted): Promise<Made>
       ),
       ...(names === undefined ? [] : [new x509.SubjectAlternativeNameExtension(names)]),
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
-      await x509.AuthorityKeyIdentifierExtension.create(ca.publicKey),
+      ...(keyId === undefined ? [] : [new x509.AuthorityKeyIdentifierExtension(keyId)]),
     ],
   });
   return { certificate: `${certificate.toString('pem')}\n`, key: await keyText(keys.privateKey) };

@@ -26,6 +26,8 @@ export type { Config } from './settings-schema.ts';
 export interface RunnableConfig {
   readonly type: 'config';
   readonly config: Config;
+  /** The configuration file, if there is one. */
+  readonly file: string | undefined;
   readonly secrets: Secrets;
   /** If it is set, clients need a token. */
   readonly adminToken: string | undefined;
@@ -73,7 +75,7 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
     return { type: 'refused', problems: [openPeerPort(config.listen.peer.host)] };
   }
   if (collected.isCheck) return { type: 'checked', config };
-  return { type: 'config', config, secrets, adminToken: admin.token };
+  return { type: 'config', config, file: collected.file, secrets, adminToken: admin.token };
 }
 
 function hasSetting(settings: unknown, [name, ...rest]: readonly string[]): boolean {

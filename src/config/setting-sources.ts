@@ -38,6 +38,7 @@ type Collected =
   | {
       readonly type: 'settings';
       readonly settings: unknown;
+      readonly file: string | undefined;
       readonly secretVariables: SecretVariables;
       readonly adminTokenVariable: string | undefined;
       /** Whether only the configuration should be checked. */
@@ -159,6 +160,7 @@ export function collectSources(sources: ConfigSources, schema: z.core.$ZodType):
   return {
     type: 'settings',
     settings,
+    file: configFile,
     secretVariables: secretVariablesOf(sources),
     adminTokenVariable: sources.env['SYNOD_ADMIN_TOKEN'],
     isCheck: flags.check,

@@ -3,7 +3,8 @@
  *
  * A call ends once: with its response, with a failure, or because the client has gone or its deadline
  * has passed. Whatever a service sends after that is dropped. The port also ends long-lived calls: when
- * it closes, when their token changes, and when they need a leader and there has long been none.
+ * it closes, when their caller loses a right that they need,
+ * and when they need a leader and there has long been none.
  */
 import { type Caller, mayPropose, type Right, type Subject } from '../api/caller.ts';
 import type { Share } from '../api/memory-budget.ts';
@@ -226,6 +227,7 @@ export class Call<Response = never> {
   ): void {
     if (!this.caller.has(right))
       return this.withRight(right, () => this.read(options, right, done));
+    if (this.#isLongLived) this.caller.needs(right);
     const { consistency, keys } = options;
     const { deadlineMs, needsLeader: requiresLeader } = this;
     this.replica.read({ consistency, keys, deadlineMs, requiresLeader }, (grant) => {

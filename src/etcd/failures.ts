@@ -113,6 +113,7 @@ export const FAILURES = {
   noToken: ofServer('invalidArgument', 'user name is empty'),
   invalidToken: ofServer('unauthenticated', 'invalid auth token'),
   rulesChanged: ofServer('unavailable', 'the rules of the token have changed, try again'),
+  authEnabled: ofServer('unavailable', 'authentication has been enabled, try again'),
   permissionDenied: ofServer('permissionDenied', 'permission denied'),
 } as const;
 
@@ -148,7 +149,9 @@ export function notDone(reason: NotDoneReason): Failure {
   return NOT_DONE[reason];
 }
 
-const DENIALS: Readonly<Record<Denial['type'], Failure>> = {
+const DENIALS: Readonly<Record<Exclude<Denial['type'], 'badCertificate'>, Failure>> = {
+  // `etcdctl endpoint health` takes exactly this text for a sign of health.
+  unknownName: FAILURES.permissionDenied,
   noToken: FAILURES.noToken,
   invalidToken: FAILURES.invalidToken,
   tokensUnknown: FAILURES.starting,
@@ -156,8 +159,9 @@ const DENIALS: Readonly<Record<Denial['type'], Failure>> = {
   forbidden: FAILURES.permissionDenied,
 };
 
-export function denied({ type }: Denial): Failure {
-  return DENIALS[type];
+export function denied(denial: Denial): Failure {
+  if (denial.type !== 'badCertificate') return DENIALS[denial.type];
+  return new Failure(FAILURES.noToken.code, `${FAILURES.noToken.text}, because ${denial.why}`);
 }
 
 const REFUSALS: Readonly<Partial<Record<CommandAnswer['type'], Failure>>> = {

@@ -93,9 +93,10 @@ export class EtcdPort {
 
   /** Ends all streams, lets other calls finish for at most `drainMs`, and closes the connections. */
   async close(): Promise<void> {
-    this.#port.isClosing = true;
-    this.#endLongLived(FAILURES.stopped, () => true);
-    await this.#listener.close();
+    await this.#listener.close(() => {
+      this.#port.isClosing = true;
+      this.#endLongLived(FAILURES.stopped, () => true);
+    });
     clearInterval(this.#timer);
   }
 

@@ -6,13 +6,15 @@
 import { stat } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Logger } from '../api/logger.ts';
-import { dateText, firstToExpire, type Validity } from '../certificates/complaints.ts';
+import { firstToExpire } from '../certificates/complaints.ts';
 import { readCertificate } from '../certificates/port-certificate.ts';
 import { PortTls } from '../certificates/port-tls.ts';
+import { dateText, type Validity } from '../certificates/validity.ts';
 import { rereadProblem } from '../config/config-file.ts';
 import type { Config, RunnableConfig } from '../config/config.ts';
 import { readSecrets, type Secrets, type SecretVariables } from '../config/secret.ts';
 import type { PeerSecrets } from '../transport/peer-keys.ts';
+import type { PendingRestart } from './pending-restart.ts';
 import {
   type Addresses,
   ownAddresses,
@@ -39,6 +41,8 @@ export interface CredentialsOptions {
   readonly loaded: RunnableConfig;
   readonly variables: SecretVariables;
   readonly ports: TriedPorts;
+  /** Its files are watched, and its warnings reported, with those of the credentials. */
+  readonly restart?: PendingRestart;
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
 }
 
@@ -51,6 +55,7 @@ export class Credentials {
   #reading = Promise.resolve();
   readonly #logger: CredentialsOptions['logger'];
   readonly #variables: SecretVariables;
+  readonly #restart: PendingRestart | undefined;
   #files: Files;
   #secrets: Secrets;
   /**
@@ -65,7 +70,8 @@ export class Credentials {
   #warnings: readonly string[] = [];
   #stamps: Promise<string>;
 
-  constructor({ loaded, logger, ports, variables }: CredentialsOptions) {
+  constructor({ loaded, logger, ports, restart, variables }: CredentialsOptions) {
+    this.#restart = restart;
     this.tls = { client: ports.client?.tls, peer: ports.peer?.tls };
     this.#ports = { ...ports };
     this.#logger = logger;
@@ -120,6 +126,7 @@ export class Credentials {
   /** After SIGHUP: the settings may name other files now. */
   reload({ config, secrets }: Pick<RunnableConfig, 'config' | 'secrets'>): Promise<void> {
     this.#files = config;
+    this.#restart?.check();
     this.#takeSecrets(secrets);
     this.#stamps = this.#readStamps();
     return this.#forEachPort((port) => this.#readCertificate(port));
@@ -140,6 +147,7 @@ export class Credentials {
       // SIGHUP may have read the files meanwhile.
       if (isSettled && this.#stamps === known) {
         this.#stamps = Promise.resolve(found);
+        this.#restart?.check();
         this.#readSecrets();
         await this.#forEachPort((port) => this.#readCertificate(port));
       }
@@ -160,7 +168,12 @@ export class Credentials {
       return files === undefined ? [] : [files.certFile, files.keyFile, files.caFile];
     });
     const stamps: string[] = [];
-    for (const file of [secretFile, previousSecretFile, ...certificates]) {
+    for (const file of [
+      secretFile,
+      previousSecretFile,
+      ...certificates,
+      ...(this.#restart?.files ?? []),
+    ]) {
       // One after the other: if the disk hangs, this occupies one thread only.
       if (file !== undefined) stamps.push(await stampOf(file));
     }
@@ -178,10 +191,8 @@ export class Credentials {
     const before = this.#secrets;
     const isSame = areEqual(secrets.secret, before.secret);
     if (isSame && areEqual(secrets.previous, before.previous)) return;
-    if (before.secret === undefined || secrets.secret === undefined) {
-      this.#logger.warn('a secret was set or removed; that takes effect at the next start');
-      return;
-    }
+    // Setting or removing the secret needs a restart.
+    if (before.secret === undefined || secrets.secret === undefined) return;
     this.#secrets = secrets;
     if (!isSame) this.#replaced = [before.secret, ...this.#replaced].slice(0, MAX_REPLACED);
     this.#user?.setSecrets(this.peerSecrets);
@@ -262,7 +273,13 @@ export class Credentials {
 
   #currentWarnings(): readonly string[] {
     const complaints = tlsComplaints(this.#ports, this.#addresses).map(({ text }) => text);
-    return [...this.#refused.values(), ...complaints];
+    const ofClients = this.tls.client?.clients.warnings ?? [];
+    return [
+      ...this.#refused.values(),
+      ...complaints,
+      ...ofClients,
+      ...(this.#restart?.warnings ?? []),
+    ];
   }
 
   /** Logs each warning when it begins, and when it is over. */

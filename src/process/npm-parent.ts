@@ -1,8 +1,9 @@
 /**
  * npm passes SIGTERM on to the shell that runs a script, and some shells end without passing it on
  * themselves. So a process that one of Synod's own scripts has started watches that shell.
+ * `start` and `cluster` replace their shell with `exec`, so that npm also waits for them.
  */
-const SCRIPTS = ['start', 'cluster', 'restore', 'recover'];
+const SCRIPTS = ['restore', 'recover'];
 const LOOK_MS = 100;
 
 let timer: NodeJS.Timeout | undefined;

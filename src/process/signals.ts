@@ -3,15 +3,10 @@
  * again.
  */
 import { type Logger, setLogLevel } from '../api/logger.ts';
-import {
-  type Config,
-  loadConfig,
-  type LoadedConfig,
-  type RunnableConfig,
-} from '../config/config.ts';
 import type { ConfigSources } from '../config/setting-sources.ts';
 import type { Credentials } from './credentials.ts';
 import { stopWatchingNpm } from './npm-parent.ts';
+import { loadAgain } from './pending-restart.ts';
 
 const ECHO_MS = 500;
 
@@ -33,8 +28,6 @@ export function onEndSignals(end: (signal: NodeJS.Signals) => void): void {
 }
 
 export interface Reloadable {
-  /** The configuration with which the process started. */
-  readonly started: RunnableConfig;
   readonly logger: Logger;
   readonly credentials: Credentials;
 }
@@ -43,8 +36,8 @@ export interface Reloadable {
  * Applies the settings that can change while the replica runs: the log level, and the files with
  * secrets and certificates.
  */
-export function reload(sources: ConfigSources, { credentials, logger, started }: Reloadable): void {
-  const loaded = load(sources);
+export function reload(sources: ConfigSources, { credentials, logger }: Reloadable): void {
+  const loaded = loadAgain(sources);
   if (loaded.type !== 'config') {
     const problems = loaded.type === 'refused' ? loaded.problems : [];
     const text =
@@ -54,33 +47,4 @@ export function reload(sources: ConfigSources, { credentials, logger, started }:
   }
   setLogLevel(logger, loaded.config.log.level, 'SIGHUP');
   void credentials.reload(loaded);
-  const isFixedPartSame =
-    fixedText(loaded.config) === fixedText(started.config) &&
-    loaded.adminToken === started.adminToken;
-  if (!isFixedPartSame) {
-    logger.warn(
-      'SIGHUP: settings other than log.level and the files of secrets and certificates have ' +
-        'changed; they take effect at the next start',
-    );
-  }
-}
-
-function load(sources: ConfigSources): LoadedConfig {
-  try {
-    return loadConfig({ ...sources, isReload: true });
-  } catch (error) {
-    return { type: 'refused', problems: [String(error)] };
-  }
-}
-
-/** The settings that cannot change while the replica runs. */
-function fixedText(config: Config): string {
-  const { client, peer } = config.tls;
-  return JSON.stringify({
-    ...config,
-    secretFile: undefined,
-    previousSecretFile: undefined,
-    log: { ...config.log, level: undefined },
-    tls: [client, peer].map((port) => port?.requireCertificate),
-  });
 }

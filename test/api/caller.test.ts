@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { AuditEntry } from '../../src/api/access/audit.ts';
 import { createApiContext } from '../../src/api/api-context.ts';
-import { anyRules, Caller, hasKeys } from '../../src/api/caller.ts';
+import { Caller, hasKeys } from '../../src/api/caller.ts';
 import { DEFAULT_API_LIMITS } from '../../src/api/limits.ts';
 import { addToken, changeToken, order, textOf, turnOn } from '../http/access/tokens.ts';
 import { MemoryReplica } from '../http/memory-replica.ts';
@@ -50,7 +50,7 @@ test('a caller has the rules that its token has now, and keeps its name in the a
   await turnOn(replica);
   await addToken(replica, 'app', KEYS);
   const caller = callerWith(textOf('app'));
-  expect([caller.admit(anyRules), caller.hasLostAccess()]).toEqual([undefined, false]);
+  expect([caller.admit(hasKeys), caller.hasLostAccess()]).toEqual([undefined, false]);
   await changeToken(replica, 'app', []);
   expect([caller.has(hasKeys), caller.hasLostAccess()]).toEqual([false, true]);
   expect(caller.denial.type).toBe('forbidden');

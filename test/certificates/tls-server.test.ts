@@ -10,6 +10,7 @@ import { PortTls, type PortTlsSettings } from '../../src/certificates/port-tls.t
 import type { TlsRefusal } from '../../src/certificates/tls-failures.ts';
 import { speakTls } from '../../src/certificates/tls-server.ts';
 import { TestCa } from '../support/certificates.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 
 function portTls(files: CertificateFiles, settings: Partial<PortTlsSettings> = {}): PortTls {
   const read = readCertificate('tls.client', files);
@@ -25,14 +26,14 @@ interface Port {
   readonly close: () => void;
 }
 
-async function open(tls: PortTls, maxHandshakes = 10): Promise<Port> {
+async function open(tls: PortTls, maxHandshakes = 10, namesClients = false): Promise<Port> {
   const server = createServer((_request, response) => response.end('hello'));
   const refusals: TlsRefusal[] = [];
   const refuse = (refusal: TlsRefusal): string => {
     refusals.push(refusal);
     return 'HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n';
   };
-  const close = speakTls(server, { tls, refuse, maxHandshakes });
+  const close = speakTls(server, { tls, refuse, maxHandshakes, namesClients });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => {
     close();
@@ -220,3 +221,54 @@ test('connections that say nothing end with the server', async () => {
   await closed;
   expect(socket.destroyed).toBe(true);
 });
+
+function agentOf(
+  { caFile, certFile, keyFile }: Required<CertificateFiles>,
+  options: object,
+): Agent {
+  const [ca, cert, key] = [caFile, certFile, keyFile].map((file) => readFileSync(file));
+  const agent = new Agent({ ca, cert, key, ...options });
+  onTestFinished(() => agent.destroy());
+  return agent;
+}
+
+const refusal = (port: number, agent: Agent) =>
+  waitFor(async () => (await ask('https', { port, agent })) === '400 ' || undefined, {
+    what: 'refusal',
+    limitMs: 10_000,
+    everyMs: 100,
+  });
+
+test('neither a resumed session nor an open connection outlasts a certificate', async () => {
+  const issuer = await TestCa.create();
+  const tls = portTls(await issuer.certify(), { requireCertificate: true });
+  const [ofPeers, ofClients] = [await open(tls), await open(tls, 10, true)];
+  const files = await issuer.certify({ name: 'web', until: 4 / 3_600 });
+  const clients = [
+    [ofPeers.port, agentOf(files, {})],
+    [ofClients.port, agentOf(files, {})],
+    [ofClients.port, agentOf(files, { maxVersion: 'TLSv1.2' })],
+    [ofClients.port, agentOf(files, { keepAlive: true })],
+  ] as const;
+  for (const [port, agent] of clients)
+    expect(await ask('https', { port, agent })).toBe('200 hello');
+  await Promise.all(clients.map(([port, agent]) => refusal(port, agent)));
+  expect(tls.clients.warnings).toEqual([expect.stringMatching(/of "web" expired on .* renew/)]);
+  const agent = agentOf(await issuer.certify({ name: 'web' }), {});
+  expect(await ask('https', { port: ofClients.port, agent })).toBe('200 hello');
+  expect(tls.clients.warnings).toEqual([]);
+});
+
+test.each([true, false])(
+  'the clients of a removed CA are out; keepAlive: %s',
+  async (keepAlive) => {
+    const [old, next] = [await TestCa.create('Old'), await TestCa.create('Next')];
+    const files = await old.certify();
+    const tls = portTls(files, { requireCertificate: true });
+    const { port } = await open(tls);
+    const agent = agentOf(await old.certify(), { keepAlive });
+    expect(await ask('https', { port, agent })).toBe('200 hello');
+    tls.replace(tls.settings, portTls({ ...files, caFile: next.caFile }).certificate);
+    await refusal(port, agent);
+  },
+);

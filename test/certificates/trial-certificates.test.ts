@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import {
   copyFileSync,
@@ -148,4 +149,34 @@ test('only the command loads the library for certificates, and no replica', () =
     .map((file) => file.path)
     .filter((file) => !file.startsWith('src/cli/'));
   expect(users).toEqual(['src/certificates/trial-certificates.ts']);
+});
+
+const openssl = (words: string) =>
+  spawnSync('openssl', words.split(' '), { cwd: folder, encoding: 'utf8' });
+
+test.for(['rsa:2048', 'ec -pkeyopt ec_paramgen_curve:P-256'])(
+  'a CA from OpenSSL (%s) is named byte for byte',
+  async (key, { skip }) => {
+    skip(!openssl('version').stdout?.startsWith('OpenSSL 3'), 'OpenSSL 3 is missing');
+    const ca =
+      '-nodes -subj /C=DE/O=Shop/CN=CA -addext subjectKeyIdentifier=0102 -addext authorityKeyIdentifier=none';
+    expect(openssl(`req -x509 -newkey ${key} ${ca} -keyout ca.key -out ca.crt`).status).toBe(0);
+    await makeCertificates(folder, { hosts: [] });
+    const dump = '-noout -nameopt dump_all,dump_der,sep_comma_plus';
+    expect(
+      openssl(`x509 -in replica.crt ${dump} -issuer`).stdout.replace('issuer', 'subject'),
+    ).toBe(openssl(`x509 -in ca.crt ${dump} -subject`).stdout);
+    expect(await meet('localhost')).toBe('replica');
+  },
+);
+
+test.each([
+  ['alice@example.com', 'alice@example.com'],
+  ['system:node, O=x', 'system_node__O_x'],
+  ['../安娜', '_._安娜'],
+])('the user %s gets exactly that name', async (user, file) => {
+  await makeCertificates(folder, { hosts: [], user });
+  expect({ ...new X509Certificate(read(`${file}.crt`)).toLegacyObject().subject }).toEqual({
+    CN: user,
+  });
 });

@@ -51,8 +51,8 @@ test.each([true, false])(
     });
     await post(`${etcdUrl}/v3/auth/user/grant`, { user: 'system:web', role: 'web' });
 
-    const as = async (name: string, signer = ca) => {
-      const { certFile, keyFile } = await signer.certify({ name, purpose: 'clientAuth' });
+    const as = async (name: string, signer = ca, until = 1_000) => {
+      const { certFile, keyFile } = await signer.certify({ name, purpose: 'clientAuth', until });
       const send = fetchWith({
         ca: ca.pem,
         cert: readFileSync(certFile, 'utf8'),
@@ -84,11 +84,23 @@ test.each([true, false])(
     expect(await statusesOf(web, 'b', ADMIN)).toEqual([201, 200]);
     expect(await statusesOf(web, 'a', { authorization: 'Bearer wrong' })).toEqual([401, 401]);
     for (const name of ['nobody', 'admin', 'user:system:web'])
-      expect(await statusesOf(await as(name), 'a')).toEqual([401, 400]);
+      expect(await statusesOf(await as(name), 'a')).toEqual([401, 403]);
     expect(await statusesOf(await as('shop', foreign), 'a')).toEqual([
       requireCertificate ? 400 : 401,
       400,
     ]);
+    for (const url of [`${clientUrl}/v1/txn`, `${etcdUrl}/v3/kv/put`]) {
+      const response = await (await as('shop', ca, -0.5))(url, { method: 'POST', body: '{}' });
+      expect(await response.text()).toContain('it has expired');
+    }
+    const alarms = { method: 'POST', body: '{}' };
+    expect((await (await as('nobody'))(`${etcdUrl}/v3/maintenance/alarm`, alarms)).status).toBe(
+      200,
+    );
+    await post(`${etcdUrl}/v3/lease/grant`, { ID: 7, TTL: 600 });
+    expect((await web(`${clientUrl}/v1/leases`)).status).toBe(200);
+    await post(`${etcdUrl}/v3/kv/put`, { key: btoa('b'), lease: 7 });
+    expect((await web(`${clientUrl}/v1/leases`)).status).toBe(403);
     expect(await (await web(`${clientUrl}/v1/access/self`)).json()).toMatchObject({
       name: 'user:system:web',
       rules: [

@@ -4,7 +4,7 @@
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IssuedToken } from '../../kv/access/access-records.ts';
-import { ADMIN, ADMIN_RULES, isTokenName, type Rules, type Token } from '../../kv/access/rules.ts';
+import { ADMIN, ADMIN_RULES, isTokenName, type Token } from '../../kv/access/rules.ts';
 import { keyFromText } from '../../kv/key.ts';
 import { rulesOfUser, USER_MARK } from '../../kv/access/users.ts';
 import type { Access } from '../../host/access.ts';
@@ -122,12 +122,6 @@ export class AccessControl {
     return now?.issuedRevision === token.issuedRevision ? now : undefined;
   }
 
-  /** Whether the token still exists and has the same rules. */
-  isUnchanged(token: KnownToken): boolean {
-    const now = this.currentOf(token);
-    return now === token || (now !== undefined && areSameRules(now.rules, token.rules));
-  }
-
   get #indexed(): Index {
     const { tokens, users } = this.#known;
     if (this.#index?.tokens === tokens) return this.#index;
@@ -155,10 +149,6 @@ export class AccessControl {
     byName.set(name, token);
     return token;
   }
-}
-
-export function areSameRules(a: Rules, b: Rules): boolean {
-  return a === b || (a.length === b.length && JSON.stringify(a) === JSON.stringify(b));
 }
 
 export function hashOfToken(token: string): string {

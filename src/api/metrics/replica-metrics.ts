@@ -1,5 +1,5 @@
 /** The metrics that are read from a replica and its process at each scrape. */
-import type { Validity } from '../../certificates/complaints.ts';
+import type { Validity } from '../../certificates/validity.ts';
 import type { ReplicaApi } from '../../host/api.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { MS_PER_S } from './histogram.ts';

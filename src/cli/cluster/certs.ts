@@ -21,8 +21,8 @@ export async function certs({ args, options, session }: Call<CertsOptions>): Pro
   }
   const made = await makeCertificates(args[0] ?? '', {
     hosts: options.host ?? [],
-    name: user ?? options.name,
-    isForUser: user !== undefined,
+    name: options.name,
+    user,
     days: options.days === undefined ? undefined : parseWhole('--days', options.days, 1),
     mayReplace: options.force,
   });

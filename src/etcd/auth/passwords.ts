@@ -22,6 +22,14 @@ const SALT_BYTES = 16;
 const TEXT_BYTES = 32;
 const WAITING_PER_ADDRESS = 1024;
 
+/** Marks a user who was added with `--no-password`. A user without any password may still get one. */
+export const LOCKED_RECIPE = 'locked';
+
+/** Nobody knows a text with its hash, so every version refuses to sign in with it. */
+export function lockedPassword(): Password {
+  return { recipe: LOCKED_RECIPE, hash: randomBytes(TEXT_BYTES).toString('hex') };
+}
+
 export class Passwords {
   readonly #key = randomBytes(TEXT_BYTES);
   /** etcd's clients authenticate for each stream, so a password that was right costs nothing again. */

@@ -6,6 +6,7 @@ import { MAX_BOUND_BYTES, PERMISSION_TYPES } from '../../kv/access/users-codec.t
 import {
   MAX_USER_NAME_BYTES,
   OPEN_END,
+  type Password,
   type Permission,
   USER_MARK,
   type Users,
@@ -18,7 +19,7 @@ import { Failure, FAILURES, ofServer, USERS_FAILURES } from '../failures.ts';
 import type { Handlers } from '../handlers.ts';
 import { bytesOf, keyOf } from '../keys.ts';
 import type { Incoming, Outgoing } from '../protocol/messages.ts';
-import type { Passwords } from './passwords.ts';
+import { LOCKED_RECIPE, lockedPassword, type Passwords } from './passwords.ts';
 
 type Changing = Call<Outgoing<'HeaderResponse'>>;
 
@@ -39,6 +40,10 @@ const HASHED_PASSWORD = ofServer(
   'invalidArgument',
   "Synod cannot use etcd's hashes: send the password itself",
 );
+const PASSWORD_LOCKED = ofServer(
+  'failedPrecondition',
+  'this user was added with --no-password: to give it one, delete it and add it again',
+);
 const LEVEL_TOO_LOW = ofServer(
   'failedPrecondition',
   'users and roles need cluster level 4: upgrade every replica, then run "synod upgrade finish"',
@@ -49,27 +54,15 @@ const NO_MANAGER = ofServer(
 );
 
 export function userService(passwords: Passwords): Handlers {
-  const setPassword = (
-    call: Changing,
-    type: 'userAdd' | 'userPassword',
-    request: Incoming<'UserPasswordRequest'>,
-    hasNone: boolean,
-  ): void => {
-    const user = nameOf(request.name);
-    if (user instanceof Failure) return call.fail(user);
-    if (request.hashedPassword !== '') return call.fail(HASHED_PASSWORD);
-    if (Buffer.byteLength(request.password) > MAX_PASSWORD_BYTES) return call.fail(LONG_PASSWORD);
-    if (hasNone) return change(call, { type, user });
-    call.caller.catchUp(() => {
-      if (!mayManage(call) || call.isOver) return;
-      passwords.make(call, request.password, (password) => change(call, { type, user, password }));
-    });
-  };
   return {
-    UserAdd: (request, call) =>
-      setPassword(call, 'userAdd', request, request.options?.no_password === true),
-    UserChangePassword: (request, call) =>
-      setPassword(call, 'userPassword', request, request.password === ''),
+    UserAdd(request, call) {
+      const user = userOf(request);
+      if (user instanceof Failure) return call.fail(user);
+      const add = (password: Password): void => change(call, { type: 'userAdd', user, password });
+      if (request.options?.no_password === true) add(lockedPassword());
+      else asManager(call, () => passwords.make(call, request.password, add));
+    },
+    UserChangePassword: (request, call) => changePassword(request, call, passwords),
     UserDelete({ name }, call) {
       const user = nameOf(name);
       change(call, user instanceof Failure ? user : { type: 'userDelete', user });
@@ -119,6 +112,38 @@ export function userService(passwords: Passwords): Handlers {
   };
 }
 
+function userOf(request: Incoming<'UserPasswordRequest'>): string | Failure {
+  if (request.hashedPassword !== '') return HASHED_PASSWORD;
+  return Buffer.byteLength(request.password) > MAX_PASSWORD_BYTES
+    ? LONG_PASSWORD
+    : nameOf(request.name);
+}
+
+/** Setting the same password again changes nothing, so that the user's token and streams stay valid. */
+function changePassword(
+  request: Incoming<'UserPasswordRequest'>,
+  call: Changing,
+  passwords: Passwords,
+): void {
+  const [user, secret] = [userOf(request), request.password];
+  if (user instanceof Failure) return call.fail(user);
+  const wanted = { type: 'userPassword', user } as const;
+  const replace = (): void =>
+    passwords.make(call, secret, (password) => change(call, { password, ...wanted }));
+  asManager(call, (revision) => {
+    const current = call.replica.access().users.get(user)?.password;
+    const keep = (): void => {
+      call.record({ type: 'usersChange', change: wanted }, { revision });
+      call.respond({ header: call.header(revision) });
+    };
+    if (current?.recipe === LOCKED_RECIPE)
+      return secret === '' ? keep() : call.fail(PASSWORD_LOCKED);
+    if (secret === '') return change(call, wanted);
+    if (current === undefined) return replace();
+    passwords.check(call, secret, current, (token) => (token === undefined ? replace() : keep()));
+  });
+}
+
 /**
  * What is decided while access control is off holds when it is on. So whoever can manage it already
  * must do so. In a cluster where nobody can, anybody may, as in etcd.
@@ -139,11 +164,20 @@ function mayManage(call: Changing): boolean {
 export function changeAccess(call: Changing, operation: AccessOperation): void {
   const level = call.replica.briefStatus()?.level ?? USERS_AND_ROLES;
   if (operation.type === 'usersChange' && level < USERS_AND_ROLES) return call.fail(LEVEL_TOO_LOW);
-  // While access control is off, the state machine does not judge the sender, so this replica catches up.
-  call.read({ consistency: 'linearizable' }, mayWriteAccess, () => {
-    if (mayManage(call))
-      call.write(operation, ({ revision }) => call.respond({ header: call.header(revision) }));
-  });
+  asManager(call, () =>
+    call.write(operation, ({ revision }) => call.respond({ header: call.header(revision) })),
+  );
+}
+
+/** While access control is off, the state machine does not judge the sender, so this replica catches up. */
+function asManager(call: Changing, serve: (revision: number) => void): void {
+  const judge = (): void =>
+    call.read({ consistency: 'linearizable' }, mayWriteAccess, (revision) => {
+      if (mayManage(call)) serve(revision);
+    });
+  if (mayWriteAccess(call.caller.sentToken?.rules ?? []) || !needsManager(call)) return judge();
+  // Unlike a read, this puts a refusal into the audit even if the client has hung up.
+  call.caller.catchUp(() => mayManage(call) && judge());
 }
 
 function change(call: Changing, wanted: UsersChange | Failure): void {

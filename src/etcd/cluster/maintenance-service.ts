@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib';
 import { anyRules } from '../../api/caller.ts';
 import type { Walk } from '../../api/range-scan.ts';
 import { successorRefusal } from '../../api/successor.ts';
-import { mayReadCluster, mayWriteCluster } from '../../kv/access/rules.ts';
+import { mayReadCluster, mayReadKey, mayWriteCluster } from '../../kv/access/rules.ts';
 import { Failure, FAILURES, notDone } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';
 import { respondByReading, type Reading, type Work } from '../kv/reading.ts';
@@ -74,7 +74,10 @@ function alarm(request: RequestOf<'Alarm'>, call: CallOf<'Alarm'>): void {
     ? fullMembers(call).map((memberID) => ({ memberID, alarm: NO_SPACE }))
     : [];
   const right = request.action === GET ? anyRules : mayWriteCluster;
-  call.withRight(right, () => call.respond({ header: call.header(), alarms }));
+  const respond = (): void => call.respond({ header: call.header(), alarms });
+  // `etcdctl endpoint health` reads this key first, and takes even a refusal for proof of a quorum.
+  if (call.caller.has((rules) => mayReadKey(rules, 'health'))) call.withRight(right, respond);
+  else call.read({ consistency: 'linearizable' }, right, respond);
 }
 
 function fullMembers({ replica }: Pick<CallOf<'Alarm'>, 'replica'>): readonly number[] {

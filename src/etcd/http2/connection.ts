@@ -60,6 +60,9 @@ const SETTINGS_WEIGHT = 10;
 /** To close a socket with unread bytes at once could lose the GOAWAY. */
 const LINGER_SWEEPS = 3;
 
+const MAX_STREAM_ID = 2 ** 31 - 1;
+const STOP_PING = Buffer.from('stopping');
+
 const NO_REQUEST: Refusal = {
   error: 'protocol',
   why: 'a request needs :method, :scheme and :path',
@@ -86,6 +89,7 @@ export class Connection {
   #lastStreamId = 0;
   /** The last stream that is served, once a GOAWAY has said so. */
   #finalStreamId: number | undefined;
+  #onWarned: (() => void) | undefined;
   #hasSettings = false;
   /** `#lastStreamId` at the last PING. */
   #pingedAfterId = 0;
@@ -134,6 +138,18 @@ export class Connection {
     if (this.#input === 'read') this.#readSoon();
   }
 
+  /**
+   * The first of the two GOAWAYs of a graceful stop (6.8): the client opens no more streams, and those
+   * that are on their way are still served. Resolves once a PING has shown that they have all arrived.
+   */
+  warnOfStop(why: string): Promise<void> {
+    if (this.#input === 'ended' || this.#finalStreamId !== undefined) return Promise.resolve();
+    this.#writer.frame(FRAME.goAway, 0, 0, goAwayPayload(MAX_STREAM_ID, 'none', why));
+    this.#writer.frame(FRAME.ping, 0, 0, STOP_PING);
+    this.#writer.flush();
+    return new Promise((resolve) => (this.#onWarned = resolve));
+  }
+
   /** Open streams continue. Later ones are not read, so that their client may send them elsewhere. */
   goAway(why: string): void {
     if (this.#input === 'ended') return;
@@ -145,6 +161,7 @@ export class Connection {
   end(): void {
     if (this.#input === 'ended') return;
     this.#input = 'ended';
+    this.#onWarned?.();
     for (const stream of this.#streams.values()) stream.drop();
     this.#writer.flush();
     this.#link.end();
@@ -332,7 +349,8 @@ export class Connection {
     requireNoStream(frame, 'PING');
     requireLength(frame, 'PING', frame.length === 8);
     this.#guard.noteIdle('PING');
-    if (frame.has(FLAG.ack)) return;
+    if (frame.has(FLAG.ack))
+      return STOP_PING.equals(frame.payload()) ? this.#onWarned?.() : undefined;
     // Go's client sends a PING after each response, to estimate the bandwidth, and then its next
     // call. To answer that PING by itself would double the writes to the socket.
     if (this.#pingedAfterId < this.#lastStreamId) this.#writer.pongWithNext(frame.payload());
@@ -392,10 +410,14 @@ export class Connection {
 
   #sendGoAway(error: ErrorName, why: string): void {
     this.#finalStreamId ??= this.#lastStreamId;
-    const payload = Buffer.concat([Buffer.alloc(8), Buffer.from(why)]);
-    payload.writeUInt32BE(ERROR[error], payload.writeUInt32BE(this.#finalStreamId));
-    this.#writer.frame(FRAME.goAway, 0, 0, payload);
+    this.#writer.frame(FRAME.goAway, 0, 0, goAwayPayload(this.#finalStreamId, error, why));
   }
+}
+
+function goAwayPayload(lastStreamId: number, error: ErrorName, why: string): Buffer {
+  const payload = Buffer.concat([Buffer.alloc(8), Buffer.from(why)]);
+  payload.writeUInt32BE(ERROR[error], payload.writeUInt32BE(lastStreamId));
+  return payload;
 }
 
 function requireLength({ length }: FrameReader, name: string, isRight: boolean): void {

@@ -1,4 +1,5 @@
 /** etcd's Lease service. Its leases are those of `/v1/leases`. */
+import { hiddenKeySearch } from '../../api/access/listed-leases.ts';
 import type { Walk } from '../../api/range-scan.ts';
 import { mapInSteps } from '../../api/turns.ts';
 import { mayReadKey, mayReadLeases, mayUseLeases } from '../../kv/access/rules.ts';
@@ -103,13 +104,19 @@ function* keysOfLease(
 
 function list(call: CallOf<'LeaseLeases'>): void {
   function* work(reading: Reading): Work<Outgoing<'LeaseLeasesResponse'>> {
-    const leases: Outgoing<'LeaseStatus'>[] = [];
+    const ids: number[] = [];
     const take: Walk['take'] = ({ entries, next }) => {
       for (const { item, key } of entries)
-        if (isShown(decodeLease(item.value))) leases.push({ ID: leaseOfKey(key) });
+        if (isShown(decodeLease(item.value))) ids.push(leaseOfKey(key));
       return next;
     };
     yield* reading.walk({ ...leasesRange(1), revision: reading.revision, keeps: 'keys', take });
+    const search = hiddenKeySearch(call.caller.rules, ids);
+    if (search !== undefined) {
+      yield* reading.walk({ revision: reading.revision, keeps: 'keys', ...search.walk });
+      if (!call.allows(() => !search.hasFound())) return {};
+    }
+    const leases = yield* reading.inTurns(mapInSteps(ids, (ID) => ({ ID })));
     return { header: call.header(reading.revision), leases };
   }
   respondByReading(call, { consistency: 'linearizable', right: mayReadLeases, work });

@@ -96,14 +96,20 @@ export function headOf(
 ): CallHead | Failure {
   const timeoutMs = timeoutOf(headers['grpc-timeout']);
   if (timeoutMs === undefined) return BAD_TIMEOUT;
-  const needsLeader = (headers['hasleader'] ?? headers['grpc-metadata-hasleader']) === 'true';
+  const needsLeader =
+    firstOf(headers['hasleader'] ?? headers['grpc-metadata-hasleader']) === 'true';
   const caller = new Caller(api, { secret: tokenIn(headers), socket, operation: `etcd.${method}` });
   return { method, caller, timeoutMs, needsLeader };
 }
 
 export function tokenIn(headers: IncomingHttpHeaders): string | undefined {
-  const text = headers['token'] ?? headers['grpc-metadata-token'] ?? headers.authorization;
-  return typeof text === 'string' && text !== '' ? text.replace(/^Bearer +/i, '') : undefined;
+  const text = firstOf(headers['token'] ?? headers['grpc-metadata-token'] ?? headers.authorization);
+  return text === '' ? undefined : text?.replace(/^Bearer +/i, '');
+}
+
+/** Of repeated metadata the first counts, as in etcd. Python's `etcd3` sends its token twice over TLS. */
+function firstOf(joined: string | string[] | undefined): string | undefined {
+  return typeof joined === 'string' ? joined.split(', ', 1)[0] : undefined;
 }
 
 function timeoutOf(text: string | string[] | undefined): number | undefined {
@@ -134,7 +140,9 @@ export function admit(
 ): Call<Message> | Failure {
   const { caller, method } = head;
   const denial = PUBLIC.has(method) ? undefined : caller.admit(NEEDS[method] ?? anyRules);
-  if (denial === undefined) return refusalOf(port, head) ?? new Call(port, wire, head);
+  // `etcdctl endpoint health` lists the alarms, and any trusted certificate may run it.
+  const isProbe = method === 'Alarm' && denial?.type === 'unknownName';
+  if (denial === undefined || isProbe) return refusalOf(port, head) ?? new Call(port, wire, head);
   const failure = denied(denial);
   caller.recordRefusal([], failure.httpStatus);
   return failure;

@@ -24,8 +24,9 @@ const AT_ONCE_BYTES = 4096;
 const MALFORMED = ofServer('invalidArgument', 'the request is not a valid message of this method');
 const BAD_ENCODING = new Failure(CODE.unimplemented, 'grpc: only gzip is known as an encoding');
 
+/** Not gRPC-Web, nor another encoding of messages than protobuf. */
 export function isGrpc(headers: Headers): boolean {
-  return headers['content-type']?.startsWith('application/grpc') === true;
+  return /^application\/grpc(?:\+proto)?(?:$|\s*;)/.test(headers['content-type'] ?? '');
 }
 
 /** The header block that answers a call before any message. */

@@ -37,6 +37,10 @@ const CROSS_SITE = new Failure(
   CODE.permissionDenied,
   'a page of another origin may not use this port',
 );
+const NOT_GRPC = new Failure(
+  CODE.unimplemented,
+  'gRPC needs HTTP/2 and the content type application/grpc. gRPC-Web is not served: use the JSON API under /v3',
+);
 const NO_METRICS = new Failure(CODE.internal, 'the metrics could not be read');
 
 export function serveHttp(
@@ -55,6 +59,8 @@ export function serveHttp(
   if (foreign !== undefined) respond(errorResponse(foreign));
   else if (route !== undefined)
     respond(method === 'POST' ? errorResponse(CROSS_SITE) : wrongMethod('POST'));
+  else if (context.routes.grpc.has(path) && headers['content-type']?.startsWith('application/grpc'))
+    respond({ status: 415, body: errorJson(NOT_GRPC) });
   else if (!OTHER_PATHS.has(path)) respond(errorResponse(NOT_FOUND));
   else if (method !== 'GET' && method !== 'HEAD') respond(wrongMethod('GET, HEAD'));
   else if (path === '/version') respond(versionOf(context.port));

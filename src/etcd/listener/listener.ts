@@ -5,6 +5,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { closeFlooded, isClosing, pacePipelined } from '../../api/pipelining.ts';
 import { keepAddress } from '../../api/access/audit.ts';
 import { PROBE_CONNECTIONS, ProbeConnections } from '../../api/probe-connections.ts';
@@ -30,6 +31,9 @@ const CONNECTIONS_CHECK_MS = 1000;
 const TCP_KEEP_ALIVE_MS = 30_000;
 /** While the port closes: how often it looks for connections that have become idle. */
 const CLOSE_CHECK_MS = 20;
+/** The longest wait for clients to confirm the first GOAWAY. */
+const ROUND_TRIP_MS = 1000;
+const STOPPING = 'the replica is stopping';
 
 export class Listener {
   readonly #context: ListenerContext;
@@ -90,13 +94,20 @@ export class Listener {
     for (const connection of this.#http2) connection.sweep(nowMs);
   }
 
-  /** Lets calls in flight finish, for at most `drainMs`. Then it closes all connections. */
-  async close(): Promise<void> {
+  /**
+   * Calls `onQuiet` when gRPC clients have stopped sending calls, and lets those in flight finish, for
+   * at most `drainMs` in all. Then it closes all connections.
+   */
+  async close(onQuiet: () => void): Promise<void> {
     const { load, port } = this.#context;
     const untilMs = port.clock.nowMs() + port.limits.drainMs;
     const closed = new Promise((resolve) => this.#server.close(resolve));
     this.#closeTls?.();
-    for (const connection of this.#http2) connection.goAway('the replica is stopping');
+    const warned = [...this.#http2].map((connection) => connection.warnOfStop(STOPPING));
+    const waitMs = Math.min(ROUND_TRIP_MS, port.limits.drainMs / 2);
+    await Promise.race([Promise.all(warned), sleep(waitMs, undefined, { ref: false })]);
+    for (const connection of this.#http2) connection.goAway(STOPPING);
+    onQuiet();
     const timer = setInterval(() => {
       if (load.open.size > 0 && port.clock.nowMs() < untilMs) return;
       for (const socket of this.#sockets) socket.destroy();

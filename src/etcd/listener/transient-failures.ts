@@ -20,6 +20,8 @@ export function toldFailure(port: PortContext, head: CallHead, failure: Failure)
   if (!REOPENED.has(head.method)) return failure;
   if (failure === FAILURES.tooManyRequests) return FAILURES.busy;
   if (failure === FAILURES.invalidToken) {
+    // A client that has a password signs in when it opens the stream again.
+    if (!head.caller.hasSentSecret && head.caller.token === undefined) return FAILURES.authEnabled;
     return head.caller.sentToken === undefined ? failure : FAILURES.rulesChanged;
   }
   const endsAtNoLeader = head.method === 'Watch' || head.method === 'LeaseKeepAlive';

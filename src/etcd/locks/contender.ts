@@ -67,6 +67,7 @@ export function contend(
     mayWriteKey(rules, contenderKey(prefix, request.lease));
   call.asksFor(() => [`${auditedName(prefix)}*`]);
   call.withRight(right, () => {
+    call.caller.needs(right);
     if (!call.makeLongLived()) return;
     const contender = new Contender(call, prefix, onWon);
     if (request.lease === 0) return contender.joinWithOwnLease(request.value);

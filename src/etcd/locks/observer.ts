@@ -6,6 +6,7 @@ import type { Key } from '../../kv/key.ts';
 import type { PageEntry } from '../../storage/state/state.ts';
 import type { CallOf } from '../handlers.ts';
 import { keyValueOf } from '../keys.ts';
+import { mayReadQueue } from './queue-keys.ts';
 import { awaitChange, readQueueWhenReady } from './queue-reader.ts';
 
 export class Observer {
@@ -17,6 +18,7 @@ export class Observer {
   constructor(call: CallOf<'Observe'>, prefix: Key) {
     this.#call = call;
     this.#prefix = prefix;
+    call.caller.needs(mayReadQueue(prefix));
   }
 
   start(): void {

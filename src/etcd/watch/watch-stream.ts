@@ -6,8 +6,9 @@
  * from what the replica has, as etcd does; a client that does not want this sends `hasleader`.
  */
 import { auditedRange } from '../../api/access/audited-names.ts';
+import type { Right } from '../../api/caller.ts';
 import { mapInSteps } from '../../api/turns.ts';
-import { rangeOfWatched } from '../../host/watches/watch-index.ts';
+import { rangeOfWatched, type Watched } from '../../host/watches/watch-index.ts';
 import { mayReadRange } from '../../kv/access/rules.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import { CODE, Failure, FAILURES, notDone } from '../failures.ts';
@@ -41,6 +42,7 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
   readonly #totals: WatchTotals;
   readonly #output: WatchOutput;
   readonly #watches = new Map<number, StreamWatch>();
+  readonly #releaseRights = new WeakMap<StreamWatch, () => void>();
   readonly #progress: WatchProgress;
   #arrived: Request[] = [];
   #isBusy = false;
@@ -139,15 +141,16 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
       onCompacted: (ended) => this.#remove(ended),
     });
     this.#watches.set(id, watch);
+    this.#releaseRights.set(watch, this.#call.caller.needs(mayWatch(request.watched)));
     this.#totals.watches += 1;
     this.#output.send(revision, { watch_id: id, created: true });
   }
 
-  /** The rights are checked only here, because the port ends the stream when they change. */
+  /** The rights are checked only here, because the port ends the stream when one is lost. */
   #reasonAgainst({ id, watched }: WatchRequest): string | undefined {
     const range = rangeOfWatched(watched);
     this.#call.asksFor(() => [auditedRange(range)]);
-    const refusal = this.#call.refusalOf((rules) => mayReadRange(rules, range) === 'all');
+    const refusal = this.#call.refusalOf(mayWatch(watched));
     if (refusal !== undefined) return DENIED;
     return id !== undefined && this.#watches.has(id) ? DUPLICATE_ID : undefined;
   }
@@ -172,10 +175,15 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
 
   #remove(watch: StreamWatch): void {
     watch.close();
+    this.#releaseRights.get(watch)?.();
     this.#progress.forget(watch);
     this.#watches.delete(watch.id);
     this.#totals.watches -= 1;
   }
+}
+
+function mayWatch(watched: Watched): Right {
+  return (rules) => mayReadRange(rules, rangeOfWatched(watched)) === 'all';
 }
 
 /** `undefined` for a kind of request that this version does not know, which etcd ignores too. */

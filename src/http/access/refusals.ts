@@ -9,6 +9,9 @@ export function denied(denial: Denial): Problem {
     case 'noToken':
     case 'invalidToken':
       return unauthorized();
+    case 'badCertificate':
+    case 'unknownName':
+      return unauthorized(`${denial.why}. Without a valid one, a token is required`);
     case 'tokensUnknown':
       return notDone('notReady');
     case 'overRate':
@@ -25,8 +28,8 @@ export function lacksRight({ token }: Caller): Problem {
   return token === undefined ? unauthorized() : forbidden();
 }
 
-export function unauthorized(): Problem {
-  const detail = 'a valid token is required: send it as `Authorization: Bearer TOKEN`';
+export function unauthorized(why = 'a valid token is required'): Problem {
+  const detail = `${why}: send it as \`Authorization: Bearer TOKEN\``;
   return new Problem('unauthorized', detail, { headers: ['WWW-Authenticate', 'Bearer'] });
 }
 

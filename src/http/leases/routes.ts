@@ -3,6 +3,8 @@
  * ends.
  */
 import type { FastifyInstance } from 'fastify';
+import { hiddenKeySearch } from '../../api/access/listed-leases.ts';
+import { lacksRight } from '../access/refusals.ts';
 import { Deadline } from '../../api/deadline.ts';
 import { mayReadKey, mayReadLock } from '../../kv/access/rules.ts';
 import type { LeaseOperation } from '../../kv/leases/lease-operations.ts';
@@ -312,7 +314,23 @@ class LeasePage {
         }
         return this.#found.length > limit ? undefined : next;
       },
-      done: () => this.#tellOne(),
+      done: () => this.#checkKeys(),
+    });
+  }
+
+  #checkKeys(): void {
+    const exchange = this.#exchange;
+    const search = hiddenKeySearch(
+      exchange.caller.rules,
+      this.#found.map(({ id }) => id),
+    );
+    if (search === undefined) return this.#tellOne();
+    readRange(exchange, {
+      ...search.walk,
+      revision: this.#grant.revision,
+      deadline: this.#deadline,
+      done: () =>
+        search.hasFound() ? exchange.refuse(lacksRight(exchange.caller)) : this.#tellOne(),
     });
   }
 

@@ -61,6 +61,7 @@ class ListStream {
   start(): void {
     const { end, filter, revision, start } = this.#list;
     const { caller, context, response } = this.#exchange;
+    caller.needsReadable({ start, end });
     const keptIn = context.unsent.shareOf(response);
     scanOf(this.#exchange, { rules: caller.rules }).walk(
       {

@@ -115,7 +115,8 @@ function serveWatch(exchange: HttpExchange): void {
 function openWatch(exchange: HttpExchange, watch: WatchRequest): void {
   const { context } = exchange;
   if (redirectsToLeader(exchange)) return;
-  const { waitsUntilReady, options, since } = watch;
+  const { waitsUntilReady, options, since, watched } = watch;
+  exchange.caller.needsReadable(rangeOfWatched(watched));
   const readOptions = optionsAt(options, since);
   if (!waitsUntilReady)
     return readWith(exchange, readOptions, (grant) => beginWatch(exchange, watch, grant));

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { RELEASED_VERSIONS } from '../../harness/simulator/replica/released-shapes.ts';
 import { ADMIN_TOKEN, bytes, type ServedPort, servePort, text } from '../served-port.ts';
+import { until } from '../../support/until.ts';
 
 const [READ, WRITE, READ_WRITE] = [0, 1, 2];
 const denied = (call: Promise<unknown>) =>
@@ -116,6 +117,48 @@ test('a user may use only leases whose keys it may all write', async () => {
   await ask('DeleteRange', at('c'), root);
   await ask('LeaseRevoke', { ID }, anna);
   expect((await ask('Range', at('a', 'b'), anna)).count).toBe(0);
+});
+
+test('a user lists leases only while it may read all of their keys', async () => {
+  const { addUser, ask, root } = await withRoot();
+  const reader = await addUser('reader', [READ, 'pub/', 'pub0']);
+  const { ID } = await ask('LeaseGrant', { TTL: 60_000 }, root);
+  await ask('Put', { key: bytes('pub/a'), lease: ID }, root);
+  expect((await ask('LeaseLeases', {}, reader)).leases).toMatchObject([{ ID }]);
+  await ask('Put', { key: bytes('secret'), lease: ID }, root);
+  await denied(ask('LeaseLeases', {}, reader));
+  expect((await ask('LeaseLeases', {}, root)).leases).toHaveLength(1);
+});
+
+test('only a right that a call needs ends it', async () => {
+  const { addUser, ask, cluster, id, post, root } = await withRoot();
+  const web = await addUser('web', [READ_WRITE, 'a', 'b'], [READ, 'x']);
+  const leaseOf = async () => (await ask('LeaseGrant', { TTL: 60_000 }, web)).ID;
+  const [name, first, second] = [bytes('a'), await leaseOf(), await leaseOf()];
+  const { header, key } = await ask('Lock', { name, lease: first }, web);
+  const waiting = ask('Lock', { name, lease: second }, web);
+  await until(() => cluster.host(id).store.revision > (header?.revision ?? 0));
+  const watch = await post('/v3/watch', '{"create_request":{"key":"YQ=="}}', web);
+  await ask('RoleGrantPermission', { name: 'web', perm: { permType: READ, ...at('y') } }, root);
+  await ask('RoleRevokePermission', { role: 'web', ...at('x') }, root);
+  await ask('UserChangePassword', { name: 'web', password: 'web' }, root);
+  await ask('Put', { key: name, value: bytes('seen') }, web);
+  await ask('Unlock', { key }, web);
+  await waiting;
+  const observer = await post('/v3/election/observe', '{"name":"YQ=="}', web);
+  await ask('RoleRevokePermission', { role: 'web', ...at('a', 'b') }, root);
+  expect(await watch.text()).toMatch(/c2Vlbg==[^]*have changed/);
+  expect(await observer.text()).toContain('have changed');
+});
+
+test('a user who was added without a password never gets one', async () => {
+  const { ask, root } = await withRoot();
+  await ask('UserAdd', { name: 'web', options: { no_password: true } }, root);
+  await ask('UserChangePassword', { name: 'web', password: '' }, root);
+  const change = ask('UserChangePassword', { name: 'web', password: 'p' }, root);
+  await expect(change).rejects.toThrow('--no-password');
+  for (const password of ['', 'p'])
+    await expect(signIn({ ask }, 'web', password)).rejects.toThrow('authentication failed');
 });
 
 test('what is wrong is refused, and root stays while access control is on', async () => {

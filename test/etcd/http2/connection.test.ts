@@ -112,6 +112,19 @@ describe('the start and the end', () => {
     expect(outcomeOf(rig.ask(headers(1, END)))).toBe('1 ok');
   });
 
+  test('a stop serves the streams that cross its first GOAWAY', async () => {
+    const { rig } = opened(echo);
+    const warned = rig.connection.warnOfStop('stopping');
+    const frames = rig.ask(headers(1, 0), data(1, END));
+    const [sent] = ofType(FRAME.ping, frames);
+    rig.ask(frame(FRAME.ping, FLAG.ack, 0, sent?.payload));
+    await warned;
+    rig.connection.goAway('stopping');
+    const notices = ofType(FRAME.goAway, [...frames, ...rig.ask()]);
+    expect(notices.map(({ payload }) => payload.readUInt32BE())).toEqual([2 ** 31 - 1, 1]);
+    expect(outcomeOf(frames)).toBe('1 ok');
+  });
+
   test('after GOAWAY, open streams finish, later ones are not read, and no error takes it back', () => {
     const { rig, streams } = opened(echo);
     rig.ask(headers(1, 0));

@@ -139,7 +139,7 @@ describe('a write', () => {
       if (sent[at + 3] === 7) lastStreams.add(sent.readUInt32BE(at + 9));
     }
     expect([...resets].filter((code) => code in CODE_OF_RESET)).toEqual([]);
-    expect([...lastStreams]).toEqual([1]);
+    expect([...lastStreams]).toEqual([2 ** 31 - 1, 1]);
   });
 });
 
@@ -164,20 +164,33 @@ describe.each(['Watch', 'LeaseKeepAlive'] as const)('a %s stream is opened again
     },
   );
 
-  test('when its token is over its rate, or gets other rules, but not when it is removed', async () => {
+  test('when its token is over its rate, or loses a right, but not when it is removed', async () => {
     const port = await servePort({ isGuarded: true });
     await port.createToken({ name: 'app', rules: RULES, ratePerSecond: 1 });
     const first = open(port, name, AS_APP);
     await port.untilMetric('streams', 1);
     expect(await reopenedAt(open(port, name, AS_APP))).toContain('too many requests');
-    await port.write({ type: 'tokenChange', name: 'app', rules: RULES.toReversed() });
+    first.stream.write(request);
+    await once(first.stream, 'readable');
+    await port.write({ type: 'tokenChange', name: 'app', rules: [{ allow: 'read', keys: 'b' }] });
     expect(await reopenedAt(first)).toContain('rules of the token');
+    await port.write({ type: 'tokenChange', name: 'app', rules: RULES });
     port.time.ms += 1000;
     const last = open(port, name, AS_APP);
     await port.untilMetric('streams', 1);
     await port.write({ type: 'tokenDelete', name: 'app' });
     expect(await last.ended()).toEqual(FAILURES.invalidToken);
     expect(port.reached).toContain('ratePerSecond');
+  });
+
+  test('when access control begins, so that its client can sign in', async () => {
+    const port = await servePort();
+    const call = open(port, name);
+    await port.untilMetric('streams', 1);
+    await port.ask('UserAdd', { name: 'root', password: 'r' });
+    await port.ask('UserGrantRole', { user: 'root', role: 'root' });
+    await port.ask('AuthEnable', {});
+    expect(await reopenedAt(call)).toContain('has been enabled');
   });
 
   test('when a request stalls, and when the port closes', async () => {

@@ -43,7 +43,7 @@ for request, metadata, why in [(b'x' * 3000000, [], 'too large'), (b'', [('a', '
     assert why in error.details(), error`,
 } as const;
 
-function findPython(): string | undefined {
+export function findPython(): string | undefined {
   return PYTHONS.find((python) => spawnSync(python, ['-c', 'import etcd3']).status === 0);
 }
 

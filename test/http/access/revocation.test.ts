@@ -113,11 +113,18 @@ describe.each(Object.entries({ ...STREAMS, ...WAITING }))('%s', (_, request) => 
     other.socket.destroy();
   });
 
-  test('ends when the rules of its token change', async () => {
+  test('ends when its token loses a right that it needs, and not for another change', async () => {
     await turnOn(http.replica);
     const mine = await open(request, 'mine');
     await hasBegun(mine, request);
-    await changeToken(http.replica, 'mine', [{ allow: 'read', keys: 'k1' }]);
+    await changeToken(
+      http.replica,
+      'mine',
+      ADMIN_RULES.filter((rule) => !('access' in rule)),
+    );
+    await call(http.port, 'GET', '/livez');
+    expect(mine.isClosed()).toBe(false);
+    await changeToken(http.replica, 'mine', [{ allow: 'read', keys: 'k2' }]);
     expect(await ends(mine)).toBe(true);
   });
 

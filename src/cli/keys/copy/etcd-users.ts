@@ -2,6 +2,7 @@
  * Copies etcd's roles with their permissions, and its users with their roles, through Synod's etcd port.
  * etcd gives no passwords away, not even their hashes.
  */
+import { randomUUID } from 'node:crypto';
 import { type JsonObject, listIn, objectOf } from '../../../client/json.ts';
 import { CommandError, EXIT } from '../../../process/exit-status.ts';
 import { amount } from '../../progress.ts';
@@ -28,7 +29,8 @@ const KINDS = {
     revoke: (role: string, perm: JsonObject): Change => ['RoleRevokePermission', { ...perm, role }],
   },
   users: {
-    add: (name: string): Change => ['UserAdd', { name, options: { no_password: true } }],
+    // Nobody learns this password. With `no_password`, the operator could never set one.
+    add: (name: string): Change => ['UserAdd', { name, password: randomUUID() }],
     grant: (user: string, { role }: JsonObject): Change => ['UserGrantRole', { user, role }],
     revoke: (name: string, { role }: JsonObject): Change => ['UserRevokeRole', { name, role }],
   },

@@ -1,0 +1,28 @@
+/** A user may list leases only if it may read all of their keys, as in etcd. A token has a rule for that. */
+import { mayReadKey, type Rules } from '../../kv/access/rules.ts';
+import { heldRange, keyOfHeld } from '../../kv/leases/lease-records.ts';
+import type { LeaseId } from '../../kv/lifetime.ts';
+import type { Walk } from '../range-scan.ts';
+
+interface HiddenKeySearch {
+  readonly walk: Pick<Walk, 'end' | 'start' | 'take'>;
+  /** The result of the walk. */
+  readonly hasFound: () => boolean;
+}
+
+/** `leases` are sorted. `undefined` if the caller may list them whatever their keys are. */
+export function hiddenKeySearch(
+  rules: Rules | undefined,
+  leases: readonly LeaseId[],
+): HiddenKeySearch | undefined {
+  const [first, last] = [leases[0], leases.at(-1)];
+  const isUser = rules !== undefined && rules.some((rule) => 'ownKeysOnly' in rule);
+  if (!isUser || first === undefined || last === undefined) return undefined;
+  let hasFound = false;
+  const take: Walk['take'] = ({ entries, next }) => {
+    hasFound = entries.some(({ key }) => !mayReadKey(rules, keyOfHeld(key)));
+    return hasFound ? undefined : next;
+  };
+  const walk = { start: heldRange(first).start, end: heldRange(last).end, take };
+  return { walk, hasFound: () => hasFound };
+}

@@ -1,0 +1,85 @@
+/**
+ * The certificates that clients have shown to a port. A handshake judges a certificate only once, so
+ * its connection is closed when it expires or its CA is removed. The client's next handshake then
+ * shows a renewed one, or learns what is wrong.
+ */
+import type { X509Certificate } from 'node:crypto';
+import type { TLSSocket } from 'node:tls';
+import { DAY_MS, dateText, type Validity, validityOf, warnBeforeMs } from './validity.ts';
+
+const NAMES = new WeakMap<object, string>();
+const PROBLEMS = new WeakMap<object, string>();
+const MAX_WARNINGS = 10;
+
+/** The common name of a trusted certificate. One with several names has none. */
+export function clientNameOf(socket: object): string | undefined {
+  return NAMES.get(socket);
+}
+
+/** Why the certificate of a connection that is served all the same names nobody. */
+export function certificateProblemOf(socket: object): string | undefined {
+  return PROBLEMS.get(socket);
+}
+
+export function noteCertificateProblem(socket: object, why: string): void {
+  PROBLEMS.set(socket, why);
+}
+
+export class ClientCertificates {
+  readonly #open = new Map<TLSSocket, X509Certificate>();
+  /** By subject: those that are near their end. A daily job counts as using its certificate. */
+  readonly #expiring = new Map<string, { readonly untilMs: number; readonly seenAtMs: number }>();
+
+  get warnings(): readonly string[] {
+    for (const [subject, { seenAtMs }] of this.#expiring) {
+      if (Date.now() - seenAtMs > DAY_MS) this.#expiring.delete(subject);
+    }
+    return Array.from(this.#expiring, ([subject, { untilMs }]) => {
+      const end = `${untilMs < Date.now() ? 'expired' : 'expires'} on ${dateText(untilMs)}`;
+      return `the client certificate of ${subject} ${end}: renew it, and let the client load the new one`;
+    });
+  }
+
+  /**
+   * Call it only if a CA of the port has signed the certificate. A peer is no user: it warns of its own
+   * certificate, and keeps its connection past the end, because its messages are signed anyway.
+   */
+  add(socket: TLSSocket, certificate: X509Certificate, isUser: boolean): void {
+    this.#open.set(socket, certificate);
+    socket.once('close', () => this.#open.delete(socket));
+    if (!isUser) return;
+    const name: unknown = socket.getPeerCertificate().subject?.CN;
+    if (typeof name === 'string') NAMES.set(socket, name);
+    else PROBLEMS.set(socket, 'it needs exactly one common name');
+    const subject = JSON.stringify(name ?? certificate.serialNumber);
+    this.#expiring.delete(subject);
+    this.#watchExpiry(socket, subject, validityOf(certificate));
+  }
+
+  /** Also closes connections whose signer is an intermediate CA, whose own signer may have gone. */
+  replaceCas(before: readonly X509Certificate[], after: readonly X509Certificate[]): void {
+    const kept = new Set(after.map(({ fingerprint256 }) => fingerprint256));
+    const removed = before.filter(({ fingerprint256 }) => !kept.has(fingerprint256));
+    if (removed.length === 0) return;
+    for (const [socket, certificate] of this.#open) {
+      const isIssuer = (ca: X509Certificate): boolean => certificate.checkIssued(ca);
+      if (removed.some(isIssuer) || !after.some(isIssuer)) socket.destroy();
+    }
+  }
+
+  #watchExpiry(socket: TLSSocket, subject: string, validity: Validity): void {
+    const untilMs = validity.validUntilMs;
+    const warnAtMs = untilMs - warnBeforeMs(validity);
+    let timer: NodeJS.Timeout | undefined;
+    const check = (): void => {
+      const nowMs = Date.now();
+      if (nowMs >= untilMs) return void socket.destroy();
+      const hasRoom = this.#expiring.has(subject) || this.#expiring.size < MAX_WARNINGS;
+      if (nowMs >= warnAtMs && hasRoom) this.#expiring.set(subject, { untilMs, seenAtMs: nowMs });
+      const nextMs = nowMs < warnAtMs ? warnAtMs : untilMs;
+      timer = setTimeout(check, Math.min(nextMs - nowMs, DAY_MS / 2)).unref();
+    };
+    socket.once('close', () => clearTimeout(timer));
+    check();
+  }
+}

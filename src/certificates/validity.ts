@@ -1,0 +1,26 @@
+/** When a certificate is valid, and from when on its end deserves a warning. */
+import type { X509Certificate } from 'node:crypto';
+
+export const DAY_MS = 86_400_000;
+/** Earlier than this before its end, a certificate causes no warning. */
+export const WARN_BEFORE_MS = 14 * DAY_MS;
+/** Certificates that live for hours are renewed when less than this of their life is left. */
+const WARN_SHARE = 0.2;
+
+export interface Validity {
+  readonly validFromMs: number;
+  readonly validUntilMs: number;
+}
+
+export function validityOf({ validFrom, validTo }: X509Certificate): Validity {
+  return { validFromMs: Date.parse(validFrom), validUntilMs: Date.parse(validTo) };
+}
+
+/** In UTC, to the minute: `2026-12-24 07:00 UTC`. */
+export function dateText(atMs: number): string {
+  return `${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+}
+
+export function warnBeforeMs({ validFromMs, validUntilMs }: Validity): number {
+  return Math.min(WARN_BEFORE_MS, WARN_SHARE * (validUntilMs - validFromMs));
+}

@@ -1,0 +1,26 @@
+/** The host `::` stands for all addresses of IPv6 and IPv4, also on a kernel without IPv6. */
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import type { Config } from '../config/config.ts';
+
+export async function withUsableHosts(config: Config): Promise<Config> {
+  const { client, etcd, peer } = config.listen;
+  if (![client, etcd, peer].some(({ host }) => host === '::') || (await hasIpv6())) return config;
+  return { ...config, listen: { client: onIpv4(client), etcd: onIpv4(etcd), peer: onIpv4(peer) } };
+}
+
+function onIpv4<Address extends { readonly host?: string | undefined }>(address: Address): Address {
+  return address.host === '::' ? { ...address, host: '0.0.0.0' } : address;
+}
+
+async function hasIpv6(): Promise<boolean> {
+  const server = createServer((socket) => socket.destroy());
+  try {
+    await once(server.listen(0, '::'), 'listening');
+    server.close();
+    return true;
+  } catch (error) {
+    // Any other error is for the real ports to report.
+    return !(error instanceof Error && 'code' in error && error.code === 'EAFNOSUPPORT');
+  }
+}

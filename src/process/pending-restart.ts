@@ -1,0 +1,65 @@
+/** Tells the operator which settings differ from those that the running replica started with. */
+import { isDeepStrictEqual } from 'node:util';
+import { rereadProblem } from '../config/config-file.ts';
+import { loadConfig, type LoadedConfig, type RunnableConfig } from '../config/config.ts';
+import type { ConfigSources } from '../config/setting-sources.ts';
+
+export class PendingRestart {
+  warnings: readonly string[] = [];
+  readonly files: readonly string[];
+  readonly #sources: ConfigSources;
+  readonly #started: object;
+
+  constructor(sources: ConfigSources, started: RunnableConfig) {
+    this.files = [started.file, started.config.adminTokenFile].filter((file) => file !== undefined);
+    this.#sources = sources;
+    this.#started = fixedPartOf(started);
+  }
+
+  /** Reads the configuration again, unless a part of it came through a pipe. */
+  check(): void {
+    if (this.files.some((file) => rereadProblem(file) !== undefined)) return;
+    const loaded = loadAgain(this.#sources);
+    if (loaded.type !== 'config') return;
+    const names = differences(this.#started, fixedPartOf(loaded), []).join(', ');
+    this.warnings = names === '' ? [] : [`restart this replica to apply the change of ${names}`];
+  }
+}
+
+export function loadAgain(sources: ConfigSources): LoadedConfig {
+  try {
+    return loadConfig({ ...sources, isReload: true });
+  } catch (error) {
+    return { type: 'refused', problems: [String(error)] };
+  }
+}
+
+/** What cannot change while the replica runs. No restart changes the members of a cluster. */
+function fixedPartOf({ adminToken, config, secrets }: RunnableConfig): object {
+  const [client, peer] = [config.tls.client, config.tls.peer].map(
+    (port) => port && { requireCertificate: port.requireCertificate },
+  );
+  return {
+    ...config,
+    members: undefined,
+    quorums: undefined,
+    secretFile: secrets.secret !== undefined,
+    previousSecretFile: undefined,
+    adminTokenFile: undefined,
+    'the admin token': adminToken,
+    log: { ...config.log, level: undefined },
+    tls: { client, peer },
+  };
+}
+
+function differences(a: unknown, b: unknown, path: readonly string[]): string[] {
+  if (isDeepStrictEqual(a, b)) return [];
+  if (!isGroup(a) || !isGroup(b)) return [path.join('.')];
+  return Object.keys({ ...a, ...b }).flatMap((name) =>
+    differences(a[name], b[name], [...path, name]),
+  );
+}
+
+function isGroup(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
