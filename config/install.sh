@@ -4,12 +4,30 @@
 #
 #   sudo sh FOLDER/install.sh [PACKED_FILE]
 #
-# With the file of `npm pack`, it installs Synod itself too, and restarts a replica that runs.
+# With the file of `npm pack`, it installs Synod itself too. It restarts a running replica for a new
+# version, setting, admin token or unit; certificates and the secret only need a reload.
 set -eu
+# The service must be able to read what npm installs, and sudo may have left these out of the path.
+umask 022
+PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/sbin
 
 fail() {
   echo "install.sh: $1" >&2
   exit 1
+}
+
+# Waits up to $2 seconds for a 200 from /$1 of the replica. Probes need no TLS.
+probe() {
+  node -e '
+    const [, name, seconds] = process.argv;
+    const settings = JSON.parse(fs.readFileSync("/etc/synod/config.json", "utf8").trim());
+    const { host: bound = "127.0.0.1", port = 7600 } = settings.listen?.client ?? {};
+    const host = ["::", "0.0.0.0"].includes(bound) ? "127.0.0.1" : bound;
+    const again = () => setTimeout(ask, 100);
+    const judge = (response) => (response.resume().statusCode === 200 ? process.exit(0) : again());
+    const ask = () => http.get({ host, port, path: "/" + name }, judge).on("error", again);
+    setTimeout(() => process.exit(1), seconds * 1000);
+    ask();' "$1" "$2"
 }
 
 here=$(dirname "$0")
@@ -32,7 +50,20 @@ command -v synod > /dev/null || fail 'Synod is not installed: give the file of n
 synod serve --config "$here/config.json" --check
 
 id synod > /dev/null 2>&1 || useradd --system --home-dir /var/lib/synod --shell /usr/sbin/nologin synod
-install -d /etc/synod
+node -e '
+  const [, uid, gid] = process.argv.map(Number);
+  process.exit(child_process.spawnSync("synod", ["version"], { uid, gid, cwd: "/" }).status ?? 1);
+' "$(id -u synod)" "$(id -g synod)" ||
+  fail 'the user synod cannot run Synod: make Node and the package readable for all users'
+install -d -m 755 /etc/synod
+# A file, so that the restart is not forgotten if this script is interrupted.
+pending=/etc/synod/restart-pending
+[ $# = 0 ] && cmp -s "$here/config.json" /etc/synod/config.json &&
+  cmp -s "$here/admin-token" /etc/synod/admin-token &&
+  cmp -s "$here/synod.service" /etc/systemd/system/synod.service || touch $pending
+# The next machine must not restart before this one serves again.
+goal=livez
+if [ -e $pending ] && systemctl is-active --quiet synod && probe readyz 2; then goal=readyz; fi
 install -m 600 -o synod "$here/secret" "$here/admin-token" "$here/replica.key" /etc/synod
 install -m 644 "$here/config.json" "$here/ca.crt" "$here/replica.crt" /etc/synod
 ln -sfn /var/lib/synod /etc/synod/data
@@ -40,15 +71,12 @@ install -m 644 "$here/synod.service" /etc/systemd/system
 systemctl daemon-reload
 if ! systemctl is-active --quiet synod; then
   systemctl enable --now synod
-elif [ $# = 1 ]; then
+elif [ -e $pending ]; then
+  echo 'Restarting the replica to apply the change.'
   systemctl restart synod
 else
   systemctl reload synod
 fi
-node -e '
-  const { host, port } = JSON.parse(fs.readFileSync("/etc/synod/config.json")).listen.client;
-  const ask = () =>
-    net.connect(port, host, () => process.exit(0)).on("error", () => setTimeout(ask, 100));
-  setTimeout(() => process.exit(1), 120_000);
-  ask();' || fail 'the replica has not opened its port after two minutes: see "journalctl -u synod"'
+rm -f $pending
+probe $goal 120 || fail "/$goal of the replica still fails after two minutes: see \"journalctl -u synod\""
 echo "The replica runs, and \"journalctl -u synod\" shows its log. You can delete $here."

@@ -23,7 +23,7 @@ data:
   config.json: |
     {
       "dataDir": "/data/replica",
-      "listen": { "client": { "host": "0.0.0.0" }, "peer": { "host": "0.0.0.0" } },
+      "listen": { "client": { "host": "::" }, "peer": { "host": "::" } },
       "secretFile": "/etc/synod/secrets/secret",
       "adminTokenFile": "/etc/synod/secrets/admin-token",
       "members": [

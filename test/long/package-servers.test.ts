@@ -21,7 +21,8 @@ const TRIAL = `
 const LIMIT_MS = 300_000;
 
 const REPLACED = {
-  sudo: 'exec "$@"',
+  // As on a hardened machine.
+  sudo: 'umask 027; PATH="$FOLDER/bin:/usr/sbin:/usr/bin:/sbin:/bin" exec "$@"',
   ssh: `
     machine=$1; shift
     pid=$(cat "$FOLDER/$machine.pid")
@@ -38,6 +39,10 @@ const REPLACED = {
       daemon-reload) exit ;;
       is-active) exec test -e "$HOME/$3.pid" ;;
       reload) exec kill -HUP "$(cat "$HOME/$2.pid")" ;;
+      restart)
+        kill "$(cat "$HOME/$2.pid")"
+        while grep -qs '^State:.[^Z]' "/proc/$(cat "$HOME/$2.pid")/status"; do sleep 0.1; done
+        set -- enable --now "$2" ;;
     esac
     [ "$1 $2" = 'enable --now' ]
     unit="/etc/systemd/system/$3.service"
@@ -142,6 +147,10 @@ test('the guides lead from bare machines to a secured cluster, and through its r
     restore,
     'eventually grep verified home/10.0.0.1/synod-backup.log',
     'ssh 10.0.0.5 cmp 10.0.0.5/secret /etc/synod/secret',
+    // A changed setting is in force when the script ends.
+    `ssh 10.0.0.5 "sed -i '0,/.caFile/s//\\"requireCertificate\\": true, &/' 10.0.0.5/config.json"`,
+    'ssh 10.0.0.5 sudo sh 10.0.0.5/install.sh',
+    'synod put a b --endpoints 10.0.0.5 2>&1 | grep "needs a certificate"',
     // A machine keeps its own replica.
     'if ssh 10.0.0.1 sh ../10.0.0.2/10.0.0.2/install.sh; then exit 1; fi',
     // If another replica than 2 leads in the end, this shows why.

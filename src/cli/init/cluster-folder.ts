@@ -4,7 +4,7 @@
  *     operator/   the CA with its key, the secret and the admin token. It stays with the operator
  *     HOST/       all that one machine needs
  */
-import { randomBytes } from 'node:crypto';
+import { randomBytes, X509Certificate } from 'node:crypto';
 import {
   copyFileSync,
   existsSync,
@@ -87,9 +87,7 @@ export class ClusterFolder {
     for (const name of ['ca.crt', 'secret', 'admin-token'] as const) {
       copyFileSync(this.operatorFile(name), path.join(folder, name));
     }
-    for (const name of ['synod.service', 'install.sh']) {
-      writeFileSync(path.join(folder, name), readFileSync(new URL(name, SHIPPED)));
-    }
+    for (const name of ['synod.service', 'install.sh'] as const) this.copyShipped(folder, name);
     const config = JSON.stringify(configOf(machine, members, hasEtcd), undefined, 2);
     writeFileSync(path.join(folder, 'config.json'), `${config}\n`);
   }
@@ -103,6 +101,39 @@ export class ClusterFolder {
     }
   }
 
+  copyShipped(folder: string, name: 'install.sh' | 'synod.service'): void {
+    writeFileSync(path.join(folder, name), readFileSync(new URL(name, SHIPPED)));
+  }
+
+  /** Renews what `synod certs --user` has made with this CA, and returns the files. */
+  async renewUsers(): Promise<readonly string[]> {
+    const operator = path.join(this.path, 'operator');
+    const ca = readCertificate(this.operatorFile('ca.crt'));
+    const files = readdirSync(operator).filter((file) =>
+      /^(?!(?:ca|client)\.crt$).+\.crt$/.test(file),
+    );
+    const users = files.flatMap((file) => {
+      const certificate = readCertificate(path.join(operator, file));
+      const user: unknown = certificate.toLegacyObject().subject?.CN;
+      const isOfUser =
+        !certificate.ca &&
+        certificate.subjectAltName === undefined &&
+        certificate.verify(ca.publicKey);
+      return isOfUser && typeof user === 'string' ? [{ user, name: path.parse(file).name }] : [];
+    });
+    for (const user of users) {
+      const made = await makeCertificates(operator, { hosts: [], mayReplace: true, ...user });
+      if (made.type === 'refused') throw new UsageError(made.problem);
+    }
+    return users.map(({ name }) => path.join(operator, `${name}.crt`));
+  }
+
+  hasCurrentSecret(folder: string): boolean {
+    return readFileSync(path.join(folder, 'secret')).equals(
+      readFileSync(this.operatorFile('secret')),
+    );
+  }
+
   replaceSecret(folders: Iterable<string>): void {
     this.#draw('secret');
     for (const folder of folders) {
@@ -114,5 +145,14 @@ export class ClusterFolder {
   #draw(name: 'admin-token' | 'secret'): void {
     const text = `${randomBytes(SECRET_BYTES).toString('hex')}\n`;
     writeFileSync(this.operatorFile(name), text, { mode: PRIVATE_FILE });
+  }
+}
+
+function readCertificate(file: string): X509Certificate {
+  const bytes = readFileSync(file);
+  try {
+    return new X509Certificate(bytes);
+  } catch {
+    throw new UsageError(`${file} contains no valid certificate`, 'repair it, or move it away');
   }
 }

@@ -2,7 +2,10 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { connect } from '../../client/client.ts';
+import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { isLoopback } from '../../config/loopback.ts';
+import type { Config } from '../../config/settings-schema.ts';
+import { messageOf } from '../../config/unknown-values.ts';
 import { SYNOD } from '../../dev/called-as.ts';
 import { MAX_MEMBERS } from '../../paxos/membership.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
@@ -21,6 +24,8 @@ export interface InitOptions {
   readonly add?: string;
   readonly renew?: 'certificates' | 'secret';
 }
+
+const ASK_MS = 5_000;
 
 export async function init(hosts: readonly string[], options: InitOptions, out: Output) {
   const { add, dir, renew } = options;
@@ -89,12 +94,7 @@ async function create(
 async function addMachine(folder: ClusterFolder, host: string, out: Output): Promise<void> {
   const configs = [...folder.read().values()];
   const wanted = parseMachine(host, 0);
-  const urls = configs.flatMap(({ members }) => members.map(({ clientUrl }) => clientUrl));
-  const client = connect([...new Set(urls)], {
-    token: readFileSync(folder.operatorFile('admin-token'), 'utf8'),
-    ca: readFileSync(folder.operatorFile('ca.crt'), 'utf8'),
-  });
-  const status = await client.cluster.status().finally(() => void client.close());
+  const status = await askCluster(folder, configs);
   const members = status.members.map(({ clientUrl, id, peerUrl }) => ({ id, peerUrl, clientUrl }));
   const ids = [...members.map(({ id }) => id), ...configs.map(({ replicaId }) => replicaId)];
   const machine = { ...wanted, id: Math.max(...ids) + 1 };
@@ -112,13 +112,56 @@ async function addMachine(folder: ClusterFolder, host: string, out: Output): Pro
   out.line(`\nThen:  ${SYNOD} members add ${member.id} ${member.peerUrl} ${member.clientUrl}`);
 }
 
-async function renewFiles(folder: ClusterFolder, what: string, out: Output): Promise<void> {
-  const machines = [...folder.read()].flatMap(([place, { members, replicaId }]) =>
-    members.filter(({ id }) => id === replicaId).map((own) => [place, machineOf(own)] as const),
+/** The latest membership that any replica knows: one that was removed, or is cut off, has an old one. */
+async function askCluster(
+  folder: ClusterFolder,
+  configs: readonly Config[],
+): Promise<ClusterStatus> {
+  const urls = configs.flatMap(({ members }) => members.map(({ clientUrl }) => clientUrl));
+  const token = readFileSync(folder.operatorFile('admin-token'), 'utf8');
+  const ca = readFileSync(folder.operatorFile('ca.crt'), 'utf8');
+  const failures: unknown[] = [];
+  const asked = [...new Set(urls)].map(async (url) => {
+    const client = connect(url, { token, ca, timeoutMs: ASK_MS });
+    const status = await client.cluster
+      .status()
+      .catch((error: unknown) => void failures.push(error));
+    await client.close();
+    return status === undefined || status.members.length === 0 ? [] : [status];
+  });
+  const [latest] = (await Promise.all(asked)).flat().toSorted((a, b) => b.epoch - a.epoch);
+  if (latest !== undefined) return latest;
+  throw (
+    failures[0] ??
+    new CommandError(EXIT.notDone, 'the cluster is not founded yet', ['start all of its replicas'])
   );
+}
+
+/** It works without the cluster too, because expired certificates make that unreachable. */
+async function renewFiles(folder: ClusterFolder, what: string, out: Output): Promise<void> {
+  const configs = folder.read();
+  const status = await askCluster(folder, [...configs.values()]).catch((error: unknown) => {
+    out.note(`Warning: the cluster did not name its members (${messageOf(error)}).`);
+    out.note('  If one of these machines was removed, delete its folder and do not install it.');
+  });
+  const machines = [...configs].flatMap(([place, { members, replicaId }]) => {
+    // A folder that an earlier renewal has left out has an old secret.
+    const known = status?.members ?? (folder.hasCurrentSecret(place) ? members : []);
+    const own = known.find(({ id }) => id === replicaId);
+    if (own !== undefined)
+      return [[place, machineOf(members.find(({ id }) => id === replicaId) ?? own)] as const];
+    out.note(
+      `Left out ${place}: replica ${replicaId} is not a member. Delete the folder; "init --add" writes a new one.`,
+    );
+    return [];
+  });
+  const users = what === 'secret' ? [] : await folder.renewUsers();
   if (what === 'secret') folder.replaceSecret(machines.map(([place]) => place));
   else for (const [place, machine] of machines) await folder.issueCertificate(place, machine);
+  for (const [place] of machines) folder.copyShipped(place, 'install.sh');
   out.line(`Renewed the ${what} in ${folder.path}.`);
+  if (users.length > 0) out.line('Give each of these to its user, with the new key beside it:');
+  for (const file of users) out.line(`  ${file}`);
   const remote = machines.filter(([, { host }]) => !isLoopback(host));
   if (remote.length > 0) out.line('Install each folder again. The replicas keep running:');
   for (const [place, machine] of remote) out.line(`  ${installCommand(place, machine)}`);

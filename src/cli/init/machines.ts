@@ -72,8 +72,7 @@ export function folderOf({ host, port }: Machine): string {
 /** Its paths are relative, so the folder works wherever it is put. */
 export function configOf(machine: Machine, members: readonly Member[], hasEtcd: boolean): object {
   const { host: name, id, port } = machine;
-  const everywhere = isIP(name) === 6 ? '::' : '0.0.0.0';
-  const host = isLoopback(name) ? name : everywhere;
+  const host = isLoopback(name) ? name : '::';
   const own = { certFile: 'replica.crt', keyFile: 'replica.key', caFile: 'ca.crt' };
   return {
     replicaId: id,
