@@ -24,6 +24,11 @@ test('/ui leads to /ui/, also behind a proxy with a path of its own', async () =
   expect(await (await fetch(`${http.url}/ui`)).text()).toContain('<title>Synod</title>');
 });
 
+test.each(['/', '/ui', '/ui/', '/docs'])('the page %s ignores the query', async (page) => {
+  const headers = { accept: 'text/html' };
+  expect((await fetch(`${http.url}${page}?utm_source=x&y`, { headers })).status).toBe(200);
+});
+
 test('the web UI may load only from its own replica, and no other page may frame it', async () => {
   const { headers } = await call(http.port, 'GET', '/ui/');
   expect(headers.get('content-type')).toBe('text/html; charset=utf-8');

@@ -11,6 +11,7 @@ import { expect, test } from 'vitest';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { LogOutput } from '../../src/process/log-output.ts';
 import { makeFolder, openPipe, type Pipe } from '../support/pipe.ts';
+import { WITHOUT_DEV_FULL } from '../support/platform.ts';
 
 const LINES = 10_000;
 const SMALL_BYTES = 262_144;
@@ -50,9 +51,10 @@ test('without a reader, lines are dropped', () => {
   expect(output.dropped).toBe(1);
 });
 
-test.each([false, true])(
+test.for([false, true])(
   'on a full disk, lines are dropped (blocking writes: %s)',
-  async (blocks) => {
+  async (blocks, { skip }) => {
+    skip(...WITHOUT_DEV_FULL);
     const fd = openSync('/dev/full', constants.O_WRONLY);
     const output = new LogOutput({ fd, blocks }, report);
     for (const line of [1, 2]) {

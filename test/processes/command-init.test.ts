@@ -1,4 +1,5 @@
 /** `synod init`, contexts, and the commands that an operator uses on such a cluster. */
+import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -6,6 +7,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { freeBasePort } from './launcher.ts';
 import { SynodCommand } from './synod-command.ts';
+import { WITH_ONE_LOOPBACK } from '../support/platform.ts';
 
 function operator() {
   const cwd = mkdtempSync(path.join(tmpdir(), 'synod-init-'));
@@ -29,7 +31,10 @@ function operator() {
   return { cwd, output, run, serve };
 }
 
-test('three addresses become a secured cluster that needs no flag, and a fourth joins', async () => {
+test('three addresses become a secured cluster that needs no flag, and a fourth joins', async ({
+  skip,
+}) => {
+  skip(...WITH_ONE_LOOPBACK);
   const { cwd, output, run, serve } = operator();
   const port = await freeBasePort();
   await serve(await output(`init 127.0.0.1:${port} 127.0.0.2:${port} 127.0.0.3:${port}`));
@@ -69,6 +74,52 @@ test('three addresses become a secured cluster that needs no flag, and a fourth 
   const isVoter = async () => /\n4\tfollower/.exec(await output('member list')) ?? undefined;
   await waitFor(isVoter, { what: 'fourth voter', limitMs: 60_000 });
   expect((await output('context sync')).split(',')).toHaveLength(4);
+
+  await output('members remove 1 --yes');
+  const secrets = () =>
+    [1, 2, 4].map((id) => readFileSync(file(`127.0.0.${id}-${port}/secret`), 'utf8'));
+  const [old] = secrets();
+  expect((await run('init --renew secret')).stderr).toContain('replica 1 is not a member');
+  expect(secrets().map((secret) => secret === old)).toEqual([true, false, false]);
+});
+
+test('status and health name a missing founder, and a change that waits for a restart', async () => {
+  const { cwd, output, run, serve } = operator();
+  const port = await freeBasePort();
+  const said = await output(`init 127.0.0.1:${port} 127.0.0.1:${port + 10}`);
+  await serve(/serve --config .*/.exec(said)?.[0] ?? '');
+  expect((await run('status')).stderr).toContain('waiting for replica 2');
+  const file = (name: string) => path.join(cwd, `synod-cluster/127.0.0.1-${port}`, name);
+  const config = JSON.parse(readFileSync(file('config.json'), 'utf8'));
+  config.tls.client.requireCertificate = true;
+  writeFileSync(file('config.json'), JSON.stringify(config));
+  writeFileSync(file('admin-token'), 'b'.repeat(64));
+  const warned = async () => {
+    const ran = await run(`health --json --endpoints 127.0.0.1:${port}`);
+    return ran.stdout.includes('restart this replica') ? JSON.parse(ran.stdout) : undefined;
+  };
+  const { checks, warnings } = await waitFor(warned, {
+    what: 'warning',
+    limitMs: 60_000,
+    everyMs: 1_000,
+  });
+  expect(checks[0]).toMatchObject({ ok: false, detail: expect.stringContaining('is not ready') });
+  expect(warnings.join()).toContain('change of tls.client.requireCertificate, the admin token');
+});
+
+test('the certificates of users are renewed too, even while the cluster is down', async () => {
+  const { cwd, output, run } = operator();
+  await output(`init 127.0.0.1:${await freeBasePort()}`);
+  await output('certs synod-cluster/operator --user alice@example.com --days 1');
+  const file = 'synod-cluster/operator/alice@example.com.crt';
+  expect(await run('init --renew certificates')).toMatchObject({
+    status: 0,
+    stdout: expect.stringContaining(file),
+    stderr: expect.stringContaining('did not name its members'),
+  });
+  const { subject, validTo } = new X509Certificate(readFileSync(path.join(cwd, file)));
+  expect(subject).toBe('CN=alice@example.com');
+  expect(Date.parse(validTo) - Date.now()).toBeGreaterThan(360 * 86_400_000);
 });
 
 test.for([
@@ -96,8 +147,10 @@ test('init overwrites no cluster, and contexts are added, chosen and removed', a
   const first = secret();
   expect(await run('init db1 db2 db3')).toMatchObject({ status: 1 });
   expect(secret()).toBe(first);
-  await output('init --renew secret');
-  expect(secret()).not.toBe(first);
+  const { listen } = JSON.parse(
+    readFileSync(path.join(cwd, 'synod-cluster/db1/config.json'), 'utf8'),
+  );
+  expect([listen.client.host, listen.peer.host]).toEqual(['::', '::']);
   const target = async (env = {}) =>
     /https?:\/\/[\w.]+/.exec((await run('get a --curl', env)).stdout)?.[0];
   await output('context add test --endpoints other');

@@ -5,7 +5,7 @@
  */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -14,10 +14,10 @@ import { freePorts } from '../../src/dev/processes/ports.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { sharedCluster } from '../support/cluster.ts';
 import { type Ended, MAIN, SynodCommand } from './synod-command.ts';
+import { WITHOUT_DEV_FULL } from '../support/platform.ts';
 
 const clusterOf = sharedCluster({ replicas: 1 });
 const endpoint = (): string => clusterOf().replica(1).clientUrl;
-const hasFullDevice = existsSync('/dev/full');
 let folder = '';
 let backup = Buffer.alloc(0);
 
@@ -180,9 +180,10 @@ describe('standard output', () => {
     expect(await shell('synod export | true')).toMatchObject(failure(1, /export is incomplete/));
   });
 
-  test.runIf(hasFullDevice).each(['get a', 'members', 'export', 'backup -', 'serve --help'])(
+  test.for(['get a', 'members', 'export', 'backup -', 'serve --help'])(
     '%s says that the disk is full',
-    async (words) => {
+    async (words, { skip }) => {
+      skip(...WITHOUT_DEV_FULL);
       const message =
         /^synod: cannot write to standard output: the disk is full.*\n( {2}the .*\n)?$/;
       expect(await shell(`synod ${words} > /dev/full`)).toMatchObject(failure(1, message));

@@ -20,6 +20,7 @@ import { waitFor } from '../../src/dev/processes/wait.ts';
 import type { FileSettings } from '../../src/embed/replica.ts';
 import type * as Server from '../../src/embed/server.ts';
 import { freeBasePort } from './launcher.ts';
+import { SynodCommand } from './synod-command.ts';
 
 const { connect, startCluster, startReplica, Unavailable }: typeof Server = await import(
   path.resolve('dist/embed/server.js')
@@ -148,6 +149,26 @@ describe('startReplica', () => {
     expect([failures, lines.at(-1)]).toEqual([['it ended with SIGKILL'], 'shut down']);
   });
 
+  test('works under `node --watch`, and keeps its data after `chdir` and a crash', async () => {
+    const given = { ...(await settings()), dataDir: 'relative' };
+    writeFileSync(
+      path.join(project, 'watched.js'),
+      `import { startCluster, startReplica } from 'synod';
+      await (await startCluster()).close();
+      const settings = ${JSON.stringify(given)};
+      const replica = await startReplica(settings);
+      await startReplica({ ...settings, dataDir: 'other' }).catch(({ message }) => console.log(message));
+      await replica.client.put('a', 'kept');
+      process.chdir('node_modules');
+      process.kill(replica.pid, 'SIGKILL');
+      console.log((await replica.client.get('a', { timeoutMs: 60_000 }))?.text);
+      await replica.close();`,
+    );
+    const program = start(['--watch', 'watched.js']);
+    await until('end', () => /(Completed|Failed) running/.test(program.output));
+    expect(program.output).toMatch(/in use[^]*\nkept\n/);
+  });
+
   test('refuses wrong settings, and its type has the settings of the server', async () => {
     const wrong = { ...(await settings()), datadir: 'x' };
     await expect(startReplica(wrong)).rejects.toThrow(/datadir: unknown setting.*dataDir/);
@@ -156,7 +177,42 @@ describe('startReplica', () => {
   });
 });
 
+test('`synod health` fails over the endpoints of two clusters', async () => {
+  await using one = await startCluster();
+  await using other = await startCluster();
+  const synod = new SynodCommand([...one.endpoints, ...other.endpoints]);
+  expect(await synod.run(['health'])).toMatchObject({
+    status: 8,
+    stdout: expect.stringContaining('different clusters'),
+  });
+});
+
 describe('the examples', () => {
+  test('the Paxos driver survives its leader, installs a snapshot and restarts', async () => {
+    const port = await freeBasePort();
+    const run = (id: number) => start(['paxos-driver.js', `${id}`], { BASE_PORT: `${port}` });
+    const ask = (id: number, key: number, init?: RequestInit) =>
+      until('response', async () => {
+        const response = await fetch(`http://127.0.0.1:${port + id}/${key}`, init);
+        const text = await response.text();
+        return response.status < 500 && { text, by: portOf(response.url) - port };
+      });
+    const put = (id: number, key: number) => ask(id, key, { method: 'PUT', body: `v${key}` });
+    const drivers = [1, 2, 3].map(run);
+    const { by: leader } = await put(1, 0);
+    drivers[leader - 1]?.child.kill('SIGKILL');
+    for (let key = 1; key <= 110; key += 1) await put((leader % 3) + 1, key);
+    const returned = run(leader);
+    expect((await ask(leader, 110)).text).toBe('v110');
+    await until('snapshot', () => returned.output.includes('installed a snapshot'));
+    await put(leader, 111);
+    for (const { child } of [returned, ...drivers]) child.kill('SIGKILL');
+    await Promise.all([returned, ...drivers].map(({ ended }) => ended));
+    for (const id of [1, 2, 3]) run(id);
+    for (let key = 0; key <= 111; key += 1)
+      expect((await ask((key % 3) + 1, key)).text).toBe(`v${key}`);
+  });
+
   test.for([...blocks.keys()])('block %i of the docs prints what its comments say', async (at) => {
     const program = start([`block-${at}.js`]);
     const printed = [...(blocks[at] ?? '').matchAll(/^console\.log.* \/\/ (.*)$/gm)];

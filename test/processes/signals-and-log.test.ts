@@ -9,8 +9,12 @@ import { makeFolder as makePlace, openPipe } from '../support/pipe.ts';
 import { freeBasePort, makeFolder } from './launcher.ts';
 import { LIMIT_MS, SingleReplica } from './single-replica.ts';
 import { SynodCommand } from './synod-command.ts';
+import { WITHOUT_DEV_FULL } from '../support/platform.ts';
 
-test('a replica with a full log disk serves, counts dropped lines, and ends normally', async () => {
+test('a replica with a full log disk serves, counts dropped lines, and ends normally', async ({
+  skip,
+}) => {
+  skip(...WITHOUT_DEV_FULL);
   const options = { logFile: '/dev/full' };
   const replica = new SingleReplica(makeFolder(), await freeBasePort(), options);
   await replica.ready();
@@ -119,38 +123,38 @@ test('SIGUSR1 does not open the debugger', async () => {
   expect(replica.wholeLog()).not.toMatch(/debugger|inspector/i);
 });
 
-test('SIGTERM to `npm start` ends the replica gracefully', async () => {
-  const place = makePlace();
-  for (const name of ['dist', 'node_modules'])
-    symlinkSync(path.resolve(name), path.join(place, name));
-  copyFileSync('package.json', path.join(place, 'package.json'));
-  const port = await freeBasePort();
-  const clientUrl = `http://127.0.0.1:${port}`;
-  const members = [{ id: 1, peerUrl: `http://127.0.0.1:${port + 1}`, clientUrl }];
-  const config = path.join(place, 'config.json');
-  const listen = { client: { port }, peer: { port: port + 1 } };
-  writeFileSync(config, JSON.stringify({ replicaId: 1, dataDir: makeFolder(), listen, members }));
-  const npm = spawn('npm', ['start', '--', '--config', config], {
-    cwd: place,
-    detached: true,
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  let output = '';
-  npm.stdout.setEncoding('utf8').on('data', (text: string) => {
-    output += text;
-  });
-  const ended = new Promise((resolve) => npm.once('close', resolve));
-  onTestFinished(() => {
-    if (npm.exitCode === null && npm.pid !== undefined) process.kill(-npm.pid, 'SIGKILL');
-  });
-  const isReady = async () => ((await fetch(`${clientUrl}/readyz`)).ok ? true : undefined);
-  await waitFor(isReady, { what: 'ready replica', limitMs: LIMIT_MS });
-  npm.kill('SIGTERM');
-  // npm may end before the replica, but the output ends with the replica.
-  await ended;
-  expect(output).toContain('"msg":"shut down"');
-  await expect(fetch(`${clientUrl}/livez`)).rejects.toThrow('fetch failed');
-});
+test.each(['start', 'cluster'])(
+  'after SIGTERM, `npm run %s` waits for a graceful stop',
+  async (script) => {
+    const place = makePlace();
+    for (const name of ['dist', 'node_modules'])
+      symlinkSync(path.resolve(name), path.join(place, name));
+    copyFileSync('package.json', path.join(place, 'package.json'));
+    const port = await freeBasePort();
+    const clientUrl = `http://127.0.0.1:${port}`;
+    const members = [{ id: 1, peerUrl: `http://127.0.0.1:${port + 1}`, clientUrl }];
+    const config = path.join(place, 'config.json');
+    const listen = { client: { port }, peer: { port: port + 1 } };
+    writeFileSync(config, JSON.stringify({ replicaId: 1, dataDir: makeFolder(), listen, members }));
+    const words =
+      script === 'start' ? ['--config', config] : ['--port', `${port}`, '--data', makeFolder()];
+    const npm = spawn('npm', ['run', script, '--', ...words], {
+      cwd: script === 'start' ? place : '.',
+      detached: true,
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    npm.stdout.resume();
+    const ended = new Promise((resolve) => npm.once('exit', resolve));
+    onTestFinished(() => {
+      if (npm.exitCode === null && npm.pid !== undefined) process.kill(-npm.pid, 'SIGKILL');
+    });
+    const isReady = async () => ((await fetch(`${clientUrl}/readyz`)).ok ? true : undefined);
+    await waitFor(isReady, { what: 'ready replica', limitMs: LIMIT_MS });
+    npm.kill('SIGTERM');
+    expect(await ended).toBe(0);
+    await expect(fetch(`${clientUrl}/livez`)).rejects.toThrow('fetch failed');
+  },
+);
 
 function fill(writer: number): void {
   const bytes = Buffer.alloc(4096, 'x');

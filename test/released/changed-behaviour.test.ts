@@ -13,6 +13,16 @@
  * - `Defragment` freed nothing (test/storage/engine/reclaimer.test.ts).
  * - A replica that had diverged served its own state again (test/host/diverged.test.ts).
  * - A follower that was far behind was ready (test/replica/reads/read-readiness.test.ts).
+ * - A lock was released without aborting its signal, and `observe` showed a key that no holder of the
+ *   lock stood behind (test/client/locks.test.ts).
+ * - `synod/paxos` ignored what it did not understand (test/embed/paxos.test.ts).
+ * - A certificate outlasted its date and its CA (test/certificates/tls-server.test.ts). On the etcd
+ *   port, one of no user got "user name is empty" (test/processes/client-certificates.test.ts).
+ * - Any user listed all leases, any user could get a password, and the same password or a wider rule
+ *   ended calls (test/etcd/auth/user-service.test.ts).
+ * - gRPC-Web was applied (test/etcd/listener/metadata.test.ts).
+ * - `synod health` passed over two clusters (test/processes/embed.test.ts) and over a replica that was
+ *   not ready, and `init --renew` served removed machines (test/processes/command-init.test.ts).
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';

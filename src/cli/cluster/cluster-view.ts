@@ -36,7 +36,12 @@ export async function viewCluster(session: Session): Promise<ClusterStatus> {
  */
 export function bestOf(views: readonly (ClusterStatus | undefined)[]): ClusterStatus | undefined {
   const known = views.filter((view) => view !== undefined);
-  return known.find(isFromLeader) ?? known.find(({ leader }) => leader !== null) ?? known[0];
+  return (
+    known.find(isFromLeader) ??
+    known.find(({ leader }) => leader !== null) ??
+    known.find(({ members }) => members.length > 0) ??
+    known[0]
+  );
 }
 
 function isFromLeader({ leader, replica }: ClusterStatus): boolean {
@@ -90,7 +95,9 @@ async function largestQuorum(session: Session, view: ClusterStatus): Promise<num
   }
 }
 
-export function votersSentence({ all, answering, spare }: Voters): string {
+export function votersSentence({ all, answering, spare }: Voters, view: ClusterStatus): string {
+  // A replica that is starting knows no members, but it knows whom it waits for.
+  if (all === 0) return `Replica ${view.replica} does not serve: ${view.reasons.join('; ')}.`;
   const count = `${answering} of ${all} ${all === 1 ? 'voter answers' : 'voters answer'}`;
   if (spare < 0) {
     const missing = spare === -1 ? 'one more voter' : `${-spare} more voters`;

@@ -17,17 +17,16 @@ export async function health({ session }: Call<object>): Promise<number> {
   const { endpoints, out } = session;
   const views = await Promise.all(endpoints.map((endpoint) => viewFrom(session, endpoint)));
   const view = bestOf(views);
-  const checks: Check[] = endpoints.map((endpoint, at) => ({
-    check: endpoint,
-    ok: views[at] !== undefined,
-    detail: views[at] === undefined ? 'does not answer' : `replica ${views[at].replica} answers`,
-  }));
+  const checks = [
+    ...endpoints.map((endpoint, at) => endpointCheck(endpoint, views[at])),
+    ...sameClusterChecks(endpoints, views),
+  ];
   if (view !== undefined) {
     const voters = await countVoters(session, view);
     const isServing = view.leader !== null && voters.spare >= 0;
     checks.push(
       { check: 'leader', ok: view.leader !== null, detail: leaderOf(view) },
-      { check: 'quorum', ok: isServing, detail: votersSentence(voters) },
+      { check: 'quorum', ok: isServing, detail: votersSentence(voters, view) },
       ...memberChecks(view),
     );
   }
@@ -40,6 +39,25 @@ export async function health({ session }: Call<object>): Promise<number> {
     for (const warning of warnings) out.note(`Warning: ${warning}`);
   }
   return isHealthy ? EXIT.done : EXIT.unhealthy;
+}
+
+function endpointCheck(check: string, view: ClusterStatus | undefined): Check {
+  if (view === undefined) return { check, ok: false, detail: 'does not answer' };
+  const state = view.ready ? 'answers' : `is not ready: ${view.reasons.join('; ')}`;
+  return { check, ok: view.ready, detail: `replica ${view.replica} ${state}` };
+}
+
+function sameClusterChecks(
+  endpoints: readonly string[],
+  views: readonly (ClusterStatus | undefined)[],
+): readonly Check[] {
+  const ids = new Set(views.flatMap((view) => view?.clusterId ?? []));
+  if (ids.size <= 1) return [];
+  const groups = [...ids].map(
+    (id) => `${endpoints.filter((_, at) => views[at]?.clusterId === id).join(', ')} in ${id}`,
+  );
+  const detail = `the endpoints belong to different clusters (${groups.join('; ')}): give clients those of one only`;
+  return [{ check: 'cluster', ok: false, detail }];
 }
 
 /** Some things only the replica itself knows, such as that its disk is slow. */

@@ -19,10 +19,12 @@ export async function status({ session }: Call<object>): Promise<void> {
     HEAD,
     view.members.map((member) => rowOf(member, view)),
   );
-  out.note(votersSentence(await countVoters(session, view)));
+  out.note(votersSentence(await countVoters(session, view), view));
   if (view.leader === null) out.note('No replica leads at the moment.');
   const reports = await reportsIfBehind(session, view);
   for (const member of view.members) {
+    if (member.reachable && member.memory === 'full')
+      out.note(`The memory for keys of replica ${member.id} is full.`);
     const catchUp = catchUpOf(member, view.members, reports);
     if (catchUp !== undefined) out.note(catchUpSentence(member.id, catchUp));
   }

@@ -276,8 +276,9 @@ function serveOpenApi(exchange: HttpExchange): void {
   );
 }
 
+/** Like the web UI, it ignores the query. */
 function serveDocs(exchange: HttpExchange): void {
-  expectNoInput(exchange);
+  expectNoBody(exchange);
   exchange.allowCaching();
   const { pages, replica } = exchange.context;
   const headers = [

@@ -1,10 +1,13 @@
-/** The web UI at `/ui/`: the cluster to look at, and Paxos to learn. */
+/**
+ * The web UI at `/ui/`: the cluster to look at, and Paxos to learn. Pages ignore the query, because
+ * mail programs and chats add their own parameters to links.
+ */
 import type { FastifyInstance } from 'fastify';
 import type { HttpExchange } from '../exchange.ts';
 import { codingFor, COURSE, type WebUiFile } from './files.ts';
 import { Problem } from '../problem.ts';
 import { OF_LOCAL_READ, type PathParameter, type RouteSpec } from '../route-spec.ts';
-import { expectNoInput } from '../request/body.ts';
+import { expectNoBody } from '../request/body.ts';
 import { route } from '../router.ts';
 
 export async function webUiRoutes(app: FastifyInstance): Promise<void> {
@@ -98,7 +101,7 @@ const SECURITY = [
 
 /** The way is relative, so that it also works behind a proxy that adds a path of its own. */
 function serveRedirect(exchange: HttpExchange): void {
-  expectNoInput(exchange);
+  expectNoBody(exchange);
   exchange.respond(308, exchange.context.replica.store.revision, ['Location', 'ui/'], '');
 }
 
@@ -107,12 +110,12 @@ function serveHome(exchange: HttpExchange): void {
   if (exchange.request.headers.accept?.includes('text/html') !== true) {
     throw notFound('there is no such path: /docs lists all paths, and /ui/ is the web UI');
   }
-  expectNoInput(exchange);
+  expectNoBody(exchange);
   exchange.respond(302, exchange.context.replica.store.revision, ['Location', 'ui/'], '');
 }
 
 function serveFile(exchange: HttpExchange): void {
-  expectNoInput(exchange);
+  expectNoBody(exchange);
   const { context, target } = exchange;
   const respond = (file: WebUiFile | undefined): void => {
     if (file === undefined) exchange.refuse(notFound('the web UI has no such file: it is at /ui/'));

@@ -173,7 +173,6 @@ export function queryCases(): readonly BadInputCase[] {
       '/livez',
       '/readyz',
       '/metrics',
-      '/docs',
       '/openapi.json',
       '/v1/limits',
       '/v1/traffic',

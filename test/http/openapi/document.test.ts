@@ -84,7 +84,9 @@ describe('the document', () => {
 describe('the parameters of a route', () => {
   const reading = ROUTES.filter(({ method }) => method !== 'HEAD');
 
-  test.each(reading)('$method $path: these query parameters, and no others', async (route) => {
+  const ofPrograms = reading.filter(({ path }) => !/^\/(?:$|ui|docs)/.test(path));
+
+  test.each(ofPrograms)('$method $path: these query parameters, and no others', async (route) => {
     const { bytes: _, target } = requestOf(route, { query: '?no-such-parameter' });
     const { example, query } = route.spec;
     const response = await call(http.port, route.method, target, {

@@ -141,7 +141,8 @@ const OF_ANY: Readonly<Record<number, ResponseSetup>> = {
       replica.leaderId = 2;
     },
   },
-  400: { query: '?no-such-parameter' },
+  // Pages for browsers ignore the query, but take no body.
+  400: { query: '?no-such-parameter', body: '{}' },
   401: { isAnonymous: true, prepare: (replica) => void turnOn(replica) },
   403: {
     headers: bearer('helpless'),

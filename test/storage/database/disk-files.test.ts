@@ -12,6 +12,7 @@ import { spansOf } from '../../../src/storage/database/read-spans.ts';
 import { DiskFullError, StorageError } from '../../../src/storage/database/storage-error.ts';
 import { change, list, read, whole } from '../file-calls.ts';
 import { bytes } from '../records.ts';
+import { WITHOUT_DEV_FULL } from '../../support/platform.ts';
 
 const isLinux = process.platform === 'linux';
 let root: string;
@@ -107,7 +108,8 @@ it('reads ranges that are close to each other with one system call', () => {
   expect(spans.map(({ members }) => members.length)).toEqual([300, 1, 1]);
 });
 
-it.runIf(isLinux)('reports a full disk as such, and a failed sync for good', async () => {
+it('reports a full disk as such, and a failed sync for good', async ({ skip }) => {
+  skip(...WITHOUT_DEV_FULL);
   await write('a');
   symlinkSync('/dev/full', join(folder, 'full'));
   await expect(write('full')).rejects.toThrow(DiskFullError);

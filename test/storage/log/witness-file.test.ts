@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openWitnessFile, type WitnessFile } from '../../../src/storage/log/witness-file.ts';
+import { WITHOUT_DEV_FULL } from '../../support/platform.ts';
 
 const INCARNATION = 'fedcba9876543210fedcba9876543210';
 const PAGE_BYTES = 4096;
@@ -135,7 +136,8 @@ describe('the witness of a log', () => {
     expect(await found('0'.repeat(32))).toBeUndefined();
   });
 
-  it('reports a failed write, and writes nothing afterwards', async () => {
+  it('reports a failed write, and writes nothing afterwards', async ({ skip }) => {
+    skip(...WITHOUT_DEV_FULL);
     const witness = open(INCARNATION, '/dev/full');
     witness.note(1);
     witness.note(2);
