@@ -30,6 +30,7 @@ const NAMES = [
   'tools',
   'nghttp',
   'python',
+  'credentials',
   'haproxy',
   'nginx',
   'answers',
@@ -62,6 +63,7 @@ const EPILOGUE = `Parts:
   tools        users and roles, snapshots, probes and metrics, beside etcd
   nghttp       nghttp and h2load, without TLS and with it
   python       Python's etcd3 on grpcio
+  credentials  passwords and certificates, with etcdctl and Python
   haproxy      etcdctl through HAProxy
   nginx        etcdctl through nginx
   answers      JSON requests to Synod and to etcd; the answers are compared
