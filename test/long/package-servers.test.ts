@@ -48,6 +48,7 @@ const REPLACED = {
     unit="/etc/systemd/system/$3.service"
     of() { sed -n "s/^$1=-\\{0,1\\}//p" "$unit"; }
     set -a
+    PATH=/usr/local/bin:$PATH
     for file in $(of EnvironmentFile); do [ ! -e "$file" ] || . "$file"; done
     install -d -m 700 -o synod "/var/lib/$(of StateDirectory)"
     setpriv --reuid="$(of User)" --regid="$(of Group)" --clear-groups $(of ExecStart) \\
