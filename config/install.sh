@@ -62,8 +62,9 @@ pending=/etc/synod/restart-pending
   cmp -s "$here/admin-token" /etc/synod/admin-token &&
   cmp -s "$here/synod.service" /etc/systemd/system/synod.service || touch $pending
 # The next machine must not restart before this one serves again.
-goal=livez
-if [ -e $pending ] && systemctl is-active --quiet synod && probe readyz 2; then goal=readyz; fi
+if [ -e $pending ] && systemctl is-active --quiet synod && probe readyz 2; then echo readyz > $pending; fi
+if [ -s $pending ]; then goal=readyz; else goal=livez; fi
+if cmp -s "$here/secret" /etc/synod/secret; then secret=same; else secret=new; fi
 install -m 600 -o synod "$here/secret" "$here/admin-token" "$here/replica.key" /etc/synod
 install -m 644 "$here/config.json" "$here/ca.crt" "$here/replica.crt" /etc/synod
 ln -sfn /var/lib/synod /etc/synod/data
@@ -71,12 +72,16 @@ install -m 644 "$here/synod.service" /etc/systemd/system
 systemctl daemon-reload
 if ! systemctl is-active --quiet synod; then
   systemctl enable --now synod
+elif [ -e $pending ] && [ $secret = new ]; then
+  # After a restart it would no longer know the old secret, which its peers may still use.
+  systemctl reload synod
+  fail 'the new secret is in force, but the other changes need a restart: run this script again once every machine has the new secret'
 elif [ -e $pending ]; then
   echo 'Restarting the replica to apply the change.'
   systemctl restart synod
 else
   systemctl reload synod
 fi
-rm -f $pending
 probe $goal 120 || fail "/$goal of the replica still fails after two minutes: see \"journalctl -u synod\""
+rm -f $pending
 echo "The replica runs, and \"journalctl -u synod\" shows its log. You can delete $here."

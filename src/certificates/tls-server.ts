@@ -63,12 +63,20 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
     respond(socket, refuse(refusal, addressOf(socket)));
   };
   const opening = new Map<string, Socket>();
+  const closeOpening = (): void => {
+    for (const socket of opening.values()) socket.destroy();
+    opening.clear();
+  };
   const terminator = createTerminator(tls, {
     ALPNProtocols: [...protocols],
     handshakeTimeout: HANDSHAKE_MS,
     requestCert: asks(),
   });
+  let { ca } = tls.context;
   const stopListening = tls.onReplaced(() => {
+    // A handshake under way would still trust the old CAs.
+    if (ca !== tls.context.ca) closeOpening();
+    ({ ca } = tls.context);
     renewTerminator(terminator, tls);
     Object.assign(terminator, { requestCert: asks() });
   });
@@ -145,8 +153,7 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
 
   return () => {
     stopListening();
-    for (const socket of opening.values()) socket.destroy();
-    opening.clear();
+    closeOpening();
   };
 }
 

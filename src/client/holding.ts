@@ -89,7 +89,7 @@ export class Holding implements Holder {
     try {
       await this.#renewal.stop();
       this.#renewal.signal.throwIfAborted();
-      await this.beforeRelease?.();
+      await this.beforeRelease?.().catch(unlessUnreachable);
       await this.#sendRelease();
     } finally {
       this.#unregister();

@@ -79,7 +79,14 @@ function openSocket(url: URL, { lookup, tls }: ConnectOptions): Socket {
   if (!isSecure) return connect(address).setNoDelay();
   const name = isIP(host) === 0 ? { servername: host } : {};
   const options = { ...address, ...name, ...tls?.context };
-  return process.getBuiltinModule('node:tls').connect(options).setNoDelay();
+  const socket = process.getBuiltinModule('node:tls').connect(options).setNoDelay();
+  return socket.once('secureConnect', () => {
+    // The connection ends if the CA of the peer is removed.
+    const certificate = socket.getPeerX509Certificate();
+    if (options.ca !== tls?.context.ca)
+      socket.destroy(new Error('the CAs changed during the handshake'));
+    else if (certificate !== undefined) tls?.clients.add(socket, certificate, false);
+  });
 }
 
 /** For the log. undici calls a response that is cut off a violation of HTTP, without a code. */

@@ -204,3 +204,14 @@ test.each(['resigns', 'disappears'])(
     await Promise.all([observed.return(), told]);
   },
 );
+
+test('a leader that may no longer delete its key still resigns', async () => {
+  const { store } = await startStore({
+    fetch: async (url, init) =>
+      init.method === 'DELETE' && url.includes('/kv/')
+        ? new Response('', { status: 403 })
+        : fetch(url, init),
+  });
+  await (await store.elect('leader', 'anna')).release();
+  await expect(store.locks.get('leader')).rejects.toMatchObject({ code: 'lock_free' });
+});

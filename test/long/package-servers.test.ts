@@ -152,6 +152,9 @@ test('the guides lead from bare machines to a secured cluster, and through its r
     `ssh 10.0.0.5 "sed -i '0,/.caFile/s//\\"requireCertificate\\": true, &/' 10.0.0.5/config.json"`,
     'ssh 10.0.0.5 sudo sh 10.0.0.5/install.sh',
     'synod put a b --endpoints 10.0.0.5 2>&1 | grep "needs a certificate"',
+    // A restart would cut off a replica whose secret is new, so that is left for a second run.
+    `ssh 10.0.0.5 'cd 10.0.0.5; echo >> config.json; sed -i s/^/0/ secret'`,
+    'ssh 10.0.0.5 sudo sh 10.0.0.5/install.sh 2>&1 | grep "need a restart"',
     // A machine keeps its own replica.
     'if ssh 10.0.0.1 sh ../10.0.0.2/10.0.0.2/install.sh; then exit 1; fi',
     // If another replica than 2 leads in the end, this shows why.

@@ -129,7 +129,7 @@ function passesOwnTest(folder: string, variables: NodeJS.ProcessEnv): void {
 async function servesSecured(folder: string, given: NodeJS.ProcessEnv): Promise<void> {
   const variables = { ...given, XDG_CONFIG_HOME: path.join(folder, 'config') };
   const port = await freeBasePort();
-  const hosts = [1, 2, 3].map((last) => `127.0.0.${last}:${port}`);
+  const hosts = [0, 10, 20].map((offset) => `127.0.0.1:${port + offset}`);
   const said = sh(folder, `npx synod init ${hosts.join(' ')}`, variables);
   const commands = said.match(/synod serve .*/g) ?? [];
   expect(commands).toHaveLength(3);

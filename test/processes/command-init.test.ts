@@ -76,6 +76,7 @@ test('three addresses become a secured cluster that needs no flag, and a fourth 
   expect((await output('context sync')).split(',')).toHaveLength(4);
 
   await output('members remove 1 --yes');
+  await output(`get app/b --endpoints 127.0.0.4:${port}`);
   const secrets = () =>
     [1, 2, 4].map((id) => readFileSync(file(`127.0.0.${id}-${port}/secret`), 'utf8'));
   const [old] = secrets();

@@ -59,6 +59,16 @@ describe('two replicas with TLS', () => {
     expect(textsOf(one) + textsOf(two)).toBe('');
   });
 
+  it('stop sending to a peer whose CA is removed', async () => {
+    const [old, next] = [await TestCa.create('Old'), await TestCa.create('Next')];
+    const tls = portTls(await old.certify());
+    const [one] = await pair([tls, portTls(await old.certify())]);
+    await until(() => one.network.isLinked(2));
+    tls.replace(tls.settings, portTls(await next.certify()).certificate);
+    await until(() => !one.network.isLinked(2));
+    expect(one.network.send(2, heartbeat(1))).toBe(false);
+  });
+
   it('work together if only one of them has moved to TLS yet', async () => {
     const ca = await TestCa.create();
     const files = await ca.certify();

@@ -25,7 +25,7 @@ export interface InitOptions {
   readonly renew?: 'certificates' | 'secret';
 }
 
-const ASK_MS = 5_000;
+const ASK_MS = 3_000;
 
 export async function init(hosts: readonly string[], options: InitOptions, out: Output) {
   const { add, dir, renew } = options;
@@ -92,9 +92,10 @@ async function create(
 
 /** The members may have changed since the folder was written, so the cluster is asked. */
 async function addMachine(folder: ClusterFolder, host: string, out: Output): Promise<void> {
-  const configs = [...folder.read().values()];
+  const byFolder = folder.read();
+  const configs = [...byFolder.values()];
   const wanted = parseMachine(host, 0);
-  const status = await askCluster(folder, configs);
+  const status = await askCluster(folder, byFolder);
   const members = status.members.map(({ clientUrl, id, peerUrl }) => ({ id, peerUrl, clientUrl }));
   const ids = [...members.map(({ id }) => id), ...configs.map(({ replicaId }) => replicaId)];
   const machine = { ...wanted, id: Math.max(...ids) + 1 };
@@ -112,35 +113,40 @@ async function addMachine(folder: ClusterFolder, host: string, out: Output): Pro
   out.line(`\nThen:  ${SYNOD} members add ${member.id} ${member.peerUrl} ${member.clientUrl}`);
 }
 
-/** The latest membership that any replica knows: one that was removed, or is cut off, has an old one. */
+/**
+ * Asks one machine after the other, the newest first, until one is ready. A replica that was removed or
+ * is cut off may know an old membership, and should not see the admin token without need.
+ */
 async function askCluster(
   folder: ClusterFolder,
-  configs: readonly Config[],
+  configs: ReadonlyMap<string, Config>,
 ): Promise<ClusterStatus> {
-  const urls = configs.flatMap(({ members }) => members.map(({ clientUrl }) => clientUrl));
+  const machines = [...configs]
+    .flatMap(([, { members, replicaId }]) => members.filter(({ id }) => id === replicaId))
+    .toSorted((a, b) => b.id - a.id);
   const token = readFileSync(folder.operatorFile('admin-token'), 'utf8');
   const ca = readFileSync(folder.operatorFile('ca.crt'), 'utf8');
-  const failures: unknown[] = [];
-  const asked = [...new Set(urls)].map(async (url) => {
-    const client = connect(url, { token, ca, timeoutMs: ASK_MS });
-    const status = await client.cluster
-      .status()
-      .catch((error: unknown) => void failures.push(error));
-    await client.close();
-    return status === undefined || status.members.length === 0 ? [] : [status];
-  });
-  const [latest] = (await Promise.all(asked)).flat().toSorted((a, b) => b.epoch - a.epoch);
-  if (latest !== undefined) return latest;
-  throw (
-    failures[0] ??
-    new CommandError(EXIT.notDone, 'the cluster is not founded yet', ['start all of its replicas'])
-  );
+  let failure: unknown = new CommandError(EXIT.notDone, 'no replica is ready', [
+    'see why:  synod health',
+  ]);
+  for (const { clientUrl } of machines) {
+    const client = connect(clientUrl, { token, ca, timeoutMs: ASK_MS });
+    try {
+      const status = await client.cluster.status();
+      if (status.ready) return status;
+    } catch (error) {
+      failure = error;
+    } finally {
+      await client.close();
+    }
+  }
+  throw failure;
 }
 
 /** It works without the cluster too, because expired certificates make that unreachable. */
 async function renewFiles(folder: ClusterFolder, what: string, out: Output): Promise<void> {
   const configs = folder.read();
-  const status = await askCluster(folder, [...configs.values()]).catch((error: unknown) => {
+  const status = await askCluster(folder, configs).catch((error: unknown) => {
     out.note(`Warning: the cluster did not name its members (${messageOf(error)}).`);
     out.note('  If one of these machines was removed, delete its folder and do not install it.');
   });

@@ -193,7 +193,12 @@ function serveAcquire(exchange: HttpExchange): void {
   if (redirectsToLeader(exchange)) return;
   readJson(exchange, ACQUIRE.body.schema, ({ ticket, ttl: ttlMs, wait = 0 }, body) => {
     const { limits, replica } = exchange.context;
-    const waitMs = Math.min(wait, limits.waitMs);
+    const stays = prefersToStayQueued(exchange) && replica.status().level >= LOCK_TICKETS;
+    const waitMs = Math.min(
+      wait,
+      limits.waitMs,
+      stays && ticket === undefined ? FIRST_TICKET_MS : Infinity,
+    );
     // The place must stay in the queue until the wait here is certainly over.
     const queuedMs = waitMs === 0 ? 0 : waitMs + limits.requestMs;
     const operation = {
@@ -207,11 +212,10 @@ function serveAcquire(exchange: HttpExchange): void {
       if (answer.type === 'lockHeld') return respondHeld(exchange, name, answer);
       if (answer.type !== 'lockQueued') throw new Error(`unexpected answer: ${answer.type}`);
       const { revision, waiter } = answer;
-      const stays = prefersToStayQueued(exchange) && replica.status().level >= LOCK_TICKETS;
       const next = stays
         ? formatTicket({ position: positionOf(operation, revision), waiter })
         : undefined;
-      const isBrief = stays && (ticket === undefined || exchange.isReplayed);
+      const isBrief = stays && exchange.isReplayed;
       const place = { name, waiter, idempotency, ticket: next };
       waitInQueue(exchange, isBrief ? Math.min(waitMs, FIRST_TICKET_MS) : waitMs, place);
     });
