@@ -4,9 +4,10 @@
  */
 import { randomFill } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { open, rm, stat, statfs } from 'node:fs/promises';
+import { open, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { freeSpaceOf } from './free-space.ts';
 
 /** Released when the disk counts as full, so that deletes have space. */
 export const DELETE_RESERVE = 'reserve';
@@ -27,8 +28,8 @@ export async function releaseReservesForStart(root: string): Promise<boolean> {
   const paths = [DELETE_RESERVE, START_RESERVE].map((name) => join(root, name)).filter(existsSync);
   if (paths.length === 0) return false;
   // The disk monitor reports a disk that cannot be measured.
-  const counts = await statfs(root).catch(() => undefined);
-  if (counts === undefined || counts.bavail * counts.bsize >= START_BYTES) return false;
+  const freeBytes = await freeSpaceOf(root)().catch(() => Infinity);
+  if (freeBytes >= START_BYTES) return false;
   for (const path of paths) await rm(path, { force: true });
   return true;
 }
