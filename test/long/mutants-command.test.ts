@@ -73,8 +73,8 @@ describe('npm run mutants', () => {
   });
 
   test('a surviving mutant is a failure', () => {
-    const { status, text } = run('--only', 'M46', '--seeds', '1', '--baseline', '0');
-    expect(text).toContain('0 of 1 killed as expected; M46 survived');
+    const { status, text } = run('--only', 'M79', '--seeds', '1', '--baseline', '0');
+    expect(text).toContain('0 of 1 killed as expected; M79 survived');
     expect(status).toBe(1);
   });
 
