@@ -59,7 +59,7 @@ const SETTINGS = [
   'tsconfig.build.json',
   'tsconfig.client.json',
 ];
-const LOOK_MS = 100;
+const POLL_MS = 100;
 const ADVICE = 'Run this, and then repeat your command:\n  npm ci --include=dev && npm run build';
 
 const unknown = process.argv.slice(2).find((word) => !/^--if-(possible|needed)$/.test(word));
@@ -128,7 +128,7 @@ function byName(a, b) {
 /** When several replicas start at once, one builds and the others wait. */
 function buildAlone() {
   mkdirSync(DIST, { recursive: true });
-  while (!lock()) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOOK_MS);
+  while (!lock()) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, POLL_MS);
   try {
     return isOnlyIfNeeded && isCurrent() ? 0 : build();
   } finally {

@@ -18,7 +18,7 @@ import { toError } from './config/unknown-values.ts';
 import { Credentials } from './process/credentials.ts';
 import { rehearseElection } from './process/election-rehearsal.ts';
 import { PendingRestart } from './process/pending-restart.ts';
-import { openTls, ownAddresses, tlsComplaints } from './process/port-certificates.ts';
+import { openTls, ownAddresses, tlsValidationErrors } from './process/port-certificates.ts';
 import { onEndSignals, reload } from './process/signals.ts';
 import { complain } from './process/log-output.ts';
 import { type Log, openLog } from './process/log.ts';
@@ -86,11 +86,14 @@ function refuse(problems: readonly string[]): void {
 async function check(config: Config): Promise<void> {
   const opened = await openTls(config);
   if (opened.type === 'refused') return refuse(opened.problems);
-  const complaints = tlsComplaints(opened.ports, ownAddresses(config));
-  const broken = complaints.filter(({ isBroken }) => isBroken);
+  const validationErrors = tlsValidationErrors(opened.ports, ownAddresses(config));
+  const broken = validationErrors.filter(({ isBroken }) => isBroken);
   if (broken.length > 0) return refuse(broken.map(({ text }) => text));
   process.stdout.write(`the configuration of replica ${config.replicaId} is valid\n`);
-  const warnings = [...complaints.map(({ text }) => text), ...memoryWarningsAtStart(config.limits)];
+  const warnings = [
+    ...validationErrors.map(({ text }) => text),
+    ...memoryWarningsAtStart(config.limits),
+  ];
   for (const text of warnings) process.stdout.write(`warning: ${text}\n`);
 }
 

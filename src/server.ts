@@ -38,9 +38,9 @@ import { type DiskMonitor, openDiskMonitor } from './storage/directory/disk-moni
 import { releaseReservesForStart } from './storage/directory/reserve-file.ts';
 import { type LogOpened, openAcceptorLog } from './storage/log/log-recovery.ts';
 import { type OpeningOptions, openStateStore } from './storage/state/state-recovery.ts';
-import type { Room } from './storage/state/state.ts';
+import type { Capacity } from './storage/state/state.ts';
 import { openHttpNetwork, type HttpNetwork } from './transport/http-network.ts';
-import type { MoveRoom } from './transport/messages/probe-messages.ts';
+import type { MigrationCapacity } from './transport/messages/probe-messages.ts';
 import type { Figures } from './transport/messages/report-schema.ts';
 import { NO_KNOWN_WRITES } from './transport/network.ts';
 import { SYSTEM_TIMERS } from './transport/timers.ts';
@@ -261,7 +261,7 @@ function openNetwork(parts: Parts): Promise<HttpNetwork> {
     onLimit: (limit) => parts.monitor.onLimit(limit, 'peer'),
     listen: config.listen.peer,
     peers: config.members,
-    extraMs: () => parts.host?.replica?.patience.extraMs ?? 0,
+    extraMs: () => parts.host?.replica?.adaptiveTimeout.extraMs ?? 0,
     handlers: {
       onMessage(from, message, said) {
         parts.monitor.hear(from, message);
@@ -290,7 +290,7 @@ function openNetwork(parts: Parts): Promise<HttpNetwork> {
       },
     },
     etcdUrl: config.listen.etcd.port === undefined ? undefined : () => ownEtcdUrl(parts),
-    moveRoom: () => moveRoomOf(parts),
+    moveRoom: () => migrationCapacityOf(parts),
     report: () => parts.api?.reports.own(),
     onLinkChange: (change) => {
       const { fields, text } = linkLine(change);
@@ -350,9 +350,9 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
       ...network.warnings(),
       ...monitor.warnings,
     ],
-    askRoom: (member, done) => {
-      if (member === config.replicaId) done(moveRoomOf(parts));
-      else network.fetchMoveRoom(member, done);
+    askCapacity: (member, done) => {
+      if (member === config.replicaId) done(migrationCapacityOf(parts));
+      else network.fetchMigrationCapacity(member, done);
     },
     hasAdminToken: adminToken !== undefined,
     clock: CLOCK,
@@ -395,7 +395,7 @@ function openStorage(parts: Parts, genesis: Membership, done: StorageOpened): vo
     historyRevisions: config.limits.historyRevisions,
     historyBytes: config.limits.historyBytes,
     longBytes: () => directory.longBytes,
-    move: {
+    migration: {
       firstLevel: levelOf(genesis),
       room: () => roomOf(parts),
       log: (level, text) => logger[level](text),
@@ -437,12 +437,12 @@ function figuresOf({ diskSpace, events, host, monitor }: Parts): Figures {
   };
 }
 
-function moveRoomOf(parts: Parts): MoveRoom {
-  const needs = parts.host?.replica?.store.move?.needs ?? null;
+function migrationCapacityOf(parts: Parts): MigrationCapacity {
+  const needs = parts.host?.replica?.store.migration?.needs ?? null;
   return { room: roomOf(parts), needs, stateBytes: parts.directory.stateBytes };
 }
 
-function roomOf({ diskSpace, options }: Parts): Room {
+function roomOf({ diskSpace, options }: Parts): Capacity {
   const { keyMemoryBytes } = replicaLimits(options.config);
   return { diskBytes: diskSpace.spareBytes, memoryBytes: usableBytesOf(keyMemoryBytes) };
 }

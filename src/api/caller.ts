@@ -173,7 +173,11 @@ export class Caller {
    * For a write that was forbidden, here or in the log, and so had no effect. `judged` is what `token`
    * was then. Tells `done` whether to propose the write again.
    */
-  appeal(right: Right, judged: KnownToken | undefined, done: (isAllowed: boolean) => void): void {
+  recheckRights(
+    right: Right,
+    judged: KnownToken | undefined,
+    done: (isAllowed: boolean) => void,
+  ): void {
     this.catchUp(() => done(this.token !== judged && this.has(right)));
   }
 

@@ -1,7 +1,7 @@
 /**
  * Reads the certificate of a port with its key and CAs. What makes them useless at all
  * times is a problem, and the port does not take them. What depends on the date or on the other
- * side of a connection is a complaint (complaints.ts).
+ * side of a connection is a complaint (validation.ts).
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFileSync, type Stats, statSync } from 'node:fs';

@@ -20,7 +20,7 @@ export function addClusterCommands(program: StrictCommand): void {
   const metrics = declare(program, {
     usage: 'metrics',
     summary: "print one replica's metrics for Prometheus",
-    about: 'They are those of the first endpoint that responds.',
+    description: 'They are those of the first endpoint that responds.',
     examples: [['metrics --endpoints 10.0.0.2', '']],
   });
   runs(metrics, async () => (await import('./cluster/status.ts')).metrics);
@@ -30,7 +30,7 @@ export function addClusterCommands(program: StrictCommand): void {
     {
       usage: 'log-level [LEVEL]',
       summary: 'show or change how much the replicas log',
-      about: 'It applies to every endpoint, until that replica restarts or gets SIGHUP.',
+      description: 'It applies to every endpoint, until that replica restarts or gets SIGHUP.',
       examples: [
         ['log-level', ''],
         ['log-level debug --endpoints 10.0.0.2', 'only this replica'],
@@ -92,7 +92,7 @@ export function addClusterCommands(program: StrictCommand): void {
     {
       usage: 'verify FILE|-',
       summary: 'check that a backup is whole',
-      about: 'It may be gzipped, or come from a pipe. Needs no cluster.',
+      description: 'It may be gzipped, or come from a pipe. Needs no cluster.',
       examples: [['backup verify today.backup', '']],
     },
     '<file>',
@@ -104,7 +104,7 @@ export function addClusterCommands(program: StrictCommand): void {
     {
       usage: 'compact REVISION|now',
       summary: 'discard the history before a revision',
-      about: 'Older revisions can no longer be read or watched. No key changes.',
+      description: 'Older revisions can no longer be read or watched. No key changes.',
       examples: [
         ['compact 42', 'revision 42 stays readable'],
         ['compact now', 'only the present does'],
@@ -212,7 +212,7 @@ function addMemberCommands(program: StrictCommand): void {
     {
       usage: 'replace OLD REPLICA PEER_URL CLIENT_URL',
       summary: 'put a new replica in the place of another',
-      about: 'Use the same id twice if the replica only lost its disk.',
+      description: 'Use the same id twice if the replica only lost its disk.',
       examples: [['members replace 3 4 http://10.0.0.4:7601 http://10.0.0.4:7600', '']],
     },
     '<old>',
@@ -247,7 +247,7 @@ function addQuorumCommands(program: StrictCommand): void {
     {
       usage: 'set PHASE1 PHASE2',
       summary: 'set the voters for an election and for a write',
-      about: 'Their sum must be greater than the number of voters.',
+      description: 'Their sum must be greater than the number of voters.',
       examples: [['quorums set 4 2 --dry-run', 'for five voters: faster writes']],
     },
     '<phase1>',
@@ -289,7 +289,7 @@ function addAccessCommands(program: StrictCommand): void {
     {
       usage: 'add NAME --read|--write WHAT...',
       summary: 'make a token, and print it',
-      about:
+      description:
         'WHAT is keys:PREFIX, locks:PREFIX, leases, cluster or access. Writing includes reading.',
       examples: [
         ['access add web --write keys:app/ --output web.token', ''],

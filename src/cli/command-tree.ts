@@ -23,7 +23,7 @@ export interface Declaration {
   /** At most 50 characters, so that the list of all commands fits into a terminal. */
   readonly summary: string;
   /** More about it, for its own help. */
-  readonly about?: string;
+  readonly description?: string;
   /** Without `synod`, and what each does. */
   readonly examples: readonly (readonly [command: string, what: string])[];
 }
@@ -31,7 +31,7 @@ export interface Declaration {
 /** Adds a command. `arguments` are those of commander, such as `<key>` and `[value]`. */
 export function declare(
   parent: StrictCommand,
-  { about, examples, summary, usage }: Declaration,
+  { description, examples, summary, usage }: Declaration,
   ...parameters: readonly string[]
 ): StrictCommand {
   const [name = '', ...rest] = usage.split(' ');
@@ -43,7 +43,7 @@ export function declare(
     .command(name)
     .usage(rest.join(' ') || ' ')
     .summary(summary)
-    .description(about === undefined ? sentence : `${sentence} ${about}`)
+    .description(description === undefined ? sentence : `${sentence} ${description}`)
     .addHelpText('after', `\n${shown.join('\n')}`);
   command.examples = shown;
   for (const parameter of parameters) command.argument(parameter);

@@ -18,7 +18,7 @@ const KEY_ARGUMENTS = new Map([
   ['ls', 'prefix'],
   ['export', 'prefix'],
 ]);
-const MOST_KEYS = 100;
+const MAX_KEYS = 100;
 /** People wait for this with a finger on the key. */
 const RESPONSE_MS = 500;
 
@@ -59,7 +59,7 @@ async function keysWith(prefix: string): Promise<readonly string[]> {
     const { credentials, endpoints } = destinationOf({}, process.env, () => undefined);
     const { fetch, token } = credentials.open();
     const client = new Client(endpoints, { timeoutMs: RESPONSE_MS, fetch, token });
-    const { items } = await client.kv.keys({ prefix }, { limit: MOST_KEYS, consistency: 'local' });
+    const { items } = await client.kv.keys({ prefix }, { limit: MAX_KEYS, consistency: 'local' });
     return items.filter((key) => typeof key === 'string');
   } catch {
     return [];

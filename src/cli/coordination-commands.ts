@@ -8,7 +8,7 @@ export function addCoordinationCommands(program: StrictCommand): void {
     {
       usage: 'lock NAME [[--] COMMAND]',
       summary: 'hold a lock while COMMAND runs, or until Ctrl-C',
-      about:
+      description:
         'COMMAND gets SYNOD_FENCE, which "synod put --fence" and the API take. If the lock is lost, ' +
         'COMMAND is stopped with all that it has started. Its exit status is passed on.',
       examples: [
@@ -39,7 +39,7 @@ export function addCoordinationCommands(program: StrictCommand): void {
     {
       usage: 'elect NAME [[--] COMMAND]',
       summary: 'keep COMMAND running on one machine at a time',
-      about:
+      description:
         'Like "lock", but it stands for election again if it lost the lock. The key NAME says who is ' +
         'elected, as long as somebody is.',
       examples: [

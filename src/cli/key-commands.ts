@@ -8,7 +8,7 @@ export function addKeyCommands(program: StrictCommand): void {
     {
       usage: 'get KEY',
       summary: 'print the value of a key',
-      about: 'It prints the bytes of the value and nothing else.',
+      description: 'It prints the bytes of the value and nothing else.',
       examples: [
         ['get greeting', ''],
         ['get greeting --meta', 'revision, version, type and more'],
@@ -29,7 +29,8 @@ export function addKeyCommands(program: StrictCommand): void {
     {
       usage: 'put KEY [VALUE|-|@FILE]',
       summary: 'write a value',
-      about: 'The value is the argument, standard input (-), or the content of a file (@FILE).',
+      description:
+        'The value is the argument, standard input (-), or the content of a file (@FILE).',
       examples: [
         ["put greeting 'hello world'", ''],
         ['put config @app.json --type application/json', 'the content of a file'],
@@ -53,7 +54,7 @@ export function addKeyCommands(program: StrictCommand): void {
     {
       usage: 'del KEY... | --prefix P',
       summary: 'delete keys, or all keys of a prefix or range',
-      about: 'Several keys are deleted together or not at all, after you confirmed it.',
+      description: 'Several keys are deleted together or not at all, after you confirmed it.',
       examples: [
         ['del greeting', ''],
         ['del --prefix logs/2024/', 'every key that begins with logs/2024/'],
@@ -124,7 +125,7 @@ export function addKeyCommands(program: StrictCommand): void {
     {
       usage: 'watch KEY | --prefix P [-- COMMAND]',
       summary: 'print changes, or run COMMAND for each',
-      about:
+      description:
         'COMMAND gets the new value on standard input, and SYNOD_EVENT, SYNOD_KEY, SYNOD_REVISION ' +
         'and SYNOD_VALUE in its environment.',
       examples: [
@@ -149,7 +150,7 @@ export function addKeyCommands(program: StrictCommand): void {
     {
       usage: 'txn [FILE|-]',
       summary: 'execute a transaction: all of it, or nothing',
-      about: 'FILE has the JSON of POST /v1/txn: {"if":[...],"then":[...],"else":[...]}.',
+      description: 'FILE has the JSON of POST /v1/txn: {"if":[...],"then":[...],"else":[...]}.',
       examples: [
         ['txn transfer.json', ''],
         [`txn - <<< '{"then":[{"op":"put","key":"a","value":"1"}]}'`, ''],
@@ -175,7 +176,7 @@ export function addKeyCommands(program: StrictCommand): void {
     {
       usage: 'export [PREFIX]',
       summary: 'print keys and values, a line of JSON each',
-      about:
+      description:
         'All of them are from the same revision. For a copy of the whole cluster, take a backup.',
       examples: [['export config/ > config.ndjson', '']],
     },
@@ -188,7 +189,7 @@ export function addKeyCommands(program: StrictCommand): void {
     {
       usage: 'import [FILE|-] | --from-etcd URL | --from-consul URL',
       summary: 'write keys from "export", etcd or Consul',
-      about:
+      description:
         'FILE is from "synod export", "consul kv export" or "etcdctl get -w json". Keys that exist ' +
         'are replaced; others stay as they are. From a running etcd or Consul, ' +
         'a repeated import writes what differs and deletes the copies of deleted keys. It leaves ' +

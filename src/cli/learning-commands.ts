@@ -6,7 +6,12 @@ import { declare } from './command-tree.ts';
 import type { LearnOptions } from './learn.ts';
 
 /** The arguments follow from the usage. `fault-actions.ts` gives them their meaning. */
-type FaultDeclaration = readonly [usage: string, summary: string, example: string, about?: string];
+type FaultDeclaration = readonly [
+  usage: string,
+  summary: string,
+  example: string,
+  description?: string,
+];
 
 const FAULTS: Readonly<Record<string, readonly FaultDeclaration[]>> = {
   'Processes:': [
@@ -77,7 +82,7 @@ function addLearn(program: StrictCommand): void {
     {
       usage: 'learn [SCENARIO] | PAGE | DEMO',
       summary: 'open the Paxos course in the browser',
-      about:
+      description:
         'It needs no cluster and no network. The variable BROWSER can name the program to open it ' +
         'with; BROWSER=none only prints the address.',
       examples: [
@@ -108,7 +113,7 @@ function addFault(program: StrictCommand, calledAs: CalledAs): void {
   const fault = declare(program, {
     usage: 'fault ACTION...',
     summary: 'cause a fault in the cluster of "dev"',
-    about:
+    description:
       'It prints what it did and how to undo it. REPLICA, A and B are the number of a replica, or ' +
       '"leader". In a checkout, scripts/fault does the same. ' +
       'See docs/internals/fault-injection.md.',
@@ -137,7 +142,7 @@ function addFault(program: StrictCommand, calledAs: CalledAs): void {
 
 function declareFault(
   fault: StrictCommand,
-  [usage, summary, example, about]: FaultDeclaration,
+  [usage, summary, example, description]: FaultDeclaration,
 ): StrictCommand {
   const [name = '', ...words] = usage.toLowerCase().split(' ');
   // commander only counts them, and wants the required ones first.
@@ -148,7 +153,7 @@ function declareFault(
   const examples = [[`fault ${name} ${example}`, '']] as const;
   return declare(
     fault,
-    { usage, summary, examples, ...(about !== undefined && { about }) },
+    { usage, summary, examples, ...(description !== undefined && { description }) },
     ...parameters,
   );
 }

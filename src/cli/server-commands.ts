@@ -35,7 +35,7 @@ function addDev(program: StrictCommand, calledAs: CalledAs): void {
   const dev = declare(program, {
     usage: 'dev [--replicas 3]',
     summary: 'run a whole cluster here, with its data in ./data',
-    about:
+    description:
       'It prints the log until you press Ctrl-C. The next run continues with the same data, ' +
       'replicas and ports. In a checkout, "npm run cluster" does the same.',
     examples: [
@@ -83,7 +83,7 @@ function addServe(program: StrictCommand): void {
   const serve = declare(program, {
     usage: 'serve --config FILE',
     summary: 'run one replica',
-    about:
+    description:
       'Flags override SYNOD_* variables, variables override the file, and the file overrides the ' +
       'defaults. The secret comes from secretFile or SYNOD_SECRET, and the admin token from ' +
       'adminTokenFile or SYNOD_ADMIN_TOKEN.',
@@ -118,7 +118,7 @@ function addRestore(program: StrictCommand, { isInstalled }: CalledAs): void {
     {
       usage: 'restore FILE --config FILE',
       summary: 'make a new cluster from a backup',
-      about:
+      description:
         'It fills the data directory of a new replica. Started on it, the replica is a cluster of ' +
         'its own, to which others can be added. The backup may be gzipped, a pipe, or - for ' +
         'standard input.',
@@ -156,7 +156,7 @@ function addRecover(program: StrictCommand): void {
   const recover = declare(program, {
     usage: 'recover --dir PATH | --dir PATH --dir PATH ...',
     summary: 'rebuild a cluster that lost most of its replicas',
-    about:
+    description:
       'It shows what is left, and changes nothing. With --write it makes a new cluster of one ' +
       'replica from the best of it. docs/guide/operations.md describes the whole procedure.',
     examples: [

@@ -10,7 +10,7 @@ export function addSetupCommands(program: StrictCommand): void {
     {
       usage: 'init HOST... | --add HOST | --renew WHAT',
       summary: 'write the files of a secured cluster',
-      about:
+      description:
         'Each machine gets a folder with its configuration, its certificate, the secrets and a ' +
         'systemd unit, and you get a context. HOST may end in :PORT for clients; peers use the ' +
         'next port.',
@@ -51,7 +51,7 @@ function addContextCommands(program: StrictCommand): void {
   local('add', context, {
     usage: 'add NAME --endpoints URLS',
     summary: 'remember endpoints, CA and token file',
-    about:
+    description:
       'It takes them from the common options or their variables. Your first context is used at once.',
     examples: [
       ['context add prod --endpoints db1,db2,db3 --cacert ca.crt --token-file my.token', ''],

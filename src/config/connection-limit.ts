@@ -16,11 +16,11 @@ const reportSchema = z.object({
 });
 
 /** `Infinity` if there is no limit, or if the system does not report it. */
-export const MOST_CONNECTIONS = connectionsOf(openFilesLimit());
+export const MAX_CONNECTIONS = connectionsOf(openFilesLimit());
 
 /** For each port that serves clients. With the etcd port there are two. */
 export function mostConnectionsOf({ listen }: Config): number {
-  return listen.etcd.port === undefined ? MOST_CONNECTIONS : Math.floor(MOST_CONNECTIONS / 2);
+  return listen.etcd.port === undefined ? MAX_CONNECTIONS : Math.floor(MAX_CONNECTIONS / 2);
 }
 
 function connectionsOf(files: number): number {

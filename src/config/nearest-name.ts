@@ -1,7 +1,7 @@
 /** Suggests the right name for a misspelled one. */
 
 /** Shorter names are too ambiguous. */
-const LEAST_LETTERS = 4;
+const MIN_LETTERS = 4;
 
 /** `; did you mean NAME?`, or an empty string if no name is close. */
 export function nearestOf(name: string, known: readonly string[]): string {
@@ -24,7 +24,7 @@ export function nearestName(written: string, known: readonly string[]): string |
     least = distance;
     nearest = name;
   }
-  if (nearest !== undefined || bare.length < LEAST_LETTERS) return nearest;
+  if (nearest !== undefined || bare.length < MIN_LETTERS) return nearest;
   return known.find((name) => leavesWordsOut(written, name));
 }
 

@@ -115,7 +115,7 @@ function timingContradictions({ timing }: Config): readonly Contradiction[] {
 }
 
 /** A wall clock counts whole ms, so shorter pauses cannot be noticed. */
-const LEAST_STANDSTILL_MS = 2;
+const MIN_STANDSTILL_MS = 2;
 
 function leaseContradictions({ leaseReads, timing }: Config): readonly Contradiction[] {
   if (!leaseReads) return [];
@@ -127,10 +127,10 @@ function leaseContradictions({ leaseReads, timing }: Config): readonly Contradic
     const message = `leaves a lease of ${leaseMs} ms, less than two heartbeats`;
     found.push({ path, message });
   }
-  if (standstillMs < LEAST_STANDSTILL_MS) {
+  if (standstillMs < MIN_STANDSTILL_MS) {
     const message =
       `allows for pauses of ${standstillMs} ms, but a replica notices none below ` +
-      `${LEAST_STANDSTILL_MS} ms`;
+      `${MIN_STANDSTILL_MS} ms`;
     found.push({ path, message });
   }
   return found;

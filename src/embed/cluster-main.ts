@@ -24,7 +24,7 @@ const options: ClusterOptions = JSON.parse(process.argv[2] ?? '');
 const directory = mkdtempSync(path.join(tmpdir(), 'synod-cluster-'));
 const isolated = new Set<number>();
 /** What the replicas wrote instead of a log, such as a mistake in the settings. */
-const complaints = new Set<string>();
+const errors = new Set<string>();
 let replicas: readonly ReplicaProcess[] = [];
 let links: Links | undefined;
 
@@ -72,8 +72,8 @@ async function open(): Promise<object> {
 }
 
 function onLogLine(line: string): void {
-  if (!line.startsWith('{')) complaints.add(line.replace(/ \(in .*?\)/, ''));
-  else if (line.includes('"level":60')) complaints.add(String(JSON.parse(line).msg));
+  if (!line.startsWith('{')) errors.add(line.replace(/ \(in .*?\)/, ''));
+  else if (line.includes('"level":60')) errors.add(String(JSON.parse(line).msg));
   process.stdout.write(`${line}\n`);
 }
 
@@ -96,9 +96,9 @@ async function serve({ action, id = 0 }: { action: Action; id?: number }): Promi
   try {
     reply = { type: 'reply', result: await ACTIONS[action](id) };
   } catch (error) {
-    reply = { type: 'reply', error: [...complaints].join('\n') || messageOf(error) };
+    reply = { type: 'reply', error: [...errors].join('\n') || messageOf(error) };
   }
-  complaints.clear();
+  errors.clear();
   if (process.connected) process.send?.(reply, undefined, undefined, () => undefined);
 }
 

@@ -4,7 +4,6 @@
  * docs/guide/embedding.md has the rules. Changes of the members and read leases are left out.
  */
 import { type Ballot, isHigher, type ReplicaId, ZERO_BALLOT } from '../paxos/ballot.ts';
-import { CALM_CLUSTER } from '../paxos/cluster-level.ts';
 import type { Command, EpochProposal, Slot } from '../paxos/command.ts';
 import { startCore, step } from '../paxos/core.ts';
 import { DEFAULT_CORE_LIMITS } from '../paxos/core-limits.ts';
@@ -114,7 +113,8 @@ function membershipOf(ids: readonly ReplicaId[]): Membership {
     epoch: 1,
     members: ids.toSorted((a, b) => a - b).map((id) => ({ id, ...member })),
     quorums: majorities(ids.length),
-    level: CALM_CLUSTER,
+    // Fixed, so that a new level of the server changes nothing for drivers.
+    level: 4,
   };
 }
 

@@ -263,18 +263,18 @@ export class Call<Response = never> {
     const { token } = caller;
     const right = mayPropose({ operation });
     const untilMs = port.clock.nowMs() + deadlineMs;
-    const appeal = (): void =>
-      caller.appeal(right, token, (isAllowed) => {
+    const recheckRights = (): void =>
+      caller.recheckRights(right, token, (isAllowed) => {
         if (isAllowed) this.tryWrite(operation, done, Math.max(1, untilMs - port.clock.nowMs()));
         else done(this.#deny(operation));
       });
-    if (!caller.has(right)) return appeal();
+    if (!caller.has(right)) return recheckRights();
     const options = { deadlineMs, by: caller.sender, requiresLeader: this.needsLeader };
     const onOutcome = (outcome: WriteOutcome): void => {
       if (outcome.type === 'applied' && outcome.answer.type === 'tooManyLeases')
         port.api.onLimit('leases');
       const result = resultOf(outcome);
-      if (result === FAILURES.permissionDenied) return appeal();
+      if (result === FAILURES.permissionDenied) return recheckRights();
       const isGranted = !(result instanceof Failure) && result.type === 'leaseGranted';
       this.record(isGranted ? [`${result.lease}`] : operation, result);
       done(result);

@@ -8,7 +8,7 @@ import type { Clock, Scheduler } from '../replica/ports.ts';
 import type { Replica } from '../replica/replica.ts';
 
 /** How often to check whether the next step is possible. */
-const LOOK_MS = 10;
+const POLL_MS = 10;
 /** After this the others elect a leader by themselves. */
 const HAND_OVER_MS = 1_000;
 /** How long to wait for one successor: a little more than the usual leader timeout. */
@@ -52,7 +52,7 @@ export function handOver(options: HandOverOptions, done: () => void): () => void
     done();
     return () => undefined;
   }
-  const stopLooking = scheduler.every(LOOK_MS, () => {
+  const stopLooking = scheduler.every(POLL_MS, () => {
     if (!isOver()) return;
     stopLooking();
     done();
@@ -85,7 +85,7 @@ export class GracefulShutdown {
       this.#isHandedOver = true;
     });
     const { scheduler } = this.#options;
-    this.#stopLooking = scheduler.every(LOOK_MS, () => this.#look());
+    this.#stopLooking = scheduler.every(POLL_MS, () => this.#look());
   }
 
   #look(): void {

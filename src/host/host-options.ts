@@ -19,7 +19,7 @@ import type { State } from '../storage/state/state.ts';
 import type { Network } from '../transport/network.ts';
 import type { AccessMemory } from './access.ts';
 import type { GenesisStore, InitialMember } from './bootstrap.ts';
-import type { AskRoom } from './move-room.ts';
+import type { AskCapacity } from './migration-capacity.ts';
 import type { ReadmissionStore } from './readmission.ts';
 import type { StagingArea } from './snapshots/snapshot-receiver.ts';
 
@@ -69,7 +69,7 @@ export interface HostOptions {
   /** For an operator: peers that cannot work with this replica, and what to do about it. */
   readonly peerWarnings?: () => readonly string[];
   /** Without it, the level is raised without a look at the members' room. */
-  readonly askRoom?: AskRoom;
+  readonly askCapacity?: AskCapacity;
   /** Whether this replica has an admin token, which turns on access control for the cluster. */
   readonly hasAdminToken?: boolean;
   readonly clock: Clock;

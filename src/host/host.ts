@@ -58,7 +58,7 @@ import { Lifecycle } from './lifecycle.ts';
 import { type HeldLock, LockWaits } from './watches/lock-waits.ts';
 import { logEntries } from './log-entries.ts';
 import { LOST_MS, MissedEpochs, runningReplica } from './missed-epochs.ts';
-import { startIfRoom } from './move-room.ts';
+import { startIfRoom } from './migration-capacity.ts';
 import { OwnAddress } from './own-address.ts';
 import { Readmission } from './readmission.ts';
 import type { Replica } from '../replica/replica.ts';
@@ -303,7 +303,8 @@ export class Host implements ReplicaApi, NetworkHandlers {
     done: (outcome: MembershipOutcome) => void,
   ): void {
     const request = { order, dryRun, remainingMs: MEMBERSHIP_REQUEST_MS };
-    if (this.replica !== undefined) startIfRoom(this.replica, this.#options.askRoom, request, done);
+    if (this.replica !== undefined)
+      startIfRoom(this.replica, this.#options.askCapacity, request, done);
     else done({ type: 'notApplied', reason: 'notReady' });
   }
 

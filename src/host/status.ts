@@ -61,7 +61,10 @@ export function runningStatus(
 
 /** An upgrade ends when the state has moved. */
 function upgradeWarning({ core, peers, store }: Replica): string | undefined {
-  const parts = [levelWarning(levelOf(core.membership), peers.members(core)), store.move?.report];
+  const parts = [
+    levelWarning(levelOf(core.membership), peers.members(core)),
+    store.migration?.report,
+  ];
   return parts.filter((part) => part !== undefined).join('; ') || undefined;
 }
 
@@ -166,12 +169,17 @@ export interface BriefStatus {
   readonly extraTimeoutMs: number;
 }
 
-export function briefStatusOf({ core, patience }: Replica): BriefStatus {
+export function briefStatusOf({ core, adaptiveTimeout }: Replica): BriefStatus {
   const { election, membership, role } = core;
   const followed = election.leader === undefined ? undefined : election.heard;
   const leaderRound = (role.name === 'leader' ? role.ballot : followed)?.round;
   const { clusterId } = membership;
-  return { clusterId, level: levelOf(membership), leaderRound, extraTimeoutMs: patience.extraMs };
+  return {
+    clusterId,
+    level: levelOf(membership),
+    leaderRound,
+    extraTimeoutMs: adaptiveTimeout.extraMs,
+  };
 }
 
 export function leaderKnownBy(replica: Replica | undefined): Leader | undefined {

@@ -52,7 +52,7 @@ export type RouteRule =
 /** The `*` or `:name` in the pattern of a route. A pattern has at most one. */
 export interface PathParameter {
   readonly name: string;
-  readonly about: string;
+  readonly description: string;
   readonly schema: Readonly<Record<string, unknown>>;
   /** This `:name` may span several segments of the path, as a `*` does. */
   readonly hasSlashes?: true;
@@ -62,7 +62,7 @@ export interface PathParameter {
 
 interface Described {
   /** The description for `/openapi.json`. */
-  readonly about: string;
+  readonly description: string;
   /** A request without the parameter is refused. */
   readonly required?: true;
 }
@@ -84,17 +84,17 @@ export type Parameter = Described &
 export type Parameters = Readonly<Record<string, Parameter>>;
 
 export type RequestBody =
-  | { readonly type: 'bytes'; readonly about: string; readonly limit: keyof HttpLimits }
+  | { readonly type: 'bytes'; readonly description: string; readonly limit: keyof HttpLimits }
   | { readonly type: 'json'; readonly schema: z.ZodType; readonly limit: keyof HttpLimits };
 
 /** Content by media type: one JSON value, one JSON value a line, text, or bytes. */
 export type Content =
   | { readonly type: 'json' | 'lines'; readonly schema: z.ZodType }
-  | { readonly type: 'text'; readonly about: string }
-  | { readonly type: 'bytes'; readonly about: string };
+  | { readonly type: 'text'; readonly description: string }
+  | { readonly type: 'bytes'; readonly description: string };
 
 export interface ResponseSpec {
-  readonly about: string;
+  readonly description: string;
   readonly headers?: readonly ResponseHeader[];
   /** Headers that only some responses with this status have. */
   readonly optionalHeaders?: readonly ResponseHeader[];
@@ -117,7 +117,7 @@ export interface RouteSpec {
   readonly id: string;
   readonly tag: Tag;
   readonly summary: string;
-  readonly about: string;
+  readonly description: string;
   readonly access: RouteRule;
   /** A health check: it is served also under overload, and in HTTP/1.0. */
   readonly isProbe?: true;
@@ -148,8 +148,8 @@ export interface Route {
 
 type Codes = readonly ProblemCode[];
 
-/** Groups of problems. `OF_ANY` can occur for any request. */
-export const OF_ANY = [
+/** Groups of problems. `COMMON_PROBLEMS` can occur for any request. */
+export const COMMON_PROBLEMS = [
   'malformed_request',
   'http_version',
   'invalid_host',
@@ -166,28 +166,31 @@ export const OF_ANY = [
 ] as const satisfies Codes;
 
 /** For any request except the probes. */
-const OF_LOAD = ['overloaded'] as const satisfies Codes;
+const LOAD_PROBLEMS = ['overloaded'] as const satisfies Codes;
 
-export const OF_NO_BODY = ['invalid_body'] as const satisfies Codes;
+export const NO_BODY_PROBLEMS = ['invalid_body'] as const satisfies Codes;
 
-export const OF_BODY = ['value_too_large', 'request_timeout'] as const satisfies Codes;
+export const BODY_PROBLEMS = ['value_too_large', 'request_timeout'] as const satisfies Codes;
 
-export const OF_JSON = [
-  ...OF_BODY,
+export const JSON_PROBLEMS = [
+  ...BODY_PROBLEMS,
   'invalid_json',
   'unsupported_media_type',
 ] as const satisfies Codes;
 
-export const OF_KEY = ['invalid_key', 'key_too_long'] as const satisfies Codes;
+export const KEY_PROBLEMS = ['invalid_key', 'key_too_long'] as const satisfies Codes;
 
-export const OF_CONDITION = ['invalid_condition', 'condition_failed'] as const satisfies Codes;
+export const CONDITION_PROBLEMS = [
+  'invalid_condition',
+  'condition_failed',
+] as const satisfies Codes;
 
 /** For a write that is not about a single key, and therefore refuses conditions. */
-export const OF_UNSUPPORTED_CONDITION = ['invalid_condition'] as const satisfies Codes;
+export const UNSUPPORTED_CONDITION_PROBLEMS = ['invalid_condition'] as const satisfies Codes;
 
 /** Nothing was done. */
 export const NOT_DONE = [
-  ...OF_LOAD,
+  ...LOAD_PROBLEMS,
   'no_leader',
   'deadline',
   'not_ready',
@@ -203,16 +206,16 @@ export const OUTCOME_UNKNOWN = [
   'stepped_down',
 ] as const satisfies Codes;
 
-export const OF_READ = [
-  ...OF_ANY,
-  ...OF_NO_BODY,
+export const READ_PROBLEMS = [
+  ...COMMON_PROBLEMS,
+  ...NO_BODY_PROBLEMS,
   ...NOT_DONE,
   'too_stale',
 ] as const satisfies Codes;
 
-export const OF_WRITE = [
-  ...OF_ANY,
-  ...OF_UNSUPPORTED_CONDITION,
+export const WRITE_PROBLEMS = [
+  ...COMMON_PROBLEMS,
+  ...UNSUPPORTED_CONDITION_PROBLEMS,
   ...NOT_DONE,
   ...OUTCOME_UNKNOWN,
   'idempotency_mismatch',
@@ -221,7 +224,11 @@ export const OF_WRITE = [
 ] as const satisfies Codes;
 
 /** For a read that this replica serves from its own data, without asking the others. */
-export const OF_LOCAL_READ = [...OF_ANY, ...OF_NO_BODY, ...OF_LOAD] as const satisfies Codes;
+export const LOCAL_READ_PROBLEMS = [
+  ...COMMON_PROBLEMS,
+  ...NO_BODY_PROBLEMS,
+  ...LOAD_PROBLEMS,
+] as const satisfies Codes;
 
 export const READ_HEADERS = ['Max-Staleness', 'Min-Revision', 'Prefer'] as const;
 

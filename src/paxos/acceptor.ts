@@ -13,16 +13,16 @@ import { type Ballot, isAtLeast, isHigher, isSame, type ReplicaId } from './ball
 import { commandBytes, isSameCommand, type Proposal, type Slot } from './command.ts';
 import { type AcceptorState, type CoreState, FORGOTTEN } from './core-state.ts';
 import type { Prepare, PromiseMessage } from './messages.ts';
-import { sendAfter, type Turn, write } from './turn.ts';
+import { sendAfter, type StepContext, write } from './step-context.ts';
 
 /** Promises `ballot`. The promise is durable before any message that depends on it leaves. */
-export function promise(turn: Turn, ballot: Ballot): void {
-  const { acceptor, election, membership } = turn.core;
+export function promise(context: StepContext, ballot: Ballot): void {
+  const { acceptor, election, membership } = context.core;
   if (!isHigher(ballot, acceptor.promised)) return;
   acceptor.promised = ballot;
   election.highestRound = Math.max(election.highestRound, ballot.round);
-  write(turn, { type: 'promised', epoch: membership.epoch, ballot });
-  acceptor.promisedWrite = turn.core.writes;
+  write(context, { type: 'promised', epoch: membership.epoch, ballot });
+  acceptor.promisedWrite = context.core.writes;
 }
 
 /**
@@ -30,8 +30,8 @@ export function promise(turn: Turn, ballot: Ballot): void {
  * candidate lacks. The outgoing queue may be too short for all parts, and then the last ones are
  * dropped.
  */
-export function answerPrepare(turn: Turn, to: ReplicaId, message: Prepare): void {
-  const { core } = turn;
+export function answerPrepare(context: StepContext, to: ReplicaId, message: Prepare): void {
+  const { core } = context;
   assert(
     core.learner.chosenUpTo >= core.acceptor.floor,
     'I19: trimmed slots are reported as chosen',
@@ -49,7 +49,7 @@ export function answerPrepare(turn: Turn, to: ReplicaId, message: Prepare): void
       parts: parts.length,
       accepted,
     };
-    sendAfter(turn, core.writes, to, answer);
+    sendAfter(context, core.writes, to, answer);
   }
 }
 
@@ -78,8 +78,8 @@ function splitReport(core: CoreState, from: Slot): Proposal[][] {
  * Accepts a proposal. A duplicate writes nothing, but its answer still waits for the first write.
  * Returns whether the proposal is new and its slot not yet applied.
  */
-export function accept(turn: Turn, proposal: Proposal): boolean {
-  const { core } = turn;
+export function accept(context: StepContext, proposal: Proposal): boolean {
+  const { core } = context;
   const { acceptor } = core;
   const { epoch } = core.membership;
   const { slot, ballot, command } = proposal;
@@ -94,14 +94,14 @@ export function accept(turn: Turn, proposal: Proposal): boolean {
     }
     if (isSame(existing.ballot, ballot)) return false;
   }
-  promise(turn, ballot);
+  promise(context, ballot);
   if (slot > core.learner.appliedUpTo) {
     release(acceptor, slot);
     acceptor.accepted.set(slot, { epoch, ballot, command });
     acceptor.openBytes += commandBytes(command);
   }
   acceptor.highestSlot = Math.max(acceptor.highestSlot, slot);
-  write(turn, { type: 'accepted', epoch, slot, ballot, command });
+  write(context, { type: 'accepted', epoch, slot, ballot, command });
   return slot > core.learner.appliedUpTo;
 }
 

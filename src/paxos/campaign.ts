@@ -16,11 +16,15 @@ import type { CampaignChecked, Prepare, PromiseMessage, Rejected, TakeOver } fro
 import { isBoundByLease } from './read-lease.ts';
 import { mayCampaign } from './suspect.ts';
 import { graceTicksOf, leaderTimeoutTicksOf } from './timeouts.ts';
-import { peersOf, reportRole, sendAfter, sendNow, type Turn } from './turn.ts';
+import { peersOf, reportRole, sendAfter, sendNow, type StepContext } from './step-context.ts';
 
 /** Advances the timeouts of a follower or candidate by one tick. */
-export function tickElection(turn: Turn, diskStalled: boolean, isPromisePending: boolean): void {
-  const { core } = turn;
+export function tickElection(
+  context: StepContext,
+  diskStalled: boolean,
+  isPromisePending: boolean,
+): void {
+  const { core } = context;
   const { election, limits, role } = core;
   // The election waits for this replica's own disk, which is nobody's silence. Another campaign
   // would only queue one more promise behind this one.
@@ -28,16 +32,16 @@ export function tickElection(turn: Turn, diskStalled: boolean, isPromisePending:
   election.ticksSinceLeader += 1;
   if (role.name === 'follower') {
     if (election.ticksSinceLeader < election.timeoutTicks + graceTicksOf(core)) return;
-    if (!mayCampaign(core) || isBoundByLease(turn, core.self)) loseLeader(turn);
-    else if (!diskStalled) checkCampaign(turn);
+    if (!mayCampaign(core) || isBoundByLease(context, core.self)) loseLeader(context);
+    else if (!diskStalled) checkCampaign(context);
   } else if (role.name === 'checking') {
     role.ticks += 1;
     // A peer that refuses at first may be about to notice the loss of the leader too.
     const mayRelent = role.wasRefused && role.ticks < limits.heartbeatTicks;
-    if (role.ticks >= leaderTimeoutTicksOf(core)) backOff(turn, 'no quorum would promise');
-    else if (mayRelent || role.ticks % limits.retransmitTicks === 0) askPeers(turn, role);
+    if (role.ticks >= leaderTimeoutTicksOf(core)) backOff(context, 'no quorum would promise');
+    else if (mayRelent || role.ticks % limits.retransmitTicks === 0) askPeers(context, role);
   } else if (role.name === 'candidate') {
-    tickCandidate(turn, role);
+    tickCandidate(context, role);
   }
 }
 
@@ -45,8 +49,8 @@ export function tickElection(turn: Turn, diskStalled: boolean, isPromisePending:
  * A promise waits for two writes, one at the candidate and one at the acceptor. On slow disks these
  * outlast the initial timeout, so every failed campaign makes the next timeout longer.
  */
-function tickCandidate(turn: Turn, role: Candidate): void {
-  const { core } = turn;
+function tickCandidate(context: StepContext, role: Candidate): void {
+  const { core } = context;
   const progress = progressOf(core, role);
   if (progress > role.progress) role.ticks = 0;
   role.ticks += 1;
@@ -55,11 +59,11 @@ function tickCandidate(turn: Turn, role: Candidate): void {
     role.ticks >=
     withBackoff(core.election, 2 * core.limits.leaderTimeoutTicks) + core.extraTicks
   ) {
-    backOff(turn, 'the campaign found no quorum');
+    backOff(context, 'the campaign found no quorum');
     return;
   }
-  if (role.ticks % core.limits.retransmitTicks === 0) sendPrepare(turn, role);
-  leadIfReady(turn);
+  if (role.ticks % core.limits.retransmitTicks === 0) sendPrepare(context, role);
+  leadIfReady(context);
 }
 
 /** Counts the slots known to be chosen and the parts of reports received. */
@@ -70,8 +74,8 @@ function progressOf({ learner }: CoreState, { reports }: Candidate): number {
 }
 
 /** Asks first, so that a replica that merely cannot hear the leader does not depose it. */
-function checkCampaign(turn: Turn): void {
-  const { core } = turn;
+function checkCampaign(context: StepContext): void {
+  const { core } = context;
   const role: Checking = {
     name: 'checking',
     ballot: nextBallot(core),
@@ -81,41 +85,41 @@ function checkCampaign(turn: Turn): void {
   };
   core.role = role;
   core.election.isLeaderGone = true;
-  loseLeader(turn);
-  askPeers(turn, role);
-  if (isPhase1Quorum(core.membership, role.granted)) startCampaign(turn, undefined);
+  loseLeader(context);
+  askPeers(context, role);
+  if (isPhase1Quorum(core.membership, role.granted)) startCampaign(context, undefined);
 }
 
-function loseLeader(turn: Turn): void {
-  const { election } = turn.core;
+function loseLeader(context: StepContext): void {
+  const { election } = context.core;
   if (election.leader === undefined) return;
   election.leader = undefined;
-  reportRole(turn, 'the leader is silent');
+  reportRole(context, 'the leader is silent');
 }
 
-function askPeers(turn: Turn, { ballot, granted }: Checking): void {
-  const { core } = turn;
+function askPeers(context: StepContext, { ballot, granted }: Checking): void {
+  const { core } = context;
   for (const peer of peersOf(core)) {
     if (granted.has(peer)) continue;
-    sendNow(turn, peer, { type: 'checkCampaign', epoch: core.membership.epoch, ballot });
+    sendNow(context, peer, { type: 'checkCampaign', epoch: core.membership.epoch, ballot });
   }
 }
 
 /** A grant only counts for the ballot that it names. A late one says nothing about the present. */
 export function receiveCampaignChecked(
-  turn: Turn,
+  context: StepContext,
   from: ReplicaId,
   message: CampaignChecked,
 ): void {
-  const { core } = turn;
+  const { core } = context;
   const { role } = core;
-  if (isRoundTooHigh(turn, from, message.promised)) return;
+  if (isRoundTooHigh(context, from, message.promised)) return;
   noteRound(core, message.promised);
   if (role.name !== 'checking' || !isSame(role.ballot, message.ballot)) return;
   role.wasRefused ||= !message.granted;
   if (!message.granted) return;
   role.granted.add(from);
-  if (isPhase1Quorum(core.membership, role.granted)) startCampaign(turn, undefined);
+  if (isPhase1Quorum(core.membership, role.granted)) startCampaign(context, undefined);
 }
 
 /**
@@ -124,18 +128,18 @@ export function receiveCampaignChecked(
  * the disk is stalled, this replica does nothing: no `prepare` could leave, and the campaign would
  * only make it refuse the leader.
  */
-export function receiveTakeOver(turn: Turn, from: ReplicaId, message: TakeOver): void {
-  const { core } = turn;
+export function receiveTakeOver(context: StepContext, from: ReplicaId, message: TakeOver): void {
+  const { core } = context;
   // The leader repeats its request. Each new campaign would begin with a write of its own.
   if (core.role.name === 'candidate') return;
   if (from !== message.ballot.leader || !isSame(message.ballot, core.election.heard)) return;
   if (core.election.leader !== from || hasGoneOn(core, message)) return;
-  if (!mayCampaign(core) || core.diskStalled || isBoundByLease(turn, core.self, message.ballot))
+  if (!mayCampaign(core) || core.diskStalled || isBoundByLease(context, core.self, message.ballot))
     return;
   notePeer(core, from, message.chosenUpTo);
-  learnAnnounced(turn, message.ballot, message.chosenUpTo);
-  if (core.learner.chosenUpTo < message.chosenUpTo) fetchIfBehind(turn, 0);
-  else if (core.ended === undefined) startCampaign(turn, message.ballot);
+  learnAnnounced(context, message.ballot, message.chosenUpTo);
+  if (core.learner.chosenUpTo < message.chosenUpTo) fetchIfBehind(context, 0);
+  else if (core.ended === undefined) startCampaign(context, message.ballot);
 }
 
 /**
@@ -153,8 +157,8 @@ function hasGoneOn({ acceptor, learner }: CoreState, message: TakeOver): boolean
 /**
  * 1a. The new ballot is durable before the first `prepare` leaves, so no restart reuses it (I2).
  */
-export function startCampaign(turn: Turn, succeeds: Ballot | undefined): void {
-  const { core } = turn;
+export function startCampaign(context: StepContext, succeeds: Ballot | undefined): void {
+  const { core } = context;
   const role: Candidate = {
     name: 'candidate',
     ballot: nextBallot(core),
@@ -165,18 +169,18 @@ export function startCampaign(turn: Turn, succeeds: Ballot | undefined): void {
     progress: core.learner.chosenUpTo,
   };
   core.role = role;
-  promise(turn, role.ballot);
-  reportRole(turn, 'campaigns');
-  sendPrepare(turn, role);
-  answerPrepare(turn, core.self, prepareOf(core, role, core.self));
+  promise(context, role.ballot);
+  reportRole(context, 'campaigns');
+  sendPrepare(context, role);
+  answerPrepare(context, core.self, prepareOf(core, role, core.self));
 }
 
-function sendPrepare(turn: Turn, role: Candidate): void {
-  const { core } = turn;
+function sendPrepare(context: StepContext, role: Candidate): void {
+  const { core } = context;
   for (const peer of peersOf(core)) {
     if (isComplete(role.reports.get(peer))) continue;
     const message = prepareOf(core, role, peer);
-    sendAfter(turn, core.acceptor.promisedWrite, peer, message);
+    sendAfter(context, core.acceptor.promisedWrite, peer, message);
   }
 }
 
@@ -200,8 +204,12 @@ function firstLacking(report: PromiseReport | undefined): number {
 }
 
 /** 1b. A report counts once all its parts have arrived. A newer report replaces a partial one. */
-export function receivePromise(turn: Turn, from: ReplicaId, message: PromiseMessage): void {
-  const { core } = turn;
+export function receivePromise(
+  context: StepContext,
+  from: ReplicaId,
+  message: PromiseMessage,
+): void {
+  const { core } = context;
   const { role } = core;
   notePeer(core, from, message.chosenUpTo);
   if (role.name !== 'candidate' || !isSame(role.ballot, message.ballot)) return;
@@ -212,7 +220,7 @@ export function receivePromise(turn: Turn, from: ReplicaId, message: PromiseMess
     : { parts: message.parts, chosenUpTo: message.chosenUpTo, received: new Map() };
   report.received.set(message.part, message.accepted);
   role.reports.set(from, report);
-  leadIfReady(turn);
+  leadIfReady(context);
 }
 
 function continues(
@@ -229,18 +237,18 @@ function isComplete(report: PromiseReport | undefined): report is PromiseReport 
 /**
  * Starts to lead once a quorum has reported and this replica holds every slot it knows as chosen.
  */
-export function leadIfReady(turn: Turn): void {
-  const { core } = turn;
+export function leadIfReady(context: StepContext): void {
+  const { core } = context;
   const { role, learner } = core;
   if (role.name !== 'candidate' || core.ended !== undefined) return;
   const complete = [...role.reports].filter(([, report]) => isComplete(report));
   if (!isPhase1Quorum(core.membership, new Set(complete.map(([id]) => id)))) return;
   const horizon = Math.max(...complete.map(([, report]) => report.chosenUpTo));
   if (learner.chosenUpTo < horizon) {
-    fetchIfBehind(turn, 0);
+    fetchIfBehind(context, 0);
     return;
   }
-  lead(turn, role.ballot, inherit(core, complete));
+  lead(context, role.ballot, inherit(core, complete));
 }
 
 /** For each open slot, the reported proposal with the highest ballot. P2c requires proposing it. */
@@ -276,14 +284,14 @@ function dropAboveStop(inherited: Map<Slot, Proposal>): void {
  * Gives up this ballot if a higher one was promised. A peer that merely hears its leader ends
  * nothing.
  */
-export function receiveRejected(turn: Turn, from: ReplicaId, message: Rejected): void {
-  const { core } = turn;
+export function receiveRejected(context: StepContext, from: ReplicaId, message: Rejected): void {
+  const { core } = context;
   const { role } = core;
-  if (isRoundTooHigh(turn, from, message.promised)) return;
+  if (isRoundTooHigh(context, from, message.promised)) return;
   noteRound(core, message.promised);
   if (role.name !== 'leader' && role.name !== 'candidate') return;
   if (!isSame(role.ballot, message.ballot) || !isHigher(message.promised, role.ballot)) return;
-  stepDown(turn, 'a higher ballot was promised');
+  stepDown(context, 'a higher ballot was promised');
 }
 
 function nextBallot(core: CoreState): Ballot {

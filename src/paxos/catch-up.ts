@@ -14,10 +14,10 @@ import type { Input } from './effects.ts';
 import { isRoundTooHigh, stepDown, yieldTo } from './election.ts';
 import { chooseAnnounced, chooseNext } from './learner.ts';
 import { leaderTimeoutTicksOf } from './timeouts.ts';
-import { peersOf, type Turn } from './turn.ts';
+import { peersOf, type StepContext } from './step-context.ts';
 
 /** Ticks without progress before slots are fetched. Most gaps close by themselves sooner. */
-const PATIENCE_TICKS = 3;
+const FETCH_DELAY_TICKS = 3;
 /**
  * A fetch that has been silent for this many ticks counts as failed. If the peer is known to be cut
  * off, this replica does not wait so long.
@@ -46,11 +46,11 @@ export function receiveFetchProgress(core: CoreState, from: ReplicaId): void {
 
 /** Takes over chosen slots that a peer has sent, in order, and asks for more. */
 export function receiveFetched(
-  turn: Turn,
+  context: StepContext,
   from: ReplicaId,
   { proposals, floor }: FetchedSlots,
 ): void {
-  const { core } = turn;
+  const { core } = context;
   const { learner } = core;
   const { fetching } = learner;
   const isAwaited = fetching?.from === from && fetching.what === 'slots';
@@ -60,10 +60,10 @@ export function receiveFetched(
   for (const proposal of proposals ?? []) {
     // Slots of a later epoch are fetched again there, because they need a promise of that epoch.
     if (core.ended !== undefined || proposal.epoch !== core.membership.epoch) break;
-    if (isRoundTooHigh(turn, from, proposal.ballot)) break;
-    if (proposal.slot === learner.chosenUpTo + 1) learnChosen(turn, from, proposal);
+    if (isRoundTooHigh(context, from, proposal.ballot)) break;
+    if (proposal.slot === learner.chosenUpTo + 1) learnChosen(context, from, proposal);
   }
-  chooseAnnounced(turn);
+  chooseAnnounced(context);
   if (learner.chosenUpTo === before) {
     noteFailed(learner, from);
     return;
@@ -71,7 +71,7 @@ export function receiveFetched(
   if (!isAwaited) learner.slowPeer = from;
   forgetFailure(learner, from);
   learner.isPausing = false;
-  fetchIfBehind(turn, 0);
+  fetchIfBehind(context, 0);
 }
 
 /**
@@ -79,22 +79,22 @@ export function receiveFetched(
  * If it holds another command, the history has forked. It then gives way to its leader only, so that
  * one returning replica cannot stop a working quorum.
  */
-function learnChosen(turn: Turn, from: ReplicaId, proposal: Proposal): void {
-  const own = turn.core.acceptor.accepted.get(proposal.slot);
+function learnChosen(context: StepContext, from: ReplicaId, proposal: Proposal): void {
+  const own = context.core.acceptor.accepted.get(proposal.slot);
   if (own !== undefined && isAtLeast(own.ballot, proposal.ballot)) {
     const isSame = isSameCommand(own.command, proposal.command);
-    if (!isSame && from !== turn.core.election.leader) {
+    if (!isSame && from !== context.core.election.leader) {
       const reason = `has another history at slot ${proposal.slot}; was a disk reset to an old copy?`;
-      turn.effects.push({ type: 'alarm', from, reason });
+      context.effects.push({ type: 'alarm', from, reason });
       return;
     }
     assertAgreed(isSame, proposal.slot, 'I1: one command is chosen for a slot');
   } else {
-    yieldTo(turn, proposal.ballot);
-    release(turn.core.acceptor, proposal.slot);
-    accept(turn, proposal);
+    yieldTo(context, proposal.ballot);
+    release(context.core.acceptor, proposal.slot);
+    accept(context, proposal);
   }
-  chooseNext(turn);
+  chooseNext(context);
 }
 
 /** Records the `chosenUpTo` that a peer reported. */
@@ -114,21 +114,21 @@ export function stopWaitingFor({ learner }: CoreState, peer: ReplicaId): void {
   noteFailed(learner, peer);
 }
 
-export function tickLearner(turn: Turn): void {
-  const { election, learner } = turn.core;
+export function tickLearner(context: StepContext): void {
+  const { election, learner } = context.core;
   const { fetching } = learner;
   if (fetching !== undefined) {
     fetching.ticks += 1;
     if (fetching.what === 'snapshot') return;
     const hasLostSource = fetching.fromLeader && election.leader !== fetching.from;
     const leader =
-      fetching.isArriving === true ? undefined : leaderToAskInstead(turn.core, fetching);
-    const isInTime = fetching.ticks < FETCH_TICKS + turn.core.extraTicks;
+      fetching.isArriving === true ? undefined : leaderToAskInstead(context.core, fetching);
+    const isInTime = fetching.ticks < FETCH_TICKS + context.core.extraTicks;
     if (!hasLostSource && leader === undefined && isInTime) return;
-    stopWaitingFor(turn.core, fetching.from);
+    stopWaitingFor(context.core, fetching.from);
     if (leader !== undefined) forgetFailure(learner, leader);
   }
-  if (horizon(turn.core) <= learner.chosenUpTo) {
+  if (horizon(context.core) <= learner.chosenUpTo) {
     learner.behindTicks = 0;
     learner.failed = [];
     learner.failedSnapshots = [];
@@ -137,7 +137,7 @@ export function tickLearner(turn: Turn): void {
     return;
   }
   learner.behindTicks += 1;
-  fetchIfBehind(turn, PATIENCE_TICKS);
+  fetchIfBehind(context, FETCH_DELAY_TICKS);
 }
 
 /**
@@ -169,22 +169,22 @@ function horizon(core: CoreState): Slot {
 
 /**
  * Fetches chosen slots if a peer is known to have more, one request at a time. After a fetch that
- * brought nothing, it always waits `PATIENCE_TICKS`.
+ * brought nothing, it always waits `FETCH_DELAY_TICKS`.
  */
-export function fetchIfBehind(turn: Turn, patienceTicks: number): void {
-  const { core } = turn;
+export function fetchIfBehind(context: StepContext, delayTicks: number): void {
+  const { core } = context;
   const { learner } = core;
   if (core.ended !== undefined) return;
-  const patience = learner.isPausing ? PATIENCE_TICKS : patienceTicks;
-  if (learner.fetching !== undefined || learner.behindTicks < patience) return;
+  const waitTicks = learner.isPausing ? FETCH_DELAY_TICKS : delayTicks;
+  if (learner.fetching !== undefined || learner.behindTicks < waitTicks) return;
   if (!hasRoomToPull(core) || isNextOnItsWay(core)) return;
   const source = sourceOf(core);
   if (source === undefined) return;
   const { from, what } = source;
   learner.behindTicks = 0;
-  if (what === 'snapshot') return fetchSnapshot(turn, from);
+  if (what === 'snapshot') return fetchSnapshot(context, from);
   learner.fetching = { from, what, fromLeader: from === core.election.leader, ticks: 0 };
-  turn.effects.push({ type: 'fetch', to: from, from: learner.chosenUpTo + 1 });
+  context.effects.push({ type: 'fetch', to: from, from: learner.chosenUpTo + 1 });
 }
 
 /** Whether there is memory for more slots. If the store has applied everything, there must be. */
@@ -252,12 +252,12 @@ export function isFetchingSnapshot({ learner }: CoreState): boolean {
  * already failed to send one, because that peer may not be able to lead either. Such a leader stays
  * the leader, so that other replicas can catch up with it and choose what it has proposed.
  */
-export function fetchSnapshot(turn: Turn, from: ReplicaId): void {
-  const { core } = turn;
+export function fetchSnapshot(context: StepContext, from: ReplicaId): void {
+  const { core } = context;
   const { learner } = core;
   const fromLeader = from === core.election.leader;
   learner.fetching = { from, what: 'snapshot', fromLeader, ticks: 0 };
   const stays = core.role.name === 'leader' && learner.failedSnapshots.includes(from);
-  if (core.role.name !== 'follower' && !stays) stepDown(turn, 'it needs a snapshot');
-  turn.effects.push({ type: 'fetchSnapshot', to: from, above: learner.appliedUpTo });
+  if (core.role.name !== 'follower' && !stays) stepDown(context, 'it needs a snapshot');
+  context.effects.push({ type: 'fetchSnapshot', to: from, above: learner.appliedUpTo });
 }

@@ -43,8 +43,20 @@ export const LONG_ITEMS: Level = 2;
 export const ACCESS_CONTROL: Level = 2;
 /** From this level on, the log may hold the operations that etcd's clients need. */
 export const ETCD_OPERATIONS: Level = 3;
-/** From this level on, a write survives its leader, and peers may use what version 0.4.0 added. */
-export const CALM_CLUSTER: Level = 4;
+/** From this level on, a write is resubmitted to the next leader. */
+export const WRITE_RESUBMISSION: Level = 4;
+/** From this level on, a handover does not wait for open slots, and a new leader announces itself at once. */
+export const FAST_HANDOVER: Level = 4;
+/** From this level on, status messages report slow disks and low memory. */
+export const RESOURCE_REPORTS: Level = 4;
+/** From this level on, the state lives in the engine instead of the legacy store. */
+export const STATE_ENGINE: Level = 4;
+/** From this level on, log records have XXH64 checksums. */
+export const XXH64_CHECKSUMS: Level = 4;
+/** From this level on, heartbeats bypass large messages on a second connection. */
+export const HEARTBEAT_LANES: Level = 4;
+/** From this level on, large message bodies have a MAC of their own (transport/body-macs.ts). */
+export const BODY_MACS: Level = 4;
 /** From this level on, slots and snapshots are streamed, and a snapshot tells its expected size. */
 export const FETCH_STREAMS: Level = 5;
 /** From this level on, there can be users and roles. */

@@ -17,7 +17,7 @@
 import { type Ballot, isHigher, isSame } from './ballot.ts';
 import type { Command, Proposal } from './command.ts';
 import type { CoreState } from './core-state.ts';
-import type { Turn } from './turn.ts';
+import type { StepContext } from './step-context.ts';
 
 /** Records a stamp of a ballot whose `NOOP` is chosen. That of a higher ballot may be lower. */
 export function noteStamp(core: CoreState, ballot: Ballot, stampMs: number): void {
@@ -32,7 +32,7 @@ export function noteCommand(core: CoreState, command: Command): void {
 }
 
 /** Cluster time is never behind the time of the store. A leader counts on from there. */
-export function noteStoreTime({ core, nowMs }: Turn, timeMs: number): void {
+export function noteStoreTime({ core, nowMs }: StepContext, timeMs: number): void {
   if (core.role.name === 'leader' && timeMs > peekClusterTimeMs(core, nowMs)) {
     core.leadingSince = { stampMs: timeMs, atMs: nowMs };
   }
@@ -40,15 +40,15 @@ export function noteStoreTime({ core, nowMs }: Turn, timeMs: number): void {
 }
 
 /** Continues from the stamp of the highest ballot that the new leader's log will have. */
-export function startClusterTime(turn: Turn, inherited: Iterable<Proposal>): void {
-  const { core } = turn;
+export function startClusterTime(context: StepContext, inherited: Iterable<Proposal>): void {
+  const { core } = context;
   let highest = core.stampBallot;
   for (const { command } of inherited) {
     if (command.type !== 'noop' || !isHigher(command.ballot, highest)) continue;
     highest = command.ballot;
     core.stampMs = command.timeMs;
   }
-  core.leadingSince = { stampMs: core.stampMs, atMs: turn.nowMs };
+  core.leadingSince = { stampMs: core.stampMs, atMs: context.nowMs };
 }
 
 /** The stamp that the leader would give to a command now. */
@@ -58,8 +58,8 @@ export function peekClusterTimeMs({ stampMs, leadingSince }: CoreState, nowMs: n
 }
 
 /** The leader's stamp for its next command, in whole milliseconds. It never decreases. */
-export function clusterTimeMs(turn: Turn): number {
-  const { core } = turn;
-  core.stampMs = peekClusterTimeMs(core, turn.nowMs);
+export function clusterTimeMs(context: StepContext): number {
+  const { core } = context;
+  core.stampMs = peekClusterTimeMs(core, context.nowMs);
   return core.stampMs;
 }

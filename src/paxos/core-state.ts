@@ -164,7 +164,7 @@ export interface ReadRound {
   /** Ticks since the last `confirmLeader` was sent. */
   ticks: number;
   /** Ticks to wait before the next `confirmLeader`. */
-  patienceTicks: number;
+  backoffTicks: number;
 }
 
 /** The leader's read lease (read-lease.ts), timed by its own clock. */

@@ -35,7 +35,7 @@ import { isBoundByLease, voidLease } from './read-lease.ts';
 import { read, receiveLeaderConfirmed, receiveReadIndex, receiveReadIndexed } from './reads.ts';
 import { becomeSuspect, mayCampaign } from './suspect.ts';
 import { receiveHandOver, transfer } from './transfer.ts';
-import type { Turn } from './turn.ts';
+import type { StepContext } from './step-context.ts';
 import {
   receiveAccept,
   receiveCheckCampaign,
@@ -51,10 +51,10 @@ import {
 export function startCore(options: CoreOptions): { core: CoreState; effects: Effect[] } {
   const core = createCoreState(options);
   core.grants.silentUntilMs = options.nowMs + options.limits.leaseGrantMs;
-  const turn: Turn = { core, nowMs: options.nowMs, effects: [] };
-  resumeChosen(turn, options.recovered.chosenUpTo);
-  finishEpoch(turn);
-  return { core, effects: turn.effects };
+  const context: StepContext = { core, nowMs: options.nowMs, effects: [] };
+  resumeChosen(context, options.recovered.chosenUpTo);
+  finishEpoch(context);
+  return { core, effects: context.effects };
 }
 
 /**
@@ -64,47 +64,47 @@ export function startCore(options: CoreOptions): { core: CoreState; effects: Eff
  * applied. All other input is for the core of the next epoch.
  */
 export function step(core: CoreState, nowMs: number, input: Input): Effect[] {
-  const turn: Turn = { core, nowMs, effects: [] };
+  const context: StepContext = { core, nowMs, effects: [] };
   if (core.ended === undefined) {
-    handleInput(turn, input);
-    finishEpoch(turn);
+    handleInput(context, input);
+    finishEpoch(context);
   } else if (input.type === 'applied') {
-    receiveApplied(turn, input.upTo, input.timeMs);
+    receiveApplied(context, input.upTo, input.timeMs);
   }
-  return turn.effects;
+  return context.effects;
 }
 
-function handleInput(turn: Turn, input: Input): void {
-  const { core } = turn;
+function handleInput(context: StepContext, input: Input): void {
+  const { core } = context;
   switch (input.type) {
     case 'message':
-      receive(turn, input.from, input.message);
+      receive(context, input.from, input.message);
       break;
     case 'tick':
       core.extraTicks = input.extraTicks ?? 0;
       core.learner.isLeaderSending = input.isLeaderSending ?? false;
       if (core.role.name === 'leader') core.role.heartbeatIn -= input.missedTicks ?? 0;
-      tick(turn, input.diskStalled, input.isPromisePending ?? false);
+      tick(context, input.diskStalled, input.isPromisePending ?? false);
       break;
     case 'propose':
-      propose(turn, input.bytes);
+      propose(context, input.bytes);
       break;
     case 'stop':
-      proposeStop(turn, input.membership);
+      proposeStop(context, input.membership);
       break;
     case 'read':
-      read(turn, input.nonce);
+      read(context, input.nonce);
       break;
     case 'linkClosed':
-      receiveLinkClosed(turn, input.peer);
+      receiveLinkClosed(context, input.peer);
       if (core.learner.fetching?.isArriving !== true) stopWaitingFor(core, input.peer);
       break;
     case 'fetchProgress':
       receiveFetchProgress(core, input.from);
       break;
     case 'fetched':
-      receiveFetched(turn, input.from, input);
-      leadIfReady(turn);
+      receiveFetched(context, input.from, input);
+      leadIfReady(context);
       break;
     case 'snapshotFailed':
       receiveSnapshotFailed(core, input.from);
@@ -113,83 +113,90 @@ function handleInput(turn: Turn, input: Input): void {
       receiveTrimmed(core, input.upTo);
       break;
     case 'applied':
-      receiveApplied(turn, input.upTo, input.timeMs);
+      receiveApplied(context, input.upTo, input.timeMs);
       break;
     case 'transfer':
-      transfer(turn, input.to);
+      transfer(context, input.to);
       break;
     case 'suspect':
-      becomeSuspect(turn);
+      becomeSuspect(context);
       break;
     case 'machinePaused':
-      voidLease(turn);
+      voidLease(context);
       break;
     case 'campaign':
-      if (mayCampaign(core) && !isBoundByLease(turn, core.self)) startCampaign(turn, undefined);
+      if (mayCampaign(core) && !isBoundByLease(context, core.self))
+        startCampaign(context, undefined);
       break;
     default:
       unreachable(input);
   }
 }
 
-function tick(turn: Turn, diskStalled: boolean, isPromisePending: boolean): void {
-  const { role } = turn.core;
-  turn.core.diskStalled = diskStalled;
-  if (role.name === 'leader') tickLeader(turn, role, diskStalled);
-  else tickElection(turn, diskStalled, isPromisePending);
-  tickLearner(turn);
+function tick(context: StepContext, diskStalled: boolean, isPromisePending: boolean): void {
+  const { role } = context.core;
+  context.core.diskStalled = diskStalled;
+  if (role.name === 'leader') tickLeader(context, role, diskStalled);
+  else tickElection(context, diskStalled, isPromisePending);
+  tickLearner(context);
 }
 
 /** A message from another epoch only shows who is behind. Messages from non-members are ignored. */
-function receive(turn: Turn, from: ReplicaId, message: Message): void {
-  const { core } = turn;
+function receive(context: StepContext, from: ReplicaId, message: Message): void {
+  const { core } = context;
   const { epoch } = core.membership;
-  if (message.epoch > epoch) return noteLaterEpoch(turn, from, message);
-  if (message.epoch < epoch) return answerEnded(turn, from, message);
-  if (message.type === 'epochEnded') return receiveEpochEnded(turn, from, message);
+  if (message.epoch > epoch) return noteLaterEpoch(context, from, message);
+  if (message.epoch < epoch) return answerEnded(context, from, message);
+  if (message.type === 'epochEnded') return receiveEpochEnded(context, from, message);
   if (memberOf(core.membership, from) === undefined) return;
-  receiveInEpoch(turn, from, message);
+  receiveInEpoch(context, from, message);
 }
 
 function receiveInEpoch(
-  turn: Turn,
+  context: StepContext,
   from: ReplicaId,
   message: Exclude<Message, { type: 'epochEnded' }>,
 ): void {
-  const { core } = turn;
+  const { core } = context;
   switch (message.type) {
     case 'checkCampaign':
-      return receiveCheckCampaign(turn, from, message);
+      return receiveCheckCampaign(context, from, message);
     case 'campaignChecked':
-      return receiveCampaignChecked(turn, from, message);
+      return receiveCampaignChecked(context, from, message);
     case 'prepare':
-      return isFromOwner(turn, from, message) ? receivePrepare(turn, from, message) : undefined;
+      return isFromOwner(context, from, message)
+        ? receivePrepare(context, from, message)
+        : undefined;
     case 'promise':
-      return receivePromise(turn, from, message);
+      return receivePromise(context, from, message);
     case 'accept':
-      return isFromOwner(turn, from, message) ? receiveAccept(turn, from, message) : undefined;
+      return isFromOwner(context, from, message)
+        ? receiveAccept(context, from, message)
+        : undefined;
     case 'accepted':
-      return receiveAccepted(turn, from, message);
+      return receiveAccepted(context, from, message);
     case 'rejected':
-      return receiveRejected(turn, from, message);
+      return receiveRejected(context, from, message);
     case 'heartbeat':
-      return isFromOwner(turn, from, message) ? receiveHeartbeat(turn, from, message) : undefined;
+      return isFromOwner(context, from, message)
+        ? receiveHeartbeat(context, from, message)
+        : undefined;
     case 'confirmLeader':
-      return isFromOwner(turn, from, message)
-        ? receiveConfirmLeader(turn, from, message)
+      return isFromOwner(context, from, message)
+        ? receiveConfirmLeader(context, from, message)
         : undefined;
     case 'heard':
-      return receiveHeard(turn, from, message);
+      return receiveHeard(context, from, message);
     case 'leaderConfirmed':
-      return receiveLeaderConfirmed(turn, from, message);
+      return receiveLeaderConfirmed(context, from, message);
     case 'readIndex':
-      return receiveReadIndex(turn, from, message.nonce);
+      return receiveReadIndex(context, from, message.nonce);
     case 'readIndexed':
-      return receiveReadIndexed(turn, message);
+      return receiveReadIndexed(context, message);
     case 'handOver':
-      return receiveHandOver(turn, message);
+      return receiveHandOver(context, message);
     case 'takeOver':
-      return receiveTakeOver(turn, from, message);
+      return receiveTakeOver(context, from, message);
     case 'status':
       return notePeer(core, from, message.chosenUpTo);
     default:
@@ -199,11 +206,11 @@ function receiveInEpoch(
 
 /** These messages may only come from the replica that owns their ballot. */
 function isFromOwner(
-  turn: Turn,
+  context: StepContext,
   from: ReplicaId,
   message: { readonly ballot: { readonly leader: ReplicaId } },
 ): boolean {
   if (message.ballot.leader === from) return true;
-  turn.effects.push({ type: 'alarm', from, reason: 'used the ballot of another replica' });
+  context.effects.push({ type: 'alarm', from, reason: 'used the ballot of another replica' });
   return false;
 }

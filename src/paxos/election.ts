@@ -8,7 +8,7 @@ import { votersOf } from './membership.ts';
 import type { Heartbeat } from './messages.ts';
 import { draw } from './random.ts';
 import { graceTicksOf } from './timeouts.ts';
-import { reportRole, type Turn } from './turn.ts';
+import { reportRole, type StepContext } from './step-context.ts';
 
 /** Failed campaigns make timeouts 2, then 4 times as long, and no longer than that. */
 const MAX_BACKOFF = 4;
@@ -18,8 +18,13 @@ const MAX_BACKOFF = 4;
  * as a sign of life if the ballot or the content (`isNews`) is new, because duplicates may arrive
  * long after the owner has died.
  */
-export function hearBallot(turn: Turn, ballot: Ballot, leads: boolean, isNews: boolean): void {
-  const { core } = turn;
+export function hearBallot(
+  context: StepContext,
+  ballot: Ballot,
+  leads: boolean,
+  isNews: boolean,
+): void {
+  const { core } = context;
   const { election } = core;
   if (ballot.leader === core.self || !isAtLeast(ballot, election.heard)) return;
   const before = election.leader;
@@ -39,14 +44,14 @@ export function hearBallot(turn: Turn, ballot: Ballot, leads: boolean, isNews: b
   if (leads && election.timeoutTicks > longestTimeout(core))
     election.timeoutTicks = drawTimeout(core);
   if (core.role.name === 'checking') core.role = { name: 'follower' };
-  if (election.leader !== before || (isNew && leads)) reportRole(turn, 'heard a leader');
+  if (election.leader !== before || (isNew && leads)) reportRole(context, 'heard a leader');
 }
 
 /** Returns whether this is a sign of life: the latest heartbeat of the highest ballot heard. */
-export function hearHeartbeat(turn: Turn, { ballot, beat }: Heartbeat): boolean {
-  const { election } = turn.core;
+export function hearHeartbeat(context: StepContext, { ballot, beat }: Heartbeat): boolean {
+  const { election } = context.core;
   const isLatest = !isSame(ballot, election.heard) || beat > election.beat;
-  hearBallot(turn, ballot, true, isLatest);
+  hearBallot(context, ballot, true, isLatest);
   if (!isLatest || !isSame(ballot, election.heard)) return false;
   election.beat = beat;
   return true;
@@ -70,10 +75,10 @@ export function isSticky(core: CoreState, candidate: ReplicaId, succeeds?: Ballo
 }
 
 /** Steps down if this replica leads or campaigns in a lower ballot. */
-export function yieldTo(turn: Turn, ballot: Ballot): void {
-  const { role } = turn.core;
+export function yieldTo(context: StepContext, ballot: Ballot): void {
+  const { role } = context.core;
   if (role.name !== 'leader' && role.name !== 'candidate') return;
-  if (isHigher(ballot, role.ballot)) stepDown(turn, `ballot ${ballot.round}.${ballot.leader}`);
+  if (isHigher(ballot, role.ballot)) stepDown(context, `ballot ${ballot.round}.${ballot.leader}`);
 }
 
 /**
@@ -81,8 +86,8 @@ export function yieldTo(turn: Turn, ballot: Ballot): void {
  * while nothing gets chosen. Otherwise two replicas with slow disks could overtake each other for
  * ever.
  */
-export function stepDown(turn: Turn, why: string): void {
-  const { core } = turn;
+export function stepDown(context: StepContext, why: string): void {
+  const { core } = context;
   const { election, limits } = core;
   const timeoutTicks = limits.leaderTimeoutTicks + draw(election, 1, limits.leaderTimeoutTicks);
   election.ticksSinceLeader = limits.leaderTimeoutTicks;
@@ -91,25 +96,25 @@ export function stepDown(turn: Turn, why: string): void {
   if (!isNoopChosen(core)) election.failedCampaigns += 1;
   core.role = { name: 'follower' };
   election.leader = undefined;
-  reportRole(turn, why);
+  reportRole(context, why);
 }
 
 /** Gives up a campaign or the check before it. The next one waits for a random, growing time. */
-export function backOff(turn: Turn, why: string): void {
-  const { core } = turn;
+export function backOff(context: StepContext, why: string): void {
+  const { core } = context;
   const { election } = core;
   const wasCandidate = core.role.name === 'candidate';
   core.role = { name: 'follower' };
   election.timeoutTicks = election.ticksSinceLeader + withBackoff(election, drawTimeout(core));
   election.isLeaderGone = true;
   election.failedCampaigns += 1;
-  if (wasCandidate) reportRole(turn, why);
+  if (wasCandidate) reportRole(context, why);
 }
 
 /** The peer closed its stream. If it leads, it is probably down, so this replica stops waiting for
  * it. Leases granted to it still hold (read-lease.ts). */
-export function receiveLinkClosed(turn: Turn, peer: ReplicaId): void {
-  const { core } = turn;
+export function receiveLinkClosed(context: StepContext, peer: ReplicaId): void {
+  const { core } = context;
   const { election, limits } = core;
   if (core.role.name === 'leader') core.role.unlinked.add(peer);
   if (election.heard.leader !== peer || core.role.name !== 'follower') return;
@@ -120,7 +125,7 @@ export function receiveLinkClosed(turn: Turn, peer: ReplicaId): void {
     limits.leaderTimeoutTicks + placeAfter(core, peer) * limits.heartbeatTicks;
   if (election.leader === undefined) return;
   election.leader = undefined;
-  reportRole(turn, 'the leader closed its connection');
+  reportRole(context, 'the leader closed its connection');
 }
 
 /**
@@ -157,9 +162,9 @@ function longestTimeout({ limits }: CoreState): number {
 const MAX_ROUND_JUMP = 2 ** 32;
 
 /** Whether to refuse a message because of this ballot. If so, also raises an alarm. */
-export function isRoundTooHigh(turn: Turn, from: ReplicaId, ballot: Ballot): boolean {
-  if (ballot.round - turn.core.election.highestRound <= MAX_ROUND_JUMP) return false;
-  turn.effects.push({
+export function isRoundTooHigh(context: StepContext, from: ReplicaId, ballot: Ballot): boolean {
+  if (ballot.round - context.core.election.highestRound <= MAX_ROUND_JUMP) return false;
+  context.effects.push({
     type: 'alarm',
     from,
     reason: `ballot round ${ballot.round} is too far ahead`,

@@ -22,13 +22,13 @@ import type { EpochEnded, Message } from './messages.ts';
 import { draw } from './random.ts';
 import { isBoundByLease } from './read-lease.ts';
 import { mayCampaign } from './suspect.ts';
-import { reportRole, sendNow, type Turn } from './turn.ts';
+import { reportRole, sendNow, type StepContext } from './step-context.ts';
 
 /** Ends the epoch if this step handed on a stop. A leader first tells its peers what is chosen. */
-export function finishEpoch(turn: Turn): void {
-  const { core, effects } = turn;
+export function finishEpoch(context: StepContext): void {
+  const { core, effects } = context;
   if (core.ended === undefined) return;
-  if (core.role.name === 'leader') sendHeartbeats(turn, core.role);
+  if (core.role.name === 'leader') sendHeartbeats(context, core.role);
   effects.push({ type: 'epochEnded', ...core.ended });
 }
 
@@ -44,13 +44,13 @@ export function startNextEpoch(
   const { ended } = before;
   assert(ended !== undefined, 'I20: an epoch begins when the one before has ended');
   const core = succeed(before, ended, nowMs);
-  const turn: Turn = { core, nowMs, effects: [] };
-  const isFree = mayCampaign(core) && !core.diskStalled && !isBoundByLease(turn, core.self);
+  const context: StepContext = { core, nowMs, effects: [] };
+  const isFree = mayCampaign(core) && !core.diskStalled && !isBoundByLease(context, core.self);
   const goesFirst = leaderOf(before) === core.self && isFree;
-  if (goesFirst) startCampaign(turn, undefined);
-  else reportRole(turn, `epoch ${core.membership.epoch} begins`);
-  fetchIfBehind(turn, 0);
-  return { core, effects: turn.effects };
+  if (goesFirst) startCampaign(context, undefined);
+  else reportRole(context, `epoch ${core.membership.epoch} begins`);
+  fetchIfBehind(context, 0);
+  return { core, effects: context.effects };
 }
 
 function succeed(before: CoreState, ended: EpochEnd, nowMs: number): CoreState {
@@ -109,22 +109,26 @@ function extraTimeoutTicks(before: CoreState, { election, limits, membership }: 
  * A replica in a later epoch holds this epoch's stop, which is above everything known here as
  * chosen.
  */
-export function noteLaterEpoch(turn: Turn, from: ReplicaId, message: Message): void {
-  const { core } = turn;
+export function noteLaterEpoch(context: StepContext, from: ReplicaId, message: Message): void {
+  const { core } = context;
   const said = 'chosenUpTo' in message ? message.chosenUpTo : 0;
   notePeer(core, from, Math.max(said, core.learner.chosenUpTo + 1));
-  fetchIfBehind(turn, 0);
+  fetchIfBehind(context, 0);
 }
 
 /** The sender is in an earlier epoch. Tell it how far it can catch up. */
-export function answerEnded(turn: Turn, to: ReplicaId, message: Message): void {
-  const { core } = turn;
+export function answerEnded(context: StepContext, to: ReplicaId, message: Message): void {
+  const { core } = context;
   if (to === core.self || message.type === 'epochEnded') return;
-  sendNow(turn, to, { type: 'epochEnded', epoch: message.epoch, slot: core.epochFrom - 1 });
+  sendNow(context, to, { type: 'epochEnded', epoch: message.epoch, slot: core.epochFrom - 1 });
 }
 
 /** This epoch has ended elsewhere. Fetch what is missing. */
-export function receiveEpochEnded(turn: Turn, from: ReplicaId, { slot }: EpochEnded): void {
-  notePeer(turn.core, from, slot);
-  fetchIfBehind(turn, 0);
+export function receiveEpochEnded(
+  context: StepContext,
+  from: ReplicaId,
+  { slot }: EpochEnded,
+): void {
+  notePeer(context.core, from, slot);
+  fetchIfBehind(context, 0);
 }

@@ -20,7 +20,7 @@ import type { ReplicaId } from './ballot.ts';
 import { type Beats, type CoreState, isNoopChosen, type Known, type Leader } from './core-state.ts';
 import { isPhase2Quorum } from './membership.ts';
 import type { Freshness, Heartbeat } from './messages.ts';
-import type { Turn } from './turn.ts';
+import type { StepContext } from './step-context.ts';
 
 /** How many heartbeats the leader remembers. Answers to older ones prove nothing. */
 const KEPT_BEATS = 64;
@@ -30,7 +30,7 @@ export function noBeats(): Beats {
 }
 
 /** Counts a heartbeat that is about to leave, and returns its number. */
-export function nextBeat({ nowMs }: Turn, { beats }: Leader): number {
+export function nextBeat({ nowMs }: StepContext, { beats }: Leader): number {
   beats.sent += 1;
   beats.sentAtMs.set(beats.sent, nowMs);
   beats.sentAtMs.delete(beats.sent - KEPT_BEATS);
@@ -39,7 +39,7 @@ export function nextBeat({ nowMs }: Turn, { beats }: Leader): number {
 
 /** The age to send to this follower with the next heartbeat; `undefined` if it is unknown. */
 export function freshnessFor(
-  { core, nowMs }: Turn,
+  { core, nowMs }: StepContext,
   role: Leader,
   peer: ReplicaId,
 ): Freshness | undefined {
@@ -80,12 +80,15 @@ export function confirmedBeat({ membership, self }: CoreState, { answers }: Beat
   return 0;
 }
 
-export function answerNonce({ core, nowMs }: Turn): number {
+export function answerNonce({ core, nowMs }: StepContext): number {
   return core.firstNonce + Math.floor(nowMs);
 }
 
 /** Records the age that came with a heartbeat. */
-export function noteFreshness({ core, nowMs }: Turn, { chosenUpTo, fresh }: Heartbeat): void {
+export function noteFreshness(
+  { core, nowMs }: StepContext,
+  { chosenUpTo, fresh }: Heartbeat,
+): void {
   if (fresh === undefined) return;
   const answeredAtMs = fresh.nonce - core.firstNonce;
   if (answeredAtMs < 0 || answeredAtMs > nowMs) return;

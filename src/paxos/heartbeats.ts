@@ -7,32 +7,32 @@ import { hearFollower } from './election.ts';
 import { freshnessFor, nextBeat } from './freshness.ts';
 import type { Heard, Heartbeat } from './messages.ts';
 import { receiveGrant } from './read-lease.ts';
-import { peersOf, sendNow, type Turn } from './turn.ts';
+import { peersOf, sendNow, type StepContext } from './step-context.ts';
 
 /** Tells all peers that this leader is alive and which slots are chosen. */
-export function sendHeartbeats(turn: Turn, role: Leader): void {
-  const { core } = turn;
+export function sendHeartbeats(context: StepContext, role: Leader): void {
+  const { core } = context;
   const { epoch } = core.membership;
   const { chosenUpTo } = core.learner;
   const { ballot } = role;
-  const beat = nextBeat(turn, role);
+  const beat = nextBeat(context, role);
   const isTimed = levelOf(core.membership) >= TIMED_HEARTBEATS && isNoopChosen(core);
   const heartbeat: Omit<Heartbeat, 'type'> = { epoch, ballot, beat, chosenUpTo };
-  const lease = role.lease === undefined ? {} : { sentAtMs: Math.floor(turn.nowMs) };
-  const time = isTimed ? { timeMs: clusterTimeMs(turn) } : {};
+  const lease = role.lease === undefined ? {} : { sentAtMs: Math.floor(context.nowMs) };
+  const time = isTimed ? { timeMs: clusterTimeMs(context) } : {};
   role.heartbeatIn = core.limits.heartbeatTicks;
   for (const peer of peersOf(core)) {
-    const fresh = freshnessFor(turn, role, peer);
+    const fresh = freshnessFor(context, role, peer);
     const own = fresh === undefined ? {} : { fresh };
-    sendNow(turn, peer, { type: 'heartbeat', ...heartbeat, ...lease, ...time, ...own });
+    sendNow(context, peer, { type: 'heartbeat', ...heartbeat, ...lease, ...time, ...own });
   }
 }
 
 /**
  * An answer counts as a sign of life unless this follower has already answered a later heartbeat.
  */
-export function receiveHeard(turn: Turn, from: ReplicaId, message: Heard): void {
-  const { role } = turn.core;
+export function receiveHeard(context: StepContext, from: ReplicaId, message: Heard): void {
+  const { role } = context.core;
   if (role.name !== 'leader' || !isSame(role.ballot, message.ballot)) return;
   const { beat, nonce } = message;
   const { answers } = role.beats;
@@ -41,7 +41,7 @@ export function receiveHeard(turn: Turn, from: ReplicaId, message: Heard): void 
     hearFollower(role, from);
     if (role.unlinked.delete(from)) repeatSoon(role, from);
   }
-  if (message.lease !== undefined) receiveGrant(turn, role, from, message.lease);
+  if (message.lease !== undefined) receiveGrant(context, role, from, message.lease);
 }
 
 /**
@@ -52,5 +52,5 @@ function repeatSoon({ inFlight, round }: Leader, follower: ReplicaId): void {
   for (const entry of inFlight.values()) {
     if (!entry.votes.has(follower)) entry.ticks = Number.MAX_SAFE_INTEGER;
   }
-  if (round?.confirmed.has(follower) === false) round.ticks = round.patienceTicks;
+  if (round?.confirmed.has(follower) === false) round.ticks = round.backoffTicks;
 }

@@ -12,7 +12,7 @@
 import { accept } from './acceptor.ts';
 import { assert } from './assert.ts';
 import { type Ballot, isSame, type ReplicaId } from './ballot.ts';
-import { CALM_CLUSTER, levelOf } from './cluster-level.ts';
+import { FAST_HANDOVER, levelOf } from './cluster-level.ts';
 import { clusterTimeMs, startClusterTime } from './cluster-time.ts';
 import { type Command, commandBytes, type Proposal, type Slot } from './command.ts';
 import {
@@ -32,7 +32,7 @@ import { newLease } from './read-lease.ts';
 import { startReadRound, tickReads } from './reads.ts';
 import { leaderTimeoutTicksOf, retransmitTicksOf } from './timeouts.ts';
 import { endBatches, isHandingOver, offerLeadership, tickTransfer } from './transfer.ts';
-import { peersOf, reportRole, sendAfter, sendNow, type Turn } from './turn.ts';
+import { peersOf, reportRole, sendAfter, sendNow, type StepContext } from './step-context.ts';
 
 /** How many slots may be sent again in one tick. */
 const RETRANSMIT_SLOTS = 4;
@@ -47,8 +47,12 @@ const SLOW_BYTES_PER_TICK = 4 * 1024;
 const RECENT_SLOTS = 1024;
 
 /** Starts to lead with what phase 1 reported. From here on only phase 2 is needed. */
-export function lead(turn: Turn, ballot: Ballot, inherited: ReadonlyMap<Slot, Proposal>): void {
-  const { core } = turn;
+export function lead(
+  context: StepContext,
+  ballot: Ballot,
+  inherited: ReadonlyMap<Slot, Proposal>,
+): void {
+  const { core } = context;
   const lastInherited = Math.max(core.learner.chosenUpTo, ...inherited.keys());
   const role: Leader = {
     name: 'leader',
@@ -70,18 +74,18 @@ export function lead(turn: Turn, ballot: Ballot, inherited: ReadonlyMap<Slot, Pr
   };
   core.role = role;
   core.election.leader = undefined;
-  reportRole(turn, 'a quorum promised');
-  startClusterTime(turn, inherited.values());
+  reportRole(context, 'a quorum promised');
+  startClusterTime(context, inherited.values());
   while (role.nextSlot <= lastInherited) {
-    const command = inherited.get(role.nextSlot)?.command ?? noop(turn, ballot);
-    proposeCommand(turn, role, command);
+    const command = inherited.get(role.nextSlot)?.command ?? noop(context, ballot);
+    proposeCommand(context, role, command);
   }
-  if (role.stop === undefined) proposeCommand(turn, role, noop(turn, ballot));
-  sendHeartbeats(turn, role);
+  if (role.stop === undefined) proposeCommand(context, role, noop(context, ballot));
+  sendHeartbeats(context, role);
 }
 
-function noop(turn: Turn, ballot: Ballot): Command {
-  return { type: 'noop', timeMs: clusterTimeMs(turn), ballot };
+function noop(context: StepContext, ballot: Ballot): Command {
+  return { type: 'noop', timeMs: clusterTimeMs(context), ballot };
 }
 
 /** Whether the leader could propose a new batch now. */
@@ -107,14 +111,14 @@ export function bytesInFlight({ role }: CoreState): number {
 }
 
 /** Proposes one batch in the next slot. */
-export function propose(turn: Turn, bytes: Uint8Array): void {
-  const { core } = turn;
+export function propose(context: StepContext, bytes: Uint8Array): void {
+  const { core } = context;
   assert(
     core.role.name === 'leader' && canPropose(core),
     'only a leader within its window proposes',
   );
-  proposeCommand(turn, core.role, { type: 'batch', timeMs: clusterTimeMs(turn), bytes });
-  endBatches(turn, core.role);
+  proposeCommand(context, core.role, { type: 'batch', timeMs: clusterTimeMs(context), bytes });
+  endBatches(context, core.role);
 }
 
 /**
@@ -127,20 +131,20 @@ export function canStop(core: CoreState): boolean {
 }
 
 /** Proposes to end the epoch. */
-export function proposeStop(turn: Turn, membership: Membership): void {
-  const { core } = turn;
+export function proposeStop(context: StepContext, membership: Membership): void {
+  const { core } = context;
   assert(
     core.role.name === 'leader' && canStop(core),
     'an epoch is only ended while the leader can stop it',
   );
   const problem = successorProblem(core.membership, membership);
   assert(problem === undefined, `I9: a stop carries the next membership: ${problem}`);
-  proposeCommand(turn, core.role, { type: 'stop', timeMs: clusterTimeMs(turn), membership });
+  proposeCommand(context, core.role, { type: 'stop', timeMs: clusterTimeMs(context), membership });
 }
 
 /** 2a. Sent to the peers at once, in parallel with the leader's own write. */
-function proposeCommand(turn: Turn, role: Leader, command: Command): void {
-  const { core } = turn;
+function proposeCommand(context: StepContext, role: Leader, command: Command): void {
+  const { core } = context;
   const { epoch } = core.membership;
   assert(
     isSame(core.acceptor.promised, role.ballot),
@@ -158,10 +162,10 @@ function proposeCommand(turn: Turn, role: Leader, command: Command): void {
   };
   role.inFlight.set(slot, entry);
   if (command.type === 'stop') endReads(role, slot);
-  sendAccept(turn, role, slot, entry);
-  accept(turn, { slot, ballot: role.ballot, command });
+  sendAccept(context, role, slot, entry);
+  accept(context, { slot, ballot: role.ballot, command });
   const vote: Accepted = { type: 'accepted', epoch, ballot: role.ballot, slot };
-  sendAfter(turn, core.writes, core.self, vote);
+  sendAfter(context, core.writes, core.self, vote);
   role.recentVotes.set(slot, entry.votes);
   role.recentVotes.delete(slot - RECENT_SLOTS);
 }
@@ -172,8 +176,8 @@ function endReads(role: Leader, stop: Slot): void {
   role.lease = undefined;
 }
 
-function sendAccept(turn: Turn, role: Leader, slot: Slot, entry: InFlight): void {
-  const { core } = turn;
+function sendAccept(context: StepContext, role: Leader, slot: Slot, entry: InFlight): void {
+  const { core } = context;
   const message: Accept = {
     type: 'accept',
     epoch: core.membership.epoch,
@@ -183,13 +187,13 @@ function sendAccept(turn: Turn, role: Leader, slot: Slot, entry: InFlight): void
     chosenUpTo: core.learner.chosenUpTo,
   };
   for (const peer of peersOf(core)) {
-    if (!entry.votes.has(peer)) sendNow(turn, peer, message);
+    if (!entry.votes.has(peer)) sendNow(context, peer, message);
   }
 }
 
 /** 2b. A slot is chosen once a phase 2 quorum of voters has accepted it in this ballot. */
-export function receiveAccepted(turn: Turn, from: ReplicaId, message: Accepted): void {
-  const { core } = turn;
+export function receiveAccepted(context: StepContext, from: ReplicaId, message: Accepted): void {
+  const { core } = context;
   const { role } = core;
   if (role.name !== 'leader' || !isSame(role.ballot, message.ballot)) return;
   if (!isVoter(core.membership, from)) return;
@@ -201,48 +205,48 @@ export function receiveAccepted(turn: Turn, from: ReplicaId, message: Accepted):
   entry.votes.add(from);
   if (!isPhase2Quorum(core.membership, entry.votes)) return;
   entry.chosen = true;
-  advanceLeader(turn, role);
+  advanceLeader(context, role);
 }
 
 /** Hands on chosen slots in order. A slot waits until all slots before it are chosen. */
-function advanceLeader(turn: Turn, role: Leader): void {
-  const { learner } = turn.core;
+function advanceLeader(context: StepContext, role: Leader): void {
+  const { learner } = context.core;
   const before = learner.chosenUpTo;
   while (role.inFlight.get(learner.chosenUpTo + 1)?.chosen === true) {
-    chooseNext(turn);
+    chooseNext(context);
     forget(role, learner.chosenUpTo);
   }
-  if (learner.chosenUpTo > before) announceIfAwaited(turn, role, before);
-  startReadRound(turn, role);
+  if (learner.chosenUpTo > before) announceIfAwaited(context, role, before);
+  startReadRound(context, role);
 }
 
 /** Clients wait for these two moments, so they are not left to the next heartbeat. */
-function announceIfAwaited(turn: Turn, role: Leader, before: Slot): void {
-  const { core } = turn;
+function announceIfAwaited(context: StepContext, role: Leader, before: Slot): void {
+  const { core } = context;
   const isNoopNew = before < role.firstOwnSlot && isNoopChosen(core);
   // Followers submit the old leader's writes again once they have applied this leader's `NOOP`.
-  if (isNoopNew && levelOf(core.membership) >= CALM_CLUSTER) sendHeartbeats(turn, role);
-  offerLeadership(turn, role);
+  if (isNoopNew && levelOf(core.membership) >= FAST_HANDOVER) sendHeartbeats(context, role);
+  offerLeadership(context, role);
 }
 
-export function tickLeader(turn: Turn, role: Leader, diskStalled: boolean): void {
-  const { core } = turn;
+export function tickLeader(context: StepContext, role: Leader, diskStalled: boolean): void {
+  const { core } = context;
   for (const [peer, ticks] of role.ticksSinceHeard) role.ticksSinceHeard.set(peer, ticks + 1);
   if (diskStalled) {
-    stepDown(turn, 'its disk does not answer');
+    stepDown(context, 'its disk does not answer');
     return;
   }
   if (!reachesQuorum(core, role)) {
-    stepDown(turn, 'it reaches no quorum');
+    stepDown(context, 'it reaches no quorum');
     return;
   }
   forgetChosen(core, role);
-  advanceLeader(turn, role);
+  advanceLeader(context, role);
   role.heartbeatIn -= 1;
-  if (role.heartbeatIn <= 0) sendHeartbeats(turn, role);
-  retransmit(turn, role);
-  tickReads(turn, role);
-  tickTransfer(turn, role);
+  if (role.heartbeatIn <= 0) sendHeartbeats(context, role);
+  retransmit(context, role);
+  tickReads(context, role);
+  tickTransfer(context, role);
 }
 
 function reachesQuorum(core: CoreState, role: Leader): boolean {
@@ -267,18 +271,18 @@ function forget(role: Leader, slot: Slot): void {
 }
 
 /** Sends the same command again for slots that have no quorum yet. Lost messages are normal. */
-function retransmit(turn: Turn, role: Leader): void {
+function retransmit(context: StepContext, role: Leader): void {
   let budget = RETRANSMIT_SLOTS;
-  let patience = retransmitTicksOf(turn.core);
+  let timeoutTicks = retransmitTicksOf(context.core);
   for (const [slot, entry] of role.inFlight) {
     entry.ticks += 1;
     if (entry.chosen) continue;
     const bytesPerTick = entry.wasRepeated ? SLOW_BYTES_PER_TICK : BYTES_PER_TICK;
-    patience += Math.floor(commandBytes(entry.command) / bytesPerTick);
-    if (budget === 0 || entry.ticks < patience) continue;
+    timeoutTicks += Math.floor(commandBytes(entry.command) / bytesPerTick);
+    if (budget === 0 || entry.ticks < timeoutTicks) continue;
     entry.ticks = 0;
     entry.wasRepeated = true;
     budget -= 1;
-    sendAccept(turn, role, slot, entry);
+    sendAccept(context, role, slot, entry);
   }
 }

@@ -14,46 +14,46 @@ import { type Ballot, isAtLeast, isSame } from './ballot.ts';
 import { noteCommand, noteStoreTime } from './cluster-time.ts';
 import type { Command, Slot } from './command.ts';
 import type { CoreState, LearnerState } from './core-state.ts';
-import type { Turn } from './turn.ts';
+import type { StepContext } from './step-context.ts';
 
 /**
  * After a restart, hands on the slots that the log knows as chosen and the store has not applied.
  */
-export function resumeChosen(turn: Turn, chosenUpTo: Slot): void {
-  const { core } = turn;
-  while (core.learner.chosenUpTo < chosenUpTo && core.ended === undefined) chooseNext(turn);
+export function resumeChosen(context: StepContext, chosenUpTo: Slot): void {
+  const { core } = context;
+  while (core.learner.chosenUpTo < chosenUpTo && core.ended === undefined) chooseNext(context);
 }
 
 /** Records that, according to the leader of `ballot`, all slots up to `upTo` are chosen. */
-export function learnAnnounced(turn: Turn, ballot: Ballot, upTo: Slot): void {
-  const { learner } = turn.core;
+export function learnAnnounced(context: StepContext, ballot: Ballot, upTo: Slot): void {
+  const { learner } = context.core;
   if (isAtLeast(ballot, learner.announced.ballot)) {
     const known = isSame(ballot, learner.announced.ballot) ? learner.announced.upTo : 0;
     learner.announced = { ballot, upTo: Math.max(upTo, known) };
   } else {
-    chooseAccepted(turn, { ballot, upTo });
+    chooseAccepted(context, { ballot, upTo });
   }
-  chooseAnnounced(turn);
+  chooseAnnounced(context);
 }
 
 /** Marks own accepted proposals as chosen, up to the slot that the leader announced. */
-export function chooseAnnounced(turn: Turn): void {
-  chooseAccepted(turn, turn.core.learner.announced);
+export function chooseAnnounced(context: StepContext): void {
+  chooseAccepted(context, context.core.learner.announced);
 }
 
-function chooseAccepted(turn: Turn, { ballot, upTo }: LearnerState['announced']): void {
-  const { core } = turn;
+function chooseAccepted(context: StepContext, { ballot, upTo }: LearnerState['announced']): void {
+  const { core } = context;
   const { acceptor, learner } = core;
   while (learner.chosenUpTo < upTo && core.ended === undefined) {
     const entry = acceptor.accepted.get(learner.chosenUpTo + 1);
     if (entry === undefined || !isSame(entry.ballot, ballot)) return;
-    chooseNext(turn);
+    chooseNext(context);
   }
 }
 
 /** Marks the next slot as chosen, with the command that this replica holds for it. */
-export function chooseNext(turn: Turn): void {
-  const { core } = turn;
+export function chooseNext(context: StepContext): void {
+  const { core } = context;
   const slot = core.learner.chosenUpTo + 1;
   const entry = core.acceptor.accepted.get(slot);
   assert(entry !== undefined, 'I11: a chosen slot is handed on with its command');
@@ -61,7 +61,7 @@ export function chooseNext(turn: Turn): void {
   core.election.failedCampaigns = 0;
   core.learner.behindTicks = 0;
   if (slot >= core.epochFrom) noteCommand(core, entry.command);
-  turn.effects.push({ type: 'chosen', slot, command: entry.command });
+  context.effects.push({ type: 'chosen', slot, command: entry.command });
   endEpoch(core, slot, entry.command);
 }
 
@@ -76,12 +76,12 @@ function endEpoch(core: CoreState, slot: Slot, command: Command): void {
 }
 
 /** The store has applied these slots, so their commands are no longer needed here. */
-export function receiveApplied(turn: Turn, upTo: Slot, timeMs = 0): void {
-  const { acceptor, learner } = turn.core;
+export function receiveApplied(context: StepContext, upTo: Slot, timeMs = 0): void {
+  const { acceptor, learner } = context.core;
   assert(upTo <= learner.chosenUpTo, 'I11: only chosen slots are applied');
   for (let slot = learner.appliedUpTo + 1; slot <= upTo; slot += 1) release(acceptor, slot);
   learner.appliedUpTo = Math.max(learner.appliedUpTo, upTo);
-  noteStoreTime(turn, timeMs);
+  noteStoreTime(context, timeMs);
 }
 
 /** The state is durable up to this slot, and the log has deleted the slots. */

@@ -196,7 +196,7 @@ export interface TakeOver {
 }
 
 /** Free disk space or memory: `low` is below the soft watermark, `full` below the hard one. */
-export type RoomLevel = 'ok' | 'low' | 'full';
+export type CapacityLevel = 'ok' | 'low' | 'full';
 
 /**
  * The progress of the sender. Every replica reports to every other, so that one that is behind can
@@ -217,11 +217,11 @@ export interface Status {
   readonly floor: Slot;
   /** The sender may have forgotten votes, so it does not vote (suspect.ts). */
   readonly suspect: boolean;
-  readonly disk: RoomLevel;
+  readonly disk: CapacityLevel;
   /** The room for more keys; absent if there is enough, or below level 4. */
-  readonly memory?: RoomLevel;
+  readonly memory?: CapacityLevel;
   /** The room for responses in the layout of level 5; absent if there is enough, as always below it. */
-  readonly responseMemory?: RoomLevel;
+  readonly responseMemory?: CapacityLevel;
   /** How long its slowest recent disk operation took; absent if that was quick, or below level 4. */
   readonly slowDiskMs?: number;
   /** Up to which write each other replica's log is known to have been durable. */

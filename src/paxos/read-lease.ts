@@ -29,7 +29,7 @@ import type { CoreLimits } from './core-limits.ts';
 import { type CoreState, isNoopChosen, type Leader, type Lease } from './core-state.ts';
 import { isPhase2Quorum } from './membership.ts';
 import type { Heartbeat, LeaseGrant } from './messages.ts';
-import type { Turn } from './turn.ts';
+import type { StepContext } from './step-context.ts';
 
 /** The lease state of a new leader; `undefined` if leases are off. */
 export function newLease({ leaseGrantMs }: CoreLimits): Lease | undefined {
@@ -65,7 +65,7 @@ export function holdsLease(core: CoreState, nowMs: number): boolean {
  * The lease that an acceptor grants in its answer to a heartbeat; `undefined` if it grants none.
  */
 export function grantLease(
-  { core, nowMs }: Turn,
+  { core, nowMs }: StepContext,
   { ballot, sentAtMs }: Heartbeat,
 ): LeaseGrant | undefined {
   const { election, grants, limits } = core;
@@ -77,7 +77,7 @@ export function grantLease(
 }
 
 export function receiveGrant(
-  { core }: Turn,
+  { core }: StepContext,
   { lease }: Leader,
   from: ReplicaId,
   { sentAtMs, forMs }: LeaseGrant,
@@ -93,7 +93,7 @@ export function receiveGrant(
  * candidate.
  */
 export function isBoundByLease(
-  { core, nowMs }: Turn,
+  { core, nowMs }: StepContext,
   candidate: ReplicaId,
   succeeds?: Ballot,
 ): boolean {
@@ -105,7 +105,7 @@ export function isBoundByLease(
 }
 
 /** Voids all grants, because the machine was paused for longer than leases tolerate. */
-export function voidLease({ core, nowMs }: Turn): void {
+export function voidLease({ core, nowMs }: StepContext): void {
   const { role } = core;
   if (role.name !== 'leader' || role.lease === undefined) return;
   role.lease.untilMs.clear();

@@ -27,33 +27,33 @@ import { learnAnnounced } from './learner.ts';
 import { isPhase2Quorum } from './membership.ts';
 import type { LeaderConfirmed, ReadIndexed } from './messages.ts';
 import { retransmitTicksOf } from './timeouts.ts';
-import { peersOf, sendNow, type Turn } from './turn.ts';
+import { peersOf, sendNow, type StepContext } from './step-context.ts';
 
 /** Maximum number of waiting reads. A peer asks for one at a time, so there are usually few. */
 const MAX_WAITERS = 1024;
 /** The wait between attempts grows to at most this many times the first one. */
-const MOST_PATIENCE = 32;
+const MAX_BACKOFF = 32;
 
 /** Starts a read at this replica. The leader starts a round; any other replica asks the leader. */
-export function read(turn: Turn, nonce: number): void {
-  const { core } = turn;
+export function read(context: StepContext, nonce: number): void {
+  const { core } = context;
   const { leader } = core.election;
   if (core.role.name === 'leader') {
-    addWaiter(turn, core.role, { from: core.self, nonce });
+    addWaiter(context, core.role, { from: core.self, nonce });
   } else if (leader !== undefined) {
-    sendNow(turn, leader, { type: 'readIndex', epoch: core.membership.epoch, nonce });
+    sendNow(context, leader, { type: 'readIndex', epoch: core.membership.epoch, nonce });
   } else {
-    turn.effects.push({ type: 'readRefused', nonce });
+    context.effects.push({ type: 'readRefused', nonce });
   }
 }
 
 /** A read at a peer. Only a round that begins after this request arrived may answer it. */
-export function receiveReadIndex(turn: Turn, from: ReplicaId, nonce: number): void {
-  const { core } = turn;
+export function receiveReadIndex(context: StepContext, from: ReplicaId, nonce: number): void {
+  const { core } = context;
   if (core.role.name === 'leader') {
-    addWaiter(turn, core.role, { from, nonce });
+    addWaiter(context, core.role, { from, nonce });
   } else {
-    sendNow(turn, from, refusal(core, nonce));
+    sendNow(context, from, refusal(core, nonce));
   }
 }
 
@@ -62,16 +62,16 @@ function refusal(core: CoreState, nonce: number): ReadIndexed {
   return { type: 'readIndexed', epoch, ballot: core.acceptor.promised, nonce };
 }
 
-function addWaiter(turn: Turn, role: Leader, waiter: ReadWaiter): void {
+function addWaiter(context: StepContext, role: Leader, waiter: ReadWaiter): void {
   if (role.readQueue.length < MAX_WAITERS) role.readQueue.push(waiter);
-  startReadRound(turn, role);
+  startReadRound(context, role);
 }
 
 /**
  * Starts a round for all waiting reads, unless one is running or the leader is not ready for reads.
  */
-export function startReadRound(turn: Turn, role: Leader): void {
-  const { core } = turn;
+export function startReadRound(context: StepContext, role: Leader): void {
+  const { core } = context;
   if (role.round !== undefined || role.readQueue.length === 0) return;
   if (!isNoopChosen(core)) return;
   if (role.stop !== undefined) return;
@@ -82,15 +82,15 @@ export function startReadRound(turn: Turn, role: Leader): void {
     isNarrow: false,
     waiters: role.readQueue,
     ticks: 0,
-    patienceTicks: retransmitTicksOf(core),
+    backoffTicks: retransmitTicksOf(core),
   };
   role.readQueue = [];
   role.round = round;
-  probe(turn, role, round);
+  probe(context, role, round);
 }
 
-function probe(turn: Turn, role: Leader, round: ReadRound): void {
-  const { core } = turn;
+function probe(context: StepContext, role: Leader, round: ReadRound): void {
+  const { core } = context;
   core.nextNonce += 1;
   round.nonce = core.nextNonce;
   round.confirmed = new Set([core.self]);
@@ -100,32 +100,32 @@ function probe(turn: Turn, role: Leader, round: ReadRound): void {
   const asked = peers.filter((peer) => role.quickest?.has(peer) !== false);
   round.isNarrow = asked.length < peers.length;
   for (const peer of asked) {
-    sendNow(turn, peer, {
+    sendNow(context, peer, {
       type: 'confirmLeader',
       epoch,
       ballot: role.ballot,
       nonce: round.nonce,
     });
   }
-  completeIfConfirmed(turn, role, round);
+  completeIfConfirmed(context, role, round);
 }
 
 export function receiveLeaderConfirmed(
-  turn: Turn,
+  context: StepContext,
   from: ReplicaId,
   message: LeaderConfirmed,
 ): void {
-  const { role } = turn.core;
+  const { role } = context.core;
   if (role.name !== 'leader' || !isSame(role.ballot, message.ballot)) return;
   const { round } = role;
   if (round === undefined || round.nonce !== message.nonce) return;
   if (!round.confirmed.has(from)) hearFollower(role, from);
   round.confirmed.add(from);
-  completeIfConfirmed(turn, role, round);
+  completeIfConfirmed(context, role, round);
 }
 
-function completeIfConfirmed(turn: Turn, role: Leader, round: ReadRound): void {
-  const { core } = turn;
+function completeIfConfirmed(context: StepContext, role: Leader, round: ReadRound): void {
+  const { core } = context;
   if (!isPhase2Quorum(core.membership, round.confirmed)) return;
   const { epoch } = core.membership;
   const { readIndex } = round;
@@ -133,32 +133,32 @@ function completeIfConfirmed(turn: Turn, role: Leader, round: ReadRound): void {
   role.round = undefined;
   if (round.ticks === 0) role.quickest = round.confirmed;
   for (const { from, nonce } of round.waiters) {
-    if (from === core.self) turn.effects.push({ type: 'readIndexed', nonce, readIndex, ballot });
-    else sendNow(turn, from, { type: 'readIndexed', epoch, ballot, nonce, readIndex });
+    if (from === core.self) context.effects.push({ type: 'readIndexed', nonce, readIndex, ballot });
+    else sendNow(context, from, { type: 'readIndexed', epoch, ballot, nonce, readIndex });
   }
-  startReadRound(turn, role);
+  startReadRound(context, role);
 }
 
 /** Tries an unconfirmed round again, with a new nonce and a longer wait. */
-export function tickReads(turn: Turn, role: Leader): void {
+export function tickReads(context: StepContext, role: Leader): void {
   const { round } = role;
   role.quickest = undefined;
   if (round === undefined) return;
-  if (round.isNarrow) return probe(turn, role, round);
+  if (round.isNarrow) return probe(context, role, round);
   round.ticks += 1;
-  if (round.ticks < round.patienceTicks) return;
-  const most = MOST_PATIENCE * turn.core.limits.retransmitTicks + turn.core.extraTicks;
-  round.patienceTicks = Math.min(most, 2 * round.patienceTicks);
-  probe(turn, role, round);
+  if (round.ticks < round.backoffTicks) return;
+  const most = MAX_BACKOFF * context.core.limits.retransmitTicks + context.core.extraTicks;
+  round.backoffTicks = Math.min(most, 2 * round.backoffTicks);
+  probe(context, role, round);
 }
 
 /** The leader's answer to a read at this replica. It also says which slots are chosen. */
-export function receiveReadIndexed(turn: Turn, message: ReadIndexed): void {
+export function receiveReadIndexed(context: StepContext, message: ReadIndexed): void {
   const { nonce, readIndex, ballot } = message;
   if (readIndex === undefined) {
-    turn.effects.push({ type: 'readRefused', nonce });
+    context.effects.push({ type: 'readRefused', nonce });
     return;
   }
-  learnAnnounced(turn, ballot, readIndex);
-  turn.effects.push({ type: 'readIndexed', nonce, readIndex, ballot });
+  learnAnnounced(context, ballot, readIndex);
+  context.effects.push({ type: 'readIndexed', nonce, readIndex, ballot });
 }

@@ -18,7 +18,7 @@ import { hearBallot, hearHeartbeat, stepDown } from './election.ts';
 import { learnAnnounced } from './learner.ts';
 import { isVoter } from './membership.ts';
 import type { Accept, Heartbeat } from './messages.ts';
-import type { Turn } from './turn.ts';
+import type { StepContext } from './step-context.ts';
 
 /** Whether this replica may vote: it is not a suspect, and the membership names its incarnation. */
 export function mayVote(core: CoreState): boolean {
@@ -31,19 +31,19 @@ export function mayCampaign(core: CoreState): boolean {
   return mayVote(core) && isVoter(core.membership, core.self);
 }
 
-export function becomeSuspect(turn: Turn): void {
-  const { core } = turn;
+export function becomeSuspect(context: StepContext): void {
+  const { core } = context;
   if (core.isSuspect) return;
   core.isSuspect = true;
-  if (core.role.name !== 'follower') stepDown(turn, 'it may have forgotten votes');
+  if (core.role.name !== 'follower') stepDown(context, 'it may have forgotten votes');
   // From now on it only hears leaders. The candidate in `heard` may never have become one.
   if (core.election.leader === undefined) core.election.heard = ZERO_BALLOT;
 }
 
 /** Learns from a leader's message who leads and what is chosen, without answering it. */
-export function followWithoutVote(turn: Turn, message: Accept | Heartbeat): void {
+export function followWithoutVote(context: StepContext, message: Accept | Heartbeat): void {
   const { ballot, chosenUpTo } = message;
-  if (message.type === 'heartbeat') hearHeartbeat(turn, message);
-  else hearBallot(turn, ballot, true, false);
-  learnAnnounced(turn, ballot, chosenUpTo);
+  if (message.type === 'heartbeat') hearHeartbeat(context, message);
+  else hearBallot(context, ballot, true, false);
+  learnAnnounced(context, ballot, chosenUpTo);
 }

@@ -13,14 +13,14 @@
  */
 import { promise } from './acceptor.ts';
 import { isSame, type ReplicaId } from './ballot.ts';
-import { CALM_CLUSTER, levelOf } from './cluster-level.ts';
+import { FAST_HANDOVER, levelOf } from './cluster-level.ts';
 import type { CoreState, Leader } from './core-state.ts';
 import { stepDown } from './election.ts';
 import { sendHeartbeats } from './heartbeats.ts';
 import { isVoter } from './membership.ts';
 import type { HandOver, TakeOver } from './messages.ts';
 import { leaderTimeoutTicksOf } from './timeouts.ts';
-import { sendNow, type Turn } from './turn.ts';
+import { sendNow, type StepContext } from './step-context.ts';
 
 /** A follower that is not needed for a quorum is often a slot or two behind. */
 const KEEPING_UP_SLOTS = 4;
@@ -28,26 +28,26 @@ const KEEPING_UP_SLOTS = 4;
 /**
  * Handles an operator's request. A late copy must not depose a later leader, so the ballot counts.
  */
-export function receiveHandOver(turn: Turn, message: HandOver): void {
-  const { role } = turn.core;
-  if (role.name === 'leader' && isSame(role.ballot, message.ballot)) transfer(turn, message.to);
+export function receiveHandOver(context: StepContext, message: HandOver): void {
+  const { role } = context.core;
+  if (role.name === 'leader' && isSame(role.ballot, message.ballot)) transfer(context, message.to);
 }
 
 /**
  * Hands leadership to another voter, until that voter leads or a timeout ends the attempt. The
  * leader drops its lease first, so that acceptors are free to promise.
  */
-export function transfer(turn: Turn, to: ReplicaId): void {
-  const { core } = turn;
+export function transfer(context: StepContext, to: ReplicaId): void {
+  const { core } = context;
   const { role } = core;
   if (role.name !== 'leader' || to === core.self || !isVoter(core.membership, to)) return;
   const takesLastBatch =
-    levelOf(core.membership) >= CALM_CLUSTER &&
+    levelOf(core.membership) >= FAST_HANDOVER &&
     role.transfer === undefined &&
     keepsUp(core, role, to);
   role.lease = undefined;
   role.transfer = { to, ticks: 0, takesLastBatch };
-  if (!takesLastBatch) tickTransfer(turn, role);
+  if (!takesLastBatch) tickTransfer(context, role);
 }
 
 /** A promise in advance costs an election if the successor fails, so it must look healthy. */
@@ -64,43 +64,43 @@ export function isHandingOver(role: Leader): boolean {
 }
 
 /** The leader has just proposed a batch. If a transfer was waiting for one, phase 1 begins. */
-export function endBatches(turn: Turn, role: Leader): void {
-  const { core } = turn;
+export function endBatches(context: StepContext, role: Leader): void {
+  const { core } = context;
   if (role.transfer === undefined) return;
   const { to } = role.transfer;
   role.transfer.takesLastBatch = false;
   // If the successor picks a higher round, its `prepare` needs a write as usual.
-  promise(turn, { round: role.ballot.round + 1, leader: to });
-  sendNow(turn, to, { ...takeOverOf(core, role), proposedUpTo: role.nextSlot - 1 });
+  promise(context, { round: role.ballot.round + 1, leader: to });
+  sendNow(context, to, { ...takeOverOf(core, role), proposedUpTo: role.nextSlot - 1 });
 }
 
-export function tickTransfer(turn: Turn, role: Leader): void {
-  const { core } = turn;
+export function tickTransfer(context: StepContext, role: Leader): void {
+  const { core } = context;
   const { transfer: handOver } = role;
   if (handOver === undefined) return;
-  if (handOver.ticks >= leaderTimeoutTicksOf(core)) return giveUp(turn, role);
+  if (handOver.ticks >= leaderTimeoutTicksOf(core)) return giveUp(context, role);
   const { takesLastBatch, ticks } = handOver;
   const { heartbeatTicks } = core.limits;
   // While a batch is in flight, the next one is probably waiting for the disk.
   handOver.takesLastBatch &&= role.inFlight.size > 0 && ticks < heartbeatTicks;
-  if (takesLastBatch || ticks % heartbeatTicks === 0) offerLeadership(turn, role);
+  if (takesLastBatch || ticks % heartbeatTicks === 0) offerLeadership(context, role);
   handOver.ticks += 1;
 }
 
 /** After a promise in advance, the leader needs a new ballot. It campaigns at the next tick. */
-function giveUp(turn: Turn, role: Leader): void {
-  const { acceptor, election } = turn.core;
+function giveUp(context: StepContext, role: Leader): void {
+  const { acceptor, election } = context.core;
   role.transfer = undefined;
   if (isSame(acceptor.promised, role.ballot)) return;
-  stepDown(turn, 'its successor did not take over');
+  stepDown(context, 'its successor did not take over');
   election.timeoutTicks = 0;
 }
 
 /** Once all proposals are chosen, the successor is told so, and inherits nothing. */
-export function offerLeadership(turn: Turn, role: Leader): void {
+export function offerLeadership(context: StepContext, role: Leader): void {
   if (role.transfer === undefined || !isHandingOver(role) || role.inFlight.size > 0) return;
-  sendHeartbeats(turn, role);
-  sendNow(turn, role.transfer.to, takeOverOf(turn.core, role));
+  sendHeartbeats(context, role);
+  sendNow(context, role.transfer.to, takeOverOf(context.core, role));
 }
 
 function takeOverOf({ learner, membership }: CoreState, { ballot }: Leader): TakeOver {

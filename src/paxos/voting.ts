@@ -17,60 +17,64 @@ import type {
 } from './messages.ts';
 import { grantLease, isBoundByLease } from './read-lease.ts';
 import { followWithoutVote, mayVote } from './suspect.ts';
-import { sendAfter, sendNow, type Turn } from './turn.ts';
+import { sendAfter, sendNow, type StepContext } from './step-context.ts';
 
 /** Answers "would you promise?" without changing anything. */
-export function receiveCheckCampaign(turn: Turn, from: ReplicaId, message: CheckCampaign): void {
-  const { core } = turn;
+export function receiveCheckCampaign(
+  context: StepContext,
+  from: ReplicaId,
+  message: CheckCampaign,
+): void {
+  const { core } = context;
   if (!mayVote(core)) return;
-  sendNow(turn, from, {
+  sendNow(context, from, {
     type: 'campaignChecked',
     epoch: core.membership.epoch,
     ballot: message.ballot,
-    granted: !isSticky(core, from) && !isBoundByLease(turn, from),
+    granted: !isSticky(core, from) && !isBoundByLease(context, from),
     promised: core.acceptor.promised,
   });
 }
 
 /** 1a -> 1b. */
-export function receivePrepare(turn: Turn, from: ReplicaId, message: Prepare): void {
-  const { core } = turn;
-  if (isRoundTooHigh(turn, from, message.ballot) || !mayVote(core)) return;
+export function receivePrepare(context: StepContext, from: ReplicaId, message: Prepare): void {
+  const { core } = context;
+  if (isRoundTooHigh(context, from, message.ballot) || !mayVote(core)) return;
   const { succeeds } = message;
-  const isRefused = isSticky(core, from, succeeds) || isBoundByLease(turn, from, succeeds);
+  const isRefused = isSticky(core, from, succeeds) || isBoundByLease(context, from, succeeds);
   if (isRefused || !mayPromise(core.acceptor.promised, message.ballot)) {
-    reject(turn, from, message.ballot);
+    reject(context, from, message.ballot);
     return;
   }
-  yieldTo(turn, message.ballot);
-  promise(turn, message.ballot);
-  hearBallot(turn, message.ballot, false, false);
-  answerPrepare(turn, from, message);
+  yieldTo(context, message.ballot);
+  promise(context, message.ballot);
+  hearBallot(context, message.ballot, false, false);
+  answerPrepare(context, from, message);
 }
 
 /** 2a -> 2b. */
-export function receiveAccept(turn: Turn, from: ReplicaId, message: Accept): void {
-  const { core } = turn;
+export function receiveAccept(context: StepContext, from: ReplicaId, message: Accept): void {
+  const { core } = context;
   const { epoch } = core.membership;
-  if (isRoundTooHigh(turn, from, message.ballot) || isInvalid(turn, from, message)) return;
-  if (!mayVote(core)) return followWithoutVote(turn, message);
+  if (isRoundTooHigh(context, from, message.ballot) || isInvalid(context, from, message)) return;
+  if (!mayVote(core)) return followWithoutVote(context, message);
   if (!mayAccept(core.acceptor.promised, message.ballot)) {
-    reject(turn, from, message.ballot);
+    reject(context, from, message.ballot);
     return;
   }
   const { ballot, slot } = message;
-  yieldTo(turn, ballot);
+  yieldTo(context, ballot);
   // I19: a slot at or below the floor is chosen. The leader learns that from this replica's status.
   const isHere = slot > core.acceptor.floor && hasRoomFor(core, message);
-  const isNews = isHere && accept(turn, message);
-  if (isHere) sendAfter(turn, core.writes, from, { type: 'accepted', epoch, ballot, slot });
-  hearBallot(turn, ballot, true, isNews);
-  learnAnnounced(turn, ballot, message.chosenUpTo);
+  const isNews = isHere && accept(context, message);
+  if (isHere) sendAfter(context, core.writes, from, { type: 'accepted', epoch, ballot, slot });
+  hearBallot(context, ballot, true, isNews);
+  learnAnnounced(context, ballot, message.chosenUpTo);
 }
 
 /** Whether the slot belongs to an earlier epoch, or a stop names an impossible next membership. */
-function isInvalid(turn: Turn, from: ReplicaId, { command, slot }: Accept): boolean {
-  const { effects, core } = turn;
+function isInvalid(context: StepContext, from: ReplicaId, { command, slot }: Accept): boolean {
+  const { effects, core } = context;
   const problem =
     slot < core.epochFrom
       ? 'a slot of an earlier epoch'
@@ -80,42 +84,46 @@ function isInvalid(turn: Turn, from: ReplicaId, { command, slot }: Accept): bool
   return true;
 }
 
-export function receiveHeartbeat(turn: Turn, from: ReplicaId, message: Heartbeat): void {
-  const { core } = turn;
-  if (isRoundTooHigh(turn, from, message.ballot)) return;
-  if (!mayVote(core)) return followWithoutVote(turn, message);
+export function receiveHeartbeat(context: StepContext, from: ReplicaId, message: Heartbeat): void {
+  const { core } = context;
+  if (isRoundTooHigh(context, from, message.ballot)) return;
+  if (!mayVote(core)) return followWithoutVote(context, message);
   if (isHigher(core.acceptor.promised, message.ballot)) {
-    reject(turn, from, message.ballot);
+    reject(context, from, message.ballot);
     // What is chosen stays chosen. A leader that hands over announces its last batch this late.
-    return learnAnnounced(turn, message.ballot, message.chosenUpTo);
+    return learnAnnounced(context, message.ballot, message.chosenUpTo);
   }
-  yieldTo(turn, message.ballot);
+  yieldTo(context, message.ballot);
   if (message.timeMs !== undefined) noteStamp(core, message.ballot, message.timeMs);
-  if (hearHeartbeat(turn, message)) answerHeartbeat(turn, from, message);
-  learnAnnounced(turn, message.ballot, message.chosenUpTo);
+  if (hearHeartbeat(context, message)) answerHeartbeat(context, from, message);
+  learnAnnounced(context, message.ballot, message.chosenUpTo);
 }
 
-function answerHeartbeat(turn: Turn, to: ReplicaId, message: Heartbeat): void {
-  const { epoch } = turn.core.membership;
+function answerHeartbeat(context: StepContext, to: ReplicaId, message: Heartbeat): void {
+  const { epoch } = context.core.membership;
   const { ballot, beat } = message;
-  noteFreshness(turn, message);
-  const lease = grantLease(turn, message);
-  const heard: Heard = { type: 'heard', epoch, ballot, beat, nonce: answerNonce(turn) };
-  sendNow(turn, to, lease === undefined ? heard : { ...heard, lease });
+  noteFreshness(context, message);
+  const lease = grantLease(context, message);
+  const heard: Heard = { type: 'heard', epoch, ballot, beat, nonce: answerNonce(context) };
+  sendNow(context, to, lease === undefined ? heard : { ...heard, lease });
 }
 
 /** Confirms that this acceptor has promised no higher ballot, once its own promise is durable. */
-export function receiveConfirmLeader(turn: Turn, from: ReplicaId, message: ConfirmLeader): void {
-  const { core } = turn;
-  if (isRoundTooHigh(turn, from, message.ballot) || !mayVote(core)) return;
+export function receiveConfirmLeader(
+  context: StepContext,
+  from: ReplicaId,
+  message: ConfirmLeader,
+): void {
+  const { core } = context;
+  if (isRoundTooHigh(context, from, message.ballot) || !mayVote(core)) return;
   if (isHigher(core.acceptor.promised, message.ballot)) {
-    reject(turn, from, message.ballot);
+    reject(context, from, message.ballot);
     return;
   }
-  yieldTo(turn, message.ballot);
-  hearBallot(turn, message.ballot, true, false);
+  yieldTo(context, message.ballot);
+  hearBallot(context, message.ballot, true, false);
   if (hasOpenStop(core, message.ballot)) return;
-  sendAfter(turn, core.acceptor.promisedWrite, from, {
+  sendAfter(context, core.acceptor.promisedWrite, from, {
     type: 'leaderConfirmed',
     epoch: core.membership.epoch,
     ballot: message.ballot,
@@ -129,9 +137,9 @@ export function receiveConfirmLeader(turn: Turn, from: ReplicaId, message: Confi
  * disk hung in the middle of a campaign, the answer would depose a good leader in favour of a
  * ballot in which nobody will ever lead.
  */
-function reject(turn: Turn, to: ReplicaId, ballot: Ballot): void {
-  const { core } = turn;
+function reject(context: StepContext, to: ReplicaId, ballot: Ballot): void {
+  const { core } = context;
   const { promised, promisedWrite } = core.acceptor;
   const { epoch } = core.membership;
-  sendAfter(turn, promisedWrite, to, { type: 'rejected', epoch, ballot, promised });
+  sendAfter(context, promisedWrite, to, { type: 'rejected', epoch, ballot, promised });
 }

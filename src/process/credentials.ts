@@ -6,7 +6,7 @@
 import { stat } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Logger } from '../api/logger.ts';
-import { firstToExpire } from '../certificates/complaints.ts';
+import { firstToExpire } from '../certificates/validation.ts';
 import { readCertificate } from '../certificates/port-certificate.ts';
 import { PortTls } from '../certificates/port-tls.ts';
 import { dateText, type Validity } from '../certificates/validity.ts';
@@ -20,13 +20,13 @@ import {
   ownAddresses,
   type Port,
   PORTS,
-  tlsComplaints,
+  tlsValidationErrors,
   type TriedPorts,
   type TriedTls,
   tryTls,
 } from './port-certificates.ts';
 
-const LOOK_MS = 5_000;
+const POLL_MS = 5_000;
 /** A file that has changed is read once it stays the same for this long: it may be half written. */
 const SETTLE_MS = 1_000;
 const MAX_REPLACED = 4;
@@ -133,7 +133,7 @@ export class Credentials {
   }
 
   #plan(): void {
-    setTimeout(() => void this.#look(), LOOK_MS).unref();
+    setTimeout(() => void this.#look(), POLL_MS).unref();
   }
 
   async #look(): Promise<void> {
@@ -263,7 +263,8 @@ export class Credentials {
 
   /** Why connections to the port would fail with this certificate. */
   #brokenBy(port: Port, tried: TriedTls): string | undefined {
-    return tlsComplaints({ [port]: tried }, this.#addresses).find(({ isBroken }) => isBroken)?.text;
+    return tlsValidationErrors({ [port]: tried }, this.#addresses).find(({ isBroken }) => isBroken)
+      ?.text;
   }
 
   #refuse(what: string, problem: string): void {
@@ -272,11 +273,13 @@ export class Credentials {
   }
 
   #currentWarnings(): readonly string[] {
-    const complaints = tlsComplaints(this.#ports, this.#addresses).map(({ text }) => text);
+    const validationErrors = tlsValidationErrors(this.#ports, this.#addresses).map(
+      ({ text }) => text,
+    );
     const ofClients = this.tls.client?.clients.warnings ?? [];
     return [
       ...this.#refused.values(),
-      ...complaints,
+      ...validationErrors,
       ...ofClients,
       ...(this.#restart?.warnings ?? []),
     ];

@@ -13,7 +13,7 @@ import { Worker } from 'node:worker_threads';
 /** How long threads may take to return from a system call. */
 const RETURN_MS = 1000;
 const MS_PER_S = 1000;
-const LOOK_MS = 10;
+const POLL_MS = 10;
 const LAST_WORDS_MS = 100;
 const TASKS = '/proc/self/task';
 
@@ -48,7 +48,7 @@ export function exitInTime(status: number, returnMs = RETURN_MS): never {
       killFromOutside();
       process.exit(status);
     }
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOOK_MS);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, POLL_MS);
   }
 }
 

@@ -9,7 +9,7 @@
 import { constants, fstatSync, openSync, write, writeSync } from 'node:fs';
 
 /** What may wait for a slow reader: more than 100,000 lines of the audit. */
-const MOST_WAITING_BYTES = 33_554_432;
+const MAX_WAITING_BYTES = 33_554_432;
 /** Other processes that write to the same pipe cannot get into the middle of so many bytes. */
 const PIPE_BYTES = 4096;
 /** The longest wait before trying again if the reader is slow. */
@@ -19,7 +19,7 @@ const RETRY_MS = 1000;
 /** A reader that takes nothing for this long has stopped, and `drain` gives up. */
 const STOPPED_MS = 3000;
 /** The interval of attempts while the process ends. */
-const LOOK_MS = 10;
+const POLL_MS = 10;
 const COMPLAINT_MS = 300;
 
 interface LogTarget {
@@ -62,7 +62,7 @@ export class LogOutput {
   constructor(
     target: LogTarget,
     report: (dropped: number) => string,
-    mostWaitingBytes = MOST_WAITING_BYTES,
+    mostWaitingBytes = MAX_WAITING_BYTES,
   ) {
     this.#target = target;
     this.#report = report;
@@ -126,7 +126,7 @@ export class LogOutput {
     this.#isFinishing = true;
     // The thread completes its batch without the event loop.
     if (this.#isWriting) {
-      sleep(LOOK_MS);
+      sleep(POLL_MS);
       this.#isWriting = false;
       this.#wrote(this.#waiting[0]?.bytes?.length ?? 0);
     }

@@ -4,7 +4,7 @@
  * `start` and `cluster` replace their shell with `exec`, so that npm also waits for them.
  */
 const SCRIPTS = ['restore', 'recover'];
-const LOOK_MS = 100;
+const POLL_MS = 100;
 
 let timer: NodeJS.Timeout | undefined;
 
@@ -17,7 +17,7 @@ export function endWithNpm(): void {
     if (process.ppid === ppid) return;
     clearInterval(timer);
     process.kill(process.pid, 'SIGTERM');
-  }, LOOK_MS).unref();
+  }, POLL_MS).unref();
 }
 
 /** The process is ending already, and a second signal would cut that short. */

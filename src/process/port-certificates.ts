@@ -1,5 +1,5 @@
 /** The certificates of the ports of a replica, as its configuration names them, and their checks. */
-import { type Complaint, complaintsAbout } from '../certificates/complaints.ts';
+import { type ValidationError, validateCertificate } from '../certificates/validation.ts';
 import { readCertificate } from '../certificates/port-certificate.ts';
 import { PortTls } from '../certificates/port-tls.ts';
 import { type HandshakeFailure, tryAsClient, tryAsPeers } from '../certificates/trial-handshake.ts';
@@ -52,13 +52,16 @@ export function ownAddresses({ listen, members, replicaId }: Config): Addresses 
 }
 
 /** What is wrong with certificates that the ports can use nevertheless. */
-export function tlsComplaints(ports: TriedPorts, addresses: Addresses): readonly Complaint[] {
+export function tlsValidationErrors(
+  ports: TriedPorts,
+  addresses: Addresses,
+): readonly ValidationError[] {
   const { clientUrl, etcdUrl, peerUrl } = addresses;
   return PORTS.flatMap((port) => {
     const tried = ports[port];
     if (tried === undefined) return [];
     const urls = port === 'peer' ? [peerUrl] : [clientUrl, etcdUrl];
-    return complaintsAbout(tried.tls, {
+    return validateCertificate(tried.tls, {
       port: `tls.${port}`,
       urls: urls.filter((url) => url !== undefined),
       failure: tried.failure,

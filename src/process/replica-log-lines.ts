@@ -8,7 +8,7 @@ import type { LogFields } from '../api/logger.ts';
 import type { ReplicaEvent } from '../replica/ports.ts';
 import type { LinkChange } from '../transport/http-network.ts';
 
-const OF_ROOM = { ok: 'info', low: 'warn', full: 'error' } as const;
+const CAPACITY_LOG_LEVELS = { ok: 'info', low: 'warn', full: 'error' } as const;
 
 interface LogLine {
   readonly level: 'info' | 'warn' | 'error';
@@ -50,16 +50,20 @@ export function replicaLine(event: ReplicaEvent): LogLine {
       return { level: 'warn', fields: {}, text: event.reason };
     case 'disk': {
       const text = diskWarning(event.level) ?? 'the disk has enough free space again';
-      return { level: OF_ROOM[event.level], fields: { disk: event.level }, text };
+      return { level: CAPACITY_LOG_LEVELS[event.level], fields: { disk: event.level }, text };
     }
     case 'responseMemory': {
       const text =
         responseMemoryWarning(event.level) ?? 'there is enough memory for stored responses again';
-      return { level: OF_ROOM[event.level], fields: { responseMemory: event.level }, text };
+      return {
+        level: CAPACITY_LOG_LEVELS[event.level],
+        fields: { responseMemory: event.level },
+        text,
+      };
     }
     case 'memory': {
       const text = memoryWarning(event.level) ?? 'there is enough memory for keys again';
-      return { level: OF_ROOM[event.level], fields: { memory: event.level }, text };
+      return { level: CAPACITY_LOG_LEVELS[event.level], fields: { memory: event.level }, text };
     }
     case 'diverged':
       return { level: 'error', fields: {}, text: event.reason };

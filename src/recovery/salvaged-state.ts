@@ -5,7 +5,7 @@
  */
 import type { Database } from '../storage/database/database.ts';
 import { salvageEngine } from '../storage/engine/salvage.ts';
-import { salvageRecords } from '../storage/old-state/old-items.ts';
+import { salvageRecords } from '../storage/legacy-store/legacy-items.ts';
 import type { StateIdentity, StateMeta } from '../storage/state/state-meta.ts';
 import { completeHead, type WholeState } from './surviving-state.ts';
 

@@ -10,7 +10,7 @@ import { removeDamage } from '../storage/database/damage-check/damaged-tables.ts
 import type { Database, Entry } from '../storage/database/database.ts';
 import { caught, StorageError } from '../storage/database/storage-error.ts';
 import type { StateSource } from '../storage/directory/new-state.ts';
-import { type Head, readHead } from '../storage/engine/head.ts';
+import { type Manifest, readManifest } from '../storage/engine/manifest.ts';
 import { ItemStream } from '../storage/state/item-stream.ts';
 import {
   EMPTY_META,
@@ -87,8 +87,8 @@ export function storedMeta(database: Database): Pick<WholeState, 'identity' | 'm
 }
 
 /** Until the move to the engine is complete, the old state counts. Afterwards parts of it remain. */
-export function completeHead(database: Database): Head | undefined {
-  const head = caught(() => readHead(database));
+export function completeHead(database: Database): Manifest | undefined {
+  const head = caught(() => readManifest(database));
   return head instanceof StorageError || head?.progress !== undefined ? undefined : head;
 }
 

@@ -17,8 +17,8 @@ export interface Gathering {
   readonly gatherMs: number;
 }
 
-export const OF_WRITES: Gathering = { enough: 192, gatherMs: 5 };
-export const OF_READS: Gathering = { enough: 32, gatherMs: 2 };
+export const WRITE_BATCHING: Gathering = { enough: 192, gatherMs: 5 };
+export const READ_BATCHING: Gathering = { enough: 32, gatherMs: 2 };
 
 /** Below this number of open requests, there is no waiting. */
 const MIN_OPEN = 16;

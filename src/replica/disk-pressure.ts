@@ -13,7 +13,7 @@
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { leaderOf } from '../paxos/core-state.ts';
 import { isPhase2Quorum } from '../paxos/membership.ts';
-import type { RoomLevel } from '../paxos/messages.ts';
+import type { CapacityLevel } from '../paxos/messages.ts';
 import type { Operation } from '../kv/operation.ts';
 import type { State } from '../storage/state/state.ts';
 import { outgrowsDisk } from './delete-capacity.ts';
@@ -36,7 +36,7 @@ export class DiskPressure {
   readonly #options: DiskPressureOptions;
   #isGrowthRefused = false;
   #isVoterFull = false;
-  #reported: RoomLevel = 'ok';
+  #reported: CapacityLevel = 'ok';
   /** Replicas that this leader has already asked to take over. */
   readonly #asked = new Set<ReplicaId>();
   #leadsOnFor = 0;
@@ -130,7 +130,7 @@ function hasRoom({ disk, reachable }: MemberStatus): boolean {
   return reachable && disk !== 'full';
 }
 
-const WARNINGS: { readonly [Level in RoomLevel]: string | undefined } = {
+const WARNINGS: { readonly [Level in CapacityLevel]: string | undefined } = {
   ok: undefined,
   low: 'the disk is filling up: free space is below the soft watermark',
   full:
@@ -139,6 +139,6 @@ const WARNINGS: { readonly [Level in RoomLevel]: string | undefined } = {
 };
 
 /** For an operator; `undefined` if there is enough room. */
-export function diskWarning(level: RoomLevel): string | undefined {
+export function diskWarning(level: CapacityLevel): string | undefined {
   return WARNINGS[level];
 }

@@ -4,7 +4,7 @@
  * the reads that are noted here take.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
-import { CALM_CLUSTER, levelOf } from '../paxos/cluster-level.ts';
+import { RESOURCE_REPORTS, levelOf } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import { isPhase2Quorum, isVoter } from '../paxos/membership.ts';
@@ -54,7 +54,7 @@ export class DiskSpeed {
     peers: { slowDiskMsOf(id: ReplicaId): number | undefined },
   ): boolean {
     if (this.#busyMs <= this.#timeoutMs + extraMs) return false;
-    if (levelOf(membership) < CALM_CLUSTER) return true;
+    if (levelOf(membership) < RESOURCE_REPORTS) return true;
     const notSlow = membership.members
       .map(({ id }) => id)
       .filter((id) => id !== self && isVoter(membership, id))

@@ -12,7 +12,7 @@ import type { LogTrimmer } from './log-trimmer.ts';
 import type { Loop } from './loop.ts';
 import type { MembershipChange } from './membership/membership-change.ts';
 import type { MemoryPressure } from './memory-pressure.ts';
-import type { Patience } from './patience.ts';
+import type { AdaptiveTimeout } from './adaptive-timeout.ts';
 import type { Peers } from './peers.ts';
 import type { PendingReads } from './reads/pending-reads.ts';
 import type { PendingWrites } from './writes/pending-writes.ts';
@@ -26,7 +26,7 @@ export interface HousekeepingOptions {
   readonly loop: Loop;
   readonly diskWaits: DiskWaits;
   readonly diskSpeed: DiskSpeed;
-  readonly patience: Patience;
+  readonly adaptiveTimeout: AdaptiveTimeout;
   readonly writes: PendingWrites;
   readonly reads: PendingReads;
   readonly readLease: ReadLease;
@@ -59,7 +59,7 @@ interface Pace {
 const BUSY: Pace = { everyTicks: 1 };
 /** The replica must be idle for this many ticks before the timer slows down. */
 const IDLE_TICKS = 20;
-const MOST_TICKS_AT_ONCE = 15;
+const MAX_TICKS_AT_ONCE = 15;
 /** If a timer fires later than this, the process was paused. */
 const LATE_TICKS = 2;
 
@@ -160,10 +160,10 @@ export class Housekeeping {
     const { election, role } = this.#options.loop.core;
     if (role.name !== 'leader') {
       const left = Math.floor(leaderTimeoutTicks / 2) - election.ticksSinceLeader;
-      const ticks = Math.min(MOST_TICKS_AT_ONCE, left);
+      const ticks = Math.min(MAX_TICKS_AT_ONCE, left);
       return ticks > 1 ? { everyTicks: ticks } : BUSY;
     }
-    const ticks = Math.min(MOST_TICKS_AT_ONCE, heartbeatTicks);
+    const ticks = Math.min(MAX_TICKS_AT_ONCE, heartbeatTicks);
     return { everyTicks: ticks };
   }
 
@@ -183,14 +183,14 @@ export class Housekeeping {
   }
 
   #tick(ticks: number): void {
-    const { clock, leadershipTransfer, patience, limits, loop, peers, reads, trimmer } =
+    const { clock, leadershipTransfer, adaptiveTimeout, limits, loop, peers, reads, trimmer } =
       this.#options;
     const nowMs = clock.nowMs();
     this.#tickedAtMs = nowMs;
     this.#options.readLease.tick();
     this.#tickCore(ticks, nowMs);
     // A follower's read takes two round trips.
-    reads.retry(nowMs, limits.readRetryMs + 2 * patience.extraMs);
+    reads.retry(nowMs, limits.readRetryMs + 2 * adaptiveTimeout.extraMs);
     leadershipTransfer.tick(nowMs);
     this.#options.change.tick(nowMs);
     this.#options.promotion.tick(nowMs);
@@ -216,14 +216,14 @@ export class Housekeeping {
    * others as the least timeout has ticks, and at least the timeout in force.
    */
   #tickCore(ticks: number, nowMs: number): void {
-    const { diskSpeed, diskWaits, limits, loop, patience, peers } = this.#options;
+    const { diskSpeed, diskWaits, limits, loop, adaptiveTimeout, peers } = this.#options;
     const lateMs = this.#lateMs;
     this.#lateMs = 0;
     const writingMs = loop.commit.busyMs(nowMs);
-    patience.tick(loop.core, nowMs, { lateMs, writingMs });
+    adaptiveTimeout.tick(loop.core, nowMs, { lateMs, writingMs });
     diskSpeed.tick(nowMs, Math.max(writingMs, diskWaits.busyMs(nowMs)));
-    const diskStalled = diskSpeed.isStalled(loop.core, patience.extraMs, peers);
-    const { extraTicks } = patience;
+    const diskStalled = diskSpeed.isStalled(loop.core, adaptiveTimeout.extraMs, peers);
+    const { extraTicks } = adaptiveTimeout;
     const isLeaderSending = peers.isLeaderSending(loop.core);
     const lateTicks = Math.floor(lateMs / limits.tickMs);
     const madeUp = Math.min(lateTicks, Math.floor(extraTicks / limits.core.leaderTimeoutTicks));

@@ -40,7 +40,7 @@ export interface ReplicaLimits {
   readonly pendingRequests: number;
   readonly pendingBytes: number;
   readonly pendingReads: number;
-  /** The leader timeout grows to at most this many times the least (patience.ts). */
+  /** The leader timeout grows to at most this many times the least (adaptive-timeout.ts). */
   readonly maxTimeoutFactor: number;
   /** A leader steps down if a disk operation takes longer than this, and other disks are faster. */
   readonly diskTimeoutMs: number;

@@ -19,7 +19,7 @@ import { candidateRecords } from '../kv/responses/generations.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { levelOf, RESPONSE_GENERATIONS } from '../paxos/cluster-level.ts';
 import { peekClusterTimeMs } from '../paxos/cluster-time.ts';
-import type { RoomLevel } from '../paxos/messages.ts';
+import type { CapacityLevel } from '../paxos/messages.ts';
 import { COMPACTED_MS } from '../storage/state/state-options.ts';
 import type { State } from '../storage/state/state.ts';
 import { roomLevelOf } from '../storage/watermarks.ts';
@@ -49,17 +49,17 @@ export interface MemoryPressureOptions {
   >;
   readonly limits: { readonly keyMemoryBytes: number; readonly idempotency: IdempotencyLimits };
   readonly members: () => readonly MemberStatus[];
-  readonly responseLevelOf: (peer: ReplicaId) => RoomLevel;
+  readonly responseLevelOf: (peer: ReplicaId) => CapacityLevel;
   readonly write: (operation: Operation, options: WriteOptions, done: () => void) => void;
   readonly observe: (event: ReplicaEvent) => void;
 }
 
 export class MemoryPressure {
   readonly #options: MemoryPressureOptions;
-  #level: RoomLevel = 'ok';
-  #responseLevel: RoomLevel = 'ok';
+  #level: CapacityLevel = 'ok';
+  #responseLevel: CapacityLevel = 'ok';
   #isVoterFull = false;
-  #voterResponseLevels: readonly RoomLevel[] = [];
+  #voterResponseLevels: readonly CapacityLevel[] = [];
   #isAging = false;
   #isCuttingHistory = false;
 
@@ -69,12 +69,12 @@ export class MemoryPressure {
   }
 
   /** This replica's room for keys. */
-  get level(): RoomLevel {
+  get level(): CapacityLevel {
     return this.#level;
   }
 
   /** This replica's room for responses. `low`: only for those to writes that add no data. */
-  get responseLevel(): RoomLevel {
+  get responseLevel(): CapacityLevel {
     return this.#responseLevel;
   }
 
@@ -181,14 +181,14 @@ const MEMORY_ADVICE = 'delete keys, or restart the replicas with more memory (li
 /** For a client, on both ports. */
 export const MEMORY_REFUSAL = `the keys nearly fill the memory of a replica, so no new ones are accepted: ${MEMORY_ADVICE}`;
 
-const WARNINGS: { readonly [Level in RoomLevel]: string | undefined } = {
+const WARNINGS: { readonly [Level in CapacityLevel]: string | undefined } = {
   ok: undefined,
   low: `the memory for keys is filling up, and new keys will be refused when it is nearly full: ${MEMORY_ADVICE}`,
   full: `the memory for keys is nearly full, so new keys are refused while this replica votes: ${MEMORY_ADVICE}`,
 };
 
 /** For an operator; `undefined` if there is enough room. */
-export function memoryWarning(level: RoomLevel): string | undefined {
+export function memoryWarning(level: CapacityLevel): string | undefined {
   return WARNINGS[level];
 }
 
@@ -198,7 +198,7 @@ const RESPONSE_ADVICE =
 export const RESPONSE_REFUSAL = `the responses stored for retries fill their share of a replica's memory: ${RESPONSE_ADVICE}`;
 
 /** For an operator; `undefined` if there is enough room. */
-export function responseMemoryWarning(level: RoomLevel): string | undefined {
+export function responseMemoryWarning(level: CapacityLevel): string | undefined {
   if (level === 'ok') return undefined;
   const writes = level === 'full' ? 'all writes' : 'puts and increments';
   return `the responses stored for retries fill their share of the memory, so ${writes} with a new \`Idempotency-Key\` are refused while this replica votes: ${RESPONSE_ADVICE}`;

@@ -1,10 +1,10 @@
 /** What this replica knows about its peers: their last reported status, and which one leads. */
 import type { Slot } from '../paxos/command.ts';
 import { type Ballot, type ReplicaId, ZERO_BALLOT } from '../paxos/ballot.ts';
-import { CALM_CLUSTER, levelOf } from '../paxos/cluster-level.ts';
+import { RESOURCE_REPORTS, levelOf } from '../paxos/cluster-level.ts';
 import type { CoreState, Known } from '../paxos/core-state.ts';
 import { knownAsOf } from '../paxos/freshness.ts';
-import type { RoomLevel, Message, Status } from '../paxos/messages.ts';
+import type { CapacityLevel, Message, Status } from '../paxos/messages.ts';
 import type { AcceptorLog } from '../storage/log/acceptor-log.ts';
 import type { Network } from '../transport/network.ts';
 import type { ReadGrant } from './outcomes.ts';
@@ -24,8 +24,8 @@ export interface MemberStatus {
   readonly floor: Slot;
   readonly lag: number;
   readonly stateHash: string | null;
-  readonly disk: RoomLevel;
-  readonly memory: RoomLevel;
+  readonly disk: CapacityLevel;
+  readonly memory: CapacityLevel;
   readonly version: string;
   readonly reachable: boolean;
 }
@@ -39,11 +39,11 @@ export interface PeersOptions {
   readonly network: Network;
   readonly clock: Clock;
   readonly diskSpace: DiskSpace;
-  readonly memory: { readonly level: RoomLevel; readonly responseLevel: RoomLevel };
+  readonly memory: { readonly level: CapacityLevel; readonly responseLevel: CapacityLevel };
   readonly limits: { readonly statusMs: number; readonly tickMs: number };
   readonly version: string;
   readonly divergence: Divergence;
-  readonly patience: { readonly extraMs: number };
+  readonly adaptiveTimeout: { readonly extraMs: number };
 }
 
 export class Peers {
@@ -97,14 +97,14 @@ export class Peers {
 
   tick(core: CoreState, nowMs: number): void {
     if (knowsLeader(core)) this.#leaderSeenAtMs = nowMs;
-    this.#readiness.check(core, nowMs, this.#options.patience.extraMs);
+    this.#readiness.check(core, nowMs, this.#options.adaptiveTimeout.extraMs);
     this.#refresh(core, knownAsOf(core, nowMs));
   }
 
   /** Why this replica cannot serve reads although it follows a leader. */
   readObstacle(core: CoreState): ReadObstacle | undefined {
-    const { clock, patience } = this.#options;
-    return this.#readiness.check(core, clock.nowMs(), patience.extraMs);
+    const { clock, adaptiveTimeout } = this.#options;
+    return this.#readiness.check(core, clock.nowMs(), adaptiveTimeout.extraMs);
   }
 
   /** Whether a message from the leader has partly arrived. */
@@ -140,8 +140,8 @@ export class Peers {
     const { diskSpace, divergence, log, memory, network, self, version } = this.#options;
     const { membership } = core;
     const { slot, hash } = divergence.nextReport();
-    const tellsSpeed = slowDiskMs !== undefined && levelOf(membership) >= CALM_CLUSTER;
-    const tellsMemory = memory.level !== 'ok' && levelOf(membership) >= CALM_CLUSTER;
+    const tellsSpeed = slowDiskMs !== undefined && levelOf(membership) >= RESOURCE_REPORTS;
+    const tellsMemory = memory.level !== 'ok' && levelOf(membership) >= RESOURCE_REPORTS;
     const status: Status = {
       type: 'status',
       epoch: membership.epoch,
@@ -169,7 +169,7 @@ export class Peers {
   }
 
   /** The peer's room for stored responses, as it last said. */
-  responseLevelOf(peer: ReplicaId): RoomLevel {
+  responseLevelOf(peer: ReplicaId): CapacityLevel {
     return this.#statuses.get(peer)?.responseMemory ?? 'ok';
   }
 
@@ -228,9 +228,11 @@ export class Peers {
   }
 
   #isSilent(id: ReplicaId): boolean {
-    const { clock, limits, patience } = this.#options;
+    const { clock, limits, adaptiveTimeout } = this.#options;
     const heardAtMs = this.#heardAtMs.get(id) ?? this.#beganAtMs;
-    return clock.nowMs() - heardAtMs >= REACHABLE_STATUSES * limits.statusMs + patience.extraMs;
+    return (
+      clock.nowMs() - heardAtMs >= REACHABLE_STATUSES * limits.statusMs + adaptiveTimeout.extraMs
+    );
   }
 }
 

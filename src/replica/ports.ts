@@ -8,7 +8,7 @@ import type { CoreState } from '../paxos/core-state.ts';
 import type { Effect, Input, RoleName } from '../paxos/effects.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import type { Incarnation, Membership } from '../paxos/membership.ts';
-import type { RoomLevel, Message } from '../paxos/messages.ts';
+import type { CapacityLevel, Message } from '../paxos/messages.ts';
 import type { DiskCapacity, HistoryCut } from '../storage/state/space-reclaimer.ts';
 
 export interface Clock {
@@ -25,7 +25,7 @@ export interface Scheduler {
 
 /** How much room the disk of the data directory had when it was last measured. */
 export interface DiskSpace extends DiskCapacity {
-  readonly level: RoomLevel;
+  readonly level: CapacityLevel;
   /** With less to spare than this, the replica gives up history and log for space. */
   readonly headroomBytes: number;
   /** Whether the little that is free must be left to deletes and to cleaning. */
@@ -84,7 +84,7 @@ export type ReplicaEvent =
   | { readonly type: 'caughtUp'; readonly chosenUpTo: number }
   | { readonly type: 'genesis'; readonly clusterId: string; readonly members: readonly ReplicaId[] }
   | { readonly type: 'refused'; readonly reason: string }
-  | { readonly type: 'disk' | 'memory' | 'responseMemory'; readonly level: RoomLevel }
+  | { readonly type: 'disk' | 'memory' | 'responseMemory'; readonly level: CapacityLevel }
   /** The state differs from that of a majority. */
   | { readonly type: 'diverged'; readonly reason: string }
   /** The replica may have forgotten votes. Reported again at each start. */

@@ -27,7 +27,7 @@ import type { ChosenResponse, ChosenRequest, KnownWrites } from '../transport/ne
 import type { NotDoneReason, ReadGrant, ReadOptions, WriteDone, WriteOptions } from './outcomes.ts';
 import { AccessBootstrap } from './access-bootstrap.ts';
 import { Applier } from './applier.ts';
-import { BatchTiming, OF_READS } from './batch-timing.ts';
+import { BatchTiming, READ_BATCHING } from './batch-timing.ts';
 import { Divergence } from './divergence.ts';
 import { DiskPressure } from './disk-pressure.ts';
 import { waitsForLeader } from './request-sweep.ts';
@@ -42,7 +42,7 @@ import { type Sender, LostWriteDetector } from './lost-writes.ts';
 import { MembershipChange } from './membership/membership-change.ts';
 import { MembershipRequests } from './membership/membership-requests.ts';
 import { MemoryPressure } from './memory-pressure.ts';
-import { Patience } from './patience.ts';
+import { AdaptiveTimeout } from './adaptive-timeout.ts';
 import { Peers } from './peers.ts';
 import { PendingReads } from './reads/pending-reads.ts';
 import { PendingWrites } from './writes/pending-writes.ts';
@@ -63,7 +63,7 @@ export class Replica {
   readonly memoryPressure: MemoryPressure;
   readonly diskWaits = new DiskWaits();
   readonly diskSpeed: DiskSpeed;
-  readonly patience: Patience;
+  readonly adaptiveTimeout: AdaptiveTimeout;
   readonly flusher: StateFlusher;
   readonly leadershipTransfer: LeadershipTransfer;
   readonly lostWrites: LostWriteDetector;
@@ -129,7 +129,7 @@ export class Replica {
       ask: (nonce) => this.#loop.input({ type: 'read', nonce }),
       position: store,
       loading: { store, loop: this.#loop },
-      timing: new BatchTiming(OF_READS, options.scheduler, () => this.#loop.wake()),
+      timing: new BatchTiming(READ_BATCHING, options.scheduler, () => this.#loop.wake()),
       firstNonce: options.firstNonce,
       maxReads: limits.pendingReads,
     });
@@ -160,7 +160,7 @@ export class Replica {
       onFlushed: () => this.divergence.flushed(store),
     });
     this.diskSpeed = new DiskSpeed(limits);
-    this.patience = new Patience(limits);
+    this.adaptiveTimeout = new AdaptiveTimeout(limits);
     this.memoryPressure = new MemoryPressure({
       ...options,
       loop: this.#loop,
@@ -172,7 +172,7 @@ export class Replica {
       ...options,
       divergence: this.divergence,
       memory: this.memoryPressure,
-      patience: this.patience,
+      adaptiveTimeout: this.adaptiveTimeout,
     });
     this.diskPressure = new DiskPressure({ ...options, loop: this.#loop, peers: this.peers });
     this.lostWrites = new LostWriteDetector({ ...options, loop: this.#loop });
@@ -201,7 +201,7 @@ export class Replica {
       loop: this.#loop,
       diskWaits: this.diskWaits,
       diskSpeed: this.diskSpeed,
-      patience: this.patience,
+      adaptiveTimeout: this.adaptiveTimeout,
       writes: this.#writes,
       reads: this.#reads,
       readLease: this.readLease,
@@ -326,14 +326,14 @@ export class Replica {
         return undefined;
       default:
         this.peers.note(from, message);
-        this.patience.hear(this.core, nowMs, from, message);
+        this.adaptiveTimeout.hear(this.core, nowMs, from, message);
         return this.#loop.input({ type: 'message', from, message });
     }
   }
 
   onLinkClosed(peer: ReplicaId): void {
     this.#loop.post(() => {
-      this.patience.linkClosed(peer);
+      this.adaptiveTimeout.linkClosed(peer);
       this.#loop.input({ type: 'linkClosed', peer });
     });
   }

@@ -1,5 +1,5 @@
 /** Ends the requests that have waited long enough. */
-import { CALM_CLUSTER, levelOf } from '../paxos/cluster-level.ts';
+import { WRITE_RESUBMISSION, levelOf } from '../paxos/cluster-level.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import type { NotDoneReason } from './outcomes.ts';
 import type { PendingReads } from './reads/pending-reads.ts';
@@ -17,7 +17,7 @@ export interface Swept {
 
 /** Whether a request waits until its deadline, because a majority may be back by then. */
 export function waitsForLeader({ membership }: CoreState, { requiresLeader }: Request): boolean {
-  return requiresLeader !== true && levelOf(membership) >= CALM_CLUSTER;
+  return requiresLeader !== true && levelOf(membership) >= WRITE_RESUBMISSION;
 }
 
 /** `leaderlessMs`: how long this replica has known no leader. */

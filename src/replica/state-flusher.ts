@@ -17,7 +17,7 @@ export interface FlushedStore {
   readonly flushFactor: number;
   readonly flushing: boolean;
   /** Whether flushes are needed although nothing was applied. */
-  readonly isMoving: boolean;
+  readonly hasPendingWork: boolean;
   flush(done: (error: Error | undefined) => void): void;
 }
 
@@ -98,7 +98,7 @@ export class StateFlusher {
 
   #isDue(): boolean {
     const { clock, limits, store } = this.#options;
-    const isNeeded = store.isMoving || store.appliedUpTo !== store.durablyApplied;
+    const isNeeded = store.hasPendingWork || store.appliedUpTo !== store.durablyApplied;
     if (store.flushing || !isNeeded) return false;
     if (store.pendingBytes >= limits.flushBytes * store.flushFactor) return true;
     const nowMs = clock.nowMs();

@@ -18,7 +18,7 @@ export interface AddressBookOptions {
 }
 
 /** After this time a look-up counts as slow, and the last known address is used meanwhile. */
-export const PATIENCE_MS = 200;
+export const LOOKUP_WAIT_MS = 200;
 /** How long the result of a look-up is used again. */
 export const FRESH_MS = 3_000;
 /** There are fewer members than this. Names that an operator mistyped are forgotten. */
@@ -104,7 +104,7 @@ export class AddressBook {
   #begin(name: string, entry: Entry): void {
     const round = { isSlow: false };
     entry.round = round;
-    entry.cancelTimer = this.#options.timers.after(PATIENCE_MS, () => {
+    entry.cancelTimer = this.#options.timers.after(LOOKUP_WAIT_MS, () => {
       round.isSlow = true;
       this.#answer(entry);
     });

@@ -16,7 +16,7 @@ const BYTES_PER_BEAT = 4 * 1024;
 /** Ends the copies a while after a burst, however large it was. */
 const MAX_BACKLOG_BYTES = 4 * 1024 * 1024;
 /** Less than this is not a reason to open a stream. */
-const LEAST_BACKLOG_BYTES = 32 * 1024;
+const MIN_BACKLOG_BYTES = 32 * 1024;
 /** Votes, statuses and the like back nothing up. */
 const SHORT_LINE_BYTES = 2 * 1024;
 
@@ -43,7 +43,7 @@ export class HeartbeatLane {
       return false;
     }
     this.#backlogBytes = Math.max(0, this.#backlogBytes - BYTES_PER_BEAT);
-    if (this.#backlogBytes < LEAST_BACKLOG_BYTES) return false;
+    if (this.#backlogBytes < MIN_BACKLOG_BYTES) return false;
     this.#link ??= this.#open();
     return this.#link.send(line);
   }

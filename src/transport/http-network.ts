@@ -4,7 +4,7 @@
  * direction (docs/internals/wire-format.md).
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
-import { CALM_CLUSTER, levelOf } from '../paxos/cluster-level.ts';
+import { HEARTBEAT_LANES, levelOf } from '../paxos/cluster-level.ts';
 import { type Incarnation, MAX_MEMBERS, type Membership } from '../paxos/membership.ts';
 import { AddressBook, type FindAddresses } from './address-book.ts';
 import { HeartbeatLane } from './heartbeat-lane.ts';
@@ -36,8 +36,8 @@ import { PeerServer } from './peer-server.ts';
 import {
   ETCD_URL,
   type EtcdUrl,
-  MOVE_ROOM,
-  type MoveRoom,
+  MIGRATION_CAPACITY,
+  type MigrationCapacity,
   OWN_REPORT,
   PROBE,
 } from './messages/probe-messages.ts';
@@ -70,7 +70,7 @@ export interface HttpNetworkOptions extends PeerSecrets {
   readonly handlers: NetworkHandlers;
   /** What this replica tells its peers about its etcd port; absent if it has none. */
   readonly etcdUrl?: (() => string) | undefined;
-  readonly moveRoom?: () => MoveRoom;
+  readonly moveRoom?: () => MigrationCapacity;
   readonly report?: () => Report | undefined;
   readonly onLinkChange: (change: LinkChange) => void;
   /** A peer cannot work with this replica, or can again. */
@@ -118,7 +118,7 @@ export class HttpNetwork implements Network {
   readonly #probeClient: RequestClient<undefined, Probed>;
   readonly #membershipClient: RequestClient<MembershipRequest, MembershipOutcome>;
   readonly #etcdUrlClient: RequestClient<undefined, EtcdUrl>;
-  readonly #moveRoomClient: RequestClient<undefined, MoveRoom>;
+  readonly #migrationCapacityClient: RequestClient<undefined, MigrationCapacity>;
   readonly #reportClient: RequestClient<undefined, Report>;
   readonly #links = new Map<ReplicaId, PeerLink>();
   readonly #lanes = new Map<ReplicaId, HeartbeatLane>();
@@ -163,7 +163,10 @@ export class HttpNetwork implements Network {
     this.#probeClient = new RequestClient(PROBE, { ...shared, limits: quick });
     this.#membershipClient = new RequestClient(MEMBERSHIP, shared);
     this.#etcdUrlClient = new RequestClient(ETCD_URL, { ...shared, limits: quick });
-    this.#moveRoomClient = new RequestClient(MOVE_ROOM, { ...shared, limits: quick });
+    this.#migrationCapacityClient = new RequestClient(MIGRATION_CAPACITY, {
+      ...shared,
+      limits: quick,
+    });
     const ofAll = { ...this.#limits, fetchMs: this.#limits.reportMs, fetches: MAX_MEMBERS };
     this.#reportClient = new RequestClient(OWN_REPORT, { ...shared, limits: ofAll });
     this.#warnings = new PeerWarnings(timers, options.onPeerWarning);
@@ -185,7 +188,7 @@ export class HttpNetwork implements Network {
       keepSnapshot: (from) => this.#isClosed || options.handlers.keepSnapshot?.(from),
       serveProbe: () => (this.#isClosed ? undefined : options.handlers.serveProbe()),
       serveEtcdUrl: () => ({ url: options.etcdUrl?.() ?? null }),
-      serveMoveRoom: () => options.moveRoom?.(),
+      serveMigrationCapacity: () => options.moveRoom?.(),
       serveReport: () => options.report?.(),
       serveMembershipRequest: (request, done) =>
         this.#isClosed
@@ -266,7 +269,7 @@ export class HttpNetwork implements Network {
       this.#counters.count('lineTooLong');
       return false;
     }
-    const hasLanes = levelOf(this.#directory.membership ?? {}) >= CALM_CLUSTER;
+    const hasLanes = levelOf(this.#directory.membership ?? {}) >= HEARTBEAT_LANES;
     const isCopied = hasLanes && this.#lanes.get(to)?.accompany(message, line) === true;
     return link.send(line) || isCopied;
   }
@@ -322,8 +325,11 @@ export class HttpNetwork implements Network {
     this.#askMember(this.#etcdUrlClient, to, done);
   }
 
-  fetchMoveRoom(to: ReplicaId, done: (response: MoveRoom | undefined) => void): void {
-    this.#askMember(this.#moveRoomClient, to, done);
+  fetchMigrationCapacity(
+    to: ReplicaId,
+    done: (response: MigrationCapacity | undefined) => void,
+  ): void {
+    this.#askMember(this.#migrationCapacityClient, to, done);
   }
 
   fetchReport(to: ReplicaId, done: (response: Report | undefined) => void): void {
@@ -352,7 +358,7 @@ export class HttpNetwork implements Network {
     this.#probeClient.close();
     this.#membershipClient.close();
     this.#etcdUrlClient.close();
-    this.#moveRoomClient.close();
+    this.#migrationCapacityClient.close();
     this.#reportClient.close();
     const links = [...this.#links.values(), ...this.#lanes.values()];
     this.#links.clear();

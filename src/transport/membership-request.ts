@@ -5,7 +5,7 @@
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import type { Address, Epoch, Incarnation, QuorumSizes } from '../paxos/membership.ts';
-import type { RoomLevel } from '../paxos/messages.ts';
+import type { CapacityLevel } from '../paxos/messages.ts';
 
 export type RequestedChange =
   /** `nonVoting`: the replica gets no vote until an operator promotes it. */
@@ -45,7 +45,7 @@ export interface Probed {
   readonly version: string;
   /** From the genesis that it has. Empty if it has none. */
   readonly clusterId: string;
-  readonly disk: RoomLevel;
+  readonly disk: CapacityLevel;
   /** Its wall clock in ms since 1970. Only used for a warning. */
   readonly wallMs: number;
 }

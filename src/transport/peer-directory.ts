@@ -8,7 +8,7 @@
  */
 import { assert } from '../paxos/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
-import { CALM_CLUSTER, FETCH_STREAMS, levelOf } from '../paxos/cluster-level.ts';
+import { BODY_MACS, FETCH_STREAMS, levelOf } from '../paxos/cluster-level.ts';
 import { memberOf, type Incarnation, type Member, type Membership } from '../paxos/membership.ts';
 import type { Envelope, FrameHeader } from './signed-frame.ts';
 import { isBootstrapType, isForAnyIncarnation, PROBE_TYPE } from './messages/messages.ts';
@@ -102,7 +102,7 @@ export class PeerDirectory {
    */
   knowsBodyMacs(to: ReplicaId, type: string): boolean {
     const membership = this.#membership;
-    if (membership === undefined || levelOf(membership) < CALM_CLUSTER) return false;
+    if (membership === undefined || levelOf(membership) < BODY_MACS) return false;
     return !isBootstrapType(type) && type !== PROBE_TYPE && memberOf(membership, to) !== undefined;
   }
 

@@ -34,8 +34,8 @@ import { MEMBERSHIP } from './messages/membership-messages.ts';
 import {
   ETCD_URL,
   type EtcdUrl,
-  MOVE_ROOM,
-  type MoveRoom,
+  MIGRATION_CAPACITY,
+  type MigrationCapacity,
   OWN_REPORT,
   PROBE,
 } from './messages/probe-messages.ts';
@@ -54,7 +54,7 @@ import {
   ETCD_URL_PATH,
   HEARTBEATS_PATH,
   MEMBERSHIP_PATH,
-  MOVE_ROOM_PATH,
+  MIGRATION_CAPACITY_PATH,
   PROBE_PATH,
   PROBLEM_TYPE,
   REPORT_PATH,
@@ -88,7 +88,7 @@ export interface PeerServerOptions {
   readonly serveProbe: NetworkHandlers['serveProbe'];
   readonly serveMembershipRequest: NetworkHandlers['serveMembershipRequest'];
   readonly serveEtcdUrl: () => EtcdUrl;
-  readonly serveMoveRoom: () => MoveRoom | undefined;
+  readonly serveMigrationCapacity: () => MigrationCapacity | undefined;
   readonly serveReport: () => Report | undefined;
 }
 
@@ -154,10 +154,10 @@ export class PeerServer {
         }),
       ],
       [
-        MOVE_ROOM_PATH,
-        new RequestServer(MOVE_ROOM, {
+        MIGRATION_CAPACITY_PATH,
+        new RequestServer(MIGRATION_CAPACITY, {
           ...shared,
-          serve: (_from, _request, done) => done(options.serveMoveRoom()),
+          serve: (_from, _request, done) => done(options.serveMigrationCapacity()),
         }),
       ],
       [
@@ -376,7 +376,7 @@ const PATHS: readonly (string | undefined)[] = [
   PROBE_PATH,
   MEMBERSHIP_PATH,
   ETCD_URL_PATH,
-  MOVE_ROOM_PATH,
+  MIGRATION_CAPACITY_PATH,
   REPORT_PATH,
 ];
 

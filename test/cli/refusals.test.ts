@@ -4,7 +4,7 @@ import { createServer, type RequestListener } from 'node:http';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { makeCertificates } from '../../src/certificates/trial-certificates.ts';
+import { makeCertificates } from '../../src/certificates/certificate-issuing.ts';
 import { Output, type Sink } from '../../src/cli/output.ts';
 import { runReported, Session, type SessionOptions } from '../../src/cli/session.ts';
 

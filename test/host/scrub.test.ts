@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest';
 import { Scrub } from '../../src/host/scrub.ts';
 import type { Entry } from '../../src/storage/database/database.ts';
-import { OldScrub } from '../../src/storage/old-state/old-scrub.ts';
+import { LegacyScrub } from '../../src/storage/legacy-store/legacy-scrub.ts';
 import { EMPTY_META, writeMeta } from '../../src/storage/state/state-meta.ts';
-import { currentKey, sealItem } from '../../src/storage/old-state/state-records.ts';
+import { currentKey, sealItem } from '../../src/storage/legacy-store/state-records.ts';
 import { ContentSum } from '../../src/storage/state/content-sum.ts';
 
 const LIMITS = { waitMs: 0, leastPauseMs: 60_000, mostPauseMs: 3_600_000, pieceBytes: 1 };
@@ -35,7 +35,7 @@ class Bench {
     this.records = records;
     this.#pieceMs = pieceMs;
     this.scrub = new Scrub({
-      store: { openScrub: () => new OldScrub(this.#view(), undefined) },
+      store: { openScrub: () => new LegacyScrub(this.#view(), undefined) },
       clock: { nowMs: () => this.nowMs },
       scheduler: {
         every: (_, run) => {

@@ -19,7 +19,7 @@ import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts'
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { openLevelDatabase } from '../../src/storage/database/level-database.ts';
 import { Engine } from '../../src/storage/engine/engine.ts';
-import { HEAD_KEY, readHead } from '../../src/storage/engine/head.ts';
+import { MANIFEST_KEY, readManifest } from '../../src/storage/engine/manifest.ts';
 import { flush, openState, write } from '../storage/calls.ts';
 import { shortenFirstKey, tablesOf } from '../storage/database/damage-check/database-files.ts';
 import { clientOf, clientsOf, sharedCluster } from '../support/cluster.ts';
@@ -87,7 +87,7 @@ const HARMS: readonly Harm[] = [
     'the head is gone',
     async (state) => {
       const database = await openLevelDatabase(state, { compression: false });
-      await write(database, [{ key: HEAD_KEY }]);
+      await write(database, [{ key: MANIFEST_KEY }]);
       await database.close();
     },
   ],
@@ -218,7 +218,7 @@ function untilRead({ plan }: ReplicaProcess): Promise<true> {
 
 async function lieAbout(state: string, key: string): Promise<void> {
   const database = await openLevelDatabase(state, { compression: false });
-  const head = readHead(database);
+  const head = readManifest(database);
   const engine = head && (await openState(database, head.identity));
   const item = engine?.item(key);
   if (!(engine instanceof Engine) || item === undefined) throw new Error('it is not there');

@@ -13,7 +13,7 @@ import { startCluster } from '../support/cluster.ts';
 import { storeAt, textsOf } from '../support/copy.ts';
 
 const TOKEN = '11111111-2222-3333-4444-555555555555';
-const MOST_FLAGS = '18446744073709551615';
+const MAX_FLAGS = '18446744073709551615';
 
 async function startConsul(ca: TestCa) {
   const { caFile, certFile, keyFile } = await ca.certify();
@@ -68,7 +68,7 @@ test('copies keys and flags from Consul, and catches up', async ({ skip }) => {
     return new SynodCommand([clientUrl]).run(['import', ...source, ...args]);
   };
   await send('PUT', 'kv/app/');
-  await send('PUT', `kv/app/${encodeURIComponent('世界 ?#%')}?flags=${MOST_FLAGS}`, '"Flags":7');
+  await send('PUT', `kv/app/${encodeURIComponent('世界 ?#%')}?flags=${MAX_FLAGS}`, '"Flags":7');
   await send('PUT', `kv/app/lock?acquire=${session}`, 'anna');
   await send('PUT', 'kv/other', '1');
 
@@ -85,7 +85,7 @@ test('copies keys and flags from Consul, and catches up', async ({ skip }) => {
     'app/lock': 'anna',
     'app/世界 ?#%': '"Flags":7',
   });
-  expect((await store.get('app/世界 ?#%'))?.contentType).toContain(`; flags=${MOST_FLAGS}`);
+  expect((await store.get('app/世界 ?#%'))?.contentType).toContain(`; flags=${MAX_FLAGS}`);
 
   // The anonymous token sees no key, which must not look like a reason to delete all copies.
   expect((await copyWith('anonymous')).status).not.toBe(0);

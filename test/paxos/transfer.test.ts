@@ -1,6 +1,6 @@
 /** How a leader hands over to another voter. */
 import { describe, expect, test } from 'vitest';
-import { CALM_CLUSTER } from '../../src/paxos/cluster-level.ts';
+import { FAST_HANDOVER } from '../../src/paxos/cluster-level.ts';
 import { canPropose } from '../../src/paxos/leader.ts';
 import { Cores } from './cores.ts';
 
@@ -168,7 +168,7 @@ describe('when a leader hands over', () => {
 });
 
 function led(): Cores {
-  const cores = new Cores({ replicas: 3, level: CALM_CLUSTER });
+  const cores = new Cores({ replicas: 3, level: FAST_HANDOVER });
   cores.elect(1);
   cores.run(5);
   return cores;

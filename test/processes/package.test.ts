@@ -12,10 +12,10 @@ interface Packed {
 }
 
 /** Without the pictures of the READMEs, which have a limit of their own. */
-const MOST_BYTES = 4_000_000;
-const MOST_FILES = 150;
+const MAX_BYTES = 4_000_000;
+const MAX_FILES = 150;
 /** Counted apart, because each view of the web UI is a script of its own. */
-const MOST_PAGE_FILES = 50;
+const MAX_PAGE_FILES = 50;
 
 const folder = mkdtempSync(path.join(tmpdir(), 'synod-package-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -36,11 +36,11 @@ const manifest = JSON.parse(readFileSync(path.join(unpacked, 'package.json'), 'u
 
 test('it is small, and has nothing for development', () => {
   const pictures = packed.files.filter((file) => file.path.startsWith('docs/pictures/'));
-  expect(pictures.reduce((left, { size }) => left - size, packed.size)).toBeLessThan(MOST_BYTES);
+  expect(pictures.reduce((left, { size }) => left - size, packed.size)).toBeLessThan(MAX_BYTES);
   const pageFiles = files.filter((file) => file.startsWith('dist/ui/')).length;
-  expect(pageFiles).toBeLessThan(MOST_PAGE_FILES);
+  expect(pageFiles).toBeLessThan(MAX_PAGE_FILES);
   const code = files.filter((file) => /^(?:dist|config)\/(?!ui\/)/.test(file));
-  expect(code.length).toBeLessThan(MOST_FILES);
+  expect(code.length).toBeLessThan(MAX_FILES);
   expect(
     files.filter(
       (file) =>

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { makeCertificates } from '../../src/certificates/trial-certificates.ts';
+import { makeCertificates } from '../../src/certificates/certificate-issuing.ts';
 import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';

@@ -28,7 +28,7 @@ import {
 } from '../../src/storage/directory/data-directory.ts';
 import { genesisText, identityText } from '../../src/storage/directory/directory-files.ts';
 import { writeDurableFile } from '../../src/storage/directory/durable-file.ts';
-import { currentKey } from '../../src/storage/old-state/state-records.ts';
+import { currentKey } from '../../src/storage/legacy-store/state-records.ts';
 import { append, flush, noteBase, openLog, write } from '../storage/calls.ts';
 import { flipIn, type Kind, openKind } from '../storage/state-kinds.ts';
 

@@ -13,9 +13,9 @@ import { describe, expect, test } from 'vitest';
 import { openScratch } from '../../src/recovery/scratch-directory.ts';
 import { judge } from '../../src/recovery/verdicts.ts';
 import { stateNumberText } from '../../src/storage/directory/directory-files.ts';
-import { HEAD_KEY } from '../../src/storage/engine/head.ts';
+import { MANIFEST_KEY } from '../../src/storage/engine/manifest.ts';
 import { slotKey } from '../../src/storage/log/log-records.ts';
-import { currentKey } from '../../src/storage/old-state/state-records.ts';
+import { currentKey } from '../../src/storage/legacy-store/state-records.ts';
 import { write } from '../storage/calls.ts';
 import { KINDS } from '../storage/state-kinds.ts';
 import {
@@ -204,7 +204,7 @@ describe('a state', () => {
 
   test('whose segments have lost their head is not taken for an empty one', async () => {
     const root = await directory();
-    await withDirectory(root, 1, ({ state }) => write(state, [{ key: HEAD_KEY }]));
+    await withDirectory(root, 1, ({ state }) => write(state, [{ key: MANIFEST_KEY }]));
     expect(await problemsOf(root)).toEqual([expect.stringContaining('no complete head')]);
   });
 

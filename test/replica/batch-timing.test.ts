@@ -1,10 +1,10 @@
 /** When the leader puts queued commands into a slot, and when it waits for more. */
 import { describe, expect, test } from 'vitest';
-import { BatchTiming, OF_WRITES } from '../../src/replica/batch-timing.ts';
+import { BatchTiming, WRITE_BATCHING } from '../../src/replica/batch-timing.ts';
 
-const GATHER_MS = OF_WRITES.gatherMs;
+const GATHER_MS = WRITE_BATCHING.gatherMs;
 const ignore = () => undefined;
-const fresh = () => new BatchTiming(OF_WRITES, { every: () => ignore }, ignore);
+const fresh = () => new BatchTiming(WRITE_BATCHING, { every: () => ignore }, ignore);
 
 /** After batches that were cut while `open` commands of 300 bytes were open. */
 function after(open: number): BatchTiming {

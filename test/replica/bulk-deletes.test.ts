@@ -117,7 +117,7 @@ test('the records of a long slot leave memory before its end, and a crash discar
   const writes = keys.map((key) => ({ key, item: undefined }));
   const steps = store.applySteps({ slot: 2, timeMs: 2, revisions: [{ revision: 2, writes }] });
   for (let at = 0; at < 900; at += 1) steps.next();
-  expect(store.isMoving).toBe(true);
+  expect(store.hasPendingWork).toBe(true);
   await flush(store);
   expect(store).toMatchObject({ pendingBytes: 0, size: { keys: 1000 } });
   expect(store.item('k/1')).toMatchObject({ revision: 1 });

@@ -1,6 +1,6 @@
 /** Where a log is cut: outside of its margins, or above a damaged record. */
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { RoomLevel } from '../../src/paxos/messages.ts';
+import type { CapacityLevel } from '../../src/paxos/messages.ts';
 import type { ReplicaEvent } from '../../src/replica/ports.ts';
 import { LogTrimmer } from '../../src/replica/log-trimmer.ts';
 import type { TrimRequest } from '../../src/storage/log/trim-floor-keeper.ts';
@@ -28,7 +28,7 @@ class Log {
 const IDLE_MS = 100;
 
 let log: Log;
-let disk: { level: RoomLevel };
+let disk: { level: CapacityLevel };
 let events: ReplicaEvent[];
 
 beforeEach(() => {

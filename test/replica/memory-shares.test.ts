@@ -20,7 +20,7 @@ function startWorld(): CalmWorld {
     engine: {
       segmentBytes: MIB,
       checkpointBytes: MIB,
-      markBytes: 4096,
+      spanBytes: 4096,
       workBytes: MIB,
       pageEntries: 256,
       cacheBytes: MIB,

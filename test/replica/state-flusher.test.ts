@@ -24,7 +24,7 @@ class Bench extends LoopBench {
     durablyApplied: 0,
     pendingBytes: 0,
     flushing: false,
-    isMoving: false,
+    hasPendingWork: false,
     flushFactor: 1,
     flush: (done: (error: Error | undefined) => void): void => {
       this.flushes += 1;

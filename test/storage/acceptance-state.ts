@@ -1,7 +1,7 @@
 /** Requirements for the state on every database. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Database } from '../../src/storage/database/database.ts';
-import { currentKey } from '../../src/storage/old-state/state-records.ts';
+import { currentKey } from '../../src/storage/legacy-store/state-records.ts';
 import { META_KEY } from '../../src/storage/state/state-meta.ts';
 import type { State } from '../../src/storage/state/state.ts';
 import { flush, keys, openState, page, write } from './calls.ts';

@@ -1,7 +1,7 @@
 /** Both kinds of state, for tests that must hold for each. */
 import type { Database } from '../../src/storage/database/database.ts';
 import { type EngineOptions, openEngine } from '../../src/storage/engine/open-engine.ts';
-import { openOldState } from '../../src/storage/old-state/open-old-state.ts';
+import { openLegacyStore } from '../../src/storage/legacy-store/open-legacy-store.ts';
 import type { StateIdentity } from '../../src/storage/state/state-meta.ts';
 import type { StateOptions } from '../../src/storage/state/state-options.ts';
 import type { State } from '../../src/storage/state/state.ts';
@@ -15,7 +15,7 @@ export function openKind(
   identity: StateIdentity,
   options: StateOptions & EngineOptions = {},
 ): Promise<State> {
-  const open = kind === 'the engine' ? openEngine : openOldState;
+  const open = kind === 'the engine' ? openEngine : openLegacyStore;
   return new Promise((resolve, reject) => {
     open(database, identity, options, (error: Error | undefined, state?: State) => {
       if (state === undefined) reject(error ?? new Error('no state'));

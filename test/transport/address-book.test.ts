@@ -1,7 +1,7 @@
 /** Names of peers whose look-up is answered late, wrongly or never. */
 import type { LookupAddress } from 'node:dns';
 import { describe, expect, it } from 'vitest';
-import { AddressBook, FRESH_MS, PATIENCE_MS } from '../../src/transport/address-book.ts';
+import { AddressBook, FRESH_MS, LOOKUP_WAIT_MS } from '../../src/transport/address-book.ts';
 import {
   addressesInHosts,
   type DnsAnswer,
@@ -119,7 +119,7 @@ describe('a slow look-up', () => {
     world.pass(FRESH_MS);
     const first = world.connect('a');
     expect(first).toEqual({});
-    world.pass(PATIENCE_MS);
+    world.pass(LOOKUP_WAIT_MS);
     expect(first).toEqual({ addresses: [HERE] });
     for (let attempt = 0; attempt < 100; attempt += 1) {
       const next = world.connect('a');
@@ -133,7 +133,7 @@ describe('a slow look-up', () => {
   it('does not matter for a peer that connects to us', async () => {
     const world = new World();
     const waits = world.connect('a');
-    world.pass(PATIENCE_MS);
+    world.pass(LOOKUP_WAIT_MS);
     expect(waits).toEqual({});
     world.book.noteHeard('a', THERE);
     expect(waits).toEqual({ addresses: [THERE] });

@@ -4,7 +4,7 @@ import { createDecipheriv, createHmac, hkdfSync } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { senderOf } from '../../src/dev/links/frame-lines.ts';
 import type { ReplicaId } from '../../src/paxos/ballot.ts';
-import { CALM_CLUSTER } from '../../src/paxos/cluster-level.ts';
+import { BODY_MACS } from '../../src/paxos/cluster-level.ts';
 import { BodyMacs } from '../../src/transport/body-macs.ts';
 import { DEFAULT_LIMITS, MAX_REPLICA_ID } from '../../src/transport/limits.ts';
 import { MessageSigner } from '../../src/transport/message-signer.ts';
@@ -14,11 +14,11 @@ import { macKey, MAX_FRAMING_BYTES, signLongFrame } from '../../src/transport/si
 import { accept, CLUSTER, heartbeat, incarnationOf, membershipOf, SECRET } from './network-kit.ts';
 
 const URLS = new Map([1, 2, 3].map((id) => [id, `http://127.0.0.1:${7600 + id}`] as const));
-const MEMBERSHIP = { ...membershipOf(URLS), level: CALM_CLUSTER };
+const MEMBERSHIP = { ...membershipOf(URLS), level: BODY_MACS };
 const NEW_SECRET = Buffer.from('the secret that comes after it');
 const LONG = accept(5, Buffer.alloc(4_096, 'a long command'));
 
-function replica(id: ReplicaId, level = CALM_CLUSTER, secrets: PeerSecrets = { secret: SECRET }) {
+function replica(id: ReplicaId, level = BODY_MACS, secrets: PeerSecrets = { secret: SECRET }) {
   const directory = new PeerDirectory({ replicaId: id, incarnation: incarnationOf(id) });
   directory.setMembership({ ...MEMBERSHIP, level });
   const keys = new PeerKeys(keysFor(secrets));
@@ -108,7 +108,7 @@ describe('a long body', () => {
 
   it('reaches peers with different secrets, and is refused once its secret is given up', () => {
     const both = { secret: NEW_SECRET, previousSecret: SECRET };
-    const [sender, ahead] = [replica(1, CALM_CLUSTER, both), replica(2, CALM_CLUSTER, both)];
+    const [sender, ahead] = [replica(1, BODY_MACS, both), replica(2, BODY_MACS, both)];
     sender.verify(ahead.signer.signNewestHello(1).subarray(0, -1));
     const [withNew, withOld] = [sender.sign(2), sender.sign(3)];
     expect(ahead.verify(withNew)).toMatchObject({ body: LONG });
@@ -137,7 +137,7 @@ describe('a long body', () => {
 
 describe('while the level is raised', () => {
   it('replicas on both sides of the change understand each other', () => {
-    const [ahead, behind] = [replica(1), replica(2, CALM_CLUSTER - 1)];
+    const [ahead, behind] = [replica(1), replica(2, BODY_MACS - 1)];
     expect(gmacOf(behind.sign(1))).toBeUndefined();
     expect(ahead.verify(behind.sign(1))).toMatchObject({ body: LONG });
     expect(behind.verify(ahead.sign(2))).toMatchObject({ body: LONG });
@@ -151,9 +151,7 @@ describe('while the level is raised', () => {
   });
 
   it('short frames stay as they are', () => {
-    const lines = [CALM_CLUSTER - 1, CALM_CLUSTER].map((at) =>
-      replica(1, at).sign(2, heartbeat(1)),
-    );
+    const lines = [BODY_MACS - 1, BODY_MACS].map((at) => replica(1, at).sign(2, heartbeat(1)));
     expect(lines[1]).toEqual(lines[0]);
   });
 });

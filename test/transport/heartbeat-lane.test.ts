@@ -2,7 +2,7 @@
 import { Buffer } from 'node:buffer';
 import { expect, onTestFinished, test } from 'vitest';
 import { Links } from '../../src/dev/links/links.ts';
-import { CALM_CLUSTER, type Level } from '../../src/paxos/cluster-level.ts';
+import { HEARTBEAT_LANES, type Level } from '../../src/paxos/cluster-level.ts';
 import { accept, heartbeat, membershipOf, Station } from './network-kit.ts';
 import { until } from '../support/until.ts';
 
@@ -29,7 +29,7 @@ async function linkedPair(level: Level) {
 }
 
 test('a heartbeat arrives before the proposal that fills the link', async () => {
-  const { links, receiver, sender, types } = await linkedPair(CALM_CLUSTER);
+  const { links, receiver, sender, types } = await linkedPair(HEARTBEAT_LANES);
   links.setRules(1, 2, { bytesPerSecond: 50_000 });
   sender.network.send(2, accept(1, LARGE));
   await until(() => sender.network.send(2, heartbeat(0)) && types().length > 0);
@@ -40,8 +40,8 @@ test('a heartbeat arrives before the proposal that fills the link', async () => 
 });
 
 test.each([
-  ['below level 4', CALM_CLUSTER - 1, LARGE],
-  ['after small messages', CALM_CLUSTER, Buffer.alloc(100)],
+  ['below level 4', HEARTBEAT_LANES - 1, LARGE],
+  ['after small messages', HEARTBEAT_LANES, Buffer.alloc(100)],
 ])('%s, each heartbeat is sent once and in order', async (_, level, bytes) => {
   const { receiver, sender } = await linkedPair(level);
   const sent = [accept(1, bytes), ...Array.from({ length: 30 }, (__, slot) => heartbeat(slot))];
@@ -53,7 +53,7 @@ test.each([
 });
 
 test('the end of the sender is reported once', async () => {
-  const { receiver, sender, types } = await linkedPair(CALM_CLUSTER);
+  const { receiver, sender, types } = await linkedPair(HEARTBEAT_LANES);
   sender.network.send(2, accept(1, LARGE));
   let sent = 1;
   await until(() => {
@@ -67,7 +67,7 @@ test('the end of the sender is reported once', async () => {
 });
 
 test('a message that waits for the next turn because it is long is not overtaken', async () => {
-  const { sender, types } = await linkedPair(CALM_CLUSTER - 1);
+  const { sender, types } = await linkedPair(HEARTBEAT_LANES - 1);
   sender.network.send(2, accept(1, Buffer.alloc(2_000_000)));
   sender.network.send(2, heartbeat(0));
   await until(() => types().length === 2);

@@ -7,7 +7,7 @@ import type { Action } from '../../kv/transactions/transaction.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 
 /** A transaction can change thousands of keys, but a line of a log should stay readable. */
-const MOST_CHARS = 32_768;
+const MAX_CHARS = 32_768;
 const NOT_ASCII = /[\x80-\uffff]/;
 
 export function namesIn(operation: Operation): readonly string[] {
@@ -114,7 +114,7 @@ export function auditedName(bytes: string): string {
 
 function shortened(names: readonly string[]): readonly string[] {
   let chars = 0;
-  const shown = names.findIndex((name) => (chars += name.length) > MOST_CHARS);
+  const shown = names.findIndex((name) => (chars += name.length) > MAX_CHARS);
   if (shown === -1) return names;
   return [...names.slice(0, shown), `and ${names.length - shown} more`];
 }

@@ -15,7 +15,7 @@ export interface EventLoopOptions {
 }
 
 /** Timers fire up to a millisecond or two late anyway. */
-const LEAST_STALL_MS = 5;
+const MIN_STALL_MS = 5;
 /** How busy the loop is, is measured over at least this time. */
 const BUSY_SAMPLE_MS = 50;
 
@@ -52,7 +52,7 @@ export class MeasuredScheduler implements Scheduler {
       if (!this.#timers.delete(timer)) return;
       // The turn after a stall may stop the only timer that is overdue.
       const nowMs = clock.nowMs();
-      if (nowMs - timer.dueAtMs >= LEAST_STALL_MS) this.#fired(timer.dueAtMs, nowMs);
+      if (nowMs - timer.dueAtMs >= MIN_STALL_MS) this.#fired(timer.dueAtMs, nowMs);
     };
   }
 
@@ -77,13 +77,13 @@ export class MeasuredScheduler implements Scheduler {
     this.#noteBusy(nowMs);
     // One stall delays several timers. The later ones only report what was added to it.
     const delayMs = nowMs - Math.max(dueAtMs, this.#measuredAtMs);
-    if (dueAtMs <= this.#measuredAtMs && delayMs < LEAST_STALL_MS) return;
+    if (dueAtMs <= this.#measuredAtMs && delayMs < MIN_STALL_MS) return;
     this.#measuredAtMs = nowMs;
     this.#options.onDelay(Math.max(0, delayMs), nowMs);
   }
 
   #noteStall(dueAtMs: number, nowMs: number): void {
-    if (nowMs - dueAtMs >= LEAST_STALL_MS) this.#stalls.add(dueAtMs, nowMs);
+    if (nowMs - dueAtMs >= MIN_STALL_MS) this.#stalls.add(dueAtMs, nowMs);
   }
 
   #noteBusy(nowMs: number): void {

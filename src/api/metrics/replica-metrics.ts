@@ -85,7 +85,8 @@ export function runningMetrics(host: { readonly replica: Replica | undefined }):
     ),
     synod_leader_timeout_seconds: gauge(
       'How long this replica waits for a silent leader. It grows while things are slow.',
-      () => (host.replica === undefined ? undefined : host.replica.patience.timeoutMs / MS_PER_S),
+      () =>
+        host.replica === undefined ? undefined : host.replica.adaptiveTimeout.timeoutMs / MS_PER_S,
     ),
     synod_keys: gauge(`Keys in the store. ${late}`, () => host.replica?.store.size?.keys),
     synod_data_bytes: gauge(

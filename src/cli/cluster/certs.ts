@@ -1,5 +1,5 @@
 /** `synod certs`. */
-import { makeCertificates } from '../../certificates/trial-certificates.ts';
+import { makeCertificates } from '../../certificates/certificate-issuing.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';

@@ -11,7 +11,7 @@ interface Check {
 }
 
 /** A replica further behind answers reads late, and could not lead at once. */
-const MOST_LAG = 1000;
+const MAX_LAG = 1000;
 
 export async function health({ session }: Call<object>): Promise<number> {
   const { endpoints, out } = session;
@@ -91,7 +91,7 @@ function memberChecks({ members }: ClusterStatus): readonly Check[] {
       ...(reachable ? [] : ['does not answer its peers']),
       ...(reachable && disk !== 'ok' ? [`its disk is ${disk}`] : []),
       ...(reachable && isShort ? [`its memory for keys is ${memory}`] : []),
-      ...(reachable && lag > MOST_LAG ? [`is ${lag} slots behind`] : []),
+      ...(reachable && lag > MAX_LAG ? [`is ${lag} slots behind`] : []),
       ...(role === 'suspect' ? ['may have lost votes, and has to rejoin'] : []),
     ];
     return {

@@ -28,7 +28,7 @@ export interface Ran {
 
 /** How long a program may take to end after SIGTERM. */
 const STOP_MS = 5_000;
-const LOOK_AGAIN_MS = 50;
+const POLL_MS = 50;
 const ENDING: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'];
 const SIGNALS: readonly NodeJS.Signals[] = [...ENDING, 'SIGUSR1', 'SIGUSR2'];
 export const NOT_FOUND = 127;
@@ -152,7 +152,7 @@ class Run {
       if (signal !== undefined) this.#family.signalAll(signal);
       if (this.#family.members().length === 0) return true;
       if (performance.now() >= untilMs) return false;
-      await sleep(LOOK_AGAIN_MS);
+      await sleep(POLL_MS);
     }
   }
 

@@ -16,7 +16,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import path from 'node:path';
-import { makeCertificates } from '../../certificates/trial-certificates.ts';
+import { makeCertificates } from '../../certificates/certificate-issuing.ts';
 import { loadConfig } from '../../config/config.ts';
 import type { Config } from '../../config/settings-schema.ts';
 import { UsageError } from '../../process/exit-status.ts';

@@ -21,7 +21,7 @@ export interface GetOptions extends KeyOptions {
 }
 
 const NEWLINE = 10;
-const MOST_SHOWN = 120;
+const MAX_SHOWN = 120;
 
 export async function get({ args, options, session }: Call<GetOptions>): Promise<void> {
   const { consistency, meta = false } = options;
@@ -93,5 +93,5 @@ export function shownValue(item: unknown, { isTerminal }: Output): string {
   const { encoding, value } = item;
   if (typeof value !== 'string') return '';
   if (encoding === 'base64') return `(${Buffer.from(value, 'base64').length} bytes)`;
-  return isTerminal && value.length > MOST_SHOWN ? `${value.slice(0, MOST_SHOWN)}...` : value;
+  return isTerminal && value.length > MAX_SHOWN ? `${value.slice(0, MAX_SHOWN)}...` : value;
 }

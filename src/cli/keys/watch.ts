@@ -31,7 +31,7 @@ interface Change {
 }
 
 /** Linux allows 128 kB for a variable of the environment. */
-const MOST_VALUE_BYTES = 100_000;
+const MAX_VALUE_BYTES = 100_000;
 
 export async function watch(call: Call<WatchOptions>): Promise<number> {
   const { options, program, session } = call;
@@ -133,7 +133,7 @@ function runForEach(call: Call<WatchOptions>, changes: AsyncIterable<Change>): P
 function programFor({ program, session }: Call<WatchOptions>, change: Change): Program {
   const { item, json, revision, type } = change;
   const value = item?.bytes ?? new Uint8Array();
-  const isShort = value.length <= MOST_VALUE_BYTES && isUtf8(value) && !value.includes(0);
+  const isShort = value.length <= MAX_VALUE_BYTES && isUtf8(value) && !value.includes(0);
   return {
     words: program,
     input: value,

@@ -11,7 +11,7 @@ import { METHODS } from '../protocol/methods.ts';
 const STATUS = { serving: 1, notServing: 2, serviceUnknown: 3 } as const;
 const SERVICES: ReadonlySet<string> = new Set(Object.values(METHODS).map(({ service }) => service));
 const UNKNOWN_SERVICE = new Failure(CODE.notFound, 'unknown service');
-const LOOK_MS = 250;
+const POLL_MS = 250;
 
 export const HEALTH_SERVICE: Handlers = {
   Check({ service }, call) {
@@ -43,7 +43,7 @@ function watch(service: string, call: CallOf<'HealthWatch'>): void {
     if (status !== told) call.send({ status });
     told = status;
   };
-  const timer = setInterval(look, LOOK_MS);
+  const timer = setInterval(look, POLL_MS);
   call.onEnd(() => clearInterval(timer));
   look();
 }

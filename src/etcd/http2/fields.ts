@@ -28,7 +28,7 @@ const SHOWN_CHARS = 64;
 const NAME = /^(?:[-!#$%&'*+.^_`|~\da-z]+|:(?:method|scheme|authority|path))$/;
 // oxlint-disable-next-line no-control-regex -- these are the characters that 8.2.1 forbids
 const BAD_VALUE = /[\0\n\r]|^[\t ]|[\t ]$/;
-const OF_HTTP1 = new Set([
+const HTTP1_HEADERS = new Set([
   'connection',
   'keep-alive',
   'proxy-connection',
@@ -49,7 +49,7 @@ function problemOfField(name: string, value: string): string | undefined {
   if (BAD_VALUE.test(value)) {
     return `the header ${shown(name)} has a line break or a zero byte, or a space at one end`;
   }
-  if (OF_HTTP1.has(name)) return `HTTP/2 does not allow the header ${shown(name)}`;
+  if (HTTP1_HEADERS.has(name)) return `HTTP/2 does not allow the header ${shown(name)}`;
   const isBadTe = name === 'te' && value.toLowerCase() !== 'trailers';
   return isBadTe ? 'the header "te" may only be "trailers"' : undefined;
 }

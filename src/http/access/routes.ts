@@ -46,12 +46,12 @@ import {
   CONSISTENCY_HEADERS,
   JSON_TYPE,
   NOT_DONE,
-  OF_ANY,
-  OF_JSON,
-  OF_LOCAL_READ,
-  OF_NO_BODY,
-  OF_READ,
-  OF_UNSUPPORTED_CONDITION,
+  COMMON_PROBLEMS,
+  JSON_PROBLEMS,
+  LOCAL_READ_PROBLEMS,
+  NO_BODY_PROBLEMS,
+  READ_PROBLEMS,
+  UNSUPPORTED_CONDITION_PROBLEMS,
   OUTCOME_UNKNOWN,
   type PathParameter,
   READ_HEADERS,
@@ -71,7 +71,7 @@ export async function accessRoutes(app: FastifyInstance): Promise<void> {
 
 const TOKEN_IN_PATH: PathParameter = {
   name: 'name',
-  about: 'The name of a token.',
+  description: 'The name of a token.',
   schema: { type: 'string', pattern: '^[a-z0-9-]{1,64}$' },
 };
 
@@ -87,8 +87,8 @@ const change = {
 } as const;
 
 const CHANGE_PROBLEMS = [
-  ...OF_ANY,
-  ...OF_UNSUPPORTED_CONDITION,
+  ...COMMON_PROBLEMS,
+  ...UNSUPPORTED_CONDITION_PROBLEMS,
   ...NOT_DONE,
   ...OUTCOME_UNKNOWN,
   'access_refused',
@@ -98,7 +98,7 @@ const ACCESS = {
   id: 'getAccess',
   tag: 'Access',
   summary: 'List the tokens',
-  about:
+  description:
     'Whether clients need a token, and what each token may do. The texts are not kept. ' +
     'A page ends at `listBytes`, and shows its tokens as they are when it is read.',
   access: 'readAccess',
@@ -106,13 +106,13 @@ const ACCESS = {
   headers: READ_HEADERS,
   responses: {
     200: {
-      about: 'All tokens, or one page of them.',
+      description: 'All tokens, or one page of them.',
       headers: ['Synod-Consistency'],
       optionalHeaders: ['Synod-Staleness'],
       content: { 'application/json': { type: 'json', schema: accessSchema } },
     },
   },
-  problems: [...OF_READ, 'invalid_cursor'],
+  problems: [...READ_PROBLEMS, 'invalid_cursor'],
   problemHeaders: { 404: CONSISTENCY_HEADERS },
   example: {},
 } as const satisfies RouteSpec;
@@ -121,17 +121,17 @@ const SELF = {
   id: 'getOwnAccess',
   tag: 'Access',
   summary: 'Show what the caller may do',
-  about: 'The rules of the token that the request was sent with, as this replica knows them.',
+  description: 'The rules of the token that the request was sent with, as this replica knows them.',
   access: 'anyToken',
   query: {},
   headers: [],
   responses: {
     200: {
-      about: 'The rules.',
+      description: 'The rules.',
       content: { 'application/json': { type: 'json', schema: selfSchema } },
     },
   },
-  problems: OF_LOCAL_READ,
+  problems: LOCAL_READ_PROBLEMS,
   example: {},
 } as const satisfies RouteSpec;
 
@@ -139,17 +139,17 @@ const SWITCH = {
   ...change,
   id: 'switchAccess',
   summary: 'Turn access control on or off',
-  about:
+  description:
     'Access control begins by itself when a replica with an admin token leads the cluster. What ' +
     'you decide here holds until you decide otherwise, also after a restart. Tokens are kept.',
   body: { type: 'json', schema: switchAccessSchema, limit: 'jsonBytes' },
   responses: {
     200: {
-      about: 'Done, now or earlier.',
+      description: 'Done, now or earlier.',
       content: { 'application/json': { type: 'json', schema: accessSwitchedSchema } },
     },
   },
-  problems: [...CHANGE_PROBLEMS, ...OF_JSON],
+  problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS],
   example: { headers: JSON_TYPE, body: '{"enabled":false}' },
 } as const satisfies RouteSpec;
 
@@ -157,15 +157,15 @@ const CREATE_TOKEN = {
   ...change,
   id: 'createToken',
   summary: 'Create a token',
-  about: 'The response is the only one that ever contains the text of the token.',
+  description: 'The response is the only one that ever contains the text of the token.',
   body: { type: 'json', schema: createTokenSchema, limit: 'jsonBytes' },
   responses: {
     201: {
-      about: 'The token.',
+      description: 'The token.',
       content: { 'application/json': { type: 'json', schema: issuedTokenSchema } },
     },
   },
-  problems: [...CHANGE_PROBLEMS, ...OF_JSON, 'token_exists', 'too_many_tokens'],
+  problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS, 'token_exists', 'too_many_tokens'],
   example: { headers: JSON_TYPE, body: `{"name":"web",${RULES}}` },
 } as const satisfies RouteSpec;
 
@@ -173,18 +173,18 @@ const CHANGE_TOKEN = {
   ...change,
   id: 'changeToken',
   summary: 'Change what a token may do',
-  about:
+  description:
     'Replaces all rules and the rate. It holds at once: also for open watches, and for writes that ' +
     'are under way.',
   pathParameter: TOKEN_IN_PATH,
   body: { type: 'json', schema: changeTokenSchema, limit: 'jsonBytes' },
   responses: {
     200: {
-      about: 'The token was changed.',
+      description: 'The token was changed.',
       content: { 'application/json': { type: 'json', schema: changedTokenSchema } },
     },
   },
-  problems: [...CHANGE_PROBLEMS, ...OF_JSON, 'token_not_found'],
+  problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS, 'token_not_found'],
   example: { rest: 'ci', headers: JSON_TYPE, body: `{${RULES}}` },
 } as const satisfies RouteSpec;
 
@@ -192,15 +192,16 @@ const RENEW_TOKEN = {
   ...change,
   id: 'renewToken',
   summary: 'Give a token a new text',
-  about: 'The earlier text ends at once. The response is the only one that contains the new one.',
+  description:
+    'The earlier text ends at once. The response is the only one that contains the new one.',
   pathParameter: TOKEN_IN_PATH,
   responses: {
     200: {
-      about: 'The token with its new text.',
+      description: 'The token with its new text.',
       content: { 'application/json': { type: 'json', schema: issuedTokenSchema } },
     },
   },
-  problems: [...CHANGE_PROBLEMS, ...OF_NO_BODY, 'token_not_found'],
+  problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS, 'token_not_found'],
   example: { rest: 'ci' },
 } as const satisfies RouteSpec;
 
@@ -208,15 +209,16 @@ const DELETE_TOKEN = {
   ...change,
   id: 'deleteToken',
   summary: 'Revoke a token',
-  about: 'Ends its open watches and streams too. A write that is under way has no effect any more.',
+  description:
+    'Ends its open watches and streams too. A write that is under way has no effect any more.',
   pathParameter: TOKEN_IN_PATH,
   responses: {
     200: {
-      about: 'The token is revoked.',
+      description: 'The token is revoked.',
       content: { 'application/json': { type: 'json', schema: deletedTokenSchema } },
     },
   },
-  problems: [...CHANGE_PROBLEMS, ...OF_NO_BODY, 'token_not_found'],
+  problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS, 'token_not_found'],
   example: { rest: 'ci' },
 } as const satisfies RouteSpec;
 

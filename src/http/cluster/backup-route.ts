@@ -8,14 +8,14 @@ import { type BackupSink, streamBackup } from '../../api/backup-stream.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
-import { NOT_DONE, OF_ANY, OF_NO_BODY, type RouteSpec } from '../route-spec.ts';
+import { NOT_DONE, COMMON_PROBLEMS, NO_BODY_PROBLEMS, type RouteSpec } from '../route-spec.ts';
 import { expectNoInput } from '../request/body.ts';
 
 export const BACKUP = {
   id: 'backup',
   tag: 'Server',
   summary: 'Download a backup',
-  about:
+  description:
     'Everything that was acknowledged before the request, with a checksum in the trailer ' +
     '`Repr-Digest`. If the backup fails, the connection is cut off: a response that ends ' +
     'normally is complete.',
@@ -24,14 +24,17 @@ export const BACKUP = {
   headers: [],
   responses: {
     200: {
-      about: 'The backup.',
+      description: 'The backup.',
       headers: ['Content-Disposition', 'Trailer'],
       content: {
-        'application/vnd.synod.backup': { type: 'bytes', about: 'A file for `synod restore`.' },
+        'application/vnd.synod.backup': {
+          type: 'bytes',
+          description: 'A file for `synod restore`.',
+        },
       },
     },
   },
-  problems: [...OF_ANY, ...OF_NO_BODY, ...NOT_DONE],
+  problems: [...COMMON_PROBLEMS, ...NO_BODY_PROBLEMS, ...NOT_DONE],
   example: {},
 } as const satisfies RouteSpec;
 

@@ -34,10 +34,10 @@ import {
 import {
   JSON_TYPE,
   NOT_DONE,
-  OF_ANY,
-  OF_JSON,
-  OF_NO_BODY,
-  OF_UNSUPPORTED_CONDITION,
+  COMMON_PROBLEMS,
+  JSON_PROBLEMS,
+  NO_BODY_PROBLEMS,
+  UNSUPPORTED_CONDITION_PROBLEMS,
   OUTCOME_UNKNOWN,
   type PathParameter,
   type RouteSpec,
@@ -56,7 +56,7 @@ export async function memberRoutes(app: FastifyInstance): Promise<void> {
 
 const MEMBER_IN_PATH: PathParameter = {
   name: 'id',
-  about: 'The id of a replica.',
+  description: 'The id of a replica.',
   schema: { type: 'integer', minimum: 1, maximum: MAX_ID },
 };
 
@@ -73,19 +73,19 @@ const change = {
 } as const;
 
 const CHANGED = {
-  200: { about: 'The change was made; with `dryRun`, it could be.', content: reportContent },
+  200: { description: 'The change was made; with `dryRun`, it could be.', content: reportContent },
 } as const;
 const STARTED = {
   ...CHANGED,
   202: {
-    about: 'The change has started: the new member still has to catch up.',
+    description: 'The change has started: the new member still has to catch up.',
     content: reportContent,
   },
 } as const;
 
 const CHANGE_PROBLEMS = [
-  ...OF_ANY,
-  ...OF_UNSUPPORTED_CONDITION,
+  ...COMMON_PROBLEMS,
+  ...UNSUPPORTED_CONDITION_PROBLEMS,
   ...NOT_DONE,
   ...OUTCOME_UNKNOWN,
   'membership_refused',
@@ -95,10 +95,10 @@ const QUORUMS = {
   ...change,
   id: 'setQuorums',
   summary: 'Set the quorum sizes',
-  about: 'Sets how many voters each phase of Paxos needs.',
+  description: 'Sets how many voters each phase of Paxos needs.',
   body: { type: 'json', schema: setQuorumsSchema, limit: 'jsonBytes' },
   responses: CHANGED,
-  problems: [...CHANGE_PROBLEMS, ...OF_JSON],
+  problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS],
   example: { query: '?dryRun', headers: JSON_TYPE, body: '{"phase1":2,"phase2":2}' },
 } as const satisfies RouteSpec;
 
@@ -106,16 +106,16 @@ const LEVEL = {
   ...change,
   id: 'raiseLevel',
   summary: 'Finish an upgrade',
-  about:
+  description:
     'Lets the cluster use the new features of this version. Every member must already run it. ' +
     'After this, the only way back to an older version is a backup.',
   responses: {
     200: {
-      about: 'The upgrade is finished, now or earlier; with `dryRun`, it could be.',
+      description: 'The upgrade is finished, now or earlier; with `dryRun`, it could be.',
       content: { 'application/json': { type: 'json', schema: levelReportSchema } },
     },
   },
-  problems: [...CHANGE_PROBLEMS, ...OF_NO_BODY],
+  problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS],
   example: { query: '?dryRun' },
 } as const satisfies RouteSpec;
 
@@ -123,10 +123,11 @@ const ADD = {
   ...change,
   id: 'addMember',
   summary: 'Add a member',
-  about: 'The new member first follows without a vote. It becomes a voter once it has caught up.',
+  description:
+    'The new member first follows without a vote. It becomes a voter once it has caught up.',
   body: { type: 'json', schema: addMemberSchema, limit: 'jsonBytes' },
   responses: STARTED,
-  problems: [...CHANGE_PROBLEMS, ...OF_JSON],
+  problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS],
   example: { query: '?dryRun', headers: JSON_TYPE, body: `{"id":4,${ADDRESS}}` },
 } as const satisfies RouteSpec;
 
@@ -134,11 +135,11 @@ const MOVE = {
   ...change,
   id: 'moveMember',
   summary: 'Change the address of a member',
-  about: 'Tells the cluster where a member can be reached from now on.',
+  description: 'Tells the cluster where a member can be reached from now on.',
   pathParameter: MEMBER_IN_PATH,
   body: { type: 'json', schema: moveMemberSchema, limit: 'jsonBytes' },
   responses: CHANGED,
-  problems: [...CHANGE_PROBLEMS, ...OF_JSON],
+  problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS],
   example: { rest: '3', query: '?dryRun', headers: JSON_TYPE, body: `{${ADDRESS}}` },
 } as const satisfies RouteSpec;
 
@@ -146,10 +147,10 @@ const REMOVE = {
   ...change,
   id: 'removeMember',
   summary: 'Remove a member',
-  about: 'By the time of the response, the member has lost its vote.',
+  description: 'By the time of the response, the member has lost its vote.',
   pathParameter: MEMBER_IN_PATH,
   responses: CHANGED,
-  problems: [...CHANGE_PROBLEMS, ...OF_NO_BODY],
+  problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS],
   example: { rest: '3', query: '?dryRun' },
 } as const satisfies RouteSpec;
 
@@ -157,10 +158,10 @@ const PROMOTE = {
   ...change,
   id: 'promoteMember',
   summary: 'Make a member a voter',
-  about: 'For a member that was added as `nonVoting`.',
+  description: 'For a member that was added as `nonVoting`.',
   pathParameter: MEMBER_IN_PATH,
   responses: CHANGED,
-  problems: [...CHANGE_PROBLEMS, ...OF_NO_BODY],
+  problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS],
   example: { rest: '4', query: '?dryRun' },
 } as const satisfies RouteSpec;
 
@@ -168,11 +169,11 @@ const REPLACE = {
   ...change,
   id: 'replaceMember',
   summary: 'Replace a member',
-  about: 'The new member takes over the vote of the old one, once it has caught up.',
+  description: 'The new member takes over the vote of the old one, once it has caught up.',
   pathParameter: MEMBER_IN_PATH,
   body: { type: 'json', schema: replaceMemberSchema, limit: 'jsonBytes' },
   responses: STARTED,
-  problems: [...CHANGE_PROBLEMS, ...OF_JSON],
+  problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS],
   example: { rest: '3', query: '?dryRun', headers: JSON_TYPE, body: `{"id":4,${ADDRESS}}` },
 } as const satisfies RouteSpec;
 

@@ -24,11 +24,11 @@ import {
 import {
   JSON_TYPE,
   NOT_DONE,
-  OF_ANY,
-  OF_JSON,
-  OF_LOCAL_READ,
-  OF_UNSUPPORTED_CONDITION,
-  OF_WRITE,
+  COMMON_PROBLEMS,
+  JSON_PROBLEMS,
+  LOCAL_READ_PROBLEMS,
+  UNSUPPORTED_CONDITION_PROBLEMS,
+  WRITE_PROBLEMS,
   type RouteSpec,
   WRITE_HEADERS,
 } from '../route-spec.ts';
@@ -50,17 +50,17 @@ const CLUSTER = {
   id: 'cluster',
   tag: 'Cluster',
   summary: 'The cluster',
-  about: 'The cluster as this replica sees it, without asking the others.',
+  description: 'The cluster as this replica sees it, without asking the others.',
   access: 'readCluster',
   query: {},
   headers: [],
   responses: {
     200: {
-      about: 'The state of the cluster.',
+      description: 'The state of the cluster.',
       content: { 'application/json': { type: 'json', schema: clusterSchema } },
     },
   },
-  problems: OF_LOCAL_READ,
+  problems: LOCAL_READ_PROBLEMS,
   example: {},
 } as const satisfies RouteSpec;
 
@@ -68,7 +68,7 @@ const REPORTS = {
   id: 'clusterReports',
   tag: 'Cluster',
   summary: 'Figures and events of every replica',
-  about:
+  description:
     'The keys, sizes, free disk space, sync times, traffic and latest events of each replica. ' +
     'This replica asks the others, waits up to two seconds for them, and reuses their reports for ' +
     'a second. It needs no quorum.',
@@ -77,11 +77,11 @@ const REPORTS = {
   headers: [],
   responses: {
     200: {
-      about: 'The reports, by the id of the replica.',
+      description: 'The reports, by the id of the replica.',
       content: { 'application/json': { type: 'json', schema: reportsSchema } },
     },
   },
-  problems: OF_LOCAL_READ,
+  problems: LOCAL_READ_PROBLEMS,
   example: {},
 } as const satisfies RouteSpec;
 
@@ -89,18 +89,24 @@ const TRANSFER = {
   id: 'transferLeadership',
   tag: 'Cluster',
   summary: 'Transfer leadership',
-  about: 'Makes another voter the leader, once it has caught up.',
+  description: 'Makes another voter the leader, once it has caught up.',
   access: 'writeCluster',
   query: { dryRun: DRY_RUN },
   headers: ['Prefer'],
   body: { type: 'json', schema: transferLeadershipSchema, limit: 'jsonBytes' },
   responses: {
     200: {
-      about: 'The voter leads; with `dryRun`, it could.',
+      description: 'The voter leads; with `dryRun`, it could.',
       content: { 'application/json': { type: 'json', schema: transferResponseSchema } },
     },
   },
-  problems: [...OF_ANY, ...OF_UNSUPPORTED_CONDITION, ...OF_JSON, ...NOT_DONE, 'transfer_refused'],
+  problems: [
+    ...COMMON_PROBLEMS,
+    ...UNSUPPORTED_CONDITION_PROBLEMS,
+    ...JSON_PROBLEMS,
+    ...NOT_DONE,
+    'transfer_refused',
+  ],
   example: { headers: JSON_TYPE, body: '{"to":2}' },
 } as const satisfies RouteSpec;
 
@@ -108,7 +114,7 @@ const COMPACT = {
   id: 'compact',
   tag: 'Cluster',
   summary: 'Compact the history',
-  about:
+  description:
     'From now on, no replica serves a read below this revision, or a new watch that begins with ' +
     'a change below it. Changes no key and creates no revision. Works even when the disks are ' +
     'nearly full.',
@@ -118,11 +124,11 @@ const COMPACT = {
   body: { type: 'json', schema: compactSchema, limit: 'jsonBytes' },
   responses: {
     200: {
-      about: 'The history was compacted.',
+      description: 'The history was compacted.',
       content: { 'application/json': { type: 'json', schema: compactDoneSchema } },
     },
   },
-  problems: [...OF_WRITE, ...OF_JSON, 'future_revision', 'compacted', 'level_too_low'],
+  problems: [...WRITE_PROBLEMS, ...JSON_PROBLEMS, 'future_revision', 'compacted', 'level_too_low'],
   example: { headers: JSON_TYPE, body: '{"revision":1}' },
 } as const satisfies RouteSpec;
 

@@ -35,9 +35,9 @@ import { itemTexts } from './item-json.ts';
 import { respondInPieces, whenRoom } from '../response/room.ts';
 import {
   CONSISTENCY_HEADERS,
-  OF_CONDITION,
-  OF_KEY,
-  OF_READ,
+  CONDITION_PROBLEMS,
+  KEY_PROBLEMS,
+  READ_PROBLEMS,
   READ_HEADERS,
   type RouteSpec,
 } from '../route-spec.ts';
@@ -56,38 +56,41 @@ export const GET = {
   id: 'getKey',
   tag: 'Keys',
   summary: 'Get a value',
-  about:
+  description:
     'Returns the value with its content type or, with `meta`, everything about the key as JSON. ' +
     '`If-None-Match` checks whether the key has changed, and `Prefer: wait=30` waits for a change.',
   access: 'readKey',
   pathParameter: KEY_IN_PATH,
   isTraffic: true,
   query: {
-    meta: { type: 'flag', about: 'Returns everything about the key, as JSON.' },
+    meta: { type: 'flag', description: 'Returns everything about the key, as JSON.' },
     revision: REVISION,
     ...READ_PARAMETERS,
   },
   headers: ['If-Match', 'If-None-Match', ...READ_HEADERS],
   responses: {
     200: {
-      about: 'The value; with `meta`, JSON.',
+      description: 'The value; with `meta`, JSON.',
       headers: ITEM_HEADERS,
       optionalHeaders: ['Synod-Lease', 'Synod-Staleness', 'Synod-Ttl'],
       content: {
         'application/json': { type: 'json', schema: itemSchema },
-        '*/*': { type: 'bytes', about: 'The value, with the content type that it was put with.' },
+        '*/*': {
+          type: 'bytes',
+          description: 'The value, with the content type that it was put with.',
+        },
       },
     },
     304: {
-      about: 'The key has not changed.',
+      description: 'The key has not changed.',
       headers: ITEM_HEADERS,
       optionalHeaders: ['Synod-Lease', 'Synod-Staleness', 'Synod-Ttl'],
     },
   },
   problems: [
-    ...OF_READ,
-    ...OF_KEY,
-    ...OF_CONDITION,
+    ...READ_PROBLEMS,
+    ...KEY_PROBLEMS,
+    ...CONDITION_PROBLEMS,
     'key_not_found',
     'future_revision',
     'compacted',

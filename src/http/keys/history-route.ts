@@ -29,8 +29,8 @@ import { itemTexts } from './item-json.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
 import {
   CONSISTENCY_HEADERS,
-  OF_KEY,
-  OF_READ,
+  KEY_PROBLEMS,
+  READ_PROBLEMS,
   READ_HEADERS,
   type RouteSpec,
 } from '../route-spec.ts';
@@ -39,7 +39,7 @@ export const HISTORY = {
   id: 'keyHistory',
   tag: 'Keys',
   summary: 'Get the history of a key',
-  about:
+  description:
     'The revisions of the key that are still kept, newest first. All pages show the same ' +
     'revision of the store.',
   access: 'readKey',
@@ -48,13 +48,20 @@ export const HISTORY = {
   headers: READ_HEADERS,
   responses: {
     200: {
-      about: 'One page.',
+      description: 'One page.',
       headers: ['Synod-Consistency'],
       optionalHeaders: ['Synod-Staleness'],
       content: { 'application/json': { type: 'json', schema: historyPageSchema } },
     },
   },
-  problems: [...OF_READ, ...OF_KEY, 'invalid_cursor', 'compacted', 'key_not_found', 'internal'],
+  problems: [
+    ...READ_PROBLEMS,
+    ...KEY_PROBLEMS,
+    'invalid_cursor',
+    'compacted',
+    'key_not_found',
+    'internal',
+  ],
   problemHeaders: { 404: CONSISTENCY_HEADERS },
   example: { rest: 'greeting', query: '?limit=10' },
 } as const satisfies RouteSpec;

@@ -8,7 +8,7 @@ import type { PathParameter } from '../route-spec.ts';
 
 export const KEY_IN_PATH: PathParameter = {
   name: 'key',
-  about:
+  description:
     'The key: UTF-8, 1 to `keyBytes` bytes, percent-encoded, slashes allowed. For a key ' +
     'that is not UTF-8, leave it out of the path and add `?key64=BASE64URL`.',
   schema: { type: 'string', minLength: 1 },

@@ -19,10 +19,10 @@ import { respondInPieces, writeWhenRoom } from '../response/room.ts';
 import { jsonPrevField } from './item-json.ts';
 import {
   KEY_WRITE_HEADERS,
-  OF_BODY,
-  OF_CONDITION,
-  OF_KEY,
-  OF_WRITE,
+  BODY_PROBLEMS,
+  CONDITION_PROBLEMS,
+  KEY_PROBLEMS,
+  WRITE_PROBLEMS,
   type RouteSpec,
 } from '../route-spec.ts';
 
@@ -30,7 +30,7 @@ export const PUT = {
   id: 'putKey',
   tag: 'Keys',
   summary: 'Put a value',
-  about:
+  description:
     'The body is the value, byte for byte. Use `If-None-Match: *` to only create a key, and ' +
     '`If-Match` with an ETag for a compare-and-set. Without `ttl` or `lease`, the key ' +
     'stays until it is deleted, even if it had a time to live before.',
@@ -39,24 +39,24 @@ export const PUT = {
   isTraffic: true,
   query: { prev: PREV, ...LIFETIME_PARAMETERS, ...WRITE_PARAMETERS },
   headers: ['Content-Type', ...KEY_WRITE_HEADERS],
-  body: { type: 'bytes', about: 'The value; it may be empty.', limit: 'valueBytes' },
+  body: { type: 'bytes', description: 'The value; it may be empty.', limit: 'valueBytes' },
   responses: {
     200: {
-      about: 'The key was replaced.',
+      description: 'The key was replaced.',
       headers: ['ETag'],
       content: { 'application/json': { type: 'json', schema: putResponseSchema } },
     },
     201: {
-      about: 'The key was created.',
+      description: 'The key was created.',
       headers: ['ETag'],
       content: { 'application/json': { type: 'json', schema: putResponseSchema } },
     },
   },
   problems: [
-    ...OF_WRITE,
-    ...OF_KEY,
-    ...OF_CONDITION,
-    ...OF_BODY,
+    ...WRITE_PROBLEMS,
+    ...KEY_PROBLEMS,
+    ...CONDITION_PROBLEMS,
+    ...BODY_PROBLEMS,
     'lease_expired',
     'disk_full',
     'memory_full',

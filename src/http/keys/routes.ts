@@ -12,10 +12,10 @@ import { respondInPieces, writeWhenRoom } from '../response/room.ts';
 import { jsonPrevField } from './item-json.ts';
 import {
   KEY_WRITE_HEADERS,
-  OF_CONDITION,
-  OF_KEY,
-  OF_NO_BODY,
-  OF_WRITE,
+  CONDITION_PROBLEMS,
+  KEY_PROBLEMS,
+  NO_BODY_PROBLEMS,
+  WRITE_PROBLEMS,
   type RouteSpec,
 } from '../route-spec.ts';
 import { entityTag } from '../response/outcome.ts';
@@ -36,7 +36,7 @@ const DELETE = {
   id: 'deleteKey',
   tag: 'Keys',
   summary: 'Delete a key',
-  about: 'Works even when the disks are nearly full.',
+  description: 'Works even when the disks are nearly full.',
   access: 'writeKey',
   pathParameter: KEY_IN_PATH,
   isTraffic: true,
@@ -44,11 +44,17 @@ const DELETE = {
   headers: KEY_WRITE_HEADERS,
   responses: {
     200: {
-      about: 'The key was deleted.',
+      description: 'The key was deleted.',
       content: { 'application/json': { type: 'json', schema: deleteResponseSchema } },
     },
   },
-  problems: [...OF_WRITE, ...OF_KEY, ...OF_CONDITION, ...OF_NO_BODY, 'key_not_found'],
+  problems: [
+    ...WRITE_PROBLEMS,
+    ...KEY_PROBLEMS,
+    ...CONDITION_PROBLEMS,
+    ...NO_BODY_PROBLEMS,
+    'key_not_found',
+  ],
   problemHeaders: { 412: ['ETag'] },
   example: { rest: 'greeting', query: '?prev' },
 } as const satisfies RouteSpec;
@@ -78,7 +84,7 @@ const INCREMENT = {
   id: 'incrementKey',
   tag: 'Keys',
   summary: 'Add to a number',
-  about:
+  description:
     'The value must be a whole number in decimal digits. A key that does not exist counts as 0.',
   access: 'writeKey',
   pathParameter: KEY_IN_PATH,
@@ -89,23 +95,23 @@ const INCREMENT = {
       min: -MAX_WHOLE,
       max: MAX_WHOLE,
       required: true,
-      about: 'How much to add; a negative number subtracts.',
+      description: 'How much to add; a negative number subtracts.',
     },
     ...WRITE_PARAMETERS,
   },
   headers: KEY_WRITE_HEADERS,
   responses: {
     200: {
-      about: 'The sum.',
+      description: 'The sum.',
       headers: ['ETag'],
-      content: { 'text/plain': { type: 'text', about: 'The sum, in decimal digits.' } },
+      content: { 'text/plain': { type: 'text', description: 'The sum, in decimal digits.' } },
     },
   },
   problems: [
-    ...OF_WRITE,
-    ...OF_KEY,
-    ...OF_CONDITION,
-    ...OF_NO_BODY,
+    ...WRITE_PROBLEMS,
+    ...KEY_PROBLEMS,
+    ...CONDITION_PROBLEMS,
+    ...NO_BODY_PROBLEMS,
     'not_a_number',
     'disk_full',
     'memory_full',

@@ -39,10 +39,10 @@ import { CURSOR, parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../reques
 import {
   CONSISTENCY_HEADERS,
   JSON_TYPE,
-  OF_JSON,
-  OF_NO_BODY,
-  OF_READ,
-  OF_WRITE,
+  JSON_PROBLEMS,
+  NO_BODY_PROBLEMS,
+  READ_PROBLEMS,
+  WRITE_PROBLEMS,
   type Parameter,
   type PathParameter,
   READ_HEADERS,
@@ -73,7 +73,7 @@ export async function leaseRoutes(app: FastifyInstance): Promise<void> {
 
 const LEASE_IN_PATH: PathParameter = {
   name: 'id',
-  about: 'The id of a lease.',
+  description: 'The id of a lease.',
   schema: { type: 'string', pattern: LEASE_ID },
 };
 
@@ -81,14 +81,14 @@ const LIMIT = {
   type: 'whole',
   min: 1,
   max: 'leaseItems',
-  about: 'The most leases in one response; `leaseItems` unless given.',
+  description: 'The most leases in one response; `leaseItems` unless given.',
 } as const satisfies Parameter;
 
 const GRANT = {
   id: 'grantLease',
   tag: 'Leases',
   summary: 'Create a lease',
-  about:
+  description:
     'The lease ends unless you renew it within its `ttl`. Keys that were put with ' +
     '`?lease=ID` are deleted when it ends. Works even when the disks are nearly full.',
   access: 'useLeases',
@@ -97,12 +97,18 @@ const GRANT = {
   body: { type: 'json', schema: grantLeaseSchema, limit: 'jsonBytes' },
   responses: {
     201: {
-      about: 'The lease.',
+      description: 'The lease.',
       headers: ['Location'],
       content: { 'application/json': { type: 'json', schema: leaseSchema } },
     },
   },
-  problems: [...OF_WRITE, ...OF_JSON, 'too_many_leases', 'lease_exists', 'level_too_low'],
+  problems: [
+    ...WRITE_PROBLEMS,
+    ...JSON_PROBLEMS,
+    'too_many_leases',
+    'lease_exists',
+    'level_too_low',
+  ],
   example: { headers: JSON_TYPE, body: '{"ttl":"10s"}' },
 } as const satisfies RouteSpec;
 
@@ -110,20 +116,20 @@ const LEASES = {
   id: 'listLeases',
   tag: 'Leases',
   summary: 'List leases',
-  about:
+  description:
     'Leases with their keys. A page ends early at `listBytes`. All pages show the same revision of the store.',
   access: 'readLeases',
   query: { limit: LIMIT, cursor: CURSOR, ...READ_PARAMETERS },
   headers: READ_HEADERS,
   responses: {
     200: {
-      about: 'One page.',
+      description: 'One page.',
       headers: ['Synod-Consistency'],
       optionalHeaders: ['Synod-Staleness'],
       content: { 'application/json': { type: 'json', schema: leasePageSchema } },
     },
   },
-  problems: [...OF_READ, 'invalid_cursor', 'compacted', 'internal'],
+  problems: [...READ_PROBLEMS, 'invalid_cursor', 'compacted', 'internal'],
   example: { query: '?limit=100' },
 } as const satisfies RouteSpec;
 
@@ -131,20 +137,20 @@ const LEASE = {
   id: 'getLease',
   tag: 'Leases',
   summary: 'Get a lease by its id',
-  about: 'The remaining time of the lease, and its keys.',
+  description: 'The remaining time of the lease, and its keys.',
   access: 'readLeases',
   pathParameter: LEASE_IN_PATH,
   query: READ_PARAMETERS,
   headers: READ_HEADERS,
   responses: {
     200: {
-      about: 'The lease.',
+      description: 'The lease.',
       headers: ['Synod-Consistency'],
       optionalHeaders: ['Synod-Staleness'],
       content: { 'application/json': { type: 'json', schema: leaseSchema } },
     },
   },
-  problems: [...OF_READ, 'lease_expired', 'compacted', 'internal'],
+  problems: [...READ_PROBLEMS, 'lease_expired', 'compacted', 'internal'],
   problemHeaders: { 404: CONSISTENCY_HEADERS },
   example: { rest: '1' },
 } as const satisfies RouteSpec;
@@ -153,18 +159,18 @@ const RENEW = {
   id: 'renewLease',
   tag: 'Leases',
   summary: 'Renew a lease',
-  about: 'Gives the lease its full `ttl` again. To see its keys, use GET.',
+  description: 'Gives the lease its full `ttl` again. To see its keys, use GET.',
   access: 'useLeases',
   pathParameter: LEASE_IN_PATH,
   query: WRITE_PARAMETERS,
   headers: WRITE_HEADERS,
   responses: {
     200: {
-      about: 'The lease was renewed.',
+      description: 'The lease was renewed.',
       content: { 'application/json': { type: 'json', schema: leaseRenewedSchema } },
     },
   },
-  problems: [...OF_WRITE, ...OF_NO_BODY, 'lease_expired'],
+  problems: [...WRITE_PROBLEMS, ...NO_BODY_PROBLEMS, 'lease_expired'],
   example: { rest: '1' },
 } as const satisfies RouteSpec;
 
@@ -172,18 +178,18 @@ const REVOKE = {
   id: 'revokeLease',
   tag: 'Leases',
   summary: 'End a lease',
-  about: 'Deletes the keys of the lease, and releases the lock that it holds.',
+  description: 'Deletes the keys of the lease, and releases the lock that it holds.',
   access: 'useLeases',
   pathParameter: LEASE_IN_PATH,
   query: WRITE_PARAMETERS,
   headers: WRITE_HEADERS,
   responses: {
     200: {
-      about: 'The lease has ended.',
+      description: 'The lease has ended.',
       content: { 'application/json': { type: 'json', schema: leaseRevokedSchema } },
     },
   },
-  problems: [...OF_WRITE, ...OF_NO_BODY, 'lease_expired'],
+  problems: [...WRITE_PROBLEMS, ...NO_BODY_PROBLEMS, 'lease_expired'],
   example: { rest: '1' },
 } as const satisfies RouteSpec;
 

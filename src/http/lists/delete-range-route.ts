@@ -17,13 +17,13 @@ import { parseWriteOptions } from '../request/write.ts';
 import { deleteRangeResponseSchema } from './schemas.ts';
 import { respondInPieces, writeWhenRoom } from '../response/room.ts';
 import { jsonListed } from '../keys/item-json.ts';
-import { OF_NO_BODY, OF_WRITE, type RouteSpec, WRITE_HEADERS } from '../route-spec.ts';
+import { NO_BODY_PROBLEMS, WRITE_PROBLEMS, type RouteSpec, WRITE_HEADERS } from '../route-spec.ts';
 
 export const DELETE_RANGE = {
   id: 'deleteRange',
   tag: 'Lists',
   summary: 'Delete a range',
-  about:
+  description:
     'Deletes all keys that have the `prefix` and lie between `start` and `end`, in one revision. ' +
     'At least one of the three is required. If there are no such keys, the revision stays the same.',
   access: 'writeKeys',
@@ -32,24 +32,24 @@ export const DELETE_RANGE = {
     ...RANGE_PARAMETERS,
     all: {
       type: 'flag',
-      about: 'Required with an empty `prefix` or `start`, which every key passes.',
+      description: 'Required with an empty `prefix` or `start`, which every key passes.',
     },
     prev: {
       ...PREV,
-      about: 'Adds `prev` to the response: the deleted items, up to `resultBytes`.',
+      description: 'Adds `prev` to the response: the deleted items, up to `resultBytes`.',
     },
     ...WRITE_PARAMETERS,
   },
   headers: WRITE_HEADERS,
   responses: {
     200: {
-      about: 'The keys were deleted.',
+      description: 'The keys were deleted.',
       content: { 'application/json': { type: 'json', schema: deleteRangeResponseSchema } },
     },
   },
   problems: [
-    ...OF_WRITE,
-    ...OF_NO_BODY,
+    ...WRITE_PROBLEMS,
+    ...NO_BODY_PROBLEMS,
     'key_too_long',
     'invalid_key',
     'too_many_keys',

@@ -11,15 +11,25 @@ export const LIST_OPTION_PARAMETERS = {
   order: {
     type: 'choice',
     values: ORDERS,
-    about: 'What to sort by; `key` unless given. Items that are equal in it come by their keys.',
+    description:
+      'What to sort by; `key` unless given. Items that are equal in it come by their keys.',
   },
-  descending: { type: 'flag', about: 'Puts the highest first.' },
-  minRevision: { ...BOUND, about: 'Only keys that were last changed at this revision or later.' },
-  maxRevision: { ...BOUND, about: 'Only keys that were last changed at this revision or earlier.' },
-  minCreateRevision: { ...BOUND, about: 'Only keys that were created at this revision or later.' },
+  descending: { type: 'flag', description: 'Puts the highest first.' },
+  minRevision: {
+    ...BOUND,
+    description: 'Only keys that were last changed at this revision or later.',
+  },
+  maxRevision: {
+    ...BOUND,
+    description: 'Only keys that were last changed at this revision or earlier.',
+  },
+  minCreateRevision: {
+    ...BOUND,
+    description: 'Only keys that were created at this revision or later.',
+  },
   maxCreateRevision: {
     ...BOUND,
-    about: 'Only keys that were created at this revision or earlier.',
+    description: 'Only keys that were created at this revision or earlier.',
   },
 } as const satisfies Parameters;
 

@@ -28,7 +28,7 @@ import { parseBounds, RANGE_PARAMETERS, rangeWithin } from '../request/range.ts'
 import { listResponseSchema, listLineSchema } from './schemas.ts';
 import { respondWithList, type ListRequest } from './list-page.ts';
 import { streamList } from './list-stream.ts';
-import { NDJSON, OF_READ, type RouteSpec, READ_HEADERS } from '../route-spec.ts';
+import { NDJSON, READ_PROBLEMS, type RouteSpec, READ_HEADERS } from '../route-spec.ts';
 import { DELETE_RANGE, serveDeleteRange } from './delete-range-route.ts';
 import { route } from '../router.ts';
 
@@ -41,7 +41,7 @@ const LIST = {
   id: 'listKeys',
   tag: 'Lists',
   summary: 'List keys',
-  about:
+  description:
     'Keys are sorted by their bytes. In any other `order`, each page reads the whole range. ' +
     'All pages show the same revision of the store. With ' +
     '`Accept: application/x-ndjson`, one response has everything, one item a line. If that ' +
@@ -55,14 +55,15 @@ const LIST = {
     cursor: CURSOR,
     delimiter: {
       type: 'bytes',
-      about:
+      description:
         'Groups the keys that have this after the prefix: each group is one entry of `prefixes`.',
     },
-    keys: { type: 'flag', about: 'Returns only the keys, without their values.' },
-    count: { type: 'flag', about: 'Returns only the number of keys.' },
+    keys: { type: 'flag', description: 'Returns only the keys, without their values.' },
+    count: { type: 'flag', description: 'Returns only the number of keys.' },
     withCount: {
       type: 'flag',
-      about: 'Adds `count` to the page: all keys of the range, whatever the limit and the filter.',
+      description:
+        'Adds `count` to the page: all keys of the range, whatever the limit and the filter.',
     },
     ...LIST_OPTION_PARAMETERS,
     revision: REVISION,
@@ -71,7 +72,7 @@ const LIST = {
   headers: ['Accept', ...READ_HEADERS],
   responses: {
     200: {
-      about: 'One page, the number of keys (with `count`), or everything, one item a line.',
+      description: 'One page, the number of keys (with `count`), or everything, one item a line.',
       headers: ['Synod-Consistency'],
       optionalHeaders: ['Synod-Staleness'],
       content: {
@@ -81,7 +82,7 @@ const LIST = {
     },
   },
   problems: [
-    ...OF_READ,
+    ...READ_PROBLEMS,
     'key_too_long',
     'invalid_key',
     'invalid_cursor',

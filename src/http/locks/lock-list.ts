@@ -29,22 +29,22 @@ import { redirectsToLeader } from '../request/prefer-header.ts';
 import { CURSOR, parseQuery, READ_PARAMETERS } from '../request/query.ts';
 import { withCommas } from '../response/json-pieces.ts';
 import { respondInPieces } from '../response/room.ts';
-import { OF_READ, READ_HEADERS, type RouteSpec } from '../route-spec.ts';
+import { READ_PROBLEMS, READ_HEADERS, type RouteSpec } from '../route-spec.ts';
 import { lockPageSchema } from './schemas.ts';
 
 export const LOCKS = {
   id: 'listLocks',
   tag: 'Locks',
   summary: 'List locks',
-  about: 'The locks that are held, by name. All pages show the same revision of the store.',
+  description: 'The locks that are held, by name. All pages show the same revision of the store.',
   access: 'readLocks',
   query: {
-    prefix: { type: 'bytes', about: 'Only the locks whose names begin with this.' },
+    prefix: { type: 'bytes', description: 'Only the locks whose names begin with this.' },
     limit: {
       type: 'whole',
       min: 1,
       max: 'leaseItems',
-      about: 'The most locks in one response; `leaseItems` unless given.',
+      description: 'The most locks in one response; `leaseItems` unless given.',
     },
     cursor: CURSOR,
     ...READ_PARAMETERS,
@@ -52,13 +52,13 @@ export const LOCKS = {
   headers: READ_HEADERS,
   responses: {
     200: {
-      about: 'One page.',
+      description: 'One page.',
       headers: ['Synod-Consistency'],
       optionalHeaders: ['Synod-Staleness'],
       content: { 'application/json': { type: 'json', schema: lockPageSchema } },
     },
   },
-  problems: [...OF_READ, 'key_too_long', 'invalid_cursor', 'compacted', 'internal'],
+  problems: [...READ_PROBLEMS, 'key_too_long', 'invalid_cursor', 'compacted', 'internal'],
   example: { query: '?limit=100' },
 } as const satisfies RouteSpec;
 

@@ -44,11 +44,11 @@ import {
 import {
   CONSISTENCY_HEADERS,
   JSON_TYPE,
-  OF_JSON,
-  OF_KEY,
-  OF_NO_BODY,
-  OF_READ,
-  OF_WRITE,
+  JSON_PROBLEMS,
+  KEY_PROBLEMS,
+  NO_BODY_PROBLEMS,
+  READ_PROBLEMS,
+  WRITE_PROBLEMS,
   type PathParameter,
   READ_HEADERS,
   type RouteSpec,
@@ -67,7 +67,7 @@ export async function lockRoutes(app: FastifyInstance): Promise<void> {
 /** If a name ends in `/keepalive`, the client must percent-encode that slash. */
 const LOCK_IN_PATH: PathParameter = {
   name: 'name',
-  about: 'The name of a lock: UTF-8, 1 to `keyBytes` bytes, percent-encoded.',
+  description: 'The name of a lock: UTF-8, 1 to `keyBytes` bytes, percent-encoded.',
   schema: { type: 'string', minLength: 1 },
   hasSlashes: true,
 };
@@ -76,7 +76,7 @@ const ACQUIRE = {
   id: 'acquireLock',
   tag: 'Locks',
   summary: 'Acquire a lock',
-  about:
+  description:
     'The response has a fence: a number that grows with each holder. A write with `Fence: ' +
     'NAME=N` is done only while that fence is current. With `wait`, clients get the lock ' +
     'in the order in which they asked for it.',
@@ -87,16 +87,16 @@ const ACQUIRE = {
   body: { type: 'json', schema: acquireLockSchema, limit: 'jsonBytes' },
   responses: {
     201: {
-      about:
+      description:
         'The client holds the lock until its lease ends: renew it, or the next client gets ' +
         'the lock.',
       content: { 'application/json': { type: 'json', schema: lockAcquiredSchema } },
     },
   },
   problems: [
-    ...OF_WRITE,
-    ...OF_KEY,
-    ...OF_JSON,
+    ...WRITE_PROBLEMS,
+    ...KEY_PROBLEMS,
+    ...JSON_PROBLEMS,
     'lock_held',
     'lock_queue_full',
     'too_many_leases',
@@ -114,20 +114,20 @@ const LOCK = {
   id: 'getLock',
   tag: 'Locks',
   summary: 'See who holds a lock',
-  about: 'The fence of the lock, and the remaining time of its lease.',
+  description: 'The fence of the lock, and the remaining time of its lease.',
   access: 'readLock',
   pathParameter: LOCK_IN_PATH,
   query: READ_PARAMETERS,
   headers: READ_HEADERS,
   responses: {
     200: {
-      about: 'The lock is held.',
+      description: 'The lock is held.',
       headers: ['Synod-Consistency'],
       optionalHeaders: ['Synod-Staleness'],
       content: { 'application/json': { type: 'json', schema: lockSchema } },
     },
   },
-  problems: [...OF_READ, ...OF_KEY, 'lock_free'],
+  problems: [...READ_PROBLEMS, ...KEY_PROBLEMS, 'lock_free'],
   problemHeaders: { 404: CONSISTENCY_HEADERS },
   example: { rest: 'jobs' },
 } as const satisfies RouteSpec;
@@ -136,18 +136,18 @@ const LOCK_RENEW = {
   id: 'renewLock',
   tag: 'Locks',
   summary: 'Renew a lock',
-  about: 'Needs the fence of the lock, and gives its lease the full `ttl` again.',
+  description: 'Needs the fence of the lock, and gives its lease the full `ttl` again.',
   access: 'useLock',
   pathParameter: LOCK_IN_PATH,
   query: WRITE_PARAMETERS,
   headers: WRITE_HEADERS,
   responses: {
     200: {
-      about: 'The lock was renewed.',
+      description: 'The lock was renewed.',
       content: { 'application/json': { type: 'json', schema: lockRenewedSchema } },
     },
   },
-  problems: [...OF_WRITE, ...OF_KEY, ...OF_NO_BODY],
+  problems: [...WRITE_PROBLEMS, ...KEY_PROBLEMS, ...NO_BODY_PROBLEMS],
   example: { rest: 'jobs', headers: { Fence: 'jobs=1' } },
 } as const satisfies RouteSpec;
 
@@ -155,18 +155,19 @@ const RELEASE = {
   id: 'releaseLock',
   tag: 'Locks',
   summary: 'Release a lock',
-  about: 'Needs the fence of the lock. The client that has waited longest gets the lock next.',
+  description:
+    'Needs the fence of the lock. The client that has waited longest gets the lock next.',
   access: 'useLock',
   pathParameter: LOCK_IN_PATH,
   query: WRITE_PARAMETERS,
   headers: WRITE_HEADERS,
   responses: {
     200: {
-      about: 'The lock is free, or held by the next client.',
+      description: 'The lock is free, or held by the next client.',
       content: { 'application/json': { type: 'json', schema: lockReleasedSchema } },
     },
   },
-  problems: [...OF_WRITE, ...OF_KEY, ...OF_NO_BODY],
+  problems: [...WRITE_PROBLEMS, ...KEY_PROBLEMS, ...NO_BODY_PROBLEMS],
   example: { rest: 'jobs', headers: { Fence: 'jobs=1' } },
 } as const satisfies RouteSpec;
 

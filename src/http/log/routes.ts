@@ -13,7 +13,7 @@ import { logEntrySchema, logPageSchema } from './schemas.ts';
 import { respondInPieces, readPageWhenRoom } from '../response/room.ts';
 import { withCommas } from '../response/json-pieces.ts';
 import { jsonLogEntry } from './log-json.ts';
-import { OF_LOCAL_READ, type PathParameter, type RouteSpec } from '../route-spec.ts';
+import { LOCAL_READ_PROBLEMS, type PathParameter, type RouteSpec } from '../route-spec.ts';
 import { route } from '../router.ts';
 
 export async function logRoutes(app: FastifyInstance): Promise<void> {
@@ -23,17 +23,17 @@ export async function logRoutes(app: FastifyInstance): Promise<void> {
 
 const SLOT_IN_PATH: PathParameter = {
   name: 'slot',
-  about: 'A position in the log.',
+  description: 'A position in the log.',
   schema: { type: 'integer', minimum: 1, maximum: MAX_WHOLE },
 };
 
-const problems = [...OF_LOCAL_READ, 'compacted', 'internal'] as const;
+const problems = [...LOCAL_READ_PROBLEMS, 'compacted', 'internal'] as const;
 
 const LOG = {
   id: 'readLog',
   tag: 'Log',
   summary: 'Read the log',
-  about:
+  description:
     'Slots of the log as this replica has them: at most `logItems` in one response. `from` ' +
     'and `to` are inclusive.',
   access: 'readCluster',
@@ -42,19 +42,19 @@ const LOG = {
       type: 'whole',
       min: 1,
       max: MAX_WHOLE,
-      about: 'The first slot; by default, the oldest that is kept.',
+      description: 'The first slot; by default, the oldest that is kept.',
     },
     to: {
       type: 'whole',
       min: 1,
       max: MAX_WHOLE,
-      about: 'The last slot; by default, the newest that is chosen.',
+      description: 'The last slot; by default, the newest that is chosen.',
     },
   },
   headers: [],
   responses: {
     200: {
-      about: 'The slots.',
+      description: 'The slots.',
       content: { 'application/json': { type: 'json', schema: logPageSchema } },
     },
   },
@@ -66,14 +66,14 @@ const SLOT = {
   id: 'readSlot',
   tag: 'Log',
   summary: 'Read one slot of the log',
-  about: 'The slot as this replica has it.',
+  description: 'The slot as this replica has it.',
   access: 'readCluster',
   pathParameter: SLOT_IN_PATH,
   query: {},
   headers: [],
   responses: {
     200: {
-      about: 'The slot.',
+      description: 'The slot.',
       content: { 'application/json': { type: 'json', schema: logEntrySchema } },
     },
   },

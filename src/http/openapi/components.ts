@@ -44,7 +44,7 @@ export function refOf(schema: z.ZodType): RefJson {
 /** Each header has two components: one that is always present, and one that is optional. */
 function headers(): Readonly<Record<string, HeaderJson>> {
   return Object.fromEntries(
-    Object.entries(RESPONSE_HEADERS).flatMap(([name, { about: description, schema }]) => [
+    Object.entries(RESPONSE_HEADERS).flatMap(([name, { description, schema }]) => [
       [name, { description, required: true, schema }],
       [`Optional-${name}`, { description, required: false, schema }],
     ]),
@@ -57,7 +57,7 @@ export function headerRef(name: ResponseHeader, isRequired: boolean): RefJson {
 
 function headerParameters(): Readonly<Record<string, ParameterJson>> {
   return Object.fromEntries(
-    Object.entries(REQUEST_HEADERS).map(([name, { about: description, schema }]) => [
+    Object.entries(REQUEST_HEADERS).map(([name, { description, schema }]) => [
       name,
       { name, in: 'header', required: false, description, schema },
     ]),

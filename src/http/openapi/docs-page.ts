@@ -211,8 +211,8 @@ function parametersOf(parameters: readonly ParameterJson[]): string {
 function parameter({ description, in: place, name, required, schema }: ParameterJson): string {
   const where = place === 'query' ? `?${name}` : place === 'path' ? `{${name}}` : `${name}:`;
   const needed = required ? ', needed' : '';
-  const about = `<span class="dim">${escapeHtml(boundsOf(schema))}${needed}</span>`;
-  return `<dt>${code(where)} ${about}</dt><dd>${prose(description)}</dd>`;
+  const bounds = `<span class="dim">${escapeHtml(boundsOf(schema))}${needed}</span>`;
+  return `<dt>${code(where)} ${bounds}</dt><dd>${prose(description)}</dd>`;
 }
 
 function boundsOf(schema: Json): string {
@@ -252,8 +252,8 @@ function mediaOf(media: MediaJson): string {
   const { schema = {} } = media;
   const names = namesIn(schema);
   if (names !== '') return `: ${names}`;
-  const about = schema['description'];
-  return typeof about === 'string' ? `: ${prose(about, 'span')}` : '';
+  const description = schema['description'];
+  return typeof description === 'string' ? `: ${prose(description, 'span')}` : '';
 }
 
 /** Links to the schemas that `schema` refers to. */

@@ -146,7 +146,7 @@ function accessProblems({ spec: { access, query } }: Route): readonly ProblemCod
 }
 
 /** What HEAD and OPTIONS append to the id and the summary of the GET. */
-const VARIANTS: Readonly<Partial<Record<Method, readonly [suffix: string, about: string]>>> = {
+const VARIANTS: Readonly<Partial<Record<Method, readonly [id: string, summary: string]>>> = {
   HEAD: ['Head', ' (headers only)'],
   OPTIONS: ['Options', ' (status only)'],
 };
@@ -154,13 +154,13 @@ const VARIANTS: Readonly<Partial<Record<Method, readonly [suffix: string, about:
 function operationOf(route: Route, limits: HttpLimits): OperationJson {
   const { method, spec, path } = route;
   // At the root, OPTIONS is not a variant of GET.
-  const [suffix = '', about = ''] =
+  const [suffix = '', variant = ''] =
     path === '/' && method === 'OPTIONS' ? [] : (VARIANTS[method] ?? []);
   return {
     operationId: `${spec.id}${suffix}`,
     tags: [spec.tag],
-    summary: `${spec.summary}${about}`,
-    description: `${spec.about}\n\n${RIGHTS[spec.access]}`,
+    summary: `${spec.summary}${variant}`,
+    description: `${spec.description}\n\n${RIGHTS[spec.access]}`,
     security: isPublic(spec.access) ? [] : TOKEN_NEEDED,
     parameters: parametersOf(route, limits),
     ...(spec.body === undefined ? {} : { requestBody: bodyOf(spec.body, limits) }),
@@ -174,14 +174,14 @@ export function parametersOf(
   limits: HttpLimits,
 ): readonly (ParameterJson | RefJson)[] {
   const inPath = (spec.pathParameter === undefined ? [] : [spec.pathParameter]).map(
-    ({ about, name, schema }) =>
-      ({ name, in: 'path', required: true, description: about, schema }) as const,
+    ({ description, name, schema }) =>
+      ({ name, in: 'path', required: true, description, schema }) as const,
   );
   const inQuery = Object.entries(spec.query).map(([name, parameter]) => ({
     name,
     in: 'query' as const,
     required: parameter.required === true,
-    description: parameter.about,
+    description: parameter.description,
     ...(parameter.type === 'flag' ? { allowEmptyValue: true } : {}),
     ...(parameter.type === 'choices' ? { explode: false } : {}),
     schema: schemaOf(parameter, limits),
@@ -222,7 +222,7 @@ function schemaOf(parameter: Parameter, limits: HttpLimits): Json {
 export function bodyOf(body: RequestBody, limits: HttpLimits): BodyJson {
   const most = `At most \`${body.limit}\` (${limits[body.limit]}).`;
   if (body.type === 'bytes') {
-    const description = `${body.about} ${most}`;
+    const description = `${body.description} ${most}`;
     return { required: false, description, content: { '*/*': {} } };
   }
   const content = { 'application/json': { schema: refOf(body.schema) } };
@@ -251,12 +251,14 @@ export function exampleTarget(path: string, { query = '', rest = '' }: Example):
 }
 
 const REDIRECT: ResponseSpec = {
-  about: 'With `Prefer: redirect`, a follower redirects to the leader.',
+  description: 'With `Prefer: redirect`, a follower redirects to the leader.',
   headers: ['Location', 'Preference-Applied', 'Vary'],
 };
 
 /** What a problem with this status means, and the headers that it always has. */
-const STATUSES: Readonly<Record<number, readonly [about: string, ...headers: ResponseHeader[]]>> = {
+const STATUSES: Readonly<
+  Record<number, readonly [description: string, ...headers: ResponseHeader[]]>
+> = {
   400: ['The request is invalid'],
   401: ['The request needs a valid token', 'WWW-Authenticate'],
   403: ['The token does not allow the request'],
@@ -285,13 +287,13 @@ interface SharedHeaders {
   readonly sometimes: readonly ResponseHeader[];
 }
 
-const OF_ALL: SharedHeaders = { always: COMMON_HEADERS, sometimes: [LEADER_HEADER] };
+const DEFAULT_HEADERS: SharedHeaders = { always: COMMON_HEADERS, sometimes: [LEADER_HEADER] };
 /** Without a token, nobody learns the revision and the leader. */
-const OF_PUBLIC: SharedHeaders = {
+const PUBLIC_HEADERS: SharedHeaders = {
   always: PRIVATE_HEADERS,
   sometimes: ['Synod-Revision', LEADER_HEADER],
 };
-const OF_REFUSED: SharedHeaders = { always: PRIVATE_HEADERS, sometimes: [] };
+const REFUSAL_HEADERS: SharedHeaders = { always: PRIVATE_HEADERS, sometimes: [] };
 
 /** Refusals because of the token or the host. */
 const ACCESS_STATUSES: ReadonlySet<number> = new Set([401, 403, 421, 429]);
@@ -307,7 +309,7 @@ function responsesOf(route: Route): Responses {
     ...spec.responses,
     ...(isRedirected ? { 307: REDIRECT } : {}),
   };
-  const shared = isPublic(spec.access) ? OF_PUBLIC : OF_ALL;
+  const shared = isPublic(spec.access) ? PUBLIC_HEADERS : DEFAULT_HEADERS;
   const responses: Record<string, ResponseJson> = {};
   for (const [status, response] of Object.entries(specs)) {
     const optional = [...more, ...(response.optionalHeaders ?? [])];
@@ -315,7 +317,7 @@ function responsesOf(route: Route): Responses {
     const named = method === 'OPTIONS' ? ([...headers, 'Allow'] as const) : headers;
     const hasBody = method !== 'HEAD' && method !== 'OPTIONS';
     responses[status] = {
-      description: response.about,
+      description: response.description,
       headers: headersOf(named, optional, shared),
       ...(hasBody ? contentOf(response.content) : {}),
     };
@@ -324,7 +326,7 @@ function responsesOf(route: Route): Responses {
   for (const [status, codes] of byStatus(problems)) {
     const isPrivate = ACCESS_STATUSES.has(status);
     const optional = isPrivate ? [] : [...more, ...(spec.problemHeaders?.[status] ?? [])];
-    const kind = { method, optional, shared: isPrivate ? OF_REFUSED : shared };
+    const kind = { method, optional, shared: isPrivate ? REFUSAL_HEADERS : shared };
     responses[status] = problemResponse(status, codes, kind);
   }
   return responses;
@@ -350,13 +352,13 @@ function problemResponse(
   codes: readonly ProblemCode[],
   { method, optional = [], shared }: ProblemKind = {},
 ): ResponseJson {
-  const [about = '', ...headers] = STATUSES[status] ?? [];
-  if (about === '') throw new Error(`status ${status} is not described`);
+  const [description = '', ...headers] = STATUSES[status] ?? [];
+  if (description === '') throw new Error(`status ${status} is not described`);
   const list = codes.map((code) => `- \`${code}\`: ${kindOf(code)[1]}.`).join('\n');
   const schema = { ...refOf(problemSchema), properties: { code: { enum: codes } } };
   const content = { [PROBLEM_TYPE]: { schema } };
   return {
-    description: `${about}.\n\n${list}`,
+    description: `${description}.\n\n${list}`,
     headers: headersOf(headers, optional, shared),
     ...(method === 'HEAD' ? {} : { content }),
   };
@@ -365,7 +367,7 @@ function problemResponse(
 function headersOf(
   headers: readonly ResponseHeader[],
   optional: readonly ResponseHeader[],
-  shared: SharedHeaders = OF_ALL,
+  shared: SharedHeaders = DEFAULT_HEADERS,
 ): Readonly<Record<string, RefJson>> {
   const always = [...shared.always, ...headers];
   const names = [...always, ...shared.sometimes, ...optional];
@@ -388,9 +390,9 @@ function mediaOf(content: Content): MediaJson {
     case 'lines':
       return { schema: { type: 'string' }, 'x-lines': refOf(content.schema) };
     case 'text':
-      return { schema: { type: 'string', description: content.about } };
+      return { schema: { type: 'string', description: content.description } };
     case 'bytes':
-      return { schema: { description: content.about } };
+      return { schema: { description: content.description } };
     default:
       return unreachable(content);
   }

@@ -2,7 +2,7 @@
 import { DURATION_PATTERN } from '../request/numbers-and-durations.ts';
 
 interface HeaderSpec {
-  readonly about: string;
+  readonly description: string;
   readonly schema: Readonly<Record<string, unknown>>;
 }
 
@@ -12,46 +12,47 @@ const DURATION = { type: 'string', pattern: DURATION_PATTERN };
 
 export const REQUEST_HEADERS = {
   Accept: {
-    about: 'The media type of the response, if there is a choice.',
+    description: 'The media type of the response, if there is a choice.',
     schema: TEXT,
   },
   'Content-Type': {
-    about: 'Stored with the value and returned with it; at most `contentTypeBytes`.',
+    description: 'Stored with the value and returned with it; at most `contentTypeBytes`.',
     schema: TEXT,
   },
   Fence: {
-    about:
+    description:
       '`NAME=N`: the write is done only while N is the current fence of the lock NAME ' +
       '(percent-encoded). To renew or release a lock, it identifies the holder.',
     schema: { type: 'string', pattern: '^.+=\\d+$' },
   },
   'Idempotency-Key': {
-    about: 'The write takes effect once, however often you send it with this key.',
+    description: 'The write takes effect once, however often you send it with this key.',
     schema: { type: 'string', pattern: '^[!-~]{1,255}$' },
   },
   'If-Match': {
-    about:
+    description:
       'Proceeds only if the key is at one of these revisions: a list of ETags, or `*` for any.',
     schema: TEXT,
   },
   'If-None-Match': {
-    about: 'Proceeds only if the key is at none of these revisions, or, with `*`, does not exist.',
+    description:
+      'Proceeds only if the key is at none of these revisions, or, with `*`, does not exist.',
     schema: TEXT,
   },
   'Last-Event-ID': {
-    about: 'The last `id` that you received; it overrides `since`.',
+    description: 'The last `id` that you received; it overrides `since`.',
     schema: WHOLE,
   },
   'Max-Staleness': {
-    about: 'Responds with 503 if the data is older than this duration, such as `500ms`.',
+    description: 'Responds with 503 if the data is older than this duration, such as `500ms`.',
     schema: DURATION,
   },
   'Min-Revision': {
-    about: 'Waits until this replica has applied this revision.',
+    description: 'Waits until this replica has applied this revision.',
     schema: WHOLE,
   },
   Prefer: {
-    about:
+    description:
       '`redirect`: a follower responds with a 307 to the leader. `require-leader`: a replica that ' +
       'has had no leader for a second refuses at once. `wait=30`: a conditional ' +
       'GET waits up to 30 seconds for a change. `stay-queued`: a request that has waited for a lock ' +
@@ -76,89 +77,89 @@ export const LEADER_HEADER = 'Synod-Leader';
 
 export const RESPONSE_HEADERS = {
   'Synod-Revision': {
-    about: 'The revision of the store that the response reflects.',
+    description: 'The revision of the store that the response reflects.',
     schema: WHOLE,
   },
-  'Synod-Replica': { about: 'The id of the replica that responded.', schema: WHOLE },
-  'Request-Id': { about: 'Identifies the request, for support and logs.', schema: TEXT },
+  'Synod-Replica': { description: 'The id of the replica that responded.', schema: WHOLE },
+  'Request-Id': { description: 'Identifies the request, for support and logs.', schema: TEXT },
   'Synod-Leader': {
-    about: 'The client URL of the leader, if known.',
+    description: 'The client URL of the leader, if known.',
     schema: { type: 'string', format: 'uri' },
   },
-  Allow: { about: 'The methods that the path supports.', schema: TEXT },
+  Allow: { description: 'The methods that the path supports.', schema: TEXT },
   'Cache-Control': {
-    about:
+    description:
       '`no-store`: caches must not store the response; `no-cache`: they must revalidate it ' +
       'before each use; `immutable`: it never changes.',
     schema: { type: 'string', enum: ['no-store', 'no-cache', 'max-age=31536000, immutable'] },
   },
-  'Content-Disposition': { about: 'The name of the file.', schema: TEXT },
+  'Content-Disposition': { description: 'The name of the file.', schema: TEXT },
   'Content-Encoding': {
-    about: 'How the content is compressed.',
+    description: 'How the content is compressed.',
     schema: { type: 'string', enum: ['br', 'gzip'] },
   },
   'Content-Security-Policy': {
-    about: 'Restricts what the content can do in a browser.',
+    description: 'Restricts what the content can do in a browser.',
     schema: TEXT,
   },
   'Cross-Origin-Opener-Policy': {
-    about: 'Keeps windows of other sites apart from the web UI.',
+    description: 'Keeps windows of other sites apart from the web UI.',
     schema: TEXT,
   },
   'Cross-Origin-Resource-Policy': {
-    about: 'Keeps other sites from loading the file.',
+    description: 'Keeps other sites from loading the file.',
     schema: TEXT,
   },
   ETag: {
-    about:
+    description:
       'The revision that last changed the key, in quotes; for a file of the web UI, a hash of its ' +
       'content.',
     schema: { type: 'string', pattern: '^("\\d+"|W/"[0-9a-f]+")$' },
   },
   'Idempotency-Replayed': {
-    about: 'This is the stored first response to the `Idempotency-Key`.',
+    description: 'This is the stored first response to the `Idempotency-Key`.',
     schema: { type: 'string', const: 'true' },
   },
   Location: {
-    about: 'The URL of the same request at the leader, or of what was created.',
+    description: 'The URL of the same request at the leader, or of what was created.',
     schema: { type: 'string', format: 'uri-reference' },
   },
-  'Preference-Applied': { about: 'The preference that was applied.', schema: TEXT },
+  'Preference-Applied': { description: 'The preference that was applied.', schema: TEXT },
   'Referrer-Policy': {
-    about: 'What a link on the web UI tells other sites.',
+    description: 'What a link on the web UI tells other sites.',
     schema: TEXT,
   },
-  'Retry-After': { about: 'How many seconds to wait before trying again.', schema: WHOLE },
+  'Retry-After': { description: 'How many seconds to wait before trying again.', schema: WHOLE },
   'Server-Timing': {
-    about: 'With `trace`: how long each step of the write took, in ms.',
+    description: 'With `trace`: how long each step of the write took, in ms.',
     schema: TEXT,
   },
   'Synod-Consistency': {
-    about: 'The consistency of the read.',
+    description: 'The consistency of the read.',
     schema: { type: 'string', enum: ['linearizable', 'lease', 'local'] },
   },
-  'Synod-Create-Revision': { about: 'The revision that created the key.', schema: WHOLE },
-  'Synod-Lease': { about: 'The id of the lease that the key ends with.', schema: WHOLE },
+  'Synod-Create-Revision': { description: 'The revision that created the key.', schema: WHOLE },
+  'Synod-Lease': { description: 'The id of the lease that the key ends with.', schema: WHOLE },
   'Synod-Staleness': {
-    about: 'The age of the data of a local read: a duration, or `unknown`.',
+    description: 'The age of the data of a local read: a duration, or `unknown`.',
     schema: { type: 'string', pattern: '^(\\d+ms|unknown)$' },
   },
   'Synod-Ttl': {
-    about: 'The remaining time to live of the key.',
+    description: 'The remaining time to live of the key.',
     schema: { type: 'string', pattern: '^\\d+(ms|s)$' },
   },
   'Synod-Version': {
-    about: 'How many times the key was written since it was created.',
+    description: 'How many times the key was written since it was created.',
     schema: WHOLE,
   },
-  Trailer: { about: 'The headers that follow the body.', schema: TEXT },
-  Vary: { about: 'The request headers that the response depends on.', schema: TEXT },
+  Trailer: { description: 'The headers that follow the body.', schema: TEXT },
+  Vary: { description: 'The request headers that the response depends on.', schema: TEXT },
   'WWW-Authenticate': {
-    about: 'How to send a token.',
+    description: 'How to send a token.',
     schema: { type: 'string', const: 'Bearer' },
   },
   'X-Content-Type-Options': {
-    about: 'Keeps browsers from guessing the content type.',
+    description: 'Keeps browsers from guessing the content type.',
     schema: TEXT,
   },
 } as const satisfies Readonly<Record<string, HeaderSpec>>;

@@ -14,12 +14,14 @@ export const MAX_WHOLE = Number.MAX_SAFE_INTEGER;
 
 export const TIMEOUT = {
   type: 'duration',
-  about: 'A shorter deadline for this request than `requestMs`: a whole number and ms, s, m or h.',
+  description:
+    'A shorter deadline for this request than `requestMs`: a whole number and ms, s, m or h.',
 } as const satisfies Parameter;
 
 const TRACE = {
   type: 'flag',
-  about: 'Adds `trace` and `Server-Timing` to the response: what happened to the write, and when.',
+  description:
+    'Adds `trace` and `Server-Timing` to the response: what happened to the write, and when.',
 } as const satisfies Parameter;
 
 /** For every write. */
@@ -28,53 +30,54 @@ export const WRITE_PARAMETERS = { timeout: TIMEOUT, trace: TRACE } as const;
 export const LIFETIME_PARAMETERS = {
   ttl: {
     type: 'duration',
-    about: 'Deletes the key after this time: a duration above zero, at most ten years.',
+    description: 'Deletes the key after this time: a duration above zero, at most ten years.',
   },
   lease: {
     type: 'text',
-    about: 'Deletes the key when the lease with this id ends; cannot be combined with `ttl`.',
+    description: 'Deletes the key when the lease with this id ends; cannot be combined with `ttl`.',
   },
 } as const satisfies Parameters;
 
 export const PREFIX = {
   type: 'bytes',
-  about: 'How the keys begin; an empty prefix selects all keys.',
+  description: 'How the keys begin; an empty prefix selects all keys.',
 } as const satisfies Parameter;
 
 export const DRY_RUN = {
   type: 'flag',
-  about: 'Changes nothing; the response shows the voters and quorums before and after the change.',
+  description:
+    'Changes nothing; the response shows the voters and quorums before and after the change.',
 } as const satisfies Parameter;
 
 export const REVISION = {
   type: 'whole',
   min: 0,
   max: MAX_WHOLE,
-  about: 'Reads the store as it was at this revision.',
+  description: 'Reads the store as it was at this revision.',
 } as const satisfies Parameter;
 
 export const LIMIT = {
   type: 'whole',
   min: 1,
   max: 'listItems',
-  about: 'The most entries in one response; `listItemsByDefault` unless given.',
+  description: 'The most entries in one response; `listItemsByDefault` unless given.',
 } as const satisfies Parameter;
 
 export const CURSOR = {
   type: 'text',
-  about: '`next` of the previous page; keep all other parameters the same.',
+  description: '`next` of the previous page; keep all other parameters the same.',
 } as const satisfies Parameter;
 
 export const PREV = {
   type: 'flag',
-  about: 'Adds `prev` to the response: what the key had before, or null.',
+  description: 'Adds `prev` to the response: what the key had before, or null.',
 } as const satisfies Parameter;
 
 /** The values are those of `ReadOptions`. */
 const CONSISTENCY = {
   type: 'choice',
   values: ['linearizable', 'lease', 'local'],
-  about:
+  description:
     'How fresh the read is: `linearizable` (the default); `lease`, which is the same ' +
     'without a round trip, if leases are on; or `local`: whatever this replica has, with ' +
     'its age.',

@@ -1,9 +1,9 @@
 /** Quotes parts of a request in error messages: on one line, and shortened. */
 
-const MOST_CHARS = 64;
+const MAX_CHARS = 64;
 
 function shortened(text: string): string {
-  return text.length > MOST_CHARS ? `${text.slice(0, MOST_CHARS)}...` : text;
+  return text.length > MAX_CHARS ? `${text.slice(0, MAX_CHARS)}...` : text;
 }
 
 /** The name of a field, a parameter or a header. */

@@ -8,11 +8,14 @@ import { parseKey64 } from './key-encoding.ts';
 
 export const RANGE_PARAMETERS = {
   prefix: PREFIX,
-  start: { type: 'bytes', about: 'Where to start, inclusive.' },
-  end: { type: 'bytes', about: 'Where to end, exclusive.' },
-  prefix64: { type: 'text', about: 'In place of `prefix`, if it is not UTF-8: in base64url.' },
-  start64: { type: 'text', about: 'In place of `start`, if it is not UTF-8: in base64url.' },
-  end64: { type: 'text', about: 'In place of `end`, if it is not UTF-8: in base64url.' },
+  start: { type: 'bytes', description: 'Where to start, inclusive.' },
+  end: { type: 'bytes', description: 'Where to end, exclusive.' },
+  prefix64: {
+    type: 'text',
+    description: 'In place of `prefix`, if it is not UTF-8: in base64url.',
+  },
+  start64: { type: 'text', description: 'In place of `start`, if it is not UTF-8: in base64url.' },
+  end64: { type: 'text', description: 'In place of `end`, if it is not UTF-8: in base64url.' },
 } as const satisfies Parameters;
 
 /** As the client gave them; `undefined` for those that it left out. */

@@ -49,17 +49,17 @@ export function write(
   const right = mayPropose({ operation, fence });
   const startedAtMs = context.clock.nowMs();
   const leftMs = (): number => Math.max(1, deadlineMs - (context.clock.nowMs() - startedAtMs));
-  const appeal = (): void =>
-    caller.appeal(right, token, (isAllowed) => {
+  const recheckRights = (): void =>
+    caller.recheckRights(right, token, (isAllowed) => {
       if (isAllowed) write(exchange, operation, { ...wanted, deadlineMs: leftMs() }, done);
       else exchange.refuse(lacksRight(caller));
     });
   exchange.willChange(operation);
-  if (!caller.has(right)) return appeal();
+  if (!caller.has(right)) return recheckRights();
   const respondFor =
     (idempotency: IdempotencyKey | undefined): WriteDone =>
     (outcome, steps) => {
-      if (outcome.type === 'applied' && outcome.answer.type === 'forbidden') return appeal();
+      if (outcome.type === 'applied' && outcome.answer.type === 'forbidden') return recheckRights();
       const reply = replyOf(outcome, operation);
       if (trace) exchange.trace(steps ?? null);
       if (reply.replay !== undefined) exchange.replay(reply.replay);

@@ -11,13 +11,13 @@ import { parseQuery } from '../request/query.ts';
 import { EVENT_KINDS, happeningSchema } from './events.ts';
 import { EventStream, formatOf, type StreamSource } from '../response/event-stream.ts';
 import { eventText, type StreamFormat } from '../response/event-format.ts';
-import { OF_LOCAL_READ, type RouteSpec } from '../route-spec.ts';
+import { LOCAL_READ_PROBLEMS, type RouteSpec } from '../route-spec.ts';
 
 export const EVENTS = {
   id: 'events',
   tag: 'Server',
   summary: 'Follow the events of a replica',
-  about:
+  description:
     'Elections, ballots, a sample of the messages, membership changes and snapshots, as ' +
     'server-sent events or as lines of JSON. They never contain a key or a value. Past events ' +
     'are not kept: each stream begins with `standing`, the current state of the replica.',
@@ -26,20 +26,20 @@ export const EVENTS = {
     kinds: {
       type: 'choices',
       values: EVENT_KINDS,
-      about: 'Only events of these kinds, separated by commas; all kinds unless given.',
+      description: 'Only events of these kinds, separated by commas; all kinds unless given.',
     },
   },
   headers: ['Accept'],
   responses: {
     200: {
-      about: 'The stream of events.',
+      description: 'The stream of events.',
       content: {
         'text/event-stream': { type: 'lines', schema: happeningSchema },
         'application/x-ndjson': { type: 'lines', schema: happeningSchema },
       },
     },
   },
-  problems: OF_LOCAL_READ,
+  problems: LOCAL_READ_PROBLEMS,
   example: { endless: true },
 } as const satisfies RouteSpec;
 

@@ -7,10 +7,10 @@ import { parseQuery } from '../request/query.ts';
 import {
   JSON_TYPE,
   NOT_DONE,
-  OF_ANY,
-  OF_JSON,
-  OF_LOCAL_READ,
-  OF_UNSUPPORTED_CONDITION,
+  COMMON_PROBLEMS,
+  JSON_PROBLEMS,
+  LOCAL_READ_PROBLEMS,
+  UNSUPPORTED_CONDITION_PROBLEMS,
   type RouteSpec,
 } from '../route-spec.ts';
 import { route } from '../router.ts';
@@ -23,7 +23,7 @@ export async function logLevelRoutes(app: FastifyInstance): Promise<void> {
 
 const responses = {
   200: {
-    about: 'The log level of this replica.',
+    description: 'The log level of this replica.',
     content: { 'application/json': { type: 'json', schema: logLevelSchema } },
   },
 } as const;
@@ -32,12 +32,12 @@ const SHOW = {
   id: 'logLevel',
   tag: 'Server',
   summary: 'The log level',
-  about: 'The least severe level that this replica logs.',
+  description: 'The least severe level that this replica logs.',
   access: 'readCluster',
   query: {},
   headers: [],
   responses,
-  problems: OF_LOCAL_READ,
+  problems: LOCAL_READ_PROBLEMS,
   example: {},
 } as const satisfies RouteSpec;
 
@@ -45,14 +45,14 @@ const CHANGE = {
   id: 'setLogLevel',
   tag: 'Server',
   summary: 'Change the log level',
-  about:
+  description:
     'For this replica alone, until it restarts or gets SIGHUP. The audit is logged at any level.',
   access: 'writeCluster',
   query: {},
   headers: [],
   body: { type: 'json', schema: setLogLevelSchema, limit: 'jsonBytes' },
   responses,
-  problems: [...OF_ANY, ...OF_UNSUPPORTED_CONDITION, ...OF_JSON, ...NOT_DONE],
+  problems: [...COMMON_PROBLEMS, ...UNSUPPORTED_CONDITION_PROBLEMS, ...JSON_PROBLEMS, ...NOT_DONE],
   example: { headers: JSON_TYPE, body: '{"level":"info"}' },
 } as const satisfies RouteSpec;
 

@@ -7,9 +7,9 @@ import { forReader } from '../openapi/pages.ts';
 import { Problem } from '../problem.ts';
 import { expectNoBody, expectNoInput } from '../request/body.ts';
 import {
-  OF_ANY,
-  OF_LOCAL_READ,
-  OF_NO_BODY,
+  COMMON_PROBLEMS,
+  LOCAL_READ_PROBLEMS,
+  NO_BODY_PROBLEMS,
   type Parameter,
   type RouteSpec,
 } from '../route-spec.ts';
@@ -41,7 +41,7 @@ const probe = {
   access: 'status',
   isProbe: true,
   query: {
-    verbose: { type: 'flag', about: 'Returns JSON, with the reasons.' } satisfies Parameter,
+    verbose: { type: 'flag', description: 'Returns JSON, with the reasons.' } satisfies Parameter,
   },
   headers: [],
   example: { query: '?verbose' },
@@ -51,41 +51,41 @@ const LIVEZ = {
   ...probe,
   id: 'livez',
   summary: 'Is the replica alive?',
-  about: 'Whether the process is running. Responds even under overload.',
+  description: 'Whether the process is running. Responds even under overload.',
   responses: {
     200: {
-      about: 'The process is running.',
+      description: 'The process is running.',
       content: {
-        'text/plain': { type: 'text', about: '`live`' },
+        'text/plain': { type: 'text', description: '`live`' },
         'application/json': { type: 'json', schema: liveSchema },
       },
     },
   },
-  problems: [...OF_ANY, ...OF_NO_BODY],
+  problems: [...COMMON_PROBLEMS, ...NO_BODY_PROBLEMS],
 } as const satisfies RouteSpec;
 
 const READYZ = {
   ...probe,
   id: 'readyz',
   summary: 'Is the replica ready?',
-  about: 'Whether this replica can serve requests. Responds even under overload.',
+  description: 'Whether this replica can serve requests. Responds even under overload.',
   responses: {
     200: {
-      about: 'The replica is ready.',
+      description: 'The replica is ready.',
       content: {
-        'text/plain': { type: 'text', about: '`ready`' },
+        'text/plain': { type: 'text', description: '`ready`' },
         'application/json': { type: 'json', schema: readySchema },
       },
     },
   },
-  problems: [...OF_ANY, ...OF_NO_BODY, 'not_ready'],
+  problems: [...COMMON_PROBLEMS, ...NO_BODY_PROBLEMS, 'not_ready'],
 } as const satisfies RouteSpec;
 
 const CHECK = {
   ...READYZ,
   id: 'check',
   summary: 'Is the replica ready? (HAProxy)',
-  about:
+  description:
     'The request that `option httpchk` of HAProxy sends by default. The status is that of ' +
     '`/readyz`.',
 } as const satisfies RouteSpec;
@@ -94,7 +94,7 @@ const METRICS = {
   id: 'metrics',
   tag: 'Server',
   summary: 'Metrics for Prometheus',
-  about:
+  description:
     'The metrics of this replica, in the text format of Prometheus. Responds even under overload.',
   access: 'readCluster',
   isProbe: true,
@@ -102,11 +102,11 @@ const METRICS = {
   headers: [],
   responses: {
     200: {
-      about: 'The metrics.',
-      content: { 'text/plain': { type: 'text', about: 'The text format, version 0.0.4.' } },
+      description: 'The metrics.',
+      content: { 'text/plain': { type: 'text', description: 'The text format, version 0.0.4.' } },
     },
   },
-  problems: [...OF_ANY, ...OF_NO_BODY],
+  problems: [...COMMON_PROBLEMS, ...NO_BODY_PROBLEMS],
   example: {},
 } as const satisfies RouteSpec;
 
@@ -114,17 +114,17 @@ const LIMITS = {
   id: 'limits',
   tag: 'Server',
   summary: 'List all limits',
-  about: 'Every limit by its name, which ends in its unit.',
+  description: 'Every limit by its name, which ends in its unit.',
   access: 'readCluster',
   query: {},
   headers: [],
   responses: {
     200: {
-      about: 'The limits.',
+      description: 'The limits.',
       content: { 'application/json': { type: 'json', schema: limitsSchema } },
     },
   },
-  problems: OF_LOCAL_READ,
+  problems: LOCAL_READ_PROBLEMS,
   example: {},
 } as const satisfies RouteSpec;
 
@@ -132,17 +132,17 @@ const OPENAPI = {
   id: 'openapi',
   tag: 'Server',
   summary: 'This document',
-  about: 'OpenAPI 3.1, generated from the schemas that the server checks requests with.',
+  description: 'OpenAPI 3.1, generated from the schemas that the server checks requests with.',
   access: 'anyToken',
   query: {},
   headers: [],
   responses: {
     200: {
-      about: 'The document.',
+      description: 'The document.',
       content: { 'application/json': { type: 'json', schema: openApiSchema } },
     },
   },
-  problems: OF_LOCAL_READ,
+  problems: LOCAL_READ_PROBLEMS,
   example: {},
 } as const satisfies RouteSpec;
 
@@ -150,18 +150,18 @@ const DOCS = {
   id: 'docs',
   tag: 'Server',
   summary: 'This document as a web page',
-  about: 'A single HTML page with a search, which loads nothing else.',
+  description: 'A single HTML page with a search, which loads nothing else.',
   access: 'anyone',
   query: {},
   headers: [],
   responses: {
     200: {
-      about: 'The page.',
+      description: 'The page.',
       headers: ['Content-Security-Policy', 'X-Content-Type-Options'],
-      content: { 'text/html': { type: 'text', about: 'The page.' } },
+      content: { 'text/html': { type: 'text', description: 'The page.' } },
     },
   },
-  problems: OF_LOCAL_READ,
+  problems: LOCAL_READ_PROBLEMS,
   example: {},
 } as const satisfies RouteSpec;
 
@@ -169,7 +169,7 @@ const TRAFFIC = {
   id: 'traffic',
   tag: 'Server',
   summary: 'Recent reads and writes',
-  about:
+  description:
     'How many reads and writes of keys this replica served in the last 15 minutes, and how ' +
     'long they took, on both ports. A transaction counts as one write. Streams and reads that ' +
     'wait for a change are left out.',
@@ -178,11 +178,11 @@ const TRAFFIC = {
   headers: [],
   responses: {
     200: {
-      about: 'The traffic of this replica.',
+      description: 'The traffic of this replica.',
       content: { 'application/json': { type: 'json', schema: trafficSchema } },
     },
   },
-  problems: OF_LOCAL_READ,
+  problems: LOCAL_READ_PROBLEMS,
   example: {},
 } as const satisfies RouteSpec;
 

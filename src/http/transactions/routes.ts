@@ -15,7 +15,13 @@ import { transactionResponseSchema, type TransactionJson, transactionSchema } fr
 import { respondInPieces, writeWhenRoom } from '../response/room.ts';
 import { itemTexts, jsonListed, jsonPrevField } from '../keys/item-json.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
-import { JSON_TYPE, OF_JSON, OF_WRITE, type RouteSpec, WRITE_HEADERS } from '../route-spec.ts';
+import {
+  JSON_TYPE,
+  JSON_PROBLEMS,
+  WRITE_PROBLEMS,
+  type RouteSpec,
+  WRITE_HEADERS,
+} from '../route-spec.ts';
 import { route } from '../router.ts';
 
 export async function transactionRoutes(app: FastifyInstance): Promise<void> {
@@ -26,7 +32,7 @@ const TRANSACT = {
   id: 'transact',
   tag: 'Transactions',
   summary: 'Run a transaction',
-  about:
+  description:
     'If all guards under `if` hold, the actions under `then` are done, otherwise those ' +
     'under `else`: in order, all or none, in one revision. Two writes to the same key are ' +
     'refused. An action can be a transaction too; all guards are judged before the first write.',
@@ -37,13 +43,13 @@ const TRANSACT = {
   body: { type: 'json', schema: transactionSchema, limit: 'transactionBytes' },
   responses: {
     200: {
-      about: 'The actions under `then` or `else` were done; `succeeded` says which.',
+      description: 'The actions under `then` or `else` were done; `succeeded` says which.',
       content: { 'application/json': { type: 'json', schema: transactionResponseSchema } },
     },
   },
   problems: [
-    ...OF_WRITE,
-    ...OF_JSON,
+    ...WRITE_PROBLEMS,
+    ...JSON_PROBLEMS,
     'key_too_long',
     'guards_failed',
     'lease_expired',

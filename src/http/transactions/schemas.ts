@@ -212,7 +212,7 @@ const deleteRange = withRules(
 );
 
 function revisionBound(name: keyof typeof LIST_OPTION_PARAMETERS) {
-  return number.min(1).optional().describe(LIST_OPTION_PARAMETERS[name].about);
+  return number.min(1).optional().describe(LIST_OPTION_PARAMETERS[name].description);
 }
 
 const list = withRules(
@@ -227,8 +227,8 @@ const list = withRules(
       .describe(
         'adds `count` to the result: all keys of the range, whatever the limit and the filter',
       ),
-    order: z.enum(ORDERS).optional().describe(LIST_OPTION_PARAMETERS.order.about),
-    descending: z.boolean().optional().describe(LIST_OPTION_PARAMETERS.descending.about),
+    order: z.enum(ORDERS).optional().describe(LIST_OPTION_PARAMETERS.order.description),
+    descending: z.boolean().optional().describe(LIST_OPTION_PARAMETERS.descending.description),
     minRevision: revisionBound('minRevision'),
     maxRevision: revisionBound('maxRevision'),
     minCreateRevision: revisionBound('minCreateRevision'),

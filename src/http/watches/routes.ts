@@ -37,7 +37,7 @@ import { isTemporary, readWhenReady, waitFor } from '../request/waiting.ts';
 import { watchEventSchema } from './schemas.ts';
 import { formatOf } from '../response/event-stream.ts';
 import type { StreamFormat } from '../response/event-format.ts';
-import { NDJSON, OF_READ, READ_HEADERS, type RouteSpec } from '../route-spec.ts';
+import { NDJSON, READ_PROBLEMS, READ_HEADERS, type RouteSpec } from '../route-spec.ts';
 import { streamWatch, streamWatchOnceReady } from './watch-stream.ts';
 import { route } from '../router.ts';
 
@@ -49,7 +49,7 @@ const WATCH = {
   id: 'watch',
   tag: 'Watches',
   summary: 'Watch a key, a prefix or a range',
-  about:
+  description:
     'Sends every event exactly once and in order, as server-sent events or as lines of JSON. ' +
     'To continue at any replica, send the last `id` that you received; only the last event ' +
     'of a revision has one. If the replica is not ready, the watch waits for it, unless you ' +
@@ -59,21 +59,21 @@ const WATCH = {
   isServedUnderOverload: true,
   query: {
     ...RANGE_PARAMETERS,
-    key: { type: 'bytes', about: 'A single key, instead of a prefix or a range.' },
-    key64: { type: 'text', about: 'A single key that is not UTF-8, in base64url.' },
+    key: { type: 'bytes', description: 'A single key, instead of a prefix or a range.' },
+    key64: { type: 'text', description: 'A single key that is not UTF-8, in base64url.' },
     since: {
       type: 'whole',
       min: 0,
       max: MAX_WHOLE,
-      about: 'Starts after this revision; by default, after the current one.',
+      description: 'Starts after this revision; by default, after the current one.',
     },
-    prev: { ...PREV, about: 'Adds `prev` to each event: what the key had before, or null.' },
+    prev: { ...PREV, description: 'Adds `prev` to each event: what the key had before, or null.' },
     ...READ_PARAMETERS,
   },
   headers: ['Accept', ...READ_HEADERS, 'Last-Event-ID'],
   responses: {
     200: {
-      about: 'The stream of events.',
+      description: 'The stream of events.',
       headers: ['Synod-Consistency'],
       optionalHeaders: ['Synod-Staleness'],
       content: {
@@ -82,7 +82,7 @@ const WATCH = {
       },
     },
   },
-  problems: [...OF_READ, 'key_too_long', 'invalid_key', 'future_revision', 'compacted'],
+  problems: [...READ_PROBLEMS, 'key_too_long', 'invalid_key', 'future_revision', 'compacted'],
   example: { query: '?prefix=user/&since=0', endless: true },
 } as const satisfies RouteSpec;
 

@@ -6,7 +6,7 @@ import type { FastifyInstance } from 'fastify';
 import type { HttpExchange } from '../exchange.ts';
 import { codingFor, COURSE, type WebUiFile } from './files.ts';
 import { Problem } from '../problem.ts';
-import { OF_LOCAL_READ, type PathParameter, type RouteSpec } from '../route-spec.ts';
+import { LOCAL_READ_PROBLEMS, type PathParameter, type RouteSpec } from '../route-spec.ts';
 import { expectNoBody } from '../request/body.ts';
 import { route } from '../router.ts';
 
@@ -18,7 +18,7 @@ export async function webUiRoutes(app: FastifyInstance): Promise<void> {
 
 const FILE_IN_PATH: PathParameter = {
   name: 'file',
-  about: 'The name of a file; nothing for the web UI itself.',
+  description: 'The name of a file; nothing for the web UI itself.',
   schema: { type: 'string' },
 };
 
@@ -26,12 +26,12 @@ const REDIRECT = {
   id: 'pageStart',
   tag: 'Server',
   summary: 'Go to the web UI',
-  about: 'Redirects to `/ui/`.',
+  description: 'Redirects to `/ui/`.',
   access: 'anyone',
   query: {},
   headers: [],
-  responses: { 308: { about: 'The web UI is at `/ui/`.', headers: ['Location'] } },
-  problems: OF_LOCAL_READ,
+  responses: { 308: { description: 'The web UI is at `/ui/`.', headers: ['Location'] } },
+  problems: LOCAL_READ_PROBLEMS,
   example: {},
 } as const satisfies RouteSpec;
 
@@ -39,9 +39,10 @@ const HOME = {
   ...REDIRECT,
   id: 'home',
   summary: 'Lead a browser to the web UI',
-  about: 'Redirects to `/ui/` if `Accept` has `text/html`. For programs, there is nothing here.',
+  description:
+    'Redirects to `/ui/` if `Accept` has `text/html`. For programs, there is nothing here.',
   responses: { 302: REDIRECT.responses[308] },
-  problems: [...OF_LOCAL_READ, 'route_not_found'],
+  problems: [...LOCAL_READ_PROBLEMS, 'route_not_found'],
   example: { headers: { Accept: 'text/html' } },
 } as const satisfies RouteSpec;
 
@@ -51,7 +52,7 @@ const FILE = {
   id: 'page',
   tag: 'Server',
   summary: 'See the cluster, and learn Paxos',
-  about:
+  description:
     'The web UI, and the files that it loads, all from this replica. It needs no token; ' +
     'what it shows of the cluster does. Responses are compressed if the client takes that, and ' +
     '`If-None-Match` with the `ETag` of a file gets a 304 while it is the same.',
@@ -61,7 +62,7 @@ const FILE = {
   headers: [],
   responses: {
     200: {
-      about: 'The web UI, or one of its files.',
+      description: 'The web UI, or one of its files.',
       headers: [
         ...FILE_HEADERS,
         'Content-Security-Policy',
@@ -72,14 +73,14 @@ const FILE = {
       ],
       optionalHeaders: ['Content-Disposition', 'Content-Encoding'],
       content: {
-        'text/html': { type: 'text', about: 'The web UI.' },
-        'text/css': { type: 'text', about: 'How it looks.' },
-        'text/javascript': { type: 'text', about: 'What it does.' },
+        'text/html': { type: 'text', description: 'The web UI.' },
+        'text/css': { type: 'text', description: 'How it looks.' },
+        'text/javascript': { type: 'text', description: 'What it does.' },
       },
     },
-    304: { about: 'The file has not changed.', headers: FILE_HEADERS },
+    304: { description: 'The file has not changed.', headers: FILE_HEADERS },
   },
-  problems: [...OF_LOCAL_READ, 'route_not_found'],
+  problems: [...LOCAL_READ_PROBLEMS, 'route_not_found'],
   example: {},
 } as const satisfies RouteSpec;
 

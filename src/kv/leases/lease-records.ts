@@ -66,8 +66,8 @@ const BYTE = 256;
 const LEASES = systemKey('l');
 const HELD = systemKey('k');
 const DUES = systemKey('d');
-const OF_LEASE = 'l';
-const OF_KEY = 'k';
+const LEASE_TAG = 'l';
+const KEY_TAG = 'k';
 
 export function leaseKey(lease: LeaseId): Key {
   return LEASES + numberText(lease);
@@ -97,11 +97,11 @@ export function heldRange(lease: LeaseId): KeyRange {
 }
 
 export function leaseDueKey(untilMs: number, lease: LeaseId): Key {
-  return DUES + numberText(untilMs) + OF_LEASE + numberText(lease);
+  return DUES + numberText(untilMs) + LEASE_TAG + numberText(lease);
 }
 
 export function keyDueKey(untilMs: number, key: Key): Key {
-  return DUES + numberText(untilMs) + OF_KEY + key;
+  return DUES + numberText(untilMs) + KEY_TAG + key;
 }
 
 /** Everything that is due at this time or later. */
@@ -117,7 +117,7 @@ export function dueOf(key: Key): Due {
   const name = unprefixed(key);
   const untilMs = numberIn(name, 1);
   const rest = name.slice(1 + NUMBER_BYTES);
-  if (rest.startsWith(OF_KEY)) return { type: 'key', untilMs, key: rest.slice(1) };
+  if (rest.startsWith(KEY_TAG)) return { type: 'key', untilMs, key: rest.slice(1) };
   return { type: 'lease', untilMs, lease: numberIn(rest, 1) };
 }
 

@@ -12,7 +12,7 @@ import { ColdReads, type Loading } from './cold-reads.ts';
 /** The pause before the next round after a refusal, since the leader may not be known yet. */
 const REFUSED_PAUSE_MS = 20;
 /** The highest factor by which the time to wait for an answer grows. */
-const MOST_PATIENCE = 32;
+const MAX_BACKOFF = 32;
 
 export interface ReadRequest {
   readonly minRevision: number;
@@ -53,7 +53,7 @@ export class PendingReads {
   #round: Round | undefined;
   #waiting: Waiting[] = [];
   #pausedUntilMs = 0;
-  #patience = 1;
+  #backoff = 1;
 
   /** `ask` starts a round. Nonces count up from `firstNonce`. `position` must stay up to date. */
   constructor(options: {
@@ -122,7 +122,7 @@ export class PendingReads {
     if (this.#round?.nonce !== nonce) return;
     const { requests } = this.#round;
     this.#round = undefined;
-    this.#patience = 1;
+    this.#backoff = 1;
     for (const request of requests) this.#waiting.push({ request, readIndex });
     this.applied();
   }
@@ -139,7 +139,7 @@ export class PendingReads {
   onLeaderChanged(): void {
     if (this.#round !== undefined) this.refused(this.#round.nonce);
     this.#pausedUntilMs = 0;
-    this.#patience = 1;
+    this.#backoff = 1;
   }
 
   /**
@@ -148,8 +148,8 @@ export class PendingReads {
    */
   retry(nowMs: number, retryMs: number): void {
     if (this.#round === undefined) return;
-    if (nowMs - this.#round.startedAtMs < retryMs * this.#patience) return;
-    this.#patience = Math.min(MOST_PATIENCE, 2 * this.#patience);
+    if (nowMs - this.#round.startedAtMs < retryMs * this.#backoff) return;
+    this.#backoff = Math.min(MAX_BACKOFF, 2 * this.#backoff);
     this.refused(this.#round.nonce);
   }
 

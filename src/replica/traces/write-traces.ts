@@ -12,7 +12,7 @@ import type { Slot } from '../../paxos/command.ts';
 import type { CoreState } from '../../paxos/core-state.ts';
 import type { Effect, Input } from '../../paxos/effects.ts';
 import { isVoter } from '../../paxos/membership.ts';
-import { peersOf } from '../../paxos/turn.ts';
+import { peersOf } from '../../paxos/step-context.ts';
 import type { Trace, Traced } from '../../transport/messages/messages.ts';
 import type { Network } from '../../transport/network.ts';
 import type { WriteDone, WriteOutcome } from '../outcomes.ts';

@@ -25,7 +25,7 @@ const LONG_BYTES = 1024 * 1024;
 /** How much of a command travels and is written in a millisecond, on a slow network or disk. */
 const BYTES_PER_MS = 1024;
 /** The wait for an answer doubles with each repetition, up to this factor. */
-const MOST_PATIENCE = 8;
+const MAX_BACKOFF = 8;
 /** Any other refusal means that the leader has left its ballot. */
 const FINAL_REFUSALS: readonly NotDoneReason[] = [
   'overloaded',
@@ -101,8 +101,7 @@ export class Forwarding {
       const { sent } = request;
       if (sent === undefined || !isSameStamp(sent.stamp, stamp)) continue;
       bytes += request.bytes.length;
-      const waitMs =
-        (timeoutMs + bytes / BYTES_PER_MS) * Math.min(2 ** sent.repeats, MOST_PATIENCE);
+      const waitMs = (timeoutMs + bytes / BYTES_PER_MS) * Math.min(2 ** sent.repeats, MAX_BACKOFF);
       if (nowMs - sent.sentAtMs < waitMs) continue;
       const again = { ...sent, sentAtMs: nowMs, repeats: sent.repeats + 1 };
       if (!this.#send(request, stamp.ballot, again)) return;

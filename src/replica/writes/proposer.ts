@@ -14,7 +14,7 @@ import { ACCESS_CONTROL, levelOf } from '../../paxos/cluster-level.ts';
 import { isNoopChosen } from '../../paxos/core-state.ts';
 import { bytesInFlight, canPropose } from '../../paxos/leader.ts';
 import type { WriteDone, WriteOptions } from '../outcomes.ts';
-import { BatchTiming, OF_WRITES } from '../batch-timing.ts';
+import { BatchTiming, WRITE_BATCHING } from '../batch-timing.ts';
 import { commandId } from './forward-filter.ts';
 import { Forwarding, type ForwardingOptions } from './forwarding.ts';
 import type { RoleChange } from '../loop.ts';
@@ -55,7 +55,7 @@ export class Proposer {
 
   constructor(options: ProposerOptions) {
     this.#options = options;
-    this.#timing = new BatchTiming(OF_WRITES, options.scheduler, () => options.loop.wake());
+    this.#timing = new BatchTiming(WRITE_BATCHING, options.scheduler, () => options.loop.wake());
     this.traces = new WriteTraces(options);
     this.forwarding = new Forwarding({ ...options, traces: this.traces });
     this.#mark = markOf(options.store);

@@ -12,7 +12,7 @@
  */
 import { ballotOfBatch } from '../../kv/batch-codec.ts';
 import { type Ballot, isHigher, isSame, ZERO_BALLOT } from '../../paxos/ballot.ts';
-import { CALM_CLUSTER, type Level, levelOf } from '../../paxos/cluster-level.ts';
+import { WRITE_RESUBMISSION, type Level, levelOf } from '../../paxos/cluster-level.ts';
 import type { Command } from '../../paxos/command.ts';
 import { type Epoch, FIRST_EPOCH, type Membership } from '../../paxos/membership.ts';
 import { unreachable } from '../../paxos/assert.ts';
@@ -31,7 +31,9 @@ export interface MarkedStore {
 
 /** `undefined` at a level whose replicas do not know stamps. */
 export function stampOf(membership: Membership, ballot: Ballot): Stamp | undefined {
-  return levelOf(membership) >= CALM_CLUSTER ? { epoch: membership.epoch, ballot } : undefined;
+  return levelOf(membership) >= WRITE_RESUBMISSION
+    ? { epoch: membership.epoch, ballot }
+    : undefined;
 }
 
 export function markOf({ ballot, epoch }: MarkedStore): Stamp {
@@ -56,9 +58,11 @@ export function isSameStamp(a: Stamp | undefined, b: Stamp | undefined): boolean
 export function ballotAfter(before: Ballot, command: Command, level: Level): Ballot {
   switch (command.type) {
     case 'noop':
-      return level >= CALM_CLUSTER && isHigher(before, command.ballot) ? before : command.ballot;
+      return level >= WRITE_RESUBMISSION && isHigher(before, command.ballot)
+        ? before
+        : command.ballot;
     case 'stop':
-      return levelOf(command.membership) >= CALM_CLUSTER ? ZERO_BALLOT : before;
+      return levelOf(command.membership) >= WRITE_RESUBMISSION ? ZERO_BALLOT : before;
     case 'batch':
       return before;
     default:
@@ -76,7 +80,7 @@ export function timeAfter(
   level: Level,
 ): number {
   const timeMs = Math.max(before.timeMs, command.timeMs);
-  if (level < CALM_CLUSTER) return timeMs;
+  if (level < WRITE_RESUBMISSION) return timeMs;
   if (command.type === 'stop') return before.timeMs;
   const ballot = command.type === 'noop' ? command.ballot : ballotOfBatch(command.bytes);
   return ballot !== undefined && isHigher(before.ballot, ballot) ? before.timeMs : timeMs;

@@ -67,7 +67,7 @@ import {
   unusable,
 } from './directory-reader.ts';
 import { staggeredBufferBytes } from '../database/level-database.ts';
-import { LONG_RECORD_BYTES } from '../old-state/long-items.ts';
+import { LONG_RECORD_BYTES } from '../legacy-store/long-items.ts';
 import {
   hasStagedState,
   openStateDirectories,

@@ -8,7 +8,7 @@
  * use it. That one exists only below the soft watermark.
  */
 import { toError } from '../../config/unknown-values.ts';
-import type { RoomLevel } from '../../paxos/messages.ts';
+import type { CapacityLevel } from '../../paxos/messages.ts';
 import { roomLevelOf, type Watermarks } from '../watermarks.ts';
 import { freeSpaceOf } from './free-space.ts';
 import { DELETE_RESERVE, ReserveFile, START_RESERVE } from './reserve-file.ts';
@@ -54,7 +54,7 @@ export class DiskMonitor {
   readonly #freeBytes: () => Promise<number>;
   readonly #deleteReserve: ReserveFile;
   readonly #startReserve: ReserveFile;
-  #level: RoomLevel = 'ok';
+  #level: CapacityLevel = 'ok';
   #roomBytes = Number.MAX_SAFE_INTEGER;
   #timer: NodeJS.Timeout | undefined;
   #polling: Promise<void> = Promise.resolve();
@@ -68,7 +68,7 @@ export class DiskMonitor {
     this.#freeBytes = options.freeBytes ?? freeSpaceOf(path);
   }
 
-  get level(): RoomLevel {
+  get level(): CapacityLevel {
     return this.#level;
   }
 

@@ -6,7 +6,7 @@ import { isSystemKey } from '../../kv/system-records.ts';
 import type { ChangedItem, Changes, ChangesQuery } from '../state/state.ts';
 import type { ChangeFinder } from './change-finder.ts';
 import type { Contents } from './contents.ts';
-import type { Mark } from './history.ts';
+import type { RevisionSpan } from './history.ts';
 import { EXPIRED, lengthAt, readRecord, revisionAt, type StoredRecord } from './record.ts';
 import { BATCH_BYTES, BATCH_RECORDS, type Pointer } from './record-reader.ts';
 import { NEXT_TURN, type Task } from './task.ts';
@@ -21,16 +21,16 @@ const TURN_BYTES = BATCH_BYTES / 4;
  */
 export function* visitChanges(
   { segments }: Contents,
-  mark: Mark,
+  span: RevisionSpan,
   after: number,
   visit: (record: StoredRecord) => boolean,
 ): Task<boolean> {
-  const { place } = mark;
-  const isInMemory = segments.isInMemory(place);
-  const [bytes = Buffer.of()] = isInMemory ? [segments.peek(mark)] : yield* segments.read([mark]);
+  const { offset } = span;
+  const isInMemory = segments.isInMemory(offset);
+  const [bytes = Buffer.of()] = isInMemory ? [segments.peek(span)] : yield* segments.read([span]);
   for (let at = 0; at < bytes.length; at += lengthAt(bytes, at)) {
     if (isInMemory && revisionAt(bytes, at) <= after) continue;
-    const record = readRecord(bytes, at, place + at, segments.salt);
+    const record = readRecord(bytes, at, offset + at, segments.salt);
     if (record.revision > after && !visit(record)) return false;
   }
   return true;
@@ -68,7 +68,7 @@ class ChangePage {
   #upTo: number;
   /** The revision of the last record that was visited, and the place after it. */
   #last: number;
-  #place: number;
+  #offset: number;
   /** Where the last revision begins in `#changes` and `#replaced`, and the size of what it replaced. */
   #lastStart = { changes: 0, replaced: 0 };
   #lastReplacedBytes = 0;
@@ -81,7 +81,7 @@ class ChangePage {
     this.#query = query;
     this.#upTo = Math.max(query.after, upTo);
     this.#last = query.after;
-    this.#place = query.cursor ?? 0;
+    this.#offset = query.cursor ?? 0;
   }
 
   /** Visits the changes of all keys. */
@@ -90,10 +90,10 @@ class ChangePage {
     const { after } = this.#query;
     // The last mark may have grown since it was visited.
     const visit = (record: StoredRecord): boolean =>
-      record.place < this.#place || this.#visit(record);
+      record.offset < this.#offset || this.#visit(record);
     for (let pauseAt = TURN_BYTES; after >= contents.history.oldestRevision;) {
-      const mark = after < this.#upTo ? contents.history.markAfter(after, this.#place) : undefined;
-      if (mark === undefined || !(yield* visitChanges(contents, mark, after, visit))) return true;
+      const span = after < this.#upTo ? contents.history.spanAfter(after, this.#offset) : undefined;
+      if (span === undefined || !(yield* visitChanges(contents, span, after, visit))) return true;
       if (this.#scanned < pauseAt) continue;
       pauseAt = this.#scanned + TURN_BYTES;
       yield NEXT_TURN;
@@ -131,7 +131,7 @@ class ChangePage {
   }
 
   /** Ends the page before the change at this place, if its revision is too large to be held whole. */
-  #cutsRevision(revision: number, place: number): boolean {
+  #cutsRevision(revision: number, offset: number): boolean {
     const { cursor, limit, maxBytes, wholeChanges } = this.#query;
     if (wholeChanges === undefined) return false;
     const changes = this.#changes;
@@ -147,7 +147,7 @@ class ChangePage {
       if (changes.length === 0) this.#cursor = 0;
     } else {
       if (changes.length < limit && this.#bytes < maxBytes) return false;
-      this.#cursor = place;
+      this.#cursor = offset;
     }
     this.#upTo = revision - 1;
     return true;
@@ -165,13 +165,13 @@ class ChangePage {
     return revision <= this.#upTo;
   }
 
-  #visit({ item, key, length, links, place, revision, role }: StoredRecord): boolean {
+  #visit({ item, key, length, links, offset, revision, role }: StoredRecord): boolean {
     if (!this.#includes(revision)) return false;
     this.#last = revision;
     this.#scanned += length;
-    this.#place = place + length;
+    this.#offset = offset + length;
     if (isSystemKey(key) || !isInRange(key, this.#query.range)) return true;
-    if (this.#cutsRevision(revision, place)) return false;
+    if (this.#cutsRevision(revision, offset)) return false;
     const copy = item === undefined ? undefined : { ...item, value: copyOf(item.value) };
     const isExpired = (role & EXPIRED) !== 0;
     const change = { revision, key, item: copy, before: undefined, isExpired };

@@ -50,14 +50,14 @@ export class ChangeFinder {
   *find(range: KeyRange, after: number, revision: number): Task<FoundChanges> {
     const { history, segments } = this.#contents;
     const { end = END_OF_KEYS, start } = range;
-    const first = history.markAfter(after, 0);
+    const first = history.spanAfter(after, 0);
     const scan = { after, upTo: revision, pointers: undefined };
     if (first === undefined || after >= revision || (start === '' && end === END_OF_KEYS))
       return scan;
     const name = `${start.length} ${start}${end}`;
     const cached = this.#cache.get(name);
     if (cached !== undefined && cached.after <= after && after < cached.upTo) return cached;
-    const maxCost = Math.min(MAX_SEARCH_COST, (segments.end - first.place) / 2);
+    const maxCost = Math.min(MAX_SEARCH_COST, (segments.end - first.offset) / 2);
     const search = new Search(this.#contents, after, maxCost);
     yield* search.addNewest(start, end);
     yield* search.followLinks();
@@ -142,16 +142,16 @@ class Search {
     }
   }
 
-  #add({ length, place, revision }: Pointer): void {
-    if (revision <= this.#after || this.#offsets.has(place)) return;
-    this.#offsets.add(place);
-    this.#pointers.push({ length, place, revision });
+  #add({ length, offset, revision }: Pointer): void {
+    if (revision <= this.#after || this.#offsets.has(offset)) return;
+    this.#offsets.add(offset);
+    this.#pointers.push({ length, offset, revision });
     this.#budget -= SEEK_COST + length;
   }
 
   result(revision: number): FoundChanges {
     const after = this.#after;
-    const sorted = this.#pointers.toSorted((a, b) => a.place - b.place);
+    const sorted = this.#pointers.toSorted((a, b) => a.offset - b.offset);
     if (this.#budget >= 0) {
       return { after, upTo: revision, pointers: sorted.filter((one) => one.revision <= revision) };
     }

@@ -44,7 +44,7 @@ export class Cleaner {
   /** The last segment whose copies did not fit into the spare space. Its removal repays that. */
   #borrower: Segment | undefined;
   /** The segment that is being cleaned, and the place of its next record. */
-  #cleaning: { readonly segment: Segment; place: number } | undefined;
+  #cleaning: { readonly segment: Segment; offset: number } | undefined;
 
   constructor(contents: Contents, budget: DiskBudget, checkpoint: () => CheckpointStatus) {
     this.#contents = contents;
@@ -68,22 +68,22 @@ export class Cleaner {
     for (let left = maxBytes; left > 0;) {
       this.#cleaning ??= this.#begin(mayWait ? WAITING_SEGMENTS * segments.maxBytes : 0);
       if (this.#cleaning === undefined) return;
-      const { place, segment } = this.#cleaning;
-      const end = segment.place + segment.length;
+      const { offset, segment } = this.#cleaning;
+      const end = segment.offset + segment.length;
       // Something else may have filled the disk since the segment was chosen.
       if (segment.liveBytes === 0 || segment.liveBytes > this.#budget.maxBytes) {
         this.#cleaning = undefined;
         continue;
       }
       assert(segment !== segments.open && this.#isOld(segment), 'C1: a cleaned segment is old');
-      assert(place < end, 'C3: nothing lives in a segment that was cleaned');
+      assert(offset < end, 'C3: nothing lives in a segment that was cleaned');
       const move = (record: StoredRecord): void => this.#move(record);
-      this.#cleaning.place = yield* segments.scan(place, end, Math.min(left, TURN_BYTES), move);
-      left -= this.#cleaning.place - place;
+      this.#cleaning.offset = yield* segments.scan(offset, end, Math.min(left, TURN_BYTES), move);
+      left -= this.#cleaning.offset - offset;
     }
   }
 
-  #begin(waitingBytes: number): { readonly segment: Segment; place: number } | undefined {
+  #begin(waitingBytes: number): { readonly segment: Segment; offset: number } | undefined {
     const { segments } = this.#contents;
     const segment = this.#deadest(waitingBytes);
     if (segment === undefined) return undefined;
@@ -91,7 +91,7 @@ export class Cleaner {
     assert(segment.liveBytes <= Math.max(0, this.#budget.maxBytes), 'C4: the copies fit the disk');
     const neededBytes = segment.liveBytes + this.#checkpoint().remainingBytes;
     if (segment.liveBytes > 0 && neededBytes > this.#budget.spareBytes) this.#borrower = segment;
-    return { segment, place: segment.place };
+    return { segment, offset: segment.offset };
   }
 
   /** `undefined` unless the segments that are worth cleaning have more than `waitingBytes`. */
@@ -114,9 +114,9 @@ export class Cleaner {
     return bytes > waitingBytes ? deadest : undefined;
   }
 
-  #isOld({ lastRevision, length, place }: Segment): boolean {
+  #isOld({ lastRevision, length, offset }: Segment): boolean {
     const { history, segments } = this.#contents;
-    return lastRevision <= history.oldestRevision && place + length <= segments.written;
+    return lastRevision <= history.oldestRevision && offset + length <= segments.written;
   }
 
   #fitsBudget(): (segment: Segment) => boolean {
@@ -124,14 +124,14 @@ export class Cleaner {
     const { from, remainingBytes } = this.#checkpoint();
     const borrower = this.#borrower;
     const isOwed = borrower?.liveBytes === 0 && this.#contents.segments.all.includes(borrower);
-    return ({ length, liveBytes, place }) => {
-      const mayBorrow = !isOwed && place + length <= from;
+    return ({ length, liveBytes, offset }) => {
+      const mayBorrow = !isOwed && offset + length <= from;
       return liveBytes === 0 || liveBytes + remainingBytes <= (mayBorrow ? maxBytes : spareBytes);
     };
   }
 
-  #move({ item, key, place }: StoredRecord): void {
-    if (item === undefined || this.#contents.index.get(key)?.place !== place) return;
+  #move({ item, key, offset }: StoredRecord): void {
+    if (item === undefined || this.#contents.index.get(key)?.offset !== offset) return;
     const { history } = this.#contents;
     assert(item.revision <= history.oldestRevision, 'C2: a moved item has left the history');
     this.#contents.keep(key, item);

@@ -79,7 +79,7 @@ export class Contents {
 
   /** A point up to which a flush may write. */
   cut(): Totals {
-    this.history.closeMark();
+    this.history.closeSpan();
     const segments = this.segments.all.map((segment) => ({ ...segment }));
     return { end: this.segments.end, segments, size: this.size, contentSum: this.contentSum };
   }
@@ -103,9 +103,9 @@ export class Contents {
     const role = CHANGE | (isExpired === true ? EXPIRED : 0) | (isReborn ? REBORN : 0);
     const links = before === undefined ? NO_LINKS : linksAfter(before, oldestRevision);
     const record = this.#append({ key, revision, createRevision, item }, role, links, before);
-    const segment = this.segments.holding(record.place);
+    const segment = this.segments.holding(record.offset);
     segment.lastRevision = revision;
-    if (before !== undefined) this.segments.holding(before.place).lastSuperseded = revision;
+    if (before !== undefined) this.segments.holding(before.offset).lastSuperseded = revision;
     this.history.add(record, segment, timeMs, isReplacing ? before.length : 0);
     this.appended.bytes += record.length;
     if (item === undefined) this.appended.deletions += 1;
@@ -131,7 +131,7 @@ export class Contents {
   ): StoredRecord {
     const { key } = content;
     const record = writeRecord(this.segments.room(maxLength(content)), content, role, links);
-    const { at, bytes, length, place } = record;
+    const { at, bytes, length, offset } = record;
     this.segments.appended(length);
     const entry = entryOf(record);
     this.index.set(key, entry);
@@ -144,14 +144,14 @@ export class Contents {
       ? !key.startsWith(GENERATION_RECORDS.start)
       : before !== undefined && this.reader.wasRead(before);
     if (isWanted && !entry.isDeleted && length <= CACHED_BYTES) {
-      this.#cache.add(place, bytes.subarray(at, at + length), before?.place);
+      this.#cache.add(offset, bytes.subarray(at, at + length), before?.offset);
     }
     return record;
   }
 
   #count(key: Key, entry: IndexEntry, sign: 1 | -1): void {
     if (entry.isDeleted) return;
-    this.segments.holding(entry.place).liveBytes += sign * entry.length;
+    this.segments.holding(entry.offset).liveBytes += sign * entry.length;
     addTo(this.#sum, sign * (entry.digestLow >>> 0), sign * entry.digestHigh);
     if (isSystemKey(key)) return;
     this.#size.keys += sign;

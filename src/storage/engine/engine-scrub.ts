@@ -8,8 +8,8 @@ import { DamagedStateError } from '../database/storage-error.ts';
 import type { ScrubPass } from '../state/state.ts';
 import { readFrame } from './checkpoint.ts';
 import type { Flusher } from './flusher.ts';
-import { HEAD_NAME, readHead } from './head.ts';
-import { readMarks } from './history.ts';
+import { MANIFEST_NAME, readManifest } from './manifest.ts';
+import { readRevisionSpans } from './history.ts';
 import type { Readers } from './readers.ts';
 import { type Segment, segmentName, type Segments } from './segments.ts';
 import { resultOf, type Task } from './task.ts';
@@ -18,7 +18,7 @@ interface ScrubParts {
   readonly database: Database;
   readonly segments: Segments;
   readonly readers: Readers;
-  readonly flusher: Pick<Flusher, 'head'>;
+  readonly flusher: Pick<Flusher, 'manifest'>;
 }
 
 interface Piece {
@@ -35,14 +35,14 @@ export class EngineScrub implements ScrubPass {
   /** Records from here on were written after the pass began. */
   readonly #end: number;
   readonly #checkpointNumber: number;
-  #place = 0;
+  #offset = 0;
   #position = 0;
 
   constructor(parts: ScrubParts, watchRead?: WatchScan) {
     this.#parts = parts;
     this.#watchRead = watchRead;
-    this.#end = parts.flusher.head.end;
-    this.#checkpointNumber = parts.flusher.head.checkpoint.number;
+    this.#end = parts.flusher.manifest.end;
+    this.#checkpointNumber = parts.flusher.manifest.checkpoint.number;
   }
 
   read(maxBytes: number, done: (error: Error | undefined, piece: Piece) => void): void {
@@ -60,23 +60,27 @@ export class EngineScrub implements ScrubPass {
 
   *#piece(maxBytes: number): Task<Piece> {
     const { database, flusher, segments } = this.#parts;
-    const { head } = flusher;
-    const segment = head.segments.find(({ length, place }) => place + length > this.#place);
-    const from = Math.max(this.#place, segment?.place ?? this.#end);
+    const { manifest } = flusher;
+    const segment = manifest.segments.find(({ length, offset }) => offset + length > this.#offset);
+    const from = Math.max(this.#offset, segment?.offset ?? this.#end);
     if (segment !== undefined && from < this.#end) {
-      const end = Math.min(this.#end, segment.place + segment.length);
-      this.#place = yield* segments.scan(from, end, maxBytes, ignore);
-      return { bytes: this.#place - from, isLast: false };
+      const end = Math.min(this.#end, segment.offset + segment.length);
+      this.#offset = yield* segments.scan(from, end, maxBytes, ignore);
+      return { bytes: this.#offset - from, isLast: false };
     }
     const position = this.#position;
-    if (head.checkpoint.number === this.#checkpointNumber && position < head.checkpoint.bytes) {
-      this.#position = yield* readFrame(head.checkpoint, position, ignore);
+    if (
+      manifest.checkpoint.number === this.#checkpointNumber &&
+      position < manifest.checkpoint.bytes
+    ) {
+      this.#position = yield* readFrame(manifest.checkpoint, position, ignore);
       return { bytes: this.#position - position, isLast: false };
     }
-    yield* readMarks(database);
+    yield* readRevisionSpans(database);
     // A file that somebody has removed can still be read as long as it is open.
-    checkFiles(head.segments, yield* resultOf((done) => database.files.list(done)));
-    if (readHead(database) === undefined) throw new DamagedStateError(HEAD_NAME, 'it is missing');
+    checkFiles(manifest.segments, yield* resultOf((done) => database.files.list(done)));
+    if (readManifest(database) === undefined)
+      throw new DamagedStateError(MANIFEST_NAME, 'it is missing');
     return { bytes: 0, isLast: true };
   }
 }

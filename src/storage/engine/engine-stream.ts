@@ -23,8 +23,8 @@ import { META_KEY, writeMeta } from '../state/state-meta.ts';
 import type { PartDone, StatePart, StateView } from '../state/state-view.ts';
 import { visitChanges } from './change-feed.ts';
 import type { Contents } from './contents.ts';
-import type { Head } from './head.ts';
-import type { Mark } from './history.ts';
+import type { Manifest } from './manifest.ts';
+import type { RevisionSpan } from './history.ts';
 import { itemsAt } from './key-reads.ts';
 import type { Readers } from './readers.ts';
 import {
@@ -103,7 +103,7 @@ function keyAfter(entryKey: Buffer): Key {
 
 function changeEntry(record: StoredRecord, timeMs: number): Entry {
   const key = Buffer.alloc(1 + UINT64_BYTES, CHANGE_TAG);
-  writeUint64(key, record.place, 1);
+  writeUint64(key, record.offset, 1);
   const value = Buffer.concat([Buffer.alloc(CHANGE_PREFIX_BYTES), ...portableParts(record)]);
   value.writeDoubleBE(timeMs, DIGEST_BYTES);
   value[ROLE_AT] = record.role & EXPIRED;
@@ -146,10 +146,10 @@ export class EngineView implements StateView {
   constructor(
     contents: Contents,
     readers: Readers,
-    head: Pick<Head, 'identity' | 'meta'>,
+    manifest: Pick<Manifest, 'identity' | 'meta'>,
     watchRead?: WatchScan,
   ) {
-    const { appliedUpTo, membership, oldestRevision, revision } = head.meta;
+    const { appliedUpTo, membership, oldestRevision, revision } = manifest.meta;
     this.slot = appliedUpTo;
     this.epoch = membership?.epoch ?? 1;
     this.revision = revision;
@@ -157,7 +157,7 @@ export class EngineView implements StateView {
     this.#readers = readers;
     this.#watchRead = watchRead;
     this.#oldestRevision = oldestRevision;
-    const { key, value = Buffer.of() } = writeMeta(head.identity, head.meta);
+    const { key, value = Buffer.of() } = writeMeta(manifest.identity, manifest.meta);
     this.#meta = [key, value];
     this.#release = contents.history.keep(oldestRevision);
   }
@@ -213,37 +213,37 @@ export class EngineView implements StateView {
 
   *#addChanges(from: number, part: Part): Task<boolean> {
     const after = this.#oldestRevision;
-    for (let place = from; ; yield NEXT_TURN) {
-      const marks = this.#marksFrom(place, part.left);
-      const [first, last] = [marks[0], marks.at(-1)];
+    for (let offset = from; ; yield NEXT_TURN) {
+      const spans = this.#spansFrom(offset, part.left);
+      const [first, last] = [spans[0], spans.at(-1)];
       if (first === undefined || last === undefined) return true;
-      const end = last.place + last.length;
-      const span = { ...last, place: first.place, length: end - first.place };
+      const end = last.offset + last.length;
+      const merged = { ...last, offset: first.offset, length: end - first.offset };
       let isPast = false;
-      const isWhole = yield* visitChanges(this.#contents, span, after, (record) => {
+      const isWhole = yield* visitChanges(this.#contents, merged, after, (record) => {
         isPast = record.revision > this.revision;
-        const { timeMs } = marks.findLast((mark) => mark.place <= record.place) ?? first;
-        return !isPast && (record.place < place || part.add(changeEntry(record, timeMs)));
+        const { timeMs } = spans.findLast((span) => span.offset <= record.offset) ?? first;
+        return !isPast && (record.offset < offset || part.add(changeEntry(record, timeMs)));
       });
       if (!isWhole) return isPast;
-      place = end;
+      offset = end;
     }
   }
 
   /** Adjacent marks for one read. On a busy replica, each read waits for turns of the event loop. */
-  #marksFrom(place: number, maxBytes: number): readonly Mark[] {
+  #spansFrom(offset: number, maxBytes: number): readonly RevisionSpan[] {
     const { history, segments } = this.#contents;
-    const first = history.markAfter(this.#oldestRevision, place);
+    const first = history.spanAfter(this.#oldestRevision, offset);
     if (first === undefined) return [];
-    const marks = [first];
-    for (let end = first.place + first.length; end - Math.max(place, first.place) <= maxBytes;) {
-      const next = history.markAfter(this.#oldestRevision, end);
-      if (next?.place !== end || next.revision - first.revision > BATCH_RECORDS) break;
-      if (segments.isInMemory(end) || segments.holding(end) !== segments.holding(first.place))
+    const spans = [first];
+    for (let end = first.offset + first.length; end - Math.max(offset, first.offset) <= maxBytes;) {
+      const next = history.spanAfter(this.#oldestRevision, end);
+      if (next?.offset !== end || next.revision - first.revision > BATCH_RECORDS) break;
+      if (segments.isInMemory(end) || segments.holding(end) !== segments.holding(first.offset))
         break;
-      marks.push(next);
+      spans.push(next);
       end += next.length;
     }
-    return marks;
+    return spans;
   }
 }

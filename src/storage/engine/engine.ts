@@ -43,7 +43,7 @@ import { type Contents, stateHash, type Totals } from './contents.ts';
 import { EngineScrub } from './engine-scrub.ts';
 import { EngineView, type Importer } from './engine-stream.ts';
 import { Flusher, type FlushLimits } from './flusher.ts';
-import type { Head } from './head.ts';
+import type { Manifest } from './manifest.ts';
 import type { IndexEntry } from './index/index-entry.ts';
 import { countKeys, readKeyHistory, readKeys, readPage } from './key-reads.ts';
 import { Readers } from './readers.ts';
@@ -86,7 +86,7 @@ export class Engine implements State, Importer {
     database: Database,
     contents: Contents,
     limits: EngineLimits,
-    { head, isStored }: { readonly head: Head; readonly isStored: boolean },
+    { manifest, isStored }: { readonly manifest: Manifest; readonly isStored: boolean },
   ) {
     this.#database = database;
     this.#contents = contents;
@@ -94,12 +94,12 @@ export class Engine implements State, Importer {
     this.#limits = limits;
     this.#readers = new Readers(database, (error) => this.onDamage(error));
     const parts = { database, contents, readers: this.#readers };
-    this.#flusher = new Flusher(parts, limits, head, isStored);
+    this.#flusher = new Flusher(parts, limits, manifest, isStored);
     this.reclaimer = new Reclaimer(this, contents, this.#flusher);
-    this.#meta = head.meta;
-    this.#taken = head.end;
-    this.progress = head.progress;
-    this.#compactedRevision = head.progress === undefined ? this.#readCompaction() : 0;
+    this.#meta = manifest.meta;
+    this.#taken = manifest.end;
+    this.progress = manifest.progress;
+    this.#compactedRevision = manifest.progress === undefined ? this.#readCompaction() : 0;
   }
 
   /** As applied. Its sum and its figures of the history are those of an earlier flush. */
@@ -112,7 +112,7 @@ export class Engine implements State, Importer {
   }
 
   get durablyApplied(): Slot {
-    return this.#flusher.head.meta.appliedUpTo;
+    return this.#flusher.manifest.meta.appliedUpTo;
   }
 
   get base(): Slot {
@@ -124,7 +124,7 @@ export class Engine implements State, Importer {
   }
 
   get flushedRevision(): number {
-    return this.#flusher.head.meta.revision;
+    return this.#flusher.manifest.meta.revision;
   }
 
   get compactedRevision(): number {
@@ -179,7 +179,7 @@ export class Engine implements State, Importer {
     return this.#contents.segments.end - this.#taken;
   }
 
-  get isMoving(): boolean {
+  get hasPendingWork(): boolean {
     return this.#flusher.hasWork || this.#writesAhead;
   }
 
@@ -308,10 +308,10 @@ export class Engine implements State, Importer {
 
   openView(watchScan?: WatchScan, content: ViewContent = 'history'): StateView | undefined {
     if (this.durablyApplied === 0) return undefined;
-    const { head } = this.#flusher;
+    const { manifest } = this.#flusher;
     const { history } = this.#contents;
-    const oldestRevision = content === 'items' ? head.meta.revision : history.oldestRevision;
-    const state = { identity: head.identity, meta: { ...head.meta, oldestRevision } };
+    const oldestRevision = content === 'items' ? manifest.meta.revision : history.oldestRevision;
+    const state = { identity: manifest.identity, meta: { ...manifest.meta, oldestRevision } };
     return new EngineView(this.#contents, this.#readers, state, watchScan);
   }
 

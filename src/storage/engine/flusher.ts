@@ -1,9 +1,9 @@
 /**
  * Makes the contents durable: first the segments, then the head that names them. Each flush then
- * does a share of the upkeep, in proportion to what was appended, so that the upkeep keeps up with
+ * does a share of the maintenance, in proportion to what was appended, so that the maintenance keeps up with
  * any load: it writes a piece of a checkpoint, cleans, and removes the files that nothing needs.
  *
- * Invariants, which head-invariants.ts asserts before each head is written:
+ * Invariants, which manifest-invariants.ts asserts before each head is written:
  *
  * - F1. A head names only durable records, in segments that ascend and do not overlap.
  * - F2. Its end, slot, revision, oldest revision and checkpoint never go back.
@@ -22,8 +22,8 @@ import { type Checkpoint, checkpointName, CheckpointWriter } from './checkpoint.
 import { Cleaner } from './cleaner.ts';
 import type { Contents, Totals } from './contents.ts';
 import { DiskBudget } from './disk-budget.ts';
-import { emptyHead, type Head, headWrite } from './head.ts';
-import { assertNextHead } from './head-invariants.ts';
+import { emptyManifest, type Manifest, manifestWrite } from './manifest.ts';
+import { assertNextManifest } from './manifest-invariants.ts';
 import { IndexCleaner } from './index-cleaner.ts';
 import type { Readers } from './readers.ts';
 import { garbageOf, type Segment } from './segments.ts';
@@ -49,9 +49,9 @@ export interface Flush {
 /** Of an import whose first records are not durable yet. No importer goes on from it. */
 const NO_PROGRESS = '{}';
 
-/** Upkeep goes this many times as fast as appending. */
+/** Maintenance goes this many times as fast as appending. */
 const WORK_FACTOR = 4;
-/** To look at a tombstone costs as much as this many bytes of other upkeep. */
+/** To look at a tombstone costs as much as this many bytes of other maintenance. */
 const TOMBSTONE_BYTES = 1024;
 /** A start replays about this much of a checkpoint's size. To replay takes far longer than to load. */
 const REPLAYED_SHARE = 1 / 2;
@@ -68,8 +68,8 @@ export class Flusher {
   readonly #limits: FlushLimits;
   readonly #cleaner: Cleaner;
   readonly #indexCleaner: IndexCleaner;
-  #head: Head;
-  #isHeadStored: boolean;
+  #manifest: Manifest;
+  #isManifestStored: boolean;
   #writer: CheckpointWriter | undefined;
   /** It counts once the records up to `end`, to which its pages may point, are durable. */
   #complete: { readonly checkpoint: Checkpoint; readonly end: number } | undefined;
@@ -89,8 +89,8 @@ export class Flusher {
   constructor(
     parts: { readonly database: Database; readonly contents: Contents; readonly readers: Readers },
     limits: FlushLimits,
-    head: Head,
-    isHeadStored: boolean,
+    manifest: Manifest,
+    isManifestStored: boolean,
   ) {
     this.#database = parts.database;
     this.#contents = parts.contents;
@@ -100,18 +100,18 @@ export class Flusher {
     this.budget = new DiskBudget(() => segments.end - segments.written);
     this.#indexCleaner = new IndexCleaner(parts.contents);
     this.#cleaner = new Cleaner(parts.contents, this.budget, () => ({
-      from: this.#head.checkpoint.from,
+      from: this.#manifest.checkpoint.from,
       remainingBytes: this.#writer === undefined ? 0 : this.#remainingCheckpointBytes,
     }));
     this.#checkpointEntries = index.size;
-    this.#head = head;
-    this.#isHeadStored = isHeadStored;
+    this.#manifest = manifest;
+    this.#isManifestStored = isManifestStored;
     this.#hasWork = this.#isWorkLeft();
   }
 
   /** As it is on the disk. */
-  get head(): Head {
-    return this.#head;
+  get manifest(): Manifest {
+    return this.#manifest;
   }
 
   /** Whether flushes are needed although nothing is applied. */
@@ -128,20 +128,22 @@ export class Flusher {
 
   *flush(flush: Flush): Task<void> {
     const { segments } = this.#contents;
-    const before = this.#head;
-    const { head, writes } = this.#nextHead(flush);
+    const before = this.#manifest;
+    const { manifest, writes } = this.#nextManifest(flush);
     // Then files without a head can only mean that the head was lost.
-    if (!this.#isHeadStored) {
+    if (!this.#isManifestStored) {
       const progress = flush.isImported ? NO_PROGRESS : undefined;
-      yield* this.#write([headWrite({ ...emptyHead(head.identity, head.source), progress })]);
-      this.#isHeadStored = true;
+      yield* this.#write([
+        manifestWrite({ ...emptyManifest(manifest.identity, manifest.source), progress }),
+      ]);
+      this.#isManifestStored = true;
     }
-    yield* segments.write(head.end);
-    assertNextHead(before, head, segments);
-    yield* this.#write([...writes, headWrite(head)]);
-    this.#head = head;
+    yield* segments.write(manifest.end);
+    assertNextManifest(before, manifest, segments);
+    yield* this.#write([...writes, manifestWrite(manifest)]);
+    this.#manifest = manifest;
     this.#release(before, flush.totals);
-    yield* this.#upkeep();
+    yield* this.#maintenance();
     this.#hasWork = this.#isWorkLeft();
   }
 
@@ -149,79 +151,82 @@ export class Flusher {
     yield (done) => this.#database.write(writes, { sync: true }, done);
   }
 
-  #nextHead({ compactedRevision, meta, progress, totals }: Flush): {
-    readonly head: Head;
+  #nextManifest({ compactedRevision, meta, progress, totals }: Flush): {
+    readonly manifest: Manifest;
     readonly writes: readonly DatabaseWrite[];
   } {
     const { history } = this.#contents;
     const { contentSum, end, size } = totals;
-    let { checkpoint } = this.#head;
+    let { checkpoint } = this.#manifest;
     if (this.#complete !== undefined && this.#complete.end <= end) {
       ({ checkpoint } = this.#complete);
       this.#complete = undefined;
     }
     const added = history.store(end);
-    const flushedRevision = this.#head.meta.revision;
+    const flushedRevision = this.#manifest.meta.revision;
     const deleted = history.age({ ...meta, compactedRevision, flushedRevision });
-    const { bytes: historyBytes, oldestRevision, storedMarks: marks } = history;
-    const head = {
-      identity: this.#head.identity,
-      source: this.#head.source,
+    const { bytes: historyBytes, oldestRevision, storedSpans: spans } = history;
+    const manifest = {
+      identity: this.#manifest.identity,
+      source: this.#manifest.source,
       meta: { ...meta, contentSum, historyBytes, oldestRevision },
       end,
       segments: totals.segments.filter((segment) => this.#isNeeded(segment, checkpoint)),
       checkpoint,
-      marks,
+      spans,
       size,
       progress,
     };
-    return { head, writes: [...added, ...deleted] };
+    return { manifest, writes: [...added, ...deleted] };
   }
 
   /** `segment` may be a copy from before a long slot began. */
   #isNeeded(segment: Segment, checkpoint: Checkpoint): boolean {
-    const isReplayed = segment.place + segment.length > checkpoint.from;
+    const isReplayed = segment.offset + segment.length > checkpoint.from;
     return isReplayed || !this.#isDead(segment);
   }
 
-  #isDead({ lastRevision, lastSuperseded, length, liveBytes, place }: Segment): boolean {
+  #isDead({ lastRevision, lastSuperseded, length, liveBytes, offset }: Segment): boolean {
     const { history, segments } = this.#contents;
     if (liveBytes > 0) return false;
-    const now = segments.all.find((segment) => segment.place === place);
-    if (now === undefined || this.#retired.has(place)) return true;
+    const now = segments.all.find((segment) => segment.offset === offset);
+    if (now === undefined || this.#retired.has(offset)) return true;
     if (now === segments.open || now.length > length) return false;
     return Math.max(lastRevision, lastSuperseded, now.lastSuperseded) <= history.oldestRevision;
   }
 
   /** Notes the files that the new head no longer names. */
-  #release(before: Head, totals: Totals): void {
+  #release(before: Manifest, totals: Totals): void {
     const { segments } = this.#contents;
     const isUnread = this.#readers.haveEnded();
-    const named = new Set(this.#head.segments.map(({ place }) => place));
+    const named = new Set(this.#manifest.segments.map(({ offset }) => offset));
     for (const segment of segments.all) {
-      const { place } = segment;
-      if (place >= totals.end || named.has(place) || this.#retired.has(place)) continue;
-      this.#retired.add(place);
+      const { offset } = segment;
+      if (offset >= totals.end || named.has(offset) || this.#retired.has(offset)) continue;
+      this.#retired.add(offset);
       this.#unneeded.push({ isUnread, remove: () => this.#removeSegment(segment) });
     }
-    if (before.checkpoint !== this.#head.checkpoint && before.checkpoint.bytes > 0) {
+    if (before.checkpoint !== this.#manifest.checkpoint && before.checkpoint.bytes > 0) {
       this.#unneeded.push({ isUnread, remove: () => this.#removeCheckpoint(before.checkpoint) });
     }
   }
 
   *#removeSegment(segment: Segment): Task<void> {
-    const isNamed = this.#head.segments.some(({ place }) => place === segment.place);
+    const isNamed = this.#manifest.segments.some(({ offset }) => offset === segment.offset);
     assert(!isNamed, 'F5: the head does not name a segment that is removed');
-    this.#retired.delete(segment.place);
+    this.#retired.delete(segment.offset);
     yield* this.#contents.segments.remove(segment);
   }
 
   *#removeCheckpoint(checkpoint: Checkpoint): Task<void> {
-    assert(checkpoint.number !== this.#head.checkpoint.number, "F5: the head's checkpoint stays");
+    assert(
+      checkpoint.number !== this.#manifest.checkpoint.number,
+      "F5: the head's checkpoint stays",
+    );
     yield (done) => this.#database.files.remove(checkpointName(checkpoint), done);
   }
 
-  *#upkeep(): Task<void> {
+  *#maintenance(): Task<void> {
     const { appended } = this.#contents;
     const isUrgent = this.#cleaner.targets !== undefined;
     const workBytes = this.#limits.workBytes * (isUrgent ? URGENT_FACTOR : 1);
@@ -231,7 +236,7 @@ export class Flusher {
     this.#seen = { ...appended };
     while (this.#unneeded[0]?.isUnread() === true) yield* this.#unneeded.shift()?.remove() ?? [];
     const tombstones = Math.ceil(workBytes / TOMBSTONE_BYTES) + deletions;
-    yield* this.#indexCleaner.sweep(tombstones, this.#head.meta.revision);
+    yield* this.#indexCleaner.sweep(tombstones, this.#manifest.meta.revision);
     yield* this.#cleaner.clean(bytes, isBusy);
     yield* this.#writeCheckpoint(bytes);
   }
@@ -244,13 +249,13 @@ export class Flusher {
   *#writeCheckpoint(maxBytes: number): Task<void> {
     const { index, segments } = this.#contents;
     if (this.#isCheckpointDue()) {
-      const next = { number: this.#head.checkpoint.number + 1, from: segments.end };
+      const next = { number: this.#manifest.checkpoint.number + 1, from: segments.end };
       this.#writer = new CheckpointWriter(this.#database.files, index, next);
     }
     const writer = this.#writer;
     if (writer === undefined) return;
     const isNext =
-      this.#complete === undefined && writer.number === this.#head.checkpoint.number + 1;
+      this.#complete === undefined && writer.number === this.#manifest.checkpoint.number + 1;
     assert(isNext, 'F6: one checkpoint is written at a time');
     if (this.#remainingCheckpointBytes > this.budget.maxBytes) {
       // Something else has filled the disk. The cleaner has more use for the space.
@@ -271,22 +276,22 @@ export class Flusher {
     if (neededBytes > this.budget.maxBytes) return false;
     if (this.#isCheckpointUrgent()) return true;
     const { index, segments } = this.#contents;
-    const { bytes, from } = this.#head.checkpoint;
+    const { bytes, from } = this.#manifest.checkpoint;
     const { checkpointBytes } = this.#limits;
     const worthIt = REPLAYED_SHARE * bytes;
     if (segments.end - from >= Math.max(checkpointBytes, worthIt)) return true;
     // Most keys of the last checkpoint are gone.
     if (worthIt > Math.max(checkpointBytes, index.bytes)) return true;
     // A segment is kept only to be replayed.
-    const waiting = segments.all.filter((it) => it.place + it.length > from && this.#isDead(it));
+    const waiting = segments.all.filter((it) => it.offset + it.length > from && this.#isDead(it));
     return waiting.some(({ length }) => length >= worthIt);
   }
 
   #isCheckpointUrgent(): boolean {
     const { targets } = this.#cleaner;
     if (targets === undefined) return false;
-    const { bytes, from } = this.#head.checkpoint;
-    const replayed = [...targets].filter(({ length, place }) => place + length > from);
+    const { bytes, from } = this.#manifest.checkpoint;
+    const replayed = [...targets].filter(({ length, offset }) => offset + length > from);
     if (garbageOf(replayed) > URGENT_GAIN_SHARE * bytes) return true;
     if (this.#cleaner.hasWork) return false;
     const hasShrunk = this.#contents.index.size < (1 - URGENT_GAIN_SHARE) * this.#checkpointEntries;
@@ -295,12 +300,12 @@ export class Flusher {
 
   #isWorkLeft(): boolean {
     if (this.#writer !== undefined || this.#complete !== undefined) return true;
-    if (this.#contents.segments.end > this.#head.end || this.#unneeded.length > 0) return true;
+    if (this.#contents.segments.end > this.#manifest.end || this.#unneeded.length > 0) return true;
     return this.#isMaintenanceDue();
   }
 
   #isMaintenanceDue(): boolean {
-    const { checkpoint, segments } = this.#head;
+    const { checkpoint, segments } = this.#manifest;
     if (this.#contents.history.isDiscardDue) return true;
     if (this.#cleaner.hasWork || this.#indexCleaner.hasWork || this.#isCheckpointDue()) return true;
     return segments.some((segment) => !this.#isNeeded(segment, checkpoint));

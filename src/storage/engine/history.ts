@@ -15,8 +15,8 @@ import type { Segment } from './segments.ts';
 import type { StoredRecord } from './record.ts';
 import type { Task } from './task.ts';
 
-export interface Mark {
-  readonly place: number;
+export interface RevisionSpan {
+  readonly offset: number;
   length: number;
   /** Of its last change. The next mark may have more changes of this revision. */
   revision: number;
@@ -37,13 +37,13 @@ const MARK_TAG = 0x66;
 export const MARK_KEYS = { gte: Buffer.of(MARK_TAG), lt: Buffer.of(MARK_TAG + 1) } as const;
 
 export class History {
-  readonly #limits: HistoryLimits & { readonly markBytes: number };
+  readonly #limits: HistoryLimits & { readonly spanBytes: number };
   readonly #ages: HistoryAges;
   /** Ascending. The first `#stored` of them are in the database. */
-  readonly #marks: Mark[];
+  readonly #spans: RevisionSpan[];
   #stored: number;
   /** Takes the next change, if that follows it at once. */
-  #open: Mark | undefined;
+  #open: RevisionSpan | undefined;
   readonly #kept = new Set<{ readonly revision: number }>();
   /** Size of the records that the stored marks have superseded. */
   #bytes = 0;
@@ -53,23 +53,23 @@ export class History {
   #discarded = 0;
 
   constructor(
-    limits: HistoryLimits & { readonly markBytes: number },
-    marks: Mark[],
+    limits: HistoryLimits & { readonly spanBytes: number },
+    spans: RevisionSpan[],
     oldestRevision: number,
   ) {
     this.#limits = limits;
     this.#ages = new HistoryAges(limits);
-    this.#marks = marks;
-    this.#stored = marks.length;
+    this.#spans = spans;
+    this.#stored = spans.length;
     this.oldestRevision = oldestRevision;
-    for (const mark of marks) this.#count(mark);
+    for (const span of spans) this.#count(span);
   }
 
   get bytes(): number {
     return this.#bytes;
   }
 
-  get storedMarks(): number {
+  get storedSpans(): number {
     return this.#stored;
   }
 
@@ -98,37 +98,37 @@ export class History {
 
   /** `superseded`: the size of the record that the change has replaced. */
   add(change: StoredRecord, segment: Segment, timeMs: number, superseded: number): void {
-    const { length, place, revision } = change;
-    let mark = this.#open;
-    const isNext = mark !== undefined && mark.place + mark.length === place;
-    if (mark === undefined || !isNext || segment.place === place) {
-      mark = { place, length: 0, revision, timeMs, superseded: 0 };
-      this.#marks.push(mark);
+    const { length, offset, revision } = change;
+    let span = this.#open;
+    const isNext = span !== undefined && span.offset + span.length === offset;
+    if (span === undefined || !isNext || segment.offset === offset) {
+      span = { offset, length: 0, revision, timeMs, superseded: 0 };
+      this.#spans.push(span);
     }
-    mark.length += length;
-    mark.revision = revision;
-    mark.timeMs = timeMs;
-    mark.superseded += superseded;
-    this.#open = mark.length < this.#limits.markBytes ? mark : undefined;
+    span.length += length;
+    span.revision = revision;
+    span.timeMs = timeMs;
+    span.superseded += superseded;
+    this.#open = span.length < this.#limits.spanBytes ? span : undefined;
   }
 
   /** The next change begins a new mark, so that no mark is written in part. */
-  closeMark(): void {
+  closeSpan(): void {
     this.#open = undefined;
   }
 
   /** The first mark that has a change above the revision, and at or after the place. */
-  markAfter(revision: number, place: number): Mark | undefined {
+  spanAfter(revision: number, offset: number): RevisionSpan | undefined {
     let low = 0;
-    let high = this.#marks.length;
+    let high = this.#spans.length;
     while (low < high) {
       const middle = (low + high) >> 1;
-      const mark = this.#marks[middle];
-      const isAfter = mark !== undefined && mark.revision > revision;
-      if (isAfter && mark.place + mark.length > place) high = middle;
+      const span = this.#spans[middle];
+      const isAfter = span !== undefined && span.revision > revision;
+      if (isAfter && span.offset + span.length > offset) high = middle;
       else low = middle + 1;
     }
-    return this.#marks[low];
+    return this.#spans[low];
   }
 
   /** Keeps the history from this revision on until the returned function is called. */
@@ -142,13 +142,13 @@ export class History {
 
   /** The records of the new marks before the place `end`. */
   store(end: number): readonly DatabaseWrite[] {
-    const marks = this.#marks.slice(this.#stored).filter(({ place }) => place < end);
-    this.#stored += marks.length;
-    for (const mark of marks) this.#count(mark);
-    return marks.map(markWrite);
+    const spans = this.#spans.slice(this.#stored).filter(({ offset }) => offset < end);
+    this.#stored += spans.length;
+    for (const span of spans) this.#count(span);
+    return spans.map(spanWrite);
   }
 
-  #count({ revision, superseded, timeMs }: Mark): void {
+  #count({ revision, superseded, timeMs }: RevisionSpan): void {
     this.#bytes += superseded;
     this.#ages.add(timeMs, revision, superseded);
   }
@@ -157,11 +157,11 @@ export class History {
   age(now: Now): readonly DatabaseWrite[] {
     const due = Math.min(this.#dueUpTo(now), now.flushedRevision, this.pinnedRevision);
     this.oldestRevision = Math.max(this.oldestRevision, due);
-    const young = this.#marks.findIndex(({ revision }) => revision > this.oldestRevision);
-    const gone = this.#marks.splice(0, young < 0 ? this.#stored : Math.min(young, this.#stored));
+    const young = this.#spans.findIndex(({ revision }) => revision > this.oldestRevision);
+    const gone = this.#spans.splice(0, young < 0 ? this.#stored : Math.min(young, this.#stored));
     this.#stored -= gone.length;
     for (const { superseded } of gone) this.#bytes -= superseded;
-    return gone.map(({ place }) => ({ key: markKey(place) }));
+    return gone.map(({ offset }) => ({ key: spanKey(offset) }));
   }
 
   #dueUpTo({ compactedRevision, revision, timeMs }: Now): number {
@@ -169,30 +169,30 @@ export class History {
     const { historyBytes, historyMs, historyRevisions } = this.#limits;
     let due = Math.max(this.oldestRevision, this.#discarded, revision - historyRevisions);
     let bytes = this.#bytes;
-    for (const [at, mark] of this.#marks.entries()) {
-      const ageMs = timeMs - mark.timeMs;
+    for (const [at, span] of this.#spans.entries()) {
+      const ageMs = timeMs - span.timeMs;
       // etcd's Go client resumes a watch with the last revision that it was told, not after it. While
       // nothing changes there is no newer one to tell, so a revision ages only from the next one on.
-      const nextAgeMs = timeMs - (this.#marks[at + 1]?.timeMs ?? timeMs);
+      const nextAgeMs = timeMs - (this.#spans[at + 1]?.timeMs ?? timeMs);
       const isSpared = bytes <= SMALL_HISTORY_BYTES && nextAgeMs <= historyMs;
-      if (ageMs > historyMs) due = Math.max(due, mark.revision - Number(isSpared));
-      if (ageMs > COMPACTED_MS) due = Math.max(due, Math.min(mark.revision, compacted));
-      if (bytes > historyBytes) due = Math.max(due, mark.revision);
-      if (mark.revision > due) break;
-      bytes -= mark.superseded;
+      if (ageMs > historyMs) due = Math.max(due, span.revision - Number(isSpared));
+      if (ageMs > COMPACTED_MS) due = Math.max(due, Math.min(span.revision, compacted));
+      if (bytes > historyBytes) due = Math.max(due, span.revision);
+      if (span.revision > due) break;
+      bytes -= span.superseded;
     }
     return due;
   }
 }
 
-function markKey(place: number): Buffer {
+function spanKey(offset: number): Buffer {
   const key = Buffer.alloc(1 + UINT64_BYTES, MARK_TAG);
-  writeUint64(key, place, 1);
+  writeUint64(key, offset, 1);
   return key;
 }
 
-function markWrite({ length, place, revision, superseded, timeMs }: Mark): DatabaseWrite {
-  const key = markKey(place);
+function spanWrite({ length, offset, revision, superseded, timeMs }: RevisionSpan): DatabaseWrite {
+  const key = spanKey(offset);
   const content = Buffer.allocUnsafe(4 * UINT64_BYTES);
   for (const [at, number] of [length, revision, timeMs, superseded].entries()) {
     content.writeDoubleBE(number, at * UINT64_BYTES);
@@ -200,14 +200,14 @@ function markWrite({ length, place, revision, superseded, timeMs }: Mark): Datab
   return { key, value: sealRecord(key, content) };
 }
 
-export function* readMarks(database: Database): Task<Mark[]> {
-  const marks: Mark[] = [];
+export function* readRevisionSpans(database: Database): Task<RevisionSpan[]> {
+  const spans: RevisionSpan[] = [];
   const take = ([key, value]: Entry): boolean => {
     const content = openRecord(key, value, "a mark of the state's history");
     const field = (at: number): number => content.readDoubleBE(at * UINT64_BYTES);
-    const place = readUint64(Buffer.from(key), 1);
-    marks.push({
-      place,
+    const offset = readUint64(Buffer.from(key), 1);
+    spans.push({
+      offset,
       length: field(0),
       revision: field(1),
       timeMs: field(2),
@@ -216,5 +216,5 @@ export function* readMarks(database: Database): Task<Mark[]> {
     return true;
   };
   yield (done) => scanRange(database, MARK_KEYS, take, done);
-  return marks;
+  return spans;
 }

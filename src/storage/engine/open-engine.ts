@@ -8,8 +8,15 @@ import { checkpointName, readFrame } from './checkpoint.ts';
 import { Contents } from './contents.ts';
 import { Engine } from './engine.ts';
 import { checkFiles } from './engine-scrub.ts';
-import { emptyHead, type Head, HEAD_KEY, HEAD_NAME, readHead, saltOf } from './head.ts';
-import { History, MARK_KEYS, readMarks } from './history.ts';
+import {
+  emptyManifest,
+  type Manifest,
+  MANIFEST_KEY,
+  MANIFEST_NAME,
+  readManifest,
+  saltOf,
+} from './manifest.ts';
+import { History, MARK_KEYS, readRevisionSpans } from './history.ts';
 import { KeyIndex } from './index/key-index.ts';
 import { entryOf, type StoredRecord } from './record.ts';
 import { RecordCache } from './record-cache.ts';
@@ -23,7 +30,7 @@ export interface EngineOptions {
   /** A checkpoint is begun after at least so many bytes were appended. */
   readonly checkpointBytes?: number;
   /** The history is found, and aged, in pieces of this size. */
-  readonly markBytes?: number;
+  readonly spanBytes?: number;
   /** How much of a checkpoint, and of cleaning, a flush does at least. */
   readonly workBytes?: number;
   /** The most entries in a page of the index. */
@@ -31,21 +38,21 @@ export interface EngineOptions {
 }
 
 /** `source` only counts for a new state. */
-type OpenOptions = StateOptions & EngineOptions & Pick<Head, 'source'>;
+type OpenOptions = StateOptions & EngineOptions & Pick<Manifest, 'source'>;
 
 const MIB = 1024 * 1024;
 const DEFAULTS = {
   segmentBytes: 64 * MIB,
   checkpointBytes: 16 * MIB,
-  markBytes: 64 * 1024,
+  spanBytes: 64 * 1024,
   workBytes: 4 * MIB,
 } as const;
 
 /** Throws a `StorageError`. */
 export function engineStatus(database: Pick<Database, 'get'>): 'none' | 'importing' | 'complete' {
-  const head = readHead(database);
-  if (head === undefined) return 'none';
-  return head.progress === undefined ? 'complete' : 'importing';
+  const manifest = readManifest(database);
+  if (manifest === undefined) return 'none';
+  return manifest.progress === undefined ? 'complete' : 'importing';
 }
 
 /** A database without a head and without files has a new state at slot 0. */
@@ -64,42 +71,45 @@ export function openEngine(
 function* opening(database: Database, identity: StateIdentity, options: OpenOptions): Task<Engine> {
   const limits = { ...DEFAULTS, ...options, ...withDefaults(options) };
   const files = yield* listFiles(database);
-  const stored = readHead(database);
+  const stored = readManifest(database);
   if (stored === undefined && files.size > 0) {
-    throw new DamagedStateError(HEAD_NAME, 'it is missing, though there are segments');
+    throw new DamagedStateError(MANIFEST_NAME, 'it is missing, though there are segments');
   }
-  const head = stored ?? emptyHead(identity, options.source);
-  checkOwner(identity, head.identity);
-  checkFiles(head.segments, files);
-  const marks = yield* readMarks(database);
-  if (marks.length !== head.marks) {
-    const problem = `${marks.length} are there instead of ${head.marks}`;
+  const manifest = stored ?? emptyManifest(identity, options.source);
+  checkOwner(identity, manifest.identity);
+  checkFiles(manifest.segments, files);
+  const spans = yield* readRevisionSpans(database);
+  if (spans.length !== manifest.spans) {
+    const problem = `${spans.length} are there instead of ${manifest.spans}`;
     throw new DamagedStateError("the marks of the state's history", problem);
   }
   const segments = new Segments(
     database.files,
     limits.segmentBytes,
-    head.segments,
-    head.end,
-    saltOf(head),
+    manifest.segments,
+    manifest.end,
+    saltOf(manifest),
   );
   const index = new KeyIndex(options);
-  yield* rebuildIndex(index, segments, head);
-  yield* cutTornEnds(database, head, files);
-  const history = new History(limits, marks, head.meta.oldestRevision);
+  yield* rebuildIndex(index, segments, manifest);
+  yield* cutTornEnds(database, manifest, files);
+  const history = new History(limits, spans, manifest.meta.oldestRevision);
   const parts = { index, segments, history, cache: new RecordCache(limits.cacheBytes) };
-  const contents = new Contents(parts, { size: head.size, contentSum: head.meta.contentSum });
-  return new Engine(database, contents, limits, { head, isStored: stored !== undefined });
+  const contents = new Contents(parts, {
+    size: manifest.size,
+    contentSum: manifest.meta.contentSum,
+  });
+  return new Engine(database, contents, limits, { manifest, isStored: stored !== undefined });
 }
 
-function* rebuildIndex(index: KeyIndex, segments: Segments, { checkpoint }: Head): Task<void> {
+function* rebuildIndex(index: KeyIndex, segments: Segments, { checkpoint }: Manifest): Task<void> {
   for (let position = 0; position < checkpoint.bytes;) {
     position = yield* readFrame(checkpoint, position, (page) => index.appendPage(page));
   }
   const replay = (record: StoredRecord): void => index.set(record.key, entryOf(record));
-  for (const { length, place } of segments.all) {
-    const end = place + length;
-    for (let from = Math.max(place, checkpoint.from); from < end;) {
+  for (const { length, offset } of segments.all) {
+    const end = offset + length;
+    for (let from = Math.max(offset, checkpoint.from); from < end;) {
       from = yield* segments.scan(from, end, MIB, replay);
     }
   }
@@ -108,12 +118,14 @@ function* rebuildIndex(index: KeyIndex, segments: Segments, { checkpoint }: Head
 /** Later records take the places of torn ones, which must never be read instead of them. */
 function* cutTornEnds(
   { files }: Database,
-  head: Head,
+  manifest: Manifest,
   bytesByName: ReadonlyMap<string, number>,
 ): Task<void> {
-  const lengths = new Map(head.segments.map((segment) => [segmentName(segment), segment.length]));
-  if (head.checkpoint.bytes > 0)
-    lengths.set(checkpointName(head.checkpoint), head.checkpoint.bytes);
+  const lengths = new Map(
+    manifest.segments.map((segment) => [segmentName(segment), segment.length]),
+  );
+  if (manifest.checkpoint.bytes > 0)
+    lengths.set(checkpointName(manifest.checkpoint), manifest.checkpoint.bytes);
   for (const [name, bytes] of bytesByName) {
     const length = lengths.get(name);
     if (length === undefined) yield (done) => files.remove(name, done);
@@ -130,7 +142,7 @@ function* discarding(database: Database): Task<void> {
   for (const name of (yield* listFiles(database)).keys()) {
     yield (done) => database.files.remove(name, done);
   }
-  const keys = [HEAD_KEY, ...(yield* markKeys(database))];
+  const keys = [MANIFEST_KEY, ...(yield* spanKeys(database))];
   yield (done) =>
     database.write(
       keys.map((key) => ({ key })),
@@ -139,7 +151,7 @@ function* discarding(database: Database): Task<void> {
     );
 }
 
-function* markKeys(database: Database): Task<readonly Uint8Array[]> {
+function* spanKeys(database: Database): Task<readonly Uint8Array[]> {
   const keys: Uint8Array[] = [];
   const range = { ...MARK_KEYS, keysOnly: true };
   yield (done) => scanRange(database, range, ([key]) => keys.push(key) > 0, done);

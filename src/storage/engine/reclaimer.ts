@@ -83,7 +83,7 @@ export class Reclaimer implements SpaceReclaimer {
     const bytes = segments.all.reduce((sum, { length }) => sum + length, 0);
     if (segments.open !== undefined && garbageOf([segments.open]) > 0) segments.seal();
     this.#defragmentation = {
-      end: segments.open?.place ?? segments.end,
+      end: segments.open?.offset ?? segments.end,
       minGarbageShare: leftBytes / Math.max(1, bytes),
       maxPinnedBytes: Math.max(leftBytes, SMALL_HISTORY_BYTES),
       cutsHistory: this.#defragmentation?.cutsHistory ?? false,
@@ -148,7 +148,7 @@ export class Reclaimer implements SpaceReclaimer {
     const { history, segments } = this.#contents;
     const { compactedRevision } = this.#state;
     const sparse = segments.all.filter(
-      (segment) => segment.place < job.end && isSparse(segment, job.minGarbageShare),
+      (segment) => segment.offset < job.end && isSparse(segment, job.minGarbageShare),
     );
     const pinnedAbove = (revision: number): number =>
       garbageOf(sparse.filter((segment) => neededBelow(segment) > revision));

@@ -34,22 +34,22 @@ export class RecordCache {
     this.#slots = new Float64Array(SLOT_NUMBERS * SET_SLOTS * this.#sets);
   }
 
-  has(place: number): boolean {
-    return this.#find(place) >= 0;
+  has(offset: number): boolean {
+    return this.#find(offset) >= 0;
   }
 
   /** The bytes may be overwritten by the next `add`. */
-  peek({ length, place }: Span): Buffer | undefined {
-    const slot = this.#find(place);
+  peek({ length, offset }: Span): Buffer | undefined {
+    const slot = this.#find(offset);
     if (slot < 0) return undefined;
     const at = (this.#slots[slot + ADDED] ?? 0) % this.#ring.length;
     return this.#ring.subarray(at, at + length);
   }
 
   /** `superseded`: the place of a record that may be dropped for this one. */
-  add(place: number, record: Uint8Array, superseded?: number): void {
+  add(offset: number, record: Uint8Array, superseded?: number): void {
     const size = this.#ring.length;
-    if (record.length * LONGEST_SHARE > size || this.has(place)) return;
+    if (record.length * LONGEST_SHARE > size || this.has(offset)) return;
     const slots = this.#slots;
     const old = superseded === undefined ? -1 : this.#find(superseded);
     let room = old < 0 ? 0 : (slots[old + ROOM] ?? 0);
@@ -61,17 +61,17 @@ export class RecordCache {
       added = room > left ? this.#added + left : this.#added;
       this.#added = added + room;
     }
-    const slot = this.#freeSlot(place);
-    slots[slot] = place + 1;
+    const slot = this.#freeSlot(offset);
+    slots[slot] = offset + 1;
     slots[slot + ADDED] = added;
     slots[slot + ROOM] = room;
     this.#ring.set(record, added % size);
   }
 
   /** An unused slot of the place's set, or else its oldest. */
-  #freeSlot(place: number): number {
+  #freeSlot(offset: number): number {
     const slots = this.#slots;
-    const first = this.#firstSlot(place);
+    const first = this.#firstSlot(offset);
     let oldest = first;
     for (let slot = first; slot < first + SLOT_NUMBERS * SET_SLOTS; slot += SLOT_NUMBERS) {
       if (slots[slot] === 0) return slot;
@@ -81,17 +81,17 @@ export class RecordCache {
   }
 
   /** The slot of the record, or -1. */
-  #find(place: number): number {
-    const first = this.#firstSlot(place);
+  #find(offset: number): number {
+    const first = this.#firstSlot(offset);
     for (let slot = first; slot < first + SLOT_NUMBERS * SET_SLOTS; slot += SLOT_NUMBERS) {
-      if (this.#slots[slot] !== place + 1) continue;
+      if (this.#slots[slot] !== offset + 1) continue;
       if (this.#added - (this.#slots[slot + ADDED] ?? 0) <= this.#ring.length) return slot;
     }
     return -1;
   }
 
-  #firstSlot(place: number): number {
-    const share = (Math.imul(place, GOLDEN_RATIO) >>> 0) / 2 ** 32;
+  #firstSlot(offset: number): number {
+    const share = (Math.imul(offset, GOLDEN_RATIO) >>> 0) / 2 ** 32;
     return SLOT_NUMBERS * SET_SLOTS * Math.floor(share * this.#sets);
   }
 }

@@ -26,17 +26,17 @@ export class RecordReader {
     this.#cache = cache;
   }
 
-  isInMemory({ place }: Span): boolean {
-    return this.#segments.isInMemory(place) || this.#cache.has(place);
+  isInMemory({ offset }: Span): boolean {
+    return this.#segments.isInMemory(offset) || this.#cache.has(offset);
   }
 
   /** Whether the record is in the cache. A replica that nobody reads from need not even look. */
-  wasRead({ place }: Span): boolean {
-    return this.#hasRead && this.#cache.has(place);
+  wasRead({ offset }: Span): boolean {
+    return this.#hasRead && this.#cache.has(offset);
   }
 
   fromMemory(pointer: Pointer): StoredRecord | undefined {
-    const isUnwritten = this.#segments.isInMemory(pointer.place);
+    const isUnwritten = this.#segments.isInMemory(pointer.offset);
     const bytes = isUnwritten ? this.#segments.peek(pointer) : this.#cache.peek(pointer);
     return bytes === undefined ? undefined : recordOf(pointer, bytes, this.#segments.salt);
   }
@@ -53,7 +53,7 @@ export class RecordReader {
   #cached(pointer: Pointer, bytes: Buffer = Buffer.of()): StoredRecord {
     const record = recordOf(pointer, bytes, this.#segments.salt);
     this.#hasRead = true;
-    this.#cache.add(pointer.place, bytes);
+    this.#cache.add(pointer.offset, bytes);
     return record;
   }
 
@@ -98,8 +98,12 @@ function countOfBatch(spans: readonly Span[]): number {
   return over < 0 ? spans.length : over;
 }
 
-function recordOf({ length, place, revision }: Pointer, bytes: Buffer, salt: number): StoredRecord {
-  const record = readRecord(Buffer.from(bytes), 0, place, salt);
+function recordOf(
+  { length, offset, revision }: Pointer,
+  bytes: Buffer,
+  salt: number,
+): StoredRecord {
+  const record = readRecord(Buffer.from(bytes), 0, offset, salt);
   if (record.length === length && record.revision === revision) return record;
-  throw damagedRecord(place, `it is not the one of revision ${revision}`);
+  throw damagedRecord(offset, `it is not the one of revision ${revision}`);
 }

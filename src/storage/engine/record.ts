@@ -8,7 +8,7 @@
  *
  * The content is the same on every replica. The digest is its XXH64, which is both its checksum and
  * its part of the state's content sum. The header is this replica's own. `check` covers the header
- * together with the place of the record and the state's salt (head.ts). So a record that is read
+ * together with the place of the record and the state's salt (manifest.ts). So a record that is read
  * from the wrong place, or that belongs to another replica or to an earlier state, is refused.
  */
 import { countLength } from '../../kv/bytes.ts';
@@ -21,9 +21,9 @@ import { DamagedStateError } from '../database/storage-error.ts';
 import { xxh64 } from '../xxh64.ts';
 import type { IndexEntry, Jump } from './index/index-entry.ts';
 
-/** `place`: how many bytes were appended before it, to all segments together. */
+/** `offset`: how many bytes were appended before it, to all segments together. */
 export interface Span {
-  readonly place: number;
+  readonly offset: number;
   readonly length: number;
 }
 
@@ -90,10 +90,10 @@ const digest = new Int32Array(2);
  * after it. So a version among a million is found in about 80 reads.
  */
 export function linksAfter(before: IndexEntry, oldestRevision: number): readonly Jump[] {
-  const { digestLow, length, place, revision } = before;
+  const { digestLow, length, offset, revision } = before;
   const zeros = digestLow === 0 ? 32 : 31 - Math.clz32(digestLow & -digestLow);
   const level = Math.min(MAX_LEVEL, Math.floor(zeros / LEVEL_BITS));
-  const links = [{ place, length, revision, level }];
+  const links = [{ offset, length, revision, level }];
   for (const jump of before.jumps) {
     if (jump.level > level && jump.revision > oldestRevision) links.push(jump);
   }
@@ -110,7 +110,7 @@ function jumpsOf(links: readonly Jump[]): readonly Jump[] {
 export function entryOf(record: StoredRecord): IndexEntry {
   const { item } = record;
   return {
-    place: record.place,
+    offset: record.offset,
     length: record.length,
     valueBytes: item === undefined ? 0 : item.value.length,
     revision: record.revision,
@@ -132,15 +132,15 @@ export function maxLength({ item, key }: Content): number {
 }
 
 /** Where the next record goes. */
-export interface Room {
+export interface Reservation {
   readonly bytes: Buffer;
   readonly at: number;
-  readonly place: number;
+  readonly offset: number;
   readonly salt: number;
 }
 
 export function writeRecord(
-  { at, bytes, place, salt }: Room,
+  { at, bytes, offset, salt }: Reservation,
   content: Content,
   role: number,
   links: readonly Jump[],
@@ -148,7 +148,7 @@ export function writeRecord(
   const { createRevision, item, key, revision } = content;
   let contentAt = at + HEADER_BYTES;
   for (const link of links) {
-    contentAt = writeCount(bytes, contentAt, place - link.place);
+    contentAt = writeCount(bytes, contentAt, offset - link.offset);
     contentAt = writeCount(bytes, contentAt, link.length);
     contentAt = writeCount(bytes, contentAt, revision - link.revision);
     contentAt = writeCount(bytes, contentAt, link.level);
@@ -163,9 +163,9 @@ export function writeRecord(
   writeWord(bytes, at + DIGEST_AT + 4, digestHigh);
   bytes[at + ROLE_AT] = role;
   bytes[at + LINK_BYTES_AT] = contentAt - at - HEADER_BYTES;
-  writeWord(bytes, at + CHECK_AT, checkOf(bytes, at, contentAt, place, salt));
+  writeWord(bytes, at + CHECK_AT, checkOf(bytes, at, contentAt, offset, salt));
   // oxfmt-ignore
-  return { place, length, key, revision, createRevision, item, role, links, digestLow, digestHigh, bytes, at };
+  return { offset, length, key, revision, createRevision, item, role, links, digestLow, digestHigh, bytes, at };
 }
 
 function writeContent(bytes: Buffer, from: number, content: Content): number {
@@ -200,32 +200,32 @@ export function revisionAt(bytes: Buffer, at: number): number {
 }
 
 /** Verifies all of it. Throws a `DamagedStateError`. */
-export function readRecord(bytes: Buffer, at: number, place: number, salt: number): StoredRecord {
+export function readRecord(bytes: Buffer, at: number, offset: number, salt: number): StoredRecord {
   const length = lengthAt(bytes, at);
   const contentAt = contentStart(bytes, at);
   const end = at + length;
-  if (end > bytes.length || contentAt >= end) throw damagedRecord(place, 'its length is wrong');
-  if (readWord(bytes, at + CHECK_AT) !== checkOf(bytes, at, contentAt, place, salt)) {
-    throw damagedRecord(place, 'its header is damaged, or it belongs elsewhere');
+  if (end > bytes.length || contentAt >= end) throw damagedRecord(offset, 'its length is wrong');
+  if (readWord(bytes, at + CHECK_AT) !== checkOf(bytes, at, contentAt, offset, salt)) {
+    throw damagedRecord(offset, 'its header is damaged, or it belongs elsewhere');
   }
   if (!hasDigest(bytes, at + DIGEST_AT, contentAt, end)) {
-    throw damagedRecord(place, 'its checksum is wrong');
+    throw damagedRecord(offset, 'its checksum is wrong');
   }
   const { createRevision, item, key, revision } = readContent(bytes, contentAt, end);
-  const links = readLinks(new Cursor(bytes, at + HEADER_BYTES), contentAt, place, revision);
+  const links = readLinks(new Cursor(bytes, at + HEADER_BYTES), contentAt, offset, revision);
   const role = bytes[at + ROLE_AT] ?? 0;
   const digestLow = readWord(bytes, at + DIGEST_AT);
   const digestHigh = readWord(bytes, at + DIGEST_AT + 4);
   // oxfmt-ignore
-  return { place, length, key, revision, createRevision, item, role, links, digestLow, digestHigh, bytes, at };
+  return { offset, length, key, revision, createRevision, item, role, links, digestLow, digestHigh, bytes, at };
 }
 
 /** Whether a record begins here whose header is intact and whose bytes are all there. */
-export function hasHeader(bytes: Buffer, at: number, place: number, salt: number): boolean {
+export function hasHeader(bytes: Buffer, at: number, offset: number, salt: number): boolean {
   const contentAt = contentStart(bytes, at);
   const end = at + lengthAt(bytes, at);
   if (end > bytes.length || contentAt >= end) return false;
-  return readWord(bytes, at + CHECK_AT) === checkOf(bytes, at, contentAt, place, salt);
+  return readWord(bytes, at + CHECK_AT) === checkOf(bytes, at, contentAt, offset, salt);
 }
 
 /**
@@ -235,28 +235,28 @@ export function hasHeader(bytes: Buffer, at: number, place: number, salt: number
 export function readRemains(
   bytes: Buffer,
   at: number,
-  place: number,
+  offset: number,
   salt: number,
 ): { readonly key: Key; readonly before: number | undefined } | undefined {
-  if (!hasHeader(bytes, at, place, salt)) return undefined;
+  if (!hasHeader(bytes, at, offset, salt)) return undefined;
   const contentAt = contentStart(bytes, at);
-  const [link] = readLinks(new Cursor(bytes, at + HEADER_BYTES), contentAt, place, 0);
+  const [link] = readLinks(new Cursor(bytes, at + HEADER_BYTES), contentAt, offset, 0);
   const cursor = new Cursor(bytes, contentAt);
   const [shape = 0, , , length = 0] = Array.from({ length: 4 }, () => cursor.count());
   const isWithin = length <= MAX_KEY_BYTES && cursor.at + length <= at + lengthAt(bytes, at);
-  return isWithin ? { key: keyOf(shape, cursor.string(length)), before: link?.place } : undefined;
+  return isWithin ? { key: keyOf(shape, cursor.string(length)), before: link?.offset } : undefined;
 }
 
 function keyOf(shape: number, name: string): Key {
   return (shape & SYSTEM) === 0 ? name : systemKey(name);
 }
 
-function readLinks(cursor: Cursor, end: number, place: number, revision: number): readonly Jump[] {
+function readLinks(cursor: Cursor, end: number, offset: number, revision: number): readonly Jump[] {
   if (cursor.at === end) return NO_LINKS;
   const links: Jump[] = [];
   while (cursor.at < end) {
     links.push({
-      place: place - cursor.count(),
+      offset: offset - cursor.count(),
       length: cursor.count(),
       revision: revision - cursor.count(),
       level: cursor.count(),
@@ -304,8 +304,8 @@ export function writeDigest(bytes: Buffer): void {
   writeWord(bytes, 4, digest[1] ?? 0);
 }
 
-export function damagedRecord(place: number, problem: string): DamagedStateError {
-  return new DamagedStateError(`the state's record at byte ${place} of its segments`, problem);
+export function damagedRecord(offset: number, problem: string): DamagedStateError {
+  return new DamagedStateError(`the state's record at byte ${offset} of its segments`, problem);
 }
 
 function contentStart(bytes: Buffer, at: number): number {
@@ -320,12 +320,12 @@ function checkOf(
   bytes: Buffer,
   at: number,
   contentAt: number,
-  place: number,
+  offset: number,
   salt: number,
 ): number {
-  let check = Math.imul(FNV_OFFSET ^ place, FNV_PRIME);
+  let check = Math.imul(FNV_OFFSET ^ offset, FNV_PRIME);
   check = Math.imul(check ^ salt, FNV_PRIME);
-  check = Math.imul(check ^ (place / 2 ** 32), FNV_PRIME);
+  check = Math.imul(check ^ (offset / 2 ** 32), FNV_PRIME);
   check = Math.imul(check ^ readWord(bytes, at), FNV_PRIME);
   for (let i = at + DIGEST_AT; i < contentAt; i += 1) {
     check = Math.imul(check ^ (bytes[i] ?? 0), FNV_PRIME);

@@ -8,7 +8,7 @@ import type { Database } from '../database/database.ts';
 import { caught, StorageError } from '../database/storage-error.ts';
 import type { PageEntry } from '../state/state.ts';
 import { checkpointName, readFrame } from './checkpoint.ts';
-import { type Head, saltOf } from './head.ts';
+import { type Manifest, saltOf } from './manifest.ts';
 import type { IndexEntry } from './index/index-entry.ts';
 import { KeyIndex } from './index/key-index.ts';
 import { entryOf, hasHeader, readRecord, readRemains } from './record.ts';
@@ -20,19 +20,19 @@ type OnDamaged = (description: string) => void;
 
 export function* salvageEngine(
   database: Database,
-  head: Head,
+  manifest: Manifest,
   onDamaged: OnDamaged,
 ): Generator<readonly PageEntry[], void, undefined> {
-  const index = rebuiltIndex(database, head, onDamaged);
+  const index = rebuiltIndex(database, manifest, onDamaged);
   for (let start: Key | undefined = ''; start !== undefined;) {
     const from: Key = start;
     const items: PageEntry[] = [];
     let bytes = 0;
     start = undefined;
-    index.scan(from, undefined, head.meta.revision, (key, entry) => {
+    index.scan(from, undefined, manifest.meta.revision, (key, entry) => {
       if (items.length === BATCH_RECORDS || bytes > BATCH_BYTES) start = key;
       else {
-        const item = itemOf(database, head, entry);
+        const item = itemOf(database, manifest, entry);
         if (item === undefined) onDamaged(damagedItem(key));
         else items.push({ key, item });
         bytes += entry.length;
@@ -43,26 +43,26 @@ export function* salvageEngine(
   }
 }
 
-function itemOf({ files }: Database, head: Head, { length, place }: IndexEntry) {
-  const segment = head.segments.findLast((one) => one.place <= place);
+function itemOf({ files }: Database, manifest: Manifest, { length, offset }: IndexEntry) {
+  const segment = manifest.segments.findLast((one) => one.offset <= offset);
   if (segment === undefined) return undefined;
-  const range = { name: segmentName(segment), position: place - segment.place, length };
-  const record = caught(() => readRecord(files.readNow(range), 0, place, saltOf(head)));
+  const range = { name: segmentName(segment), position: offset - segment.offset, length };
+  const record = caught(() => readRecord(files.readNow(range), 0, offset, saltOf(manifest)));
   return record instanceof StorageError ? undefined : record.item;
 }
 
-function rebuiltIndex(database: Database, head: Head, onDamaged: OnDamaged): KeyIndex {
-  const loaded = caught(() => loadCheckpoint(database, head));
+function rebuiltIndex(database: Database, manifest: Manifest, onDamaged: OnDamaged): KeyIndex {
+  const loaded = caught(() => loadCheckpoint(database, manifest));
   const isLoaded = !(loaded instanceof StorageError);
   if (!isLoaded) {
     // A segment is removed with its deletions once a checkpoint no longer has the deleted keys.
-    const name = checkpointName(head.checkpoint);
+    const name = checkpointName(manifest.checkpoint);
     onDamaged(`the file ${name}, so keys that were deleted earlier may be back`);
   }
   const index = isLoaded ? loaded : new KeyIndex();
-  const replay = { index, lostKeys: new Set<Key>(), onDamaged, salt: saltOf(head) };
-  for (const segment of head.segments) {
-    const from = Math.max(0, (isLoaded ? head.checkpoint.from : 0) - segment.place);
+  const replay = { index, lostKeys: new Set<Key>(), onDamaged, salt: saltOf(manifest) };
+  for (const segment of manifest.segments) {
+    const from = Math.max(0, (isLoaded ? manifest.checkpoint.from : 0) - segment.offset);
     if (from >= segment.length) continue;
     const range = { name: segmentName(segment), position: 0, length: segment.length };
     const bytes = caught(() => database.files.readNow(range));
@@ -72,7 +72,7 @@ function rebuiltIndex(database: Database, head: Head, onDamaged: OnDamaged): Key
   return index;
 }
 
-function loadCheckpoint(database: Database, { checkpoint }: Head): KeyIndex {
+function loadCheckpoint(database: Database, { checkpoint }: Manifest): KeyIndex {
   const index = new KeyIndex();
   const append = (page: Uint8Array): void => index.appendPage(page);
   for (let position = 0; position < checkpoint.bytes;) {
@@ -93,18 +93,18 @@ interface Replay {
 function replaySegment(segment: Segment, bytes: Buffer, from: number, replay: Replay): void {
   const { index, lostKeys, onDamaged, salt } = replay;
   for (let at = from; at < segment.length;) {
-    const place = segment.place + at;
-    const record = caught(() => readRecord(bytes, at, place, salt));
+    const offset = segment.offset + at;
+    const record = caught(() => readRecord(bytes, at, offset, salt));
     if (!(record instanceof StorageError)) {
       index.set(record.key, entryOf(record));
       lostKeys.delete(record.key);
       at += record.length;
       continue;
     }
-    const remains = readRemains(bytes, at, place, salt);
+    const remains = readRemains(bytes, at, offset, salt);
     const end = nextHeader(segment, bytes, at + 1, salt);
     // The link shows whether the key is the right one.
-    if (remains !== undefined && index.get(remains.key)?.place === remains.before) {
+    if (remains !== undefined && index.get(remains.key)?.offset === remains.before) {
       index.delete(remains.key);
       lostKeys.add(remains.key);
     } else {
@@ -115,9 +115,14 @@ function replaySegment(segment: Segment, bytes: Buffer, from: number, replay: Re
 }
 
 /** A header is bound to its place, so a value that looks like a record is not taken for one. */
-function nextHeader({ length, place }: Segment, bytes: Buffer, from: number, salt: number): number {
+function nextHeader(
+  { length, offset }: Segment,
+  bytes: Buffer,
+  from: number,
+  salt: number,
+): number {
   for (let at = from; at < bytes.length; at += 1)
-    if (hasHeader(bytes, at, place + at, salt)) return at;
+    if (hasHeader(bytes, at, offset + at, salt)) return at;
   return length;
 }
 

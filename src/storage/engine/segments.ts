@@ -10,14 +10,14 @@ import {
   HEADER_BYTES,
   lengthAt,
   readRecord,
-  type Room,
+  type Reservation,
   type Span,
   type StoredRecord,
 } from './record.ts';
 import { NEXT_TURN, type Task } from './task.ts';
 
 export interface Segment {
-  readonly place: number;
+  readonly offset: number;
   length: number;
   /** Size of the records that are current items. */
   liveBytes: number;
@@ -29,7 +29,7 @@ export interface Segment {
 
 /** A part of a segment in memory. */
 interface Chunk {
-  readonly place: number;
+  readonly offset: number;
   readonly bytes: Buffer;
   length: number;
 }
@@ -43,10 +43,10 @@ const SEGMENT_SHARE = 16;
 const GAP_BYTES = 8 * 1024;
 /** So many records are visited in one turn of the event loop. */
 const TURN_RECORDS = 512;
-const PLACE_DIGITS = 14;
+const OFFSET_DIGITS = 14;
 
-export function segmentName({ place }: Pick<Segment, 'place'>): string {
-  return `${place.toString(16).padStart(PLACE_DIGITS, '0')}.segment`;
+export function segmentName({ offset }: Pick<Segment, 'offset'>): string {
+  return `${offset.toString(16).padStart(OFFSET_DIGITS, '0')}.segment`;
 }
 
 /** Size of the records that are not current items. */
@@ -85,7 +85,7 @@ export class Segments {
     this.#end = end;
     this.#written = end;
     const last = this.#all.at(-1);
-    if (last !== undefined && last.place + last.length === end) this.#appendTo(last);
+    if (last !== undefined && last.offset + last.length === end) this.#appendTo(last);
   }
 
   get all(): readonly Segment[] {
@@ -117,11 +117,11 @@ export class Segments {
   }
 
   /** Room for a record of at most `length` bytes. Call `appended` when it is there. */
-  room(length: number): Room {
-    const place = this.#end;
+  room(length: number): Reservation {
+    const offset = this.#end;
     let chunk = this.#chunks.at(-1);
     if (this.#open === undefined || this.#open.length >= this.#openUpTo) {
-      const segment = { place, length: 0, liveBytes: 0, lastRevision: 0, lastSuperseded: 0 };
+      const segment = { offset, length: 0, liveBytes: 0, lastRevision: 0, lastSuperseded: 0 };
       this.#all.push(segment);
       this.#appendTo(segment);
       chunk = undefined;
@@ -129,10 +129,10 @@ export class Segments {
     if (chunk === undefined || chunk.length + length > chunk.bytes.length) {
       const spare = length <= this.#chunkBytes ? this.#spare.pop() : undefined;
       const bytes = spare ?? Buffer.allocUnsafeSlow(Math.max(length, this.#chunkBytes));
-      chunk = { place, bytes, length: 0 };
+      chunk = { offset, bytes, length: 0 };
       this.#chunks.push(chunk);
     }
-    return { bytes: chunk.bytes, at: chunk.length, place, salt: this.salt };
+    return { bytes: chunk.bytes, at: chunk.length, offset, salt: this.salt };
   }
 
   /** Returns the segment that took the record. */
@@ -152,19 +152,19 @@ export class Segments {
   }
 
   /** Throws a `DamagedStateError` if there is none. */
-  holding(place: number): Segment {
-    const segment = this.#all[lastFrom(this.#all, place)];
-    if (segment !== undefined && place < segment.place + segment.length) return segment;
-    throw damagedRecord(place, 'its segment is missing');
+  holding(offset: number): Segment {
+    const segment = this.#all[lastFrom(this.#all, offset)];
+    if (segment !== undefined && offset < segment.offset + segment.length) return segment;
+    throw damagedRecord(offset, 'its segment is missing');
   }
 
-  isInMemory(place: number): boolean {
-    return place >= (this.#chunks[0]?.place ?? this.#end);
+  isInMemory(offset: number): boolean {
+    return offset >= (this.#chunks[0]?.offset ?? this.#end);
   }
 
   /** Only if `isInMemory`. The bytes may be overwritten after this turn of the event loop. */
-  peek({ length, place }: Span): Buffer {
-    const parts = this.#partsOf(place, place + length);
+  peek({ length, offset }: Span): Buffer {
+    const parts = this.#partsOf(offset, offset + length);
     return parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts);
   }
 
@@ -172,9 +172,9 @@ export class Segments {
     const parts: Buffer[] = [];
     for (let at = lastFrom(this.#chunks, from); ; at += 1) {
       const chunk = this.#chunks[at];
-      if (chunk === undefined || chunk.place >= to) return parts;
-      const { bytes, length, place } = chunk;
-      parts.push(bytes.subarray(Math.max(0, from - place), Math.min(length, to - place)));
+      if (chunk === undefined || chunk.offset >= to) return parts;
+      const { bytes, length, offset } = chunk;
+      parts.push(bytes.subarray(Math.max(0, from - offset), Math.min(length, to - offset)));
     }
   }
 
@@ -184,12 +184,12 @@ export class Segments {
       const from = this.#written;
       const segment = this.holding(from);
       const name = segmentName(segment);
-      const to = Math.min(end, segment.place + segment.length);
-      yield (done) => this.#files.write(name, from - segment.place, this.#partsOf(from, to), done);
+      const to = Math.min(end, segment.offset + segment.length);
+      yield (done) => this.#files.write(name, from - segment.offset, this.#partsOf(from, to), done);
       yield (done) => this.#files.sync(name, done);
       this.#written = to;
     }
-    const free = this.#chunks.filter(({ length, place }) => place + length <= end);
+    const free = this.#chunks.filter(({ length, offset }) => offset + length <= end);
     this.#chunks = this.#chunks.slice(free.length);
     for (const { bytes } of free) {
       const isSpare = bytes.length === this.#chunkBytes && this.#spare.length < SPARE_CHUNKS;
@@ -202,10 +202,10 @@ export class Segments {
     const ranges: { -readonly [Field in keyof FileRange]: FileRange[Field] }[] = [];
     const slices: { readonly range: number; readonly at: number }[] = [];
     let last: Segment | undefined;
-    const byPlace = [...spans.entries()].toSorted(([, a], [, b]) => a.place - b.place);
-    for (const [number, { length, place }] of byPlace) {
-      const segment = this.holding(place);
-      const position = place - segment.place;
+    const byOffset = [...spans.entries()].toSorted(([, a], [, b]) => a.offset - b.offset);
+    for (const [number, { length, offset }] of byOffset) {
+      const segment = this.holding(offset);
+      const position = offset - segment.offset;
       let range = segment === last ? ranges.at(-1) : undefined;
       if (range === undefined || position > range.position + range.length + GAP_BYTES) {
         range = { name: segmentName(segment), position, length };
@@ -216,10 +216,10 @@ export class Segments {
       last = segment;
     }
     const parts = yield ranges;
-    return spans.map(({ length, place }, number) => {
+    return spans.map(({ length, offset }, number) => {
       const { at = 0, range = 0 } = slices[number] ?? {};
       const bytes = parts[range]?.subarray(at, at + length);
-      if (bytes?.length !== length) throw damagedRecord(place, 'its segment ends too early');
+      if (bytes?.length !== length) throw damagedRecord(offset, 'its segment ends too early');
       return bytes;
     });
   }
@@ -235,10 +235,10 @@ export class Segments {
     visit: (record: StoredRecord) => void,
   ): Task<number> {
     const length = Math.min(end - from, Math.max(HEADER_BYTES, maxBytes));
-    let [bytes = Buffer.of()] = yield* this.read([{ place: from, length }]);
+    let [bytes = Buffer.of()] = yield* this.read([{ offset: from, length }]);
     const firstLength = Math.min(end - from, lengthAt(bytes, 0));
     if (firstLength > length)
-      [bytes = bytes] = yield* this.read([{ place: from, length: firstLength }]);
+      [bytes = bytes] = yield* this.read([{ offset: from, length: firstLength }]);
     let at = 0;
     let records = 0;
     do {
@@ -259,12 +259,12 @@ export class Segments {
 }
 
 /** The position of the last one that begins at this place or before it, or else 0. */
-function lastFrom(ascending: readonly { readonly place: number }[], place: number): number {
+function lastFrom(ascending: readonly { readonly offset: number }[], offset: number): number {
   let low = 0;
   let high = ascending.length - 1;
   while (low < high) {
     const middle = (low + high + 1) >> 1;
-    if ((ascending[middle]?.place ?? 0) <= place) low = middle;
+    if ((ascending[middle]?.offset ?? 0) <= offset) low = middle;
     else high = middle - 1;
   }
   return low;

@@ -1,7 +1,7 @@
 /** Receives the snapshot of an engine. Chunks are imported, and flushed with their progress. */
 import { toError } from '../../config/unknown-values.ts';
 import { assert } from '../../paxos/assert.ts';
-import { CALM_CLUSTER, type Level } from '../../paxos/cluster-level.ts';
+import { STATE_ENGINE, type Level } from '../../paxos/cluster-level.ts';
 import type { Database, Entry, WriteDone } from '../database/database.ts';
 import { caught, DamagedStateError } from '../database/storage-error.ts';
 import type { SnapshotTotals } from '../state/snapshot-chunk.ts';
@@ -78,7 +78,7 @@ export class StagedEngine implements StagedState {
     if (this.#engine !== undefined) return done(undefined, this.#engine);
     const { identity, noteLevel } = this.#options;
     try {
-      noteLevel(CALM_CLUSTER);
+      noteLevel(STATE_ENGINE);
     } catch (error) {
       return done(toError(error));
     }

@@ -16,7 +16,7 @@
  */
 import { hash } from 'node:crypto';
 import type { Ballot, ReplicaId } from '../../paxos/ballot.ts';
-import { CALM_CLUSTER, type Level } from '../../paxos/cluster-level.ts';
+import { XXH64_CHECKSUMS, type Level } from '../../paxos/cluster-level.ts';
 import type { Command, EpochProposal, Slot } from '../../paxos/command.ts';
 import type { Epoch, Incarnation } from '../../paxos/membership.ts';
 import { unreachable } from '../../paxos/assert.ts';
@@ -138,7 +138,7 @@ export class LogSeal {
 
   /** Records that are sealed from now on may have the format of this level. */
   useLevel(level: Level): void {
-    if (level >= CALM_CLUSTER) this.#checksum = xxh64Checksum;
+    if (level >= XXH64_CHECKSUMS) this.#checksum = xxh64Checksum;
   }
 
   /**

@@ -4,7 +4,7 @@ import type { Entry } from '../database/database.ts';
 import { StorageError } from '../database/storage-error.ts';
 import { EngineItems } from '../engine/engine-items.ts';
 import { isEngineStream } from '../engine/engine-stream.ts';
-import { OldItems } from '../old-state/old-items.ts';
+import { LegacyItems } from '../legacy-store/legacy-items.ts';
 import { META_KEY, parseMeta, type StateMeta } from './state-meta.ts';
 import type { ItemDecoder } from './state-view.ts';
 import type { PageEntry } from './state.ts';
@@ -39,7 +39,7 @@ export class ItemStream {
   #take(entry: Entry): PageEntry | undefined {
     const [key, value] = entry;
     if (this.#meta !== undefined) throw this.#damaged('there are records after its last one');
-    this.#decoder ??= isEngineStream(key) ? new EngineItems() : new OldItems();
+    this.#decoder ??= isEngineStream(key) ? new EngineItems() : new LegacyItems();
     if (META_KEY.equals(key)) {
       this.#meta = parseMeta(value).meta;
       return undefined;

@@ -13,9 +13,9 @@ import { asBuffer } from '../database/bytes.ts';
 import type { Database, Entry } from '../database/database.ts';
 import { StorageError } from '../database/storage-error.ts';
 import { isEngineStream } from '../engine/engine-stream.ts';
-import { readHead } from '../engine/head.ts';
+import { readManifest } from '../engine/manifest.ts';
 import { StagedEngine, type StagingOptions } from '../engine/staged-engine.ts';
-import { progressOfRecords, StagedRecords } from '../old-state/staged-records.ts';
+import { progressOfRecords, StagedRecords } from '../legacy-store/staged-records.ts';
 import {
   bytesOf,
   decodeRecords,
@@ -237,7 +237,7 @@ function earlierTransfer(
   identity: StateIdentity,
 ): { readonly progress: SnapshotProgress; readonly isEngine: boolean } | undefined {
   try {
-    const head = readHead(database);
+    const head = readManifest(database);
     const text = head === undefined ? progressOfRecords(database) : head.progress;
     if (text === undefined) return undefined;
     const { clusterId, replicaId, incarnation, after, ...rest } = schema.parse(JSON.parse(text));

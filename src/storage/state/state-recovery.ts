@@ -1,20 +1,24 @@
 /** Opens the kind of state that a database holds. */
-import { CALM_CLUSTER } from '../../paxos/cluster-level.ts';
+import { STATE_ENGINE } from '../../paxos/cluster-level.ts';
 import type { Database } from '../database/database.ts';
 import { caught, DamagedStateError, StorageError } from '../database/storage-error.ts';
 import { type EngineOptions, engineStatus, openEngine } from '../engine/open-engine.ts';
-import { MovingState } from '../old-state/move/moving-state.ts';
-import { hasOldRemains } from '../old-state/move/old-remains.ts';
-import { type MoveOptions, type MoveParts, StateMove } from '../old-state/move/state-move.ts';
-import type { OldState } from '../old-state/old-state.ts';
-import { openOldState } from '../old-state/open-old-state.ts';
+import { MigratingState } from '../legacy-store/migration/migrating-state.ts';
+import { hasLegacyRemains } from '../legacy-store/migration/legacy-remains.ts';
+import {
+  type MigrationOptions,
+  type MigrationParts,
+  Migration,
+} from '../legacy-store/migration/migration.ts';
+import type { LegacyStore } from '../legacy-store/legacy-store.ts';
+import { openLegacyStore } from '../legacy-store/open-legacy-store.ts';
 import type { StateIdentity } from './state-meta.ts';
 import type { StateOptions } from './state-options.ts';
 import type { State } from './state.ts';
 
 export interface OpeningOptions extends StateOptions, EngineOptions {
   /** Without it, a state stays of the kind that it is, and an empty one is of the old kind. */
-  readonly move?: MoveOptions | undefined;
+  readonly migration?: MigrationOptions | undefined;
 }
 
 export type StateOpened = (error: Error | undefined, store?: State) => void;
@@ -23,20 +27,20 @@ export type StateOpened = (error: Error | undefined, store?: State) => void;
 export function openStateStore(
   database: Database,
   identity: StateIdentity,
-  { move, ...options }: OpeningOptions,
+  { migration, ...options }: OpeningOptions,
   done: StateOpened,
 ): void {
   const status = caught(() => engineStatus(database));
   if (status instanceof StorageError) return done(status);
-  const parts = move && { database, identity, options, move };
+  const parts = migration && { database, identity, options, migration };
   if (status === 'complete') {
-    const hasRemains = caught(() => hasOldRemains(database));
+    const hasRemains = caught(() => hasLegacyRemains(database));
     if (hasRemains instanceof StorageError) return done(hasRemains);
     return openEngine(database, identity, options, (error, engine) => {
-      done(error, engine && parts && hasRemains ? new MovingState(parts, engine) : engine);
+      done(error, engine && parts && hasRemains ? new MigratingState(parts, engine) : engine);
     });
   }
-  openOldState(database, identity, options, (error, old) => {
+  openLegacyStore(database, identity, options, (error, old) => {
     if (old === undefined || parts === undefined) return done(error, old);
     const isBegun = status === 'importing';
     if (old.durableMeta !== undefined) return done(undefined, moving(parts, old, isBegun));
@@ -45,17 +49,17 @@ export function openStateStore(
   });
 }
 
-function openEmpty(parts: MoveParts, old: OldState, done: StateOpened): void {
-  const { database, identity, move, options } = parts;
+function openEmpty(parts: MigrationParts, old: LegacyStore, done: StateOpened): void {
+  const { database, identity, migration, options } = parts;
   database.files.list((error, files) => {
     if (error !== undefined) return done(error);
     // Files are those of an engine that has lost its head, which `openEngine` reports.
-    const isEngine = move.firstLevel >= CALM_CLUSTER || files.size > 0;
+    const isEngine = migration.firstLevel >= STATE_ENGINE || files.size > 0;
     if (isEngine) openEngine(database, identity, options, done);
     else done(undefined, moving(parts, old, false));
   });
 }
 
-function moving(parts: MoveParts, old: OldState, isBegun: boolean): State {
-  return new MovingState(parts, new StateMove(parts, old, isBegun));
+function moving(parts: MigrationParts, old: LegacyStore, isBegun: boolean): State {
+  return new MigratingState(parts, new Migration(parts, old, isBegun));
 }

@@ -1,6 +1,6 @@
 /**
  * The key-value state with its history, as the rest of the server sees it. The engine (../engine)
- * and the old state (../old-state) implement it.
+ * and the old state (../legacy-store) implement it.
  *
  * `apply` changes only memory. `flush` makes everything that was applied durable, together with the
  * slot that the state has reached. After a crash the state therefore matches a prefix of the log,
@@ -67,10 +67,10 @@ export interface State {
   /** A flush is due when this many times `flushBytes` (replica/limits.ts) are pending. */
   readonly flushFactor: number;
   /** Whether flushes are needed although nothing was applied. */
-  readonly isMoving: boolean;
+  readonly hasPendingWork: boolean;
   readonly flushing: boolean;
   /** Present while this is an old state that moves to the engine at level 4. */
-  readonly move?: MoveStatus | undefined;
+  readonly migration?: MigrationStatus | undefined;
   /** Only the engine has one. */
   readonly reclaimer?: SpaceReclaimer | undefined;
 
@@ -116,14 +116,14 @@ export interface State {
   openScrub(watchScan?: WatchScan): ScrubPass | undefined;
 }
 
-export interface MoveStatus {
+export interface MigrationStatus {
   /** `undefined` until the state has been counted. */
-  readonly needs: Room | undefined;
+  readonly needs: Capacity | undefined;
   /** For an operator: what the move needs, or how far it is. */
   readonly report: string;
 }
 
-export interface Room {
+export interface Capacity {
   readonly diskBytes: number;
   readonly memoryBytes: number;
 }

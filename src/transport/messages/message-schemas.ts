@@ -7,7 +7,7 @@ import { MAX_PARTS, MAX_PROPOSALS } from '../limits.ts';
 import { BALLOT, belongsTo, PROPOSAL, USED_BALLOT } from './proposal-json.ts';
 import {
   COUNT,
-  ROOM_LEVEL,
+  CAPACITY_LEVEL,
   HEX_128,
   integerIn,
   listOf,
@@ -67,9 +67,9 @@ export const MESSAGE = z.discriminatedUnion('type', [
     floor: COUNT,
     version: VERSION,
     suspect: z.boolean(),
-    disk: ROOM_LEVEL,
-    memory: ROOM_LEVEL.exactOptional(),
-    responseMemory: ROOM_LEVEL.exactOptional(),
+    disk: CAPACITY_LEVEL,
+    memory: CAPACITY_LEVEL.exactOptional(),
+    responseMemory: CAPACITY_LEVEL.exactOptional(),
     slowDiskMs: POSITIVE.exactOptional(),
     known: listOf(KNOWN_LOG, MAX_MEMBERS),
   }),

@@ -1,14 +1,14 @@
 /** The requests that ask a replica about itself. They change nothing. */
 import { z } from 'zod';
 import type { Probed } from '../membership-request.ts';
-import { ETCD_URL_PATH, MOVE_ROOM_PATH, PROBE_PATH, REPORT_PATH } from '../routes.ts';
+import { ETCD_URL_PATH, MIGRATION_CAPACITY_PATH, PROBE_PATH, REPORT_PATH } from '../routes.ts';
 import { PROBE_TYPE } from './messages.ts';
 import { REPORT, type Report } from './report-schema.ts';
 import { type RequestKind, requestParser, responseParser } from './request-kind.ts';
 import {
   CLIENT_URL,
   COUNT,
-  ROOM_LEVEL,
+  CAPACITY_LEVEL,
   HEX_128,
   HEX_128_OR_EMPTY,
   variant,
@@ -22,7 +22,7 @@ export interface EtcdUrl {
 
 const ROOM = z.strictObject({ diskBytes: COUNT, memoryBytes: COUNT });
 
-export interface MoveRoom {
+export interface MigrationCapacity {
   readonly room: z.infer<typeof ROOM>;
   /** `null` if the member has not counted its keys, or has moved already. */
   readonly needs: z.infer<typeof ROOM> | null;
@@ -40,7 +40,7 @@ export const PROBE = question<Probed>(
     incarnation: HEX_128,
     version: VERSION,
     clusterId: HEX_128_OR_EMPTY,
-    disk: ROOM_LEVEL,
+    disk: CAPACITY_LEVEL,
     wallMs: COUNT,
   }).transform(withoutType),
 );
@@ -53,8 +53,8 @@ export const ETCD_URL = question<EtcdUrl>(
 );
 
 /** Whether a member can move its state to the engine. Versions before level 4 lack this route. */
-export const MOVE_ROOM = question<MoveRoom>(
-  MOVE_ROOM_PATH,
+export const MIGRATION_CAPACITY = question<MigrationCapacity>(
+  MIGRATION_CAPACITY_PATH,
   'moveRoom',
   variant('moveRoom', { room: ROOM, needs: ROOM.nullable(), stateBytes: COUNT }).transform(
     withoutType,

@@ -59,7 +59,7 @@ export const HEX_128 = z.string().regex(/^[0-9a-f]{32}$/);
 export const HEX_128_OR_EMPTY = HEX_128.or(z.literal(''));
 export const REASON = stringUpTo(MAX_REASON_CHARS);
 export const VERSION = stringUpTo(MAX_VERSION_CHARS);
-export const ROOM_LEVEL = z.enum(['ok', 'low', 'full']);
+export const CAPACITY_LEVEL = z.enum(['ok', 'low', 'full']);
 export const CLIENT_URL = stringUpTo(MAX_URL_CHARS).refine(isClientUrl);
 export const ADDRESS = z.strictObject({
   peerUrl: stringUpTo(MAX_URL_CHARS).refine(isPeerUrl),

@@ -27,7 +27,7 @@ const HEIGHT = 130;
 const MS_PER_S = 1000;
 const TICK_PX = 80;
 /** A cluster that has just started gets a shorter axis, but not shorter than this. */
-const LEAST_S = 60;
+const MIN_S = 60;
 const S_PER_MINUTE = 60;
 /** Of the first and the second line. */
 const COLOURS = ['--link', '--warn'];
@@ -190,7 +190,7 @@ function optionsFor(element: HTMLElement, lines: readonly Line[], unit: string):
 /** uPlot would stretch a single point over days. */
 function timeRangeOf(times: ArrayLike<number>): [number, number] {
   const last = times[times.length - 1] ?? Date.now() / MS_PER_S;
-  return [Math.min(times[0] ?? last, last - LEAST_S), last];
+  return [Math.min(times[0] ?? last, last - MIN_S), last];
 }
 
 function tickTexts(ticks: readonly number[]): string[] {

@@ -14,7 +14,7 @@ const FIRST_WIDTH = 320;
 /** Below this width, the drawing needs all of it. */
 const WIDTH_FOR_NOTES = 620;
 const NOTES_SHARE = 0.36;
-const MOST_NOTES_WIDTH = 300;
+const MAX_NOTES_WIDTH = 300;
 
 export interface LanesProps extends Drawing {
   /** What the drawing shows: the name of the list of events. */
@@ -34,7 +34,7 @@ export function Lanes(props: LanesProps): JSX.Element {
   const frame = useRef<HTMLDivElement>(null);
   const width = useWidth(frame);
   const notes =
-    width < WIDTH_FOR_NOTES ? 0 : Math.min(MOST_NOTES_WIDTH, Math.round(width * NOTES_SHARE));
+    width < WIDTH_FOR_NOTES ? 0 : Math.min(MAX_NOTES_WIDTH, Math.round(width * NOTES_SHARE));
   const layout = useMemo(
     () => layoutOf({ events, lanes }, width - notes),
     [events, lanes, width, notes],

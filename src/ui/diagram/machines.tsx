@@ -57,7 +57,7 @@ export interface Picture {
 
 const TIMER_RADIUS = MACHINE_RADIUS + 5;
 const SLOT_WIDTH = 17;
-const MOST_BOX_WIDTH = 116;
+const MAX_BOX_WIDTH = 116;
 
 /** `children`: the `Packets`, which change more often than the rest. */
 export function Machines(
@@ -136,7 +136,7 @@ function DrawnMachine(props: { readonly machine: Machine; readonly places: Place
   return (
     <g class={`machines-machine machines-${machine.look}`} transform={`translate(${x} ${y})`}>
       {machine.log === undefined ? (
-        <Box machine={machine} width={Math.min(MOST_BOX_WIDTH, WIDTH / inRow - 6)} />
+        <Box machine={machine} width={Math.min(MAX_BOX_WIDTH, WIDTH / inRow - 6)} />
       ) : (
         <>
           <Disc machine={machine} />

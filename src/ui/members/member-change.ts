@@ -9,10 +9,10 @@ import {
 } from '../../client/routes/cluster.ts';
 import { unreachable } from '../../paxos/assert.ts';
 
-const OF_MEMBER = ['lead', 'promote', 'move', 'replace', 'remove'] as const;
-const OF_CLUSTER = ['add', 'quorums', 'level'] as const;
+const MEMBER_CHANGES = ['lead', 'promote', 'move', 'replace', 'remove'] as const;
+const CLUSTER_CHANGES = ['add', 'quorums', 'level'] as const;
 
-export type ChangeType = (typeof OF_MEMBER)[number] | (typeof OF_CLUSTER)[number];
+export type ChangeType = (typeof MEMBER_CHANGES)[number] | (typeof CLUSTER_CHANGES)[number];
 
 export interface Change {
   readonly type: ChangeType;
@@ -40,7 +40,9 @@ export const FIELDS: Readonly<Record<ChangeType, readonly FieldName[]>> = {
 export function changeIn(query: URLSearchParams): Change | undefined {
   const isNamed = (type: ChangeType): boolean => type === query.get('do');
   const replica = query.get('replica') ?? '';
-  const type = /^[1-9]\d{0,4}$/.test(replica) ? OF_MEMBER.find(isNamed) : OF_CLUSTER.find(isNamed);
+  const type = /^[1-9]\d{0,4}$/.test(replica)
+    ? MEMBER_CHANGES.find(isNamed)
+    : CLUSTER_CHANGES.find(isNamed);
   return type === undefined ? undefined : { type, replica: Number(replica) || 0 };
 }
 
@@ -48,7 +50,7 @@ export function changesFor(
   { id, reachable, role }: Member,
   leader: number | null,
 ): readonly ChangeType[] {
-  return OF_MEMBER.filter((type) => {
+  return MEMBER_CHANGES.filter((type) => {
     if (type === 'lead') return role === 'voter' && reachable && id !== leader;
     return type !== 'promote' || role === 'nonVoting';
   });

@@ -1,7 +1,7 @@
 /** Passwords and certificates, with a CA from OpenSSL and the clients for Go and Python. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { makeCertificates } from '../../../src/certificates/trial-certificates.ts';
+import { makeCertificates } from '../../../src/certificates/certificate-issuing.ts';
 import { findProgram, outputOf, runProgram } from './programs.ts';
 import { findPython } from './python.ts';
 import { addressesOf, type Part } from './sandbox.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { makeCertificates } from '../../../src/certificates/trial-certificates.ts';
+import { makeCertificates } from '../../../src/certificates/certificate-issuing.ts';
 import { binaryCodecOf } from '../../../src/etcd/protocol/binary.ts';
 import { grpcPathOf } from '../../../src/etcd/protocol/methods.ts';
 import { findProgram, outputOf } from './programs.ts';

@@ -15,8 +15,8 @@ import { FuzzOwner } from './fuzz-owner.ts';
 import { Rig, shownPairs } from './rig.ts';
 
 /** Owners may add a few frames without DATA while the socket is not read. */
-const MOST_UNSENT_BYTES = HTTP2_LIMITS.unsentBytes + FRAME_BYTES;
-const MOST_ROUNDS = 10_000;
+const MAX_UNSENT_BYTES = HTTP2_LIMITS.unsentBytes + FRAME_BYTES;
+const MAX_ROUNDS = 10_000;
 
 /** Throws if the server does wrong. Returns how the connection has ended. */
 export function fuzz(seed: number): string {
@@ -49,7 +49,7 @@ class Run {
     const readChance = random.pick([0, 0.1, 1]);
     for (let steps = random.pick([10, 100, 500]); steps > 0; steps -= 1) {
       this.#step(readChance);
-      assert(rig.writableLength <= MOST_UNSENT_BYTES, 'unsent bytes have a limit');
+      assert(rig.writableLength <= MAX_UNSENT_BYTES, 'unsent bytes have a limit');
     }
     this.#damageChance = 0;
     const isCut = random.chance(0.1);
@@ -117,7 +117,7 @@ class Run {
       rig.isBusy || (this.#isDamaged ? round < 5 : !client.isAnswered);
       round += 1
     ) {
-      assert(round < MOST_ROUNDS, 'the connection is not stuck');
+      assert(round < MAX_ROUNDS, 'the connection is not stuck');
       for (const request of client.open) client.continueBody(request);
       this.#transmit();
       rig.send();

@@ -61,7 +61,7 @@ const BUGS: readonly Mutant[] = [
 
 /** A bug runs on the engine, unless it is in code that only the legacy store executes. */
 function withStore(mutant: Mutant): Mutant {
-  const isLegacy = mutant.mutations.some(({ file }) => /^storage\/old-state\/[^/]+$/.test(file));
+  const isLegacy = mutant.mutations.some(({ file }) => /^storage\/legacy-store\/[^/]+$/.test(file));
   const store = isLegacy ? ON_OLD_STATE : ON_ENGINE;
   const plan = mutant.plan === undefined ? store : { ...store, ...mutant.plan };
   const { like: seed } = mutant;

@@ -12,7 +12,7 @@ export interface Watch {
   readonly seedMs: number;
 }
 
-const LOOK_MS = 500;
+const POLL_MS = 500;
 const MAX_BYTES = 1536 * 1024 * 1024;
 const parent = process.ppid;
 const { changes, seedMs }: Watch = workerData;
@@ -30,4 +30,4 @@ setInterval(() => {
   const now = Atomics.load(changes, 0);
   if (now !== seen) [seen, sinceUs] = [now, usedUs()];
   if (usedUs() - sinceUs > 1_000 * seedMs) process.kill(process.pid, 'SIGXCPU');
-}, LOOK_MS);
+}, POLL_MS);

@@ -32,7 +32,7 @@ import { checkReadsOverLongLinks } from './liveness/long-links.ts';
 import { checkQuietWrites } from './liveness/quiet-writes.ts';
 import { upgradeAll } from './liveness/final-upgrade.ts';
 import { checkElectionOnSlowDisks } from './liveness/slow-disks.ts';
-import { checkUpkeepEnds } from './liveness/state-upkeep.ts';
+import { checkMaintenanceEnds } from './liveness/state-maintenance.ts';
 import { Partitions } from './faults/partitions.ts';
 import { drawPlan } from './plan/draw-plan.ts';
 import { neededOf, type Plan } from './plan/plan.ts';
@@ -192,7 +192,7 @@ export class World {
     new Liveness(ending).run();
     const bounds = new LivenessBounds(this.#plan);
     if (bounds.canSettle) upgradeAll(ending, bounds.recoveryMs(this.ghost.chosen.size));
-    if (bounds.canSettle) checkUpkeepEnds(ending, bounds.recoveryMs(this.ghost.chosen.size));
+    if (bounds.canSettle) checkMaintenanceEnds(ending, bounds.recoveryMs(this.ghost.chosen.size));
     const isOver =
       checkReadsOverLongLinks(ending) ||
       !bounds.canSettle ||

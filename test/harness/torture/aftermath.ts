@@ -23,7 +23,7 @@ const RECONNECT_MS = 1_000;
 export const SERVICE_BACK_MS = ELECTIONS * ELECTION_MS + RECONNECT_MS;
 
 const POLL_MS = 50;
-const LEAST_PER_MINUTE = 100;
+const MIN_PER_MINUTE = 100;
 
 export interface Equality {
   /** How long it took; `undefined` if longer than the limit. */
@@ -97,7 +97,7 @@ export function checkService(backMs: number | undefined, startedMs: number): Che
 
 /** A run proves nothing if hardly any call was answered. */
 export function checkResponses({ ok }: Counts, minutes: number): Check {
-  const least = Math.ceil(LEAST_PER_MINUTE * minutes);
+  const least = Math.ceil(MIN_PER_MINUTE * minutes);
   const text = `${ok} calls were answered; at least ${least} are needed`;
   const isEnough = ok >= least;
   const result = isEnough ? 'passed' : 'failed';

@@ -3,7 +3,7 @@ import { WatchIndex } from '../../../src/host/watches/watch-index.ts';
 import { type Watch, Watches, type WatchResult } from '../../../src/host/watches/watches.ts';
 import type { Changes, ChangesDone, ChangesQuery } from '../../../src/storage/state/state.ts';
 
-const MOST_TURNS = 1_000;
+const MAX_TURNS = 1_000;
 
 /** A store in which each revision puts `k`, and a scheduler that the test runs turn by turn. */
 class Stage {
@@ -54,7 +54,7 @@ class Stage {
   /** Runs turns until only reads are pending. */
   runTurns(): void {
     for (let turns = 0; this.#deferred.length > 0; turns += 1) {
-      if (turns === MOST_TURNS) throw new Error('the work does not end');
+      if (turns === MAX_TURNS) throw new Error('the work does not end');
       this.runTurn();
     }
   }

@@ -134,7 +134,7 @@ const TOO_MANY_HEADERS = Object.fromEntries(
   Array.from({ length: 101 }, (_, at) => [`f${at}`, 'x']),
 );
 
-const OF_ANY: Readonly<Record<number, ResponseSetup>> = {
+const COMMON_PROBLEMS: Readonly<Record<number, ResponseSetup>> = {
   307: {
     headers: { Prefer: 'redirect' },
     prepare: (replica) => {
@@ -300,7 +300,7 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
     200: {},
     409: { isAnonymous: true },
     // The example would turn off what the second request is to meet.
-    429: { ...OF_ANY[429], body: '{"enabled":true}' },
+    429: { ...COMMON_PROBLEMS[429], body: '{"enabled":true}' },
   },
   createToken: { 201: {}, 409: { prepare: withToken, body: '{"name":"ci","rules":[]}' } },
   changeToken: { 200: { prepare: withToken }, 404: {}, 409: TOO_LOW },
@@ -329,7 +329,7 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
 
 /** Throws if there is no way to provoke the status. */
 export function setupOf({ spec }: Route, status: number): ResponseSetup {
-  const setup = OF_OPERATION[spec.id]?.[status] ?? OF_ANY[status];
+  const setup = OF_OPERATION[spec.id]?.[status] ?? COMMON_PROBLEMS[status];
   if (setup === undefined) throw new Error(`how is ${spec.id} brought to response ${status}?`);
   return setup;
 }

@@ -1,6 +1,6 @@
 /** How a client's command travels: batches at the leader, one forward elsewhere, one answer. */
 import { describe, expect, test } from 'vitest';
-import { OF_WRITES } from '../../../src/replica/batch-timing.ts';
+import { WRITE_BATCHING } from '../../../src/replica/batch-timing.ts';
 import type { Operation } from '../../../src/kv/operation.ts';
 import { bytesInFlight } from '../../../src/paxos/leader.ts';
 import type { Forward } from '../../../src/transport/messages/messages.ts';
@@ -35,7 +35,7 @@ describe('at the leader', () => {
     const beganAtMs = world.time.nowMs();
     world.answered(world.write(world.leader, put('b')));
     const roundTripMs = 5;
-    expect(world.time.nowMs() - beganAtMs).toBeLessThan(OF_WRITES.gatherMs + roundTripMs);
+    expect(world.time.nowMs() - beganAtMs).toBeLessThan(WRITE_BATCHING.gatherMs + roundTripMs);
   });
 
   test('a command that is longer than `slotBytes` gets a slot of its own', () => {

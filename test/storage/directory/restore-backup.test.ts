@@ -13,7 +13,7 @@ import {
   isCurrentItem,
   sealItem,
   supersededKey,
-} from '../../../src/storage/old-state/state-records.ts';
+} from '../../../src/storage/legacy-store/state-records.ts';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
 import { engineStatus } from '../../../src/storage/engine/open-engine.ts';
 import { folder, withDirectory } from '../../recovery/directories.ts';

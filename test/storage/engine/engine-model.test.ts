@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Entry } from '../../../src/storage/database/database.ts';
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
 import { importEntry } from '../../../src/storage/engine/engine-stream.ts';
-import { readHead } from '../../../src/storage/engine/head.ts';
+import { readManifest } from '../../../src/storage/engine/manifest.ts';
 import { openEngine } from '../../../src/storage/engine/open-engine.ts';
 import { parseMeta } from '../../../src/storage/state/state-meta.ts';
 import { page } from '../calls.ts';
@@ -17,7 +17,7 @@ const options = fc.record({
   joinedWrites: fc.constantFrom(0, 2, 100),
   segmentBytes: fc.constantFrom(1, 300, 4000),
   checkpointBytes: fc.constantFrom(1, 500, 100_000),
-  markBytes: fc.constantFrom(1, 200, 100_000),
+  spanBytes: fc.constantFrom(1, 200, 100_000),
   workBytes: fc.constantFrom(1, 300, 100_000),
   pageEntries: fc.constantFrom(2, 3, 100),
 });
@@ -43,11 +43,11 @@ test('the engine agrees with a plain model while it flushes, cleans and loses po
         });
       },
       inspect(database) {
-        const { checkpoint, segments = [] } = readHead(database) ?? {};
+        const { checkpoint, segments = [] } = readManifest(database) ?? {};
         const named = segments.reduce((sum, { length }) => sum + length, checkpoint?.bytes ?? 0);
         const there = [...database.files.sizes.values()].reduce((sum, bytes) => sum + bytes, 0);
         reached.checkpoints += Number((checkpoint?.bytes ?? 0) > 0);
-        reached.removals += Number((segments[0]?.place ?? 0) > 0);
+        reached.removals += Number((segments[0]?.offset ?? 0) > 0);
         reached.tornEnds += Number(there > named);
       },
     });

@@ -2,7 +2,7 @@ import { describe, expect, it, type MockInstance, onTestFinished, vi } from 'vit
 import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
 import { DamagedStateError } from '../../../src/storage/database/storage-error.ts';
 import { Contents } from '../../../src/storage/engine/contents.ts';
-import { HEAD_KEY } from '../../../src/storage/engine/head.ts';
+import { MANIFEST_KEY } from '../../../src/storage/engine/manifest.ts';
 import {
   discardEngine,
   engineStatus,
@@ -18,7 +18,7 @@ import { IDENTITY, textOf } from '../records.ts';
 import { called, open, scrub, settle, write } from './engines.ts';
 
 const ALL = { start: '', end: undefined };
-const SMALL = { segmentBytes: 8192, checkpointBytes: 4096, workBytes: 2048, markBytes: 256 };
+const SMALL = { segmentBytes: 8192, checkpointBytes: 4096, workBytes: 2048, spanBytes: 256 };
 
 function diskBytes(database: MemoryDatabase): number {
   return [...database.files.sizes.values()].reduce((sum, bytes) => sum + bytes, 0);
@@ -109,7 +109,7 @@ describe('what the engine reads', () => {
   });
 });
 
-describe('upkeep', () => {
+describe('maintenance', () => {
   it('keeps disk and memory level under endless overwrites and deletions', async () => {
     const database = new MemoryDatabase();
     const store = await open(database, { ...SMALL, historyRevisions: 50 });
@@ -278,7 +278,7 @@ describe('damage', () => {
     await open(database);
     await writeRecords(database, [{ key: Buffer.from('f\0\0\0\0\0\0\0\0') }]);
     await expect(open(database)).rejects.toThrow(/marks/);
-    await writeRecords(database, [{ key: HEAD_KEY }]);
+    await writeRecords(database, [{ key: MANIFEST_KEY }]);
     await expect(open(database)).rejects.toThrow(/head: it is missing/);
   });
 });

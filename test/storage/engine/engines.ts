@@ -39,11 +39,11 @@ export function write(store: State, texts: Record<string, string | undefined>): 
   store.apply({ slot, timeMs: store.timeMs + 1, revisions: [{ revision, writes }] });
 }
 
-/** Flushes until no upkeep is left. */
+/** Flushes until no maintenance is left. */
 export async function settle(store: State): Promise<void> {
   await flush(store);
   do await flush(store);
-  while (store.isMoving);
+  while (store.hasPendingWork);
 }
 
 export function readWhole(

@@ -68,7 +68,7 @@ class Volume {
     for (const endMs = this.#nowMs + ms; this.#nowMs < endMs; this.#nowMs += TICK_MS) {
       const cut = store.reclaimer.tick(this.#nowMs, shortage);
       if (cut !== undefined) this.cuts.push(cut);
-      if (store.isMoving || store.durablyApplied < store.appliedUpTo) await flush(store);
+      if (store.hasPendingWork || store.durablyApplied < store.appliedUpTo) await flush(store);
     }
   }
 
@@ -89,7 +89,7 @@ describe('on a full disk', () => {
     expect(freedShare()).toBeGreaterThan(0.75);
     expect(volume.minFreeBytes).toBeGreaterThan(130_000);
     expect(volume.cuts).toEqual([{ cause: 'disk', oldestRevision: KEYS + 1 }]);
-    expect(volume.store.isMoving).toBe(false);
+    expect(volume.store.hasPendingWork).toBe(false);
     expect((await open(volume.database)).hash).toBe(volume.store.hash);
   });
 
@@ -100,7 +100,7 @@ describe('on a full disk', () => {
     const freedShare = volume.deleteTenants(11);
     await volume.run(60_000, SEVERE);
     expect(volume.minFreeBytes).toBeGreaterThan(200_000);
-    expect(volume.store.isMoving).toBe(false);
+    expect(volume.store.hasPendingWork).toBe(false);
     view?.close();
     await volume.run(60_000, SEVERE);
     expect(freedShare()).toBeGreaterThan(0.75);
@@ -112,7 +112,7 @@ describe('on a full disk', () => {
     await flush(volume.store);
     volume.capacityBytes = volume.usedBytes + 1_000;
     await volume.run(10_000, SEVERE);
-    expect([volume.freeBytes, volume.store.isMoving]).toEqual([1_000, false]);
+    expect([volume.freeBytes, volume.store.hasPendingWork]).toEqual([1_000, false]);
     expect(await volume.defragment()).toEqual(['diskFull']);
     volume.capacityBytes += 200_000;
     await volume.run(60_000, SEVERE);
@@ -133,7 +133,7 @@ describe('on a full disk', () => {
     expect(hasCheckpoint()).toBe(true);
     volume.capacityBytes = volume.usedBytes;
     await volume.run(TICK_MS);
-    expect([hasCheckpoint(), store.isMoving]).toEqual([false, false]);
+    expect([hasCheckpoint(), store.hasPendingWork]).toEqual([false, false]);
   });
 
   it('keeps a history that takes no space, and the newest changes of any', async () => {

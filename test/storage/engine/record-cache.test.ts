@@ -3,20 +3,20 @@ import { expect, test } from 'vitest';
 import { bufferSizesOf } from '../../../src/config/memory-limit.ts';
 import { RecordCache } from '../../../src/storage/engine/record-cache.ts';
 
-const recordAt = (place: number, length: number) => Buffer.alloc(length, `${place};`);
+const recordAt = (offset: number, length: number) => Buffer.alloc(length, `${offset};`);
 
 test('gives the bytes that were added at a place, or nothing', () => {
   const adds = array(tuple(nat(7), integer({ min: 1, max: 260 })), { size: 'large' });
   const isExact = property(adds, (all) => {
     const cache = new RecordCache(1024);
     const newest = new Map<number, number>();
-    const spans = all.map(([key, length], place) => {
-      cache.add(place, recordAt(place, length), newest.get(key));
-      newest.set(key, place);
-      return { place, length };
+    const spans = all.map(([key, length], offset) => {
+      cache.add(offset, recordAt(offset, length), newest.get(key));
+      newest.set(key, offset);
+      return { offset, length };
     });
     for (const span of spans) {
-      const bytes = recordAt(span.place, span.length);
+      const bytes = recordAt(span.offset, span.length);
       expect(cache.peek(span) ?? bytes).toEqual(bytes);
     }
   });
@@ -32,8 +32,8 @@ test('the smallest default cache holds the largest default value', () => {
 test('overwriting one key pushes no other out', () => {
   const cache = new RecordCache(4096);
   cache.add(0, recordAt(0, 100));
-  for (let place = 1; place < 1_000; place += 1) {
-    cache.add(place, recordAt(place, 100 + (place % 9)), place === 1 ? undefined : place - 1);
+  for (let offset = 1; offset < 1_000; offset += 1) {
+    cache.add(offset, recordAt(offset, 100 + (offset % 9)), offset === 1 ? undefined : offset - 1);
   }
-  expect([0, 998, 999].map((place) => cache.has(place))).toEqual([true, false, true]);
+  expect([0, 998, 999].map((offset) => cache.has(offset))).toEqual([true, false, true]);
 });

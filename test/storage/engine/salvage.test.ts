@@ -1,7 +1,7 @@
 /** What is left of an engine after each kind of damage. */
 import { describe, expect, test } from 'vitest';
 import { checkpointName } from '../../../src/storage/engine/checkpoint.ts';
-import { readHead } from '../../../src/storage/engine/head.ts';
+import { readManifest } from '../../../src/storage/engine/manifest.ts';
 import type { EngineOptions } from '../../../src/storage/engine/open-engine.ts';
 import { salvageEngine } from '../../../src/storage/engine/salvage.ts';
 import { segmentName } from '../../../src/storage/engine/segments.ts';
@@ -29,15 +29,15 @@ async function written(options: EngineOptions) {
     for (const number of NUMBERS) await apply((at) => put(`k${number}`, `${age} ${number}`, at));
   }
   await apply((revision) => ({ revision, writes: [{ key: 'gone', item: undefined }] }));
-  const head = readHead(database);
-  if (head === undefined) throw new Error('no head');
+  const manifest = readManifest(database);
+  if (manifest === undefined) throw new Error('no head');
   const salvaged = () => {
     const leftOut: string[] = [];
-    const items = [...salvageEngine(database, head, (text) => leftOut.push(text))].flat();
+    const items = [...salvageEngine(database, manifest, (text) => leftOut.push(text))].flat();
     const values = Object.fromEntries(items.map(({ item, key }) => [key, textOf(item.value)]));
     return { values, leftOut };
   };
-  return { database, head, salvaged };
+  return { database, manifest, salvaged };
 }
 
 describe('a salvage', () => {
@@ -56,9 +56,9 @@ describe('a salvage', () => {
   });
 
   test('goes on after any flipped bit, and loses or reverts at most one key', async () => {
-    const { database, head, salvaged } = await written({});
-    const name = segmentName({ place: 0 });
-    const bytes = Buffer.from(database.files.readNow({ name, position: 0, length: head.end }));
+    const { database, manifest, salvaged } = await written({});
+    const name = segmentName({ offset: 0 });
+    const bytes = Buffer.from(database.files.readNow({ name, position: 0, length: manifest.end }));
     for (let at = bytes.indexOf('new 14'); at < bytes.indexOf('new 16'); at += 1) {
       database.files.damage(name, at, Buffer.of((bytes[at] ?? 0) ^ (1 << (at % 8))));
       const { leftOut, values } = salvaged();
@@ -69,15 +69,15 @@ describe('a salvage', () => {
   });
 
   test('names the keys of a missing segment, if the checkpoint has them', async () => {
-    const { database, head, salvaged } = await written({});
-    expect(head.checkpoint.bytes).toBe(0);
-    await new Promise((done) => database.files.remove(segmentName({ place: 0 }), done));
-    const unknown = `the records from byte 0 to ${head.end} of the file 00000000000000.segment`;
+    const { database, manifest, salvaged } = await written({});
+    expect(manifest.checkpoint.bytes).toBe(0);
+    await new Promise((done) => database.files.remove(segmentName({ offset: 0 }), done));
+    const unknown = `the records from byte 0 to ${manifest.end} of the file 00000000000000.segment`;
     expect(salvaged()).toEqual({ values: {}, leftOut: [unknown] });
 
     const other = await written(WITH_CHECKPOINT);
-    const { checkpoint, segments } = other.head;
-    const lost = segments.findLast(({ length, place }) => place + length <= checkpoint.from);
+    const { checkpoint, segments } = other.manifest;
+    const lost = segments.findLast(({ length, offset }) => offset + length <= checkpoint.from);
     if (lost === undefined) throw new Error('no segment before the checkpoint');
     await new Promise((done) => other.database.files.remove(segmentName(lost), done));
     const { leftOut, values } = other.salvaged();
@@ -87,8 +87,8 @@ describe('a salvage', () => {
   });
 
   test('reads all segments if the checkpoint is damaged, and says what that may do', async () => {
-    const { database, head, salvaged } = await written(WITH_CHECKPOINT);
-    database.files.damage(checkpointName(head.checkpoint), 40, Buffer.alloc(8, 0xff));
+    const { database, manifest, salvaged } = await written(WITH_CHECKPOINT);
+    database.files.damage(checkpointName(manifest.checkpoint), 40, Buffer.alloc(8, 0xff));
     const leftOut = [expect.stringContaining('keys that were deleted earlier may be back')];
     expect(salvaged()).toEqual({ values: ALL, leftOut });
   });

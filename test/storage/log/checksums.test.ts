@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import xxhash from 'xxhash-wasm';
-import { CALM_CLUSTER, type Level } from '../../../src/paxos/cluster-level.ts';
+import { XXH64_CHECKSUMS, type Level } from '../../../src/paxos/cluster-level.ts';
 import { DamagedRecordError } from '../../../src/storage/database/storage-error.ts';
 import { type LogEvidence, readLogEvidence } from '../../../src/storage/log/log-evidence.ts';
 import { encodeAccepted, LogSeal, slotKey } from '../../../src/storage/log/log-records.ts';
@@ -25,17 +25,17 @@ function coveredBy(record: Buffer): Buffer {
 }
 
 it('is SHA-256 below level 4, as the releases expect', () => {
-  const record = recordAt(CALM_CLUSTER - 1);
+  const record = recordAt(XXH64_CHECKSUMS - 1);
   expect(record.toString('hex', 0, 16)).toBe(hash('sha256', coveredBy(record)).slice(0, 32));
 });
 
 it('is XXH64 from level 4 on', async () => {
-  const record = recordAt(CALM_CLUSTER);
+  const record = recordAt(XXH64_CHECKSUMS);
   expect(record.readBigUInt64LE()).toBe((await xxhash()).h64Raw(coveredBy(record)));
   expect(record.toString('latin1', 8, 16)).toBe('by xxh64');
 });
 
-describe.each([CALM_CLUSTER - 1, CALM_CLUSTER])('at level %i', (level) => {
+describe.each([XXH64_CHECKSUMS - 1, XXH64_CHECKSUMS])('at level %i', (level) => {
   it('finds each flipped bit, another key and another owner', () => {
     const [seal, record] = [new LogSeal(IDENTITY), recordAt(level)];
     expect(seal.check(KEY, record, 'it')).toEqual(record);

@@ -23,7 +23,7 @@ interface CopiedLease {
 }
 
 const AT_ONCE = 32;
-const LOOK_MS = 200;
+const POLL_MS = 200;
 const HALF = 2n ** 52n;
 
 /**
@@ -124,7 +124,7 @@ export class CopiedLeases {
         ({ renewedAtMs = nowMs, ttlMs }) => nowMs - renewedAtMs > ttlMs / 3,
       );
       await forEach(due, (lease) => this.#renew(lease));
-      await pause(LOOK_MS, undefined, { signal }).catch(() => undefined);
+      await pause(POLL_MS, undefined, { signal }).catch(() => undefined);
     }
   }
 

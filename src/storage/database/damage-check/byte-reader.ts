@@ -1,7 +1,7 @@
 /** Reads numbers and strings from LevelDB's files, one after the other. */
 const VARINT_BITS = 7;
 const VARINT_LIMIT = 2 ** VARINT_BITS;
-const MOST_VARINT_BYTES = 10;
+const MAX_VARINT_BYTES = 10;
 
 /** The bytes are not in LevelDB's format. */
 export class FormatError extends Error {}
@@ -29,7 +29,7 @@ export class ByteReader {
   varint(): number {
     let value = 0;
     let weight = 1;
-    for (let count = 0; count < MOST_VARINT_BYTES; count += 1) {
+    for (let count = 0; count < MAX_VARINT_BYTES; count += 1) {
       const byte = this.#bytes[this.#at];
       if (byte === undefined || this.#at >= this.#end) throw new FormatError('a truncated number');
       this.#at += 1;

@@ -5,7 +5,7 @@
 import { ByteReader, FormatError } from './byte-reader.ts';
 
 /** Only index blocks are decompressed here, and LevelDB's tables have 2 MiB. */
-const MOST_BYTES = 256 * 1024 * 1024;
+const MAX_BYTES = 256 * 1024 * 1024;
 /** The length of a longer literal follows in one to four bytes of its own. */
 const LONGEST_SHORT_LITERAL = 60;
 
@@ -13,7 +13,7 @@ const LONGEST_SHORT_LITERAL = 60;
 export function decompressSnappy(bytes: Buffer): Buffer {
   const reader = new ByteReader(bytes);
   const length = reader.varint();
-  if (length > MOST_BYTES) throw new FormatError(`a block of ${length} bytes`);
+  if (length > MAX_BYTES) throw new FormatError(`a block of ${length} bytes`);
   const output = Buffer.alloc(length);
   let at = 0;
   while (!reader.isAtEnd) {

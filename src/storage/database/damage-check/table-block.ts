@@ -15,7 +15,7 @@ export interface BlockEntry {
 
 const WORD_BYTES = 4;
 const KEY_TRAILER_BYTES = 8;
-const MOST_TYPE = 1;
+const MAX_TYPE = 1;
 
 /** The entries in stored order. Throws a `FormatError` if LevelDB could not read the block. */
 export function entriesOf(block: Buffer): readonly BlockEntry[] {
@@ -64,7 +64,7 @@ export function areInOrder(keys: readonly Buffer[]): boolean {
 
 function isKey(key: Buffer): boolean {
   return (
-    key.length >= KEY_TRAILER_BYTES && key.readUInt8(key.length - KEY_TRAILER_BYTES) <= MOST_TYPE
+    key.length >= KEY_TRAILER_BYTES && key.readUInt8(key.length - KEY_TRAILER_BYTES) <= MAX_TYPE
   );
 }
 

@@ -50,10 +50,10 @@ export class EntryCodec {
     const digestLow = this.#view.getInt32(this.#at, true);
     const digestHigh = this.#view.getInt32(this.#at + HALF_DIGEST_BYTES, true);
     this.#at += 2 * HALF_DIGEST_BYTES;
-    const place = this.#readNumber();
+    const offset = this.#readNumber();
     const valueBytes = this.#readNumber();
     return {
-      place,
+      offset,
       length: valueBytes + this.#readNumber(),
       valueBytes,
       revision,
@@ -78,7 +78,7 @@ export class EntryCodec {
     this.#view.setInt32(this.#at, entry.digestLow, true);
     this.#view.setInt32(this.#at + HALF_DIGEST_BYTES, entry.digestHigh, true);
     this.#at += 2 * HALF_DIGEST_BYTES;
-    this.#writeNumber(entry.place);
+    this.#writeNumber(entry.offset);
     this.#writeNumber(entry.valueBytes);
     this.#writeNumber(entry.length - entry.valueBytes);
     this.#writeNumber(entry.createRevision);
@@ -87,7 +87,7 @@ export class EntryCodec {
       this.#writeNumber(lifetime.type === 'lease' ? lifetime.lease : lifetime.untilMs);
     }
     for (const jump of jumps) {
-      this.#writeNumber(jump.place);
+      this.#writeNumber(jump.offset);
       this.#writeNumber(jump.length);
       this.#writeNumber(jump.revision);
       this.#writeNumber(jump.level);
@@ -104,7 +104,7 @@ export class EntryCodec {
     const jumps: Jump[] = [];
     while (jumps.length < count) {
       jumps.push({
-        place: this.#readNumber(),
+        offset: this.#readNumber(),
         length: this.#readNumber(),
         revision: this.#readNumber(),
         level: this.#readNumber(),

@@ -5,7 +5,7 @@ export const MAX_JUMPS = 8;
 
 /** Points to an older record of the same key, so that an old revision is found in few reads. */
 export interface Jump {
-  readonly place: number;
+  readonly offset: number;
   readonly length: number;
   readonly revision: number;
   readonly level: number;
@@ -14,7 +14,7 @@ export interface Jump {
 /** All numbers but the digest are whole, from 0 to 2^53 - 1. */
 export interface IndexEntry {
   /** Where the key's latest record is. */
-  readonly place: number;
+  readonly offset: number;
   /** Of the record. At least `valueBytes`. */
   readonly length: number;
   readonly valueBytes: number;

@@ -253,10 +253,10 @@ export class KeyIndex {
     if (root === undefined) return;
     walk(root, bounds, filter, (leaf, first, end) => {
       const prefix = leaf.prefix();
-      const head = prefix === '' ? undefined : untagged(prefix);
+      const manifest = prefix === '' ? undefined : untagged(prefix);
       for (let i = first; i < end; i += 1) {
         if (!filter.wants(leaf, i)) continue;
-        const key = head === undefined ? leaf.key(i) : head + leaf.suffix(i);
+        const key = manifest === undefined ? leaf.key(i) : manifest + leaf.suffix(i);
         if (!visit(key, leaf.entry(i))) return false;
       }
       return true;

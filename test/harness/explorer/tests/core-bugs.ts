@@ -37,7 +37,7 @@ export const CORE_BUGS: readonly CoreBug[] = [
     mutations: [
       {
         file: 'paxos/acceptor.ts',
-        find: '  promise(turn, ballot);\n  if (slot > core.learner.appliedUpTo)',
+        find: '  promise(context, ballot);\n  if (slot > core.learner.appliedUpTo)',
         replace: '  if (slot > core.learner.appliedUpTo)',
       },
     ],
@@ -167,8 +167,8 @@ export const CORE_BUGS: readonly CoreBug[] = [
     mutations: [
       {
         file: 'paxos/campaign.ts',
-        find: 'sendAfter(turn, core.acceptor.promisedWrite, peer, message);',
-        replace: 'sendAfter(turn, 0, peer, message);',
+        find: 'sendAfter(context, core.acceptor.promisedWrite, peer, message);',
+        replace: 'sendAfter(context, 0, peer, message);',
       },
     ],
   },
@@ -180,8 +180,8 @@ export const CORE_BUGS: readonly CoreBug[] = [
     mutations: [
       {
         file: 'paxos/acceptor.ts',
-        find: 'sendAfter(turn, core.writes, to, answer);',
-        replace: 'sendAfter(turn, 0, to, answer);',
+        find: 'sendAfter(context, core.writes, to, answer);',
+        replace: 'sendAfter(context, 0, to, answer);',
       },
     ],
   },
@@ -193,8 +193,8 @@ export const CORE_BUGS: readonly CoreBug[] = [
     mutations: [
       {
         file: 'paxos/voting.ts',
-        find: "sendAfter(turn, core.writes, from, { type: 'accepted', epoch, ballot, slot });",
-        replace: "sendAfter(turn, 0, from, { type: 'accepted', epoch, ballot, slot });",
+        find: "sendAfter(context, core.writes, from, { type: 'accepted', epoch, ballot, slot });",
+        replace: "sendAfter(context, 0, from, { type: 'accepted', epoch, ballot, slot });",
       },
     ],
   },
@@ -275,10 +275,10 @@ export const CORE_BUGS: readonly CoreBug[] = [
     mutations: [
       {
         file: 'paxos/leader.ts',
-        find: '  entry.chosen = true;\n  advanceLeader(turn, role);',
+        find: '  entry.chosen = true;\n  advanceLeader(context, role);',
         replace: `  entry.chosen = true;
-  turn.effects.push({ type: 'chosen', slot: message.slot, command: entry.command });
-  advanceLeader(turn, role);`,
+  context.effects.push({ type: 'chosen', slot: message.slot, command: entry.command });
+  advanceLeader(context, role);`,
       },
     ],
   },
@@ -303,8 +303,8 @@ export const CORE_BUGS: readonly CoreBug[] = [
     mutations: [
       {
         file: 'paxos/leader.ts',
-        find: '  sendAfter(turn, core.writes, core.self, vote);',
-        replace: '  sendNow(turn, core.self, vote);',
+        find: '  sendAfter(context, core.writes, core.self, vote);',
+        replace: '  sendNow(context, core.self, vote);',
       },
     ],
   },

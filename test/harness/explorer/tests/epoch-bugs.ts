@@ -81,8 +81,8 @@ export const EPOCH_BUGS: readonly CoreBug[] = [
     mutations: [
       {
         file: 'paxos/leader.ts',
-        find: 'if (role.stop === undefined) proposeCommand(turn, role, noop(turn, ballot));',
-        replace: 'proposeCommand(turn, role, noop(turn, ballot));',
+        find: 'if (role.stop === undefined) proposeCommand(context, role, noop(context, ballot));',
+        replace: 'proposeCommand(context, role, noop(context, ballot));',
       },
     ],
   },

@@ -18,7 +18,7 @@ export const BALLOTS: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/acceptor.ts',
-        find: '  promise(turn, ballot);\n  if (slot > core.learner.appliedUpTo)',
+        find: '  promise(context, ballot);\n  if (slot > core.learner.appliedUpTo)',
         replace: '  if (slot > core.learner.appliedUpTo)',
       },
     ],

@@ -35,7 +35,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/cluster-time.ts',
-        find: 'atMs: turn.nowMs',
+        find: 'atMs: context.nowMs',
         replace: 'atMs: 0',
       },
     ],
@@ -196,7 +196,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     expected: ['I23'],
     mutations: [
       {
-        file: 'storage/old-state/change-list.ts',
+        file: 'storage/legacy-store/change-list.ts',
         find: '(isExpired ? EXPIRES : 0)',
         replace: '0 * Number(isExpired)',
       },

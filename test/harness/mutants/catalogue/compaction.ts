@@ -73,12 +73,12 @@ export const COMPACTION: readonly Mutant[] = [
     expected: ['I13', 'I18', 'meta record', 'I12'],
     mutations: [
       {
-        file: 'storage/old-state/staged-records.ts',
+        file: 'storage/legacy-store/staged-records.ts',
         find: 'this.#database.write(writes, { sync: true }, done);',
         replace: 'this.#database.write(writes, { sync: false }, done);',
       },
       {
-        file: 'storage/old-state/staged-records.ts',
+        file: 'storage/legacy-store/staged-records.ts',
         find: 'this.#database.write(last, { sync: true },',
         replace: 'this.#database.write(last, { sync: false },',
       },
@@ -181,17 +181,17 @@ export const COMPACTION: readonly Mutant[] = [
     expected: ['I12', 'I13', 'I18', 'L1', 'L5'],
     mutations: [
       {
-        file: 'storage/old-state/revision-view.ts',
+        file: 'storage/legacy-store/revision-view.ts',
         find: '    if (supersededAt <= this.revision) return',
         replace: '    if (supersededAt !== CURRENT) return',
       },
       {
-        file: 'storage/old-state/revision-view.ts',
+        file: 'storage/legacy-store/revision-view.ts',
         find: 'const isThere = decodeValue(value).revision <= this.revision;',
         replace: 'const isThere = decodeValue(value).revision > 0;',
       },
       {
-        file: 'storage/old-state/staged-records.ts',
+        file: 'storage/legacy-store/staged-records.ts',
         find: 'const isWhole = isSameTotal(found, totals) && sum.hex === meta.contentSum;',
         replace: 'const isWhole = isSameTotal(found, totals);',
       },
@@ -291,12 +291,12 @@ export const COMPACTION: readonly Mutant[] = [
         replace: '        if (!META_KEY.equals(key)) void value;\n',
       },
       {
-        file: 'storage/old-state/staged-records.ts',
+        file: 'storage/legacy-store/staged-records.ts',
         find: '      checkStateRecord(entry);\n',
         replace: '',
       },
       {
-        file: 'storage/old-state/staged-records.ts',
+        file: 'storage/legacy-store/staged-records.ts',
         find: 'const isWhole = isSameTotal(found, totals) && sum.hex === meta.contentSum;',
         replace: 'const isWhole = isSameTotal(found, totals);',
       },
@@ -310,12 +310,12 @@ export const COMPACTION: readonly Mutant[] = [
     expected: ['I12', 'I15', 'I21', 'L5', 'unknown format'],
     mutations: [
       {
-        file: 'storage/old-state/revision-view.ts',
+        file: 'storage/legacy-store/revision-view.ts',
         find: '    checkStateRecord([recordKey, value]);\n    if (supersededAt',
         replace: '    if (supersededAt',
       },
       {
-        file: 'storage/old-state/item-reader.ts',
+        file: 'storage/legacy-store/item-reader.ts',
         find: '  if (candidate !== undefined) checkItem(currentKey(key), key, candidate.value);\n',
         replace: '  void [checkItem, currentKey, key];\n',
       },

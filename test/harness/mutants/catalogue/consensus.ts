@@ -12,8 +12,8 @@ export const CONSENSUS: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/acceptor.ts',
-        find: 'sendAfter(turn, core.writes, to, answer);',
-        replace: 'sendAfter(turn, core.acceptor.promisedWrite, to, answer);',
+        find: 'sendAfter(context, core.writes, to, answer);',
+        replace: 'sendAfter(context, core.acceptor.promisedWrite, to, answer);',
       },
     ],
     hints: [21],
@@ -41,8 +41,8 @@ export const CONSENSUS: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/leader.ts',
-        find: 'sendAfter(turn, core.writes, core.self, vote);',
-        replace: 'sendAfter(turn, 0, core.self, vote);',
+        find: 'sendAfter(context, core.writes, core.self, vote);',
+        replace: 'sendAfter(context, 0, core.self, vote);',
       },
     ],
     hints: [1],
@@ -56,7 +56,7 @@ export const CONSENSUS: readonly Mutant[] = [
       {
         file: 'paxos/leader.ts',
         find: '    command: entry.command,\n    chosenUpTo: core.learner.chosenUpTo,',
-        replace: `    command: { ...entry.command, timeMs: clusterTimeMs(turn) },
+        replace: `    command: { ...entry.command, timeMs: clusterTimeMs(context) },
     chosenUpTo: core.learner.chosenUpTo,`,
       },
     ],
@@ -104,11 +104,11 @@ export const CONSENSUS: readonly Mutant[] = [
       {
         file: 'paxos/voting.ts',
         find: `  if (isHigher(core.acceptor.promised, message.ballot)) {
-    reject(turn, from, message.ballot);
+    reject(context, from, message.ballot);
     return;
   }
-  yieldTo(turn, message.ballot);
-  hearBallot(turn, message.ballot, true, false);
+  yieldTo(context, message.ballot);
+  hearBallot(context, message.ballot, true, false);
   if (hasOpenStop`,
         replace: '  if (hasOpenStop',
       },
@@ -182,8 +182,8 @@ export const CONSENSUS: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/leader.ts',
-        find: 'inherited.get(role.nextSlot)?.command ?? noop(turn, ballot)',
-        replace: 'inherited.get(role.nextSlot - 1)?.command ?? noop(turn, ballot)',
+        find: 'inherited.get(role.nextSlot)?.command ?? noop(context, ballot)',
+        replace: 'inherited.get(role.nextSlot - 1)?.command ?? noop(context, ballot)',
       },
     ],
     hints: [7],

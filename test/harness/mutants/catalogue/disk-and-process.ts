@@ -74,7 +74,7 @@ ${APPENDED}
     expected: ['I12', 'I14', 'I15', 'I16', 'malformed'],
     mutations: [
       {
-        file: 'storage/old-state/item-cache.ts',
+        file: 'storage/legacy-store/item-cache.ts',
         find: "asBuffer(stored).toString('latin1')",
         replace: "Buffer.from(asBuffer(stored).toString()).toString('latin1', 0, stored.length)",
       },

@@ -30,8 +30,8 @@ export const DURABILITY: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/campaign.ts',
-        find: 'sendAfter(turn, core.acceptor.promisedWrite, peer, message);',
-        replace: 'sendAfter(turn, 0, peer, message);',
+        find: 'sendAfter(context, core.acceptor.promisedWrite, peer, message);',
+        replace: 'sendAfter(context, 0, peer, message);',
       },
     ],
     hints: [1],
@@ -44,8 +44,8 @@ export const DURABILITY: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/acceptor.ts',
-        find: 'sendAfter(turn, core.writes, to, answer);',
-        replace: 'sendAfter(turn, 0, to, answer);',
+        find: 'sendAfter(context, core.writes, to, answer);',
+        replace: 'sendAfter(context, 0, to, answer);',
       },
     ],
     hints: [1],
@@ -101,7 +101,7 @@ ${SYNCED_WRITE}
     mutations: [
       {
         file: 'paxos/acceptor.ts',
-        find: '  promise(turn, ballot);\n  if (slot > core.learner.appliedUpTo)',
+        find: '  promise(context, ballot);\n  if (slot > core.learner.appliedUpTo)',
         replace: '  acceptor.promised = ballot;\n  if (slot > core.learner.appliedUpTo)',
       },
     ],

@@ -7,7 +7,7 @@ import { ALL_HISTORY, UNBOUNDED } from '../../simulator/plan/replica-limits.ts';
 import { OLD_STATE } from '../../simulator/plan/state-worlds.ts';
 import type { Mutant } from '../mutant.ts';
 
-/** Many writes, a short history, small segments, and crashes in the middle of the upkeep. */
+/** Many writes, a short history, small segments, and crashes in the middle of the maintenance. */
 const BUSY = {
   keepsOldState: false,
   engine: { ...OLD_STATE.engine, segmentBytes: 300, checkpointBytes: 600, cacheBytes: 1 },
@@ -89,7 +89,7 @@ export const ENGINE: readonly Mutant[] = [
         file: 'storage/engine/contents.ts',
         find: '    if (before === undefined) this.appended.bytes += record.length;',
         replace: `    if (before === undefined) return void (this.appended.bytes += record.length);
-    const segment = this.segments.holding(record.place);
+    const segment = this.segments.holding(record.offset);
     segment.lastRevision = Math.max(...this.segments.all.map((one) => one.lastRevision));
     this.history.add({ ...record, revision: segment.lastRevision }, segment, 0, 0);`,
       },
@@ -118,8 +118,8 @@ export const ENGINE: readonly Mutant[] = [
         file: 'storage/engine/open-engine.ts',
         find: 'index.set(record.key, entryOf(record));',
         replace: `{
-    const { place = Number.POSITIVE_INFINITY } = index.get(record.key) ?? {};
-    if (place >= checkpoint.from) index.set(record.key, entryOf(record));
+    const { offset = Number.POSITIVE_INFINITY } = index.get(record.key) ?? {};
+    if (offset >= checkpoint.from) index.set(record.key, entryOf(record));
   };`,
       },
     ],
@@ -134,7 +134,7 @@ export const ENGINE: readonly Mutant[] = [
     mutations: [
       {
         file: 'storage/engine/cleaner.ts',
-        find: 'this.#contents.index.get(key)?.place !== place) return;',
+        find: 'this.#contents.index.get(key)?.offset !== offset) return;',
         replace: 'this.#contents.index.get(key)?.isDeleted !== false) return;',
       },
     ],
@@ -149,13 +149,13 @@ export const ENGINE: readonly Mutant[] = [
     mutations: [
       {
         file: 'storage/engine/open-engine.ts',
-        find: '  const head = stored ?? emptyHead(identity, options.source);',
-        replace: `  const known = stored ?? emptyHead(identity, options.source);
+        find: '  const manifest = stored ?? emptyManifest(identity, options.source);',
+        replace: `  const known = stored ?? emptyManifest(identity, options.source);
   const grown = known.segments.map((one) => {
     return { ...one, length: Math.max(one.length, files.get(segmentName(one)) ?? 0) };
   });
-  const end = Math.max(known.end, ...grown.map(({ length, place }) => place + length));
-  const head = { ...known, segments: grown, end };`,
+  const end = Math.max(known.end, ...grown.map(({ length, offset }) => offset + length));
+  const manifest = { ...known, segments: grown, end };`,
       },
     ],
     plan: { ...BUSY, engine: { ...BUSY.engine, segmentBytes: 50_000 } },
@@ -184,7 +184,7 @@ export const ENGINE: readonly Mutant[] = [
     mutations: [
       {
         file: 'storage/engine/record.ts',
-        find: 'let check = Math.imul(FNV_OFFSET ^ place, FNV_PRIME);',
+        find: 'let check = Math.imul(FNV_OFFSET ^ offset, FNV_PRIME);',
         replace: 'let check = FNV_OFFSET;',
       },
       {
@@ -242,7 +242,7 @@ export const ENGINE: readonly Mutant[] = [
     expected: ['I11', 'I12', 'I15', 'slots are applied in order'],
     mutations: [
       {
-        file: 'storage/old-state/move/moving-state.ts',
+        file: 'storage/legacy-store/migration/migrating-state.ts',
         find: '    this.#tail?.push(change);\n',
         replace: '',
       },
@@ -264,7 +264,7 @@ export const ENGINE: readonly Mutant[] = [
     expected: ['I12', 'I21', 'I23'],
     mutations: [
       {
-        file: 'storage/old-state/move/state-move.ts',
+        file: 'storage/legacy-store/migration/migration.ts',
         find: '    this.#release = this.old.keepHistory();',
         replace: '    this.#release = () => undefined;',
       },

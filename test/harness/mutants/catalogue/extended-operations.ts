@@ -55,7 +55,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
     expected: ['I29'],
     mutations: [
       {
-        file: 'storage/old-state/old-state.ts',
+        file: 'storage/legacy-store/legacy-store.ts',
         find: `    this.#compactedRevision = this.#readCompaction();
   }
 
@@ -75,7 +75,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
     expected: ['I29'],
     mutations: [
       {
-        file: 'storage/old-state/old-state.ts',
+        file: 'storage/legacy-store/legacy-store.ts',
         find: 'this.waiting.writes.get(COMPACTION_KEY) ?? this.item(COMPACTION_KEY)',
         replace: 'this.item(COMPACTION_KEY)',
       },
@@ -89,7 +89,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
     expected: ['I29'],
     mutations: [
       {
-        file: 'storage/old-state/state-reader.ts',
+        file: 'storage/legacy-store/state-reader.ts',
         find: 'else if (revision < this.compactedRevision)',
         replace: 'else if (revision < 0)',
       },
@@ -118,7 +118,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
     expected: ['I29'],
     mutations: [
       {
-        file: 'storage/old-state/history-pruner.ts',
+        file: 'storage/legacy-store/history-pruner.ts',
         find: 'change < now.compactedRevision &&',
         replace: 'change <= now.compactedRevision + 1 &&',
       },

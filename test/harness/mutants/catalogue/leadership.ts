@@ -2,10 +2,10 @@
 import type { Mutant } from '../mutant.ts';
 import { CALM } from '../plans.ts';
 
-const CHECK_FIRST = `  askPeers(turn, role);
-  if (isPhase1Quorum(core.membership, role.granted)) startCampaign(turn, undefined);`;
+const CHECK_FIRST = `  askPeers(context, role);
+  if (isPhase1Quorum(core.membership, role.granted)) startCampaign(context, undefined);`;
 const REFUSE_LOWER_HEARTBEAT = `  if (isHigher(core.acceptor.promised, message.ballot)) {
-    reject(turn, from, message.ballot);
+    reject(context, from, message.ballot);
     // What is chosen`;
 
 export const LEADERSHIP: readonly Mutant[] = [
@@ -17,8 +17,8 @@ export const LEADERSHIP: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/campaign.ts',
-        find: "  stepDown(turn, 'a higher ballot was promised');",
-        replace: '  startCampaign(turn, undefined);',
+        find: "  stepDown(context, 'a higher ballot was promised');",
+        replace: '  startCampaign(context, undefined);',
       },
     ],
     plan: { directed: 'leaderReturns' },
@@ -32,12 +32,12 @@ export const LEADERSHIP: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/campaign.ts',
-        find: "  stepDown(turn, 'a higher ballot was promised');",
+        find: "  stepDown(context, 'a higher ballot was promised');",
         replace: '',
       },
       {
         file: 'paxos/campaign.ts',
-        find: `    backOff(turn, 'the campaign found no quorum');
+        find: `    backOff(context, 'the campaign found no quorum');
     return;`,
         replace: '    role.ticks = 0;',
       },
@@ -92,7 +92,7 @@ export const LEADERSHIP: readonly Mutant[] = [
       {
         file: 'paxos/campaign.ts',
         find: CHECK_FIRST,
-        replace: '  startCampaign(turn, undefined);',
+        replace: '  startCampaign(context, undefined);',
       },
       {
         file: 'paxos/election.ts',
@@ -111,7 +111,7 @@ export const LEADERSHIP: readonly Mutant[] = [
       {
         file: 'paxos/campaign.ts',
         find: CHECK_FIRST,
-        replace: '  startCampaign(turn, undefined);',
+        replace: '  startCampaign(context, undefined);',
       },
     ],
     hints: [57],
@@ -219,8 +219,8 @@ export const LEADERSHIP: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/voting.ts',
-        find: '  hearBallot(turn, ballot, true, isNews);',
-        replace: '  hearBallot(turn, ballot, true, isHere || isNews);',
+        find: '  hearBallot(context, ballot, true, isNews);',
+        replace: '  hearBallot(context, ballot, true, isHere || isNews);',
       },
     ],
     plan: { directed: 'onlyEchoes' },

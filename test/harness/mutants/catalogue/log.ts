@@ -60,7 +60,7 @@ export const LOG: readonly Mutant[] = [
       {
         file: 'paxos/leader.ts',
         find: '    entry.ticks = 0;\n',
-        replace: '    entry.ticks = 0;\n    entry.command = noop(turn, role.ballot);\n',
+        replace: '    entry.ticks = 0;\n    entry.command = noop(context, role.ballot);\n',
       },
     ],
     hints: [3],
@@ -73,11 +73,11 @@ export const LOG: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/leader.ts',
-        find: `    const command = inherited.get(role.nextSlot)?.command ?? noop(turn, ballot);
-    proposeCommand(turn, role, command);`,
+        find: `    const command = inherited.get(role.nextSlot)?.command ?? noop(context, ballot);
+    proposeCommand(context, role, command);`,
         replace: `    const command = inherited.get(role.nextSlot)?.command;
     if (command === undefined) role.nextSlot += 1;
-    else proposeCommand(turn, role, command);`,
+    else proposeCommand(context, role, command);`,
       },
     ],
     plan: { directed: 'inheritedGap' },
@@ -115,10 +115,10 @@ export const LOG: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/leader.ts',
-        find: '  entry.chosen = true;\n  advanceLeader(turn, role);',
+        find: '  entry.chosen = true;\n  advanceLeader(context, role);',
         replace: `  entry.chosen = true;
-  turn.effects.push({ type: 'chosen', slot: message.slot, command: entry.command });
-  advanceLeader(turn, role);`,
+  context.effects.push({ type: 'chosen', slot: message.slot, command: entry.command });
+  advanceLeader(context, role);`,
       },
     ],
     hints: [1],

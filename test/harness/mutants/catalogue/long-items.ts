@@ -9,7 +9,7 @@ export const LONG_ITEMS: readonly Mutant[] = [
     expected: ['I12', 'I13', 'I21', 'its value is missing'],
     mutations: [
       {
-        file: 'storage/old-state/change-list.ts',
+        file: 'storage/legacy-store/change-list.ts',
         find: 'yield longItemKey(current, longItem);',
         replace: 'yield longItemKey(current, revision);',
       },
@@ -23,7 +23,7 @@ export const LONG_ITEMS: readonly Mutant[] = [
     expected: ['I13'],
     mutations: [
       {
-        file: 'storage/old-state/change-list.ts',
+        file: 'storage/legacy-store/change-list.ts',
         find: 'if (longItem !== undefined) yield',
         replace: 'if (longItem !== undefined && end > to) yield',
       },
@@ -37,7 +37,7 @@ export const LONG_ITEMS: readonly Mutant[] = [
     expected: ['I12', 'I13', 'I21', 'its value is missing'],
     mutations: [
       {
-        file: 'storage/old-state/state-layer.ts',
+        file: 'storage/legacy-store/state-layer.ts',
         find: `    this.#longItems.push({ key: longItemKey(recordKey, item.revision), value: whole });
 `,
         replace: '',
@@ -52,7 +52,7 @@ export const LONG_ITEMS: readonly Mutant[] = [
     expected: ['I12', 'I13'],
     mutations: [
       {
-        file: 'storage/old-state/old-state.ts',
+        file: 'storage/legacy-store/legacy-store.ts',
         find: 'if (heldIn(this.#pending, key) === undefined) layer.move(key, whole);',
         replace: 'layer.move(key, whole);',
       },
@@ -66,7 +66,7 @@ export const LONG_ITEMS: readonly Mutant[] = [
     expected: ['I12', 'I13', 'I14', 'I15', 'I21', 'its value is missing'],
     mutations: [
       {
-        file: 'storage/old-state/old-state.ts',
+        file: 'storage/legacy-store/legacy-store.ts',
         find: 'this.#cache.put(write.key, this.#held(write.key));',
         replace: `const current = this.#held(write.key);
           if (current.stored?.[4] !== 3) this.#cache.put(write.key, current);`,

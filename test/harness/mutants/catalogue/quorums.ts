@@ -73,7 +73,7 @@ export const QUORUMS: readonly Mutant[] = [
         replace: `  if (!isSame(role.ballot, message.ballot)) return;
   if (role.name === 'candidate') {
     role.reports.set(from, { parts: 0, chosenUpTo: 0, received: new Map() });
-    leadIfReady(turn);
+    leadIfReady(context);
     return;
   }
   if (!isHigher(message.promised, role.ballot)) return;`,
@@ -89,8 +89,8 @@ export const QUORUMS: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/voting.ts',
-        find: "  if (isHere) sendAfter(turn, core.writes, from, { type: 'accepted'",
-        replace: "  sendAfter(turn, core.writes, from, { type: 'accepted'",
+        find: "  if (isHere) sendAfter(context, core.writes, from, { type: 'accepted'",
+        replace: "  sendAfter(context, core.writes, from, { type: 'accepted'",
       },
     ],
     hints: [2],

@@ -29,8 +29,8 @@ export const READ_LEASES: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/read-lease.ts',
-        find: '  { core }: Turn,\n  { lease }: Leader,\n',
-        replace: '  { core, nowMs }: Turn,\n  { lease }: Leader,\n',
+        find: '  { core }: StepContext,\n  { lease }: Leader,\n',
+        replace: '  { core, nowMs }: StepContext,\n  { lease }: Leader,\n',
       },
       {
         file: 'paxos/read-lease.ts',
@@ -80,7 +80,7 @@ export const READ_LEASES: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/campaign.ts',
-        find: '!mayCampaign(core) || isBoundByLease(turn, core.self)) loseLeader',
+        find: '!mayCampaign(core) || isBoundByLease(context, core.self)) loseLeader',
         replace: '!mayCampaign(core)) loseLeader',
       },
     ],

@@ -4,7 +4,7 @@ import { OVERLAPPING_READS } from '../plans.ts';
 import { ON_ACCEPTED_QUORUM } from './quorums.ts';
 
 const ASK_THE_LEADER =
-  "    sendNow(turn, leader, { type: 'readIndex', epoch: core.membership.epoch, nonce });";
+  "    sendNow(context, leader, { type: 'readIndex', epoch: core.membership.epoch, nonce });";
 
 export const READS: readonly Mutant[] = [
   {
@@ -67,8 +67,8 @@ export const READS: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/reads.ts',
-        find: 'Math.min(most, 2 * round.patienceTicks)',
-        replace: 'Math.min(most, round.patienceTicks)',
+        find: 'Math.min(most, 2 * round.backoffTicks)',
+        replace: 'Math.min(most, round.backoffTicks)',
       },
     ],
     hints: [24, 26],
@@ -81,8 +81,8 @@ export const READS: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/reads/pending-reads.ts',
-        find: 'Math.min(MOST_PATIENCE, 2 * this.#patience)',
-        replace: 'this.#patience',
+        find: 'Math.min(MAX_BACKOFF, 2 * this.#backoff)',
+        replace: 'this.#backoff',
       },
     ],
     hints: [24, 26],
@@ -97,18 +97,18 @@ export const READS: readonly Mutant[] = [
         file: 'paxos/reads.ts',
         find: ASK_THE_LEADER,
         replace: `    for (const peer of peersOf(core)) {
-      sendNow(turn, peer, { type: 'readIndex', epoch: core.membership.epoch, nonce });
+      sendNow(context, peer, { type: 'readIndex', epoch: core.membership.epoch, nonce });
     }`,
       },
       {
         file: 'paxos/reads.ts',
-        find: '    sendNow(turn, from, refusal(core, nonce));',
+        find: '    sendNow(context, from, refusal(core, nonce));',
         replace: `    const readIndex = core.learner.chosenUpTo;
-    sendNow(turn, from, { ...refusal(core, nonce), readIndex });`,
+    sendNow(context, from, { ...refusal(core, nonce), readIndex });`,
       },
       {
         file: 'paxos/reads.ts',
-        find: '  learnAnnounced(turn, ballot, readIndex);\n',
+        find: '  learnAnnounced(context, ballot, readIndex);\n',
         replace: '',
       },
     ],
@@ -126,7 +126,7 @@ export const READS: readonly Mutant[] = [
         replace: `    const known = core.learner.peersChosenUpTo.values();
     const readIndex = Math.max(core.learner.chosenUpTo, ...known);
     const ballot = core.election.heard;
-    turn.effects.push({ type: 'readIndexed', nonce, readIndex, ballot });`,
+    context.effects.push({ type: 'readIndexed', nonce, readIndex, ballot });`,
       },
     ],
     hints: [2],

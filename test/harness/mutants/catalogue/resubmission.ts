@@ -26,8 +26,8 @@ export const RESUBMISSION: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/writes/stamp.ts',
-        find: 'level >= CALM_CLUSTER && isHigher(before, command.ballot) ? before : command.ballot',
-        replace: 'command.ballot',
+        find: 'level >= WRITE_RESUBMISSION && isHigher(before, command.ballot)',
+        replace: 'false',
       },
     ],
     plan: { directed: 'voidSlots' },
@@ -41,7 +41,7 @@ export const RESUBMISSION: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/writes/stamp.ts',
-        find: 'levelOf(command.membership) >= CALM_CLUSTER ? ZERO_BALLOT : before',
+        find: 'levelOf(command.membership) >= WRITE_RESUBMISSION ? ZERO_BALLOT : before',
         replace: 'before',
       },
     ],
@@ -143,7 +143,7 @@ export const RESUBMISSION: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/request-sweep.ts',
-        find: 'return requiresLeader !== true && levelOf(membership) >= CALM_CLUSTER;',
+        find: 'return requiresLeader !== true && levelOf(membership) >= WRITE_RESUBMISSION;',
         replace: 'return false;',
       },
     ],

@@ -17,7 +17,7 @@ export const STATE: readonly Mutant[] = [
     expected: ['I12', 'I13', 'I14'],
     mutations: [
       {
-        file: 'storage/old-state/old-state.ts',
+        file: 'storage/legacy-store/legacy-store.ts',
         find: FLUSH,
         replace: `    const all = [...writes];
     const position = all.slice(-1);
@@ -35,7 +35,7 @@ ${FLUSH.replace('writes,', 'position,')}
     expected: ['I12', 'I13', 'I14', 'meta record'],
     mutations: [
       {
-        file: 'storage/old-state/old-state.ts',
+        file: 'storage/legacy-store/legacy-store.ts',
         find: FLUSH,
         replace: `    const all = [...writes];
     const position = all.slice(-1);
@@ -57,7 +57,7 @@ ${FLUSH.replace('writes,', 'items,')}
         file: 'paxos/learner.ts',
         find: '  learner.appliedUpTo = Math.max(learner.appliedUpTo, upTo);',
         replace: `  learner.appliedUpTo = Math.max(learner.appliedUpTo, upTo);
-  const isIdle = turn.core.role.name === 'follower' && acceptor.accepted.size === 0;
+  const isIdle = context.core.role.name === 'follower' && acceptor.accepted.size === 0;
   if (isIdle) acceptor.promised = { round: 0, leader: 0 };`,
       },
     ],
@@ -98,15 +98,15 @@ ${FLUSH.replace('writes,', 'items,')}
     expected: ['I12', 'I13'],
     mutations: [
       {
-        file: 'storage/old-state/old-state.ts',
+        file: 'storage/legacy-store/legacy-store.ts',
         find: 'layered ?? this.#cache.get(key) ?? this.#read(key)',
         replace: 'layered ?? this.#cache.get(key) ?? ABSENT',
       },
       {
-        file: 'storage/old-state/old-state.ts',
-        find: 'export class OldState extends StateReader implements State {',
+        file: 'storage/legacy-store/legacy-store.ts',
+        find: 'export class LegacyStore extends StateReader implements State {',
         replace:
-          'const ABSENT: Held = heldOf(undefined);\n\nexport class OldState extends StateReader implements State {',
+          'const ABSENT: Held = heldOf(undefined);\n\nexport class LegacyStore extends StateReader implements State {',
       },
     ],
     hints: [3],

@@ -121,7 +121,7 @@ export class Replica {`,
     expected: ['I12', 'I14', 'I15', 'I16'],
     mutations: [
       {
-        file: 'storage/old-state/old-state.ts',
+        file: 'storage/legacy-store/legacy-store.ts',
         find: '          this.#cache.put(write.key, this.#held(write.key));\n',
         replace: '',
       },
@@ -135,7 +135,7 @@ export class Replica {`,
     expected: ['I12'],
     mutations: [
       {
-        file: 'storage/old-state/state-layer.ts',
+        file: 'storage/legacy-store/state-layer.ts',
         find: 'const current = { stored, whole, item: undefined, digest };',
         replace:
           'const current = { stored, whole, item: undefined, digest: before.digest ?? digest };',
@@ -150,7 +150,7 @@ export class Replica {`,
     expected: ['I12', 'I13', 'I14', 'I15', 'I16'],
     mutations: [
       {
-        file: 'storage/old-state/old-state.ts',
+        file: 'storage/legacy-store/legacy-store.ts',
         find: 'if (heldIn(this.#pending, key) === undefined) this.#cache.put(key, current);',
         replace: '',
       },
@@ -164,7 +164,7 @@ export class Replica {`,
     expected: ['I12', 'I13', 'I14', 'I15', 'I16'],
     mutations: [
       {
-        file: 'storage/old-state/old-state.ts',
+        file: 'storage/legacy-store/legacy-store.ts',
         find: 'if (heldIn(this.#pending, key) === undefined) this.#cache.put(key, current);',
         replace: 'this.#cache.put(key, current);',
       },
@@ -212,7 +212,7 @@ export class Replica {`,
     expected: ['I12', 'I13'],
     mutations: [
       {
-        file: 'storage/old-state/old-state.ts',
+        file: 'storage/legacy-store/legacy-store.ts',
         find: '    const meta = writeMeta(this.#identity, this.#meta);',
         replace: `    const { contentSum } = this.#durable ?? this.#meta;
     const meta = writeMeta(this.#identity, { ...this.#meta, contentSum });`,

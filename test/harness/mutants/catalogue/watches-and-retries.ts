@@ -67,12 +67,12 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
     expected: ['I12', 'I13', 'I14', 'I18', 'L5'],
     mutations: [
       {
-        file: 'storage/old-state/revision-view.ts',
+        file: 'storage/legacy-store/revision-view.ts',
         find: 'const range = { gte, lt: END_OF_SYSTEM,',
         replace: 'const range = { gte, lt: END_OF_ITEMS,',
       },
       {
-        file: 'storage/old-state/revision-view.ts',
+        file: 'storage/legacy-store/revision-view.ts',
         find: '  END_OF_SYSTEM,\n',
         replace: '  END_OF_ITEMS,\n',
       },
@@ -101,12 +101,12 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
     expected: ['I23'],
     mutations: [
       {
-        file: 'storage/old-state/change-reader.ts',
+        file: 'storage/legacy-store/change-reader.ts',
         find: '    if (after < oldestRevision) return this.#compacted();\n',
         replace: '    void oldestRevision;\n',
       },
       {
-        file: 'storage/old-state/change-reader.ts',
+        file: 'storage/legacy-store/change-reader.ts',
         find: `  #end(): void {
     if (this.#query.after < this.#source().oldestRevision) return this.#compacted();
 `,
@@ -122,7 +122,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
     expected: ['I23'],
     mutations: [
       {
-        file: 'storage/old-state/change-reader.ts',
+        file: 'storage/legacy-store/change-reader.ts',
         find: 'while (list.nextRevision !== undefined) listed.push(list.take());',
         replace: `while (list.nextRevision !== undefined) {
         const change = list.take();
@@ -139,12 +139,12 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
     expected: ['I23'],
     mutations: [
       {
-        file: 'storage/old-state/change-reader.ts',
+        file: 'storage/legacy-store/change-reader.ts',
         find: 'if (within.length >= limit && revision > last) {',
         replace: 'if (within.length >= 1 && last > 0 && limit > 0) {',
       },
       {
-        file: 'storage/old-state/change-reader.ts',
+        file: 'storage/legacy-store/change-reader.ts',
         find: '        this.#upTo = revision - 1;\n        break;',
         replace: '        this.#upTo = last;\n        break;',
       },
@@ -172,7 +172,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
     expected: ['I23'],
     mutations: [
       {
-        file: 'storage/old-state/revision-view.ts',
+        file: 'storage/legacy-store/revision-view.ts',
         find: 'return !isOfView || add(part, recordKey, value);',
         replace: 'return !isOfView || recordKey.length > 0;',
       },
@@ -186,7 +186,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
     expected: ['I15', 'I23'],
     mutations: [
       {
-        file: 'storage/old-state/revision-view.ts',
+        file: 'storage/legacy-store/revision-view.ts',
         find: 'if (supersededAt <= this.revision) return add(part, recordKey, value);',
         replace: 'if (supersededAt <= this.revision) return true;',
       },
@@ -201,7 +201,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
     expected: ['I23'],
     mutations: [
       {
-        file: 'storage/old-state/change-reader.ts',
+        file: 'storage/legacy-store/change-reader.ts',
         find: 'return this.#within([...listed, ...above]);',
         replace: 'return this.#within(listed.length > 0 ? listed : above);',
       },
@@ -215,7 +215,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
     expected: ['I12', 'I13', 'I15', 'I18', 'I23', 'L5', 'I21'],
     mutations: [
       {
-        file: 'storage/old-state/history-pruner.ts',
+        file: 'storage/legacy-store/history-pruner.ts',
         find: ' || next > keepAbove)) break;',
         replace: ' || next > keepAbove + 2 ** 50)) break;',
       },

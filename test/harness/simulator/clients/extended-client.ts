@@ -30,9 +30,9 @@ const KINDS = [
 type Kind = (typeof KINDS)[number];
 
 /** How many leases it remembers. */
-const MOST_KNOWN = 3;
+const MAX_KNOWN = 3;
 /** How far a compaction is below the latest revision that the client knows, at most. */
-const MOST_BEHIND = 8;
+const MAX_BEHIND = 8;
 const MANY = 1_000;
 const HASH = new Uint8Array(HASH_BYTES);
 
@@ -104,13 +104,13 @@ export class ExtendedClient {
       case 'compact': {
         const upTo = random.chance(0.1)
           ? revision + MANY
-          : revision - random.between(0, MOST_BEHIND);
+          : revision - random.between(0, MAX_BEHIND);
         return { type: 'compact', revision: Math.max(0, upTo) };
       }
       case 'firstRevision':
         return { type: kind };
       default: {
-        const seen = (): number => Math.max(0, revision - random.between(0, MOST_BEHIND));
+        const seen = (): number => Math.max(0, revision - random.between(0, MAX_BEHIND));
         return drawExtendedTransaction(random, { number, keys, seen, revision, leases });
       }
     }
@@ -132,7 +132,7 @@ export class ExtendedClient {
     else if (this.#granted.has(answer.lease)) this.#options.probes.reached('leaseNamedAgain');
     this.#granted.add(answer.lease);
     this.#leases.push(answer.lease);
-    if (this.#leases.length > MOST_KNOWN) this.#leases.shift();
+    if (this.#leases.length > MAX_KNOWN) this.#leases.shift();
   }
 
   /** A local read, so the replica may not have applied the compaction yet. */

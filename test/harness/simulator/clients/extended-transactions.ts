@@ -21,10 +21,10 @@ export interface ExtendedOptions extends TransactionOptions {
   readonly leases: readonly number[];
 }
 
-const MOST_DEPTH = 3;
-const MOST_GUARDS = 2;
-const MOST_ACTIONS = 4;
-const MOST_BYTES = 12;
+const MAX_DEPTH = 3;
+const MAX_GUARDS = 2;
+const MAX_ACTIONS = 4;
+const MAX_BYTES = 12;
 /** So many ranges of a few keys exceed the scan budget of a world with a small one. */
 const MANY_RANGES = 8;
 /** Filters name one of this many recent revisions. */
@@ -68,10 +68,10 @@ class Drawing {
 
   transaction(depth: number): Transaction {
     const random = this.#random;
-    const guards = Array.from({ length: random.between(0, MOST_GUARDS) }, () => this.#guard());
-    const whenMet = this.#actions(random.between(1, MOST_ACTIONS + 1 - depth), depth);
+    const guards = Array.from({ length: random.between(0, MAX_GUARDS) }, () => this.#guard());
+    const whenMet = this.#actions(random.between(1, MAX_ACTIONS + 1 - depth), depth);
     if (random.chance(0.3)) return { type: 'transaction', guards, whenMet };
-    const otherwise = this.#actions(random.between(0, MOST_ACTIONS - depth), depth);
+    const otherwise = this.#actions(random.between(0, MAX_ACTIONS - depth), depth);
     return { type: 'transaction', guards, whenMet, otherwise };
   }
 
@@ -127,7 +127,7 @@ class Drawing {
     if (kind === 'delete') return { type: 'delete', key, ...prev };
     if (kind === 'range') return { type: 'deleteKeys', ...this.#range(), ...prev };
     if (kind === 'list') return this.#list();
-    if (kind === 'inner' && depth < MOST_DEPTH) return this.transaction(depth + 1);
+    if (kind === 'inner' && depth < MAX_DEPTH) return this.transaction(depth + 1);
     return drawAction(random, this.#options);
   }
 
@@ -138,7 +138,7 @@ class Drawing {
     return {
       type: 'put',
       key,
-      ...markedContent(number, random.between(0, MOST_BYTES), random.chance(0.3)),
+      ...markedContent(number, random.between(0, MAX_BYTES), random.chance(0.3)),
       ...(lease === 0 ? {} : { lifetime: { type: 'lease', lease } }),
       ...(random.chance(0.15) ? { keepValue: true } : {}),
       ...(random.chance(0.15) ? { keepLifetime: true } : {}),

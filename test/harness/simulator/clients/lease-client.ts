@@ -74,8 +74,8 @@ interface LeaseRequest {
 }
 
 /** How many leases and fences it remembers. */
-const MOST_KNOWN = 4;
-const MOST_BYTES = 6;
+const MAX_KNOWN = 4;
+const MAX_BYTES = 6;
 
 export class LeaseClient {
   readonly #options: LeaseClientOptions;
@@ -113,7 +113,7 @@ export class LeaseClient {
       ttlMs: random.pick(ttlsMs),
       waitMs: random.pick(ttlsMs),
       which: random.next() ** 0.5,
-      bytes: random.between(0, MOST_BYTES),
+      bytes: random.between(0, MAX_BYTES),
       deadline: random.next(),
       think: random.next(),
     };
@@ -207,7 +207,7 @@ export class LeaseClient {
     time.after(waitMs, () => {
       stop?.();
       if (hasIt || !at.isUp || this.#isStopped) return;
-      if (bytes === MOST_BYTES && (at.host?.briefStatus()?.level ?? 0) >= LOCK_TICKETS) {
+      if (bytes === MAX_BYTES && (at.host?.briefStatus()?.level ?? 0) >= LOCK_TICKETS) {
         const ticket = { position: revision, waiter };
         const resume = (): Operation => ({ type: 'lockAcquire', name, ttlMs, waitMs, ticket });
         calls.write({ client: number, at, deadlineMs }, resume, (outcome) => {
@@ -247,5 +247,5 @@ function putOf(
 
 function remember<Known>(known: Known[], one: Known): void {
   known.push(one);
-  if (known.length > MOST_KNOWN) known.shift();
+  if (known.length > MAX_KNOWN) known.shift();
 }

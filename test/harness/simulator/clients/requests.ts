@@ -72,7 +72,7 @@ export interface ClientRequest {
 }
 
 const ABANDON_MS = 60;
-const MOST_SHORT_BYTES = 8;
+const MAX_SHORT_BYTES = 8;
 const WRITES: readonly RequestKind[] = [
   'put',
   'put',
@@ -116,7 +116,7 @@ export function drawRequest(random: Random, habits: ClientHabits, keys: number):
     guard: random.pick(GUARDS),
     revision: random.next(),
     prev: random.chance(0.4),
-    bytes: isLong ? longBytes : longBytes % (MOST_SHORT_BYTES + 1),
+    bytes: isLong ? longBytes : longBytes % (MAX_SHORT_BYTES + 1),
     deadline: random.next(),
     isAbandoned: random.chance(habits.impatience),
     abandonMs: random.next() * ABANDON_MS,

@@ -19,17 +19,17 @@ export interface TransactionOptions {
 }
 
 const COMPARISONS: readonly Comparison[] = ['=', '=', '=', '!=', '<', '>'];
-const MOST_GUARDS = 2;
-const MOST_ACTIONS = 4;
-const MOST_BYTES = 12;
-const MOST_LISTED = 3;
-const MOST_ADDED = 9;
+const MAX_GUARDS = 2;
+const MAX_ACTIONS = 4;
+const MAX_BYTES = 12;
+const MAX_LISTED = 3;
+const MAX_ADDED = 9;
 
 export function drawTransaction(random: Random, options: TransactionOptions): Transaction {
-  const guards = Array.from({ length: random.between(0, MOST_GUARDS) }, () =>
+  const guards = Array.from({ length: random.between(0, MAX_GUARDS) }, () =>
     drawGuard(random, options),
   );
-  const whenMet = drawActions(random, options, random.between(1, MOST_ACTIONS));
+  const whenMet = drawActions(random, options, random.between(1, MAX_ACTIONS));
   const hasElse = random.chance(0.5);
   const otherwise = drawActions(random, options, random.between(0, 2));
   return {
@@ -45,7 +45,7 @@ export function drawGuard(random: Random, { keys, seen }: TransactionOptions): G
   const type = random.pick(['revision', 'revision', 'version', 'value', 'exists'] as const);
   const comparison = random.pick(COMPARISONS);
   const isZero = random.chance(0.2);
-  const small = random.between(0, MOST_ADDED);
+  const small = random.between(0, MAX_ADDED);
   switch (type) {
     case 'revision':
       return { type, key, comparison, operand: isZero ? 0 : seen(key) };
@@ -91,8 +91,8 @@ export function drawAction(random: Random, { keys, number }: TransactionOptions)
     'deletePrefix',
   ] as const);
   const isWhole = random.chance(0.5);
-  const bytes = random.between(0, MOST_BYTES);
-  const small = random.between(-MOST_ADDED, MOST_ADDED);
+  const bytes = random.between(0, MAX_BYTES);
+  const small = random.between(-MAX_ADDED, MAX_ADDED);
   switch (type) {
     case 'put':
       return { type, key, ...markedContent(number, bytes, isWhole) };
@@ -102,7 +102,7 @@ export function drawAction(random: Random, { keys, number }: TransactionOptions)
     case 'get':
       return { type, key };
     case 'list': {
-      const limit = 1 + (bytes % MOST_LISTED);
+      const limit = 1 + (bytes % MAX_LISTED);
       const bounds = isWhole ? { start: 'k', end: 'l' } : { start: key };
       return { type, ...bounds, limit, keysOnly: small < 0 };
     }

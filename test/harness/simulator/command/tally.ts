@@ -6,7 +6,7 @@ import type { SeedReport } from './seed-run.ts';
 const AIM = { eventsPerSeed: 3_000, operationsPerSeed: 50, longEvents: 20_000, longIn: 10 };
 
 /** The summary lists at most this many undecided seeds. */
-const MOST_NAMED = 20;
+const MAX_NAMED = 20;
 
 /** The summary names this many of the probes that the fewest worlds reached. */
 const RAREST = 5;
@@ -50,8 +50,8 @@ export class Tally {
    */
   get #undecidedText(): string {
     const seeds = this.#undecided.toSorted((a, b) => a - b);
-    const named = seeds.length === 0 ? '' : `: ${seeds.slice(0, MOST_NAMED).join(', ')}`;
-    const more = seeds.length > MOST_NAMED ? ' ...' : '';
+    const named = seeds.length === 0 ? '' : `: ${seeds.slice(0, MAX_NAMED).join(', ')}`;
+    const more = seeds.length > MAX_NAMED ? ' ...' : '';
     return `${grouped(seeds.length)} (I16: search limit reached)${named}${more}`;
   }
 

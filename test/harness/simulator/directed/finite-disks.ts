@@ -37,7 +37,7 @@ export const FINITE_DISKS: DirectedWorld = {
     engine: {
       segmentBytes: 100_000,
       checkpointBytes: 20_000,
-      markBytes: 300,
+      spanBytes: 300,
       workBytes: UNBOUNDED,
       pageEntries: 100,
       cacheBytes: 1_000,

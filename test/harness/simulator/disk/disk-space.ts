@@ -2,7 +2,7 @@
  * What a replica measures of its simulated disk. That is unlimited unless `limit` gives it a size.
  * `fill` makes it count as full whatever it holds.
  */
-import type { RoomLevel } from '../../../../src/paxos/messages.ts';
+import type { CapacityLevel } from '../../../../src/paxos/messages.ts';
 import type { DiskSpace } from '../../../../src/replica/ports.ts';
 import { roomLevelOf, type Watermarks } from '../../../../src/storage/watermarks.ts';
 import type { VirtualTime } from '../time/virtual-time.ts';
@@ -14,7 +14,7 @@ export class SimulatedDiskSpace implements DiskSpace {
   readonly #disk: SimulatedDisk;
   #fullUntilMs = Number.NEGATIVE_INFINITY;
   #marks: Watermarks = { softBytes: 1, hardBytes: 1 };
-  #level: RoomLevel = 'ok';
+  #level: CapacityLevel = 'ok';
 
   constructor(time: VirtualTime, disk: SimulatedDisk, onFull: () => void) {
     this.#time = time;
@@ -22,7 +22,7 @@ export class SimulatedDiskSpace implements DiskSpace {
     this.#onFull = onFull;
   }
 
-  get level(): RoomLevel {
+  get level(): CapacityLevel {
     this.#level = roomLevelOf(this.freeBytes, this.#level, this.#marks);
     return this.#isFilled ? 'full' : this.#level;
   }

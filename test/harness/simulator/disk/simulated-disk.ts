@@ -37,7 +37,7 @@ import type { VirtualTime } from '../time/virtual-time.ts';
 import { damageFile, type FileDamage } from './file-damage.ts';
 import { misplaceRecord } from './misplaced-record.ts';
 import { StateTraffic } from './state-traffic.ts';
-import { appliedIn, engineIn, headIn } from './stored-state.ts';
+import { appliedIn, engineIn, manifestIn } from './stored-state.ts';
 
 /** The duration of an operation on a healed disk. */
 const CALM_MS = 0.5;
@@ -205,7 +205,7 @@ export class SimulatedDisk {
     const { choices, plan, probes } = this.#options;
     const random = this.#random;
     this.traffic.crash();
-    if (headIn(this.#state)?.progress !== undefined) probes.reached('crashMidMove');
+    if (manifestIn(this.#state)?.progress !== undefined) probes.reached('crashMidMove');
     this.#queue = [];
     this.#busyUntilMs = 0;
     const survives = ({ state }: { readonly state: string }): boolean => {

@@ -2,21 +2,21 @@
 import type { Slot } from '../../../../src/paxos/command.ts';
 import type { Database } from '../../../../src/storage/database/database.ts';
 import { caught } from '../../../../src/storage/database/storage-error.ts';
-import { type Head, readHead } from '../../../../src/storage/engine/head.ts';
+import { type Manifest, readManifest } from '../../../../src/storage/engine/manifest.ts';
 import { META_KEY, parseMeta } from '../../../../src/storage/state/state-meta.ts';
 
 type Records = Pick<Database, 'get'>;
 
 /** Undefined if there is no engine, or if its head is damaged. */
-export function headIn(records: Records): Head | undefined {
-  const head = caught(() => readHead(records));
-  return head instanceof Error ? undefined : head;
+export function manifestIn(records: Records): Manifest | undefined {
+  const manifest = caught(() => readManifest(records));
+  return manifest instanceof Error ? undefined : manifest;
 }
 
 /** Undefined unless the engine is complete. */
-export function engineIn(records: Records): Head | undefined {
-  const head = headIn(records);
-  return head?.progress === undefined ? head : undefined;
+export function engineIn(records: Records): Manifest | undefined {
+  const manifest = manifestIn(records);
+  return manifest?.progress === undefined ? manifest : undefined;
 }
 
 /** The slot of the state of either kind; 0 if it is missing or damaged. */

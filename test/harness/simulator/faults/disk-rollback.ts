@@ -16,7 +16,7 @@ import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 import type { VirtualTime } from '../time/virtual-time.ts';
 
 /** How often and how many times the world checks whether the moment has come. */
-const LOOK_TICKS = 5;
+const POLL_TICKS = 5;
 const MAX_LOOKS = 60;
 /**
  * After this many writes, a replica's knowledge is on its disk: the write in progress may not
@@ -62,7 +62,7 @@ export class Rollback {
     const { plan, time } = this.#options;
     this.#looks += 1;
     if (this.#looks > MAX_LOOKS) return;
-    time.after(LOOK_TICKS * plan.limits.tickMs, () => this.#look(copy));
+    time.after(POLL_TICKS * plan.limits.tickMs, () => this.#look(copy));
   }
 
   #look(copy: AgedDisk): void {

@@ -40,7 +40,7 @@ const LASTING_ERROR = 0.3;
 const ENDLESS_HANG = 0.2;
 /** The chance that the replica is down when bits flip, so that it reads them on its next start. */
 const FOUND_SOON = 0.5;
-/** A crash comes during one of so many writes of a state, which covers a flush and its upkeep. */
+/** A crash comes during one of so many writes of a state, which covers a flush and its maintenance. */
 const CUT_WRITES = 12;
 /** The chance of another one during one of the first writes after it, which tidy up. */
 const CUT_AGAIN = 0.3;

@@ -22,7 +22,7 @@ export interface TurnoverOptions {
   readonly rollBack: (replica: SimulatedReplica) => void;
 }
 
-const LOOK_MS = 50;
+const POLL_MS = 50;
 /**
  * The pause between two attempts: an empty log cannot be rolled back, and a replica that was just
  * hit needs time.
@@ -56,7 +56,7 @@ export class Turnover {
     )?.[0];
     if (next === undefined && mayDamage(last) && needsState(last)) return this.#finish();
     if (next !== undefined) this.#strike(next);
-    time.after(LOOK_MS, () => this.#look());
+    time.after(POLL_MS, () => this.#look());
   }
 
   #strike(next: SimulatedReplica): void {

@@ -1,15 +1,15 @@
 /**
  * Checks what each flush of an engine leaves on the disk. Its head has the sum of the items of its
- * slot (I12), and names only files that are there (I13). Once its upkeep is done, it has no other
+ * slot (I12), and names only files that are there (I13). Once its maintenance is done, it has no other
  * files, and their size depends on the items and the history, not on how much was ever written (I25).
  */
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { MemoryDatabase } from '../../../../src/storage/database/memory-database.ts';
 import { checkpointName } from '../../../../src/storage/engine/checkpoint.ts';
-import type { Head } from '../../../../src/storage/engine/head.ts';
+import type { Manifest } from '../../../../src/storage/engine/manifest.ts';
 import { segmentName } from '../../../../src/storage/engine/segments.ts';
 import type { State } from '../../../../src/storage/state/state.ts';
-import { engineIn, headIn } from '../disk/stored-state.ts';
+import { engineIn, manifestIn } from '../disk/stored-state.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Probes } from '../probes/probes.ts';
 import { check } from './invariant.ts';
@@ -39,7 +39,7 @@ export class EngineFiles {
 
   /** Call when a state was opened. Nothing is checked once `isDamaged` says so. */
   watch(id: ReplicaId, store: State, database: MemoryDatabase, isDamaged: () => boolean): void {
-    let before = headIn(database);
+    let before = manifestIn(database);
     if (this.#cleaning.delete(id)) this.#probes.reached('crashMidCleaning');
     if (before?.progress !== undefined) this.#probes.reached('moveResumed');
     if (before?.checkpoint.bytes) this.#probes.reached('checkpointLoaded');
@@ -61,12 +61,12 @@ export class EngineFiles {
       flush((error) => {
         this.#cleaning.delete(id);
         this.#watchCuts(store);
-        const head = error === undefined && !isDamaged() ? engineIn(database) : undefined;
-        if (head !== undefined)
-          this.#check(`replica ${id}`, store, head, database.files.sizes, mayWriteAhead);
-        if (head !== undefined && isOnlyMoved) this.#probes.reached('recordMoved');
-        if (head !== undefined && wasOld) this.#probes.reached('stateMoved');
-        before = headIn(database);
+        const manifest = error === undefined && !isDamaged() ? engineIn(database) : undefined;
+        if (manifest !== undefined)
+          this.#check(`replica ${id}`, store, manifest, database.files.sizes, mayWriteAhead);
+        if (manifest !== undefined && isOnlyMoved) this.#probes.reached('recordMoved');
+        if (manifest !== undefined && wasOld) this.#probes.reached('stateMoved');
+        before = manifestIn(database);
         done(error);
       });
     };
@@ -87,11 +87,11 @@ export class EngineFiles {
   #check(
     where: string,
     store: State,
-    head: Head,
+    manifest: Manifest,
     files: ReadonlyMap<string, number>,
     mayWriteAhead: boolean,
   ): void {
-    const { checkpoint, meta, segments } = head;
+    const { checkpoint, meta, segments } = manifest;
     const sum = this.sums.after(meta.appliedUpTo);
     const text = `slot ${meta.appliedUpTo} at ${where}`;
     check(sum?.digests === meta.contentSum, "I12: the engine's sum is that of its items", text);
@@ -106,11 +106,11 @@ export class EngineFiles {
         `${name}, ${text}`,
       );
     }
-    if (sum === undefined || store.isMoving || store.appliedUpTo > meta.appliedUpTo) return;
+    if (sum === undefined || store.hasPendingWork || store.appliedUpTo > meta.appliedUpTo) return;
     const left = [...files.keys()].filter((name) => !named.has(name));
     check(left.length === 0, 'I25: the engine removes its old files', `${left.join()}, ${text}`);
     const bytes = segments.reduce((total, { length }) => total + length, 0);
-    const most = this.#mostBytes(head, sum, store.memoryBytes);
+    const most = this.#mostBytes(manifest, sum, store.memoryBytes);
     check(bytes <= most, "I25: the engine's disk is bounded", `${bytes} of ${most} bytes, ${text}`);
   }
 
@@ -118,7 +118,7 @@ export class EngineFiles {
    * A segment is at least half alive, or is needed for a change of the history or for what that
    * replaced, or takes new records, or would be replayed at a start.
    */
-  #mostBytes({ meta, segments, source }: Head, sum: RecordSum, indexBytes: number): number {
+  #mostBytes({ meta, segments, source }: Manifest, sum: RecordSum, indexBytes: number): number {
     const { checkpointBytes, segmentBytes } = this.#limits;
     const changes = this.sums.writesBetween(meta.oldestRevision, meta.revision);
     const segment = segmentBytes + sum.longestBytes + HEADER_BYTES;
@@ -127,7 +127,7 @@ export class EngineFiles {
     const [first] = segments;
     const isImportKept =
       source !== undefined &&
-      first?.place === 0 &&
+      first?.offset === 0 &&
       Math.max(first.lastRevision, first.lastSuperseded) > meta.oldestRevision;
     const forHistory = (2 * changes + 2) * segment + (isImportKept ? first.length : 0);
     return 2 * alive + forHistory + Math.max(checkpointBytes, indexBytes);

@@ -9,14 +9,14 @@ import {
   LONG_ITEM_RANGE,
   longItemKey,
   revisionInHead,
-} from '../../../../src/storage/old-state/long-items.ts';
+} from '../../../../src/storage/legacy-store/long-items.ts';
 import {
   currentKey,
   END_OF_SYSTEM,
   FIRST_ITEM_KEY,
   hasHead,
   itemPlaceOf,
-} from '../../../../src/storage/old-state/state-records.ts';
+} from '../../../../src/storage/legacy-store/state-records.ts';
 
 /** What is wrong with the content of a state's database, or `undefined`. It must not be damaged. */
 export function problemInLongItems(content: SortedByteMap): string | undefined {

@@ -22,8 +22,8 @@ import { ASK_MS } from '../../../../src/host/readmission.ts';
 import type { Plan } from '../plan/plan.ts';
 import { DEFAULT_LOG_MARGINS } from '../../../../src/storage/log/trim-floor-keeper.ts';
 
-export const MOST_TIMEOUTS = 24;
-const MOST_EXTRAS = 4;
+export const MAX_TIMEOUTS = 24;
+const MAX_EXTRAS = 4;
 /** A peer answers sooner than this, and one that is down is given up sooner. */
 const FETCH_MS = 1_000;
 const GOSSIPS = 3;
@@ -52,7 +52,7 @@ export class LivenessBounds {
     const { diskTimeoutMs, requestSweepMs, statusMs } = limits;
     const byClocks = diskTimeoutMs + GOSSIPS * statusMs + 2 * (deadlineMs + requestSweepMs);
     return (
-      (MOST_TIMEOUTS + MOST_EXTRAS * (limits.maxTimeoutFactor - 1)) * this.timeoutMs +
+      (MAX_TIMEOUTS + MAX_EXTRAS * (limits.maxTimeoutFactor - 1)) * this.timeoutMs +
       byClocks / (1 - this.#plan.clockDrift) +
       (FETCH_MS + BOOTSTRAP_MS + LAUNCHES * launcherMs) +
       this.#snapshotMs(slots) +

@@ -42,7 +42,7 @@ import {
   knowsOfFullDisk,
   staysFull,
 } from '../replica/replica-status.ts';
-import { LivenessBounds, MOST_TIMEOUTS, ONE_SLOT_BYTES } from './bounds.ts';
+import { LivenessBounds, MAX_TIMEOUTS, ONE_SLOT_BYTES } from './bounds.ts';
 import { neededOf, type Plan } from '../plan/plan.ts';
 import type { Random } from '../random.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
@@ -213,7 +213,7 @@ export class Liveness {
    */
   #maxElections(core: readonly SimulatedReplica[]): number {
     const { phase1, phase2 } = this.#options.plan.quorums ?? { phase1: 0, phase2: 0 };
-    return core.length + 1 + (phase1 < phase2 ? MOST_TIMEOUTS : 0);
+    return core.length + 1 + (phase1 < phase2 ? MAX_TIMEOUTS : 0);
   }
 
   #breakForEver(replica: SimulatedReplica): boolean {

@@ -13,7 +13,7 @@ import type { Random, RandomStreams } from '../random.ts';
 import type { VirtualTime } from '../time/virtual-time.ts';
 
 /** For each receiver, this many messages are remembered, each of another type or ballot. */
-const MOST_KEPT = 12;
+const MAX_KEPT = 12;
 
 interface Said {
   readonly type: PeerMessage['type'];
@@ -38,7 +38,7 @@ export class Echoes {
     const said = this.#said.get(to) ?? [];
     if (said.some((known) => known.type === type && isSameBallot(known.ballot, ballot))) return;
     said.push({ type, ballot, arrive });
-    if (said.length > MOST_KEPT) said.shift();
+    if (said.length > MAX_KEPT) said.shift();
     this.#said.set(to, said);
   }
 

@@ -39,7 +39,7 @@ const TIMEOUTS = [
   [1, 30],
 ] as const;
 /** At shorter intervals, frozen machines would do nothing else. */
-const LEAST_TICKS = 10;
+const MIN_TICKS = 10;
 
 export function withLeases(random: Random, plan: Plan): Plan {
   if (!random.chance(WITH_LEASES)) return plan;
@@ -47,7 +47,7 @@ export function withLeases(random: Random, plan: Plan): Plan {
   const [heartbeatTicks, leaderTimeoutTicks] = random.pick(TIMEOUTS);
   const leaseDriftPerMille = random.pick([10, 50, 200]);
   const leaseGrantMs = Math.ceil(leaderTimeoutTicks * tickMs);
-  const spanMs = Math.max(leaseGrantMs, LEAST_TICKS * tickMs);
+  const spanMs = Math.max(leaseGrantMs, MIN_TICKS * tickMs);
   const often = (probability: number): number =>
     random.chance(probability) ? random.between(1, 6) * spanMs : 0;
   // A wall clock that is set back while its machine is frozen would hide the freeze.
@@ -84,8 +84,8 @@ export const NONE_MISPLACED: MisplacedPlan = { misplacedRecordEveryMs: 0 };
 /** The share of worlds. */
 const WITH_MISPLACED = 0.1;
 /** As multiples of `thinkMs`. */
-const LEAST_MISPLACED_PAUSE = 10;
-const MOST_MISPLACED_PAUSE = 50;
+const MIN_MISPLACED_PAUSE = 10;
+const MAX_MISPLACED_PAUSE = 50;
 
 /**
  * Excludes worlds that damage disks in turn, and worlds whose members change, since no one can tell
@@ -94,7 +94,7 @@ const MOST_MISPLACED_PAUSE = 50;
 export function withMisplaced(random: Random, plan: Plan): Plan {
   const isSteady = plan.orderEveryMs === 0 && plan.stopEveryMs === 0;
   const isPossible = isSteady && plan.turnoverEveryMs === 0 && plan.replicas >= 3;
-  const everyMs = random.between(LEAST_MISPLACED_PAUSE, MOST_MISPLACED_PAUSE) * plan.thinkMs;
+  const everyMs = random.between(MIN_MISPLACED_PAUSE, MAX_MISPLACED_PAUSE) * plan.thinkMs;
   if (!random.chance(WITH_MISPLACED) || !isPossible) return plan;
   return { ...plan, misplacedRecordEveryMs: everyMs };
 }
@@ -120,7 +120,7 @@ const NO_OTHER_HARM = {
 /** The share of worlds. */
 const WITH_TURNOVER = 0.04;
 /** Each rejoining takes a second or more, so a world with few events would end first. */
-const LEAST_EVENTS = 12_000;
+const MIN_EVENTS = 12_000;
 const FEW_SLOTS = 5;
 
 export function withTurnover(random: Random, plan: Plan): Plan {
@@ -137,7 +137,7 @@ export function withTurnover(random: Random, plan: Plan): Plan {
     // Other disk damage would use up the failures that can be tolerated, and other faults would
     // keep replicas away all the time.
     ...NO_OTHER_HARM,
-    events: Math.max(plan.events, LEAST_EVENTS),
+    events: Math.max(plan.events, MIN_EVENTS),
     limits: { ...limits, logMargins },
   };
 }
@@ -152,12 +152,12 @@ export const ONE_VERSION: VersionPlan = {
 /** The share of worlds. */
 const OF_TWO_VERSIONS = 0.12;
 /** As multiples of `thinkMs`. */
-const LEAST_UPGRADE_PAUSE = 4;
-const MOST_UPGRADE_PAUSE = 40;
+const MIN_UPGRADE_PAUSE = 4;
+const MAX_UPGRADE_PAUSE = 40;
 
 export function withVersions(random: Random, plan: Plan): Plan {
   const oldShare = random.pick([0.3, 0.7, 1]);
-  const upgradeEveryMs = random.between(LEAST_UPGRADE_PAUSE, MOST_UPGRADE_PAUSE) * plan.thinkMs;
+  const upgradeEveryMs = random.between(MIN_UPGRADE_PAUSE, MAX_UPGRADE_PAUSE) * plan.thinkMs;
   const goesBack = random.chance(0.5);
   if (!random.chance(OF_TWO_VERSIONS)) return plan;
   return {
@@ -176,11 +176,11 @@ const WITH_TOKENS = 0.12;
 /** The share of those. */
 const WITH_USERS = 0.4;
 /** As multiples of `thinkMs`. */
-const LEAST_TOKEN_PAUSE = 1;
-const MOST_TOKEN_PAUSE = 12;
+const MIN_TOKEN_PAUSE = 1;
+const MAX_TOKEN_PAUSE = 12;
 
 export function withTokens(random: Random, plan: Plan): Plan {
-  const everyMs = random.between(LEAST_TOKEN_PAUSE, MOST_TOKEN_PAUSE) * plan.thinkMs;
+  const everyMs = random.between(MIN_TOKEN_PAUSE, MAX_TOKEN_PAUSE) * plan.thinkMs;
   const withoutAdminToken = random.between(0, plan.replicas - 1);
   if (!random.chance(WITH_TOKENS)) return plan;
   return {
@@ -197,12 +197,12 @@ export const NOT_EXTENDED: ExtendedPlan = { extendedClients: 0, watchersStartOve
 const EXTENDED = 0.25;
 const EXTENDED_OF_TWO_VERSIONS = 0.7;
 /** Ranges need a few keys. */
-const LEAST_EXTENDED_KEYS = 3;
-const MOST_EXTENDED_KEYS = 6;
+const MIN_EXTENDED_KEYS = 3;
+const MAX_EXTENDED_KEYS = 6;
 
 export function withExtended(random: Random, plan: Plan): Plan {
   if (!random.chance(plan.oldShare > 0 ? EXTENDED_OF_TWO_VERSIONS : EXTENDED)) return plan;
-  const keys = random.between(LEAST_EXTENDED_KEYS, MOST_EXTENDED_KEYS);
+  const keys = random.between(MIN_EXTENDED_KEYS, MAX_EXTENDED_KEYS);
   const extendedClients = random.between(1, 3);
   return { ...plan, keys, extendedClients, watchersStartOver: random.chance(0.3) };
 }

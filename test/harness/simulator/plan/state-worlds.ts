@@ -18,7 +18,7 @@ export const OLD_STATE: StatePlan = {
   engine: {
     segmentBytes: LARGE_BYTES,
     checkpointBytes: UNBOUNDED,
-    markBytes: UNBOUNDED,
+    spanBytes: UNBOUNDED,
     workBytes: UNBOUNDED,
     pageEntries: 100,
     cacheBytes: LARGE_BYTES,
@@ -65,7 +65,7 @@ function drawEngine(random: Random): Plan['engine'] {
   return {
     segmentBytes: random.pick([1, 300, 1_000, 5_000, LARGE_BYTES]),
     checkpointBytes: random.pick([1, 300, 2_000, UNBOUNDED]),
-    markBytes: random.pick([1, 300, UNBOUNDED]),
+    spanBytes: random.pick([1, 300, UNBOUNDED]),
     workBytes: random.pick([1, 300, UNBOUNDED]),
     pageEntries: random.pick([4, 4, 8, 100]),
     cacheBytes: random.pick([1, 1_000, LARGE_BYTES]),

@@ -303,7 +303,7 @@ export const PROBES = {
   crashMidMove: 'a replica crashed while it moved its state',
   moveHeldUp: 'a move had to wait for room, or to start over',
   moveResumed: 'a start found a move that was not complete',
-  upkeepEnded: 'a state finished its move or its upkeep in a healed cluster',
+  maintenanceEnded: 'a state finished its move or its maintenance in a healed cluster',
   hashesOfTwoKinds: 'a slot was applied to both an old state and an engine',
   faultDamagedFile: 'a segment or a checkpoint was damaged',
   // Faults that last while a core heals

@@ -11,7 +11,7 @@ import type { Membership } from '../../../../src/paxos/membership.ts';
 import { firstVersionOf } from '../../../../src/replica/membership/level-versions.ts';
 import type { OpenedStorage } from '../../../../src/replica/opened-storage.ts';
 import { DiskFullError } from '../../../../src/storage/database/storage-error.ts';
-import type { MoveOptions } from '../../../../src/storage/old-state/move/state-move.ts';
+import type { MigrationOptions } from '../../../../src/storage/legacy-store/migration/migration.ts';
 import { META_KEY } from '../../../../src/storage/state/state-meta.ts';
 import type { State } from '../../../../src/storage/state/state.ts';
 import { PeerDirectory } from '../../../../src/transport/peer-directory.ts';
@@ -27,7 +27,7 @@ import {
   type DiskErrorCode,
   SimulatedDisk,
 } from '../disk/simulated-disk.ts';
-import { engineIn, headIn } from '../disk/stored-state.ts';
+import { engineIn, manifestIn } from '../disk/stored-state.ts';
 import type { Ghost } from '../ghost/ghost.ts';
 import { check } from '../ghost/invariant.ts';
 import { problemInLongItems } from '../ghost/long-items.ts';
@@ -384,7 +384,12 @@ export class SimulatedReplica {
       return this.directory.level >= LONG_ITEMS ? plan.longItemBytes : Number.POSITIVE_INFINITY;
     };
     const engine = plan.keepsOldState ? {} : plan.engine;
-    const kept = { ...plan.history, ...engine, longBytes, move: this.#moveOptions(membership) };
+    const kept = {
+      ...plan.history,
+      ...engine,
+      longBytes,
+      migration: this.#moveOptions(membership),
+    };
     const history = isCutUp ? { ...kept, joinedWrites: 1 } : kept;
     const options = { identity, history, ...plan.limits.logMargins };
     const onFailed = (error: Error): never => this.#fail(error);
@@ -399,7 +404,7 @@ export class SimulatedReplica {
     });
   }
 
-  #moveOptions(genesis: Membership): MoveOptions | undefined {
+  #moveOptions(genesis: Membership): MigrationOptions | undefined {
     if (this.keepsOldState) return undefined;
     return {
       firstLevel: levelOf(genesis),
@@ -430,7 +435,8 @@ export class SimulatedReplica {
     const { genesis, latest } = this.directory;
     for (const membership of [genesis, latest]) reader.knows('membership', membership);
     reader.meta(this.disk.state.durableCopy().get(META_KEY));
-    const hasEngine = this.disk.state.files.sizes.size > 0 || headIn(this.disk.state) !== undefined;
+    const hasEngine =
+      this.disk.state.files.sizes.size > 0 || manifestIn(this.disk.state) !== undefined;
     check(
       reader.knowsEngine || !hasEngine,
       'I27: an old version finds no engine on its disk',

@@ -13,23 +13,23 @@ export interface Badness {
   readonly rules: LinkRules;
 }
 
-const MOST_LOSS = 0.5;
-const MOST_DELAY_MS = 2_000;
+const MAX_LOSS = 0.5;
+const MAX_DELAY_MS = 2_000;
 /** 32 kbit/s. */
 const NARROW_BYTES_PER_S = 4_000;
-const MOST_COPIES = 5;
-const MOST_LATE_MS = 60_000;
-const MOST_CORRUPTION = 0.3;
+const MAX_COPIES = 5;
+const MAX_LATE_MS = 60_000;
+const MAX_CORRUPTION = 0.3;
 const PERCENT = 100;
 
 export function drawLoss(random: Random): Badness {
-  const loss = random.between(1, MOST_LOSS * PERCENT) / PERCENT;
+  const loss = random.between(1, MAX_LOSS * PERCENT) / PERCENT;
   return { text: `${Math.round(loss * PERCENT)} % lost`, rules: { loss } };
 }
 
 export function drawDelay(random: Random): Badness {
-  const least = random.between(0, MOST_DELAY_MS / 2);
-  const most = random.between(least, MOST_DELAY_MS);
+  const least = random.between(0, MAX_DELAY_MS / 2);
+  const most = random.between(least, MAX_DELAY_MS);
   return { text: `${least} to ${most} ms late`, rules: { delayMs: [least, most] } };
 }
 
@@ -38,19 +38,19 @@ export function narrow(): Badness {
 }
 
 export function drawCopies(random: Random): Badness {
-  const most = random.between(1, MOST_COPIES);
-  const lateMs = random.between(0, MOST_LATE_MS);
+  const most = random.between(1, MAX_COPIES);
+  const lateMs = random.between(0, MAX_LATE_MS);
   const rules = { duplication: 1, copies: { most, lateMs } };
   return { text: `each message repeated up to ${most} times, up to ${lateMs} ms later`, rules };
 }
 
 export function drawDisorder(random: Random): Badness {
-  const most = random.between(1, MOST_DELAY_MS / 4);
+  const most = random.between(1, MAX_DELAY_MS / 4);
   return { text: `out of order within ${most} ms`, rules: { delayMs: [0, most], reorder: true } };
 }
 
 export function drawCorruption(random: Random): Badness {
-  const corruption = random.between(1, MOST_CORRUPTION * PERCENT) / PERCENT;
+  const corruption = random.between(1, MAX_CORRUPTION * PERCENT) / PERCENT;
   return { text: `${Math.round(corruption * PERCENT)} % damaged`, rules: { corruption } };
 }
 

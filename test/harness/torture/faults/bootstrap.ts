@@ -14,7 +14,7 @@ const FOUND_LIMIT_MS = 120_000;
 const READY_LIMIT_MS = 10_000;
 /** Kill only in this time after the first start, since founding a cluster takes about this long. */
 const KILLS_WITHIN_MS = 1_500;
-const MOST_KILLS = 4;
+const MAX_KILLS = 4;
 const SECRET_BYTES = 32;
 /** Long enough for the second cluster to be founded, if it could be. */
 const WATCH_MS = 4_000;
@@ -38,12 +38,12 @@ async function foundUnderKills(context: FaultContext, site: FoundingSite): Promi
   const plans = await site.plan([1, 2, 3]);
   const end = context.begin('founding a cluster while its replicas are killed', []);
   const replicas = random.shuffle(plans).map((plan) => site.start(plan, plans));
-  const kills = random.between(1, MOST_KILLS);
+  const kills = random.between(1, MAX_KILLS);
   for (let kill = 0; kill < kills; kill += 1) {
-    await context.lasts(random.between(0, KILLS_WITHIN_MS / MOST_KILLS));
+    await context.lasts(random.between(0, KILLS_WITHIN_MS / MAX_KILLS));
     const affected = random.chance(0.3) ? replicas : [random.pick(replicas)];
     await Promise.all(affected.map((replica) => replica.kill()));
-    await context.lasts(random.between(0, KILLS_WITHIN_MS / MOST_KILLS));
+    await context.lasts(random.between(0, KILLS_WITHIN_MS / MAX_KILLS));
     for (const replica of affected) replica.start();
   }
   context.expect('a cluster is founded in spite of kills', await whyNotFounded(replicas));

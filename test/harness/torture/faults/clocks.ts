@@ -11,7 +11,7 @@ import { drawTarget, idsOf, namesOf } from './targets.ts';
 import { becomeHealthy, drawPeriodMs, drawScaledMs } from './recovery.ts';
 
 const DAY_MS = 86_400_000;
-const MOST_STEP_MS = 30 * DAY_MS;
+const MAX_STEP_MS = 30 * DAY_MS;
 /** The largest error in the rate of a clock. A lease may end earlier or later by this share. */
 export const CLOCK_RATE_ERROR = 0.2;
 /** Turns lease reads on, with the right bound for the error of the clocks. */
@@ -19,8 +19,8 @@ const LEASES = {
   leaseReads: true,
   timing: { leaseDriftPerMille: 1_000 * CLOCK_RATE_ERROR },
 } as const;
-const LEAST_STROBE_MS = 5;
-const MOST_STROBE_MS = 500;
+const MIN_STROBE_MS = 5;
+const MAX_STROBE_MS = 500;
 
 export const CLOCKS: Fault = {
   name: 'clocks',
@@ -70,7 +70,7 @@ async function lastsWith(
 }
 
 function drawStepMs(random: Random): number {
-  return drawScaledMs(random, 1, MOST_STEP_MS) * (random.chance(0.5) ? 1 : -1);
+  return drawScaledMs(random, 1, MAX_STEP_MS) * (random.chance(0.5) ? 1 : -1);
 }
 
 function step(random: Random): Disturbance {
@@ -80,7 +80,7 @@ function step(random: Random): Disturbance {
 
 function strobe(random: Random): Disturbance {
   const ms = drawStepMs(random);
-  const everyMs = drawScaledMs(random, LEAST_STROBE_MS, MOST_STROBE_MS);
+  const everyMs = drawScaledMs(random, MIN_STROBE_MS, MAX_STROBE_MS);
   const there = (clocks: ShimClocks): void => clocks.step('wall', ms);
   const back = (clocks: ShimClocks): void => {
     if (clocks.errorMs('wall') === 0) there(clocks);

@@ -16,7 +16,7 @@ export interface CountingOptions {
 }
 
 const LEAVE_CHANCE = 0.5;
-const MOST_LEFT_MS = 20;
+const MAX_LEFT_MS = 20;
 const OLD_CHANCE = 0.3;
 const OTHER_CHANCE = 0.2;
 const ASK_LIMIT_MS = 3_000;
@@ -53,7 +53,7 @@ export class CountingClient {
     const { isOver, pause, random } = this.#options;
     const request = this.#requestOf(this.#count + 1);
     if (random.chance(LEAVE_CHANCE)) {
-      await this.#ask(this.#any(), { ...request, limitMs: random.between(1, MOST_LEFT_MS) });
+      await this.#ask(this.#any(), { ...request, limitMs: random.between(1, MAX_LEFT_MS) });
     }
     for (;;) {
       const asked = random.shuffle(this.#options.clients()).slice(0, random.between(1, 3));

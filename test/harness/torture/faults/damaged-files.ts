@@ -13,7 +13,7 @@ import { drawTarget } from './targets.ts';
 import { becomeVoters, drawMinority, stakingVotes } from './votes.ts';
 import { becomeHealthy, drawPeriodMs } from './recovery.ts';
 
-const MOST_DAMAGES = 3;
+const MAX_DAMAGES = 3;
 
 export const DAMAGED_FILES: Fault = {
   name: 'damaged-files',
@@ -68,7 +68,7 @@ async function damageLive(context: FaultContext): Promise<void> {
 async function damageStopped(context: FaultContext): Promise<void> {
   const affected = await drawMinority(context);
   await whileStopped(affected, (replica) => {
-    const times = context.random.between(1, MOST_DAMAGES);
+    const times = context.random.between(1, MAX_DAMAGES);
     for (let time = 0; time < times; time += 1) {
       damageFilesOfStopped(context, replica, { what: context.random.pick(LIVE_DAMAGES) });
     }

@@ -29,7 +29,7 @@ const PATHS = [
   'witness',
   '',
 ] as const;
-const MOST_SKIPPED = 200;
+const MAX_SKIPPED = 200;
 /** A failing replica ends at once, but a slow machine needs some time for that. */
 const END_LIMIT_MS = 10_000;
 
@@ -58,7 +58,7 @@ async function failCalls(context: FaultContext): Promise<void> {
 function drawRule(random: Random): DiskRule & { readonly path: string; readonly skip: number } {
   const on: DiskOperation = random.pick(OPERATIONS);
   const path = random.pick(PATHS);
-  const skip = random.chance(0.5) ? 0 : random.between(1, MOST_SKIPPED);
+  const skip = random.chance(0.5) ? 0 : random.between(1, MAX_SKIPPED);
   const times = random.chance(0.5) ? { times: 1 } : {};
   return { on: [on], path, skip, ...times, action: { type: 'error', code: 'EIO' } };
 }

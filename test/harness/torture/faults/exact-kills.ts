@@ -38,8 +38,8 @@ const POINTS: readonly Point[] = [
   { on: 'read', path: '', atStart: true },
 ];
 
-const MOST_SKIPPED = 40;
-const MOST_SKIPPED_AT_START = 2;
+const MAX_SKIPPED = 40;
+const MAX_SKIPPED_AT_START = 2;
 const WAIT_MS = 15_000;
 
 export const EXACT_KILLS: Fault = {
@@ -76,7 +76,7 @@ async function killAtPoint(context: FaultContext): Promise<void> {
 }
 
 function drawRule({ on, path, atStart = false }: Point, random: Random): DiskRule {
-  const skip = random.between(0, atStart ? MOST_SKIPPED_AT_START : MOST_SKIPPED);
+  const skip = random.between(0, atStart ? MAX_SKIPPED_AT_START : MAX_SKIPPED);
   const when = random.chance(0.5) ? 'before' : 'after';
   return { on: [on], path, skip, times: 1, action: { type: 'kill', when } };
 }

@@ -8,8 +8,8 @@ import { memoryFinding, mostMemory } from './memory.ts';
 import { idsOf } from './targets.ts';
 import { becomeHealthy, drawPeriodMs, expectAlone } from './recovery.ts';
 
-const LEAST_MS = 100;
-const MOST_MS = 2_000;
+const MIN_MS = 100;
+const MAX_MS = 2_000;
 /** Several times the memory of a replica under load without a fault. */
 const RESIDENT_LIMIT_MIB = 512;
 
@@ -24,7 +24,7 @@ async function flapLinks(context: FaultContext): Promise<void> {
   const { cluster, links, random } = context;
   const ids = idsOf(cluster.members());
   const flapping = drawFlapping(ids, random);
-  const halfMs = random.between(LEAST_MS, MOST_MS) / 2;
+  const halfMs = random.between(MIN_MS, MAX_MS) / 2;
   const isTogether = random.chance(0.5);
   const names = flapping.map(([from, to]) => `${from}>${to}`).join(', ');
   const end = context.begin(`every ${2 * halfMs} ms: ${names}`, [...new Set(flapping.flat())]);

@@ -26,8 +26,8 @@ import { becomeHealthy, expectAlone } from './recovery.ts';
 
 const CAPTURE_MS = 1_000;
 const REPLAY_MS = 3_000;
-const MOST_CAPTURED = 2_000;
-const MOST_FORGED = 200;
+const MAX_CAPTURED = 2_000;
+const MAX_FORGED = 200;
 const EPOCHS_AHEAD = 1_000;
 const NON_MEMBER = 60_000;
 const FORBIDDEN = 403;
@@ -79,7 +79,7 @@ async function sayForeignThings(context: FaultContext): Promise<void> {
 async function capture(context: FaultContext): Promise<readonly LinkMessage[]> {
   const captured: LinkMessage[] = [];
   const stop = context.links.watch((message) => {
-    if (captured.length < MOST_CAPTURED) captured.push(message);
+    if (captured.length < MAX_CAPTURED) captured.push(message);
     return 'pass';
   });
   await context.lasts(CAPTURE_MS);
@@ -92,7 +92,7 @@ function forge(
   captured: readonly LinkMessage[],
   forgeries: readonly Changes[],
 ): readonly LinkMessage[] {
-  const frames = captured.slice(0, MOST_FORGED);
+  const frames = captured.slice(0, MAX_FORGED);
   return frames.flatMap((message) => {
     const envelope = readFrame(key, message.line);
     if (envelope === undefined) return [];

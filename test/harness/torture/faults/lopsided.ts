@@ -8,8 +8,8 @@ import { idsOf } from './targets.ts';
 import { becomeHealthy } from './recovery.ts';
 
 /** Long enough to see whether a leader stays. */
-const LEAST_MS = 11_000;
-const MOST_MS = 18_000;
+const MIN_MS = 11_000;
+const MAX_MS = 18_000;
 /** A cluster of one has no links. That happens while a member is being replaced. */
 const ALONE_MS = 1_000;
 
@@ -28,7 +28,7 @@ const SHAPES: readonly CutShape[] = [
  * are only two directions. With three, the later shapes are the same as the chain, or cut all
  * pairs.
  */
-const LEAST_FOR: ReadonlyMap<CutShape, number> = new Map([
+const MIN_FOR: ReadonlyMap<CutShape, number> = new Map([
   ['sendOnly', 2],
   ['receiveOnly', 2],
   ['bridge', 4],
@@ -38,7 +38,7 @@ const LEAST_FOR: ReadonlyMap<CutShape, number> = new Map([
 
 /** The shapes that are possible with this many replicas. */
 export function shapesFor(size: number): readonly CutShape[] {
-  return SHAPES.filter((shape) => size >= (LEAST_FOR.get(shape) ?? 3));
+  return SHAPES.filter((shape) => size >= (MIN_FOR.get(shape) ?? 3));
 }
 
 export const LOPSIDED: Fault = {
@@ -62,7 +62,7 @@ async function cutShape(context: FaultContext): Promise<void> {
   const cuts = cutsOf(shape, order);
   const end = context.begin(`${wordsOf(shape)}, in the order ${order.join(', ')}`, order);
   const mend = cut(links, cuts);
-  const report = await lastsUnderWatch(context, random.between(LEAST_MS, MOST_MS));
+  const report = await lastsUnderWatch(context, random.between(MIN_MS, MAX_MS));
   mend();
   end();
   expectLeadership(context, wordsOf(shape), report, canLead(ids, cuts));

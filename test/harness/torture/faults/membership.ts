@@ -23,7 +23,7 @@ import { becomeHealthy, drawPeriodMs } from './recovery.ts';
 const SPARES = 2;
 const DISTURBED_CHANCE = 0.5;
 const CONFLICT = 409;
-const LEAST_SERVER_ERROR = 500;
+const MIN_SERVER_ERROR = 500;
 
 const STORIES = [
   'addAndRemove',
@@ -127,7 +127,7 @@ const replaceInPlace = stakingVotes(async (context) => {
 async function addNobody(context: FaultContext, spare: TortureReplica): Promise<void> {
   const order = { method: 'POST', path: 'members', body: addressOf(spare) } as const;
   const { status, text } = await sendOrder(context, order);
-  const isRefused = status === 0 || status === CONFLICT || status >= LEAST_SERVER_ERROR;
+  const isRefused = status === 0 || status === CONFLICT || status >= MIN_SERVER_ERROR;
   const finding = isRefused ? undefined : `${status} ${text}`;
   context.expect('a replica that does not answer is not added', finding);
   const membership = await membershipOf(context);

@@ -13,12 +13,12 @@ import { becomeHealthy, drawPeriodMs, expectAlone } from './recovery.ts';
 /** Connections to each replica: ten times as many as all workloads of a run have. */
 const CONNECTIONS = 200;
 const FEWEST_WATCHERS = 200;
-const MOST_WATCHERS = 1_000;
+const MAX_WATCHERS = 1_000;
 const PREFIX = 'overload/';
 /** More than a replica can need within its limits for requests, responses, watches and peers. */
 const RESIDENT_LIMIT_MIB = 1_536;
 const RECOVERY_LIMIT_MS = 30_000;
-const LEAST_FLOOD_MS = 4_000;
+const MIN_FLOOD_MS = 4_000;
 
 export const OVERLOAD: Fault = {
   name: 'overload',
@@ -36,13 +36,13 @@ async function flood(context: FaultContext): Promise<void> {
   const { cluster, random } = context;
   const members = cluster.members();
   const some = random.chance(0.3) ? [random.pick(members)] : members;
-  const count = random.between(FEWEST_WATCHERS, MOST_WATCHERS);
+  const count = random.between(FEWEST_WATCHERS, MAX_WATCHERS);
   const text = `flood to replica ${idsOf(some).join(', ')}, ${count} watchers that read nothing`;
   const end = context.begin(text, idsOf(some));
   const watchers = Array.from({ length: count }, (_, n) => watch(some[n % some.length]));
   const urls = some.map(({ clientUrl }) => clientUrl);
   const floodEnds = startFlood({ urls, connections: CONNECTIONS, prefix: PREFIX });
-  const most = await mostMemory(context, LEAST_FLOOD_MS + drawPeriodMs(random));
+  const most = await mostMemory(context, MIN_FLOOD_MS + drawPeriodMs(random));
   const report = await floodEnds();
   for (const socket of watchers) socket.destroy();
   end(`most memory: ${Math.round(most.mib)} MiB; ${JSON.stringify(report.responses)}`);

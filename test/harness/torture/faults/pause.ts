@@ -3,8 +3,8 @@ import type { Fault, FaultContext } from '../fault.ts';
 import { drawTarget, idsOf, namesOf } from './targets.ts';
 import { becomeHealthy, drawScaledMs } from './recovery.ts';
 
-const LEAST_MS = 50;
-const MOST_MS = 60_000;
+const MIN_MS = 50;
+const MAX_MS = 60_000;
 
 export const PAUSE: Fault = {
   name: 'pause',
@@ -24,7 +24,7 @@ async function pauseAndResume(context: FaultContext): Promise<void> {
     'majority',
     'all',
   ]);
-  const pauseMs = drawScaledMs(context.random, LEAST_MS, MOST_MS);
+  const pauseMs = drawScaledMs(context.random, MIN_MS, MAX_MS);
   const end = context.begin(
     `SIGSTOP ${namesOf(idsOf(affected))} for ${pauseMs} ms`,
     idsOf(affected),

@@ -5,8 +5,8 @@ import type { TortureCluster } from '../cluster.ts';
 import type { FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';
 
-const LEAST_PERIOD_MS = 1_000;
-const MOST_PERIOD_MS = 15_000;
+const MIN_PERIOD_MS = 1_000;
+const MAX_PERIOD_MS = 15_000;
 /**
  * The longest time from the end of a fault until all replicas have caught up, on a slow machine.
  */
@@ -14,7 +14,7 @@ const HEALTHY_LIMIT_MS = 120_000;
 const ASK_EVERY_MS = 100;
 
 export function drawPeriodMs(random: Random): number {
-  return random.between(LEAST_PERIOD_MS, MOST_PERIOD_MS);
+  return random.between(MIN_PERIOD_MS, MAX_PERIOD_MS);
 }
 
 /** Drawn on a logarithmic scale, so that short times are not rare. */

@@ -7,16 +7,16 @@ import { expectLeadership, lastsUnderWatch } from './leadership.ts';
 import { namesOf } from './targets.ts';
 import { becomeHealthy, drawPeriodMs, expectAlone } from './recovery.ts';
 
-const MOST_HELD: Readonly<Record<Holding, number>> = {
+const MAX_HELD: Readonly<Record<Holding, number>> = {
   idle: 4_000,
   slowHeaders: 1_000,
   slowBody: 1_000,
   slowRead: 200,
 };
-const MOST_AT_PEER_PORT = 1_000;
+const MAX_AT_PEER_PORT = 1_000;
 /** The largest share of this process's open files that one port may use. */
 const SHARE = 0.4;
-const LEAST_MS = 4_000;
+const MIN_MS = 4_000;
 const PROBE_EVERY_MS = 500;
 /** A response usually takes a few ms. The limit allows for slow machines. */
 const PROBE_LIMIT_MS = 10_000;
@@ -33,15 +33,15 @@ async function holdConnections(context: FaultContext): Promise<void> {
   const replica = random.pick(cluster.members());
   const holding = random.pick(HOLDINGS);
   const bound = Math.floor(openFilesLimit() * SHARE);
-  const count = Math.min(bound, random.between(MOST_HELD[holding] / 4, MOST_HELD[holding]));
-  const atPeers = Math.min(bound, random.between(0, MOST_AT_PEER_PORT));
+  const count = Math.min(bound, random.between(MAX_HELD[holding] / 4, MAX_HELD[holding]));
+  const atPeers = Math.min(bound, random.between(0, MAX_AT_PEER_PORT));
   const text = `${count} ${holding} and ${atPeers} at the peer port of ${namesOf([replica.id])}`;
   const end = context.begin(text, [replica.id]);
   const { clientPort, host, peerPort } = replica.plan;
   const held = new HeldConnections();
   held.open({ host, port: clientPort }, holding, count);
   held.open({ host, port: peerPort }, random.pick(['idle', 'slowHeaders']), atPeers);
-  const ms = LEAST_MS + drawPeriodMs(random);
+  const ms = MIN_MS + drawPeriodMs(random);
   const [report] = await Promise.all([lastsUnderWatch(context, ms), probe(context, replica, ms)]);
   end(`${held.count} of them were still open`);
   held.close();

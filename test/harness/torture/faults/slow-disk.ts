@@ -6,8 +6,8 @@ import { drawTarget, idsOf, namesOf } from './targets.ts';
 import { becomeHealthy, drawPeriodMs, drawScaledMs, expectAlone } from './recovery.ts';
 
 /** A fast sync takes about 1 ms. */
-const LEAST_MS = 10;
-const MOST_MS = 1_000;
+const MIN_MS = 10;
+const MAX_MS = 1_000;
 /**
  * A leader steps down after 1 s without a response of its disk. Then comes an election, on a slow
  * machine.
@@ -24,7 +24,7 @@ export const SLOW_DISK: Fault = {
 
 async function slowDown(context: FaultContext): Promise<void> {
   const affected = await drawTarget(context);
-  const ms = drawScaledMs(context.random, LEAST_MS, MOST_MS);
+  const ms = drawScaledMs(context.random, MIN_MS, MAX_MS);
   const ids = idsOf(affected);
   const end = context.begin(`each sync of ${namesOf(ids)} takes ${ms} ms more`, ids);
   const calls = await underRule(affected, { on: ['sync'], action: { type: 'sleep', ms } }, () =>

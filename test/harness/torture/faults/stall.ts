@@ -10,9 +10,9 @@ import { type Burn, BURN_SIGNAL, burnFile, formatBurn } from './burn.ts';
 import { drawTarget, idsOf, namesOf } from './targets.ts';
 import { becomeHealthy, drawPeriodMs, expectAlone } from './recovery.ts';
 
-const LEAST_STALL_MS = 1_000;
-const MOST_STALL_MS = 5_000;
-const MOST_STALLS = 3;
+const MIN_STALL_MS = 1_000;
+const MAX_STALL_MS = 5_000;
+const MAX_STALLS = 3;
 /** Little memory, so that garbage is collected all the time, but enough not to run out. */
 const HEAP_MIB = 192;
 const YOUNG_MIB = 2;
@@ -42,7 +42,7 @@ async function stallSome(context: FaultContext): Promise<void> {
     'all',
   ]);
   const before = await highestBallot(context);
-  const stalls = random.between(1, MOST_STALLS);
+  const stalls = random.between(1, MAX_STALLS);
   for (let stall = 0; stall < stalls && !context.isOver(); stall += 1) {
     const burn = drawBurn(context);
     const text = `${namesOf(idsOf(affected))}: ${burn.type} for ${burn.ms} ms`;
@@ -50,7 +50,7 @@ async function stallSome(context: FaultContext): Promise<void> {
     for (const replica of affected) start(replica, burn);
     await context.lasts(burn.ms);
     end();
-    await context.lasts(drawPeriodMs(random) / MOST_STALLS);
+    await context.lasts(drawPeriodMs(random) / MAX_STALLS);
   }
   await becomeHealthy(context, affected);
   if (idsOf(affected).includes(before.leader) || !isMinority(context, affected)) return;
@@ -66,7 +66,7 @@ function isMinority({ cluster }: FaultContext, affected: readonly TortureReplica
 }
 
 function drawBurn({ random }: FaultContext): Burn {
-  const ms = random.between(LEAST_STALL_MS, MOST_STALL_MS);
+  const ms = random.between(MIN_STALL_MS, MAX_STALL_MS);
   return { type: random.pick(['loop', 'garbage']), ms };
 }
 

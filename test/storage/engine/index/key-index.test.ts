@@ -27,12 +27,12 @@ const bounds = fc.oneof(
 const numbers = fc.oneof(fc.nat(200), fc.nat(), fc.maxSafeNat());
 const revisions = fc.oneof({ arbitrary: fc.nat(20), weight: 9 }, numbers);
 const jump = fc.record(
-  { place: numbers, length: numbers, revision: numbers, level: fc.nat(60) },
+  { offset: numbers, length: numbers, revision: numbers, level: fc.nat(60) },
   { noNullPrototype: true },
 );
 const entries: fc.Arbitrary<IndexEntry> = fc
   .record({
-    place: numbers,
+    offset: numbers,
     length: fc.nat(),
     valueBytes: fc.nat(),
     revision: revisions,
@@ -97,7 +97,7 @@ class Twins {
       for (const [key] of this.from(step.nth, 20)) this.set(key, step.entry);
     } else if (step.type === 'fill') {
       for (let i = 0; i < step.count; i += 1) {
-        this.set(step.key + String.fromCharCode(i), { ...step.entry, place: i });
+        this.set(step.key + String.fromCharCode(i), { ...step.entry, offset: i });
       }
     } else {
       for (const [i, [key]] of this.from(step.nth, step.count).entries()) {
@@ -111,10 +111,10 @@ class Twins {
   }
 
   set(key: Key, entry: IndexEntry): void {
-    if (entry.place % 2 === 0) expectSame(this.index.get(key), this.map.get(key));
+    if (entry.offset % 2 === 0) expectSame(this.index.get(key), this.map.get(key));
     this.index.set(key, entry);
     this.map.set(key, entry);
-    if (entry.place % 3 === 0) expectSame(this.index.get(key), entry);
+    if (entry.offset % 3 === 0) expectSame(this.index.get(key), entry);
   }
 
   delete(key: Key): void {
@@ -201,7 +201,7 @@ function holdAgainstMap(numRuns: number): void {
 
 function entryOf(revision: number): IndexEntry {
   return {
-    place: 3e9 + revision * 300,
+    offset: 3e9 + revision * 300,
     length: 300,
     valueBytes: 256,
     revision: 1e7 + revision,

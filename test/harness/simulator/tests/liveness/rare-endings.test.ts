@@ -4,7 +4,7 @@ import { holdersOfMissingSlot } from '../../liveness/log-gap.ts';
 import { World } from '../../world.ts';
 
 /** The rarest of these happens in about one of fifty worlds. */
-const MOST_SEEDS = 200;
+const MAX_SEEDS = 200;
 const RARE = ['gapFilledByNoop', 'lastingEcho', 'lastingEchoOfLeader', 'stalledTogether'] as const;
 
 test('there is no gap without replicas', () => {
@@ -18,7 +18,7 @@ test(
     const reached = new Set<string>();
     const plan = { frozen: 1, quorums: undefined, loss: 0.2, cutEveryMs: 500 };
     for (let seed = 1; RARE.some((name) => !reached.has(name)); seed += 1) {
-      expect(seed).toBeLessThanOrEqual(MOST_SEEDS);
+      expect(seed).toBeLessThanOrEqual(MAX_SEEDS);
       for (const name of new World({ seed, replicas: 3, plan }).run().probes) reached.add(name);
     }
     expect([...reached]).toEqual(expect.arrayContaining([...RARE]));

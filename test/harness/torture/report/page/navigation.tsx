@@ -9,7 +9,7 @@ const ZOOM = 1.6;
 const PAN = 0.25;
 /** How much to show for a link to a fault: a multiple of its duration, with some margin at least. */
 const AROUND_FAULT = 1.5;
-const LEAST_MARGINS_US = 400_000;
+const MIN_MARGINS_US = 400_000;
 
 interface Action {
   /** As in `KeyboardEvent.key`. */
@@ -131,7 +131,7 @@ export function followAddress(view: View, scrollTo: (row?: Row) => void): void {
       scrollTo(operation.row);
     } else if (fromUs !== undefined) {
       const us = toUs - fromUs;
-      view.center(fromUs + us / 2, Math.max(us * AROUND_FAULT, us + LEAST_MARGINS_US));
+      view.center(fromUs + us / 2, Math.max(us * AROUND_FAULT, us + MIN_MARGINS_US));
       scrollTo();
     }
   };

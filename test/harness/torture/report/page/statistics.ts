@@ -12,7 +12,7 @@ export const TIME_STEPS_US = [
 const MAX_LANES = 6;
 /** A replica did not respond if a pause between its samples is this much longer than usual. */
 const PAUSES_UNTIL_SILENT = 4;
-const LEAST_SILENCE_US = 1e6;
+const MIN_SILENCE_US = 1e6;
 
 /** Buckets that cover the span, each at least `leastUs` long, at multiples of a round step. */
 export function bucketsOver({ fromUs, toUs }: Span, leastUs: number): readonly Span[] {
@@ -87,7 +87,7 @@ export function statusesOf(samples: readonly Sample[]): ReadonlyMap<number, read
 function withEnds(samples: readonly Omit<Status, 'untilUs'>[]): readonly Status[] {
   const pauses = samples.map(({ time }, index) => (samples[index + 1]?.time ?? time) - time);
   const usualUs = pauses.toSorted((a, b) => a - b)[pauses.length >> 1] ?? 0;
-  const silenceUs = Math.max(usualUs * PAUSES_UNTIL_SILENT, LEAST_SILENCE_US);
+  const silenceUs = Math.max(usualUs * PAUSES_UNTIL_SILENT, MIN_SILENCE_US);
   return samples.map((sample, index) => {
     const pauseUs = pauses[index] ?? 0;
     return { ...sample, untilUs: sample.time + (pauseUs > silenceUs ? 0 : pauseUs) };

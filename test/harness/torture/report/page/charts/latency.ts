@@ -15,7 +15,7 @@ import { bucketText } from './rate.ts';
 
 const BUCKET_PX = 9;
 const MAX_POINTS = 1500;
-const LEAST_US = 10;
+const MIN_US = 10;
 
 export function latencyChart({ operations }: Run): ChartSpec {
   const names = [...new Set(operations.map(({ call }) => call))];
@@ -31,7 +31,7 @@ export function latencyChart({ operations }: Run): ChartSpec {
   const errors = operations.filter(({ outcome }) => outcome !== 'ok');
   const areFew = (span: Span) => beginningIn(operations, span).length <= MAX_POINTS;
   const decades = decadesOf(operations);
-  const [leastUs = LEAST_US, mostUs = leastUs] = [decades[0], decades.at(-1)];
+  const [leastUs = MIN_US, mostUs = leastUs] = [decades[0], decades.at(-1)];
   return {
     id: 'latency',
     title: 'Latency',
@@ -93,7 +93,7 @@ export function latencyChart({ operations }: Run): ChartSpec {
 
 /** The powers of ten, in µs, between which all latencies lie. */
 function decadesOf(operations: Run['operations']): number[] {
-  const durations = operations.map(({ beginUs, endUs }) => Math.max(endUs - beginUs, LEAST_US));
+  const durations = operations.map(({ beginUs, endUs }) => Math.max(endUs - beginUs, MIN_US));
   const first = Math.floor(Math.log10(durations.reduce((a, b) => Math.min(a, b), 1000)));
   const last = Math.ceil(Math.log10(durations.reduce((a, b) => Math.max(a, b), 10 ** (first + 2))));
   return Array.from({ length: last - first + 1 }, (_, index) => 10 ** (first + index));

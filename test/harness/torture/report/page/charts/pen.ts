@@ -7,7 +7,7 @@ import { colour } from '../theme.tsx';
 export const FONT = '11px system-ui, sans-serif';
 /** Times outside of the plot end this far from it, so that coordinates stay small. */
 const OUTSIDE_PX = 20;
-const LEAST_LABEL_PX = 30;
+const MIN_LABEL_PX = 30;
 
 const hatches = new Map<string, CanvasPattern | string>();
 
@@ -78,7 +78,7 @@ export class Pen {
     const { ctx } = this.#plot;
     const left = Math.max(x, 0) + 4;
     const room = Math.min(x + width, this.width) - left - 4;
-    if (room < LEAST_LABEL_PX) return;
+    if (room < MIN_LABEL_PX) return;
     const needed = ctx.measureText(text).width;
     const shown = needed <= room ? text : `${text.slice(0, (text.length * room) / needed - 1)}…`;
     const background = { x: left - 2, y: y + 2, width: Math.min(needed, room) + 4 };

@@ -13,7 +13,7 @@ import { hatch } from './pen.ts';
 const OUTCOMES = ['ok', 'failed', 'unknown'] as const;
 const BUCKET_PX = 4;
 /** In a shorter bucket, a single operation would look like a rate of thousands. */
-const LEAST_BUCKET_US = 20_000;
+const MIN_BUCKET_US = 20_000;
 
 export function rateChart(run: Run): ChartSpec {
   const countsIn = endCounter(run);
@@ -75,7 +75,7 @@ export function bucketText({ fromUs, toUs }: Span): string {
 }
 
 function bucketsAt(span: Span, usPerPx: number): readonly Span[] {
-  return bucketsOver(span, Math.max(usPerPx * BUCKET_PX, LEAST_BUCKET_US));
+  return bucketsOver(span, Math.max(usPerPx * BUCKET_PX, MIN_BUCKET_US));
 }
 
 function rate(count: number, { fromUs, toUs }: Span): number {

@@ -11,8 +11,8 @@ import { REACH_PX } from './pointer.ts';
 const FAULT_PX = 16;
 const HEADING_PX = 22;
 /** The shapes of narrower operations could not be distinguished. */
-const LEAST_SHAPE_PX = 4;
-const LEAST_LABEL_HEIGHT_PX = 12;
+const MIN_SHAPE_PX = 4;
+const MIN_LABEL_HEIGHT_PX = 12;
 /** Where a linked row appears, as a share of the window's height. */
 const EYE_LEVEL = 0.45;
 const LEGEND = [
@@ -122,7 +122,7 @@ function drawLane(pen: Pen, { row, top, height, hasHeading }: Lane): void {
   for (const operation of overlapping(row, pen.span)) {
     const box = pen.box(operation.beginUs, operation.endUs, top, height);
     const strip = strips[operation.outcome];
-    if (box.width >= LEAST_SHAPE_PX) drawOperation(pen, operation, box);
+    if (box.width >= MIN_SHAPE_PX) drawOperation(pen, operation, box);
     else if (box.x >= strip.freeX) {
       const [x, width] = [Math.floor(box.x), Math.max(Math.floor(box.width), strip.width)];
       pen.paint({ x, y: strip.y, width, height: strip.height }, strip.ink);
@@ -134,7 +134,7 @@ function drawLane(pen: Pen, { row, top, height, hasHeading }: Lane): void {
 /** Ok is full, failed is hollow with a cross, and unknown is hatched and points to the right. */
 function drawOperation(pen: Pen, operation: Operation, box: Box): void {
   const { x, y, width, height } = box;
-  const hasLabel = height >= LEAST_LABEL_HEIGHT_PX;
+  const hasLabel = height >= MIN_LABEL_HEIGHT_PX;
   if (operation.outcome === 'ok') {
     pen.paint({ x, y: y + 1, width: width - 0.5, height: height - 2 }, PALETTE.ok);
     if (hasLabel) pen.label(operationText(operation), box, PALETTE.onColour);

@@ -1,0 +1,214 @@
+/**
+ * What is wrong with certificates that a port can use nevertheless: their dates, their names, and
+ * what a handshake makes of them. The port works on, and the replica reports it.
+ */
+import type { X509Certificate } from 'node:crypto';
+import { lastToExpire } from './port-certificate.ts';
+import type { PortTls } from './port-tls.ts';
+import { certificateTrouble, UNKNOWN_CA } from './tls-failures.ts';
+import type { HandshakeFailure } from './trial-handshake.ts';
+import { dateText, type Validity, validityOf, WARN_BEFORE_MS, warnBeforeMs } from './validity.ts';
+
+/** A `caFile` with more is a bundle such as that of the system, in which some CA always expires. */
+const MAX_WATCHED_CAS = 16;
+
+export interface ValidationError {
+  readonly text: string;
+  /** Whether connections fail because of it already. */
+  readonly isBroken: boolean;
+}
+
+export interface Circumstances {
+  /** The name of the port's settings. */
+  readonly port: 'tls.client' | 'tls.peer';
+  /** Where others reach the port. Only `https://` needs a certificate with its name. */
+  readonly urls: readonly string[];
+  /** Of a trial handshake. */
+  readonly failure: HandshakeFailure | undefined;
+  readonly nowMs: number;
+}
+
+export function validateCertificate(
+  tls: PortTls,
+  circumstances: Circumstances,
+): readonly ValidationError[] {
+  const dates = dateErrors(tls, circumstances);
+  const isExplained = isAboutDates(circumstances.failure) && dates.some(({ isBroken }) => isBroken);
+  const hosts = circumstances.urls
+    .map((url) => new URL(url))
+    .filter(({ protocol }) => protocol === 'https:')
+    .map(({ hostname }) => hostname.replace(/^\[(.*)\]$/, '$1'));
+  return [
+    ...dates,
+    ...[...new Set(hosts)].map((host) => nameError(tls, circumstances, host)),
+    isExplained ? undefined : handshakeError(tls, circumstances, hosts.length > 0),
+    strayChainError(tls, circumstances),
+  ].filter((validationError) => validationError !== undefined);
+}
+
+/** Of the certificate whose end breaks connections first: that of the port, or that of a CA. */
+export function firstToExpire(tls: PortTls): Validity {
+  return [tls.certificate.chain[0], ...tls.certificate.signers, lastForClients(tls)]
+    .filter((one) => one !== undefined)
+    .map(validityOf)
+    .reduce((first, one) => (one.validUntilMs < first.validUntilMs ? one : first));
+}
+
+/** Once it has expired, no client has a valid certificate. */
+function lastForClients({ certificate, settings }: PortTls): X509Certificate | undefined {
+  return settings.requireCertificate ? lastToExpire(certificate.caCertificates) : undefined;
+}
+
+function isAboutDates(failure: HandshakeFailure | undefined): boolean {
+  return failure?.code === 'CERT_HAS_EXPIRED' || failure?.code === 'CERT_NOT_YET_VALID';
+}
+
+function dateErrors(tls: PortTls, { failure, nowMs, port }: Circumstances) {
+  const { caCertificates, chain, signers } = tls.certificate;
+  const { caFile, certFile } = tls.settings;
+  const [leaf] = chain;
+  const own = validityOf(leaf);
+  const found: ValidationError[] = [];
+  const ofLeaf = dateError(own, warnBeforeMs(own), nowMs);
+  if (ofLeaf !== undefined) {
+    const text = `${port}.certFile: the certificate in ${certFile} ${ofLeaf.text}`;
+    found.push({ ...ofLeaf, text });
+  }
+  for (const one of watchedCas(tls)) {
+    const validity = validityOf(one);
+    // A CA that ends before a certificate that it has signed is not one that is renewed daily.
+    const isEarly = validity.validUntilMs <= own.validUntilMs;
+    const validationError = dateError(
+      validity,
+      isEarly ? WARN_BEFORE_MS : warnBeforeMs(validity),
+      nowMs,
+    );
+    if (validationError === undefined) continue;
+    const [setting, file] = caCertificates.includes(one)
+      ? ['caFile', caFile]
+      : ['certFile', certFile];
+    const isNeeded =
+      (signers.includes(one) && isAboutDates(failure)) || one === lastForClients(tls);
+    const what = `${port}.${setting}: the certificate of the CA ${oneLine(one.subject)} in ${file}`;
+    found.push({
+      text: `${what} ${validationError.text}`,
+      isBroken: validationError.isBroken && isNeeded,
+    });
+  }
+  return found;
+}
+
+/** Not those that were renewed: the files have them a second time, with a later end. */
+function watchedCas(tls: PortTls): readonly X509Certificate[] {
+  const { caCertificates, chain, signers } = tls.certificate;
+  const isBundle = caCertificates.length > MAX_WATCHED_CAS;
+  const all = [
+    ...signers,
+    lastForClients(tls),
+    ...(isBundle ? [] : caCertificates),
+    ...chain.slice(1),
+  ]
+    .filter((one) => one !== undefined)
+    .filter(({ fingerprint256 }) => fingerprint256 !== chain[0].fingerprint256);
+  const latestOf = ({ publicKey, subject }: X509Certificate): X509Certificate | undefined =>
+    lastToExpire(
+      all.filter((one) => one.subject === subject && one.publicKey.equals(publicKey)).toReversed(),
+    );
+  return [...new Set(all)].filter((one) => latestOf(one) === one);
+}
+
+/** Its text follows the name of the certificate. */
+function dateError(
+  { validFromMs, validUntilMs }: Validity,
+  beforeMs: number,
+  nowMs: number,
+): ValidationError | undefined {
+  if (nowMs < validFromMs) {
+    const text = `is not valid before ${dateText(validFromMs)}: wait, or correct the clock of this machine`;
+    return { text, isBroken: true };
+  }
+  const leftMs = validUntilMs - nowMs;
+  const until = dateText(validUntilMs);
+  if (leftMs <= 0) return { text: `expired on ${until}: replace it`, isBroken: true };
+  if (leftMs >= beforeMs) return undefined;
+  return { text: `expires on ${until}: replace it`, isBroken: false };
+}
+
+function nameError(
+  { certificate, settings }: PortTls,
+  { port }: Circumstances,
+  host: string,
+): ValidationError | undefined {
+  const [leaf] = certificate.chain;
+  const what = `${port}.certFile: the certificate in ${settings.certFile}`;
+  const { checkServerIdentity } = process.getBuiltinModule('node:tls');
+  if (checkServerIdentity(host, leaf.toLegacyObject()) !== undefined) {
+    const names = leaf.subjectAltName ?? 'no name at all';
+    const text = `${what} is for ${names}, but others connect to ${host}: make one with this name`;
+    return { text, isBroken: true };
+  }
+  if (port === 'tls.peer' || leaf.subjectAltName !== undefined) return undefined;
+  const text =
+    `${what} names ${host} only as its common name, which etcdctl and browsers refuse: make one ` +
+    'with a subjectAltName';
+  return { text, isBroken: false };
+}
+
+/** `isInUse`: whether others connect to the port with TLS. */
+function handshakeError(
+  { certificate, settings }: PortTls,
+  { failure, port }: Circumstances,
+  isInUse: boolean,
+): ValidationError | undefined {
+  if (failure === undefined) return undefined;
+  const { caFile, certFile } = settings;
+  const what = `the certificate in ${certFile}`;
+  const broken = (text: string): ValidationError => ({
+    text: `${port}.certFile: ${text}`,
+    isBroken: true,
+  });
+  const trouble = certificateTrouble(failure.code);
+  const isUnknown = trouble === UNKNOWN_CA || failure.code === 'DEPTH_ZERO_SELF_SIGNED_CERT';
+  if (isUnknown && port === 'tls.peer') {
+    const from = `has signed ${what}, which comes from ${oneLine(certificate.chain[0].issuer)}`;
+    const advice = `put this CA into ${port}.caFile, or the certificates in between into certFile`;
+    if (caFile !== undefined) return broken(`no CA in ${caFile} ${from}: ${advice}`);
+    return isInUse ? broken(`no CA that this machine trusts ${from}: ${advice}`) : undefined;
+  }
+  if (failure.role === 'client' && failure.code === 'INVALID_PURPOSE') {
+    return broken(
+      `${what}, or a CA that has signed it, lacks the purpose \`clientAuth\`, which replicas with ` +
+        'requireCertificate ask of each other: make one with `serverAuth` and `clientAuth`',
+    );
+  }
+  const others = port === 'tls.peer' ? 'other replicas' : 'clients';
+  const isVague = trouble === failure.code || failure.code === 'UNSPECIFIED';
+  const why = isVague ? opensslReason(failure.message) : trouble;
+  const advice = failure.code === 'INVALID_PURPOSE' ? PURPOSE_ADVICE : 'replace it';
+  return broken(`${others} will refuse ${what} in the handshake (${why}): ${advice}`);
+}
+
+const PURPOSE_ADVICE =
+  'it needs the key usage `digitalSignature`, and each signer must be a CA that allows `serverAuth`';
+
+/** Without the address of a thread and the line of the source, which some messages have. */
+function opensslReason(message: string): string {
+  return /:SSL routines:[^:]*:([^:]+)/.exec(message)?.[1] ?? message;
+}
+
+/** As after a renewal by another intermediate CA. Nobody here knows what clients trust. */
+function strayChainError(
+  { certificate: { chain, signers }, settings }: PortTls,
+  { port }: Circumstances,
+): ValidationError | undefined {
+  const [leaf, next] = chain;
+  if (next === undefined || signers.length > 0 || leaf.issuer === leaf.subject) return undefined;
+  const text =
+    `${port}.certFile: the first certificate in ${settings.certFile} comes from ` +
+    `${oneLine(leaf.issuer)}, but none of those after it has signed it: append that of this CA`;
+  return { text, isBroken: false };
+}
+
+function oneLine(name: string | undefined): string {
+  return name?.replaceAll('\n', ', ') ?? 'without a name';
+}

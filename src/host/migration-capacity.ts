@@ -1,0 +1,93 @@
+/**
+ * Before the cluster is raised to level 4, where each replica moves its state to the engine, asks
+ * every member whether it has room for that.
+ *
+ * One that lacks disk space just stays on the old state for a while. One that lacks memory could not
+ * take a snapshot from a peer that has moved, and so could never catch up. That refuses the change.
+ */
+import type { ReplicaId } from '../paxos/ballot.ts';
+import { STATE_ENGINE, levelOf } from '../paxos/cluster-level.ts';
+import { levelProblem } from '../replica/membership/change-report.ts';
+import type { Replica } from '../replica/replica.ts';
+import { fits, needsText, roomText } from '../storage/legacy-store/migration/migration-needs.ts';
+import type { Capacity } from '../storage/state/state.ts';
+import type { MembershipOutcome, MembershipRequest } from '../transport/membership-request.ts';
+import type { MigrationCapacity } from '../transport/messages/probe-messages.ts';
+
+/** Also asks this replica itself. `undefined`: the member has not answered. */
+export type AskCapacity = (
+  member: ReplicaId,
+  done: (answer: MigrationCapacity | undefined) => void,
+) => void;
+
+type Answers = ReadonlyMap<ReplicaId, MigrationCapacity | undefined>;
+
+/** The most memory that the index takes for each byte that an old state has on the disk. */
+const MEMORY_PER_STATE_BYTE = 2;
+
+/** Starts the request. If it leads to a move, its report says what that needs. */
+export function startIfRoom(
+  replica: Replica,
+  askCapacity: AskCapacity | undefined,
+  request: MembershipRequest,
+  done: (outcome: MembershipOutcome) => void,
+): void {
+  const { core, membershipRequests, peers } = replica;
+  const { order } = request;
+  const members = peers.members(core);
+  const isMove =
+    order.type === 'level' &&
+    order.level >= STATE_ENGINE &&
+    levelOf(core.membership) < STATE_ENGINE &&
+    // Older versions do not know the question.
+    levelProblem(members, order.level) === undefined;
+  if (!isMove || askCapacity === undefined) return membershipRequests.start(request, done);
+  const answers = new Map<ReplicaId, MigrationCapacity | undefined>();
+  const decide = (): void => {
+    const warnings = judgeRoom(answers);
+    if (typeof warnings === 'string') return done({ type: 'refused', reason: warnings });
+    membershipRequests.start(request, (outcome) => {
+      if (!('report' in outcome)) return done(outcome);
+      const { report } = outcome;
+      done({ ...outcome, report: { ...report, warnings: [...report.warnings, ...warnings] } });
+    });
+  };
+  for (const { id } of members) {
+    askCapacity(id, (answer) => {
+      if (answers.set(id, answer).size === members.length) decide();
+    });
+  }
+}
+
+/** What the operator should know, or a string with the reason for a refusal. */
+export function judgeRoom(answers: Answers): readonly string[] | string {
+  const rooms: (MigrationCapacity & { readonly id: ReplicaId })[] = [];
+  for (const [id, answer] of [...answers].toSorted(([one], [other]) => one - other)) {
+    if (answer === undefined) return `replica ${id} did not say how much room it has; try again`;
+    rooms.push({ ...answer, id });
+  }
+  const known = rooms.flatMap(({ needs }) => needs ?? []);
+  if (known.length === 0) {
+    const most = MEMORY_PER_STATE_BYTE * Math.max(...rooms.map(({ stateBytes }) => stateBytes));
+    const uncounted = 'no replica has counted its keys since it started';
+    return rooms.every(({ room }) => most <= room.memoryBytes)
+      ? [`${uncounted}; each will log what the move of its state to the new format needs`]
+      : `${uncounted}, so it is not known whether they fit into memory; try again later`;
+  }
+  const needs = largestOf(known);
+  const moves = `each replica moves its state to a new format, which needs ${needsText(needs)}`;
+  const short = rooms.filter(({ room }) => !fits(needs, room));
+  const has = short.map(({ id, room }) => `replica ${id} has ${roomText(room)}`);
+  if (short.some(({ room }) => room.memoryBytes < needs.memoryBytes)) {
+    const advice = 'give it more memory (limits.memoryBytes), or delete keys';
+    return `at level ${STATE_ENGINE} ${moves}, but ${has.join(', and ')}; ${advice}`;
+  }
+  return [moves, ...has.map((text) => `${text}; it will move once it has more disk space`)];
+}
+
+function largestOf(all: readonly Capacity[]): Capacity {
+  return {
+    diskBytes: Math.max(...all.map(({ diskBytes }) => diskBytes)),
+    memoryBytes: Math.max(...all.map(({ memoryBytes }) => memoryBytes)),
+  };
+}

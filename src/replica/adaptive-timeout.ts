@@ -1,0 +1,207 @@
+/**
+ * How long this replica waits for a leader, or as leader for its quorum. Each delay that it sees
+ * asks for a timeout that would outlast it several times. The longest of these is in force, between
+ * `leaderTimeoutTicks` and its bound. The core is told with each tick (paxos/timeouts.ts).
+ *
+ * - Silence alone is not a delay, as the peer may be dead. A message that arrives after all is.
+ * - A delay beyond the bound was an outage. Waiting would not have helped, so it asks for nothing.
+ * - A leader that was deposed and comes back may as well have been frozen or cut off, and the next
+ *   such leader must be replaced as quickly. So that counts for little unless other things are slow.
+ * - Delays are forgotten only while heartbeats arrive or are answered, so never in an election.
+ */
+import { type Ballot, isHigher, isSame, type ReplicaId } from '../paxos/ballot.ts';
+import type { Beats, Candidate, Checking, CoreState } from '../paxos/core-state.ts';
+import { confirmedBeat } from '../paxos/freshness.ts';
+import { isPhase2Quorum } from '../paxos/membership.ts';
+import type { Heard, Heartbeat, Message } from '../paxos/messages.ts';
+import type { ReplicaLimits } from './limits.ts';
+
+const DEPOSED = 'an election deposed a living leader';
+
+/** By what a delay is multiplied. A steady one needs less room than one that varies. */
+const MARGINS = {
+  'this replica stalled': 3,
+  'heartbeats came late': 3,
+  'answers came late': 3,
+  'round trips were long': 2,
+  [DEPOSED]: 2,
+  'the disk was slow in an election': 2,
+} as const;
+
+export type Slowness = keyof typeof MARGINS;
+
+/** In least timeouts. After this long without a delay, things are calm, and all are forgotten. */
+const RECENT_TIMEOUTS = 7;
+/** Until then an older delay still counts, but for at most `OLDER_FACTOR` times the recent ones. */
+const KEPT_TIMEOUTS = 100;
+const OLDER_FACTOR = 4;
+/** A deposed leader asks for this share of the least timeout, or twice what else is asked for. */
+const DEPOSED_SHARE = 0.2;
+
+interface Delay {
+  readonly atMs: number;
+  readonly extraTicks: number;
+  readonly cause: Slowness;
+}
+
+export class AdaptiveTimeout {
+  readonly #limits: ReplicaLimits;
+  readonly #leastMs: number;
+  /** Each is later and shorter than the one before it. */
+  #delays: Delay[] = [];
+  #recentFromMs = Number.NEGATIVE_INFINITY;
+  /** The latest heartbeat of each peer. */
+  readonly #heartbeats = new Map<ReplicaId, { ballot: Ballot; beat: number; atMs: number }>();
+  /** The latest check, campaign and leadership. They are kept, because late answers matter most. */
+  readonly #asked = new Map<string, { role: Checking | Candidate; atMs: number }>();
+  #led: { readonly ballot: Ballot; readonly beats: Beats } | undefined;
+  #ledAtLastTick = false;
+
+  constructor(limits: ReplicaLimits) {
+    this.#limits = limits;
+    this.#leastMs = limits.core.leaderTimeoutTicks * limits.tickMs;
+  }
+
+  /** How much longer than the least to wait. */
+  get extraTicks(): number {
+    const recent = this.#delays.find(({ atMs }) => atMs >= this.#recentFromMs);
+    return Math.min(this.#delays[0]?.extraTicks ?? 0, OLDER_FACTOR * (recent?.extraTicks ?? 0));
+  }
+
+  get extraMs(): number {
+    return this.extraTicks * this.#limits.tickMs;
+  }
+
+  /** The timeout in force. */
+  get timeoutMs(): number {
+    return this.#leastMs + this.extraMs;
+  }
+
+  /** Why the timeout is longer than the least; `undefined` if it is not. */
+  get cause(): Slowness | undefined {
+    return this.#delays[0]?.cause;
+  }
+
+  /** `lateMs`: by how much this tick is late. `writingMs`: for how long a write has been pending. */
+  tick(core: CoreState, nowMs: number, { lateMs = 0, writingMs = 0 } = {}): void {
+    this.#noteRole(core, nowMs);
+    this.#note('this replica stalled', lateMs, nowMs);
+    if (this.#ledAtLastTick && core.role.name !== 'leader') this.#discountAbsence(nowMs);
+    this.#ledAtLastTick = core.role.name === 'leader';
+    // Heartbeats do not wait for the disk, but promises do.
+    if (core.role.name !== 'leader' && core.election.leader === undefined) {
+      this.#note('the disk was slow in an election', writingMs, nowMs);
+    }
+    const needsNobody = (): boolean => isPhase2Quorum(core.membership, new Set([core.self]));
+    if (this.#delays.length > 0 && needsNobody()) this.#forget(nowMs);
+  }
+
+  /** Call it before the core gets the message. */
+  hear(core: CoreState, nowMs: number, from: ReplicaId, message: Message): void {
+    this.#noteRole(core, nowMs);
+    this.#hearFormerLeader(core, nowMs, from, message);
+    if (message.type === 'heartbeat') this.#hearHeartbeat(core, nowMs, from, message);
+    else if (message.type === 'heard') this.#hearAnswer(core, nowMs, from, message);
+    else if (message.type === 'promise' || message.type === 'campaignChecked') {
+      const asked = this.#asked.get(message.type === 'promise' ? 'candidate' : 'checking');
+      if (asked === undefined || !isSame(asked.role.ballot, message.ballot)) return;
+      if (core.role.name === 'leader' || core.election.leader !== undefined) return;
+      // A check is repeated until it is granted, so only an answer after its end proves a delay.
+      if (message.type === 'campaignChecked' && core.role.name !== 'follower') return;
+      this.#note('round trips were long', nowMs - asked.atMs, nowMs);
+    }
+  }
+
+  /** The peer has probably ended. If it is heard again, that is not a late message. */
+  linkClosed(peer: ReplicaId): void {
+    this.#heartbeats.delete(peer);
+  }
+
+  #noteRole({ role }: CoreState, nowMs: number): void {
+    if (role.name === 'follower') return;
+    if (role.name !== 'leader') {
+      if (this.#asked.get(role.name)?.role !== role) {
+        this.#asked.set(role.name, { role, atMs: nowMs });
+      }
+    } else if (this.#led?.ballot !== role.ballot) {
+      this.#led = { ballot: role.ballot, beats: { ...role.beats, answers: new Map() } };
+    }
+  }
+
+  #hearFormerLeader(core: CoreState, nowMs: number, from: ReplicaId, message: Message): void {
+    const isHandOver =
+      message.type === 'takeOver' || (message.type === 'prepare' && message.succeeds !== undefined);
+    if (isHandOver) this.#heartbeats.clear();
+    const last = this.#heartbeats.get(from);
+    if (last === undefined || !isHigher(core.acceptor.promised, last.ballot)) return;
+    this.#heartbeats.delete(from);
+    this.#note(DEPOSED, nowMs - last.atMs, nowMs);
+  }
+
+  #hearHeartbeat(core: CoreState, nowMs: number, from: ReplicaId, message: Heartbeat): void {
+    const { ballot, beat, fresh } = message;
+    const last = this.#heartbeats.get(from);
+    const isNext = last !== undefined && isSame(last.ballot, ballot);
+    if (isHigher(core.acceptor.promised, ballot) || (isNext && beat <= last.beat)) return;
+    this.#heartbeats.set(from, { ballot, beat, atMs: nowMs });
+    const intervalMs = this.#limits.core.heartbeatTicks * this.#limits.tickMs;
+    const lateMs = isNext ? nowMs - last.atMs - intervalMs : 0;
+    this.#note('heartbeats came late', lateMs, nowMs);
+    if (fresh !== undefined) {
+      // The nonce is the time of an answer, which then waited for this heartbeat (freshness.ts).
+      const answeredAtMs = fresh.nonce - core.firstNonce;
+      this.#note('round trips were long', nowMs - answeredAtMs - intervalMs, nowMs);
+    }
+    this.#forget(nowMs);
+  }
+
+  /** Only the time that a quorum takes counts, so a distant or frozen minority changes nothing. */
+  #hearAnswer(core: CoreState, nowMs: number, from: ReplicaId, message: Heard): void {
+    if (this.#led === undefined || !isSame(this.#led.ballot, message.ballot)) return;
+    const { beats } = this.#led;
+    if (message.beat <= (beats.answers.get(from)?.beat ?? 0)) return;
+    const before = confirmedBeat(core, beats);
+    beats.answers.set(from, message);
+    if (confirmedBeat(core, beats) === before) return;
+    const tookMs = nowMs - (beats.sentAtMs.get(before + 1) ?? nowMs);
+    const leads = core.role.name === 'leader';
+    this.#note(leads ? 'answers came late' : DEPOSED, tookMs, nowMs);
+    if (leads) this.#forget(nowMs);
+  }
+
+  #note(cause: Slowness, delayMs: number, nowMs: number): void {
+    const { maxTimeoutFactor, tickMs } = this.#limits;
+    const mostMs = maxTimeoutFactor * this.#leastMs;
+    const wantedMs = Math.min(mostMs, MARGINS[cause] * delayMs);
+    const wantedTicks = Math.floor((wantedMs - this.#leastMs) / tickMs);
+    if (wantedTicks > 0 && delayMs <= mostMs) this.#add(cause, wantedTicks, nowMs);
+  }
+
+  #add(cause: Slowness, wantedTicks: number, nowMs: number): void {
+    const extraTicks =
+      cause === DEPOSED ? Math.min(wantedTicks, this.#deposedTicks()) : wantedTicks;
+    const longer = this.#delays.filter((delay) => delay.extraTicks > extraTicks);
+    this.#delays = [...longer, { atMs: nowMs, extraTicks, cause }];
+  }
+
+  /** A leader that comes back sees delays first, and only then that it has been deposed. */
+  #discountAbsence(nowMs: number): void {
+    const absence = this.#delays.find(({ atMs }) => atMs > nowMs - this.#leastMs);
+    if (absence === undefined) return;
+    this.#delays = this.#delays.slice(0, this.#delays.indexOf(absence));
+    this.#add(DEPOSED, absence.extraTicks, nowMs);
+  }
+
+  #deposedTicks(): number {
+    const other = this.#delays.find(({ cause }) => cause !== DEPOSED)?.extraTicks ?? 0;
+    return Math.max(2 * other, Math.ceil(DEPOSED_SHARE * this.#limits.core.leaderTimeoutTicks));
+  }
+
+  #forget(nowMs: number): void {
+    if (this.#delays.length === 0) return;
+    this.#recentFromMs = nowMs - RECENT_TIMEOUTS * this.#leastMs;
+    const keptFromMs = nowMs - KEPT_TIMEOUTS * this.#leastMs;
+    const isCalm = this.#delays.every(({ atMs }) => atMs < this.#recentFromMs);
+    this.#delays = isCalm ? [] : this.#delays.filter(({ atMs }) => atMs >= keptFromMs);
+  }
+}

@@ -1,0 +1,106 @@
+/**
+ * The record that says what the engine's files hold. A flush replaces it after it has synced them.
+ * So whatever a file has beyond it is the torn end of a flush, and whatever is wrong before that
+ * is damage. It is a line of JSON, followed by the state's meta record.
+ */
+import { crc32 } from 'node:zlib';
+import { z } from 'zod';
+import { asBuffer } from '../database/bytes.ts';
+import type { Database, DatabaseWrite } from '../database/database.ts';
+import { DamagedStateError } from '../database/storage-error.ts';
+import {
+  EMPTY_META,
+  openRecord,
+  parseMeta,
+  sealRecord,
+  type StateIdentity,
+  type StateMeta,
+  writeMeta,
+} from '../state/state-meta.ts';
+import type { Size } from '../state/state.ts';
+import { type Checkpoint, NO_CHECKPOINT } from './checkpoint.ts';
+import { EMPTY_SUM } from './contents.ts';
+import type { Segment } from './segments.ts';
+
+export interface Manifest {
+  readonly identity: StateIdentity;
+  /** Names the snapshot from which this state was filled, if there was one. */
+  readonly source?: string | undefined;
+  readonly meta: StateMeta;
+  /** The place of the next record. */
+  readonly end: number;
+  readonly segments: readonly Segment[];
+  readonly checkpoint: Checkpoint;
+  /** How many marks of the history the database has. */
+  readonly spans: number;
+  readonly size: Size;
+  /** Present while the engine is being filled and is not a state yet. The importer's own words. */
+  readonly progress?: string | undefined;
+}
+
+export const MANIFEST_KEY: Buffer = Buffer.from('e');
+export const MANIFEST_NAME = "the state's head";
+
+const count = z.int().nonnegative();
+/** On disk, a segment's `offset` is called `place`, and `spans` is called `marks`. */
+const schema = z.strictObject({
+  source: z.string().optional(),
+  end: count,
+  segments: z.array(
+    z.strictObject({
+      place: count,
+      length: count,
+      liveBytes: count,
+      lastRevision: count,
+      lastSuperseded: count,
+    }),
+  ),
+  checkpoint: z.strictObject({ number: count, from: count, bytes: count }),
+  marks: count,
+  size: z.strictObject({ keys: count, bytes: count }),
+  progress: z.string().optional(),
+});
+
+/**
+ * Replicas, and the states that one replica has one after another, write similar records to the same
+ * places, in files of the same names. This tells them apart.
+ */
+export function saltOf({ identity, source = '' }: Pick<Manifest, 'identity' | 'source'>): number {
+  return crc32(`${identity.clusterId} ${identity.replicaId} ${identity.incarnation}${source}`) | 0;
+}
+
+export function emptyManifest(identity: StateIdentity, source?: string): Manifest {
+  const meta = { ...EMPTY_META, contentSum: EMPTY_SUM };
+  const size = { keys: 0, bytes: 0 };
+  return {
+    identity,
+    source,
+    meta,
+    end: 0,
+    segments: [],
+    checkpoint: NO_CHECKPOINT,
+    spans: 0,
+    size,
+  };
+}
+
+export function manifestWrite({ identity, meta, spans, ...rest }: Manifest): DatabaseWrite {
+  const segments = rest.segments.map(({ offset, ...segment }) => ({ place: offset, ...segment }));
+  const layout: z.input<typeof schema> = { ...rest, segments, marks: spans };
+  const line = Buffer.from(`${JSON.stringify(layout)}\n`);
+  const content = Buffer.concat([line, writeMeta(identity, meta).value ?? Buffer.of()]);
+  return { key: MANIFEST_KEY, value: sealRecord(MANIFEST_KEY, content) };
+}
+
+/** Accepts the state of any replica. Throws a `StorageError`. */
+export function readManifest(database: Pick<Database, 'get'>): Manifest | undefined {
+  const stored = database.get(MANIFEST_KEY);
+  if (stored === undefined) return undefined;
+  const content = asBuffer(openRecord(MANIFEST_KEY, stored, MANIFEST_NAME));
+  const lineEnd = content.indexOf('\n');
+  const parsed = schema.safeParse(JSON.parse(content.toString('utf8', 0, lineEnd)));
+  if (!parsed.success) throw new DamagedStateError(MANIFEST_NAME, z.prettifyError(parsed.error));
+  const { marks, ...layout } = parsed.data;
+  const segments = layout.segments.map(({ place, ...segment }) => ({ offset: place, ...segment }));
+  return { ...layout, segments, spans: marks, ...parseMeta(content.subarray(lineEnd + 1)) };
+}

@@ -1,0 +1,64 @@
+/**
+ * Compares a sum of all current items with the sum that was written with them. This also reveals
+ * missing records, which no checksum of a single record could show.
+ */
+import type { Entry } from '../database/database.ts';
+import { caught, DamagedStateError } from '../database/storage-error.ts';
+import { ContentSum } from '../state/content-sum.ts';
+import { META_KEY, parseMeta } from '../state/state-meta.ts';
+import type { StateView } from '../state/state-view.ts';
+import type { ScrubPass, ScrubPiece } from '../state/state.ts';
+import { isCurrentItem } from './state-records.ts';
+import type { SizeCount } from './state-size.ts';
+
+export class LegacyScrub implements ScrubPass {
+  readonly #view: StateView;
+  /** The first pass also counts the keys. */
+  readonly #count: SizeCount | undefined;
+  readonly #sum = new ContentSum();
+  #after: Uint8Array | undefined;
+
+  constructor(view: StateView, count: SizeCount | undefined) {
+    this.#view = view;
+    this.#count = count;
+  }
+
+  read(maxBytes: number, done: (error: Error | undefined, piece: ScrubPiece) => void): void {
+    this.#view.read(this.#after, maxBytes, (error, { entries }) => {
+      const piece = error ?? caught(() => this.#add(entries));
+      if (piece instanceof Error) done(piece, { bytes: 0, isLast: false });
+      else done(undefined, piece);
+    });
+  }
+
+  close(): void {
+    this.#view.close();
+  }
+
+  /** The view has verified each record. What is left to check is that they are all there. */
+  #add(entries: readonly Entry[]): ScrubPiece {
+    let bytes = 0;
+    for (const [key, value] of entries) {
+      if (META_KEY.equals(key)) {
+        this.#end(value);
+        return { bytes, isLast: true };
+      }
+      this.#after = key;
+      bytes += key.length + value.length;
+      if (!isCurrentItem(key)) continue;
+      this.#sum.add(key, value);
+      this.#count?.add(key, value);
+    }
+    if (entries.length > 0) return { bytes, isLast: false };
+    throw new DamagedStateError("the state's meta record", 'it is missing');
+  }
+
+  #end(storedMeta: Uint8Array): void {
+    const { contentSum } = parseMeta(storedMeta).meta;
+    if (contentSum === this.#sum.hex) return this.#count?.end();
+    throw new DamagedStateError(
+      'the state',
+      'its records do not add up to the stored sum; some are missing or were changed',
+    );
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * Fills an engine from the old state in the same database, one step after each flush of that state.
+ *
+ * It begins at level 4, once the state has been counted and there is room. If the room runs out it
+ * deletes the engine and waits, because the old state cannot delete history while it is copied.
+ */
+import { assert } from '../../../paxos/assert.ts';
+import { STATE_ENGINE, type Level, levelOf } from '../../../paxos/cluster-level.ts';
+import type { Database, WriteDone } from '../../database/database.ts';
+import { caught, DamagedStateError } from '../../database/storage-error.ts';
+import type { Engine } from '../../engine/engine.ts';
+import { discardEngine, type EngineOptions, openEngine } from '../../engine/open-engine.ts';
+import type { StateIdentity, StateMeta } from '../../state/state-meta.ts';
+import type { StateOptions } from '../../state/state-options.ts';
+import type { Capacity } from '../../state/state.ts';
+import type { LegacyStore } from '../legacy-store.ts';
+import { fits, MARGIN, needsOf, needsText, roomText, times } from './migration-needs.ts';
+import { firstProgress, progressOf, StateCopy } from './state-copy.ts';
+
+export interface MigrationOptions {
+  /** That of the genesis. It holds until a stop is applied. */
+  readonly firstLevel: Level;
+  readonly room: () => Capacity;
+  readonly log: (level: 'info' | 'warn', text: string) => void;
+  /** How much one step copies or deletes. It copies more if much was written since the last. */
+  readonly stepBytes?: number;
+}
+
+export interface MigrationParts {
+  readonly database: Database;
+  readonly identity: StateIdentity;
+  readonly options: StateOptions & EngineOptions;
+  readonly migration: MigrationOptions;
+}
+
+export const STEP_BYTES = 2 * 1024 * 1024;
+/** A step copies at least this many times what was written, so that it gains on any load. */
+const GAIN = 1.2;
+/** While a step runs, writes may add this share of what it has copied so far. */
+const WRITTEN_SHARE = 0.75;
+/** Each pending byte beyond that counts this many times. */
+const EXCESS_WEIGHT = 64;
+/** Progress is logged after so many steps. */
+const LOGGED_STEPS = 64;
+const MIGRATION = 'the move of the state to the new format';
+
+/** `engine`: it is complete on the disk, at the slot that the old state has made durable. */
+type StepDone = (error: Error | undefined, engine?: Engine) => void;
+
+export class Migration {
+  readonly old: LegacyStore;
+  readonly #parts: MigrationParts;
+  #copy: StateCopy | undefined;
+  /** Lets the old state delete history again. Present from the beginning of a copy to its end. */
+  #release: (() => void) | undefined;
+  /** Grows each time that the room runs out, so that a low estimate is not tried for ever. */
+  #margin = 1;
+  #steps = 0;
+  #isStepping = false;
+  #hasWarned = false;
+
+  /** `isBegun`: the database has a part of an engine. */
+  constructor(parts: MigrationParts, old: LegacyStore, isBegun: boolean) {
+    this.old = old;
+    this.#parts = parts;
+    if (isBegun) this.#release = old.keepHistory();
+  }
+
+  get isAllowed(): boolean {
+    const { membership } = this.old.epoch;
+    const level = membership === undefined ? this.#parts.migration.firstLevel : levelOf(membership);
+    return level >= STATE_ENGINE;
+  }
+
+  get isCopying(): boolean {
+    return this.#release !== undefined;
+  }
+
+  /**
+   * The applier stops when too many bytes are pending. Counted like this, writes that outrun the
+   * copy go on at its pace, instead of running ahead and then waiting for seconds.
+   */
+  get pendingBytes(): number {
+    const { pendingBytes } = this.old;
+    if (this.#copy === undefined) return pendingBytes;
+    const copiedBytes = this.#isStepping ? this.#copy.copiedBytes : 0;
+    const excess = pendingBytes - WRITTEN_SHARE * copiedBytes;
+    return Math.max(pendingBytes, EXCESS_WEIGHT * excess);
+  }
+
+  /** `undefined` until the state has been counted. */
+  get needs(): Capacity | undefined {
+    const { countedSize, historyBytes } = this.old;
+    return countedSize && times(this.#margin, needsOf(countedSize, historyBytes));
+  }
+
+  /** For an operator. */
+  get report(): string {
+    const { needs } = this;
+    if (this.isCopying) {
+      const progress = this.#copy?.describe(this.old.revision) ?? 'it is starting';
+      return `${MIGRATION} is under way: ${progress}`;
+    }
+    const what = this.isAllowed ? MIGRATION : `at level ${STATE_ENGINE}, ${MIGRATION}`;
+    if (needs === undefined) return `${what} begins when the keys have been counted`;
+    const room = this.#parts.migration.room();
+    const figures = `${what} needs ${needsText(needs)}; this replica has ${roomText(room)}`;
+    return fits(needs, room) ? figures : `${figures}. The move waits until there is enough`;
+  }
+
+  get #meta(): StateMeta {
+    const meta = this.old.durableMeta;
+    assert(meta !== undefined, 'a state that has reached level 4 was flushed');
+    return meta;
+  }
+
+  /** Call it while the old state is not being flushed. `writtenBytes`: by its last flush. */
+  step(writtenBytes: number, done: StepDone): void {
+    const copy = this.#copy;
+    if (copy === undefined) return this.isCopying ? this.#resume(done) : this.#beginIfRoom(done);
+    const { log, room, stepBytes = STEP_BYTES } = this.#parts.migration;
+    if (!fits({ diskBytes: 0, memoryBytes: copy.engine.memoryBytes }, room())) {
+      this.#margin *= MARGIN;
+      return this.#giveUp(`this replica has only ${roomText(room())}`, done);
+    }
+    this.#isStepping = true;
+    copy.run(Math.max(stepBytes, Math.ceil(GAIN * writtenBytes)), (error, isAtEnd) => {
+      if (error !== undefined) return done(error);
+      const { engine } = copy;
+      this.#steps += 1;
+      if (this.#steps % LOGGED_STEPS === 0) log('info', this.report);
+      const unread = isAtEnd === true && caught(() => engine.endImport(this.#meta));
+      if (unread instanceof Error) return done(unread);
+      engine.flush((error) => {
+        this.#isStepping = false;
+        done(error, isAtEnd === true ? engine : undefined);
+      });
+    });
+  }
+
+  #beginIfRoom(done: WriteDone): void {
+    const { database, identity, migration, options } = this.#parts;
+    const { needs } = this;
+    if (needs === undefined) return done(undefined);
+    if (!fits(needs, migration.room())) {
+      if (!this.#hasWarned) migration.log('warn', this.report);
+      this.#hasWarned = true;
+      return done(undefined);
+    }
+    migration.log('info', `${this.report}. The move begins`);
+    this.#hasWarned = false;
+    this.#release = this.old.keepHistory();
+    // A crash may have left files of an engine that has no head yet, or any more.
+    discardEngine(database, (error) => {
+      if (error !== undefined) return done(error);
+      openEngine(database, identity, options, (error, engine) => {
+        const progress = firstProgress(this.#meta);
+        if (engine !== undefined) this.#copy = new StateCopy(database, engine, progress);
+        done(error);
+      });
+    });
+  }
+
+  #resume(done: WriteDone): void {
+    const { database, identity, migration, options } = this.#parts;
+    openEngine(database, identity, options, (error, engine) => {
+      if (error instanceof DamagedStateError) return this.#giveUp(error.message, done);
+      if (engine === undefined) return done(error);
+      const progress = progressOf(engine);
+      if (progress === undefined) return this.#giveUp('nothing had been copied yet', done);
+      if (progress.from !== this.#meta.oldestRevision) {
+        return this.#giveUp('the history that it needs is deleted', done);
+      }
+      this.#copy = new StateCopy(database, engine, progress);
+      migration.log('info', `${MIGRATION} continues: ${this.#copy.describe(this.old.revision)}`);
+      done(undefined);
+    });
+  }
+
+  #giveUp(reason: string, done: WriteDone): void {
+    const { database, migration } = this.#parts;
+    migration.log('warn', `${MIGRATION} has stopped and will start over: ${reason}`);
+    this.#release?.();
+    this.#release = undefined;
+    this.#copy = undefined;
+    discardEngine(database, done);
+  }
+}

@@ -1,0 +1,262 @@
+/**
+ * Changes in memory on top of the state's database: what the next flush will write, or the current
+ * one is writing. A layer only grows, so a reader can keep using one.
+ */
+import type { Write } from '../../kv/apply-context.ts';
+import type { Item } from '../../kv/item.ts';
+import type { Key } from '../../kv/key.ts';
+import { END_OF_KEYS } from '../../kv/system-records.ts';
+import { assert } from '../../paxos/assert.ts';
+import type { Change } from './change-list.ts';
+import { type ContentSum, type Digest, digestOf } from '../state/content-sum.ts';
+import type { DatabaseWrite } from '../database/database.ts';
+import {
+  digestInHead,
+  isHead,
+  longItemKey,
+  revisionInHead,
+  sealHead,
+  wholeLength,
+} from './long-items.ts';
+import { currentKey, decodeValue, sealItem, supersededKey } from './state-records.ts';
+import { addRecords, emptySize, type LegacySize } from './state-size.ts';
+import type { ReadableDatabase } from '../database/scans.ts';
+
+/** An item, as it is stored. */
+export interface ItemRecord {
+  /** The value of the record of its key: the item, or the head of a long one (long-items.ts). */
+  readonly stored: Uint8Array;
+  /** The same as `stored`, or the whole long item. `undefined` if only its head was read. */
+  readonly whole: Uint8Array | undefined;
+}
+
+/** What a key holds. All of it is `undefined` if the key does not exist. */
+export interface Held {
+  readonly stored: Uint8Array | undefined;
+  readonly whole: Uint8Array | undefined;
+  /** Decoded on first use. */
+  item: Item | undefined;
+  /** What the item adds to the content sum. `undefined` if that is not known. */
+  readonly digest: Digest | undefined;
+}
+
+/** What a key holds whose record has this value. */
+export function heldOf(stored: Uint8Array | undefined, digest?: Digest): Held {
+  const whole = stored === undefined || isHead(stored) ? undefined : stored;
+  return { stored, whole, item: undefined, digest };
+}
+
+/** An item that was superseded or deleted at this revision. */
+export interface Superseded extends ItemRecord {
+  readonly revision: number;
+}
+
+/** What the layer knows about a key: its current item and earlier ones. */
+interface KeyChange {
+  readonly recordKey: Buffer;
+  current: Held;
+  /** Ascending by revision. */
+  readonly superseded: Superseded[];
+}
+
+/** Memory for map entries, objects and buffer headers, beside the bytes themselves. */
+const CHANGE_OVERHEAD_BYTES = 128;
+const BLOCK_CHANGES = 256;
+
+export class StateLayer {
+  readonly #changes = new Map<Key, KeyChange>();
+  /** Ascending by revision. */
+  readonly changes: Change[] = [];
+  /** The lowest and the highest key of each `BLOCK_CHANGES` changes. */
+  readonly #blocks: { first: Key; last: Key }[] = [];
+  /** Approximate memory use. Every superseded item and every write counts. */
+  bytes = 0;
+  /** Size of the superseded items. */
+  supersededBytes = 0;
+  /** By how much it changes the size of the state. */
+  readonly growth: LegacySize = emptySize();
+  /** Whether each item was put into the cache when it was written. */
+  readonly isCached: boolean;
+  /** The second records of the long items that were written in this layer. */
+  readonly #longItems: DatabaseWrite[] = [];
+  readonly #longBytes: number;
+
+  /** `longBytes`: items whose record has at least this size are long (long-items.ts). */
+  constructor(longBytes: number, { isCached = false } = {}) {
+    this.isCached = isCached;
+    this.#longBytes = longBytes;
+  }
+
+  get(key: Key): Held | undefined {
+    return this.#changes.get(key)?.current;
+  }
+
+  /**
+   * `below`: what the key held before this layer. Encodes the item once, for all of its records.
+   * Updates the sum. Returns how many bytes of records it processed.
+   */
+  put(
+    { isExpired = false, item, key }: Write,
+    below: Held,
+    revision: number,
+    sum: ContentSum,
+  ): number {
+    const known = this.#changes.get(key);
+    const before = known?.current ?? below;
+    const recordKey = known?.recordKey ?? currentKey(key);
+    const whole = item === undefined ? undefined : sealItem(recordKey, item);
+    const digest = whole === undefined ? undefined : digestOf(recordKey, whole);
+    if (digest !== undefined) sum.addDigest(digest);
+    let stored = whole;
+    if (item !== undefined && whole !== undefined && digest !== undefined) {
+      if (whole.length >= this.#longBytes) {
+        stored = sealHead(recordKey, item, whole.length, digest);
+        this.#longItems.push({ key: longItemKey(recordKey, revision), value: whole });
+      }
+    }
+    const current = { stored, whole, item: undefined, digest };
+    const superseded = known?.superseded ?? [];
+    if (known === undefined) this.#changes.set(key, { recordKey, current, superseded });
+    else known.current = current;
+    let beforeBytes: number | undefined;
+    if (before.stored !== undefined) {
+      sum.subtractDigest(digestOfHeld(recordKey, before));
+      beforeBytes = wholeLength(before.stored);
+      superseded.push({ revision, stored: before.stored, whole: before.whole });
+      this.bytes += before.whole?.length ?? before.stored.length;
+      this.supersededBytes += beforeBytes;
+    }
+    if (beforeBytes !== undefined || whole !== undefined) {
+      const longItem = before.stored === undefined ? undefined : revisionIfLong(before.stored);
+      const isDeleted = whole === undefined;
+      this.#add({ revision, key, superseded: beforeBytes, longItem, isDeleted, isExpired });
+    }
+    const records = Number(whole !== undefined) - Number(beforeBytes !== undefined);
+    addRecords(this.growth, key, records, (whole?.length ?? 0) - (beforeBytes ?? 0));
+    this.bytes += key.length + (whole?.length ?? 0) + CHANGE_OVERHEAD_BYTES;
+    return (before.whole?.length ?? 0) + (whole?.length ?? 0);
+  }
+
+  /** Gives the current item, which has one record, a second one. Its content stays as it is. */
+  move(key: Key, whole: Uint8Array): void {
+    const recordKey = currentKey(key);
+    const item = decodeValue(whole);
+    const digest = digestOf(recordKey, whole);
+    const stored = sealHead(recordKey, item, whole.length, digest);
+    this.#changes.set(key, { recordKey, current: { stored, whole, item, digest }, superseded: [] });
+    this.#longItems.push({ key: longItemKey(recordKey, item.revision), value: whole });
+  }
+
+  /** Ascending by revision. */
+  changesAfter(revision: number): readonly Change[] {
+    if ((this.changes[0]?.revision ?? 0) > revision) return this.changes.slice();
+    const last = this.changes.findLastIndex((change) => change.revision <= revision);
+    return this.changes.slice(last + 1);
+  }
+
+  /** The current items in this layer. */
+  current(): Iterable<readonly [Key, { readonly current: Held }]> {
+    return this.#changes;
+  }
+
+  /**
+   * The changes in the range, ascending by revision. Without an end, those of all client keys. A
+   * command on very many keys changes them in their order, so most blocks can be skipped.
+   */
+  changesIn(start: Key, end: Key = END_OF_KEYS): readonly Change[] {
+    const found: Change[] = [];
+    for (const [block, { first, last }] of this.#blocks.entries()) {
+      if (last < start || first >= end) continue;
+      for (const change of this.changes.slice(block * BLOCK_CHANGES, (block + 1) * BLOCK_CHANGES)) {
+        if (change.key >= start && change.key < end) found.push(change);
+      }
+    }
+    return found;
+  }
+
+  #add(change: Change): void {
+    const { key } = change;
+    const block = this.#blocks[Math.floor(this.changes.length / BLOCK_CHANGES)];
+    if (block === undefined) this.#blocks.push({ first: key, last: key });
+    else if (key > block.last) block.last = key;
+    else if (key < block.first) block.first = key;
+    this.changes.push(change);
+  }
+
+  /** The key's first item in this layer that was superseded above the revision. */
+  supersededAfter(key: Key, revision: number): ItemRecord | undefined {
+    const superseded = this.#changes.get(key)?.superseded;
+    return superseded?.find((item) => item.revision > revision);
+  }
+
+  /** The item that this revision superseded, or `undefined` if this layer has none. */
+  supersededAt(key: Key, revision: number): ItemRecord | undefined {
+    const superseded = this.#changes.get(key)?.superseded;
+    return superseded?.find((item) => item.revision === revision);
+  }
+
+  /** The earlier items of the key, newest first, with the revisions that superseded them. */
+  supersededOf(key: Key): readonly Superseded[] {
+    return this.#changes.get(key)?.superseded.toReversed() ?? [];
+  }
+
+  /** One record for the current item of each key, one for each superseded item, and the long items. */
+  *writes(): Generator<DatabaseWrite> {
+    for (const { recordKey, current, superseded } of this.#changes.values()) {
+      if (current.stored === undefined) yield { key: recordKey };
+      else yield { key: recordKey, value: current.stored };
+      for (const { revision, stored } of superseded) {
+        yield { key: supersededKey(recordKey, revision), value: stored };
+      }
+    }
+    yield* this.#longItems;
+  }
+}
+
+function digestOfHeld(recordKey: Buffer, { digest, stored, whole }: Held): Digest {
+  if (digest !== undefined) return digest;
+  if (whole !== undefined) return digestOf(recordKey, whole);
+  assert(stored !== undefined, 'the key has an item');
+  return digestInHead(stored);
+}
+
+function revisionIfLong(stored: Uint8Array): number | undefined {
+  return isHead(stored) ? revisionInHead(stored) : undefined;
+}
+
+/**
+ * What the layers, oldest first, know of a key at a revision: the first item superseded above it,
+ * or else the newest. `undefined` if no layer knows the key.
+ */
+export function heldAfter(
+  layers: readonly StateLayer[],
+  key: Key,
+  revision: number,
+): Pick<Held, 'stored' | 'whole'> | undefined {
+  let newest: Held | undefined;
+  for (const layer of layers) {
+    const superseded = layer.supersededAfter(key, revision);
+    if (superseded !== undefined) return superseded;
+    newest = layer.get(key) ?? newest;
+  }
+  return newest;
+}
+
+/** What readers of the state read from, as of the call. */
+export interface StateSource {
+  readonly database: ReadableDatabase;
+  readonly oldestRevision: number;
+  readonly revision: number;
+  /** Revision up to which the database has everything. */
+  readonly flushed: number;
+  /**
+   * Oldest first. They may still grow, but only by revisions above any that can be asked for now.
+   */
+  readonly layers: readonly StateLayer[];
+}
+
+/** Oldest first. `flatMap` would take ten times as long for a revision of 100,000 keys. */
+export function changesOf(layers: readonly StateLayer[], after = 0): readonly Change[] {
+  const none: readonly Change[] = [];
+  return none.concat(...layers.map((layer) => layer.changesAfter(after)));
+}

@@ -1,0 +1,228 @@
+/** An old state moves to the engine while it is in use. */
+import { describe, expect, test } from 'vitest';
+import { currentKey } from '../../../../src/storage/legacy-store/state-records.ts';
+import { META_KEY } from '../../../../src/storage/state/state-meta.ts';
+import type { StatePart } from '../../../../src/storage/state/state-view.ts';
+import { ALL, CLIENT_KEYS, MigrationBench, plain, RAISED_AT } from './migration-bench.ts';
+
+const raised = (seed: number, options = {}): MigrationBench =>
+  new MigrationBench(seed, options).applyUpTo(RAISED_AT);
+const isSaid = ({ lines }: MigrationBench, text: string): boolean =>
+  lines.some((line) => line.includes(text));
+const SEEDS = [2, 3];
+
+test('below level 4 nothing of an engine is written, and the log says what the move will need', () => {
+  const bench = new MigrationBench(1).applyUpTo(RAISED_AT - 1);
+  bench.crash();
+  bench.scrub();
+  bench.flush();
+  const keys = Array.from(
+    bench.database.durableCopy().range(Buffer.of(0), Buffer.from('h'), false),
+  );
+  expect([keys, bench.fileNames(), bench.state.hasPendingWork]).toEqual([[], [], false]);
+  expect(bench.lines).toEqual([
+    expect.stringMatching(
+      /^info: at level 4, .* needs about 1 MiB of disk space and 1 MiB of memory; this replica has 953 MiB/,
+    ),
+  ]);
+});
+
+test.each(SEEDS)('reads, history and changes are the same before and after (%i)', (seed) => {
+  const bench = raised(seed);
+  const read = (): unknown => [
+    bench.state.oldestRevision,
+    bench.state.size?.keys,
+    bench.contents(),
+    bench.histories(),
+  ];
+  const before = read();
+  expect(bench.state.oldestRevision).toBeGreaterThan(0);
+  bench.runUntil(() => bench.isMoved, 0);
+  expect(read()).toEqual(before);
+  bench.runUntil(() => bench.isDone, 0);
+  bench.crash();
+  bench.scrub();
+  expect(read()).toEqual(before);
+  expect(bench.state.hash).toBe(bench.hashOfNewEngine());
+  expect(bench.lines.slice(0, 2)).toEqual([
+    expect.stringMatching(/^info: .* needs about .* The move begins$/),
+    `info: the state has moved to the new format at slot ${RAISED_AT}; deleting the old copy`,
+  ]);
+});
+
+test.each(SEEDS)('the copy catches up with writes that never pause (%i)', (seed) => {
+  const bench = raised(seed, { stepBytes: 1 });
+  bench.runUntil(() => bench.isDone, 0.5);
+  expect(bench.state.appliedUpTo).toBeGreaterThan(2 * RAISED_AT);
+  expect(bench.held()).toEqual(bench.expected());
+  expect(bench.state.hash).toBe(bench.hashOfNewEngine());
+});
+
+test('writes that outrun the copy are held back, and go on while the step is still running', () => {
+  const bench = raised(2, { stepBytes: 1e6 });
+  bench.runUntil(() => bench.state.pendingBytes > 32_000, 1);
+  expect(bench.state.appliedUpTo).toBeLessThan(RAISED_AT + 10);
+  bench.state.flush(() => undefined);
+  bench.runUntil(() => bench.state.pendingBytes > 32_000, 1);
+  const { pendingBytes } = bench.state;
+  bench.runUntil(() => bench.state.pendingBytes < pendingBytes, 0);
+  expect([bench.state.flushing, bench.isMoved]).toEqual([true, false]);
+});
+
+/** Returns how often the move continued in the middle of the history. */
+function cutAtWrites(seed: number, every: number): number {
+  const whole = raised(seed);
+  const first = whole.writes;
+  whole.runUntil(() => whole.isDone, 0.1);
+  let resumed = 0;
+  for (let cutAt = first + 1; cutAt <= whole.writes; cutAt += every) {
+    const bench = raised(seed);
+    bench.runUntil(() => bench.writes >= cutAt, 0.1);
+    const { durablyApplied } = bench.state;
+    bench.crash();
+    expect(bench.state.appliedUpTo).toBeGreaterThanOrEqual(durablyApplied);
+    bench.scrub();
+    bench.runUntil(() => bench.isDone, 0.1);
+    expect(bench.held()).toEqual(bench.expected());
+    bench.scrub();
+    expect(bench.state.hash).toBe(bench.hashOfNewEngine());
+    const warnings = bench.lines.filter((line) => line.startsWith('warn'));
+    expect(warnings.filter((line) => !line.endsWith('nothing had been copied yet'))).toEqual([]);
+    resumed += Number(isSaid(bench, 'continues: the changes up to'));
+  }
+  return resumed;
+}
+
+test('the move continues after a power cut', () => {
+  expect(cutAtWrites(1, 7)).toBeGreaterThan(1);
+});
+
+test.for([1, 2, 3, 4, 5, 6])('so it does at every write (%i)', { tags: 'long' }, (seed) => {
+  expect(cutAtWrites(seed, 1)).toBeGreaterThan(10);
+});
+
+test('a view and a page that began on the old state end on it', () => {
+  const bench = raised(1);
+  const { revision } = bench.state;
+  const query = { ...ALL, revision, limit: 100, maxBytes: 1e6 };
+  const expected = plain(bench.call((done) => bench.state.page(query, done)));
+  const view = bench.state.openView();
+  const read = (): StatePart => bench.call((done) => view?.read(undefined, 1e6, done));
+  const whole = read();
+  const pages: unknown[] = [];
+  const readPages = (): void => {
+    bench.state.page(query, (error, page) => {
+      pages.push(error ?? plain(page));
+      if (!bench.isMoved) readPages();
+    });
+  };
+  // The disk is never idle while pages are read.
+  readPages();
+  for (let flushes = 0; flushes < 500 && !bench.isMoved; flushes += 1) bench.flush();
+  for (let flushes = 0; flushes < 20; flushes += 1) bench.flush();
+  expect(read()).toEqual(whole);
+  expect(pages).toEqual(pages.map(() => expected));
+  expect(pages.length).toBeGreaterThan(10);
+  view?.close();
+  bench.runUntil(() => bench.isDone);
+});
+
+test('a long value that a slot has asked for can still be read after the change', () => {
+  const bench = raised(1);
+  const key = CLIENT_KEYS.find((one) => bench.state.item(one)?.value.length === 200) ?? 'none';
+  const value = bench.state.item(key)?.value;
+  bench.crash();
+  bench.scrub();
+  const item = bench.state.itemToReplace(key);
+  for (let flushes = 0; flushes < 200; flushes += 1) bench.flush();
+  expect([bench.isMoved, value?.length, plain(item?.value)]).toEqual([true, 200, plain(value)]);
+  bench.runUntil(() => bench.isDone);
+});
+
+describe.each(['diskBytes', 'memoryBytes'] as const)('with too few %s', (kind) => {
+  test('a replica stays on the old state, warns once, and moves when there is room', () => {
+    const bench = new MigrationBench(1);
+    const { room } = bench;
+    bench.room = { ...room, [kind]: 100 };
+    bench.applyUpTo(2 * RAISED_AT);
+    expect([bench.isMoved, bench.fileNames()]).toEqual([false, []]);
+    expect(bench.lines).toEqual([`warn: ${bench.state.migration?.report}`]);
+    expect(bench.state.migration?.report).toMatch(
+      /needs about 1 MiB .* 0 MiB of .* The move waits/,
+    );
+    bench.room = room;
+    bench.runUntil(() => bench.isDone);
+    expect(bench.held()).toEqual(bench.expected());
+  });
+
+  test('a move that has begun is undone, and the history ages again', () => {
+    const bench = raised(1, { stepBytes: 1 });
+    const { room } = bench;
+    bench.runUntil(() => bench.fileNames().length > 0, 0);
+    const { oldestRevision } = bench.state;
+    bench.room = { ...room, [kind]: 0 };
+    bench.applyUpTo(2 * RAISED_AT);
+    expect([bench.fileNames(), isSaid(bench, 'has stopped')]).toEqual([[], true]);
+    expect(bench.state.oldestRevision).toBeGreaterThan(oldestRevision);
+    bench.room = room;
+    bench.runUntil(() => bench.isDone);
+    expect(bench.held()).toEqual(bench.expected());
+  });
+});
+
+function remove(bench: MigrationBench, key: Uint8Array): void {
+  bench.call((done) => bench.database.write([{ key }], { sync: true }, (error) => done(error, 0)));
+}
+
+describe('damage', () => {
+  test('a record that is lost before it is copied is not overlooked', () => {
+    // Without a history, only the sum can tell.
+    const bench = raised(1, { historyRevisions: 0 });
+    const key = CLIENT_KEYS.findLast(
+      (one) => (bench.state.item(one)?.revision ?? 1e9) <= bench.state.oldestRevision,
+    );
+    remove(bench, currentKey(key ?? 'none'));
+    expect(() => bench.runUntil(() => bench.isMoved, 0)).toThrow('do not add up to the stored sum');
+  });
+
+  test('a damaged copy is made again', () => {
+    const bench = raised(1);
+    bench.runUntil(() => bench.fileNames().length > 0, 0);
+    bench.flush();
+    for (const name of bench.fileNames()) {
+      bench.call((done) => bench.database.files.remove(name, (error) => done(error, 0)));
+    }
+    bench.crash();
+    bench.scrub();
+    bench.runUntil(() => bench.isDone);
+    expect(isSaid(bench, 'has stopped and will start over')).toBe(true);
+    expect(bench.held()).toEqual(bench.expected());
+  });
+
+  test('what is left of an old state is never opened as one', () => {
+    const bench = raised(1);
+    bench.runUntil(() => bench.database.get(META_KEY) === undefined, 0);
+    remove(bench, Buffer.from('e'));
+    expect(() => bench.crash()).toThrow('it is missing, though there are items');
+  });
+
+  test('an engine that has lost its head is not taken for an empty state', () => {
+    const bench = raised(1);
+    bench.runUntil(() => bench.isDone, 0);
+    remove(bench, Buffer.from('e'));
+    expect(() => bench.crash()).toThrow('it is missing, though there are segments');
+  });
+});
+
+test('a copy starts over if the history was deleted by a process that does not move states', () => {
+  const bench = raised(1);
+  bench.runUntil(() => bench.fileNames().length > 0, 0);
+  bench.flush();
+  bench.crash({ migration: undefined });
+  bench.applyUpTo(2 * RAISED_AT);
+  bench.crash();
+  bench.scrub();
+  bench.runUntil(() => bench.isDone);
+  expect(isSaid(bench, 'the history that it needs is deleted')).toBe(true);
+  expect(bench.held()).toEqual(bench.expected());
+});
