@@ -9,6 +9,21 @@ function figureIn(page: string, pattern: RegExp): string {
   return figure;
 }
 
+function readmeRow(label: string): RegExp {
+  const escaped = label.replaceAll(/[()]/g, '[$&]');
+  return new RegExp(String.raw`^\| ${escaped} +\| ([\d.]+)`, 'm');
+}
+
+/** Pairs a row of the benchmark with its labels in the READMEs' table of speed. */
+function ratio(row: string, port: string, en: string, zh: string) {
+  return {
+    what: `the ratio for ${en}`,
+    measured: new RegExp(String.raw`^\| ${row} +\| ${port}(?:[^|]*\|){3} ([\d.]+) `, 'm'),
+    en: readmeRow(en),
+    zh: readmeRow(zh),
+  };
+}
+
 test.each([
   {
     what: 'the pause after the leader is killed',
@@ -16,18 +31,18 @@ test.each([
     en: /pause for (\d+) ms/,
     zh: /中位数为 (\d+) 毫秒/,
   },
-  {
-    what: 'the rate of writes',
-    measured: /^\| put, 64 clients +\| gRPC(?:[^|]*\|){3} ([\d.]+) /m,
-    en: /([\d.]+) times the writes/,
-    zh: /写吞吐是它的 ([\d.]+) 倍/,
-  },
-  {
-    what: 'the rate of reads',
-    measured: /^\| get, 64 clients +\| gRPC(?:[^|]*\|){3} ([\d.]+) /m,
-    en: /([\d.]+) times the reads/,
-    zh: /读吞吐是 ([\d.]+) 倍/,
-  },
+  ratio('put, 64 clients', 'gRPC', 'writes', '写入'),
+  ratio('get, 64 clients', 'gRPC', 'reads', '读取'),
+  ratio('put, 64 clients', '`/v1`', 'writes over HTTP (`/v1`)', '通过 HTTP（`/v1`）写入'),
+  ratio('get, 64 clients', '`/v1`', 'reads over HTTP (`/v1`)', '通过 HTTP（`/v1`）读取'),
+  ratio(
+    'keys deleted by their prefix, all at once',
+    'gRPC',
+    'delete by prefix, one request',
+    '按前缀删除，单个请求',
+  ),
+  ratio('put, 1 client', 'gRPC', 'writes, one client', '单客户端写入'),
+  ratio('put of 64 KiB', 'gRPC', 'writes of 64 KiB', '写入 64 KiB 的值'),
   {
     what: 'the memory with 10 million keys',
     measured: /^\| 10 million keys(?:[^|]*\|){2} (\d+) MiB/m,
